@@ -25,6 +25,7 @@ add_library(trireme_client STATIC
   hash_key.cc
   open_containers.cc
   outcomes.cc
+  pack.cc
   producer.cc
   producer_lane.cc
   producer_lane_answers.cc

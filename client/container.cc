@@ -91,20 +91,6 @@ void Container::FillEntry(Compressor* compressor,
   }
 }
 
-size_t Container::AppendTo(Compressor* compressor,
-                           v1::RecordBatch* batch) const {
-  batch->mutable_partition_keys()->append(record_.partition_key);
-  batch->add_partition_key_bytes(
-      static_cast<uint32_t>(record_.partition_key.size()));
-  if (number != 0) batch->add_numbers(number);
-  std::optional<std::string> compressed;
-  if (compressor != nullptr) compressed = compressor->Compress(record_.data);
-  const std::string& data = compressed.has_value() ? *compressed : record_.data;
-  batch->mutable_data()->append(data);
-  batch->add_data_bytes(static_cast<uint32_t>(data.size()));
-  return data.size();
-}
-
 void Container::Succeed(Container&& container, PutOutcome outcome,
                         Outcomes& outcomes) {
   auto& members = container.members_;

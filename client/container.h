@@ -12,6 +12,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "client/aggregation.h"
 #include "client/compression.h"
@@ -28,6 +29,17 @@ struct UserPut {
   ProducerRecord record;  // Its tag and time to live are the member's.
   Member member;
 };
+
+// What a batch of its shard holds of a record (records.proto, RecordBatch).
+struct BatchedRecord {
+  const ShardMap::Shard* shard;
+  absl::string_view partition_key;
+  absl::string_view data;
+  uint64_t number;  // 0: none.
+};
+
+// About what an entry of a request has besides its partition key and data.
+inline constexpr uint64_t kEntryFieldBytes = 64;
 
 class Container {
  public:
@@ -46,8 +58,7 @@ class Container {
   bool Join(UserPut& put, const AggregationOptions& limits);
   // About how long its entry of a request is, uncompressed.
   uint64_t EntryBytes() const {
-    constexpr uint64_t kFieldsAndHashKey = 64;
-    return kFieldsAndHashKey + (is_aggregate() ? aggregate_->bytes() : bytes_);
+    return kEntryFieldBytes + (is_aggregate() ? aggregate_->bytes() : bytes_);
   }
   // No one joins it any more: one user record alone goes as it is.
   void Seal();
@@ -69,9 +80,9 @@ class Container {
     return shard_ != nullptr && record_.explicit_hash_key.empty();
   }
   // Of one that may be batched.
-  const ShardMap::Shard* shard() const { return shard_; }
-  // To a batch of its shard. Returns how long its data is there.
-  size_t AppendTo(Compressor* compressor, v1::RecordBatch* batch) const;
+  BatchedRecord Batched() const {
+    return {shard_, record_.partition_key, record_.data, number};
+  }
 
   // What is told when it ends with `why`.
   const absl::Status& Error(const absl::Status& why) const {

@@ -31,6 +31,8 @@ class Gathering {
     expected_until_ = now + std::min(took / kPartOfRequest, kReturnMax);
   }
 
+  // While nothing is under way, so many wait for no more.
+  size_t expected() const { return expected_; }
   // When the records that wait are to go, the oldest of which was put at
   // `put_at`.
   absl::Time SendAt(bool is_any_under_way, size_t waiting,

@@ -1,31 +1,30 @@
 #include "client/hash_key.h"
 
-#include <openssl/evp.h>
+#include <openssl/md5.h>
 
 #include <algorithm>
-#include <memory>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 
 namespace trireme::client {
 
+// OpenSSL's newer calls allocate for each digest, which takes longer than to
+// hash a key.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 std::optional<Md5Digest> Md5(absl::string_view bytes) {
-  // Looked up once: that takes longer than to hash a key.
-  static const EVP_MD* const md5 = EVP_MD_fetch(nullptr, "MD5", nullptr);
-  using Context = std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)>;
-  thread_local const Context context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
+  MD5_CTX context;
   Md5Digest digest;
-  if (md5 == nullptr || context == nullptr ||
-      EVP_DigestInit_ex2(context.get(), md5, nullptr) != 1 ||
-      EVP_DigestUpdate(context.get(), bytes.data(), bytes.size()) != 1 ||
-      EVP_DigestFinal_ex(context.get(),
-                         reinterpret_cast<unsigned char*>(digest.data()),
-                         nullptr) != 1) {
+  auto* const out = reinterpret_cast<unsigned char*>(digest.data());
+  if (MD5_Init(&context) != 1 ||
+      MD5_Update(&context, bytes.data(), bytes.size()) != 1 ||
+      MD5_Final(out, &context) != 1) {
     return std::nullopt;
   }
   return digest;
 }
+#pragma GCC diagnostic pop
 
 std::optional<HashKey> HashKeyOf(absl::string_view partition_key,
                                  absl::string_view explicit_hash_key) {

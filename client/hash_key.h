@@ -26,7 +26,7 @@ struct HashKeyRange {
 
 using Md5Digest = std::array<char, 16>;
 
-// None where OpenSSL is told to refuse MD5.
+// None where OpenSSL refuses MD5.
 std::optional<Md5Digest> Md5(absl::string_view bytes);
 
 // The explicit hash key, or the partition key's MD5 if that is empty. None when

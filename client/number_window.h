@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <span>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
@@ -49,9 +50,10 @@ class NumberWindow {
         absl::Condition(this, &NumberWindow::HasRoomOrClosed), deadline);
   }
   // Its record will not be sent any more.
-  void Settle(uint64_t number) {
+  void Settle(uint64_t number) { Settle({&number, 1}); }
+  void Settle(std::span<const uint64_t> numbers) {
     absl::MutexLock lock(&mu_);
-    settled_[number - oldest_] = true;
+    for (const uint64_t number : numbers) settled_[number - oldest_] = true;
     while (!settled_.empty() && settled_.front()) {
       settled_.pop_front();
       ++oldest_;

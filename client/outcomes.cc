@@ -6,8 +6,7 @@ namespace trireme::client {
 
 void Outcomes::Add(Member& member, absl::StatusOr<PutOutcome> outcome) {
   if (outcome.ok()) {
-    ++counts_.user_records_put;
-    counts_.user_records_data_put += member.data_bytes;
+    CountPut(member);
   } else {
     ++counts_.user_records_failed;
   }
@@ -24,13 +23,11 @@ void Outcomes::AddError(const absl::Status& error) {
 
 void Outcomes::Tell(NumberWindow& numbers, ByteBudget& budget,
                     ProducerCounters& counters) {
-  counters.Add(std::exchange(counts_, {}));
+  Report(counters);
   for (auto& [done, outcome] : std::exchange(told_, {})) {
     done(std::move(outcome));
   }
-  for (const uint64_t number : std::exchange(numbers_, {})) {
-    numbers.Settle(number);
-  }
+  if (!numbers_.empty()) numbers.Settle(std::exchange(numbers_, {}));
   if (records_ != ByteBudget::Counts()) budget.Release(bytes_, records_);
   bytes_ = 0;
   records_ = {};

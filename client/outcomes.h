@@ -37,6 +37,11 @@ class Outcomes {
  public:
   // Once for each member.
   void Add(Member& member, absl::StatusOr<PutOutcome> outcome);
+  // In its place, for one that is written and whom the caller tells.
+  void CountPut(const Member& member) {
+    ++counts_.user_records_put;
+    counts_.user_records_data_put += member.data_bytes;
+  }
   // So many are going to be added.
   void Reserve(size_t count) { told_.reserve(told_.size() + count); }
   // A failed attempt.
@@ -54,6 +59,10 @@ class Outcomes {
   }
   void AddRequestTime(absl::Duration time) { counts_.request_time.Add(time); }
 
+  // What Tell begins with: a callback finds its record in the metrics.
+  void Report(ProducerCounters& counters) {
+    counters.Add(std::exchange(counts_, {}));
+  }
   // Calls the callbacks, then makes room. Nothing is left. Not under a lock.
   void Tell(NumberWindow& numbers, ByteBudget& budget,
             ProducerCounters& counters);

@@ -171,12 +171,11 @@ absl::Status Full() {
                    "wait for room");
 }
 
-UserPut MakePut(ProducerRecord& record, PutCallback& done,
-                ByteBudget::Half half, absl::Duration delivery_timeout) {
-  UserPut put;
+UserPut MakePut(ProducerRecord& moved, PutCallback& done, ByteBudget::Half half,
+                absl::Time now, absl::Duration delivery_timeout) {
+  UserPut put{std::move(moved), {std::move(done), now}};
+  const ProducerRecord& record = put.record;
   Member& member = put.member;
-  member.done = std::move(done);
-  member.put_at = absl::Now();
   member.expires =
       member.put_at + record.time_to_live.value_or(delivery_timeout);
   member.has_time_to_live = record.time_to_live.has_value();
@@ -184,7 +183,6 @@ UserPut MakePut(ProducerRecord& record, PutCallback& done,
   member.key_bytes = record.partition_key.size();
   member.data_bytes = record.data.size();
   member.half = half;
-  put.record = std::move(record);
   return put;
 }
 
@@ -227,16 +225,21 @@ absl::Status Producer::Check(const ProducerRecord& record) const {
 
 absl::Status Producer::Put(ProducerRecord record, PutCallback done) {
   CLIENT_RETURN_IF_ERROR(Check(record));
-  AwaitQuiet(absl::InfiniteFuture());
+  absl::Time now = absl::Now();
+  if (LearningIsDue(now)) {
+    AwaitQuiet(absl::InfiniteFuture());
+    now = absl::Now();
+  }
   const uint64_t bytes = record.bytes();
   auto half = shared_.budget.TryAcquire(bytes);
   if (!half.has_value()) {
     const Waiting waiting(shared_);
     SealAwaited();
     half = shared_.budget.Acquire(bytes);
+    now = absl::Now();
   }
   if (!half.has_value()) return Closed();
-  return Enqueue(record, done, *half, Wait::kYes);
+  return Enqueue(record, done, *half, now, Wait::kYes);
 }
 
 absl::Status Producer::TryPut(ProducerRecord&& record, PutCallback&& done) {
@@ -249,7 +252,7 @@ absl::Status Producer::TryPut(ProducerRecord&& record, PutCallback&& done) {
   }
   const auto half = shared_.budget.TryAcquire(record.bytes());
   if (!half.has_value()) return shared_.budget.closed() ? Closed() : Full();
-  return Enqueue(record, done, *half, Wait::kNo);
+  return Enqueue(record, done, *half, absl::Now(), Wait::kNo);
 }
 
 absl::Status Producer::WaitForRoom(absl::Time deadline) {
@@ -266,18 +269,13 @@ absl::Status Producer::WaitForRoom(absl::Time deadline) {
 }
 
 absl::Status Producer::Enqueue(ProducerRecord& record, PutCallback& done,
-                               ByteBudget::Half half, Wait wait) {
-  const std::shared_ptr<const ShardMap> shards = Shards();
-  const ShardMap::Shard* shard = nullptr;
-  if (shards != nullptr) {
-    const std::optional<HashKey> key =
-        HashKeyOf(record.partition_key, record.explicit_hash_key);
-    if (key.has_value()) shard = shards->ShardOf(*key);
-  }
-  ProducerLane& lane = LaneFor(record, shard);
+                               ByteBudget::Half half, absl::Time now,
+                               Wait wait) {
+  const auto [shard, lane] = RouteOf(record);
   // Before an outcome can be counted.
   ++shared_.records_received;
-  UserPut put = MakePut(record, done, half, shared_.options.delivery_timeout);
+  UserPut put =
+      MakePut(record, done, half, now, shared_.options.delivery_timeout);
   const bool is_aggregated =
       shared_.options.aggregation.has_value() && shard != nullptr;
   uint64_t number = 0;
@@ -296,7 +294,7 @@ absl::Status Producer::Enqueue(ProducerRecord& record, PutCallback& done,
         return shared_.budget.closed() ? Closed() : Full();
       }
     }
-    needs_number = !lane.Add(put, shard, number);
+    needs_number = !lane->Add(put, shard, number);
   } while (needs_number);
   // Others have made an aggregate that it joined meanwhile.
   if (number != 0) shared_.numbers.Settle(number);
@@ -316,11 +314,19 @@ uint64_t Producer::TakeNumber(Wait wait) {
   return shared_.numbers.Take();
 }
 
-bool Producer::LearningIsDue(absl::Time now) const {
+bool Producer::LearningIsDue(absl::Time now) {
   if (shared_.shards_changed) return true;
-  absl::ReaderMutexLock lock(&mu_);
-  return client_.topology().IsDue(shared_.options.stream_name, now,
-                                  shards_.get());
+  const Topology& topology = client_.topology();
+  const uint64_t changes = topology.changes();
+  if (changes == due_as_of_ && absl::ToUnixNanos(now) < due_at_ns_) {
+    return false;
+  }
+  absl::MutexLock lock(&mu_);
+  const absl::Time due_at =
+      topology.DueAt(shared_.options.stream_name, shards_.get());
+  due_at_ns_ = absl::ToUnixNanos(due_at);
+  due_as_of_ = changes;
+  return now >= due_at;
 }
 
 absl::Time Producer::QuietUntil(absl::Time now) {
@@ -376,6 +382,7 @@ bool Producer::LearnShards(absl::Time deadline) {
   learning_ = false;
   if (changed) change_seen_ = false;
   shards_ = std::move(shards);
+  due_at_ns_ = 0;
   ChooseHomes();
   ++times_learned_;
   return true;
@@ -407,32 +414,34 @@ bool Producer::IsBusy() {
          kBusyRequests * static_cast<int64_t>(lanes) * (now.at - before.at);
 }
 
-ProducerLane& Producer::LaneFor(const ProducerRecord& record,
-                                const ShardMap::Shard* shard) {
-  // Aggregates are of a shard.
-  const bool by_shard =
-      shared_.options.aggregation.has_value() && shard != nullptr;
-  const size_t hash = by_shard ? absl::HashOf(shard->range.first)
-                               : absl::HashOf(record.partition_key);
+Producer::Route Producer::RouteOf(const ProducerRecord& record) {
+  const std::optional<HashKey> key =
+      HashKeyOf(record.partition_key, record.explicit_hash_key);
+  const ShardMap::Shard* shard = nullptr;
+  const auto among = [&](const Lanes& lanes) -> Route {
+    if (lanes.size() == 1) return {shard, lanes.front().get()};
+    // Aggregates are of a shard.
+    const bool by_shard =
+        shared_.options.aggregation.has_value() && shard != nullptr;
+    const size_t hash = by_shard ? absl::HashOf(shard->range.first)
+                                 : absl::HashOf(record.partition_key);
+    return {shard, lanes[hash % lanes.size()].get()};
+  };
   Group home;
   {
     absl::ReaderMutexLock lock(&mu_);
+    if (learning_) mu_.Await(absl::Condition(this, &Producer::NotLearning));
+    if (shards_ != nullptr && key.has_value()) shard = shards_->ShardOf(*key);
     if (shard != nullptr) home = homes_.at(shard->group);
     const auto known = lanes_.find(home);
-    if (known != lanes_.end()) return *known->second[hash % LaneCount()];
+    if (known != lanes_.end()) return among(known->second);
   }
   absl::MutexLock lock(&mu_);
   Lanes& lanes = lanes_[home];
   while (lanes.size() < LaneCount()) {
     lanes.push_back(std::make_unique<ProducerLane>(client_, shared_, home));
   }
-  return *lanes[hash % lanes.size()];
-}
-
-std::shared_ptr<const ShardMap> Producer::Shards() {
-  absl::ReaderMutexLock lock(&mu_);
-  mu_.Await(absl::Condition(this, &Producer::NotLearning));
-  return shards_;
+  return among(lanes);
 }
 
 void Producer::SealAll() {

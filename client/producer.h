@@ -108,17 +108,21 @@ class Producer {
     absl::Duration request_time;  // Of all requests.
   };
   enum class Wait { kYes, kNo };
+  struct Route {
+    const ShardMap::Shard* shard;  // Null: not known.
+    ProducerLane* lane;
+  };
 
   void Watch();
   void Abort();
   absl::Status Check(const ProducerRecord& record) const;
   // Its bytes are acquired.
   absl::Status Enqueue(ProducerRecord& record, PutCallback& done,
-                       ByteBudget::Half half, Wait wait);
+                       ByteBudget::Half half, absl::Time now, Wait wait);
   uint64_t TakeNumber(Wait wait);
   // Shards can be learned when no record is under way, before one comes in:
   // when they are to be, all callers of Put wait for that.
-  bool LearningIsDue(absl::Time now) const;
+  bool LearningIsDue(absl::Time now);
   // Learns them, or waits for another caller who does, until `deadline`. False:
   // records are under way.
   bool LearnShards(absl::Time deadline);
@@ -129,10 +133,8 @@ class Producer {
   void ChooseHomes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Several requests a lane have been under way at a time since the last call.
   bool IsBusy() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // `shard`: null when it is not known.
-  ProducerLane& LaneFor(const ProducerRecord& record,
-                        const ShardMap::Shard* shard);
-  std::shared_ptr<const ShardMap> Shards();
+  // Holds while the record's bytes are acquired: no shards are learned then.
+  Route RouteOf(const ProducerRecord& record);
   std::vector<ProducerLane*> AllLanes();
   void SealAll();
   // What idle lanes hold, when somebody waits.
@@ -151,6 +153,10 @@ class Producer {
   ProducerShared shared_;
   Cancellation stop_watch_;                  // Has a lock of its own.
   std::atomic<uint64_t> times_learned_ = 0;  // Changed under mu_.
+  // What the topology said last, so that not each record asks: when learning
+  // is due, in Unix nanoseconds, and its changes() then. Changed under mu_.
+  std::atomic<int64_t> due_at_ns_ = 0;
+  std::atomic<uint64_t> due_as_of_ = 0;
 
   mutable absl::Mutex mu_;
   // By the group to whose leader they go, the home of all that take them.

@@ -42,11 +42,17 @@ bool ProducerLane::Add(UserPut& put, const ShardMap::Shard* shard,
   {
     absl::MutexLock lock(&mu_);
     const absl::Time expires = put.member.expires;
+    const uint64_t bytes = kEntryFieldBytes + put.record.bytes();
     if (!aborted_) {
       Strand& strand = strands_.try_emplace(group, shared_).first->second;
       if (!strand.Add(put, shard, number)) return false;
       expire_at_ = std::min(expire_at_, expires);
       SealHeldUp();
+      --slack_.records;
+      slack_.bytes -= static_cast<int64_t>(bytes);
+      if (slack_.records <= 0 || slack_.bytes <= 0 || expires < wakes_at_) {
+        Stir();
+      }
       return true;
     }
   }
@@ -59,11 +65,38 @@ bool ProducerLane::Add(UserPut& put, const ShardMap::Shard* shard,
 void ProducerLane::Seal() {
   absl::MutexLock lock(&mu_);
   SealAll();
+  Stir();
 }
 
 void ProducerLane::SealIfAwaited() {
   absl::MutexLock lock(&mu_);
   SealHeldUp();
+  Stir();
+}
+
+void ProducerLane::Stir() {
+  if (awaited_ == nullptr) return;
+  if ((this->*awaited_)() || NextWake() < wakes_at_) {
+    awaited_ = nullptr;
+    stirred_.Signal();
+  } else {
+    slack_ = SlackNow();
+  }
+}
+
+ProducerLane::Slack ProducerLane::SlackNow() const {
+  // Any record may fill an aggregate, or begin one that has a time of its own.
+  if (options_.aggregation.has_value()) return {};
+  if (!MayHaveMoreUnderWay()) return {INT64_MAX, INT64_MAX};
+  const Backlog backlog = Sendable();
+  if (backlog.records == 0) return {};
+  Slack slack = Lacking(backlog);
+  if (sent_.empty()) {
+    slack.records =
+        std::min(slack.records, static_cast<int64_t>(gathering_.expected()) -
+                                    static_cast<int64_t>(backlog.records));
+  }
+  return slack;
 }
 
 void ProducerLane::SealDue(absl::Time now) {
@@ -84,6 +117,7 @@ void ProducerLane::Close() {
     absl::MutexLock lock(&mu_);
     SealAll();
     closing_ = true;
+    Stir();
   }
   if (thread_.joinable()) thread_.join();
 }
@@ -91,6 +125,7 @@ void ProducerLane::Close() {
 void ProducerLane::Abort() {
   absl::MutexLock lock(&mu_);
   aborted_ = true;
+  Stir();
   if (context_ != nullptr) context_->TryCancel();
 }
 
@@ -146,18 +181,17 @@ absl::Time ProducerLane::NextWake() const {
   return next;
 }
 
-bool ProducerLane::AwaitOrExpire(bool (ProducerLane::*holds)() const) {
-  // Also when a record came that is to be sealed, or expires, sooner.
-  const auto stirs = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return (this->*holds)() || NextWake() < wakes_at_;
-  };
+bool ProducerLane::AwaitOrExpire(Condition holds) {
   for (;;) {
     const absl::Time now = absl::Now();
     if (now >= expire_at_) return false;
     SealDue(now);
     if ((this->*holds)()) return true;
     wakes_at_ = NextWake();
-    mu_.AwaitWithDeadline(absl::Condition(&stirs), wakes_at_);
+    slack_ = SlackNow();
+    awaited_ = holds;
+    stirred_.WaitWithDeadline(&mu_, wakes_at_);
+    awaited_ = nullptr;
   }
 }
 
@@ -207,29 +241,27 @@ bool ProducerLane::MaySendOrEnds() const {
 }
 
 absl::Time ProducerLane::SendAt() const {
-  if (sent_.size() >= static_cast<size_t>(options_.requests_in_flight_max)) {
-    return absl::InfiniteFuture();
-  }
-  size_t waiting = 0;
-  uint64_t bytes = 0;  // About.
-  absl::Time put_at = absl::InfiniteFuture();
-  bool is_due = closing_;
-  for (const auto& [group, strand] : strands_) {
-    if (!strand.MaySend()) continue;
-    waiting += strand.waiting();
-    bytes += strand.waiting() * strand.back().EntryBytes();
-    put_at = std::min(put_at, strand.front().members().front().put_at);
-    // An aggregate has waited for others already.
-    is_due |= strand.back().is_aggregate();
-  }
-  if (waiting == 0) return absl::InfiniteFuture();
-  // The more are under way, the less one more of them helps.
-  const size_t times = sent_.size() + 1;
-  if (is_due || bytes >= times * kGatheredBytes ||
-      waiting >= times * static_cast<size_t>(options_.request_records_max)) {
+  if (!MayHaveMoreUnderWay()) return absl::InfiniteFuture();
+  const Backlog backlog = Sendable();
+  if (backlog.records == 0) return absl::InfiniteFuture();
+  const Slack lacking = Lacking(backlog);
+  // An aggregate has waited for others already.
+  if (closing_ || backlog.has_aggregate || lacking.records <= 0 ||
+      lacking.bytes <= 0) {
     return absl::InfinitePast();
   }
-  return gathering_.SendAt(!sent_.empty(), waiting, put_at);
+  return gathering_.SendAt(!sent_.empty(), backlog.records, backlog.put_at);
+}
+
+ProducerLane::Slack ProducerLane::Lacking(const Backlog& backlog) const {
+  // The more are under way, the less one more of them helps.
+  const uint64_t times = (sent_.size() + 1) * (sent_.size() + 1);
+  const uint64_t records =
+      std::min(times * options_.request_records_max, RecordsMax());
+  const uint64_t bytes =
+      std::min(times * kGatheredBytes, options_.request_bytes_max);
+  return {static_cast<int64_t>(records - backlog.records),
+          static_cast<int64_t>(bytes - backlog.bytes)};
 }
 
 void ProducerLane::SendUntilBroken(const Endpoint& endpoint, Call& call) {
@@ -269,12 +301,14 @@ bool ProducerLane::TakeRequest(v1::PutRecordsRequest& request) {
   {
     absl::MutexLock lock(&mu_);
     if (broken_ || aborted_) return false;
-    GatherRequest(sent);
     sent.is_batched = batched_records_max_ > 0;
+    GatherRequest(sent);
   }
-  if (sent.containers.empty()) return false;
+  if (sent.count == 0) return false;
+  if (!sent.containers.empty()) sent.Unpack(/*attempts=*/0);
   // Not under the lock: to compress takes a while.
   FillRequest(sent, request);
+  CountSending(sent);
   TellSending(sent);
   absl::MutexLock lock(&mu_);
   // Known as sent before it is, so that an answer always finds it.
@@ -285,29 +319,47 @@ bool ProducerLane::TakeRequest(v1::PutRecordsRequest& request) {
 // Of all groups, each time from another one on: where much waits, requests are
 // of few groups, which is less work for the cluster.
 void ProducerLane::GatherRequest(Sent& sent) {
-  sent.containers.reserve(std::min(Sendable(), RecordsMax()));
-  sent.strands.reserve(sent.containers.capacity());
-  uint64_t bytes = 0;
-  const auto gather = [&](Strand& strand) {
-    while (strand.MaySend() && HasRoom(sent, bytes, strand.front())) {
-      bytes += strand.front().EntryBytes();
-      if (!strand.front().may_be_batched()) ++sent.single_records;
-      strand.MoveTo(sent.containers);
-      sent.strands.push_back(&strand);
-    }
-  };
   const auto first = strands_.upper_bound(first_group_);
-  for (auto at = first; at != strands_.end(); ++at) gather(at->second);
-  for (auto at = strands_.begin(); at != first; ++at) gather(at->second);
+  for (auto at = first; at != strands_.end(); ++at) Gather(at->second, sent);
+  for (auto at = strands_.begin(); at != first; ++at) Gather(at->second, sent);
   first_group_ = first == strands_.end() ? 0 : first->first;
 }
 
-size_t ProducerLane::Sendable() const {
-  size_t records = 0;
-  for (const auto& [group, strand] : strands_) {
-    if (strand.MaySend()) records += strand.waiting();
+void ProducerLane::Gather(Strand& strand, Sent& sent) {
+  if (!sent.is_batched) strand.Unpack();
+  while (const Container* const next = strand.next_container()) {
+    if (!HasRoom(sent, *next)) return;
+    ++sent.count;
+    sent.bytes += next->EntryBytes();
+    if (!next->may_be_batched()) ++sent.single_records;
+    strand.MoveTo(sent.containers);
+    sent.strands.push_back(&strand);
   }
-  return records;
+  while (const Pack* const next = strand.next_pack()) {
+    if (!HasRoom(sent, next->size().records, next->EntryBytes())) return;
+    sent.count += next->size().records;
+    sent.bytes += next->EntryBytes();
+    strand.MoveTo(sent.packs);
+    sent.pack_strands.push_back(&strand);
+  }
+}
+
+void ProducerLane::Sent::Unpack(int attempts) {
+  for (size_t i = 0; i < packs.size(); ++i) {
+    for (Container& container : std::move(packs[i]).ToContainers()) {
+      container.attempts = attempts;
+      containers.push_back(std::move(container));
+      strands.push_back(pack_strands[i]);
+    }
+  }
+  packs.clear();
+  pack_strands.clear();
+}
+
+Backlog ProducerLane::Sendable() const {
+  Backlog backlog;
+  for (const auto& [group, strand] : strands_) strand.AddTo(backlog);
+  return backlog;
 }
 
 // Who has not asked for less gets all that goes into a request.
@@ -317,23 +369,27 @@ size_t ProducerLane::RecordsMax() const {
                                      : asked;
 }
 
-bool ProducerLane::HasRoom(const Sent& sent, uint64_t bytes,
-                           const Container& next) const {
-  if (sent.containers.empty()) return true;
-  const Container& last = sent.containers.back();
-  return sent.containers.size() < RecordsMax() &&
+bool ProducerLane::HasRoom(const Sent& sent, size_t records,
+                           uint64_t bytes) const {
+  if (sent.count == 0) return true;
+  return (sent.containers.empty() || !sent.containers.back().alone) &&
+         sent.count + records <= RecordsMax() &&
+         sent.bytes + bytes <= options_.request_bytes_max;
+}
+
+bool ProducerLane::HasRoom(const Sent& sent, const Container& next) const {
+  if (sent.count == 0) return true;
+  return HasRoom(sent, 1, next.EntryBytes()) && !next.alone &&
          (next.may_be_batched() ||
           sent.single_records <
               static_cast<size_t>(options_.request_records_max)) &&
-         !next.alone && !last.alone && next.stream_id() == last.stream_id() &&
-         bytes + next.EntryBytes() <= options_.request_bytes_max;
+         (sent.containers.empty() ||
+          next.stream_id() == sent.containers.back().stream_id());
 }
 
 void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
   request.Clear();
   request.set_stream_name(options_.stream_name);
-  // Another one of its name may have other ranges: aggregates are not for it.
-  request.set_stream_id(sent.containers.front().stream_id());
   if (shared_.is_numbered()) {
     // Its numbers are taken, and not settled before it is answered.
     v1::Producer& producer = *request.mutable_producer();
@@ -341,11 +397,20 @@ void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
     producer.set_epoch(options_.identity->epoch);
     producer.set_oldest_number(shared_.numbers.oldest());
   }
-  sent.records.Fill(sent.containers, sent.is_batched,
-                    compressor_.has_value() ? &*compressor_ : nullptr, request);
+  Compressor* const compressor =
+      compressor_.has_value() ? &*compressor_ : nullptr;
+  if (sent.containers.empty()) {
+    return sent.records.Fill(sent.packs, compressor, request);
+  }
+  // Another one of its name may have other ranges: aggregates are not for it.
+  request.set_stream_id(sent.containers.front().stream_id());
+  sent.records.Fill(sent.containers, sent.is_batched, compressor, request);
+}
+
+void ProducerLane::CountSending(Sent& sent) const {
   ProducerMetrics counts;
   counts.requests_sent = 1;
-  counts.container_records_sent = sent.containers.size();
+  counts.container_records_sent = sent.count;
   counts.container_bytes_sent = sent.records.bytes();
   sent.sent_at = absl::Now();
   for (Container& container : sent.containers) {
@@ -357,6 +422,11 @@ void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
       counts.buffering_time.Add(sent.sent_at - member.put_at);
     }
   }
+  for (const Pack& pack : sent.packs) {
+    for (const Pack::Record& record : pack.records()) {
+      counts.buffering_time.Add(sent.sent_at - record.member.put_at);
+    }
+  }
   shared_.counters.Add(counts);
 }
 
@@ -365,6 +435,11 @@ void ProducerLane::TellSending(const Sent& sent) const {
   for (const Container& container : sent.containers) {
     for (const Member& member : container.members()) {
       options_.on_send(member.tag);
+    }
+  }
+  for (const Pack& pack : sent.packs) {
+    for (const Pack::Record& record : pack.records()) {
+      options_.on_send(record.member.tag);
     }
   }
 }
@@ -398,6 +473,7 @@ void ProducerLane::SettleExpired(const absl::Status& status) {
     // Something is sent in between, however many expire.
     expire_at_ = std::max(expire_at_, absl::Now() + kSweepPauseMin);
     SealHeldUp();
+    Stir();
   }
   Tell(outcomes);
 }

@@ -32,6 +32,7 @@
 #include "client/endpoints.h"
 #include "client/gathering.h"
 #include "client/outcomes.h"
+#include "client/pack.h"
 #include "client/producer_shared.h"
 #include "client/request_records.h"
 #include "client/shard_map.h"
@@ -70,14 +71,28 @@ class ProducerLane {
   void Watch(absl::Time now);
 
  private:
+  // A request. Once it is gathered it has containers or packs, not both.
   struct Sent {
     std::vector<Container> containers;
     std::vector<Strand*> strands;  // Whose each of them is.
-    size_t single_records = 0;     // That can be in no batch.
-    bool is_batched = false;       // As far as it can be.
+    std::vector<Pack> packs;
+    std::vector<Strand*> pack_strands;
+    size_t count = 0;           // Of containers, and of records in packs.
+    uint64_t bytes = 0;         // Of their entries, about.
+    size_t single_records = 0;  // That can be in no batch.
+    bool is_batched = false;    // As far as it can be.
     RequestRecords records;
     absl::Time sent_at;
+
+    // Makes its packs containers that were sent so often.
+    void Unpack(int attempts);
   };
+  // So much more may be put before the lane's thread has anything else to do.
+  struct Slack {
+    int64_t records = 0;
+    int64_t bytes = 0;
+  };
+  using Condition = bool (ProducerLane::*)() const;
   using Call =
       grpc::ClientReaderWriter<v1::PutRecordsRequest, v1::PutRecordsResponse>;
 
@@ -89,19 +104,25 @@ class ProducerLane {
   void SendUntilBroken(const Endpoint& endpoint, Call& call);
   bool AwaitTurn();
   // Seals what is due meanwhile. False when records have expired.
-  bool AwaitOrExpire(bool (ProducerLane::*holds)() const)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool AwaitOrExpire(Condition holds) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeRequest(v1::PutRecordsRequest& request);
   const Endpoint& Destination() const {
     return client_.endpoints().LeaderOf(home_);
   }
   void FillRequest(Sent& sent, v1::PutRecordsRequest& request);
+  void CountSending(Sent& sent) const;
   void TellSending(const Sent& sent) const;
   void GatherRequest(Sent& sent) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Gather(Strand& strand, Sent& sent) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Records that wait, and nothing has to come before them.
-  size_t Sendable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Backlog Sendable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   size_t RecordsMax() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool HasRoom(const Sent& sent, uint64_t bytes, const Container& next) const
+  bool HasRoom(const Sent& sent, size_t records, uint64_t bytes) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool HasRoom(const Sent& sent, const Container& next) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // What it lacks to be worth a request whatever is under way.
+  Slack Lacking(const Backlog& backlog) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // When what is queued goes, however little it is; never: not before something
   // is answered.
@@ -118,6 +139,9 @@ class ProducerLane {
   void ReadAnswers(Call& call);
   void LearnBatching();
   bool OnAnswer(const v1::PutRecordsResponse& answer);
+  // Of a request of packs, all of which were written.
+  void TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
+                 Outcomes& outcomes);
 
   void SettleOne(Strand& strand, Container& container,
                  const v1::PutRecordsResult& result, Outcomes& outcomes)
@@ -129,17 +153,23 @@ class ProducerLane {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnRefused(Sent sent, const absl::Status& status, Outcomes& outcomes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  static void OnAnswered(const Sent& sent) {
-    for (Strand* const strand : sent.strands) strand->OnAnswered();
-  }
+  static void OnAnswered(const Sent& sent);
   void Repeat(Strand& strand, Container&& container)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Tell(Outcomes& outcomes);
+
+  // For other threads that have changed something: wakes the lane's thread if
+  // it has something to do, now or sooner than it thought.
+  void Stir() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Slack SlackNow() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Nothing waits to be sent.
   bool IsEmpty() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool HasWorkOrEnds() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return aborted_ || closing_ || !IsEmpty();
+  }
+  bool MayHaveMoreUnderWay() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return std::ssize(sent_) < options_.requests_in_flight_max;
   }
   bool MaySendOrEnds() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void SealDue(absl::Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -165,7 +195,12 @@ class ProducerLane {
   std::deque<Sent> sent_ ABSL_GUARDED_BY(mu_);     // In the order of sending.
   // Nothing that is not sent expires before it.
   absl::Time expire_at_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
-  absl::Time wakes_at_ ABSL_GUARDED_BY(mu_);  // The lane's thread, if it waits.
+  // What the lane's thread waits for (null: it does not), and how long at most.
+  // Not by Await, which would ask again after each record that is put.
+  absl::CondVar stirred_;
+  Condition awaited_ ABSL_GUARDED_BY(mu_) = nullptr;
+  absl::Time wakes_at_ ABSL_GUARDED_BY(mu_);
+  Slack slack_ ABSL_GUARDED_BY(mu_);
   bool is_answered_ ABSL_GUARDED_BY(mu_) = false;  // Since the last pause.
   // These are about the call that is open:
   bool broken_ ABSL_GUARDED_BY(mu_) = false;

@@ -45,6 +45,7 @@ void ProducerLane::OnBroken(const absl::Status& status) {
     const bool refused_all = Reason(error) == "NodeStarting";
     bool is_next_first = true;
     for (Sent& sent : unanswered) {
+      sent.Unpack(/*attempts=*/1);
       const bool first = std::exchange(is_next_first, false);
       if (first && failure == Failure::kRefused) {
         OnRefused(std::move(sent), error, outcomes);
@@ -97,6 +98,13 @@ void ProducerLane::OnRefused(Sent sent, const absl::Status& status,
   OnAnswered(sent);
 }
 
+void ProducerLane::OnAnswered(const Sent& sent) {
+  for (Strand* const strand : sent.strands) strand->OnAnswered();
+  for (size_t i = 0; i < sent.packs.size(); ++i) {
+    sent.pack_strands[i]->OnAnswered(sent.packs[i].size().records);
+  }
+}
+
 void ProducerLane::OnUnknown(Strand& strand, Container& container,
                              const absl::Status& status, Outcomes& outcomes) {
   container.last_error = AsOutcomeUnknown(status);
@@ -129,6 +137,7 @@ void ProducerLane::ReadAnswers(Call& call) {
   }
   absl::MutexLock lock(&mu_);
   broken_ = true;
+  Stir();
 }
 
 // The server has told it by now.
@@ -144,30 +153,57 @@ void ProducerLane::LearnBatching() {
 // False when it answers no request of ours, or not as the service does.
 bool ProducerLane::OnAnswer(const v1::PutRecordsResponse& answer) {
   Outcomes outcomes;
+  Sent sent;
   {
     absl::MutexLock lock(&mu_);
     if (sent_.empty() || !sent_.front().records.AreAnsweredBy(answer)) {
       return false;
     }
-    Sent sent = std::move(sent_.front());
+    sent = std::move(sent_.front());
     sent_.pop_front();
     const absl::Time now = absl::Now();
     const absl::Duration took = now - sent.sent_at;
     outcomes.AddRequestTime(took);
+    if (!RequestRecords::AreBatchesWritten(answer)) sent.Unpack(/*attempts=*/1);
     outcomes.Reserve(sent.containers.size());
-    sent.records.ForEach(answer,
-                         [&](uint32_t at, const v1::PutRecordsResult& result)
-                             ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-                               SettleOne(*sent.strands[at], sent.containers[at],
-                                         result, outcomes);
-                             });
+    const auto settle = [&](uint32_t at, const v1::PutRecordsResult& result)
+                            ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+                              SettleOne(*sent.strands[at], sent.containers[at],
+                                        result, outcomes);
+                            };
+    if (sent.packs.empty()) sent.records.ForEach(answer, settle);
     OnAnswered(sent);
-    gathering_.OnAnswer(now, took, sent.containers.size(), Sendable());
+    gathering_.OnAnswer(now, took, sent.count, Sendable().records);
     is_answered_ = true;
     SealHeldUp();
+    Stir();
   }
+  if (!sent.packs.empty()) TellPacks(sent, answer, outcomes);
   Tell(outcomes);
   return true;
+}
+
+void ProducerLane::TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
+                             Outcomes& outcomes) {
+  std::vector<PutCallback*> callbacks;
+  callbacks.reserve(sent.count);
+  for (Pack& pack : sent.packs) {
+    for (Pack::Record& record : pack.records()) {
+      outcomes.CountPut(record.member);
+      outcomes.AddContainer();
+      outcomes.Release(record.member);
+      outcomes.Settle(record.number);
+      callbacks.push_back(&record.member.done);
+    }
+  }
+  outcomes.Report(shared_.counters);
+  sent.records.ForEach(
+      answer, [&](uint32_t at, const v1::PutRecordsResult& result) {
+        PutCallback& done = *callbacks[at];
+        if (done) done(PutOutcome{result.shard_id(), result.sequence_number()});
+      });
+  // What callbacks hold is let go of before Flush returns.
+  sent.packs.clear();
 }
 
 void ProducerLane::SettleOne(Strand& strand, Container& container,

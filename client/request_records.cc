@@ -1,8 +1,8 @@
 #include "client/request_records.h"
 
 #include <algorithm>
+#include <optional>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 
 namespace trireme::client {
@@ -26,7 +26,6 @@ bool AreOutcomes(const Results& results, size_t count) {
 void RequestRecords::Fill(std::span<const Container> containers, bool batched,
                           Compressor* compressor,
                           v1::PutRecordsRequest& request) {
-  absl::flat_hash_map<const ShardMap::Shard*, size_t> by_shard;
   for (uint32_t i = 0; i < containers.size(); ++i) {
     const Container& container = containers[i];
     if (!batched || !container.may_be_batched()) {
@@ -36,17 +35,50 @@ void RequestRecords::Fill(std::span<const Container> containers, bool batched,
       bytes_ += entry->data().size();
       continue;
     }
-    const auto [at, is_new] =
-        by_shard.try_emplace(container.shard(), batches_.size());
-    if (is_new) {
-      batches_.emplace_back();
-      request.set_batches_stream_id(container.shard()->stream_id);
-      request.add_batches()->set_shard_id(container.shard()->id);
-    }
-    batches_[at->second].push_back(i);
-    bytes_ += container.AppendTo(
-        compressor, request.mutable_batches(static_cast<int>(at->second)));
+    AddToBatch(i, container.Batched(), compressor, request);
   }
+}
+
+void RequestRecords::Fill(std::span<const Pack> packs, Compressor* compressor,
+                          v1::PutRecordsRequest& request) {
+  uint32_t position = 0;
+  for (const Pack& pack : packs) {
+    for (const Pack::Record& record : pack.records()) {
+      AddToBatch(position++, pack.Batched(record), compressor, request);
+    }
+  }
+}
+
+void RequestRecords::AddToBatch(uint32_t position, const BatchedRecord& record,
+                                Compressor* compressor,
+                                v1::PutRecordsRequest& request) {
+  const auto [at, is_new] =
+      batch_of_.try_emplace(record.shard, request.batches_size());
+  if (is_new) {
+    batches_.emplace_back();
+    request.set_batches_stream_id(record.shard->stream_id);
+    request.add_batches()->set_shard_id(record.shard->id);
+  }
+  batches_[at->second].push_back(position);
+  std::optional<std::string> compressed;
+  if (compressor != nullptr) compressed = compressor->Compress(record.data);
+  const absl::string_view key = record.partition_key;
+  const absl::string_view data =
+      compressed.has_value() ? absl::string_view(*compressed) : record.data;
+  v1::RecordBatch& batch = *request.mutable_batches(at->second);
+  batch.mutable_partition_keys()->append(key.data(), key.size());
+  batch.add_partition_key_bytes(static_cast<uint32_t>(key.size()));
+  batch.mutable_data()->append(data.data(), data.size());
+  batch.add_data_bytes(static_cast<uint32_t>(data.size()));
+  if (record.number != 0) batch.add_numbers(record.number);
+  bytes_ += data.size();
+}
+
+bool RequestRecords::AreBatchesWritten(const v1::PutRecordsResponse& answer) {
+  return std::none_of(answer.batches().begin(), answer.batches().end(),
+                      [](const v1::RecordBatchResult& result) {
+                        return result.first_sequence_number().empty();
+                      });
 }
 
 bool RequestRecords::AreAnsweredBy(const v1::PutRecordsResponse& answer) const {
@@ -63,16 +95,18 @@ bool RequestRecords::AreAnsweredBy(const v1::PutRecordsResponse& answer) const {
 }
 
 void RequestRecords::Advance(std::string& sequence_number) {
-  int carry = 0;
-  auto step = kStep.rbegin();
-  for (auto digit = sequence_number.rbegin(); digit != sequence_number.rend();
-       ++digit) {
-    const bool is_over = step == kStep.rend();
-    if (is_over && carry == 0) break;
-    const int sum = *digit - '0' + carry + (is_over ? 0 : *step++ - '0');
-    carry = sum >= 10 ? 1 : 0;
-    *digit = static_cast<char>('0' + sum - 10 * carry);
-  }
+  char* const digits = sequence_number.data();
+  size_t left = sequence_number.size();
+  unsigned carry = 0;
+  // Without a branch: nobody can foresee a carry.
+  const auto add = [&](unsigned step) {
+    char& digit = digits[--left];
+    const unsigned sum = digit - '0' + step + carry;
+    carry = (sum + 6) >> 4;
+    digit = static_cast<char>('0' + sum - 10 * carry);
+  };
+  for (size_t i = kStep.size(); i > 0 && left > 0; --i) add(kStep[i - 1] - '0');
+  while (carry != 0 && left > 0) add(0);
 }
 
 }  // namespace trireme::client

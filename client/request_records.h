@@ -10,8 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "client/compression.h"
 #include "client/container.h"
+#include "client/pack.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme::client {
@@ -21,22 +23,30 @@ class RequestRecords {
   // Adds them to the request. `compressor`: null for none.
   void Fill(std::span<const Container> containers, bool batched,
             Compressor* compressor, v1::PutRecordsRequest& request);
+  // The same, in batches; positions are those of the containers they would be.
+  void Fill(std::span<const Pack> packs, Compressor* compressor,
+            v1::PutRecordsRequest& request);
   // Of their data, as it was sent.
   uint64_t bytes() const { return bytes_; }
 
   // The answer says what became of each.
   bool AreAnsweredBy(const v1::PutRecordsResponse& answer) const;
+  // It says of each batch that all of it was written just now.
+  static bool AreBatchesWritten(const v1::PutRecordsResponse& answer);
   // Calls settle(container's position, what became of it) for each, those of a
   // shard in their order.
   template <typename Settle>
   void ForEach(const v1::PutRecordsResponse& answer, Settle settle) const;
 
  private:
+  void AddToBatch(uint32_t position, const BatchedRecord& record,
+                  Compressor* compressor, v1::PutRecordsRequest& request);
   // To the sequence number of the next record of a batch.
   static void Advance(std::string& sequence_number);
 
   std::vector<uint32_t> singles_;               // Those with an entry.
   std::vector<std::vector<uint32_t>> batches_;  // Those of each batch.
+  absl::flat_hash_map<const ShardMap::Shard*, int> batch_of_;
   uint64_t bytes_ = 0;
 };
 

@@ -18,8 +18,47 @@ bool Strand::Add(UserPut& put, const ShardMap::Shard* shard, uint64_t& number) {
     return open_.Add(put, *shard, number, queue_);
   }
   if (shared_.is_numbered() && number == 0) return false;
+  if (Pack::Takes(put.record, shard)) {
+    AddToPack(put, *shard, std::exchange(number, 0));
+    return true;
+  }
+  Unpack();
   queue_.emplace_back(std::move(put), shard).number = std::exchange(number, 0);
   return true;
+}
+
+void Strand::AddToPack(UserPut& put, const ShardMap::Shard& shard,
+                       uint64_t number) {
+  if (packs_.empty() ||
+      !packs_.back().HasRoomFor(put.record, shared_.options)) {
+    packs_.emplace_back(newest_pack_);
+  }
+  packs_.back().Add(put, shard, number);
+  newest_pack_ = packs_.back().size();
+  ++packed_.records;
+  packed_.bytes += put.record.bytes();
+}
+
+void Strand::Unpack() {
+  for (; !packs_.empty(); packs_.pop_front()) {
+    for (Container& container : std::move(packs_.front()).ToContainers()) {
+      queue_.push_back(std::move(container));
+    }
+  }
+  packed_ = {};
+}
+
+void Strand::AddTo(Backlog& backlog) const {
+  if (!MaySend()) return;
+  const Member& oldest = queue_.empty()
+                             ? packs_.front().records().front().member
+                             : queue_.front().members().front();
+  backlog.put_at = std::min(backlog.put_at, oldest.put_at);
+  backlog.records += queue_.size() + packed_.records;
+  backlog.bytes += packed_.records * kEntryFieldBytes + packed_.bytes;
+  if (queue_.empty()) return;
+  backlog.bytes += queue_.size() * queue_.back().EntryBytes();
+  backlog.has_aggregate |= queue_.back().is_aggregate();
 }
 
 void Strand::MoveTo(std::vector<Container>& sent) {
@@ -28,8 +67,17 @@ void Strand::MoveTo(std::vector<Container>& sent) {
   ++unanswered_;
 }
 
-void Strand::OnAnswered() {
-  --unanswered_;
+void Strand::MoveTo(std::vector<Pack>& sent) {
+  const Pack::Size size = packs_.front().size();
+  sent.push_back(std::move(packs_.front()));
+  packs_.pop_front();
+  packed_.records -= size.records;
+  packed_.bytes -= size.bytes;
+  unanswered_ += size.records;
+}
+
+void Strand::OnAnswered(size_t records) {
+  unanswered_ -= records;
   if (failed_.empty()) backoff_.Reset();
 }
 
@@ -111,7 +159,12 @@ std::deque<Container> Strand::Place(Container container, const ShardMap& shards,
 
 absl::Time Strand::GiveUpExpired(absl::Time now, const absl::Status& why,
                                  Outcomes& outcomes) {
+  if (std::any_of(packs_.begin(), packs_.end(),
+                  [now](const Pack& pack) { return pack.expires() <= now; })) {
+    Unpack();
+  }
   absl::Time next = open_.GiveUpExpired(now, outcomes);
+  for (const Pack& pack : packs_) next = std::min(next, pack.expires());
   const auto give_up = [&](auto& containers) {
     std::erase_if(containers, [&](Container& container) {
       return !container.GiveUpExpired(now, why, outcomes);
@@ -127,6 +180,7 @@ absl::Time Strand::GiveUpExpired(absl::Time now, const absl::Status& why,
 
 void Strand::FailAll(const absl::Status& why, Outcomes& outcomes) {
   open_.SealAll(queue_);
+  Unpack();
   Requeue();
   for (Container& container : queue_) {
     Container::Fail(std::move(container), why, outcomes);

@@ -18,10 +18,19 @@
 #include "client/container.h"
 #include "client/open_containers.h"
 #include "client/outcomes.h"
+#include "client/pack.h"
 #include "client/producer_shared.h"
 #include "client/shard_map.h"
 
 namespace trireme::client {
+
+// What waits to be sent.
+struct Backlog {
+  size_t records = 0;
+  uint64_t bytes = 0;                          // Of their entries, about.
+  absl::Time put_at = absl::InfiniteFuture();  // The oldest one.
+  bool has_aggregate = false;
+};
 
 class Strand {
  public:
@@ -34,20 +43,33 @@ class Strand {
   absl::Time seal_at() const { return open_.seal_at(); }
 
   // Nothing waits to be sent, for the first time or again.
-  bool is_empty() const { return queue_.empty() && failed_.empty(); }
+  bool is_empty() const {
+    return queue_.empty() && packs_.empty() && failed_.empty();
+  }
   // Something waits, and nothing has to come before it.
   bool MaySend() const {
-    return !queue_.empty() && failed_.empty() && !IsToBePlaced(queue_.front());
+    return next_container() != nullptr || next_pack() != nullptr;
   }
-  size_t waiting() const { return queue_.size(); }
-  const Container& front() const { return queue_.front(); }
-  const Container& back() const { return queue_.back(); }
-  // The front one, which is sent, goes to the back of `sent`.
+  // Adds what waits, if it may be sent.
+  void AddTo(Backlog& backlog) const;
+  // What may be sent next is one of these; null: it is not.
+  const Container* next_container() const {
+    if (queue_.empty() || !failed_.empty()) return nullptr;
+    return IsToBePlaced(queue_.front()) ? nullptr : &queue_.front();
+  }
+  const Pack* next_pack() const {
+    if (!queue_.empty() || !failed_.empty()) return nullptr;
+    return packs_.empty() ? nullptr : &packs_.front();
+  }
+  // The next one, which is sent, goes to the back of `sent`.
   void MoveTo(std::vector<Container>& sent);
+  void MoveTo(std::vector<Pack>& sent);
+  // What waits in packs goes on in containers.
+  void Unpack();
 
-  // One that was sent is answered, or lost; what failed of its request came
-  // back by Repeat before.
-  void OnAnswered();
+  // So many that were sent are answered, or lost; what failed of their request
+  // came back by Repeat before.
+  void OnAnswered(size_t records = 1);
   // In the order of sending.
   void Repeat(Container container) { failed_.push_back(std::move(container)); }
   // What failed is in front of the queue again.
@@ -74,6 +96,7 @@ class Strand {
   void FailAll(const absl::Status& why, Outcomes& outcomes);
 
  private:
+  void AddToPack(UserPut& put, const ShardMap::Shard& shard, uint64_t number);
   // All that was sent is answered, and what failed is in the queue.
   bool MayPlace() const { return unanswered_ == 0 && failed_.empty(); }
   // By PlaceAll, before it is sent.
@@ -87,6 +110,9 @@ class Strand {
   ProducerShared& shared_;
   OpenContainers open_;
   std::deque<Container> queue_;
+  std::deque<Pack> packs_;  // They come after the queue.
+  Pack::Size packed_;       // All of them.
+  Pack::Size newest_pack_;  // The next one is likely to be as large.
   // To be sent again, oldest first. While there are any, nothing new is sent.
   std::vector<Container> failed_;
   size_t unanswered_ = 0;

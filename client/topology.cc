@@ -48,16 +48,18 @@ std::shared_ptr<const ShardMap> Topology::LearnShards(absl::string_view stream,
   // Gone when it was forgotten meanwhile.
   if (const auto known = streams_.find(stream); known != streams_.end()) {
     known->second = {shards, now + kShardsPeriod};
+    ++changes_;
   }
   return shards;
 }
 
-bool Topology::IsDue(absl::string_view stream, absl::Time now,
-                     const ShardMap* have) const {
+absl::Time Topology::DueAt(absl::string_view stream,
+                           const ShardMap* have) const {
   absl::MutexLock lock(&mu_);
   const auto known = streams_.find(stream);
-  return known == streams_.end() || now >= known->second.ask_at ||
-         known->second.shards.get() != have;
+  return known == streams_.end() || known->second.shards.get() != have
+             ? absl::InfinitePast()
+             : known->second.ask_at;
 }
 
 bool Topology::Add(absl::string_view stream, absl::Time now) {
@@ -70,6 +72,7 @@ bool Topology::Add(absl::string_view stream, absl::Time now) {
 void Topology::Forget(absl::string_view stream) {
   absl::MutexLock lock(&mu_);
   streams_.erase(stream);
+  ++changes_;
 }
 
 std::optional<uint32_t> Topology::GroupOfQueue(absl::string_view queue,
@@ -111,6 +114,7 @@ Topology::Stream& Topology::Entry(absl::string_view stream, absl::Time now) {
                                     [](const auto& a, const auto& b) {
                                       return a.second.ask_at < b.second.ask_at;
                                     }));
+    ++changes_;
   }
   Stream& added = streams_[stream];
   added.ask_at = now;

@@ -7,7 +7,9 @@
 #ifndef TRIREME_CLIENT_TOPOLOGY_H_
 #define TRIREME_CLIENT_TOPOLOGY_H_
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -55,7 +57,12 @@ class Topology {
   // The next ShardsOf would ask for shards, or tell others than `have` (null:
   // none).
   bool IsDue(absl::string_view stream, absl::Time now,
-             const ShardMap* have) const;
+             const ShardMap* have) const {
+    return now >= DueAt(stream, have);
+  }
+  // From when on that is so. It does not come sooner while changes() stays.
+  absl::Time DueAt(absl::string_view stream, const ShardMap* have) const;
+  uint64_t changes() const { return changes_; }
   // Takes note that the stream is put to; true for the first time.
   bool Add(absl::string_view stream, absl::Time now);
   // The stream was not found: its shards are asked for when it is put to again.
@@ -81,6 +88,7 @@ class Topology {
   const Source source_;
 
   mutable absl::Mutex mu_;
+  std::atomic<uint64_t> changes_ = 0;  // Changed under mu_.
   absl::flat_hash_map<std::string, Stream> streams_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<std::string, uint32_t> queues_ ABSL_GUARDED_BY(mu_);
   absl::Time leaders_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();

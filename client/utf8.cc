@@ -30,7 +30,8 @@ size_t Utf8CharacterBytes(absl::string_view text, size_t i) {
 
 bool IsUtf8(absl::string_view text) {
   for (size_t i = 0; i < text.size();) {
-    const size_t bytes = Utf8CharacterBytes(text, i);
+    const bool is_ascii = static_cast<unsigned char>(text[i]) < 0x80;
+    const size_t bytes = is_ascii ? 1 : Utf8CharacterBytes(text, i);
     if (bytes == 0) return false;
     i += bytes;
   }

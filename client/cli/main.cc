@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "client/cli/app.h"
@@ -69,6 +70,8 @@ class SignalThread {
 };
 
 int Main(int argc, char** argv) {
+  // Debian's Abseil would look for cycles at each lock (docs/producers.md).
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   client::Cancellation interrupt;
   SignalThread signals(interrupt);
   Console console{std::cin, std::cout, std::cerr, isatty(STDOUT_FILENO) == 1,

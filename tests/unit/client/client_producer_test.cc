@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "client/error.h"
+#include "client/pack.h"
 #include "client/producer.h"
 #include "tests/unit/client/fake_client_test.h"
 
@@ -78,6 +79,21 @@ TEST_F(ProducerTest, RecordsGoInBatchesWhereTheServerTakesThem) {
   EXPECT_TRUE(PutAll(Options(), 2000, 7).empty());
   EXPECT_GT(fake_.batched_records(), 1000);
   ExpectEachOnceInOrder(2000, 7);
+}
+
+TEST_F(ProducerTest, RecordsInPacksAndLargerOnesKeepTheirOrder) {
+  fake_.BreakPutStreamAt(2, /*written=*/true);
+  Producer producer(*client_, {.stream_name = "s"});
+  for (int i = 0; i < 3000; ++i) {
+    std::string data = absl::StrCat(i);
+    if (i % 401 == 400) data.resize(Pack::kRecordBytesMax + 1, ' ');
+    ASSERT_TRUE(producer.Put({absl::StrCat("key", i % 3), data}, nullptr).ok());
+    if (i % 1000 == 0) producer.Flush();
+  }
+  producer.Close();
+  ExpectEachOnceInOrder(3000, 3);
+  EXPECT_EQ(producer.metrics().user_records_put, 3000u);
+  EXPECT_GT(producer.metrics().retries, 0u);
 }
 
 TEST_F(ProducerTest, AnOlderServerGetsAnEntryForEachRecord) {

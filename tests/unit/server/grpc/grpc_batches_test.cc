@@ -95,6 +95,11 @@ TEST_F(BatchesTest, RecordsOfAProducerStandWhereItIsTold) {
   producer.Close();
   EXPECT_EQ(told.size(), 5'000u);
   EXPECT_EQ(told, Places(3));
+  const client::ProducerMetrics metrics = producer.metrics();
+  EXPECT_EQ(metrics.user_records_put, 5'000u);
+  EXPECT_EQ(metrics.container_records_put, 5'000u);
+  EXPECT_EQ(metrics.buffering_time.count, 5'000u);
+  EXPECT_EQ(metrics.pending_bytes, 0u);
 }
 
 TEST_F(BatchesTest, RecordsOfAClosedShardGoWhereTheirKeysBelong) {
