@@ -32,6 +32,7 @@ add_library(trireme_replication STATIC
   formation.cc
   fair_room.cc
   forwarding.cc
+  frame_writer.cc
   group_loop.cc
   group_loop_cells.cc
   group_loop_limits.cc

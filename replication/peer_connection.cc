@@ -92,14 +92,14 @@ class PeerConnection::Stream
     return true;
   }
 
-  // Sends message(). False: it is on its way, and OnWriteDone of the connection
-  // is called when the next one may follow.
-  bool Write() {
-    if (link_ != nullptr) return IsSent(link_->Send(message_));
+  // False: it is on its way, and OnWriteDone of the connection is called when
+  // the next one may follow.
+  bool Write(Envelope envelope) {
+    if (link_ != nullptr) return IsSent(link_->Send(std::move(envelope)));
+    message_ = EncodeEnvelope(envelope);
     StartWrite(&message_);
     return false;
   }
-  v1::Envelope* message() { return &message_; }
   void Cancel() { context_.TryCancel(); }
 
   // The connecting thread.
@@ -332,8 +332,7 @@ bool PeerConnection::Send(Envelope envelope) {
 
 void PeerConnection::MaybeWrite(Stream* stream) {
   while (!writing_ && connected_ && !queue_.empty()) {
-    *stream->message() = EncodeEnvelope(TakeQueued());
-    writing_ = !stream->Write();
+    writing_ = !stream->Write(TakeQueued());
   }
 }
 

@@ -21,7 +21,6 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "storage/base/check.h"
-#include "storage/base/fixed_ints.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -112,8 +111,8 @@ std::string NewKey() {
   return absl::BytesToHexString({random.data(), random.size()});
 }
 
-// Of a buffer, for the next messages.
-constexpr size_t kKeptBytes = 8 << 20;
+// Of a frame, in one system call.
+constexpr size_t kPiecesMax = 256;
 
 }  // namespace
 
@@ -134,29 +133,25 @@ absl::StatusOr<std::unique_ptr<LinkSender>> LinkSender::Connect(
 
 LinkSender::~LinkSender() { ::close(socket_); }
 
-LinkSender::Sent LinkSender::Send(const v1::Envelope& message) {
-  const size_t bytes = message.ByteSizeLong();
-  CHECK(bytes <= FrameReader::kFrameBytesMax, "an envelope is too large");
-  end_ = FrameReader::kHeaderBytes + bytes;
-  // What a much larger message has needed is given back.
-  if (buffer_bytes_ > kKeptBytes && end_ < buffer_bytes_ / 4) buffer_bytes_ = 0;
-  if (end_ > buffer_bytes_) {
-    buffer_bytes_ = std::max(end_, buffer_bytes_ * 2);
-    buffer_ = std::make_unique_for_overwrite<char[]>(buffer_bytes_);
-  }
-  StoreLittle(static_cast<uint32_t>(bytes), buffer_.get());
-  message.SerializeWithCachedSizesToArray(
-      reinterpret_cast<uint8_t*>(buffer_.get() + FrameReader::kHeaderBytes));
-  begin_ = 0;
+LinkSender::Sent LinkSender::Send(Envelope envelope) {
+  frame_.Begin(std::move(envelope));
   return SendRest();
 }
 
 LinkSender::Sent LinkSender::SendRest() {
-  while (begin_ < end_) {
-    const ssize_t sent = ::send(socket_, buffer_.get() + begin_, end_ - begin_,
-                                MSG_NOSIGNAL | MSG_DONTWAIT);
+  std::array<iovec, kPiecesMax> vectors;
+  while (!frame_.rest().empty()) {
+    msghdr message = {};
+    message.msg_iov = vectors.data();
+    message.msg_iovlen = std::min(frame_.rest().size(), vectors.size());
+    for (size_t i = 0; i < message.msg_iovlen; ++i) {
+      const absl::string_view piece = frame_.rest()[i];
+      vectors[i] = {const_cast<char*>(piece.data()), piece.size()};
+    }
+    const ssize_t sent =
+        ::sendmsg(socket_, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent >= 0) {
-      begin_ += static_cast<size_t>(sent);
+      frame_.Sent(static_cast<size_t>(sent));
     } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
       return Sent::kPart;
     } else if (errno != EINTR) {

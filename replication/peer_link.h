@@ -22,6 +22,7 @@
 #include "absl/synchronization/mutex.h"
 #include "replication/crew.h"
 #include "replication/frame_reader.h"
+#include "replication/frame_writer.h"
 #include "trireme/v1/replication.pb.h"
 
 namespace trireme {
@@ -46,7 +47,7 @@ class LinkSender {
   // After kPart the connection takes no more now: SendRest goes on, until all
   // is sent, before the next message.
   enum class Sent { kAll, kPart, kBroken };
-  Sent Send(const v1::Envelope& message);
+  Sent Send(Envelope envelope);
   Sent SendRest();
 
   int socket() const { return socket_; }
@@ -55,10 +56,7 @@ class LinkSender {
   explicit LinkSender(int socket) : socket_(socket) {}
 
   const int socket_;
-  std::unique_ptr<char[]> buffer_;  // The message being sent.
-  size_t buffer_bytes_ = 0;
-  size_t begin_ = 0;  // What is left of it.
-  size_t end_ = 0;
+  FrameWriter frame_;
 };
 
 // The ends that receive, of all peers. Thread-safe.

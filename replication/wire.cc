@@ -70,7 +70,6 @@ void EncodeMessage(const raft::Message& message, v1::GroupMessage* wire) {
     encoded->set_term(entry.term);
     encoded->set_type(static_cast<uint32_t>(entry.type));
     encoded->set_payload_crc(entry.payload_crc);
-    if (entry.payload != nullptr) encoded->set_payload(*entry.payload);
   }
 }
 
@@ -143,7 +142,6 @@ void EncodeProposal(const ForwardedProposal& proposal,
     encoded->set_stream(put.shard.stream.value());
     encoded->set_shard(put.shard.shard.value());
     encoded->set_record_count(put.record_count);
-    encoded->set_batch(put.batch);
     if (put.stamp != nullptr) EncodeStamp(*put.stamp, encoded->mutable_stamp());
   }
   for (const RateCharge& charge : proposal.body->charges) {
@@ -386,6 +384,25 @@ NodeReport DecodeReport(const v1::NodeReport& wire) {
 
 v1::Envelope EncodeEnvelope(const Envelope& envelope) {
   v1::Envelope wire;
+  EncodeWithoutRecords(envelope, wire);
+  for (int i = 0; i < wire.messages_size(); ++i) {
+    auto encoded = wire.mutable_messages(i)->mutable_entries()->begin();
+    for (const raft::Entry& entry : envelope.messages[i].second.entries) {
+      if (entry.payload != nullptr) encoded->set_payload(*entry.payload);
+      ++encoded;
+    }
+  }
+  for (int i = 0; i < wire.proposals_size(); ++i) {
+    auto encoded = wire.mutable_proposals(i)->mutable_puts()->begin();
+    for (const PutBatch& put : envelope.proposals[i].body->puts) {
+      (encoded++)->set_batch(put.batch);
+    }
+  }
+  return wire;
+}
+
+void EncodeWithoutRecords(const Envelope& envelope, v1::Envelope& wire) {
+  wire.Clear();
   wire.set_from(envelope.from.value());
   wire.set_incarnation(envelope.incarnation);
   if (envelope.sent_at != absl::InfinitePast()) {
@@ -420,7 +437,6 @@ v1::Envelope EncodeEnvelope(const Envelope& envelope) {
   if (envelope.report != nullptr) {
     EncodeReport(*envelope.report, wire.mutable_report());
   }
-  return wire;
 }
 
 absl::StatusOr<Envelope> DecodeEnvelope(v1::Envelope& wire) {

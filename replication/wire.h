@@ -11,6 +11,9 @@
 namespace trireme {
 
 v1::Envelope EncodeEnvelope(const Envelope& envelope);
+// The same without the payloads of entries and the batches of puts, in the
+// place of what `wire` had.
+void EncodeWithoutRecords(const Envelope& envelope, v1::Envelope& wire);
 // Takes the bytes out of `wire`. InvalidArgument for types, sizes and batches
 // that no peer of ours sends; payload checksums are verified here, so that a
 // flipped bit never reaches the log.

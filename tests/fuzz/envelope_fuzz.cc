@@ -7,6 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_join.h"
+#include "replication/frame_reader.h"
+#include "replication/frame_writer.h"
 #include "replication/wire.h"
 #include "storage/base/check.h"
 #include "storage/base/crc32c.h"
@@ -91,6 +94,11 @@ void Run(Input input) {
   const absl::StatusOr<Envelope> again = DecodeEnvelope(sent_on);
   CHECK(again.ok(), again.status().ToString());
   CHECK(EncodeEnvelope(*again).SerializeAsString() == bytes);
+  FrameWriter frame;
+  frame.Begin(*taken);
+  CHECK(wire.ParseFromString(
+      absl::StrJoin(frame.rest(), "").substr(FrameReader::kHeaderBytes)));
+  CHECK(wire.SerializeAsString() == bytes);
 }
 
 }  // namespace

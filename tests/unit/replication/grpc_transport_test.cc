@@ -354,8 +354,8 @@ class GrpcTransportLinkTest : public GrpcTransportTest {
 TEST_F(GrpcTransportLinkTest, ALinkBringsEnvelopesAndItsEndIsTheStreams) {
   auto link = Link(key_);
   ASSERT_TRUE(link.ok()) << link.status();
-  EXPECT_EQ((*link)->Send(EncodeEnvelope(Numbered(0))), LinkSender::Sent::kAll);
-  EXPECT_EQ((*link)->Send(EncodeEnvelope(Numbered(1))), LinkSender::Sent::kAll);
+  EXPECT_EQ((*link)->Send(Numbered(0)), LinkSender::Sent::kAll);
+  EXPECT_EQ((*link)->Send(Numbered(1)), LinkSender::Sent::kAll);
   EXPECT_EQ(nodes_[2].receiver->AwaitNumbers(2), UpTo(2));
   link->reset();
   EXPECT_TRUE(EndOfStream().ok());
@@ -372,8 +372,7 @@ TEST_F(GrpcTransportLinkTest, AKeyIsGoodForOneLinkOfItsStream) {
   EndOfStream();
   // The first one goes on for nobody: its peer has ended it.
   const absl::Time deadline = absl::Now() + kPatience;
-  while ((*link)->Send(EncodeEnvelope(Numbered(0))) !=
-         LinkSender::Sent::kBroken) {
+  while ((*link)->Send(Numbered(0)) != LinkSender::Sent::kBroken) {
     ASSERT_LT(absl::Now(), deadline);
   }
   EXPECT_TRUE(absl::IsUnavailable(Link(key_).status()));
@@ -382,8 +381,8 @@ TEST_F(GrpcTransportLinkTest, AKeyIsGoodForOneLinkOfItsStream) {
 TEST_F(GrpcTransportLinkTest, AMalformedEnvelopeEndsLinkAndStream) {
   const auto link = Link(key_);
   ASSERT_TRUE(link.ok()) << link.status();
-  v1::Envelope envelope = EncodeEnvelope(Numbered(0));
-  envelope.add_messages()->set_type(99);
+  Envelope envelope = Numbered(0);
+  envelope.messages.emplace_back().second.type = raft::MessageType(99);
   (*link)->Send(envelope);
   EXPECT_EQ(EndOfStream().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_EQ(nodes_[2].receiver->envelopes(), 0u);

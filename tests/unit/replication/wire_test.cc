@@ -7,6 +7,8 @@
 
 #include "google/protobuf/util/message_differencer.h"
 #include "gtest/gtest.h"
+#include "replication/frame_reader.h"
+#include "replication/frame_writer.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
@@ -165,6 +167,38 @@ TEST(WireTest, EveryFieldOfAnEnvelopeComesThrough) {
   differencer.ReportDifferencesToString(&difference);
   EXPECT_TRUE(differencer.Compare(sent, EncodeEnvelope(*decoded)))
       << difference;
+}
+
+// What arrives when a connection takes so many bytes at a time.
+v1::Envelope ThroughFrame(FrameWriter& writer, v1::Envelope wire, size_t step) {
+  writer.Begin(*DecodeEnvelope(wire));
+  std::string frame;
+  while (!writer.rest().empty()) {
+    std::string taken;
+    for (const absl::string_view piece : writer.rest()) {
+      taken += std::string(piece.substr(0, step - taken.size()));
+    }
+    writer.Sent(taken.size());
+    frame += taken;
+  }
+  const std::string message = frame.substr(FrameReader::kHeaderBytes);
+  EXPECT_EQ(LoadLittle<uint32_t>(frame.data()), message.size());
+  EXPECT_TRUE(wire.ParseFromString(message));
+  return wire;
+}
+
+TEST(WireTest, AFrameInPiecesIsTheSameEnvelope) {
+  v1::Envelope large = FullEnvelope();
+  SetRecords(2'000, large.mutable_proposals(0)->mutable_puts(1));
+  large.mutable_messages(0)->add_entries()->set_term(7);  // Without payload.
+  large.mutable_outcomes(0)->set_reply(std::string(300'000, 'r'));
+  FrameWriter writer;
+  for (const size_t step : {7, 100, 1'000'000}) {
+    for (const v1::Envelope& sent : {large, FullEnvelope(), v1::Envelope()}) {
+      EXPECT_TRUE(
+          MessageDifferencer::Equals(sent, ThroughFrame(writer, sent, step)));
+    }
+  }
 }
 
 TEST(WireTest, EveryFieldOfAnIdentityComesThrough) {
