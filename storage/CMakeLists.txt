@@ -29,7 +29,9 @@ add_library(trireme_storage STATIC
   log/segment_log.cc
   log/segment_scan.cc
   # State that committed entries build.
+  store/held_rows.cc
   store/keys.cc
+  store/rocksdb_options.cc
   store/space_reserve.cc
   store/store.cc
   store/store_files.cc
@@ -37,6 +39,7 @@ add_library(trireme_storage STATIC
   shards/block.cc
   shards/retention.cc
   shards/time_partitions.cc
+  shards/written_numbers.cc
   shards/partition_table.cc
   shards/shard_table.cc
   shards/shard_cursor.cc

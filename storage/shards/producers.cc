@@ -1,6 +1,7 @@
 #include "storage/shards/producers.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -73,8 +74,7 @@ class Producers::BatchDecider {
       decision.rows.push_back(
           {batch_.shard, {place_.index, ordinal}, std::move(made.row)});
     }
-    decision.batch.written = batch_;
-    decision.batch.written.stamped.clear();
+    decision.batch.written = {batch_.shard, batch_.record_count, batch_.batch};
     if (written_ == batch_.record_count) return decision;
     decision.batch.rebuilt = MakePayload(KeepWritten(batch_.batch, fates_));
     decision.batch.written.record_count = written_;
@@ -136,7 +136,23 @@ class Producers::BatchDecider {
         stamp.epoch > row.epoch || stamp.oldest_number > row.oldest_number;
     row.epoch = stamp.epoch;
     row.oldest_number = std::max(row.oldest_number, stamp.oldest_number);
+    if (row.records.empty()) row.records.reserve(stamp.numbers.size());
+    if (AreAllNew(stamp.numbers, made) && !IsFull(made)) {
+      for (const uint64_t number : stamp.numbers) WriteNumber(number, made);
+      return;
+    }
     for (const uint64_t number : stamp.numbers) AddNumber(stamp, number, made);
+  }
+
+  // As nearly always, each is above all before it: none has to be looked for.
+  static bool AreAllNew(const std::vector<uint64_t>& numbers,
+                        const NewRow& made) {
+    const uint64_t known =
+        made.known == nullptr ? 0 : made.known->numbers.highest();
+    return !numbers.empty() && numbers.front() >= made.row.oldest_number &&
+           numbers.front() > std::max(known, made.highest) &&
+           std::adjacent_find(numbers.begin(), numbers.end(),
+                              std::greater_equal()) == numbers.end();
   }
 
   void AddNumber(const ProducerStamp& stamp, uint64_t number, NewRow& made) {
@@ -152,6 +168,10 @@ class Producers::BatchDecider {
       Skip({Full(batch_.shard, *shard_), {}, false});
       return;
     }
+    WriteNumber(number, made);
+  }
+
+  void WriteNumber(uint64_t number, NewRow& made) {
     made.is_news = true;
     made.highest = std::max(made.highest, number);
     made.row.records.push_back({number, written_});
@@ -160,13 +180,9 @@ class Producers::BatchDecider {
 
   std::optional<SequenceNumber> FindWritten(NewRow& made,
                                             uint64_t number) const {
-    if (made.known != nullptr && !made.known->numbers.empty() &&
-        number <= made.known->numbers.rbegin()->first) {
-      const auto found = made.known->numbers.find(number);
-      if (found != made.known->numbers.end()) {
-        return made.known->rows.at(found->second.row)
-            .NumberAt(found->second.position);
-      }
+    if (made.known != nullptr) {
+      if (const auto* const place = made.known->numbers.Find(number))
+        return made.known->rows.at(place->row).NumberAt(place->position);
     }
     if (number > made.highest) return std::nullopt;
     for (size_t i = made.positions.size(); i < made.row.records.size(); ++i) {
@@ -258,16 +274,10 @@ void Producers::Restore(PlacedProducerRow placed) {
     shard.by_newest_row.erase(producer.rows.rbegin()->first);
   producer.epoch = std::max(producer.epoch, row.epoch);
   producer.oldest_number = std::max(producer.oldest_number, row.oldest_number);
-  Row& held = producer.rows[placed.id];
-  held = {row.stamp_ms, row.shard, row.shard_created_s, row.index, 0};
-  for (const NumberedRecord& record : row.records) {
-    const size_t before = producer.numbers.size();
-    producer.numbers.try_emplace(producer.numbers.end(), record.number,
-                                 Place{placed.id, record.position});
-    if (producer.numbers.size() == before) continue;
-    ++held.live;
-    ++shard.numbers;
-  }
+  const size_t added = producer.numbers.Add(placed.id, row.records);
+  producer.rows[placed.id] = {row.stamp_ms, row.shard, row.shard_created_s,
+                              row.index, added};
+  shard.numbers += added;
   Trim(placed.shard, shard, producer);
   shard.by_newest_row.emplace(placed.id, std::move(row.producer));
 }
@@ -283,18 +293,17 @@ void Producers::Trim(ShardKey key, Shard& shard, Producer& producer) {
   // The one that was newest before stood for the producer without numbers too.
   if (producer.rows.size() > 1) bury_if_dead(std::prev(producer.rows.end(), 2));
   // Numbers of one row mostly stand side by side.
-  const auto settled_end = producer.numbers.lower_bound(producer.oldest_number);
-  for (auto settled = producer.numbers.begin(); settled != settled_end;) {
-    const ProducerRowId id = settled->second.row;
+  const auto settled = producer.numbers.Below(producer.oldest_number);
+  for (auto place = settled.begin(); place != settled.end();) {
+    const ProducerRowId id = place->row;
     size_t count = 0;
-    for (; settled != settled_end && settled->second.row == id; ++settled)
-      ++count;
+    for (; place != settled.end() && place->row == id; ++place) ++count;
     const auto row = producer.rows.find(id);
     row->second.live -= count;
     shard.numbers -= count;
     bury_if_dead(row);
   }
-  producer.numbers.erase(producer.numbers.begin(), settled_end);
+  producer.numbers.ForgetLowest(settled.size());
 }
 
 void Producers::Evict(ShardKey key, Shard& shard, int64_t now_ms) {

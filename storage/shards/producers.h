@@ -20,6 +20,7 @@
 #include "storage/base/ids.h"
 #include "storage/shards/applied_batch.h"
 #include "storage/shards/producer_row.h"
+#include "storage/shards/written_numbers.h"
 
 namespace trireme {
 
@@ -68,13 +69,6 @@ class Producers {
   friend bool operator==(const Producers&, const Producers&) = default;
 
  private:
-  // Where a number's record stands: in a row of its producer.
-  struct Place {
-    ProducerRowId row;
-    uint32_t position = 0;
-
-    friend bool operator==(const Place&, const Place&) = default;
-  };
   struct Row {
     int64_t stamp_ms = 0;
     ShardIndex shard;
@@ -89,7 +83,7 @@ class Producers {
     uint64_t epoch = 0;
     uint64_t oldest_number = 0;
     absl::btree_map<ProducerRowId, Row> rows;  // Never empty.
-    absl::btree_map<uint64_t, Place> numbers;  // From oldest_number on.
+    WrittenNumbers numbers;                    // From oldest_number on.
 
     friend bool operator==(const Producer&, const Producer&) = default;
   };

@@ -10,9 +10,11 @@ namespace trireme {
 void StateMachine::PutProducers(GroupId group,
                                 std::vector<PlacedProducerRow> rows) {
   for (PlacedProducerRow& row : rows) {
-    batch_.Put(*store_->tables(),
-               ProducerKey({group, row.shard, row.id}).view(),
-               EncodeProducerRow(row.row));
+    // Its id is of the entry that is being applied, or the group's rows have
+    // just gone.
+    batch_.PutNew(*store_->tables(),
+                  ProducerKey({group, row.shard, row.id}).view(),
+                  EncodeProducerRow(row.row));
     put_producers_.push_back(std::move(row));
   }
 }

@@ -1,18 +1,13 @@
 #include "storage/store/store.h"
 
 #include <fcntl.h>
-#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/options.h>
-#include <rocksdb/slice_transform.h>
-#include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <filesystem>
-#include <limits>
 #include <system_error>
 #include <utility>
 
@@ -21,15 +16,11 @@
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "storage/store/keys.h"
+#include "storage/store/rocksdb_options.h"
 #include "storage/store/store_files.h"
-#include "storage/store/store_log.h"
 
 namespace trireme {
 namespace {
-
-// Files, or levels, of a long partition that a read has to merge.
-constexpr int kSortedRunsMax = 16;
 
 rocksdb::Slice ToSlice(absl::string_view bytes) {
   return rocksdb::Slice(bytes.data(), bytes.size());
@@ -52,123 +43,6 @@ absl::Status Damaged(const std::string& directory, absl::string_view what) {
       "state from its peers"));
 }
 
-// Which rows are written one behind the other, or again and again: RocksDB then
-// looks for a new one's place beside the last one's, not through all that it
-// has in memory, which takes a third of the time of a small entry.
-class Neighbours : public rocksdb::SliceTransform {
- public:
-  const char* Name() const override { return "trireme.Neighbours"; }
-  bool InDomain(const rocksdb::Slice& key) const override {
-    switch (static_cast<KeyKind>(key[0])) {
-      case KeyKind::kGroup:
-      case KeyKind::kShardState:
-      case KeyKind::kProducer:
-      case KeyKind::kBlock:
-        return true;
-      default:
-        return false;
-    }
-  }
-  rocksdb::Slice Transform(const rocksdb::Slice& key) const override {
-    return {key.data(), std::min(key.size(), shard_key_bytes_)};
-  }
-
- private:
-  // Of the kind, the group, the stream and the shard.
-  const size_t shard_key_bytes_ = ShardStateKey({}).view().size();
-};
-
-using TableFactoryRef = std::shared_ptr<rocksdb::TableFactory>;
-
-TableFactoryRef MakeTableFactory(const StoreOptions& options) {
-  rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(options.cache_bytes);
-  table.cache_index_and_filter_blocks = options.cache_holds_indexes;
-  // Our blocks are as large as an entry's share of a shard, often 64 KiB: a
-  // RocksDB block holds one of them, or many small ones.
-  table.block_size = 32 << 10;
-  // An open partition has a file for each flush. With first keys in the index
-  // a reader touches only the blocks it returns, not one in each file.
-  table.index_type = rocksdb::BlockBasedTableOptions::kBinarySearchWithFirstKey;
-  table.format_version = 5;
-  table.checksum = rocksdb::kXXH3;
-  return std::shared_ptr<rocksdb::TableFactory>(
-      rocksdb::NewBlockBasedTableFactory(table));
-}
-
-// What tables and partitions have in common.
-rocksdb::ColumnFamilyOptions CommonOptions(
-    uint64_t write_buffer_bytes, const TableFactoryRef& tables) {
-  rocksdb::ColumnFamilyOptions options;
-  options.write_buffer_size = write_buffer_bytes;
-  options.memtable_insert_with_hint_prefix_extractor =
-      std::make_shared<Neighbours>();
-  // One being filled, one being flushed; a third would only hide a disk that
-  // is too slow until memory is gone.
-  options.max_write_buffer_number = 2;
-  options.table_factory = tables;
-  // Producers that care compress or aggregate records themselves, and the
-  // processor is what a node runs out of first, not the disk.
-  options.compression = rocksdb::kNoCompression;
-  return options;
-}
-
-rocksdb::ColumnFamilyOptions TablesOptions(
-    uint64_t write_buffer_bytes, const TableFactoryRef& tables) {
-  rocksdb::ColumnFamilyOptions options =
-      CommonOptions(write_buffer_bytes, tables);
-  options.target_file_size_base = 8 << 20;
-  // Each flush adds a small file here. A late compaction must not stall the
-  // records' path, which writes in the same batches.
-  options.level0_slowdown_writes_trigger = 200;
-  options.level0_stop_writes_trigger = 400;
-  return options;
-}
-
-rocksdb::ColumnFamilyOptions PartitionOptions(
-    uint64_t write_buffer_bytes, const TableFactoryRef& tables) {
-  rocksdb::ColumnFamilyOptions options =
-      CommonOptions(write_buffer_bytes, tables);
-  // Records are written once and dropped with their partition
-  // (docs/design.md#records-in-partitions-of-time).
-  options.disable_auto_compactions = true;
-  options.level0_file_num_compaction_trigger = 1 << 30;
-  options.level0_slowdown_writes_trigger = 1 << 30;
-  options.level0_stop_writes_trigger = 1 << 30;
-  options.soft_pending_compaction_bytes_limit = 0;
-  options.hard_pending_compaction_bytes_limit = 0;
-  return options;
-}
-
-// For partitions that are open for hours or days: with a file for each flush a
-// read would touch thousands. Runs of about the same size are merged, many at a
-// time, so that a record is rewritten a few times at most.
-rocksdb::ColumnFamilyOptions LongPartitionOptions(
-    uint64_t write_buffer_bytes, const TableFactoryRef& tables) {
-  rocksdb::ColumnFamilyOptions options =
-      PartitionOptions(write_buffer_bytes, tables);
-  options.disable_auto_compactions = false;
-  options.compaction_style = rocksdb::kCompactionStyleUniversal;
-  options.level0_file_num_compaction_trigger = kSortedRunsMax;
-  options.compaction_options_universal.min_merge_width = kSortedRunsMax / 2;
-  // Nothing is ever written twice, so there is no dead space to win.
-  options.compaction_options_universal.max_size_amplification_percent =
-      std::numeric_limits<unsigned>::max();
-  options.compaction_options_universal.allow_trivial_move = true;
-  return options;
-}
-
-rocksdb::ColumnFamilyOptions FamilyOptions(
-    const std::string& name, uint64_t write_buffer_bytes,
-    const TableFactoryRef& tables) {
-  if (name == rocksdb::kDefaultColumnFamilyName)
-    return TablesOptions(write_buffer_bytes, tables);
-  const std::optional<PartitionId> partition = ParsePartitionName(name);
-  return partition && partition->retention != RetentionClass::kDay
-             ? LongPartitionOptions(write_buffer_bytes, tables)
-             : PartitionOptions(write_buffer_bytes, tables);
-}
-
 // How often to look whether a flush has come to wait for space.
 constexpr absl::Duration kLookAgainPeriod = absl::Milliseconds(100);
 
@@ -182,39 +56,9 @@ bool CanWriteDirectly(const std::string& directory) {
   return true;
 }
 
-rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io) {
-  rocksdb::DBOptions options;
-  options.env = env;
-  options.info_log = std::make_shared<StoreLog>();
-  // A write that failed is not tried again behind our back
-  // (docs/replication.md#when-the-disk-fails).
-  options.max_bgerror_resume_count = 0;
-  options.create_if_missing = true;
-  // They are not kept in files (store_files.cc), which newer versions of
-  // RocksDB take for an error unless told.
-  options.fail_if_options_file_error = false;
-  // Applied positions and the data below them reach the disk in one step.
-  options.atomic_flush = true;
-  // Whoever closes in order calls Flush() first; a destructor must not block.
-  options.avoid_flush_during_shutdown = true;
-  options.max_background_flushes = 2;
-  options.max_background_compactions = 1;
-  // Around the page cache where the file system can: copying into it took
-  // three times the processor of all else, and its write-back holds up the
-  // segment log's fsync. Readers at the tip have memtables and tail buffers.
-  options.use_direct_io_for_flush_and_compaction = direct_io;
-  // Without it, at least write while a flush runs, not all at its end.
-  options.bytes_per_sync = 1 << 20;
-  // What a flush hands to the disk at a time the segment log's fsync waits for.
-  options.writable_file_max_buffer_size = 64 << 10;
-  options.max_open_files = 256;
-  options.max_manifest_file_size = 16 << 20;
-  options.skip_stats_update_on_db_open = true;
-  options.allow_concurrent_memtable_write = false;  // There is one writer.
-  options.enable_write_thread_adaptive_yield = false;
-  options.stats_dump_period_sec = 0;
-  options.stats_persist_period_sec = 0;
-  return options;
+// Generous: with the nodes of the skip list, hints, and what arenas waste.
+uint64_t MemtableBytesMax(const rocksdb::WriteBatch& batch) {
+  return 2 * batch.GetDataSize() + uint64_t{1024} * batch.Count();
 }
 
 absl::Status NoSpaceTo(absl::string_view change, absl::string_view directory) {
@@ -265,13 +109,22 @@ Store::Batch::~Batch() = default;
 
 void Store::Batch::Put(const Family& family, absl::string_view key,
                        absl::string_view value) {
+  if (MayWait(family, key))
+    return AddWaiting({std::string(key), std::string(value)});
   const rocksdb::Status status =
       batch_->Put(family.handle_, ToSlice(key), ToSlice(value));
   CHECK(status.ok(), status.ToString());
 }
 
+void Store::Batch::PutNew(const Family& family, absl::string_view key,
+                          std::string value) {
+  if (!MayWait(family, key)) return Put(family, key, value);
+  AddWaiting({std::string(key), std::move(value), /*is_new=*/true});
+}
+
 void Store::Batch::PutParts(const Family& family, absl::string_view key,
                             std::span<const absl::string_view> parts) {
+  CHECK(!MayWait(family, key), "such a row is put whole");
   std::array<rocksdb::Slice, 4> slices;
   CHECK(parts.size() <= slices.size(), "too many parts of a value");
   for (size_t i = 0; i < parts.size(); ++i) slices[i] = ToSlice(parts[i]);
@@ -283,15 +136,39 @@ void Store::Batch::PutParts(const Family& family, absl::string_view key,
 }
 
 void Store::Batch::Delete(const Family& family, absl::string_view key) {
+  if (MayWait(family, key)) return AddWaiting({std::string(key), std::nullopt});
   const rocksdb::Status status = batch_->Delete(family.handle_, ToSlice(key));
   CHECK(status.ok(), status.ToString());
 }
 
-void Store::Batch::Clear() { batch_->Clear(); }
-size_t Store::Batch::bytes() const { return batch_->GetDataSize(); }
+bool Store::Batch::MayWait(const Family& family, absl::string_view key) {
+  if (family.name() != rocksdb::kDefaultColumnFamilyName) return false;
+  if (HeldRows::Takes(key)) return true;
+  has_tables_ = true;
+  return false;
+}
 
-Store::Snapshot::Snapshot(std::shared_ptr<rocksdb::DB> db)
-    : db_(std::move(db)), snapshot_(db_->GetSnapshot()) {}
+void Store::Batch::AddWaiting(HeldRows::Change change) {
+  waiting_bytes_ += change.key.size();
+  if (change.value.has_value()) waiting_bytes_ += change.value->size();
+  waiting_.push_back(std::move(change));
+}
+
+void Store::Batch::Clear() {
+  batch_->Clear();
+  waiting_.clear();
+  waiting_bytes_ = 0;
+  has_tables_ = false;
+}
+
+size_t Store::Batch::bytes() const {
+  return batch_->GetDataSize() + waiting_bytes_;
+}
+
+Store::Snapshot::Snapshot(std::shared_ptr<rocksdb::DB> db, absl::Status failure)
+    : db_(std::move(db)),
+      snapshot_(db_->GetSnapshot()),
+      failure_(std::move(failure)) {}
 
 Store::Snapshot::~Snapshot() { db_->ReleaseSnapshot(snapshot_); }
 
@@ -445,13 +322,66 @@ absl::Status Store::DropFamily(const FamilyRef& family) {
 
 absl::Status Store::Write(Batch* batch) {
   RETURN_IF_ERROR(files_->failure());
+  absl::MutexLock lock(&write_mu_);
+  for (HeldRows::Change& change : batch->waiting_) held_.Add(std::move(change));
+  batch->waiting_.clear();
+  rocksdb::WriteBatch* const rows = batch->batch_.get();
+  holds_ = holds_ && IsFarFromFlush(*rows);
+  // The tables that RocksDB has are always those of one moment.
+  if (holds_ && !batch->has_tables_ && !held_.is_full()) {
+    is_complete_ = false;
+    return WriteAsItIs(rows);
+  }
+  batch->waiting_bytes_ = 0;
+  return WriteWithHeld(rows);
+}
+
+bool Store::IsFarFromFlush(const rocksdb::WriteBatch& batch) {
+  // RocksDB flushes by itself when a memtable is within an eighth of its size.
+  const auto has_room = [&](uint64_t bytes) {
+    return bytes + MemtableBytesMax(batch) <= write_buffer_bytes_ / 4 * 3;
+  };
+  if (memtable_bytes_.has_value() && has_room(*memtable_bytes_)) return true;
+  uint64_t bytes = 0;
+  if (!db_->GetAggregatedIntProperty(
+          rocksdb::DB::Properties::kCurSizeActiveMemTable, &bytes))
+    return false;
+  memtable_bytes_ = bytes;
+  return has_room(bytes);
+}
+
+absl::Status Store::WriteWithHeld(rocksdb::WriteBatch* batch) const {
+  for (const HeldRows::Change& row : held_.TakeAll()) {
+    const rocksdb::Status status =
+        row.value.has_value()
+            ? batch->Put(tables_->handle_, row.key, *row.value)
+            : batch->Delete(tables_->handle_, row.key);
+    CHECK(status.ok(), status.ToString());
+  }
+  is_complete_ = WriteAsItIs(batch).ok();
+  return write_failure_;
+}
+
+absl::Status Store::WriteAsItIs(rocksdb::WriteBatch* batch) const {
+  if (!write_failure_.ok() || batch->Count() == 0) return write_failure_;
+  if (memtable_bytes_.has_value()) *memtable_bytes_ += MemtableBytesMax(*batch);
+  files_->NoteArrived(batch->GetDataSize());
   rocksdb::WriteOptions options;
   options.disableWAL = true;  // The segment log is the write-ahead log.
-  return ToStatus(db_->Write(options, batch->batch_.get()));
+  write_failure_ = ToStatus(db_->Write(options, batch));
+  return write_failure_;
+}
+
+absl::Status Store::Complete(const Family& family) const {
+  if (&family != tables_.get() || is_complete_) return absl::OkStatus();
+  rocksdb::WriteBatch batch;
+  absl::MutexLock lock(&write_mu_);
+  return WriteWithHeld(&batch);
 }
 
 absl::StatusOr<std::optional<std::string>> Store::Get(
     const Family& family, absl::string_view key) const {
+  RETURN_IF_ERROR(Complete(family));
   std::string value;
   const rocksdb::Status status =
       db_->Get(rocksdb::ReadOptions(), family.handle_, ToSlice(key), &value);
@@ -484,14 +414,36 @@ std::unique_ptr<Store::Iterator> Store::NewIterator(
   options.iterate_upper_bound = &bounds->upper_slice;
   options.fill_cache = fill_cache;
   if (snapshot != nullptr) options.snapshot = snapshot->snapshot_;
+  const absl::Status failure =
+      snapshot != nullptr ? snapshot->failure_ : Complete(*family);
   std::unique_ptr<rocksdb::Iterator> iterator(
-      db_->NewIterator(options, family->handle_));
+      failure.ok() ? db_->NewIterator(options, family->handle_)
+                   : rocksdb::NewErrorIterator(
+                         rocksdb::Status::IOError(failure.ToString())));
   return std::unique_ptr<Iterator>(
       new Iterator(std::move(family), std::move(bounds), std::move(iterator)));
 }
 
 std::unique_ptr<Store::Snapshot> Store::NewSnapshot() const {
-  return std::make_unique<Snapshot>(db_);
+  rocksdb::WriteBatch batch;
+  absl::MutexLock lock(&write_mu_);
+  return std::make_unique<Snapshot>(db_, WriteWithHeld(&batch));
+}
+
+absl::Status Store::FlushWhole(
+    const std::vector<rocksdb::ColumnFamilyHandle*>& handles) {
+  {
+    absl::MutexLock lock(&write_mu_);
+    holds_ = false;
+  }
+  RETURN_IF_ERROR(Complete(*tables_));
+  rocksdb::FlushOptions options;
+  options.wait = true;
+  options.allow_write_stall = true;  // Waiting for less load may wait forever.
+  RETURN_IF_ERROR(ToStatus(db_->Flush(options, handles)));
+  absl::MutexLock lock(&write_mu_);
+  holds_ = true;
+  return absl::OkStatus();
 }
 
 absl::Status Store::Flush() {
@@ -511,10 +463,7 @@ absl::Status Store::Flush() {
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   for (const FamilyRef& family : families) handles.push_back(family->handle_);
-  rocksdb::FlushOptions options;
-  options.wait = true;
-  options.allow_write_stall = true;  // Waiting for less load may wait forever.
-  absl::Status status = ToStatus(db_->Flush(options, handles));
+  absl::Status status = FlushWhole(handles);
   // RocksDB may call a flush done that was not, once it has met an error.
   if (status.ok()) status = files_->failure();
   if (status.ok()) files_->RestoreReserve();

@@ -1,6 +1,6 @@
 // Store is one node's RocksDB, reduced to what Trireme needs: column families,
 // atomic batches without a write-ahead log, ordered reading, snapshots, and
-// one flush of everything at one moment. No other file includes RocksDB.
+// one flush of everything at one moment. No other room includes RocksDB.
 //
 // Thread-safe. What was written before a Flush() survives a crash of the
 // machine, all families together; what came later is gone as a whole or there
@@ -11,6 +11,7 @@
 #ifndef TRIREME_STORAGE_STORE_STORE_H_
 #define TRIREME_STORAGE_STORE_STORE_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -26,6 +27,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/base/monotonic_event.h"
+#include "storage/store/held_rows.h"
 
 namespace rocksdb {
 class ColumnFamilyHandle;
@@ -82,6 +84,8 @@ class Store {
     ~Batch();
     void Put(const Family& family, absl::string_view key,
              absl::string_view value);
+    // Of a key that has no row by now, which is cheaper to delete soon.
+    void PutNew(const Family& family, absl::string_view key, std::string value);
     // The value is `parts` one after another (at most four).
     void PutParts(const Family& family, absl::string_view key,
                   std::span<const absl::string_view> parts);
@@ -91,13 +95,20 @@ class Store {
 
    private:
     friend class Store;
-    const std::unique_ptr<rocksdb::WriteBatch> batch_;
+    // Notes that the row changes; true when it is one for HeldRows.
+    bool MayWait(const Family& family, absl::string_view key);
+    void AddWaiting(HeldRows::Change change);
+
+    const std::unique_ptr<rocksdb::WriteBatch> batch_;  // The other rows.
+    std::vector<HeldRows::Change> waiting_;
+    size_t waiting_bytes_ = 0;
+    bool has_tables_ = false;  // Among the other rows.
   };
 
   // The store as it was at one moment.
   class Snapshot {
    public:
-    explicit Snapshot(std::shared_ptr<rocksdb::DB> db);
+    Snapshot(std::shared_ptr<rocksdb::DB> db, absl::Status failure);
     ~Snapshot();
     Snapshot(const Snapshot&) = delete;
 
@@ -105,6 +116,7 @@ class Store {
     friend class Store;
     const std::shared_ptr<rocksdb::DB> db_;
     const rocksdb::Snapshot* const snapshot_;
+    const absl::Status failure_;  // Why it lacks rows: its iterators say so.
   };
 
   // Keys of one family in order, below an upper bound. Not thread-safe. Views
@@ -156,6 +168,7 @@ class Store {
   void Seal(const Family& family);
   absl::Status DropFamily(const FamilyRef& family);
 
+  // The batch is to be cleared before it is written again.
   absl::Status Write(Batch* batch);
   absl::StatusOr<std::optional<std::string>> Get(const Family& family,
                                                  absl::string_view key) const;
@@ -193,6 +206,18 @@ class Store {
                                         bool fill_cache) const;
   // Returns when no flush runs, or the one that does waits for space: false.
   bool AwaitFlush() ABSL_EXCLUSIVE_LOCKS_REQUIRED(families_mu_);
+  // Whether RocksDB begins no flush between this write and the next one.
+  bool IsFarFromFlush(const rocksdb::WriteBatch& batch)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  // Adds the held rows to it, and writes it.
+  absl::Status WriteWithHeld(rocksdb::WriteBatch* batch) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  absl::Status WriteAsItIs(rocksdb::WriteBatch* batch) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  // Afterwards RocksDB has all that was written to the family.
+  absl::Status Complete(const Family& family) const;
+  absl::Status FlushWhole(
+      const std::vector<rocksdb::ColumnFamilyHandle*>& handles);
 
   // Set by Open.
   const std::string directory_;
@@ -201,6 +226,19 @@ class Store {
   std::shared_ptr<rocksdb::TableFactory> table_factory_;
   std::shared_ptr<rocksdb::DB> db_;
   FamilyRef tables_;
+
+  // Readers of the tables write what is held.
+  mutable absl::Mutex write_mu_;
+  mutable HeldRows held_ ABSL_GUARDED_BY(write_mu_);
+  // RocksDB has all of each Write that has returned, so readers need not wait
+  // for a writer whom the disk holds up. Changed under write_mu_.
+  mutable std::atomic<bool> is_complete_ = true;
+  // False while a flush may begin: it must find whole batches.
+  bool holds_ ABSL_GUARDED_BY(write_mu_) = true;
+  // What the memtables take, at most. Unknown: they are asked.
+  mutable std::optional<uint64_t> memtable_bytes_ ABSL_GUARDED_BY(write_mu_);
+  // Held rows are lost with a write that fails: nothing may follow it.
+  mutable absl::Status write_failure_ ABSL_GUARDED_BY(write_mu_);
 
   // Not held by readers and writers, nor while a flush runs.
   mutable absl::Mutex families_mu_;

@@ -42,6 +42,19 @@ bool IsPassing(const rocksdb::IOStatus& status) {
   return IsNoSpace(status) || IsOf(status, {EMFILE, ENFILE, ENOMEM});
 }
 
+// How much of a file goes to the disk at a time, when `written` of it are there
+// and `arrived` have come into memory since it was begun.
+//
+// The segment log's fsync waits for the piece that the disk has, so pieces are
+// small. But a busy disk is shared out by pieces too: a flush that is not well
+// ahead of what arrives would end with full memory, and all puts stopped.
+size_t PieceBytes(uint64_t written, uint64_t arrived) {
+  constexpr size_t kSmallBytes = 64 << 10;
+  constexpr size_t kLargeBytes = 1 << 20;
+  return written + kLargeBytes < arrived + arrived / 2 ? kLargeBytes
+                                                       : kSmallBytes;
+}
+
 }  // namespace
 
 // Writes at offsets of its own, so that one that was cut short by a full disk
@@ -53,7 +66,8 @@ class StoreFiles::WaitingFile final
               std::unique_ptr<rocksdb::FSWritableFile> file)
       : FSWritableFileOwnerWrapper(std::move(file)),
         files_(files),
-        path_(std::move(path)) {}
+        path_(std::move(path)),
+        arrived_before_(files->arrived_bytes_) {}
 
   rocksdb::IOStatus Append(const rocksdb::Slice& data,
                            const rocksdb::IOOptions& options,
@@ -71,11 +85,21 @@ class StoreFiles::WaitingFile final
                                      const rocksdb::IOOptions& options,
                                      rocksdb::IODebugContext* debug) override {
     end_ = offset + data.size();
-    return files_->WriteWithSpace(path_, [&] {
-      const rocksdb::IOStatus room = files_->TakeRoom(path_, data.size());
-      if (!room.ok()) return room;
-      return target()->PositionedAppend(data, offset, options, debug);
-    });
+    for (rocksdb::Slice rest = data; !rest.empty();) {
+      const size_t bytes = std::min(
+          rest.size(),
+          PieceBytes(offset, files_->arrived_bytes_ - arrived_before_));
+      rocksdb::IOStatus written = files_->WriteWithSpace(path_, [&] {
+        const rocksdb::IOStatus room = files_->TakeRoom(path_, bytes);
+        if (!room.ok()) return room;
+        return target()->PositionedAppend({rest.data(), bytes}, offset, options,
+                                          debug);
+      });
+      if (!written.ok()) return written;
+      rest.remove_prefix(bytes);
+      offset += bytes;
+    }
+    return rocksdb::IOStatus::OK();
   }
   rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data,
                                      uint64_t offset,
@@ -102,6 +126,7 @@ class StoreFiles::WaitingFile final
  private:
   StoreFiles* const files_;
   const std::string path_;
+  const uint64_t arrived_before_;
   uint64_t end_ = 0;
 };
 

@@ -44,6 +44,8 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   bool HasSpaceToSpare() const;
   // The first error that RocksDB was told of.
   absl::Status failure() const;
+  // So much more is in memory, for a later flush.
+  void NoteArrived(uint64_t bytes) { arrived_bytes_ += bytes; }
   void RestoreReserve() { reserve_.Restore(); }
   void OpeningEnds();
   // Writes that wait fail from now on: the owner closes the store.
@@ -90,6 +92,7 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   const std::shared_ptr<FolderLimit> limit_;
 
   std::atomic<int> waiting_{0};
+  std::atomic<uint64_t> arrived_bytes_{0};
   // For all files but tables: those are small, and what makes room again
   // (dropping a family) or lets a node start (a new manifest) must not wait for
   // room.

@@ -1,0 +1,173 @@
+#include "storage/store/rocksdb_options.h"
+
+#include <rocksdb/cache.h>
+#include <rocksdb/db.h>
+#include <rocksdb/slice_transform.h>
+#include <rocksdb/table.h>
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+
+#include "storage/store/keys.h"
+#include "storage/store/store_log.h"
+
+namespace trireme {
+namespace {
+
+// Files, or levels, of a long partition that a read has to merge.
+constexpr int kSortedRunsMax = 16;
+
+// Which rows are written one behind the other, or again and again: RocksDB then
+// looks for a new one's place beside the last one's, not through all that it
+// has in memory, which takes a third of the time of a small entry.
+class Neighbours : public rocksdb::SliceTransform {
+ public:
+  const char* Name() const override { return "trireme.Neighbours"; }
+  bool InDomain(const rocksdb::Slice& key) const override {
+    switch (static_cast<KeyKind>(key[0])) {
+      case KeyKind::kGroup:
+      case KeyKind::kShardState:
+      case KeyKind::kProducer:
+      case KeyKind::kBlock:
+        return true;
+      default:
+        return false;
+    }
+  }
+  rocksdb::Slice Transform(const rocksdb::Slice& key) const override {
+    return {key.data(), std::min(key.size(), shard_key_bytes_)};
+  }
+
+ private:
+  // Of the kind, the group, the stream and the shard.
+  const size_t shard_key_bytes_ = ShardStateKey({}).view().size();
+};
+
+// What tables and partitions have in common.
+rocksdb::ColumnFamilyOptions CommonOptions(uint64_t write_buffer_bytes,
+                                           const TableFactoryRef& tables) {
+  rocksdb::ColumnFamilyOptions options;
+  options.write_buffer_size = write_buffer_bytes;
+  options.memtable_insert_with_hint_prefix_extractor =
+      std::make_shared<Neighbours>();
+  // One being filled, one being flushed; a third would only hide a disk that
+  // is too slow until memory is gone.
+  options.max_write_buffer_number = 2;
+  options.table_factory = tables;
+  // Producers that care compress or aggregate records themselves, and the
+  // processor is what a node runs out of first, not the disk.
+  options.compression = rocksdb::kNoCompression;
+  return options;
+}
+
+rocksdb::ColumnFamilyOptions TablesOptions(uint64_t write_buffer_bytes,
+                                           const TableFactoryRef& tables) {
+  rocksdb::ColumnFamilyOptions options =
+      CommonOptions(write_buffer_bytes, tables);
+  options.target_file_size_base = 8 << 20;
+  // Each flush adds a small file here. A late compaction must not stall the
+  // records' path, which writes in the same batches.
+  options.level0_slowdown_writes_trigger = 200;
+  options.level0_stop_writes_trigger = 400;
+  return options;
+}
+
+rocksdb::ColumnFamilyOptions PartitionOptions(uint64_t write_buffer_bytes,
+                                              const TableFactoryRef& tables) {
+  rocksdb::ColumnFamilyOptions options =
+      CommonOptions(write_buffer_bytes, tables);
+  // Records are written once and dropped with their partition
+  // (docs/design.md#records-in-partitions-of-time).
+  options.disable_auto_compactions = true;
+  options.level0_file_num_compaction_trigger = 1 << 30;
+  options.level0_slowdown_writes_trigger = 1 << 30;
+  options.level0_stop_writes_trigger = 1 << 30;
+  options.soft_pending_compaction_bytes_limit = 0;
+  options.hard_pending_compaction_bytes_limit = 0;
+  return options;
+}
+
+// For partitions that are open for hours or days: with a file for each flush a
+// read would touch thousands. Runs of about the same size are merged, many at a
+// time, so that a record is rewritten a few times at most.
+rocksdb::ColumnFamilyOptions LongPartitionOptions(
+    uint64_t write_buffer_bytes, const TableFactoryRef& tables) {
+  rocksdb::ColumnFamilyOptions options =
+      PartitionOptions(write_buffer_bytes, tables);
+  options.disable_auto_compactions = false;
+  options.compaction_style = rocksdb::kCompactionStyleUniversal;
+  options.level0_file_num_compaction_trigger = kSortedRunsMax;
+  options.compaction_options_universal.min_merge_width = kSortedRunsMax / 2;
+  // Nothing is ever written twice, so there is no dead space to win.
+  options.compaction_options_universal.max_size_amplification_percent =
+      std::numeric_limits<unsigned>::max();
+  options.compaction_options_universal.allow_trivial_move = true;
+  return options;
+}
+
+}  // namespace
+
+TableFactoryRef MakeTableFactory(const StoreOptions& options) {
+  rocksdb::BlockBasedTableOptions table;
+  table.block_cache = rocksdb::NewLRUCache(options.cache_bytes);
+  table.cache_index_and_filter_blocks = options.cache_holds_indexes;
+  // Our blocks are as large as an entry's share of a shard, often 64 KiB: a
+  // RocksDB block holds one of them, or many small ones.
+  table.block_size = 32 << 10;
+  // An open partition has a file for each flush. With first keys in the index
+  // a reader touches only the blocks it returns, not one in each file.
+  table.index_type = rocksdb::BlockBasedTableOptions::kBinarySearchWithFirstKey;
+  table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
+  return std::shared_ptr<rocksdb::TableFactory>(
+      rocksdb::NewBlockBasedTableFactory(table));
+}
+
+rocksdb::ColumnFamilyOptions FamilyOptions(const std::string& name,
+                                           uint64_t write_buffer_bytes,
+                                           const TableFactoryRef& tables) {
+  if (name == rocksdb::kDefaultColumnFamilyName)
+    return TablesOptions(write_buffer_bytes, tables);
+  const std::optional<PartitionId> partition = ParsePartitionName(name);
+  return partition && partition->retention != RetentionClass::kDay
+             ? LongPartitionOptions(write_buffer_bytes, tables)
+             : PartitionOptions(write_buffer_bytes, tables);
+}
+
+rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io) {
+  rocksdb::DBOptions options;
+  options.env = env;
+  options.info_log = std::make_shared<StoreLog>();
+  // A write that failed is not tried again behind our back
+  // (docs/replication.md#when-the-disk-fails).
+  options.max_bgerror_resume_count = 0;
+  options.create_if_missing = true;
+  // They are not kept in files (store_files.cc), which newer versions of
+  // RocksDB take for an error unless told.
+  options.fail_if_options_file_error = false;
+  // Applied positions and the data below them reach the disk in one step.
+  options.atomic_flush = true;
+  // Whoever closes in order calls Flush() first; a destructor must not block.
+  options.avoid_flush_during_shutdown = true;
+  options.max_background_flushes = 2;
+  options.max_background_compactions = 1;
+  // Around the page cache where the file system can: copying into it took
+  // three times the processor of all else, and its write-back holds up the
+  // segment log's fsync. Readers at the tip have memtables and tail buffers.
+  options.use_direct_io_for_flush_and_compaction = direct_io;
+  // Without it, at least write while a flush runs, not all at its end.
+  options.bytes_per_sync = 1 << 20;
+  // The most that a flush hands to the disk at a time (store_files.cc).
+  options.writable_file_max_buffer_size = 1 << 20;
+  options.max_open_files = 256;
+  options.max_manifest_file_size = 16 << 20;
+  options.skip_stats_update_on_db_open = true;
+  options.allow_concurrent_memtable_write = false;  // There is one writer.
+  options.enable_write_thread_adaptive_yield = false;
+  options.stats_dump_period_sec = 0;
+  options.stats_persist_period_sec = 0;
+  return options;
+}
+
+}  // namespace trireme

@@ -1,0 +1,27 @@
+// How the Store sets RocksDB up, with the reason for each setting.
+#ifndef TRIREME_STORAGE_STORE_ROCKSDB_OPTIONS_H_
+#define TRIREME_STORAGE_STORE_ROCKSDB_OPTIONS_H_
+
+#include <rocksdb/options.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "storage/store/store.h"
+
+namespace trireme {
+
+using TableFactoryRef = std::shared_ptr<rocksdb::TableFactory>;
+
+// One for all families, which so share a cache.
+TableFactoryRef MakeTableFactory(const StoreOptions& options);
+// By its name: of the tables, or of a partition.
+rocksdb::ColumnFamilyOptions FamilyOptions(const std::string& name,
+                                           uint64_t write_buffer_bytes,
+                                           const TableFactoryRef& tables);
+rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io);
+
+}  // namespace trireme
+
+#endif  // TRIREME_STORAGE_STORE_ROCKSDB_OPTIONS_H_
