@@ -78,7 +78,15 @@ void AddFlags(CLI::App& app, Flags& flags) {
                  "3, 1 (triremed --dev) or both, for the rows that have both")
       ->delimiter(',')
       ->check(CLI::IsMember({1, 3}));
-  app.add_flag("--quick", flags.quick, "at most a minute; less to be trusted");
+  CLI::Option* const quick = app.add_flag(
+      "--quick", flags.quick, "at most a minute; less to be trusted");
+  app.add_option("--seconds", flags.scale.measured_s, "of each measurement")
+      ->check(CLI::Range(0.1, 600.0))
+      ->excludes(quick);
+  app.add_option("--repetitions", flags.scale.repetitions,
+                 "of each measurement, whose median counts")
+      ->check(CLI::Range(1, 100))
+      ->excludes(quick);
   app.add_option("--output", flags.output, "table or json, on standard output")
       ->check(CLI::IsMember({"table", "json"}));
   app.add_option("--json", flags.json, "write JSON to this file too");

@@ -21,12 +21,11 @@ java_with_kafka() {
     -cp "build/peers/kafka/classes:$(<build/peers/kafka/class-path)" "$@"
 }
 
-# cluster_bench starts them itself, and measures each thing three times for two
-# seconds, or once for one.
+# cluster_bench starts them itself.
 start_trireme() {
   load=(build/bin/cluster_bench --bin build/bin --directory "$data"
-    --rows "few,bulk,push" --processes 3 --output json)
-  ((seconds >= 6)) || load+=(--quick)
+    --rows "few,bulk,push" --processes 3 --output json
+    --seconds "$seconds" --repetitions 1)
 }
 
 # start_kafka [SETTING...]: each process is a broker and a controller.
