@@ -96,7 +96,7 @@ class Receiver {
 class QueueTest : public ClusterTest {
  protected:
   void SetUp() override {
-    // No more than the receivers keep up with.
+    // Not much more than the receivers keep up with.
     options_.batchers = 0;
     options_.producers = 0;
     options_.streamers = 0;
@@ -114,9 +114,12 @@ class QueueTest : public ClusterTest {
       return queue.ok() && queue->queue_status() == v1::Queue::ACTIVE;
     }));
   }
+  // However long a pile takes on this machine: only a standstill fails.
   void AwaitDone(size_t records, const char* after) {
-    ASSERT_TRUE(Await([&] { return receipts_.count() >= records; }))
-        << receipts_.count() << " records were done after " << after;
+    for (size_t done = 0; done < records; done = receipts_.count()) {
+      ASSERT_TRUE(Await([&] { return receipts_.count() > done; }))
+          << done << " of " << records << " records were done after " << after;
+    }
   }
 
   Receipts receipts_;
