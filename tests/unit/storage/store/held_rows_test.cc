@@ -1,5 +1,6 @@
 #include "storage/store/held_rows.h"
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <thread>
@@ -75,7 +76,7 @@ class HoldingStoreTest : public ::testing::Test {
     Store::Batch batch;
     batch.Put(*blocks_, key.view(), std::string(bytes, 'b'));
     batch.Put(*store_->tables(), GroupKey(kGroup).view(),
-              absl::StrCat(written_));
+              absl::StrCat(written_.load()));
     EXPECT_EQ(store_->Write(&batch), absl::OkStatus());
   }
   int Blocks() const {
@@ -97,7 +98,7 @@ class HoldingStoreTest : public ::testing::Test {
   TemporaryDirectory directory_;
   std::unique_ptr<Store> store_;
   Store::FamilyRef blocks_;
-  int written_ = 0;
+  std::atomic<int> written_ = 0;
 };
 
 TEST_F(HoldingStoreTest, EveryKindOfReaderSeesWhatWasWritten) {
@@ -122,14 +123,18 @@ TEST_F(HoldingStoreTest, AFlushThatRocksDbBeginsFindsWholeBatches) {
 }
 
 TEST_F(HoldingStoreTest, AFlushBesideAWriterFindsWholeBatches) {
-  for (int round = 0; round < 20; ++round) {
-    Write(10);
+  for (int round = 0; round < 40; ++round) {
     const int before = written_;
-    std::thread flush([&] { EXPECT_EQ(store_->Flush(), absl::OkStatus()); });
-    for (int i = 0; i < 1'000; ++i) Write(10);
-    flush.join();
+    std::atomic<bool> is_flushed = false;
+    std::thread writer([&] {
+      while (!is_flushed) Write(10);
+    });
+    while (written_ < before + 500) std::this_thread::yield();
+    EXPECT_EQ(store_->Flush(), absl::OkStatus());
+    is_flushed = true;
+    writer.join();
     Crash();
-    EXPECT_GE(Blocks(), before);
+    EXPECT_GT(Blocks(), before);
     EXPECT_EQ(Row(), Blocks());
   }
 }
