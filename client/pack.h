@@ -1,7 +1,7 @@
 // Pack is small records that were put one after the other, on their first way
 // to the stream. They wait, are sent and are answered together, with their
-// bytes in one piece: a Container each costs more than all that the cluster
-// does with them. When anything else is to become of one of them, a retry or
+// bytes in one piece: a Container each costs allocations and moves for
+// every record. When anything else is to become of one of them, a retry or
 // the end of its time, all are made containers.
 //
 // Owned by a lane.

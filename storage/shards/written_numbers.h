@@ -1,7 +1,6 @@
 // WrittenNumbers is which numbers of one producer a shard has written, and
 // where. They nearly always come ascending and go from the lowest on, so they
-// stand in an array: a tree costs more than all else that a replica does with a
-// small record.
+// stand in an array: a tree costs an insertion and a removal for each record.
 //
 // A value.
 #ifndef TRIREME_STORAGE_SHARDS_WRITTEN_NUMBERS_H_
