@@ -152,9 +152,9 @@ class QueueWorld {
     for (int i = 0; i < SimCluster::kNodes; ++i) LookLater(i);
     for (int i = 0; i < kReceivers; ++i) ReceiveLater();
   }
-  // No new records; what is open is received until it is acknowledged.
+  void EndRecords() { is_draining_ = true; }
+  // After that: what is open is received until it is acknowledged.
   void Drain() {
-    is_draining_ = true;
     const auto is_done = [this] {
       const Keeper* const keeper = AnyKeeper().get();
       return keeper != nullptr && keeper->state.open() == 0 &&
@@ -319,6 +319,7 @@ void RunSeed(uint64_t seed) {
   faults.Start();
   sim.cluster().Run(60 * kSecond);
   faults.Stop();
+  queue.EndRecords();  // Replicas are equal only at rest.
   sim.HealAndCheck();
   queue.Drain();
   queue.CheckAll();

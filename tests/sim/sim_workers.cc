@@ -120,9 +120,11 @@ void SimWorkers::Ask(int number, const v1::GroupCommand& command, Answer answer,
         }));
     node.Wake();
   }
-  // Nobody answers for a node that is down.
+  // A node that is down refuses the connection; nobody answers for one that
+  // goes down meanwhile.
   cluster_->events().After(
-      absl::ToInt64Microseconds(kCallTimeout) + 500 * kMillisecond,
+      node.up() ? absl::ToInt64Microseconds(kCallTimeout) + 500 * kMillisecond
+                : kMillisecond,
       [is_news, lost] {
         if (is_news()) lost();
       });
@@ -214,7 +216,10 @@ void SimWorkers::Beat(int number) {
           if (asking.life == life) asking.asked = false;
         });
       },
-      end);
+      [this, number, end] {
+        end();
+        workers_[static_cast<size_t>(number)].beat_at = 0;  // At another node.
+      });
 }
 
 void SimWorkers::OnLeases(int number, int node, Micros sent) {

@@ -134,7 +134,11 @@ std::string StreamScenario::Change(const Words& words) {
     return "not a verb";
   const absl::Status changed = sim_->Commit(command);
   // What follows says whether it was.
-  if (ReasonOf(changed) == ErrorReason::kOutcomeUnknown) return "";
+  if (ReasonOf(changed) == ErrorReason::kOutcomeUnknown) {
+    // Twice does no harm.
+    if (command.has_delete_stream()) sim_->Commit(command).IgnoreError();
+    return "";
+  }
   return changed.ok() ? "" : changed.ToString();
 }
 
@@ -222,10 +226,10 @@ std::string StreamScenario::Expect(const Words& words) {
 
 std::string StreamScenario::ExpectOfStream(const Words& words) {
   const std::shared_ptr<const Stream> stream = sim_->Find(kStreamName);
-  if (words[1] == "gone") return stream == nullptr ? "" : "it is there";
-  if (stream == nullptr) return "there is no stream";
+  if (stream == nullptr) return words[1] == "gone" ? "" : "there is no stream";
+  const absl::string_view status = StreamStatusName(stream->status);
+  if (words[1] == "gone") return absl::StrCat("it is ", status);
   if (words[1] == "status") {
-    const absl::string_view status = StreamStatusName(stream->status);
     return status == words[2] ? "" : absl::StrCat("it is ", status);
   }
   size_t actual = 0;
