@@ -314,6 +314,7 @@ add_library(trireme_grpc_server STATIC
   grpc/restore_call.cc
   grpc/call_access.cc
   grpc/call_id.cc
+  grpc/callback_waker.cc
   grpc/channels_service.cc
   grpc/cluster_service.cc
   grpc/consumer_calls.cc

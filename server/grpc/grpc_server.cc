@@ -12,6 +12,7 @@
 #include "grpc/health/v1/health.pb.h"
 #include "replication/grpc_listener.h"
 #include "server/grpc/access_service.h"
+#include "server/grpc/callback_waker.h"
 #include "server/grpc/channels_service.h"
 #include "server/grpc/cluster_service.h"
 #include "server/grpc/consumer_groups_service.h"
@@ -104,8 +105,9 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
   }
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(-1);
-  server->json_calls_ =
-      std::make_unique<JsonCalls>(server->server_->InProcessChannel(arguments));
+  const auto itself = server->server_->InProcessChannel(arguments);
+  server->json_calls_ = std::make_unique<JsonCalls>(itself);
+  server->waker_ = std::make_unique<CallbackWaker>(itself);
   server->SetHealth(false);
   server->listener_->Start();
   return server;
@@ -135,6 +137,7 @@ void GrpcServer::Stop(absl::Duration grace) {
     (*broker)->StopSubscriptions();
   }
   listener_->Stop();
+  waker_.reset();
   server_->Shutdown(absl::ToChronoTime(absl::Now() + grace));
   server_->Wait();
   server_.reset();

@@ -24,6 +24,7 @@ class Service;
 
 namespace trireme {
 
+class CallbackWaker;
 class GrpcListener;
 class JsonCalls;
 
@@ -66,6 +67,7 @@ class GrpcServer {
   std::unique_ptr<GrpcListener> listener_;
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<JsonCalls> json_calls_;
+  std::unique_ptr<CallbackWaker> waker_;
 };
 
 }  // namespace trireme

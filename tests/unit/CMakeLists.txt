@@ -174,6 +174,7 @@ trireme_test(grpc_server_test SOURCES
   server/grpc/grpc_access_test.cc
   server/grpc/grpc_batches_test.cc
   server/grpc/grpc_channels_test.cc
+  server/grpc/callback_waker_test.cc
   server/grpc/grpc_server_start_test.cc
   server/grpc/grpc_server_test.cc
   server/http/http_wire.cc
