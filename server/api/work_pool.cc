@@ -33,11 +33,16 @@ bool WorkPool::RunOne() {
   {
     absl::MutexLock lock(&mu_);
     if (queue_.empty()) return false;
-    job = std::move(queue_.front());
-    queue_.pop_front();
+    job = TakeFirst();
   }
   job();
   return true;
+}
+
+WorkPool::Job WorkPool::TakeFirst() {
+  Job job = std::move(queue_.front());
+  queue_.pop_front();
+  return job;
 }
 
 void WorkPool::Stop() {
@@ -54,6 +59,7 @@ void WorkPool::Stop() {
 
 void WorkPool::Work() {
   for (;;) {
+    Job job;
     {
       absl::MutexLock lock(&mu_);
       const auto ready = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
@@ -61,8 +67,10 @@ void WorkPool::Work() {
       };
       mu_.Await(absl::Condition(&ready));
       if (stopping_) return;
+      // Before the lock is given up, which would wake another thread for it.
+      job = TakeFirst();
     }
-    RunOne();
+    job();
   }
 }
 

@@ -44,6 +44,7 @@ class WorkPool {
 
  private:
   void Work();
+  Job TakeFirst() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Set at construction.
   const size_t queue_max_;
