@@ -54,13 +54,8 @@ class Topology {
   std::shared_ptr<const ShardMap> LearnShards(absl::string_view stream,
                                               absl::Time now,
                                               absl::Time deadline);
-  // The next ShardsOf would ask for shards, or tell others than `have` (null:
-  // none).
-  bool IsDue(absl::string_view stream, absl::Time now,
-             const ShardMap* have) const {
-    return now >= DueAt(stream, have);
-  }
-  // From when on that is so. It does not come sooner while changes() stays.
+  // From when on ShardsOf would ask for shards, or tell others than `have`
+  // (null: none). It does not come sooner while changes() stays.
   absl::Time DueAt(absl::string_view stream, const ShardMap* have) const;
   uint64_t changes() const { return changes_; }
   // Takes note that the stream is put to; true for the first time.

@@ -47,10 +47,10 @@ TEST_F(TopologyTest, ShardsAreAskedForEveryMinuteAndLeadersMoreOften) {
   EXPECT_EQ(leaders_asked_, 2);
   EXPECT_EQ(shards_asked_, 1);
   const auto known = ShardsOf("s");
-  EXPECT_FALSE(topology_.IsDue("s", now_, known.get()));
-  EXPECT_TRUE(topology_.IsDue("s", now_, nullptr));
+  EXPECT_GT(topology_.DueAt("s", known.get()), now_);
+  EXPECT_LE(topology_.DueAt("s", nullptr), now_);
   now_ += Topology::kShardsPeriod;
-  EXPECT_TRUE(topology_.IsDue("s", now_, known.get()));
+  EXPECT_LE(topology_.DueAt("s", known.get()), now_);
   EXPECT_NE(ShardsOf("s"), nullptr);
   EXPECT_EQ(shards_asked_, 2);
 }
@@ -80,7 +80,7 @@ TEST_F(TopologyTest, WhatIsKnownStaysWhenNobodyTells) {
 TEST_F(TopologyTest, AStreamThatWasNotFoundIsAskedForAgain) {
   ShardsOf("s");
   topology_.Forget("s");
-  EXPECT_TRUE(topology_.IsDue("s", now_, nullptr));
+  EXPECT_LE(topology_.DueAt("s", nullptr), now_);
   ShardsOf("s");
   EXPECT_EQ(shards_asked_, 2);
 }
