@@ -208,7 +208,7 @@ bool GroupLoop::RunOnce() {
   if (failed_) return false;
   RouteParked();
   AskElsewhere();
-  for (Group& group : groups_) Advance(group);
+  AdvanceAll(now);
   StartWrite();
   SendOutbox();
   return ticks || !events.empty();
@@ -358,6 +358,21 @@ void GroupLoop::DropLog(GroupId group) {
   std::erase_if(next_sends_,
                 [&](const auto& send) { return send.first == group; });
   next_batch_.cuts.push_back({group, 0});
+}
+
+// What spares have been waiting for leaves in one turn, of all groups, and so
+// takes one write there. A leader that is to be replaced keeps nobody waiting:
+// its successor must have everything.
+void GroupLoop::AdvanceAll(absl::Duration now) {
+  bool holds_back = false;
+  for (Group& group : groups_) {
+    raft::Raft& core = group.raft->core();
+    core.HoldBackFromSpares(group.leads_at_home && now < spares_due_);
+    Advance(group);
+    holds_back |= core.HoldsBack();
+  }
+  spares_due_ = holds_back ? std::min(spares_due_, now + options_.spare_wait)
+                           : absl::InfiniteDuration();
 }
 
 void GroupLoop::Advance(Group& group) {

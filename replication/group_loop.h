@@ -11,6 +11,7 @@
 #ifndef TRIREME_REPLICATION_GROUP_LOOP_H_
 #define TRIREME_REPLICATION_GROUP_LOOP_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <deque>
@@ -65,6 +66,9 @@ struct GroupLoopOptions {
   absl::Duration tick = absl::Milliseconds(50);
   int election_ticks = 12;
   int heartbeat_ticks = 3;
+  // How long entries gather for a follower that a majority does without: the
+  // most that a put loses when the other follower stalls.
+  absl::Duration spare_wait = absl::Milliseconds(5);
   // How often leaders are moved to where they belong.
   absl::Duration balance_period = absl::Seconds(2);
   absl::Duration report_period = absl::Seconds(1);
@@ -90,7 +94,7 @@ struct GroupLoopOptions {
   uint64_t uncommitted_bytes_max = 64u << 20;
   uint64_t inflight_bytes_max = 16u << 20;
   uint64_t cached_payload_bytes = 96u << 20;  // Of all groups, in memory.
-  // Applied entries kept in the log for replicas that are behind: an equal part
+  // Applied entries kept in the log for replicas that are behind: a fair share
   // for each group, none older than so many bytes of the log's files.
   uint64_t log_bytes_kept = 256u << 20;
   // Puts are refused when less is free on the disk.
@@ -156,13 +160,14 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   // One turn; false when nothing happened.
   bool RunOnce();
   // When the next one is due, though nothing arrives.
-  absl::Duration next_tick() const { return next_tick_; }
+  absl::Duration next_turn() const { return std::min(next_tick_, spares_due_); }
 
  private:
   struct Group {
     std::unique_ptr<RaftGroup> raft;
     std::unique_ptr<ReadBarriers> barriers;
     bool takes_puts = true;  // Enough disks have room; judged every tick.
+    bool leads_at_home = false;  // And may stay; judged likewise.
     // Of one that is taken over: the end of its log once that was whole.
     std::optional<LogIndex> recovered_to = {};
     // What the log was last told of the leader, and when.
@@ -196,6 +201,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   std::vector<NodeId> SourcesFor(GroupId group, NodeId first) const;
   void OnPulled(StatePulled pulled);
   void DropLog(GroupId group);
+  void AdvanceAll(absl::Duration now);
   void Advance(Group& group);
   void ProposeWaiting(RaftGroup& group);
   int64_t StampFor(GroupId group) const;
@@ -257,6 +263,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   void OnTick(absl::Duration now);
   void Expire(absl::Duration now);
   void Balance();
+  bool LeadsAtHome(const RaftGroup& group) const;
   NodeId BetterLeaderOf(const Group& group) const;
   void BoundMemory();
   void TellLeader(Group& group, absl::Duration now) const;
@@ -340,6 +347,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   Sends next_sends_;
 
   absl::Duration next_tick_;
+  absl::Duration spares_due_ = absl::InfiniteDuration();
   absl::Duration next_balance_;
   absl::Duration next_report_;
   bool reported_room_ = true;  // What the last report said of the disk.

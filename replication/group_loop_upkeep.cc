@@ -4,6 +4,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "replication/fair_share.h"
 #include "replication/group_loop.h"
 #include "storage/base/logging.h"
 
@@ -13,6 +14,12 @@ namespace {
 // Leaders leave a node whose log takes so long to write.
 constexpr absl::Duration kSlowLogWrite = absl::Milliseconds(100);
 constexpr int kSlowBesideFastest = 4;
+
+// Among its voters. Group g belongs to the node g mod n: leaders spread over
+// the zones, and every node knows where without asking.
+size_t HomeOf(const RaftGroup& group) {
+  return group.id().value() % group.core().membership().voters.size();
+}
 
 }  // namespace
 
@@ -28,6 +35,7 @@ void GroupLoop::OnTick(absl::Duration now) {
   BoundMemory();
   for (Group& group : groups_) {
     group.takes_puts = TakesPuts(*group.raft);
+    group.leads_at_home = LeadsAtHome(*group.raft);
     HandOver(group);
     TellLeader(group, now);
   }
@@ -73,13 +81,18 @@ void GroupLoop::Balance() {
   }
 }
 
+bool GroupLoop::LeadsAtHome(const RaftGroup& group) const {
+  const raft::Raft& core = group.core();
+  return core.role() == raft::Role::kLeader &&
+         core.membership().voters[HomeOf(group)] == options_.self &&
+         MayLead(options_.self);
+}
+
 NodeId GroupLoop::BetterLeaderOf(const Group& group) const {
-  // Group g belongs to the node g mod n: leaders spread over the zones, and
-  // every node knows where without asking.
   const raft::Raft& core = group.raft->core();
   const std::vector<NodeId>& nodes = core.membership().voters;
   const size_t count = nodes.size();
-  const size_t home = group.raft->id().value() % count;
+  const size_t home = HomeOf(*group.raft);
   const bool must_leave = !MayLead(options_.self);
   for (size_t i = 0; i < count; ++i) {
     const NodeId node = nodes[(home + i) % count];
@@ -103,7 +116,16 @@ std::optional<LogIndex> GroupLoop::HeldBy(const raft::Raft& core, NodeId node) {
 }
 
 void GroupLoop::BoundMemory() {
-  const uint64_t count = groups_.size();
+  std::vector<uint64_t> cached;
+  std::vector<uint64_t> kept;
+  for (Group& group : groups_) {
+    group.raft->CountCommitted();
+    cached.push_back(group.raft->cached_bytes());
+    kept.push_back(group.raft->log_bytes());
+  }
+  const uint64_t cached_max =
+      FairShare(std::move(cached), options_.cached_payload_bytes);
+  const uint64_t kept_max = FairShare(std::move(kept), options_.log_bytes_kept);
   absl::flat_hash_map<GroupId, LogIndex> excess;
   for (const auto& [group, last] : log_->FindExcess(options_.log_bytes_kept))
     excess[group] = last;
@@ -111,8 +133,7 @@ void GroupLoop::BoundMemory() {
     const GroupId id = group.raft->id();
     const LogIndex base = group.raft->core().base_index();
     const LogIndex trimmed = group.raft->Bound(
-        state_->Durable(id).index, options_.cached_payload_bytes / count,
-        options_.log_bytes_kept / count, excess[id]);
+        state_->Durable(id).index, cached_max, kept_max, excess[id]);
     if (trimmed > base) log_->Trim(id, trimmed);
   }
 }

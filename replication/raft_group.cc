@@ -249,29 +249,34 @@ void RaftGroup::OnStateInstalled(const AppliedPosition& position) {
   cached_bytes_ = log_bytes_ = 0;
 }
 
+uint64_t RaftGroup::BytesOf(LogIndex index) const {
+  return core_.EntryAt(index).payload_bytes + kEntryOverheadBytes;
+}
+
+// Only committed entries are counted: they are never truncated. They are on our
+// own disk as well, so those that wait for a slow applier, or for one that
+// waits for space, need not stay in memory.
+void RaftGroup::CountCommitted() {
+  for (; counted_ < core_.commit_index(); ++counted_) {
+    cached_bytes_ += BytesOf(counted_ + 1);
+    log_bytes_ += BytesOf(counted_ + 1);
+  }
+}
+
 LogIndex RaftGroup::Bound(LogIndex durable, uint64_t cached_bytes_max,
                           uint64_t log_bytes_max, LogIndex excess) {
-  // Only committed entries are counted: they are never truncated. They are on
-  // our own disk as well, so those that wait for a slow applier, or for one
-  // that waits for space, need not stay in memory.
-  const auto bytes_of = [this](LogIndex index) {
-    return core_.EntryAt(index).payload_bytes + kEntryOverheadBytes;
-  };
-  for (; counted_ < core_.commit_index(); ++counted_) {
-    cached_bytes_ += bytes_of(counted_ + 1);
-    log_bytes_ += bytes_of(counted_ + 1);
-  }
+  CountCommitted();
   const LogIndex evicted_before = evicted_;
   excess = std::min(excess, durable);
   while ((cached_bytes_ > cached_bytes_max || evicted_ < excess) &&
          evicted_ < counted_) {
-    cached_bytes_ -= bytes_of(++evicted_);
+    cached_bytes_ -= BytesOf(++evicted_);
   }
   if (evicted_ > evicted_before) core_.EvictPayloads(evicted_);
   const LogIndex trim_max = std::min(durable, evicted_);
   LogIndex trim = core_.base_index();
   while ((log_bytes_ > log_bytes_max || trim < excess) && trim < trim_max) {
-    log_bytes_ -= bytes_of(++trim);
+    log_bytes_ -= BytesOf(++trim);
   }
   if (trim > core_.base_index()) core_.TrimLog(trim);
   return trim;

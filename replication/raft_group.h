@@ -61,6 +61,10 @@ class RaftGroup {
   // will not hear of them here.
   void OnStateInstalled(const AppliedPosition& position);
 
+  // What committed entries take in memory and in the log, as last counted.
+  void CountCommitted();
+  uint64_t cached_bytes() const { return cached_bytes_; }
+  uint64_t log_bytes() const { return log_bytes_; }
   // Keeps the payloads and the log entries in memory within bounds: payloads
   // of committed entries beyond `cached_bytes_max`, entries up to `durable`
   // beyond `log_bytes_max`, and those up to `excess` in any case. Returns the
@@ -88,6 +92,7 @@ class RaftGroup {
                   LogIndex index);
   EntryWaiters TakeWaitersUpTo(const raft::Entry& entry);
   absl::StatusOr<Payload> PayloadOf(const raft::Entry& entry) const;
+  uint64_t BytesOf(LogIndex index) const;
   void RaiseStamp(int64_t now_ms);
 
   // Set at construction.

@@ -40,7 +40,12 @@ bool Raft::HearsQuorum() const {
 }
 
 void Raft::BroadcastHeartbeat() {
+  // A spare cannot show that it has become the faster one, so all get the next
+  // entry at the same time.
+  race_from_ = log_.last_index() + 1;
+  send_pending_ |= HoldsBack();
   for (Progress& progress : progress_) {
+    progress.is_spare = false;
     SendHeartbeat(progress);
     // The first request may have been lost; asking again is harmless.
     if (progress.state == Progress::State::kSnapshot) SendSnapshot(progress);
@@ -54,7 +59,7 @@ void Raft::FlushSends() {
     // A round gets a heartbeat of its own even when entries follow: the answer
     // to those waits for the follower's disk, a read must not.
     if (new_round) SendHeartbeat(progress);
-    SendAppends(progress);
+    if (!IsHeldBack(progress)) SendAppends(progress);
     // The commit index rides on entries; a follower to which nothing else goes
     // is told at once all the same if somebody there waits for it.
     if (progress.state == Progress::State::kReplicate &&
@@ -69,6 +74,35 @@ void Raft::FlushSends() {
     MaybeConfirmRecoveries();
   }
   MaybeStepDownAsNonVoter();
+}
+
+void Raft::HoldBackFromSpares(bool holds_back) {
+  send_pending_ |= !holds_back && HoldsBack();
+  holds_back_ = holds_back;
+}
+
+bool Raft::HoldsBack() const {
+  return std::ranges::any_of(progress_, [this](const Progress& progress) {
+    return IsHeldBack(progress) && progress.next <= log_.last_index();
+  });
+}
+
+bool Raft::IsHeldBack(const Progress& progress) const {
+  return holds_back_ && progress.is_spare && progress.commit_may_wait &&
+         progress.commit_wanted < progress.next &&
+         !progress.MustHearOf(commit_) &&
+         progress.state == Progress::State::kReplicate &&
+         progress.node != transfer_target_;
+}
+
+// For all that it holds; our own disk is taken to keep up.
+bool Raft::HasQuorumWithout(const Progress& progress) const {
+  return HasQuorum(membership(), [&](NodeId node) {
+    if (node == config_.self) return true;
+    const Progress* const other = FindProgress(node);
+    return other != nullptr && other != &progress &&
+           other->CountedMatch() >= progress.match;
+  });
 }
 
 void Raft::SendAppends(Progress& progress) {
@@ -211,7 +245,12 @@ void Raft::HandleAccepted(const Message& message, Progress& progress) {
                          progress.match >= log_.base_index();
   if (found_match || caught_up) progress.BecomeReplicate();
   if (news || found_match || caught_up) send_pending_ = true;
-  if (news) MaybeCommit();
+  if (news) {
+    progress.is_spare = progress.match >= race_from_ && !progress.recovering &&
+                        membership().IsVoter(progress.node) &&
+                        HasQuorumWithout(progress);
+    MaybeCommit();
+  }
   MaybeFinishTransfer(progress);
 }
 

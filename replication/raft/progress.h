@@ -54,6 +54,8 @@ struct Progress {
   // It needs no notice of what is committed behind `commit_wanted`.
   bool commit_may_wait = false;
   LogIndex commit_wanted = 0;
+  // Others had made a majority before it answered for its newest entries.
+  bool is_spare = false;
   // Match when its last heartbeat reply came: no progress since means that
   // appends may have been lost.
   LogIndex match_at_heartbeat = 0;

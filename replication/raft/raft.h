@@ -138,6 +138,13 @@ class Raft {
   // `node` waits all the same until it has heard that `index` is committed.
   void TellCommit(NodeId node, LogIndex index);
 
+  // Whether entries wait for a *spare*: a follower that a majority has lately
+  // done without, and at which nobody waits. The owner bounds for how long, for
+  // the spare is needed when another one fails.
+  void HoldBackFromSpares(bool holds_back);
+  // Some do wait.
+  bool HoldsBack() const;
+
   // Hands leadership to `target`, which must be a voter that is not
   // recovering; it is told to campaign once it has everything. Given up after
   // one election timeout. FailedPrecondition names what is wrong.
@@ -259,6 +266,8 @@ class Raft {
   bool HearsQuorum() const;
   void BroadcastHeartbeat();
   void FlushSends();
+  bool IsHeldBack(const Progress& progress) const;
+  bool HasQuorumWithout(const Progress& progress) const;
   void SendAppends(Progress& progress);
   bool SendEmptyAppend(Progress& progress, LogIndex previous);
   void SendHeartbeat(Progress& progress);
@@ -324,6 +333,8 @@ class Raft {
   int heartbeat_elapsed_ = 0;
   ReadIndex read_index_;
   size_t uncommitted_bytes_ = 0;
+  bool holds_back_ = false;
+  LogIndex race_from_ = 0;  // Answers for earlier entries make nobody a spare.
   bool commit_may_wait_ = false;  // Here, as a follower.
   NodeId transfer_target_;  // Value 0: no transfer going on.
   int transfer_elapsed_ = 0;

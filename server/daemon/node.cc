@@ -215,10 +215,10 @@ void Node::TakePartInAddedGroups() {
 
 void Node::FormCrew() {
   loop_stage_ = crew_.AddStage([this] {
-    const absl::Duration tick = loop_->next_tick();
+    const absl::Duration due = loop_->next_turn();
     loop_->RunOnce();
-    if (loop_->next_tick() != tick)
-      crew_.CallAt(loop_stage_, loop_->next_tick());
+    if (loop_->next_turn() != due)
+      crew_.CallAt(loop_stage_, loop_->next_turn());
   });
   const Crew::Stage writer = crew_.AddStage([this] {
     writer_->RunOnce();
@@ -235,7 +235,7 @@ void Node::FormCrew() {
 
 void Node::Start() {
   const std::string suffix = absl::StrCat("-", self_.value());
-  crew_.CallAt(loop_stage_, loop_->next_tick());
+  crew_.CallAt(loop_stage_, loop_->next_turn());
   crew_.Start(kCrewThreads);
   threads_.push_back(NamedThread("catch-up" + suffix, [this] {
     while (catch_up_->WaitForWork()) catch_up_->RunOnce();

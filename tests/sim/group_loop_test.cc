@@ -49,6 +49,15 @@ class TestTransport : public Transport {
     return match;
   }
 
+  LogIndex LastSentTo(uint32_t node) const {
+    LogIndex last = 0;
+    for (const raft::Message& message : sent_) {
+      if (message.to == NodeId(node) && !message.entries.empty())
+        last = message.entries.back().index;
+    }
+    return last;
+  }
+
  private:
   ReplicatedState* const peer_;
   std::vector<raft::Message> sent_;
@@ -92,7 +101,8 @@ class GroupLoopTest : public ::testing::Test {
   }
 
   // What the disk holds, as a start finds it.
-  RestoredGroup Open() {
+  RestoredGroup Open(std::vector<NodeId> nodes = {NodeId(1), kSelf,
+                                                  NodeId(3)}) {
     Replay replay;
     log_ =
         *SegmentLog::Open(&disk_, "log", {.segment_bytes = 64u << 10}, &replay);
@@ -105,7 +115,7 @@ class GroupLoopTest : public ::testing::Test {
     catch_up_.emplace(&ours_, &transport_, &clock_, 0, fatal);
     GroupLoopOptions options;
     options.self = kSelf;
-    options.nodes = {NodeId(1), kSelf, NodeId(3)};
+    options.nodes = std::move(nodes);
     options.group_count = 1;
     loop_ = std::make_unique<GroupLoop>(options, &clock_, log_.get(), replay,
                                         &ours_, &*applier_, &*writer_,
@@ -128,6 +138,31 @@ class GroupLoopTest : public ::testing::Test {
       moved |= writer_->RunOnce();
       moved |= applier_->RunOnce();
     }
+  }
+
+  void RunNextTurn() {
+    events_.RunUntil(absl::ToInt64Microseconds(loop_->next_turn()));
+    Settle();
+  }
+  // The node takes over from node 3, which answers for its first entry before
+  // `spare` does, and proposes a second one.
+  void LeadAndPropose(uint32_t spare) {
+    Receive(Append(3, 1, 0, 0, {}));
+    Receive(FromPeer(raft::MessageType::kTimeoutNow, 3, 1));
+    Settle();
+    Receive(FromPeer(raft::MessageType::kVoteReply, 3, 2));
+    Settle();
+    for (const uint32_t from : {3u, spare}) {
+      raft::Message accept = FromPeer(raft::MessageType::kAppendReply, from, 2);
+      accept.match = accept.log_index = 1;
+      accept.log_term = 2;
+      accept.commit_may_wait = true;
+      Receive(accept);
+    }
+    RunNextTurn();
+    loop_->Propose(ProposalOfCommand(kGroup, "command", absl::Seconds(1),
+                                     [](const ProposalOutcome&) {}));
+    Settle();
   }
 
   Events events_;
@@ -176,6 +211,25 @@ TEST_F(GroupLoopTest, WhatAnAppendReplacesIsWrittenThoughAPullEndsWithIt) {
   const LogIndex last = restored.core.base_index + restored.core.entries.size();
   EXPECT_EQ(last, 5u) << "entries that the node has vouched for are gone";
   EXPECT_EQ(restored.core.entries.back().term, 3u);
+}
+
+TEST_F(GroupLoopTest, EntriesWaitForASpareNoLongerThanTheyMay) {
+  Open({kSelf, NodeId(3), NodeId(4)});
+  LeadAndPropose(/*spare=*/4);
+  EXPECT_EQ(transport_.LastSentTo(3), 2u);
+  EXPECT_EQ(transport_.LastSentTo(4), 1u);
+  EXPECT_EQ(loop_->next_turn() - clock_.MonotonicNow(),
+            GroupLoopOptions().spare_wait);
+  RunNextTurn();
+  EXPECT_EQ(transport_.LastSentTo(4), 2u);
+  EXPECT_GT(loop_->next_turn() - clock_.MonotonicNow(),
+            GroupLoopOptions().spare_wait);
+}
+
+TEST_F(GroupLoopTest, ALeaderInTheWrongPlaceKeepsNobodyWaiting) {
+  Open();
+  LeadAndPropose(/*spare=*/1);
+  EXPECT_EQ(transport_.LastSentTo(1), 2u);
 }
 
 }  // namespace

@@ -308,8 +308,8 @@ void SimNode::RunLoop(Micros time) {
   if (life_->loop_due != time) return;  // Another one came first.
   life_->loop_due = 0;
   life_->loop->RunOnce();
-  ScheduleLoop(world_.events->now() +
-               absl::ToInt64Microseconds(options_.loop.tick));
+  const absl::Duration wait = life_->loop->next_turn() - clock_.MonotonicNow();
+  ScheduleLoop(world_.events->now() + absl::ToInt64Microseconds(wait));
   ScheduleThreads();
   StopIfFatal();
 }

@@ -47,6 +47,7 @@ trireme_test(raft_test SOURCES
   replication/raft/raft_read_index_test.cc
   replication/raft/raft_recovery_test.cc
   replication/raft/raft_replication_test.cc
+  replication/raft/raft_spare_test.cc
   LIBRARIES trireme_raft)
 trireme_test(state_machine_test SOURCES
   storage/shards/block_test.cc
@@ -253,6 +254,7 @@ trireme_test(replication_test SOURCES
   replication/cluster_clock_test.cc
   replication/crew_test.cc
   replication/fair_room_test.cc
+  replication/fair_share_test.cc
   replication/frame_reader_test.cc
   replication/formation_test.cc
   replication/forwarding_test.cc
