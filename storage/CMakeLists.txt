@@ -49,6 +49,7 @@ add_library(trireme_storage STATIC
   shards/producer_row.cc
   shards/producers.cc
   catalog/shard_metrics.cc
+  catalog/shard_places.cc
   catalog/account_settings.cc
   catalog/catalog.cc
   catalog/catalog_tables.cc

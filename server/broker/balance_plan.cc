@@ -42,11 +42,11 @@ class Planning {
   void EvenOut() {
     std::vector<Groups> cells;
     for (const auto& [cell, groups] : cells_) cells.push_back(groups);
-    EvenOut(cells);
+    EvenOut(cells, rules_.cell_load_min);
     for (const Groups& cell : cells) {
       std::vector<Groups> single;
       for (const GroupId group : cell) single.push_back({group});
-      EvenOut(single);
+      EvenOut(single, rules_.group_load_min);
     }
   }
 
@@ -66,12 +66,11 @@ class Planning {
     return load;
   }
 
-  void EvenOut(const std::vector<Groups>& places) {
+  void EvenOut(const std::vector<Groups>& places, double load_min) {
     double sum = 0;
     for (const Groups& place : places) sum += LoadOf(place);
-    const double busy =
-        std::max(rules_.busy * sum / static_cast<double>(places.size()),
-                 rules_.load_min);
+    const double busy = std::max(
+        rules_.busy * sum / static_cast<double>(places.size()), load_min);
     // Places that are busy, and nothing of which would help elsewhere: a shard
     // may be busy by itself.
     std::set<const Groups*> stuck;

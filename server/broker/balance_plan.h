@@ -35,7 +35,9 @@ struct BalancePlan {
 struct BalanceRules {
   // Of the mean: a cell or group that takes no more keeps its shards.
   double busy = 1.2;
-  double load_min = 0;  // The same of one that takes no more than that.
+  // The same of one that takes no more than that.
+  double cell_load_min = 0;
+  double group_load_min = 0;
   // Of what two groups differ by: a move that evens out less is not worth it.
   double gain_min = 0.01;
   size_t moves_max = 100;

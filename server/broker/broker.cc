@@ -150,7 +150,8 @@ Broker::Operations::Operations(const BrokerOptions& options,
       reshards(&router, &stream_changes, &rates),
       settings(&router, &stream_changes, &rates, &data_keys, parts.clock),
       retention(&stream_changes),
-      streams(&router, &settled_streams, parts.replicas, &signer, parts.clock),
+      streams(&router, &settled_streams, parts.replicas, &signer, parts.clock,
+              &upgrade, options.shards_together),
       consumers(&router, parts.replicas, &signer, parts.clock),
       consumer_groups({&parts.state->leases(), &router, parts.replicas, &reader,
                        &signer, parts.read_pool, parts.timers, parts.clock}),
@@ -183,9 +184,8 @@ Broker::Operations::Operations(const BrokerOptions& options,
       channel_labels(&channel_table, &router) {
   if (options.read_from != ReadFrom::kNearest) return;
   // Reads do not ask whether this node has all there is.
-  for (uint32_t group = 0; group < kGroupCountMax; ++group) {
+  for (uint32_t group = 0; group < kGroupCountMax; ++group)
     followings.emplace_back(parts.replicas, GroupId(group));
-  }
 }
 
 Broker::Broker(const BrokerOptions& options, const BrokerParts& parts)

@@ -71,6 +71,8 @@ struct BrokerOptions {
   Account account;
   std::vector<ClusterMember> members;  // That formed the cluster, by id.
   uint32_t group_count = 9;            // The meta group included.
+  // Up to so many shards of a new stream begin in one group.
+  uint32_t shards_together = 1;
   ReadFrom read_from = ReadFrom::kLeader;
   LimitsOptions limits;  // The same on all nodes.
   // Other machines reach the port for clients, and only the cluster's own

@@ -96,16 +96,19 @@ void StreamOperations::CreateStream(const CreateStreamRequest& request,
   const absl::Duration deadline = clock_->MonotonicNow() + timeout;
   router_->Refresh(
       timeout, [this, name = create.name(), shard_count, deadline,
-                is_warm = request.warm_mibps.has_value() && on_demand,
-                bytes = command.SerializeAsString(),
+                is_warm = request.warm_mibps.has_value() && on_demand, command,
                 done = std::move(done)](absl::Status status) mutable {
         if (status.ok()) status = CheckRoomFor(name, shard_count);
         if (status.ok() && is_warm) {
           status = CheckCommitment(router_->catalog(), clock_->WallNow());
         }
         if (!status.ok()) return done(std::move(status));
-        ProposeToMeta(std::move(bytes), deadline - clock_->MonotonicNow(),
-                      std::move(done));
+        if (upgrade_->Check("place shards together").ok()) {
+          command.mutable_create_stream()->set_shards_together(
+              shards_together_);
+        }
+        ProposeToMeta(command.SerializeAsString(),
+                      deadline - clock_->MonotonicNow(), std::move(done));
       });
 }
 

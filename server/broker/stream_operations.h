@@ -16,6 +16,7 @@
 #include "server/api/router.h"
 #include "server/api/shard_iterator.h"
 #include "server/broker/settled_streams.h"
+#include "server/broker/upgrade.h"
 #include "storage/base/clock.h"
 
 namespace trireme {
@@ -24,14 +25,17 @@ class StreamOperations {
  public:
   using StatusDone = absl::AnyInvocable<void(absl::Status)>;
 
-  // All pointers must outlive this.
+  // All pointers must outlive this. `shards_together` as in BrokerOptions.
   StreamOperations(Router* router, SettledStreams* settled, Replicas* replicas,
-                   const TokenSigner* signer, Clock* clock)
+                   const TokenSigner* signer, Clock* clock,
+                   const Upgrade* upgrade, uint32_t shards_together)
       : router_(router),
         settled_(settled),
         replicas_(replicas),
         signer_(signer),
-        clock_(clock) {}
+        clock_(clock),
+        upgrade_(upgrade),
+        shards_together_(shards_together) {}
 
   void CreateStream(const CreateStreamRequest& request, absl::Duration timeout,
                     StatusDone done);
@@ -71,6 +75,8 @@ class StreamOperations {
   Replicas* const replicas_;
   const TokenSigner* const signer_;
   Clock* const clock_;
+  const Upgrade* const upgrade_;
+  const uint32_t shards_together_;
 };
 
 }  // namespace trireme

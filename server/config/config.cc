@@ -18,6 +18,7 @@ namespace trireme {
 namespace {
 
 constexpr uint32_t kNodeIdMax = 65535;
+constexpr uint32_t kShardsTogetherMax = 10'000;
 constexpr uint32_t kGroupsMax = kGroupCountMax - 1;
 constexpr size_t kNodes = 3;
 // Half of it may be the log, and a quarter has to be free.
@@ -171,6 +172,8 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.peer_advertise = section->TextOr("peer_advertise", config.peer_listen);
   config.groups =
       section->NumberOr("groups", 1, kGroupsMax, joins ? 0 : config.groups);
+  config.shards_together = section->NumberOr(
+      "shards_together", 1, kShardsTogetherMax, config.shards_together);
   config.auto_balance = section->FlagOr("auto_balance", config.auto_balance);
   config.auto_cells = section->FlagOr("auto_cells", config.auto_cells);
   // One value for now: a key already so that a file says what it relies on.

@@ -62,6 +62,7 @@ struct NodeConfig {
   // Data groups; the meta group is one more. 0: as many as the cluster that is
   // joined was formed with.
   uint32_t groups = 8;
+  uint32_t shards_together = 8;   // See BrokerOptions.
   bool auto_balance = true;       // Of what the groups take.
   bool auto_cells = true;         // Of nodes that wait to be taken in.
   ReadFrom read = ReadFrom::kLeader;

@@ -266,6 +266,7 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
   options.broker.cluster = config.cluster;
   options.broker.iterator_secret = config.iterator_secret;
   options.broker.account = config.account;
+  options.broker.shards_together = config.shards_together;
   options.broker.read_from = config.read;
   options.broker.limits = config.limits;
   options.broker.channels = config.channels;
@@ -402,6 +403,7 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
   FrontEndOptions front_options;
   front_options.broker.cluster = "dev";
   front_options.broker.is_alone = true;
+  front_options.broker.shards_together = NodeConfig().shards_together;
   front_options.broker.channels = {
       flags.channels.empty() ? flags.data_dir + "/buckets" : flags.channels,
       flags.transformers};

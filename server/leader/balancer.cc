@@ -9,14 +9,18 @@ namespace trireme {
 namespace {
 
 constexpr absl::Duration kTimeout = absl::Seconds(30);
-// Of WriteMeter, a second. Below it a group has room, whatever the others take.
-constexpr double kBusyGroup = 8 << 20;
+// Of WriteMeter, a second. Below it a cell has room, whatever the others take.
+constexpr double kBusyCell = 8 << 20;
+// The groups of a cell share its disks, so a move between them relieves the
+// leader alone. From here on its two copies come near to a gigabit a second.
+constexpr double kBusyGroup = 48 << 20;
 
 // A move is a short pause of its shard: not for small differences.
 BalanceRules Rules() {
   BalanceRules rules;
   rules.busy = 1.5;
-  rules.load_min = kBusyGroup;
+  rules.cell_load_min = kBusyCell;
+  rules.group_load_min = kBusyGroup;
   rules.gain_min = 0.1;
   rules.moves_max = 10;
   return rules;

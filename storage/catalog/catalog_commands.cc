@@ -82,13 +82,14 @@ CatalogDecision Create(const CatalogState& state,
   }
   if (absl::Status fits = CheckModeSettings(*stream); !fits.ok())
     return Refuse(fits);
-  ShardPlaces places = PlacesOf(state);
+  const std::vector<GroupId> groups = PlacesOf(state).TakeForStream(
+      command.shard_count(), command.shards_together());
   const auto ranges = DivideHashKeySpace(command.shard_count());
   stream->shards.resize(ranges.size());
   for (uint32_t i = 0; i < ranges.size(); ++i) {
     Shard& shard = stream->shards[i];
     shard.index = ShardIndex(i);
-    shard.group = places.Take();
+    shard.group = groups[i];
     shard.range = ranges[i];
     shard.created_s = UnixSecondOf(stamp_ms);
   }

@@ -107,10 +107,14 @@ absl::Status CheckShardCount(uint32_t shard_count) {
 ShardPlaces PlacesOf(const CatalogState& state) {
   const Cells cells = state.catalog.cells();
   std::vector<bool> drained(state.group_count);
-  for (uint32_t i = 0; i < state.group_count; ++i)
+  std::vector<size_t> cell_of(state.group_count);
+  for (uint32_t i = 0; i < std::min(state.group_count, cells.group_count());
+       ++i) {
     drained[i] = cells.IsDrained(GroupId(i));
+    cell_of[i] = cells.CellOf(GroupId(i));
+  }
   return ShardPlaces(state.catalog.OpenShardsByGroup(state.group_count),
-                     std::move(drained));
+                     std::move(drained), std::move(cell_of));
 }
 
 absl::Status CheckShardRoom(const ShardPlaces& places, uint64_t more,

@@ -18,6 +18,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr uint32_t kGroupsOfCell = 8;
 constexpr size_t kZones = 3;
 
 std::string Loopback(int port) { return absl::StrCat("127.0.0.1:", port); }
@@ -113,7 +114,7 @@ void Cluster::AddCell() {
   }
   const absl::Time deadline = absl::Now() + absl::Seconds(30);
   while (true) {
-    const auto added = client_->AddCell(/*groups=*/8);
+    const auto added = client_->AddCell(kGroupsOfCell);
     if (added.ok()) break;
     CHECK(absl::Now() < deadline, added.status().ToString());
     absl::SleepFor(absl::Milliseconds(100));
@@ -160,6 +161,24 @@ std::string Cluster::MakeStream(int shards) {
   return stream;
 }
 
+void Cluster::Spread(const std::string& stream) {
+  const auto shards = client_->ListShards(stream);
+  Must(shards.status(), "ListShards");
+  v1::BalanceGroupsRequest request;
+  uint32_t group = 0;
+  for (const v1::Shard& shard : *shards) {
+    group = group % kGroupsOfCell + 1;
+    if (shard.replication_group() == group) continue;
+    v1::ShardPlacement& placement = *request.add_placements();
+    placement.set_stream_name(stream);
+    placement.set_shard_id(shard.shard_id());
+    placement.set_group_id(group);
+  }
+  if (request.placements().empty()) return;
+  Must(client_->BalanceGroups(request).status(), "BalanceGroups");
+  client_->topology().Forget(stream);
+}
+
 std::vector<std::string> Cluster::Shards(const std::string& stream) {
   const auto shards = client_->ListShards(stream);
   Must(shards.status(), "ListShards");
@@ -177,6 +196,18 @@ Channels Cluster::Connect(int count) const {
     }
   }
   return all;
+}
+
+Channels Cluster::ConnectToLeader(const std::string& stream, size_t further) {
+  const auto shards = client_->ListShards(stream);
+  Must(shards.status(), "ListShards");
+  const auto status = client_->GetClusterStatus();
+  Must(status.status(), "GetClusterStatus");
+  const uint32_t leader =
+      status->groups(static_cast<int>(shards->front().replication_group()))
+          .leader();
+  return bench::Connect(addresses_[(leader - 1 + further) % addresses_.size()],
+                        1);
 }
 
 double Cluster::Sum(double (Process::*figure)() const) const {

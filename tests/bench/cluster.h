@@ -31,6 +31,8 @@ class Cluster {
   // A stream of its own name that is ACTIVE and led everywhere: a record to
   // each of its shards was acknowledged.
   std::string MakeStream(int shards);
+  // Moves its shards to a group each, as far as a cell has groups.
+  void Spread(const std::string& stream);
   // Ids of its shards.
   std::vector<std::string> Shards(const std::string& stream);
 
@@ -45,6 +47,9 @@ class Cluster {
   client::Client& client() { return *client_; }
   // `count` connections, and one to each process at least.
   Channels Connect(int count) const;
+  // One connection, to where the client library sends what is for the stream's
+  // first shard, or to the process so many `further`.
+  Channels ConnectToLeader(const std::string& stream, size_t further = 0);
   const std::string& address(size_t process) const {
     return addresses_[process];
   }

@@ -190,6 +190,7 @@ Row MeasureIdle(const Scale& scale) {
 Row MeasureRestart(const Scale& scale) {
   Cluster cluster(scale.places, Cluster::Shape::kOneProcess);
   const std::string stream = cluster.MakeStream(kShards);
+  cluster.Spread(stream);  // Each node leads some of it.
   const std::vector<std::string> shards = cluster.Shards(stream);
   Ingest(cluster, stream, scale.restart_megabytes);
   std::vector<double> seconds;
@@ -221,6 +222,7 @@ Row MeasureFailover(const Scale& scale) {
   Cluster cluster(scale.places, Cluster::Shape::kThreeProcesses);
   AwaitHealthy(cluster);
   const std::string stream = cluster.MakeStream(kShards);
+  cluster.Spread(stream);  // Each node leads some of it.
   std::vector<double> gaps;
   for (int i = 0; i < scale.failovers; ++i) {
     const size_t victim = static_cast<size_t>(i) % 3;

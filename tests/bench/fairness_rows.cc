@@ -32,6 +32,7 @@ Row MeasureFairness(const Scale& scale) {
                          .in_flight = 64,
                          .records = 500,
                          .record_bytes = 1024};
+  cluster.Spread(flood.stream);  // The two meet in one of the groups.
   std::vector<double> shares, calm_p99, p50, p99, flooded;
   for (int i = 0; i < scale.repetitions; ++i) {
     const LoadResult calm = RunPaced(modest_channels, modest, scale.measured_s);

@@ -121,6 +121,10 @@ Row MeasureFew(const Scale& scale) {
   Variant& single = variants.emplace_back(variants.back());
   single.title = "one at a time";
   single.options.unanswered_records_max = 1;
+  Variant& spread = variants.emplace_back(variants.front());
+  spread.title = "8 shards in 8 groups";
+  spread.options.stream_name = cluster.MakeStream(8);
+  cluster.Spread(spread.options.stream_name);
   MeasureInTurns(scale, cluster, variants);
   Row row{.name = "few",
           .title = "Producer, 64 in flight, 8 shards",

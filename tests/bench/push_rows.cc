@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "tests/bench/echo.h"
 #include "tests/bench/rows.h"
 #include "tests/bench/subscribers.h"
@@ -58,49 +59,92 @@ FanOutResult RunFanOut(Cluster& cluster, const Channels& channels, int count,
   return result;
 }
 
+PacedLoad SingleRecords(const std::string& stream) {
+  return {.stream = stream,
+          .calls_per_s = 1000,
+          .records = 1,
+          .record_bytes = kPushRecordBytes};
+}
+
+// Of each repetition.
+struct Percentiles {
+  void Add(const std::vector<double>& latencies) {
+    p50.push_back(Percentile(latencies, 0.5));
+    p99.push_back(Percentile(latencies, 0.99));
+  }
+
+  std::vector<double> p50;
+  std::vector<double> p99;
+};
+struct PushTimes {
+  Percentiles pushed;
+  Percentiles answered;
+};
+
+// One repetition with a new stream. `further` as of ConnectToLeader.
+void RunPush(Cluster& cluster, size_t further, double seconds,
+             PushTimes& times) {
+  const std::string stream = cluster.MakeStream(kPushShards);
+  std::vector<Subscribers::Wanted> wanted;
+  for (const std::string& shard : cluster.Shards(stream)) {
+    wanted.push_back({shard, ""});
+  }
+  Subscribers subscribers(cluster.client(), stream, wanted, kPushRecordBytes);
+  const LoadResult put = RunPaced(cluster.ConnectToLeader(stream, further),
+                                  SingleRecords(stream), seconds);
+  subscribers.AwaitRecords(put.records);
+  times.pushed.Add(subscribers.Latencies());
+  times.answered.Add(put.latencies_ms);
+}
+
+// In milliseconds, of a put that comes when gRPC's threads would sleep
+// (server/grpc/callback_waker.h).
+double PutAfterPause(Cluster& cluster) {
+  v1::PutRecordRequest request;
+  request.set_stream_name(cluster.MakeStream(1));
+  request.set_partition_key("key");
+  absl::SleepFor(absl::Milliseconds(1020));
+  const int64_t start = SteadyNow();
+  Must(cluster.client().PutRecord(request).status(), "PutRecord");
+  return static_cast<double>(SteadyNow() - start) / 1e6;
+}
+
 }  // namespace
 
 Row MeasurePush(const Scale& scale) {
   Cluster cluster(scale.places, scale.shape);
-  const Channels channels = cluster.Connect(1);
   const Echo echo(scale.places, Echo::Kind::kDurable, 1);
-  std::vector<double> p50, p99, ack_p50, ack_p99, echo_p50, echo_p99;
+  Percentiles echoed;
+  PushTimes direct;
+  PushTimes forwarded;
+  std::vector<double> after_pause;
   for (int i = 0; i < scale.repetitions; ++i) {
-    PacedLoad load = {
-        .calls_per_s = 1000, .records = 1, .record_bytes = kPushRecordBytes};
-    const std::vector<double> echoed =
-        RunPaced(echo.channels(), load, scale.measured_s).latencies_ms;
-    echo_p50.push_back(Percentile(echoed, 0.5));
-    echo_p99.push_back(Percentile(echoed, 0.99));
-    const std::string stream = cluster.MakeStream(kPushShards);
-    load.stream = stream;
-    std::vector<Subscribers::Wanted> wanted;
-    for (const std::string& shard : cluster.Shards(stream)) {
-      wanted.push_back({shard, ""});
-    }
-    Subscribers subscribers(cluster.client(), stream, wanted, kPushRecordBytes);
-    const LoadResult put = RunPaced(channels, load, scale.measured_s);
-    subscribers.AwaitRecords(put.records);
-    const std::vector<double> latencies = subscribers.Latencies();
-    p50.push_back(Percentile(latencies, 0.5));
-    p99.push_back(Percentile(latencies, 0.99));
-    ack_p50.push_back(Percentile(put.latencies_ms, 0.5));
-    ack_p99.push_back(Percentile(put.latencies_ms, 0.99));
+    // Wakes gRPC's threads, there and here.
+    RunPaced(echo.channels(), SingleRecords(""), /*seconds=*/0.01);
+    echoed.Add(RunPaced(echo.channels(), SingleRecords(""), scale.measured_s)
+                   .latencies_ms);
+    RunPush(cluster, /*further=*/0, scale.measured_s, direct);
+    RunPush(cluster, /*further=*/1, scale.measured_s, forwarded);
+    after_pause.push_back(PutAfterPause(cluster));
   }
+  const auto& [p50, p99] = direct.pushed;
   Row row{.name = "push",
           .title = "put -> pushed p50, 1,000 records/s",
           .figure = Median(p50),
           .unit = "ms",
-          .floor = Median(ack_p50),
+          .floor = Median(direct.answered.p50),
           .floor_title = "ack p50 of the same records",
           .target = "p50 <= 3 ms, p99 <= 15 ms",
           .details = {}};
   row.reached =
       std::min(kPushP50MsMax / row.figure, kPushP99MsMax / Median(p99));
   row.details = {{"p99 ms", Median(p99)},
-                 {"ack p99 ms", Median(ack_p99)},
-                 {"durable echo p50 ms", Median(echo_p50)},
-                 {"its p99 ms", Median(echo_p99)}};
+                 {"ack p99 ms", Median(direct.answered.p99)},
+                 {"put at a follower: p50 ms", Median(forwarded.pushed.p50)},
+                 {"put at a follower: p99 ms", Median(forwarded.pushed.p99)},
+                 {"ack after a second's pause ms", Median(after_pause)},
+                 {"durable echo p50 ms", Median(echoed.p50)},
+                 {"its p99 ms", Median(echoed.p99)}};
   return row;
 }
 

@@ -57,6 +57,7 @@ Row MeasureVerify(const Scale& scale) {
   Cluster cluster(scale.places, Cluster::Shape::kThreeProcesses);
   const Channels channels = Connect(cluster.address(0), 2);
   const std::string stream = cluster.MakeStream(kVerifyShards);
+  cluster.Spread(stream);
   const StreamLoad fill{.stream = stream,
                         .calls = 2,
                         .in_flight = 8,

@@ -133,6 +133,11 @@ void ClusterProcess::FormWithGroups(int count) {
     WriteFileText(config_path(node), ConfigText(node));
 }
 
+void ClusterProcess::PlaceShardsAsByDefault() {
+  spreads_shards_ = false;
+  for (int node = 0; node < node_count_; ++node) Configure(node, "");
+}
+
 void ClusterProcess::Identify(const client::TlsOptions& tls,
                               const client::AccessKey& key) {
   tls_ = tls;
@@ -160,6 +165,7 @@ std::string ClusterProcess::ConfigText(int node) const {
       "\npeer_listen: ", peer_address(node),
       "\niterator_secret: of-the-test\ngroups: ", data_groups_,
       "\ninsecure: ", networks_ == nullptr ? "false" : "true", "\n");
+  if (spreads_shards_) text += "shards_together: 1\n";
   if (node >= kNodes)
     return absl::StrCat(text, "join: ", peer_address(0), "\n");
   text += "peers:\n";

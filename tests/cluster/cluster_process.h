@@ -64,6 +64,9 @@ class ClusterProcess {
   void Restore(const std::string& backup) { backup_ = backup; }
   // Before the first start.
   void FormWithGroups(int count);
+  // The same. Else each shard is placed by itself, so that a stream of eight
+  // has work for all groups and leaders.
+  void PlaceShardsAsByDefault();
   // That many were added; WaitReady waits for them, too.
   void ExpectMoreGroups(int count) { data_groups_ += count; }
   // Those that waited were taken in, with that many groups.
@@ -147,6 +150,7 @@ class ClusterProcess {
   int member_count_ = kNodes;
   std::vector<std::string> programs_;
   int data_groups_ = 8;
+  bool spreads_shards_ = true;
   std::string backup_;  // Empty: none.
   std::vector<pid_t> pids_;  // 0: not running.
   std::vector<bool> paused_;

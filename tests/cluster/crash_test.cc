@@ -21,6 +21,20 @@ class CrashTest : public ClusterTest {
     // Wide, since a busy machine makes gaps of its own.
     EXPECT_LT(gap, absl::Seconds(5));
   }
+
+  void KillEachNodeInTurn() {
+    Load load(cluster_, options_, &history_);
+    const absl::Time began = absl::Now();
+    for (int node = 0; node < ClusterProcess::kNodes; ++node) {
+      ExpectProgress("all nodes were up");
+      cluster_.Kill(node);
+      ExpectProgress("a node's death");
+      cluster_.Start(node);
+      ASSERT_OK(cluster_.WaitReady());
+    }
+    TellGap(began);
+    CheckAll(&load);
+  }
 };
 
 TEST_F(CrashTest, LosesNothingWhenTheLeaderIsKilled) {
@@ -38,17 +52,23 @@ TEST_F(CrashTest, LosesNothingWhenTheLeaderIsKilled) {
 }
 
 TEST_F(CrashTest, LosesNothingWhenEachNodeIsKilledInTurn) {
-  Load load(cluster_, options_, &history_);
-  const absl::Time began = absl::Now();
-  for (int node = 0; node < ClusterProcess::kNodes; ++node) {
-    ExpectProgress("all nodes were up");
-    cluster_.Kill(node);
-    ExpectProgress("a node's death");
-    cluster_.Start(node);
-    ASSERT_OK(cluster_.WaitReady());
+  KillEachNodeInTurn();
+}
+
+class OneGroupCrashTest : public CrashTest {
+ protected:
+  void SetUp() override {
+    cluster_.PlaceShardsAsByDefault();
+    CrashTest::SetUp();
   }
-  TellGap(began);
-  CheckAll(&load);
+};
+
+TEST_F(OneGroupCrashTest, LosesNothingWhenEachNodeIsKilledInTurn) {
+  const auto shards = cluster_.ClientOfAll()->ListShards(options_.stream);
+  ASSERT_OK(shards.status());
+  for (const v1::Shard& shard : *shards)
+    EXPECT_EQ(shard.replication_group(), 1u) << shard.shard_id();
+  KillEachNodeInTurn();
 }
 
 TEST_F(CrashTest, HasEverythingBackAfterAllAreKilledAtOnce) {

@@ -22,6 +22,7 @@ class UpgradeTest : public ClusterTest {
   void SetUp() override {
     const char* const released = std::getenv("TRIREMED_RELEASED");
     ASSERT_NE(released, nullptr) << "run tests/cluster/upgrade";
+    cluster_.PlaceShardsAsByDefault();
     for (int node = 0; node < ClusterProcess::kNodes; ++node) {
       cluster_.RunProgram(node, released);
       cluster_.Start(node);
@@ -80,6 +81,10 @@ TEST_F(UpgradeTest, NothingIsLostAndWhatIsNewWaitsForTheLastNode) {
     EXPECT_EQ(client::Reason(added), "ResourceInUseException") << added;
     const absl::Status over = cluster_.ClientOf(node)->FinalizeUpgrade();
     EXPECT_EQ(client::Reason(over), "ResourceInUseException") << over;
+    // All place its shards alike, or the replicas differ at the end.
+    const std::string stream = absl::StrCat("during-", node);
+    ASSERT_OK(cluster_.ClientOf(node)->CreateStream(stream, 4));
+    ASSERT_OK(client->WaitUntilActive(stream, absl::Seconds(20)));
     // Users may be made already, and last.
     ASSERT_OK(cluster_.ClientOf(node)
                   ->PutUser(absl::StrCat("user-", node), R"({"Statement": []})")

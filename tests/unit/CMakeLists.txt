@@ -68,6 +68,7 @@ trireme_test(state_machine_test SOURCES
   storage/catalog/move_commands_test.cc
   storage/catalog/reshard_commands_test.cc
   storage/catalog/resharding_test.cc
+  storage/catalog/shard_places_test.cc
   storage/shards/retention_test.cc
   storage/catalog/settings_commands_test.cc
   storage/shards/shard_log_test.cc

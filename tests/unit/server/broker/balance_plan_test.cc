@@ -48,6 +48,19 @@ TEST(BalancePlanTest, AShardThatIsBusyByItselfStaysAndOthersAreStillEvened) {
   EXPECT_THAT(plan.after, ElementsAre(0, 1000, 300, 300));
 }
 
+TEST(BalancePlanTest, CellsAndGroupsHaveRoomUpToALoadOfTheirOwn) {
+  BalanceRules rules = {.cell_load_min = 100, .group_load_min = 500};
+  const auto moves = [&](double each) {
+    return PlanBalance({Load(0, 1, each), Load(1, 1, each)}, kGroups, rules)
+        .moves.size();
+  };
+  EXPECT_EQ(moves(250), 0u);
+  EXPECT_EQ(moves(251), 1u);
+  rules.cells = {0, 0, 0, 1};
+  EXPECT_EQ(moves(50), 0u);
+  EXPECT_EQ(moves(51), 1u);
+}
+
 TEST(BalancePlanTest, WhatMayNotMoveCounts) {
   PlacedLoad fixed = Load(0, 1, 100);
   fixed.may_move = false;

@@ -64,5 +64,18 @@ TEST_F(UpgradeTest, TheLeaderEndsItByItself) {
   EXPECT_EQ(level(), kFormatLevel);
 }
 
+// An older replica of the meta group would choose other groups for them.
+TEST(UpgradePlacementTest, ShardsBeginTogetherOnceNoOlderNodeRuns) {
+  BrokerOptions options = TestNode::Options();
+  options.shards_together = 2;
+  TestNode node(/*threads=*/0, /*tail_bytes=*/1 << 20, options);
+  node.replicas.known[1].report.reads_encrypted = false;
+  const StreamPtr during = node.CreateActive("during", 2);
+  EXPECT_NE(during->shards[0].group, during->shards[1].group);
+  node.replicas.known[1].report.reads_encrypted = true;
+  const StreamPtr after = node.CreateActive("after", 2);
+  EXPECT_EQ(after->shards[0].group, after->shards[1].group);
+}
+
 }  // namespace
 }  // namespace trireme

@@ -43,6 +43,7 @@ TEST(ConfigTest, AMinimalFileGetsTheDefaults) {
   EXPECT_EQ(config->node, NodeId(1));
   EXPECT_EQ(config->advertise, "127.0.0.1:7420");
   EXPECT_EQ(config->groups, 8u);
+  EXPECT_EQ(config->shards_together, 8u);
   EXPECT_EQ(config->read, ReadFrom::kLeader);
   EXPECT_EQ(config->account.id, "000000000000");
   ASSERT_EQ(config->peers.size(), 2u);
@@ -166,6 +167,8 @@ TEST(ConfigTest, WrongValuesAreNamedWithWhatIsAllowed) {
               HasSubstr("read is 'fast'; allowed: leader, nearest"));
   EXPECT_THAT(ErrorOf(std::string(kGood) + "durability: interval\n"),
               HasSubstr("allowed: fsync"));
+  EXPECT_THAT(ErrorOf(std::string(kGood) + "shards_together: 0\n"),
+              HasSubstr("it must be a number from 1 to 10000"));
   EXPECT_THAT(ErrorOf(std::string(kGood) + "groups: [1]\n"),
               HasSubstr("groups must be a single value"));
   EXPECT_THAT(ErrorOf(std::string(kGood) + "insecure: maybe\n"),

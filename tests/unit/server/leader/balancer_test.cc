@@ -39,18 +39,18 @@ class BalancerTest : public ::testing::Test {
 
 TEST_F(BalancerTest, BusyShardsPartByThemselves) {
   ASSERT_TRUE(AreTogether());
-  Write(10 << 20);
+  Write(60 << 20);
   EXPECT_FALSE(AreTogether());
 }
 
 TEST_F(BalancerTest, AGroupWithRoomKeepsItsShards) {
-  Write(1 << 20);
+  Write(40 << 20);
   EXPECT_TRUE(AreTogether());
 }
 
 TEST_F(BalancerTest, OnlyTheMetaGroupsLeaderLooks) {
   node_.replicas.leader = NodeId(2);
-  Write(10 << 20);
+  Write(60 << 20);
   EXPECT_TRUE(AreTogether());
 }
 
