@@ -156,6 +156,7 @@ target_link_libraries(trireme_channels
 add_library(trireme_broker STATIC
   broker/access_operations.cc
   broker/account_operations.cc
+  broker/all_operations.cc
   broker/balance_operations.cc
   broker/balance_plan.cc
   broker/broker.cc

@@ -1,45 +1,11 @@
 #include "server/broker/broker.h"
 
 #include <algorithm>
-#include <deque>
 #include <optional>
 #include <utility>
 
-#include "replication/replicas.h"
-#include "server/access/authorizer.h"
-#include "server/api/rate_limits.h"
-#include "server/api/router.h"
-#include "server/api/signed_token.h"
-#include "server/broker/access_operations.h"
-#include "server/broker/account_operations.h"
-#include "server/broker/balance_operations.h"
-#include "server/broker/capacity_operations.h"
-#include "server/broker/channel_operations.h"
-#include "server/broker/consumer_group_operations.h"
-#include "server/broker/consumer_operations.h"
-#include "server/broker/data_key_operations.h"
-#include "server/broker/group_growth.h"
-#include "server/broker/kept_channels.h"
-#include "server/broker/kept_queues.h"
-#include "server/broker/node_operations.h"
-#include "server/broker/outlet_labels.h"
-#include "server/broker/policy_operations.h"
-#include "server/broker/put_operations.h"
-#include "server/broker/queue_operations.h"
-#include "server/broker/reshard_operations.h"
-#include "server/broker/retention_operations.h"
-#include "server/broker/settings_operations.h"
-#include "server/broker/settled_streams.h"
-#include "server/broker/stream_changes.h"
-#include "server/broker/stream_operations.h"
+#include "server/broker/all_operations.h"
 #include "server/broker/stream_restore.h"
-#include "server/broker/subscribe_operations.h"
-#include "server/broker/table_operations.h"
-#include "server/broker/upgrade.h"
-#include "server/limits/admission.h"
-#include "server/reading/read_operations.h"
-#include "server/reading/shard_reader.h"
-#include "server/reading/subscriptions.h"
 #include "storage/base/errors.h"
 #include "storage/state/state_machine.h"
 
@@ -51,142 +17,6 @@ bool NamesConsumer(const StreamAddress& resource) {
 }
 
 }  // namespace
-
-struct Broker::Operations {
-  Operations(const BrokerOptions& options, const BrokerParts& parts);
-
-  // Constant.
-  const TokenSigner signer;
-  const RateLimits rates;
-  const ShardLogs logs;
-  const ShardReader reader;
-  WorkPool* const far_pool;
-
-  // Thread-safe.
-  Admission puts_admission;
-  Admission reads_admission;
-  Router router;
-  const ClusterMembers members;
-  Upgrade upgrade;
-  FreshShards fresh_shards;
-  Authorizer authorizer;
-  SettledStreams settled_streams;
-  StreamChanges stream_changes;
-  AccountOperations account_settings;
-  CapacityOperations capacity;
-  PolicyOperations policies;
-  TableOperations tables;
-  const QueueTable queue_table;
-  const ChannelTable channel_table;
-  DataKeyOperations data_keys;
-  NodeOperations nodes;
-  BalanceOperations balance;
-  GroupGrowth group_growth;
-  TrafficMetrics traffic;
-  PutOperations puts;
-  ReadOperations reads;
-  ReshardOperations reshards;
-  SettingsOperations settings;
-  RetentionOperations retention;
-  StreamOperations streams;
-  ConsumerOperations consumers;
-  ConsumerGroupOperations consumer_groups;
-  AccessOperations access;
-  std::optional<EventRoom> event_room;
-  Subscriptions pushed;
-  SubscribeOperations subscribes;
-  KeptQueues kept_queues;
-  QueueOperations queues;
-  OutletLabelOperations<Queue> queue_labels;
-  KeptChannels kept_channels;
-  ChannelOperations channels;
-  OutletLabelOperations<Channel> channel_labels;
-  std::deque<Following> followings;
-};
-
-Broker::Operations::Operations(const BrokerOptions& options,
-                               const BrokerParts& parts)
-    : signer(options.cluster, options.iterator_secret),
-      rates(options.limits, options.account, parts.replicas),
-      logs(parts.state, parts.replicas, parts.remote_logs),
-      reader(&logs, parts.tails, parts.clock, parts.data_keys),
-      far_pool(parts.far_pool == nullptr ? parts.read_pool : parts.far_pool),
-      puts_admission("puts", options.put_calls_max, options.put_bytes_max),
-      reads_admission("reads", options.read_calls_max, options.read_bytes_max),
-      router(options.account, &parts.state->catalog(), parts.replicas,
-             parts.read_pool),
-      members(options.members, &parts.state->catalog()),
-      upgrade(&members, &parts.state->catalog(), parts.replicas),
-      fresh_shards(&router, &logs, parts.clock),
-      authorizer(parts.access, parts.audit,
-                 ResourceFinder(
-                     options.account, &parts.state->catalog(), signer,
-                     [this](const OutletKind& kind, absl::string_view name) {
-                       return &kind == &kChannelKind ? channel_labels.Find(name)
-                                                     : queue_labels.Find(name);
-                     }),
-                 parts.clock),
-      settled_streams(&router, parts.timers, parts.clock,
-                      options.describe_patience),
-      stream_changes(&router, parts.replicas, parts.timers, parts.clock),
-      account_settings(&router, parts.replicas, parts.clock),
-      capacity(&router, &stream_changes, &rates, parts.clock),
-      policies(&router, &stream_changes),
-      tables(&parts.state->tables(), &router, parts.replicas, parts.read_pool,
-             parts.clock),
-      queue_table(&tables),
-      channel_table(&tables),
-      data_keys(parts.data_keys, &parts.state->catalog(), &tables, &upgrade),
-      nodes(options.cluster_id, &members, &parts.state->tables(), &tables,
-            parts.replicas, parts.transport),
-      balance(&router, parts.replicas, &upgrade, parts.written,
-              parts.remote_logs, parts.timers, parts.clock),
-      group_growth(&members, &router, parts.replicas, &upgrade, &queue_table),
-      puts(&router, parts.replicas, &logs, &fresh_shards, &puts_admission,
-           &data_keys, &traffic, parts.timers, parts.clock),
-      reads(options.read_from, &router, &fresh_shards, &reader, &signer,
-            &reads_admission, &rates, &traffic, parts.read_pool, far_pool,
-            parts.clock),
-      reshards(&router, &stream_changes, &rates),
-      settings(&router, &stream_changes, &rates, &data_keys, parts.clock),
-      retention(&stream_changes),
-      streams(&router, &settled_streams, parts.replicas, &signer, parts.clock,
-              &upgrade, options.shards_together),
-      consumers(&router, parts.replicas, &signer, parts.clock),
-      consumer_groups({&parts.state->leases(), &router, parts.replicas, &reader,
-                       &signer, parts.read_pool, parts.timers, parts.clock}),
-      access(parts.access, &tables),
-      event_room(
-          options.event_bytes_total_max == 0
-              ? std::nullopt
-              : std::make_optional<EventRoom>(options.event_bytes_total_max)),
-      pushed({&parts.state->catalog(), &reader, parts.tails, parts.read_pool,
-              far_pool, parts.timers, parts.clock, parts.replicas, &rates,
-              &traffic, event_room.has_value() ? &*event_room : nullptr},
-             options.subscriptions_max),
-      subscribes(&router, &reads, &pushed, parts.claims, parts.replicas, &rates,
-                 parts.clock),
-      kept_queues({&queue_table,
-                   parts.replicas,
-                   &logs,
-                   far_pool,
-                   {&parts.state->catalog(), &pushed, &reader, parts.read_pool,
-                    parts.timers, parts.clock},
-                   options.is_alone}),
-      queues({&queue_table, &kept_queues, &router, parts.remote_logs, &upgrade,
-              &signer, parts.timers, parts.clock, options.limits}),
-      queue_labels(&queue_table, &router),
-      kept_channels({&channel_table, &tables, parts.replicas,
-                     &parts.state->catalog(), &reader, parts.timers,
-                     parts.clock, options.channels, options.is_alone}),
-      channels(&channel_table, &tables, &router, &upgrade, parts.clock,
-               options.limits, options.channels),
-      channel_labels(&channel_table, &router) {
-  if (options.read_from != ReadFrom::kNearest) return;
-  // Reads do not ask whether this node has all there is.
-  for (uint32_t group = 0; group < kGroupCountMax; ++group)
-    followings.emplace_back(parts.replicas, GroupId(group));
-}
 
 Broker::Broker(const BrokerOptions& options, const BrokerParts& parts)
     : options_(options),

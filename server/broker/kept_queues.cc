@@ -10,6 +10,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/shards/retention.h"
 
 namespace trireme {
 namespace {
@@ -18,7 +19,6 @@ constexpr absl::Duration kLookPeriod = absl::Milliseconds(100);
 // A journal begins with all that was known; it must not expire, not even while
 // the whole cluster is down for as long as the stream keeps its records.
 constexpr uint32_t kRetentionMarginHours = 24;
-constexpr uint32_t kRetentionHoursMax = 8'760;
 
 // Its journal goes to another group when that one's cell is drained.
 bool IsToBeTakenOver(const std::shared_ptr<QueueKeeper>& keeper, GroupId home) {

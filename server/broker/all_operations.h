@@ -1,0 +1,101 @@
+// What a Broker consists of, and which part uses which: each is made of those
+// above it. For the Broker alone.
+#ifndef TRIREME_SERVER_BROKER_ALL_OPERATIONS_H_
+#define TRIREME_SERVER_BROKER_ALL_OPERATIONS_H_
+
+#include <deque>
+#include <optional>
+
+#include "replication/replicas.h"
+#include "server/access/authorizer.h"
+#include "server/api/rate_limits.h"
+#include "server/api/router.h"
+#include "server/api/signed_token.h"
+#include "server/broker/access_operations.h"
+#include "server/broker/account_operations.h"
+#include "server/broker/balance_operations.h"
+#include "server/broker/broker.h"
+#include "server/broker/capacity_operations.h"
+#include "server/broker/channel_operations.h"
+#include "server/broker/consumer_group_operations.h"
+#include "server/broker/consumer_operations.h"
+#include "server/broker/data_key_operations.h"
+#include "server/broker/group_growth.h"
+#include "server/broker/kept_channels.h"
+#include "server/broker/kept_queues.h"
+#include "server/broker/node_operations.h"
+#include "server/broker/outlet_labels.h"
+#include "server/broker/policy_operations.h"
+#include "server/broker/put_operations.h"
+#include "server/broker/queue_operations.h"
+#include "server/broker/reshard_operations.h"
+#include "server/broker/retention_operations.h"
+#include "server/broker/settings_operations.h"
+#include "server/broker/settled_streams.h"
+#include "server/broker/stream_changes.h"
+#include "server/broker/stream_operations.h"
+#include "server/broker/subscribe_operations.h"
+#include "server/broker/table_operations.h"
+#include "server/broker/upgrade.h"
+#include "server/limits/admission.h"
+#include "server/reading/read_operations.h"
+#include "server/reading/shard_reader.h"
+#include "server/reading/subscriptions.h"
+
+namespace trireme {
+
+struct Broker::Operations {
+  Operations(const BrokerOptions& options, const BrokerParts& parts);
+
+  // Constant.
+  const TokenSigner signer;
+  const RateLimits rates;
+  const ShardLogs logs;
+  const ShardReader reader;
+  WorkPool* const far_pool;
+
+  // Thread-safe.
+  Admission puts_admission;
+  Admission reads_admission;
+  Router router;
+  const ClusterMembers members;
+  Upgrade upgrade;
+  FreshShards fresh_shards;
+  Authorizer authorizer;
+  SettledStreams settled_streams;
+  StreamChanges stream_changes;
+  AccountOperations account_settings;
+  CapacityOperations capacity;
+  PolicyOperations policies;
+  TableOperations tables;
+  const QueueTable queue_table;
+  const ChannelTable channel_table;
+  DataKeyOperations data_keys;
+  NodeOperations nodes;
+  BalanceOperations balance;
+  GroupGrowth group_growth;
+  TrafficMetrics traffic;
+  PutOperations puts;
+  ReadOperations reads;
+  ReshardOperations reshards;
+  SettingsOperations settings;
+  RetentionOperations retention;
+  StreamOperations streams;
+  ConsumerOperations consumers;
+  ConsumerGroupOperations consumer_groups;
+  AccessOperations access;
+  std::optional<EventRoom> event_room;
+  Subscriptions pushed;
+  SubscribeOperations subscribes;
+  KeptQueues kept_queues;
+  QueueOperations queues;
+  OutletLabelOperations<Queue> queue_labels;
+  KeptChannels kept_channels;
+  ChannelOperations channels;
+  OutletLabelOperations<Channel> channel_labels;
+  std::deque<Following> followings;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_BROKER_ALL_OPERATIONS_H_
