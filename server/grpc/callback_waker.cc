@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/synchronization/notification.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "storage/base/named_thread.h"
 
@@ -26,6 +27,7 @@ CallbackWaker::~CallbackWaker() {
 // Whatever the answer is, a callback brings it.
 void CallbackWaker::AskHealth() {
   grpc::ClientContext context;
+  context.set_deadline(absl::ToChronoTime(absl::Now() + kWakePeriod));
   const grpc::Slice empty;
   const grpc::ByteBuffer request(&empty, 1);
   grpc::ByteBuffer response;
