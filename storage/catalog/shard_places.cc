@@ -30,7 +30,7 @@ std::vector<GroupId> ShardPlaces::TakeForStream(uint32_t count,
     while (groups.size() < count) groups.push_back(Take());
     return groups;
   }
-  // As many runs for one cell as for another, of about the same length.
+  // Runs of about the same length, which cells can share evenly.
   const uint64_t cells = serving_by_cell_.size();
   const uint64_t rounds = (count + cells * together - 1) / (cells * together);
   for (uint64_t runs = std::min<uint64_t>(rounds * cells, count); runs > 0;

@@ -27,8 +27,9 @@ class ShardPlaces {
   // The data group with the fewest shards, the lowest of equals.
   GroupId Take() { return TakeFrom(serving_, 1); }
   // For the shards of a new stream, in their order. Up to `together` neighbours
-  // share a group, fewer if a cell would get none otherwise; each such run goes
-  // to the cell with the fewest shards. With 0 or 1 it is Take for each.
+  // share a group, fewer if there would not be as many runs as cells. Each run
+  // goes to the cell with the fewest shards, so a much emptier one may get all.
+  // With 0 or 1 it is Take for each.
   std::vector<GroupId> TakeForStream(uint32_t count, uint32_t together);
 
   // In all groups, those taken here included.
