@@ -29,6 +29,7 @@ add_library(trireme_storage STATIC
   log/segment_log.cc
   log/segment_scan.cc
   # State that committed entries build.
+  store/held_blocks.cc
   store/held_rows.cc
   store/keys.cc
   store/rocksdb_options.cc
@@ -36,6 +37,7 @@ add_library(trireme_storage STATIC
   store/store.cc
   store/store_files.cc
   store/store_log.cc
+  store/store_writer.cc
   shards/block.cc
   shards/retention.cc
   shards/time_partitions.cc

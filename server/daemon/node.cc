@@ -227,7 +227,13 @@ void Node::FormCrew() {
     // An error is met again, and reported, by the write that needs the file.
     log_->PrepareNextSegment().IgnoreError();
   });
-  const Crew::Stage applier = crew_.AddStage([this] { applier_->RunOnce(); });
+  const Crew::Stage applier = crew_.AddStage([this] {
+    applier_->RunOnce();
+    if (applier_->HasWork() || !state_->BlocksAreDue()) return;
+    Crew::Share();
+    if (const absl::Status status = state_->WriteBlocks(); !status.ok())
+      OnFatal(status);
+  });
   loop_->OnWork([this] { crew_.Call(loop_stage_); });
   writer_->OnWork([this, writer] { crew_.Call(writer); });
   applier_->OnWork([this, applier] { crew_.Call(applier); });
@@ -338,7 +344,7 @@ void Node::RunFlushes() {
     const absl::Duration now = SystemClock::Get()->MonotonicNow();
     if (!state_->FlushDue() && now < next_flush) continue;
     next_flush = now + kFlushPeriod;
-    absl::Status status = state_->Flush();
+    absl::Status status = state_->FlushAtLeisure();
     if (status.ok()) status = KeepRaised();
     // One partition at a time, so that a stop does not wait for all of them.
     if (state_->HasRaised(ExpiryTimeMs() - kExpirySlackMs)) next_flush = now;

@@ -29,6 +29,11 @@ struct AppliedBatch {
   Payload rebuilt = nullptr;
   // One a record, when some were not written; else empty.
   std::vector<RecordFate> fates = {};
+
+  // What `written` points into.
+  const Payload& OwnerOr(const Payload& of_entry) const {
+    return rebuilt == nullptr ? of_entry : rebuilt;
+  }
 };
 
 }  // namespace trireme

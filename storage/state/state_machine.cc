@@ -79,7 +79,8 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
   ApplyResult result;
   result.stamp_ms = stamp_ms;
   result.batches.reserve(payload.batches.size());
-  std::array<std::vector<const ShardBatch*>, kRetentionClasses.size()> admitted;
+  std::array<std::vector<const AppliedBatch*>, kRetentionClasses.size()>
+      admitted;
   for (const ShardBatch& batch : payload.batches) {
     absl::StatusOr<ShardRecord> record =
         Admit(entry.group, batch.shard, entry.index);
@@ -97,7 +98,7 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
     record->next = first + written.record_count;
     record->last_arrival_ms = stamp_ms;
     PutShard(entry.group, {batch.shard, *std::move(record)});
-    admitted[PlaceOf(retention)].push_back(&written);
+    admitted[PlaceOf(retention)].push_back(&result.batches.back());
   }
   for (const RetentionClass retention : kRetentionClasses) {
     RETURN_IF_ERROR(
@@ -118,24 +119,27 @@ AppliedBatch StateMachine::Decide(const CommittedEntry& entry,
 
 absl::Status StateMachine::PutBatches(
     const CommittedEntry& entry, RetentionClass retention,
-    std::span<const ShardBatch* const> batches, int64_t stamp_ms) {
+    std::span<const AppliedBatch* const> batches, int64_t stamp_ms) {
   if (batches.empty()) return absl::OkStatus();
   uint64_t bytes = 0;
-  for (const ShardBatch* batch : batches) bytes += batch->batch.size();
+  for (const AppliedBatch* batch : batches)
+    bytes += batch->written.batch.size();
   const Moment moment = {UnixSecondOf(stamp_ms), entry.index};
   ASSIGN_OR_RETURN(
       const Store::FamilyRef family,
       partitions_->of(retention).Place(
           {entry.group, entry.index, entry.index, stamp_ms, stamp_ms, bytes},
           std::span(&moment, 1), &batch_));
-  for (const ShardBatch* batch : batches) {
+  for (const AppliedBatch* applied : batches) {
+    const ShardBatch& batch = applied->written;
     const Key key =
-        BlockKey({entry.group, batch->shard, MakeCounter(entry.index, 0)});
-    const auto header = MakeBlockHeader(key.view(), batch->record_count,
-                                        stamp_ms, batch->batch);
-    const std::array<absl::string_view, 2> parts = {
-        absl::string_view(header.data(), header.size()), batch->batch};
-    batch_.PutParts(*family, key.view(), parts);
+        BlockKey({entry.group, batch.shard, MakeCounter(entry.index, 0)});
+    const auto header =
+        MakeBlockHeader(key.view(), batch.record_count, stamp_ms, batch.batch);
+    batch_.PutBlock(*family, {.key = key,
+                              .header = {header.begin(), header.end()},
+                              .records = batch.batch,
+                              .owner = applied->OwnerOr(entry.payload)});
   }
   return absl::OkStatus();
 }
@@ -332,6 +336,11 @@ AppliedPosition StateMachine::Durable(GroupId group) const {
 }
 
 absl::Status StateMachine::Flush() {
+  const Store::Hurry hurry(*store_);
+  return FlushAtLeisure();
+}
+
+absl::Status StateMachine::FlushAtLeisure() {
   absl::MutexLock flush_lock(&flush_mu_);
   std::vector<AppliedPosition> positions;
   {

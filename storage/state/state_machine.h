@@ -116,8 +116,13 @@ class StateMachine : public ReplicatedState {
   absl::Status KeepRaised(int64_t now_ms);
   // True when KeepRaised would move something.
   bool HasRaised(int64_t now_ms);
+  // What Apply has left for a moment in which nobody waits, as in Store.
+  bool BlocksAreDue() const { return store_->BlocksAreDue(); }
+  absl::Status WriteBlocks() { return store_->WriteBlocks(); }
   // True when so much is applied but not flushed that a flush should start.
   bool FlushDue() const;
+  // A Flush that nobody waits for, which lets puts have the disk first.
+  absl::Status FlushAtLeisure();
   // True while what is applied cannot be flushed because the disk is full.
   bool waits_for_space() const { return store_->waits_for_space(); }
   // For the node's end: a Flush() that waits for space fails, now and later.
@@ -157,7 +162,7 @@ class StateMachine : public ReplicatedState {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   // Batches whose shards go on in partitions of the same class.
   absl::Status PutBatches(const CommittedEntry& entry, RetentionClass retention,
-                          std::span<const ShardBatch* const> batches,
+                          std::span<const AppliedBatch* const> batches,
                           int64_t stamp_ms)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   absl::StatusOr<ApplyResult> ApplyCommand(const CommittedEntry& entry,

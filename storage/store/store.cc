@@ -2,11 +2,11 @@
 
 #include <fcntl.h>
 #include <rocksdb/db.h>
+#include <rocksdb/listener.h>
 #include <rocksdb/options.h>
 #include <rocksdb/write_batch.h>
 #include <unistd.h>
 
-#include <array>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -18,6 +18,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/store/rocksdb_options.h"
 #include "storage/store/store_files.h"
+#include "storage/store/store_writer.h"
 
 namespace trireme {
 namespace {
@@ -43,6 +44,8 @@ absl::Status Damaged(const std::string& directory, absl::string_view what) {
       "state from its peers"));
 }
 
+// What RocksDB adds to a key and its value, about.
+constexpr size_t kRowBytes = 8;
 // How often to look whether a flush has come to wait for space.
 constexpr absl::Duration kLookAgainPeriod = absl::Milliseconds(100);
 
@@ -56,9 +59,12 @@ bool CanWriteDirectly(const std::string& directory) {
   return true;
 }
 
-// Generous: with the nodes of the skip list, hints, and what arenas waste.
-uint64_t MemtableBytesMax(const rocksdb::WriteBatch& batch) {
-  return 2 * batch.GetDataSize() + uint64_t{1024} * batch.Count();
+bool IsTables(const Store::Family& family) {
+  return family.name() == rocksdb::kDefaultColumnFamilyName;
+}
+
+bool MayBeHeld(const Store::Family& family, absl::string_view key) {
+  return IsTables(family) && HeldRows::Takes(key);
 }
 
 absl::Status NoSpaceTo(absl::string_view change, absl::string_view directory) {
@@ -93,7 +99,7 @@ absl::Status CheckNothingIsOrphaned(const std::string& directory) {
 
 }  // namespace
 
-// --- Family, Batch, Snapshot, Iterator ---
+// --- Family, Batch, Snapshot, Iterator, Hurry ---
 
 Store::Family::Family(std::shared_ptr<rocksdb::DB> db,
                       rocksdb::ColumnFamilyHandle* handle, std::string name)
@@ -104,65 +110,49 @@ Store::Family::~Family() {
   (void)db_->DestroyColumnFamilyHandle(handle_);
 }
 
-Store::Batch::Batch() : batch_(std::make_unique<rocksdb::WriteBatch>()) {}
+Store::Batch::Batch() : changes_(std::make_unique<StoreChanges>()) {}
 Store::Batch::~Batch() = default;
 
 void Store::Batch::Put(const Family& family, absl::string_view key,
                        absl::string_view value) {
-  if (MayWait(family, key))
-    return AddWaiting({std::string(key), std::string(value)});
+  bytes_ += kRowBytes + key.size() + value.size();
+  if (MayBeHeld(family, key))
+    return changes_->rows.push_back({std::string(key), std::string(value)});
+  changes_->others_have_tables |= IsTables(family);
   const rocksdb::Status status =
-      batch_->Put(family.handle_, ToSlice(key), ToSlice(value));
+      changes_->others.Put(family.handle_, ToSlice(key), ToSlice(value));
   CHECK(status.ok(), status.ToString());
 }
 
 void Store::Batch::PutNew(const Family& family, absl::string_view key,
                           std::string value) {
-  if (!MayWait(family, key)) return Put(family, key, value);
-  AddWaiting({std::string(key), std::move(value), /*is_new=*/true});
+  if (!MayBeHeld(family, key)) return Put(family, key, value);
+  bytes_ += kRowBytes + key.size() + value.size();
+  changes_->rows.push_back(
+      {std::string(key), std::move(value), /*is_new=*/true});
 }
 
-void Store::Batch::PutParts(const Family& family, absl::string_view key,
-                            std::span<const absl::string_view> parts) {
-  CHECK(!MayWait(family, key), "such a row is put whole");
-  std::array<rocksdb::Slice, 4> slices;
-  CHECK(parts.size() <= slices.size(), "too many parts of a value");
-  for (size_t i = 0; i < parts.size(); ++i) slices[i] = ToSlice(parts[i]);
-  const rocksdb::Slice key_slice = ToSlice(key);
-  const rocksdb::Status status = batch_->Put(
-      family.handle_, rocksdb::SliceParts(&key_slice, 1),
-      rocksdb::SliceParts(slices.data(), static_cast<int>(parts.size())));
-  CHECK(status.ok(), status.ToString());
+void Store::Batch::PutBlock(const Family& family, HeldBlocks::Block block) {
+  bytes_ += kRowBytes + block.bytes();
+  changes_->blocks.Add(family.handle_, std::move(block));
 }
 
 void Store::Batch::Delete(const Family& family, absl::string_view key) {
-  if (MayWait(family, key)) return AddWaiting({std::string(key), std::nullopt});
-  const rocksdb::Status status = batch_->Delete(family.handle_, ToSlice(key));
+  bytes_ += kRowBytes + key.size();
+  if (MayBeHeld(family, key))
+    return changes_->rows.push_back({std::string(key), std::nullopt});
+  changes_->others_have_tables |= IsTables(family);
+  const rocksdb::Status status =
+      changes_->others.Delete(family.handle_, ToSlice(key));
   CHECK(status.ok(), status.ToString());
 }
 
-bool Store::Batch::MayWait(const Family& family, absl::string_view key) {
-  if (family.name() != rocksdb::kDefaultColumnFamilyName) return false;
-  if (HeldRows::Takes(key)) return true;
-  has_tables_ = true;
-  return false;
-}
-
-void Store::Batch::AddWaiting(HeldRows::Change change) {
-  waiting_bytes_ += change.key.size();
-  if (change.value.has_value()) waiting_bytes_ += change.value->size();
-  waiting_.push_back(std::move(change));
-}
-
 void Store::Batch::Clear() {
-  batch_->Clear();
-  waiting_.clear();
-  waiting_bytes_ = 0;
-  has_tables_ = false;
-}
-
-size_t Store::Batch::bytes() const {
-  return batch_->GetDataSize() + waiting_bytes_;
+  changes_->rows.clear();
+  changes_->blocks.Clear();
+  changes_->others.Clear();
+  changes_->others_have_tables = false;
+  bytes_ = 0;
 }
 
 Store::Snapshot::Snapshot(std::shared_ptr<rocksdb::DB> db, absl::Status failure)
@@ -204,7 +194,31 @@ absl::Status Store::Iterator::status() const {
   return ToStatus(iterator_->status());
 }
 
+Store::Hurry::Hurry(Store& store) : files_(*store.files_) {
+  files_.BeginHurry();
+}
+Store::Hurry::~Hurry() { files_.EndHurry(); }
+
 // --- Store ---
+
+// Tells the writer when a flush that we have asked for has its memtables.
+class Store::FlushWatch : public rocksdb::EventListener {
+ public:
+  // Null: nobody is told any more.
+  void Tell(StoreWriter* writer) {
+    absl::MutexLock lock(&mu_);
+    writer_ = writer;
+  }
+  void OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo& flush) override {
+    if (flush.flush_reason != rocksdb::FlushReason::kManualFlush) return;
+    absl::MutexLock lock(&mu_);
+    if (writer_ != nullptr) std::exchange(writer_, nullptr)->OnMemtablesTaken();
+  }
+
+ private:
+  absl::Mutex mu_;
+  StoreWriter* writer_ ABSL_GUARDED_BY(mu_) = nullptr;
+};
 
 Store::Store(std::string directory) : directory_(std::move(directory)) {}
 Store::~Store() { StopWaiting(); }
@@ -229,6 +243,8 @@ absl::Status Store::OpenDatabase(const StoreOptions& options) {
       DatabaseOptions(env.get(), CanWriteDirectly(directory_));
   // What a compaction may come to write is not taken ahead of it.
   db_options.allow_fallocate = options.folder_limit == nullptr;
+  flush_watch_ = std::make_shared<FlushWatch>();
+  db_options.listeners.push_back(flush_watch_);
   std::vector<std::string> names = {rocksdb::kDefaultColumnFamilyName};
   rocksdb::Status status;
   if (std::filesystem::exists(directory_ + "/CURRENT"))
@@ -255,6 +271,7 @@ absl::Status Store::OpenDatabase(const StoreOptions& options) {
   // Families that readers hold keep the database, and it what it lives on.
   db_ = std::shared_ptr<rocksdb::DB>(
       db, [env = std::move(env)](rocksdb::DB* closed) { delete closed; });
+  writer_ = std::make_unique<StoreWriter>(db, write_buffer_bytes_);
   absl::MutexLock lock(&families_mu_);
   for (size_t i = 0; i < names.size(); ++i) {
     auto family = std::make_shared<const Family>(db_, handles[i], names[i]);
@@ -280,6 +297,7 @@ absl::Status Store::CheckSpace() const {
 }
 
 bool Store::AwaitFlush() {
+  const Hurry hurry(*this);
   while (flushing_ && !files_->waits_for_space()) {
     families_mu_.Unlock();
     flush_ended_.WaitFor(kLookAgainPeriod);
@@ -313,6 +331,7 @@ void Store::Seal(const Family& family) {
 }
 
 absl::Status Store::DropFamily(const FamilyRef& family) {
+  RETURN_IF_ERROR(Complete(*family));
   absl::MutexLock lock(&families_mu_);
   AwaitFlush();  // One that waits for space may get it from us.
   RETURN_IF_ERROR(ToStatus(db_->DropColumnFamily(family->handle_)));
@@ -322,61 +341,18 @@ absl::Status Store::DropFamily(const FamilyRef& family) {
 
 absl::Status Store::Write(Batch* batch) {
   RETURN_IF_ERROR(files_->failure());
-  absl::MutexLock lock(&write_mu_);
-  for (HeldRows::Change& change : batch->waiting_) held_.Add(std::move(change));
-  batch->waiting_.clear();
-  rocksdb::WriteBatch* const rows = batch->batch_.get();
-  holds_ = holds_ && IsFarFromFlush(*rows);
-  // The tables that RocksDB has are always those of one moment.
-  if (holds_ && !batch->has_tables_ && !held_.is_full()) {
-    is_complete_ = false;
-    return WriteAsItIs(rows);
-  }
-  batch->waiting_bytes_ = 0;
-  return WriteWithHeld(rows);
+  files_->NoteArrived(batch->bytes());
+  return ToStatus(writer_->Write(*batch->changes_));
 }
 
-bool Store::IsFarFromFlush(const rocksdb::WriteBatch& batch) {
-  // RocksDB flushes by itself when a memtable is within an eighth of its size.
-  const auto has_room = [&](uint64_t bytes) {
-    return bytes + MemtableBytesMax(batch) <= write_buffer_bytes_ / 4 * 3;
-  };
-  if (memtable_bytes_.has_value() && has_room(*memtable_bytes_)) return true;
-  uint64_t bytes = 0;
-  if (!db_->GetAggregatedIntProperty(
-          rocksdb::DB::Properties::kCurSizeActiveMemTable, &bytes))
-    return false;
-  memtable_bytes_ = bytes;
-  return has_room(bytes);
-}
-
-absl::Status Store::WriteWithHeld(rocksdb::WriteBatch* batch) const {
-  for (const HeldRows::Change& row : held_.TakeAll()) {
-    const rocksdb::Status status =
-        row.value.has_value()
-            ? batch->Put(tables_->handle_, row.key, *row.value)
-            : batch->Delete(tables_->handle_, row.key);
-    CHECK(status.ok(), status.ToString());
-  }
-  is_complete_ = WriteAsItIs(batch).ok();
-  return write_failure_;
-}
-
-absl::Status Store::WriteAsItIs(rocksdb::WriteBatch* batch) const {
-  if (!write_failure_.ok() || batch->Count() == 0) return write_failure_;
-  if (memtable_bytes_.has_value()) *memtable_bytes_ += MemtableBytesMax(*batch);
-  files_->NoteArrived(batch->GetDataSize());
-  rocksdb::WriteOptions options;
-  options.disableWAL = true;  // The segment log is the write-ahead log.
-  write_failure_ = ToStatus(db_->Write(options, batch));
-  return write_failure_;
+bool Store::BlocksAreDue() const { return writer_->BlocksAreDue(); }
+absl::Status Store::WriteBlocks() {
+  return ToStatus(writer_->HandOverBlocks());
 }
 
 absl::Status Store::Complete(const Family& family) const {
-  if (&family != tables_.get() || is_complete_) return absl::OkStatus();
-  rocksdb::WriteBatch batch;
-  absl::MutexLock lock(&write_mu_);
-  return WriteWithHeld(&batch);
+  return ToStatus(&family == tables_.get() ? writer_->HandOverAll()
+                                           : writer_->HandOverBlocks());
 }
 
 absl::StatusOr<std::optional<std::string>> Store::Get(
@@ -425,25 +401,24 @@ std::unique_ptr<Store::Iterator> Store::NewIterator(
 }
 
 std::unique_ptr<Store::Snapshot> Store::NewSnapshot() const {
-  rocksdb::WriteBatch batch;
-  absl::MutexLock lock(&write_mu_);
-  return std::make_unique<Snapshot>(db_, WriteWithHeld(&batch));
+  std::unique_ptr<Snapshot> snapshot;
+  writer_->WithAll([&](const rocksdb::Status& written) {
+    snapshot = std::make_unique<Snapshot>(db_, ToStatus(written));
+  });
+  return snapshot;
 }
 
 absl::Status Store::FlushWhole(
     const std::vector<rocksdb::ColumnFamilyHandle*>& handles) {
-  {
-    absl::MutexLock lock(&write_mu_);
-    holds_ = false;
-  }
-  RETURN_IF_ERROR(Complete(*tables_));
+  RETURN_IF_ERROR(ToStatus(writer_->BeforeFlush()));
   rocksdb::FlushOptions options;
   options.wait = true;
   options.allow_write_stall = true;  // Waiting for less load may wait forever.
-  RETURN_IF_ERROR(ToStatus(db_->Flush(options, handles)));
-  absl::MutexLock lock(&write_mu_);
-  holds_ = true;
-  return absl::OkStatus();
+  flush_watch_->Tell(writer_.get());
+  const rocksdb::Status flushed = db_->Flush(options, handles);
+  flush_watch_->Tell(nullptr);
+  if (flushed.ok()) writer_->OnMemtablesTaken();
+  return ToStatus(flushed);
 }
 
 absl::Status Store::Flush() {

@@ -11,13 +11,11 @@
 #ifndef TRIREME_STORAGE_STORE_STORE_H_
 #define TRIREME_STORAGE_STORE_STORE_H_
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -27,7 +25,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/base/monotonic_event.h"
-#include "storage/store/held_rows.h"
+#include "storage/store/held_blocks.h"
 
 namespace rocksdb {
 class ColumnFamilyHandle;
@@ -36,13 +34,14 @@ class Iterator;
 class Snapshot;
 class Env;
 class TableFactory;
-class WriteBatch;
 }  // namespace rocksdb
 
 namespace trireme {
 
 class FolderLimit;
+struct StoreChanges;
 class StoreFiles;
+class StoreWriter;
 
 struct StoreOptions {
   // A family's unflushed bytes that make RocksDB flush by itself, and at twice
@@ -86,23 +85,17 @@ class Store {
              absl::string_view value);
     // Of a key that has no row by now, which is cheaper to delete soon.
     void PutNew(const Family& family, absl::string_view key, std::string value);
-    // The value is `parts` one after another (at most four).
-    void PutParts(const Family& family, absl::string_view key,
-                  std::span<const absl::string_view> parts);
+    // Not of the tables. The batch does nothing else to its key.
+    void PutBlock(const Family& family, HeldBlocks::Block block);
     void Delete(const Family& family, absl::string_view key);
     void Clear();
-    size_t bytes() const;
+    // Of keys and values, since it was cleared.
+    size_t bytes() const { return bytes_; }
 
    private:
     friend class Store;
-    // Notes that the row changes; true when it is one for HeldRows.
-    bool MayWait(const Family& family, absl::string_view key);
-    void AddWaiting(HeldRows::Change change);
-
-    const std::unique_ptr<rocksdb::WriteBatch> batch_;  // The other rows.
-    std::vector<HeldRows::Change> waiting_;
-    size_t waiting_bytes_ = 0;
-    bool has_tables_ = false;  // Among the other rows.
+    const std::unique_ptr<StoreChanges> changes_;
+    size_t bytes_ = 0;
   };
 
   // The store as it was at one moment.
@@ -145,6 +138,18 @@ class Store {
     const std::unique_ptr<rocksdb::Iterator> iterator_;
   };
 
+  // Flushes leave the disk to the segment log as far as they can (FlushPace),
+  // but not while one of these lives.
+  class Hurry {
+   public:
+    explicit Hurry(Store& store);
+    ~Hurry();
+    Hurry(const Hurry&) = delete;
+
+   private:
+    StoreFiles& files_;
+  };
+
   // Opens or creates the store in `directory`. DataLoss, with what to do,
   // when its files are damaged or missing.
   static absl::StatusOr<std::unique_ptr<Store>> Open(
@@ -170,6 +175,10 @@ class Store {
 
   // The batch is to be cleared before it is written again.
   absl::Status Write(Batch* batch);
+  // Write leaves the copying of blocks to the next reader, or to a later Write.
+  // Who has a moment in which nobody waits does it for them when it is due.
+  bool BlocksAreDue() const;
+  absl::Status WriteBlocks();
   absl::StatusOr<std::optional<std::string>> Get(const Family& family,
                                                  absl::string_view key) const;
   // `snapshot`, if any, must outlive the iterator.
@@ -198,6 +207,8 @@ class Store {
   uint64_t family_bytes_on_disk(const Family& family) const;
 
  private:
+  class FlushWatch;
+
   explicit Store(std::string directory);
   absl::Status OpenDatabase(const StoreOptions& options);
   std::unique_ptr<Iterator> NewIterator(FamilyRef family,
@@ -206,14 +217,6 @@ class Store {
                                         bool fill_cache) const;
   // Returns when no flush runs, or the one that does waits for space: false.
   bool AwaitFlush() ABSL_EXCLUSIVE_LOCKS_REQUIRED(families_mu_);
-  // Whether RocksDB begins no flush between this write and the next one.
-  bool IsFarFromFlush(const rocksdb::WriteBatch& batch)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  // Adds the held rows to it, and writes it.
-  absl::Status WriteWithHeld(rocksdb::WriteBatch* batch) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  absl::Status WriteAsItIs(rocksdb::WriteBatch* batch) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   // Afterwards RocksDB has all that was written to the family.
   absl::Status Complete(const Family& family) const;
   absl::Status FlushWhole(
@@ -224,21 +227,10 @@ class Store {
   std::shared_ptr<StoreFiles> files_;
   uint64_t write_buffer_bytes_ = 0;
   std::shared_ptr<rocksdb::TableFactory> table_factory_;
+  std::shared_ptr<FlushWatch> flush_watch_;
   std::shared_ptr<rocksdb::DB> db_;
   FamilyRef tables_;
-
-  // Readers of the tables write what is held.
-  mutable absl::Mutex write_mu_;
-  mutable HeldRows held_ ABSL_GUARDED_BY(write_mu_);
-  // RocksDB has all of each Write that has returned, so readers need not wait
-  // for a writer whom the disk holds up. Changed under write_mu_.
-  mutable std::atomic<bool> is_complete_ = true;
-  // False while a flush may begin: it must find whole batches.
-  bool holds_ ABSL_GUARDED_BY(write_mu_) = true;
-  // What the memtables take, at most. Unknown: they are asked.
-  mutable std::optional<uint64_t> memtable_bytes_ ABSL_GUARDED_BY(write_mu_);
-  // Held rows are lost with a write that fails: nothing may follow it.
-  mutable absl::Status write_failure_ ABSL_GUARDED_BY(write_mu_);
+  std::unique_ptr<StoreWriter> writer_;
 
   // Not held by readers and writers, nor while a flush runs.
   mutable absl::Mutex families_mu_;

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "storage/base/file_system.h"
 #include "storage/base/logging.h"
+#include "storage/store/flush_pace.h"
 
 namespace trireme {
 namespace {
@@ -40,19 +41,6 @@ bool IsNoSpace(const rocksdb::IOStatus& status) {
 // Others will give back what is missing: space, descriptors, memory.
 bool IsPassing(const rocksdb::IOStatus& status) {
   return IsNoSpace(status) || IsOf(status, {EMFILE, ENFILE, ENOMEM});
-}
-
-// How much of a file goes to the disk at a time, when `written` of it are there
-// and `arrived` have come into memory since it was begun.
-//
-// The segment log's fsync waits for the piece that the disk has, so pieces are
-// small. But a busy disk is shared out by pieces too: a flush that is not well
-// ahead of what arrives would end with full memory, and all puts stopped.
-size_t PieceBytes(uint64_t written, uint64_t arrived) {
-  constexpr size_t kSmallBytes = 64 << 10;
-  constexpr size_t kLargeBytes = 1 << 20;
-  return written + kLargeBytes < arrived + arrived / 2 ? kLargeBytes
-                                                       : kSmallBytes;
 }
 
 }  // namespace
@@ -86,9 +74,7 @@ class StoreFiles::WaitingFile final
                                      rocksdb::IODebugContext* debug) override {
     end_ = offset + data.size();
     for (rocksdb::Slice rest = data; !rest.empty();) {
-      const size_t bytes = std::min(
-          rest.size(),
-          PieceBytes(offset, files_->arrived_bytes_ - arrived_before_));
+      const size_t bytes = std::min(rest.size(), AwaitPiece(offset));
       rocksdb::IOStatus written = files_->WriteWithSpace(path_, [&] {
         const rocksdb::IOStatus room = files_->TakeRoom(path_, bytes);
         if (!room.ok()) return room;
@@ -124,9 +110,22 @@ class StoreFiles::WaitingFile final
   }
 
  private:
+  // How much may be written at `offset`, once its time has come.
+  size_t AwaitPiece(uint64_t offset) {
+    const FlushPace::Piece piece =
+        pace_.Next(offset, files_->arrived_bytes_ - arrived_before_);
+    // So RocksDB marks the files of a flush. A compaction writes records
+    // several times over, and would not keep up.
+    const bool is_flush = GetIOPriority() == rocksdb::Env::IO_HIGH;
+    if (piece.follows_pause && is_flush && files_->in_a_hurry_ == 0)
+      files_->stop_.WaitFor(FlushPace::kPause);
+    return piece.bytes_max;
+  }
+
   StoreFiles* const files_;
   const std::string path_;
   const uint64_t arrived_before_;
+  FlushPace pace_;
   uint64_t end_ = 0;
 };
 

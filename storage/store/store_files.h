@@ -46,6 +46,9 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   absl::Status failure() const;
   // So much more is in memory, for a later flush.
   void NoteArrived(uint64_t bytes) { arrived_bytes_ += bytes; }
+  // Flushes make the pauses of FlushPace only while nobody is in a hurry.
+  void BeginHurry() { ++in_a_hurry_; }
+  void EndHurry() { --in_a_hurry_; }
   void RestoreReserve() { reserve_.Restore(); }
   void OpeningEnds();
   // Writes that wait fail from now on: the owner closes the store.
@@ -93,6 +96,7 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
 
   std::atomic<int> waiting_{0};
   std::atomic<uint64_t> arrived_bytes_{0};
+  std::atomic<int> in_a_hurry_{0};
   // For all files but tables: those are small, and what makes room again
   // (dropping a family) or lets a node start (a new manifest) must not wait for
   // room.

@@ -30,6 +30,7 @@ const std::vector<NamedRow>& AllRows() {
       {"unary", MeasureUnary, true},
       {"stream", MeasureBidirectional, true},
       {"ack", MeasureAck, true},
+      {"flush", MeasureFlush},
       {"cells", MeasureCells},
       {"producer", MeasureProducer, true},
       {"few", MeasureFew, true},

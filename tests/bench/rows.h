@@ -29,6 +29,7 @@ Row MeasureEncrypted(const Scale& scale);
 Row MeasureUnary(const Scale& scale);
 Row MeasureBidirectional(const Scale& scale);
 Row MeasureAck(const Scale& scale);
+Row MeasureFlush(const Scale& scale);
 Row MeasureCells(const Scale& scale);
 
 // producer_rows.cc

@@ -245,6 +245,37 @@ Row MeasureAck(const Scale& scale) {
   return row;
 }
 
+// At 12 MB/s new stores begin their first flush after 11 seconds.
+Row MeasureFlush(const Scale& scale) {
+  constexpr double kHalfSeconds = 9;
+  std::vector<double> before, during;
+  for (int i = 0; i < scale.repetitions; ++i) {
+    Cluster cluster(scale.places, Cluster::Shape::kThreeProcesses);
+    const std::string stream = cluster.MakeStream(kWriteShards);
+    const Channels channels = cluster.ConnectToLeader(stream);
+    for (std::vector<double>* const p99 : {&before, &during}) {
+      const LoadResult result = RunPaced(channels,
+                                         {.stream = stream,
+                                          .calls_per_s = 200,
+                                          .records = 15,
+                                          .record_bytes = 4096},
+                                         kHalfSeconds);
+      p99->push_back(Percentile(result.latencies_ms, 0.99));
+    }
+  }
+  Row row{.name = "flush",
+          .title = "ack p99, 12 MB/s, stores flush",
+          .figure = Median(during),
+          .unit = "ms",
+          .floor = Median(before),
+          .floor_title = "before they do",
+          .floor_is_least = true,
+          .target = "<= 10 ms",
+          .details = {}};
+  row.reached = kAckP99MsMax / row.figure;
+  return row;
+}
+
 // By turns: a cluster of one cell, and one of two on the same machine.
 Row MeasureCells(const Scale& scale) {
   constexpr int kConnections = 6;  // One to each process of the second.

@@ -64,7 +64,9 @@ trireme_test(state_machine_test SOURCES
   storage/consumer_groups/lease_table_test.cc
   storage/shards/producers_test.cc
   storage/shards/written_numbers_test.cc
+  storage/store/flush_pace_test.cc
   storage/store/held_rows_test.cc
+  storage/store/store_writer_test.cc
   storage/catalog/move_commands_test.cc
   storage/catalog/reshard_commands_test.cc
   storage/catalog/resharding_test.cc

@@ -1,16 +1,9 @@
 #include "storage/store/held_rows.h"
 
-#include <atomic>
-#include <memory>
 #include <string>
-#include <thread>
 
-#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "storage/store/keys.h"
-#include "storage/store/store.h"
-#include "tests/unit/storage/state/state_fixture.h"
 
 namespace trireme {
 namespace {
@@ -52,91 +45,6 @@ TEST(HeldRowsTest, WhatIsReplacedTakesNoRoom) {
   held.Add({"b", value});
   held.Add({"c", value});
   EXPECT_TRUE(held.is_full());
-}
-
-// A store in which a row that is held says how many blocks there are.
-class HoldingStoreTest : public ::testing::Test {
- protected:
-  static constexpr uint64_t kWriteBufferBytes = 1 << 20;
-
-  void SetUp() override { Crash(); }
-
-  // A store that is closed flushes nothing.
-  void Crash() {
-    blocks_.reset();
-    store_.reset();
-    store_ = *Store::Open(directory_.path(),
-                          {.write_buffer_bytes = kWriteBufferBytes});
-    blocks_ = store_->families().empty() ? *store_->CreateFamily("blocks")
-                                         : store_->families().front();
-    written_ = Blocks();
-  }
-  void Write(size_t bytes) {
-    const Key key = BlockKey({kGroup, {}, MakeCounter(++written_, 0)});
-    Store::Batch batch;
-    batch.Put(*blocks_, key.view(), std::string(bytes, 'b'));
-    batch.Put(*store_->tables(), GroupKey(kGroup).view(),
-              absl::StrCat(written_.load()));
-    EXPECT_EQ(store_->Write(&batch), absl::OkStatus());
-  }
-  int Blocks() const {
-    const Key prefix = GroupBlocksKey(kGroup);
-    const auto rows = store_->NewIterator(blocks_, prefix.PrefixEnd());
-    int count = 0;
-    for (rows->Seek(prefix.view()); rows->Valid(); rows->Next()) ++count;
-    return count;
-  }
-  int Row(const Store::Snapshot* snapshot = nullptr) const {
-    const Key key = GroupKey(kGroup);
-    const auto rows =
-        store_->NewIterator(store_->tables(), key.PrefixEnd(), snapshot);
-    rows->Seek(key.view());
-    return rows->Valid() ? std::stoi(std::string(rows->value())) : 0;
-  }
-
-  static constexpr GroupId kGroup{1};
-  TemporaryDirectory directory_;
-  std::unique_ptr<Store> store_;
-  Store::FamilyRef blocks_;
-  std::atomic<int> written_ = 0;
-};
-
-TEST_F(HoldingStoreTest, EveryKindOfReaderSeesWhatWasWritten) {
-  Write(10);
-  EXPECT_EQ(Row(), 1);
-  Write(10);
-  const auto snapshot = store_->NewSnapshot();
-  Write(10);
-  EXPECT_EQ(*store_->Get(*store_->tables(), GroupKey(kGroup).view()), "3");
-  EXPECT_EQ(Row(snapshot.get()), 2);
-}
-
-TEST_F(HoldingStoreTest, AFlushThatRocksDbBeginsFindsWholeBatches) {
-  for (const size_t bytes : {100, 5'000, 40'000, 300'000, 2'000'000}) {
-    const int before = written_;
-    // Writers wait for the first flush before they get so far.
-    for (size_t i = 0; i < 4 * kWriteBufferBytes / bytes + 4; ++i) Write(bytes);
-    Crash();
-    EXPECT_GT(Blocks(), before) << bytes;
-    EXPECT_EQ(Row(), Blocks()) << bytes;
-  }
-}
-
-TEST_F(HoldingStoreTest, AFlushBesideAWriterFindsWholeBatches) {
-  for (int round = 0; round < 40; ++round) {
-    const int before = written_;
-    std::atomic<bool> is_flushed = false;
-    std::thread writer([&] {
-      while (!is_flushed) Write(10);
-    });
-    while (written_ < before + 500) std::this_thread::yield();
-    EXPECT_EQ(store_->Flush(), absl::OkStatus());
-    is_flushed = true;
-    writer.join();
-    Crash();
-    EXPECT_GT(Blocks(), before);
-    EXPECT_EQ(Row(), Blocks());
-  }
 }
 
 }  // namespace

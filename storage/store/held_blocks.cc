@@ -1,0 +1,41 @@
+#include "storage/store/held_blocks.h"
+
+#include <rocksdb/write_batch.h>
+
+#include <array>
+#include <utility>
+
+#include "storage/base/check.h"
+
+namespace trireme {
+
+void HeldBlocks::Add(rocksdb::ColumnFamilyHandle* family, Block block) {
+  bytes_ += block.bytes();
+  blocks_.push_back({family, std::move(block)});
+}
+
+void HeldBlocks::MoveTo(HeldBlocks& other) {
+  for (auto& [family, block] : blocks_) other.Add(family, std::move(block));
+  Clear();
+}
+
+void HeldBlocks::MoveTo(rocksdb::WriteBatch& batch) {
+  for (const auto& [family, block] : blocks_) {
+    const rocksdb::Slice key(block.key.view().data(), block.key.view().size());
+    const std::array value = {
+        rocksdb::Slice(block.header.data(), block.header.size()),
+        rocksdb::Slice(block.records.data(), block.records.size())};
+    const rocksdb::Status status =
+        batch.Put(family, rocksdb::SliceParts(&key, 1),
+                  rocksdb::SliceParts(value.data(), value.size()));
+    CHECK(status.ok(), status.ToString());
+  }
+  Clear();
+}
+
+void HeldBlocks::Clear() {
+  blocks_.clear();
+  bytes_ = 0;
+}
+
+}  // namespace trireme
