@@ -119,7 +119,7 @@ void GroupLoop::BoundMemory() {
   std::vector<uint64_t> cached;
   std::vector<uint64_t> kept;
   for (Group& group : groups_) {
-    group.raft->CountCommitted();
+    group.raft->TakeStock();
     cached.push_back(group.raft->cached_bytes());
     kept.push_back(group.raft->log_bytes());
   }

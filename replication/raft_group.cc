@@ -256,23 +256,29 @@ uint64_t RaftGroup::BytesOf(LogIndex index) const {
 // Only committed entries are counted: they are never truncated. They are on our
 // own disk as well, so those that wait for a slow applier, or for one that
 // waits for space, need not stay in memory.
-void RaftGroup::CountCommitted() {
+void RaftGroup::TakeStock() {
   for (; counted_ < core_.commit_index(); ++counted_) {
     cached_bytes_ += BytesOf(counted_ + 1);
     log_bytes_ += BytesOf(counted_ + 1);
   }
+  // Memory that is used again soon is in the processor's cache, and needs no
+  // new pages. The tick's delay is for a follower that is handed the lead.
+  Evict(needless_, cached_bytes_);
+  needless_ = handed_;
+  for (const raft::PeerStatus& peer : core_.peers())
+    needless_ = std::min(needless_, peer.match);
+}
+
+void RaftGroup::Evict(LogIndex index, uint64_t bytes_max) {
+  while ((evicted_ < index || cached_bytes_ > bytes_max) && evicted_ < counted_)
+    cached_bytes_ -= BytesOf(++evicted_);
+  core_.EvictPayloads(evicted_);
 }
 
 LogIndex RaftGroup::Bound(LogIndex durable, uint64_t cached_bytes_max,
                           uint64_t log_bytes_max, LogIndex excess) {
-  CountCommitted();
-  const LogIndex evicted_before = evicted_;
   excess = std::min(excess, durable);
-  while ((cached_bytes_ > cached_bytes_max || evicted_ < excess) &&
-         evicted_ < counted_) {
-    cached_bytes_ -= BytesOf(++evicted_);
-  }
-  if (evicted_ > evicted_before) core_.EvictPayloads(evicted_);
+  Evict(excess, cached_bytes_max);
   const LogIndex trim_max = std::min(durable, evicted_);
   LogIndex trim = core_.base_index();
   while ((log_bytes_ > log_bytes_max || trim < excess) && trim < trim_max) {

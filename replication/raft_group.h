@@ -61,8 +61,10 @@ class RaftGroup {
   // will not hear of them here.
   void OnStateInstalled(const AppliedPosition& position);
 
-  // What committed entries take in memory and in the log, as last counted.
-  void CountCommitted();
+  // Once a tick, before Bound: counts what was committed since, and drops the
+  // payloads that were applied and with all followers a tick ago.
+  void TakeStock();
+  // What committed entries took in memory and in the log then.
   uint64_t cached_bytes() const { return cached_bytes_; }
   uint64_t log_bytes() const { return log_bytes_; }
   // Keeps the payloads and the log entries in memory within bounds: payloads
@@ -93,6 +95,9 @@ class RaftGroup {
   EntryWaiters TakeWaitersUpTo(const raft::Entry& entry);
   absl::StatusOr<Payload> PayloadOf(const raft::Entry& entry) const;
   uint64_t BytesOf(LogIndex index) const;
+  // Payloads up to `index`, and further ones while they are more than
+  // `bytes_max`.
+  void Evict(LogIndex index, uint64_t bytes_max);
   void RaiseStamp(int64_t now_ms);
 
   // Set at construction.
@@ -112,6 +117,7 @@ class RaftGroup {
   // Where memory and log stand, for Bound.
   LogIndex evicted_ = 0;
   LogIndex counted_ = 0;
+  LogIndex needless_ = 0;
   uint64_t cached_bytes_ = 0;
   uint64_t log_bytes_ = 0;
 };

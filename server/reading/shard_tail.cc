@@ -41,24 +41,45 @@ void ShardTails::OnApplied(const CommittedEntry& entry,
   }
   // None if the state had applied the entry before the start.
   if (result.batches.empty()) return;
+  const Counter first = MakeCounter(entry.index, 0);
   Waiters woken;
   std::vector<Aged> excess;
   {
     absl::MutexLock lock(&mu_);
+    // A block that kept its entry would keep more than it is charged with.
+    const bool must_copy = !AreAllRead(result.batches);
     for (const AppliedBatch& applied : result.batches) {
       const ShardBatch& batch = applied.written;
       if (!applied.status.ok() || batch.record_count == 0) continue;
-      Add(batch.shard, entry.group,
-          std::make_shared<TailBlock>(
-              batch.shard.stream, MakeCounter(entry.index, 0),
-              batch.record_count, result.stamp_ms,
-              applied.rebuilt == nullptr ? entry.payload : applied.rebuilt,
-              batch.batch),
-          batch.batch.size(), &woken);
+      Tail& tail = tails_[batch.shard];
+      if (!Advance(tail, entry.group, first, first + batch.record_count,
+                   result.stamp_ms, &woken))
+        continue;
+      if (!tail.asked_at.has_value()) {
+        tail.blocks.clear();
+        tail.held_from = tail.tip;
+        continue;
+      }
+      const Payload owner = must_copy ? MakePayload(std::string(batch.batch))
+                                      : applied.OwnerOr(entry.payload);
+      Hold(batch.shard, tail,
+           std::make_shared<TailBlock>(
+               batch.shard.stream, first, batch.record_count, result.stamp_ms,
+               owner, must_copy ? absl::string_view(*owner) : batch.batch),
+           batch.batch.size());
     }
     excess = TakeExcess();
   }
   Wake(std::move(woken));
+}
+
+bool ShardTails::AreAllRead(const std::vector<AppliedBatch>& batches) const {
+  for (const AppliedBatch& batch : batches) {
+    const auto tail = tails_.find(batch.written.shard);
+    if (tail == tails_.end() || !tail->second.asked_at.has_value())
+      return false;
+  }
+  return true;
 }
 
 void ShardTails::OnCommand(const v1::Command& command) {
@@ -104,8 +125,12 @@ void ShardTails::OnArrived(GroupId group, ShardKey log,
   std::vector<Aged> excess;
   {
     absl::MutexLock lock(&mu_);
-    for (Arrived& arrived : blocks)
-      Add(log, group, std::move(arrived.block), arrived.bytes, &woken);
+    for (auto& [block, bytes] : blocks) {
+      Tail& tail = tails_[log];
+      if (Advance(tail, group, block->first(), block->next(),
+                  block->arrival_ms(), &woken))
+        Hold(log, tail, std::move(block), bytes);
+    }
     excess = TakeExcess();
     const auto tail = tails_.find(log);
     if (has_ended && tail != tails_.end()) {
@@ -126,27 +151,30 @@ void ShardTails::Forget(ShardKey log) {
   Wake(std::move(woken));
 }
 
-void ShardTails::Add(ShardKey shard, GroupId group,
-                     std::shared_ptr<TailBlock> block, size_t bytes,
-                     Waiters* woken) {
-  Tail& tail = tails_[shard];
+bool ShardTails::Advance(Tail& tail, GroupId group, Counter first, Counter next,
+                         int64_t arrival_ms, Waiters* woken) {
   if (!tail.known) {
     tail.known = true;
     tail.group = group;
-    tail.held_from = block->first();
+    tail.held_from = first;
   }
   // Entries that are applied again after a start are known to the state, not
   // to us; within one run a shard's blocks only grow.
-  if (block->first() < tail.tip) return;
-  tail.tip = block->next();
-  tail.newest_ms = block->arrival_ms();
+  if (first < tail.tip) return false;
+  tail.tip = next;
+  tail.newest_ms = arrival_ms;
+  std::move(tail.waiters.begin(), tail.waiters.end(),
+            std::back_inserter(*woken));
+  tail.waiters.clear();
+  return true;
+}
+
+void ShardTails::Hold(ShardKey shard, Tail& tail,
+                      std::shared_ptr<TailBlock> block, size_t bytes) {
   block->charged_bytes_ = bytes + kBlockOverheadBytes;
   held_bytes_ += block->charged_bytes_;
   by_age_.push_back({shard, block});
   tail.blocks.push_back(std::move(block));
-  std::move(tail.waiters.begin(), tail.waiters.end(),
-            std::back_inserter(*woken));
-  tail.waiters.clear();
 }
 
 void ShardTails::Forget(ShardKey shard, Waiters* woken) {
@@ -169,6 +197,8 @@ std::vector<ShardTails::Aged> ShardTails::TakeExcess() {
         tail->second.blocks.front() == oldest.block) {
       tail->second.blocks.pop_front();
       tail->second.held_from = oldest.block->next();
+      if (tail->second.asked_at < oldest.block->next())
+        tail->second.asked_at.reset();
     }
     excess.push_back(std::move(oldest));
     by_age_.pop_front();
@@ -177,12 +207,13 @@ std::vector<ShardTails::Aged> ShardTails::TakeExcess() {
 }
 
 ShardTails::Found ShardTails::Find(ShardKey shard, Counter from,
-                                   size_t bytes_max, size_t blocks_max) const {
+                                   size_t bytes_max, size_t blocks_max) {
   Found found;
   absl::MutexLock lock(&mu_);
   const auto entry = tails_.find(shard);
   if (entry == tails_.end() || !entry->second.known) return found;
-  const Tail& tail = entry->second;
+  Tail& tail = entry->second;
+  tail.asked_at = tail.tip;
   found.tip = tail.tip;
   found.newest_ms = tail.newest_ms;
   if (from >= tail.tip) {
@@ -229,6 +260,7 @@ bool ShardTails::Wait(ShardKey shard, Counter from,
                       std::shared_ptr<TailWaiter> waiter) {
   absl::MutexLock lock(&mu_);
   Tail& tail = tails_[shard];
+  tail.asked_at = tail.tip;
   if (tail.known && tail.tip > from) return false;
   tail.waiters.push_back(std::move(waiter));
   return true;

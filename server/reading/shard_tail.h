@@ -1,7 +1,8 @@
-// ShardTails keeps the newest records of every shard in memory, encoded once
-// for all who read them, and wakes those who wait for more
-// (docs/decisions/0001). It bounds its bytes over all shards by letting the
-// oldest block go first.
+// ShardTails keeps the newest records of the shards that are read at this node
+// in memory, encoded once for all who read them, and wakes those who wait for
+// more (docs/decisions/0001). It bounds its bytes over all shards by letting
+// the oldest block go first. A shard counts as read from when somebody looks or
+// waits for its records, until a block goes that nobody has asked for.
 //
 // It goes by logs and their counters (storage/catalog/extent.h): a `ShardKey`
 // here has the log of a shard's newest extent.
@@ -15,6 +16,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -117,8 +119,7 @@ class ShardTails : public AppliedObserver {
   };
   // Blocks from the position on, as many as `bytes_max` of them take, at most
   // `blocks_max`.
-  Found Find(ShardKey shard, Counter from, size_t bytes_max,
-             size_t blocks_max) const;
+  Found Find(ShardKey shard, Counter from, size_t bytes_max, size_t blocks_max);
 
   // The block's records as clients get them; made at the first call. It is of
   // the shard's newest extent.
@@ -139,6 +140,8 @@ class ShardTails : public AppliedObserver {
     Counter held_from = 0;  // All records from here to `tip` are in `blocks`.
     Counter tip = 0;
     int64_t newest_ms = 0;
+    // Its tip when somebody last asked. None: it takes no blocks.
+    std::optional<Counter> asked_at;
     std::deque<std::shared_ptr<TailBlock>> blocks;
     std::vector<std::shared_ptr<TailWaiter>> waiters;
   };
@@ -148,9 +151,15 @@ class ShardTails : public AppliedObserver {
   };
   using Waiters = std::vector<std::shared_ptr<TailWaiter>>;
 
+  bool AreAllRead(const std::vector<AppliedBatch>& batches) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnCommand(const v1::Command& command);
-  void Add(ShardKey shard, GroupId group, std::shared_ptr<TailBlock> block,
-           size_t bytes, Waiters* woken) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Moves the tip behind the records from `first` to `next`, and takes the
+  // waiters. False: they were known.
+  static bool Advance(Tail& tail, GroupId group, Counter first, Counter next,
+                      int64_t arrival_ms, Waiters* woken);
+  void Hold(ShardKey shard, Tail& tail, std::shared_ptr<TailBlock> block,
+            size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Forgets what is held of a shard, and takes its waiters.
   void Forget(ShardKey shard, Waiters* woken)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -432,6 +432,7 @@ TEST_F(RaftGroupTest, EvictedPayloadsAreReadBackFromTheLog) {
   EnqueueRecords({{1, "evicted"}});
   Propose();
   TakeCommitted();
+  group_->TakeStock();
   group_->Bound(/*durable=*/0, /*cached_bytes_max=*/0, kNoLimit);
   const raft::Entry& entry = group_->core().EntryAt(2);
   ASSERT_EQ(entry.payload, nullptr);
@@ -449,6 +450,7 @@ TEST_F(RaftGroupTest, PayloadsThatWaitForTheApplierDoNotStayInMemory) {
     Propose();
   }
   // The applier stands still: nothing is handed out, nothing is durable.
+  group_->TakeStock();
   group_->Bound(/*durable=*/0, /*cached_bytes_max=*/0, kNoLimit);
   const raft::Raft& core = group_->core();
   for (LogIndex i = core.base_index() + 1; i <= core.last_index(); ++i) {
@@ -462,6 +464,22 @@ TEST_F(RaftGroupTest, PayloadsThatWaitForTheApplierDoNotStayInMemory) {
   }
 }
 
+TEST_F(RaftGroupTest, APayloadGoesATickAfterItWasApplied) {
+  StartLeading();
+  EnqueueRecords({{1, "applied"}});
+  Propose();
+  TakeCommitted();
+  EnqueueRecords({{1, "waits"}});
+  Propose();
+  group_->TakeStock();
+  EXPECT_NE(group_->core().EntryAt(2).payload, nullptr);
+  group_->TakeStock();
+  EXPECT_EQ(group_->core().EntryAt(2).payload, nullptr);
+  EXPECT_NE(group_->core().EntryAt(3).payload, nullptr);
+  // The log keeps it for who comes back.
+  EXPECT_EQ(group_->Bound(/*durable=*/2, kNoLimit, kNoLimit), 0u);
+}
+
 TEST_F(RaftGroupTest, TheLogIsTrimmedOnlyBelowWhatIsDurable) {
   StartLeading();
   for (int i = 0; i < 4; ++i) {
@@ -469,6 +487,7 @@ TEST_F(RaftGroupTest, TheLogIsTrimmedOnlyBelowWhatIsDurable) {
     Propose();
   }
   TakeCommitted();
+  group_->TakeStock();
   EXPECT_EQ(group_->Bound(/*durable=*/3, 0, 0), 3u);
   EXPECT_EQ(group_->core().base_index(), 3u);
 }
@@ -480,6 +499,7 @@ TEST_F(RaftGroupTest, WhatHoldsOnToOldFilesIsTrimmedHoweverLittleItIs) {
     Propose();
   }
   TakeCommitted();
+  group_->TakeStock();
   constexpr uint64_t kMuch = 1 << 20;
   EXPECT_EQ(group_->Bound(/*durable=*/3, kMuch, kMuch, /*excess=*/2), 2u);
   EXPECT_EQ(group_->Bound(/*durable=*/3, kMuch, kMuch, /*excess=*/4), 3u);

@@ -37,6 +37,11 @@ class ShardTailsTest : public ::testing::Test {
   explicit ShardTailsTest(uint64_t bytes_max = 1 << 20)
       : tails_(bytes_max, &pool_) {}
 
+  // So that the shard's first block is held too.
+  void AwaitRecords(ShardKey shard = kShard) {
+    tails_.Wait(shard, 0, std::make_shared<Waiter>());
+  }
+
   void Apply(LogIndex index, const DataByShard& data) {
     const CommittedEntry entry = Entry(1, index, RecordsPayload(1'000, data));
     tails_.OnApplied(entry, ResultOf(entry));
@@ -56,6 +61,7 @@ class ShardTailsTest : public ::testing::Test {
 };
 
 TEST_F(ShardTailsTest, APositionIsKnownOnceSomethingWasApplied) {
+  AwaitRecords();
   EXPECT_EQ(Find(0).place, ShardTails::Place::kUnknown);
   Apply(5, {{kShard, {"a", "b"}}});
   EXPECT_EQ(Find(MakeCounter(5, 0)).place, ShardTails::Place::kHeld);
@@ -65,6 +71,7 @@ TEST_F(ShardTailsTest, APositionIsKnownOnceSomethingWasApplied) {
 }
 
 TEST_F(ShardTailsTest, BlocksComeFromThePositionOn) {
+  AwaitRecords();
   for (LogIndex i = 1; i <= 9; ++i) Apply(i, {{kShard, {"a", "b"}}});
   const auto found = Find(MakeCounter(4, 1));
   ASSERT_EQ(found.blocks.size(), 6u);
@@ -77,6 +84,7 @@ TEST_F(ShardTailsTest, BlocksComeFromThePositionOn) {
 }
 
 TEST_F(ShardTailsTest, ABatchTheStateRefusedIsNotThere) {
+  AwaitRecords();
   const CommittedEntry entry =
       Entry(1, 5, RecordsPayload(1, {{kShard, {"a"}}, {ShardOf(2, 0), {"b"}}}));
   ApplyResult result = ResultOf(entry);
@@ -88,6 +96,7 @@ TEST_F(ShardTailsTest, ABatchTheStateRefusedIsNotThere) {
 }
 
 TEST_F(ShardTailsTest, ABlockIsEncodedOnceForAllItsReaders) {
+  AwaitRecords();
   Apply(5, {{kShard, {"a", "b"}}});
   const auto block = Find(MakeCounter(5, 0)).blocks.front();
   const auto first = tails_.Encode(*block, ShardRow());
@@ -103,10 +112,13 @@ class SmallShardTailsTest : public ShardTailsTest {
 };
 
 TEST_F(SmallShardTailsTest, TheOldestBlocksOfAllShardsGoFirst) {
+  AwaitRecords();
   const ShardKey other = ShardOf(1, 1);
+  AwaitRecords(other);
   Apply(1, {{other, {"quiet"}}});
   for (LogIndex i = 2; i < 20; ++i) {
     Apply(i, {{kShard, {std::string(1000, 'x')}}});
+    EXPECT_EQ(Find(MakeCounter(i, 0)).place, ShardTails::Place::kHeld);
     EXPECT_LE(tails_.held_bytes(), 10'000u);
   }
   EXPECT_EQ(tails_.Find(other, MakeCounter(1, 0), 1, 1).place,
@@ -121,7 +133,54 @@ TEST_F(SmallShardTailsTest, TheOldestBlocksOfAllShardsGoFirst) {
   EXPECT_EQ(held.blocks.front()->first(), MakeCounter(14, 0));
 }
 
+TEST_F(ShardTailsTest, BlocksAreHeldFromWhenSomebodyLooksForThem) {
+  Apply(5, {{kShard, {"a", "b"}}});
+  EXPECT_EQ(tails_.held_bytes(), 0u);
+  EXPECT_EQ(Find(MakeCounter(5, 1)).place, ShardTails::Place::kBefore);
+  EXPECT_EQ(Find(MakeCounter(5, 2)).place, ShardTails::Place::kTip);
+  Apply(6, {{kShard, {"c"}}});
+  EXPECT_EQ(Find(MakeCounter(5, 1)).place, ShardTails::Place::kBefore);
+  EXPECT_EQ(Find(MakeCounter(5, 2)).place, ShardTails::Place::kHeld);
+}
+
+TEST_F(ShardTailsTest, ABlockDoesNotKeepWhatItsEntryHasForUnreadShards) {
+  const ShardKey other = ShardOf(1, 1);
+  const DataByShard data = {{kShard, {"read"}}, {other, {"much"}}};
+  AwaitRecords();
+  const CommittedEntry partly = Entry(1, 5, RecordsPayload(1, data));
+  tails_.OnApplied(partly, ResultOf(partly));
+  EXPECT_EQ(partly.payload.use_count(), 1);
+  const auto encoded =
+      tails_.Encode(*Find(MakeCounter(5, 0)).blocks.at(0), ShardRow());
+  ASSERT_OK(encoded);
+  EXPECT_NE(encoded->bytes->find("read"), std::string::npos);
+
+  AwaitRecords(other);
+  const CommittedEntry wholly = Entry(1, 6, RecordsPayload(1, data));
+  tails_.OnApplied(wholly, ResultOf(wholly));
+  EXPECT_EQ(wholly.payload.use_count(), 3);
+}
+
+TEST_F(SmallShardTailsTest, AShardWhoseReadersHaveLeftPushesNoOtherOut) {
+  const ShardKey left = ShardOf(1, 1);
+  const DataByShard flood = {{left, {std::string(1000, 'x')}}};
+  AwaitRecords(left);
+  for (LogIndex i = 1; i < 20; ++i) Apply(i, flood);
+  AwaitRecords();
+  Apply(20, {{kShard, {"read"}}});
+  for (LogIndex i = 21; i < 40; ++i) Apply(i, flood);
+  EXPECT_EQ(Find(MakeCounter(20, 0)).place, ShardTails::Place::kHeld);
+  // Who comes back is given nothing from before the gap.
+  EXPECT_EQ(tails_.Find(left, 0, 1, 1).place, ShardTails::Place::kBefore);
+  Apply(40, flood);
+  for (LogIndex i = 1; i <= 40; ++i) {
+    EXPECT_EQ(tails_.Find(left, MakeCounter(i, 0), 1, 1).place,
+              i < 40 ? ShardTails::Place::kBefore : ShardTails::Place::kHeld);
+  }
+}
+
 TEST_F(SmallShardTailsTest, EncodingCountsAgainstTheBound) {
+  AwaitRecords();
   // A record of one byte is encoded to more than 80.
   const std::vector<std::string> tiny(60, "x");
   for (LogIndex i = 1; i <= 8; ++i) Apply(i, {{kShard, tiny}});
@@ -173,6 +232,7 @@ TEST_F(ShardTailsTest, TheEndAndTheDroppingOfAShardWakeItsWaiters) {
 }
 
 TEST_F(ShardTailsTest, AReplacedStateIsForgottenAndWakes) {
+  AwaitRecords();
   Apply(5, {{kShard, {"a"}}});
   const auto waiter = std::make_shared<Waiter>();
   tails_.Wait(kShard, MakeCounter(5, 1), waiter);
