@@ -17,6 +17,12 @@ void Pack::Add(UserPut& put, const ShardMap::Shard& shard, uint64_t number) {
   bytes_.append(put.record.partition_key).append(put.record.data);
 }
 
+void Pack::Clear() {
+  records_.clear();
+  bytes_.clear();
+  expires_ = absl::InfiniteFuture();
+}
+
 std::vector<Container> Pack::ToContainers() && {
   std::vector<Container> containers;
   containers.reserve(records_.size());

@@ -60,6 +60,8 @@ class Pack {
   }
   // Takes the member, and copies the record.
   void Add(UserPut& put, const ShardMap::Shard& shard, uint64_t number);
+  // Keeps its memory.
+  void Clear();
 
   Size size() const { return {records_.size(), bytes_.size()}; }
   // As those of its containers together.

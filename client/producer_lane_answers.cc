@@ -203,7 +203,9 @@ void ProducerLane::TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
         if (done) done(PutOutcome{result.shard_id(), result.sequence_number()});
       });
   // What callbacks hold is let go of before Flush returns.
-  sent.packs.clear();
+  for (size_t i = 0; i < sent.packs.size(); ++i) {
+    sent.pack_strands[i]->spare_packs().GiveBack(std::move(sent.packs[i]));
+  }
 }
 
 void ProducerLane::SettleOne(Strand& strand, Container& container,

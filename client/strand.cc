@@ -31,7 +31,7 @@ void Strand::AddToPack(UserPut& put, const ShardMap::Shard& shard,
                        uint64_t number) {
   if (packs_.empty() ||
       !packs_.back().HasRoomFor(put.record, shared_.options)) {
-    packs_.emplace_back(newest_pack_);
+    packs_.push_back(spare_packs_.Take(newest_pack_));
   }
   packs_.back().Add(put, shard, number);
   newest_pack_ = packs_.back().size();

@@ -21,6 +21,7 @@
 #include "client/pack.h"
 #include "client/producer_shared.h"
 #include "client/shard_map.h"
+#include "client/spare_packs.h"
 
 namespace trireme::client {
 
@@ -95,6 +96,9 @@ class Strand {
                            Outcomes& outcomes);
   void FailAll(const absl::Status& why, Outcomes& outcomes);
 
+  // These alone need no lock of the lane.
+  SparePacks& spare_packs() { return spare_packs_; }
+
  private:
   void AddToPack(UserPut& put, const ShardMap::Shard& shard, uint64_t number);
   // All that was sent is answered, and what failed is in the queue.
@@ -113,6 +117,7 @@ class Strand {
   std::deque<Pack> packs_;  // They come after the queue.
   Pack::Size packed_;       // All of them.
   Pack::Size newest_pack_;  // The next one is likely to be as large.
+  SparePacks spare_packs_;
   // To be sent again, oldest first. While there are any, nothing new is sent.
   std::vector<Container> failed_;
   size_t unanswered_ = 0;
