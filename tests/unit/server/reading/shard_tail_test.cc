@@ -234,6 +234,7 @@ TEST_F(ShardTailsTest, TheEndAndTheDroppingOfAShardWakeItsWaiters) {
 TEST_F(ShardTailsTest, AReplacedStateIsForgottenAndWakes) {
   AwaitRecords();
   Apply(5, {{kShard, {"a"}}});
+  EXPECT_TRUE(pool_.RunOne());
   const auto waiter = std::make_shared<Waiter>();
   tails_.Wait(kShard, MakeCounter(5, 1), waiter);
   tails_.OnStateReplaced(GroupId(2));
