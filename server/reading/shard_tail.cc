@@ -14,6 +14,12 @@ constexpr uint64_t kBlockOverheadBytes = 256;
 // Waiters woken by one job: with many, several threads share the work.
 constexpr size_t kWakesPerJob = 64;
 
+void MoveWaiters(std::vector<std::shared_ptr<TailWaiter>>& waiting,
+                 std::vector<std::shared_ptr<TailWaiter>>* woken) {
+  std::move(waiting.begin(), waiting.end(), std::back_inserter(*woken));
+  waiting.clear();
+}
+
 }  // namespace
 
 absl::StatusOr<EncodedBatch> TailBlock::Encode(const Shard& shard,
@@ -91,9 +97,7 @@ void ShardTails::OnCommand(const v1::Command& command) {
       for (const uint32_t shard : command.seal_shards().shards()) {
         const auto tail = tails_.find({stream, ShardIndex(shard)});
         if (tail == tails_.end()) continue;
-        std::move(tail->second.waiters.begin(), tail->second.waiters.end(),
-                  std::back_inserter(woken));
-        tail->second.waiters.clear();
+        MoveWaiters(tail->second.waiters, &woken);
       }
     } else if (command.has_drop_shards()) {
       const StreamId stream(command.drop_shards().stream_id());
@@ -134,9 +138,7 @@ void ShardTails::OnArrived(GroupId group, ShardKey log,
     excess = TakeExcess();
     const auto tail = tails_.find(log);
     if (has_ended && tail != tails_.end()) {
-      std::move(tail->second.waiters.begin(), tail->second.waiters.end(),
-                std::back_inserter(woken));
-      tail->second.waiters.clear();
+      MoveWaiters(tail->second.waiters, &woken);
     }
   }
   Wake(std::move(woken));
@@ -163,9 +165,7 @@ bool ShardTails::Advance(Tail& tail, GroupId group, Counter first, Counter next,
   if (first < tail.tip) return false;
   tail.tip = next;
   tail.newest_ms = arrival_ms;
-  std::move(tail.waiters.begin(), tail.waiters.end(),
-            std::back_inserter(*woken));
-  tail.waiters.clear();
+  MoveWaiters(tail.waiters, woken);
   return true;
 }
 
@@ -180,8 +180,7 @@ void ShardTails::Hold(ShardKey shard, Tail& tail,
 void ShardTails::Forget(ShardKey shard, Waiters* woken) {
   const auto found = tails_.find(shard);
   if (found == tails_.end()) return;
-  std::move(found->second.waiters.begin(), found->second.waiters.end(),
-            std::back_inserter(*woken));
+  MoveWaiters(found->second.waiters, woken);
   // Its blocks stay charged, and in by_age_, until their turn comes.
   tails_.erase(found);
 }
