@@ -133,6 +133,7 @@ void Store::Batch::PutNew(const Family& family, absl::string_view key,
 }
 
 void Store::Batch::PutBlock(const Family& family, HeldBlocks::Block block) {
+  CHECK(!IsTables(family), "a block among the tables");
   bytes_ += kRowBytes + block.bytes();
   changes_->blocks.Add(family.handle_, std::move(block));
 }
@@ -351,8 +352,8 @@ absl::Status Store::WriteBlocks() {
 }
 
 absl::Status Store::Complete(const Family& family) const {
-  return ToStatus(&family == tables_.get() ? writer_->HandOverAll()
-                                           : writer_->HandOverBlocks());
+  return ToStatus(IsTables(family) ? writer_->HandOverAll()
+                                   : writer_->HandOverBlocks());
 }
 
 absl::StatusOr<std::optional<std::string>> Store::Get(
