@@ -33,38 +33,18 @@ TEST(RecordSourceTest, WhatWasPushedMeanwhileIsOnePage) {
     request.set_data(absl::StrCat(i));
     ASSERT_TRUE((*client)->PutRecord(request).ok());
   }
+  fake.EndSubscriptionsAfter(kRecords);
   const auto source =
       PushFrom(**client, {"s", kShard, FromTrimHorizon()}, 1 << 20);
-  // When one that began later has all, much of it waits in the source.
-  absl::Mutex mu;
-  size_t events = 0;
-  SubscriberOptions later;
-  later.stream_name = "s";
-  later.shard_id = kShard;
-  later.from = FromTrimHorizon();
-  later.on_event = [&](const v1::SubscribeToShardEvent& event) {
-    absl::MutexLock lock(&mu);
-    events += event.records_size() > 0;
-  };
-  {
-    Subscriber subscriber(**client, later);
-    absl::MutexLock lock(&mu);
-    const auto all = [&] { return events == kRecords; };
-    ASSERT_TRUE(mu.AwaitWithTimeout(absl::Condition(&all), kPatience));
-  }
-  std::vector<std::string> got;
-  size_t pages = 0;
-  while (got.size() < kRecords) {
-    const auto page = source->Next(absl::Now() + kPatience);
-    ASSERT_TRUE(page.ok() && page->has_value());
-    ++pages;
-    for (const v1::Record& record : (*page)->records) {
-      got.push_back(record.data());
-    }
-  }
-  EXPECT_LT(pages, kRecords);
+  // It subscribes again only when it has taken all that the first call pushed.
+  ASSERT_TRUE(fake.AwaitCall("SubscribeToShard", /*times=*/2));
+  const auto page = source->Next(absl::Now() + kPatience);
+  ASSERT_TRUE(page.ok() && page->has_value());
+  const std::vector<v1::Record>& got = (*page)->records;
   ASSERT_EQ(got.size(), kRecords);
-  for (size_t i = 0; i < kRecords; ++i) EXPECT_EQ(got[i], absl::StrCat(i));
+  for (size_t i = 0; i < kRecords; ++i) {
+    EXPECT_EQ(got[i].data(), absl::StrCat(i));
+  }
 }
 
 }  // namespace

@@ -221,10 +221,10 @@ int FakeTrireme::calls(const std::string& call) const {
   return it == calls_.end() ? 0 : it->second;
 }
 
-bool FakeTrireme::AwaitCall(const std::string& call) const {
+bool FakeTrireme::AwaitCall(const std::string& call, int times) const {
   absl::MutexLock lock(&mu_);
   const auto made = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return calls_.contains(call);
+    return calls_.contains(call) && calls_.at(call) >= times;
   };
   return mu_.AwaitWithTimeout(absl::Condition(&made), absl::Seconds(20));
 }

@@ -129,8 +129,8 @@ class FakeTrireme {
                                     const CheckpointTest& reached);
 
   int calls(const std::string& call) const;
-  // Waits until the call was made once, 20 seconds at most.
-  bool AwaitCall(const std::string& call) const;
+  // Waits until the call was made so often, 20 seconds at most.
+  bool AwaitCall(const std::string& call, int times = 1) const;
   std::vector<v1::Record> records(const std::string& stream) const;
   std::vector<v1::Record> records(const std::string& stream,
                                   const std::string& shard) const;
