@@ -1,6 +1,8 @@
 #include "client/producer.h"
 
 #include <algorithm>
+#include <array>
+#include <string>
 #include <utility>
 
 #include "absl/hash/hash.h"
@@ -78,13 +80,19 @@ absl::Status Closed() {
                    "the producer is closed");
 }
 
+// 90 random bits. Each node copies the id several times for each shard of each
+// request, and a string holds 15 characters without an allocation.
+std::string NewProducerId() {
+  constexpr size_t kCharacters = 15;
+  absl::BitGen random;
+  const std::array<uint64_t, 2> bits = {random(), random()};
+  return absl::WebSafeBase64Escape(
+             {reinterpret_cast<const char*>(bits.data()), sizeof(bits)})
+      .substr(0, kCharacters);
+}
+
 ProducerOptions Completed(ProducerOptions options) {
-  if (!options.identity.has_value()) {
-    absl::BitGen random;
-    options.identity = {absl::StrCat(absl::Hex(random(), absl::kZeroPad16),
-                                     absl::Hex(random(), absl::kZeroPad16)),
-                        1, 1};
-  }
+  if (!options.identity.has_value()) options.identity = {NewProducerId(), 1, 1};
   return options;
 }
 

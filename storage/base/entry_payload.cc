@@ -1,5 +1,7 @@
 #include "storage/base/entry_payload.h"
 
+#include <google/protobuf/arena.h>
+
 #include <limits>
 
 #include "absl/container/flat_hash_set.h"
@@ -26,6 +28,12 @@ void AppendHeader(PayloadKind kind, uint32_t batch_count, int64_t stamp_ms,
 
 absl::Status MalformedPayload(absl::string_view what) {
   return absl::DataLossError(absl::StrCat("malformed entry payload: ", what));
+}
+
+// With many shards an entry has a stamp for nearly every record, and each would
+// be four allocations of its own.
+v1::EntryStamps& NewStamps(google::protobuf::Arena& arena) {
+  return *google::protobuf::Arena::CreateMessage<v1::EntryStamps>(&arena);
 }
 
 // Two batches of one shard would get the same counters.
@@ -99,7 +107,8 @@ std::string EncodeRecordsPayload(int64_t stamp_ms,
                                  std::span<const ShardBatch> pieces) {
   std::vector<ShardBatch> wholes;  // Without bytes: their length is enough.
   std::vector<uint64_t> sizes;
-  v1::EntryStamps stamps;
+  google::protobuf::Arena arena;
+  v1::EntryStamps& stamps = NewStamps(arena);
   uint64_t total = kPayloadHeaderBytes;
   for (const ShardBatch& piece : pieces) {
     if (wholes.empty() || wholes.back().shard != piece.shard) {
@@ -174,7 +183,8 @@ absl::StatusOr<DecodedPayload> DecodePayload(absl::string_view payload) {
     decoded.command = cursor.rest();
     return decoded;
   }
-  v1::EntryStamps stamps;
+  google::protobuf::Arena arena;
+  v1::EntryStamps& stamps = NewStamps(arena);
   if (decoded.kind == PayloadKind::kStamped) {
     RETURN_IF_ERROR(TakeStamps(&cursor, &stamps));
     decoded.kind = PayloadKind::kRecords;

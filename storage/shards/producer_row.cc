@@ -52,7 +52,9 @@ absl::StatusOr<ProducerRow> Decode(const Known& known,
 }  // namespace
 
 std::string EncodeProducerRow(const ProducerRow& row) {
-  v1::ProducerRow message;
+  // Kept for its memory: every batch of an entry has a row.
+  thread_local v1::ProducerRow message;
+  message.Clear();
   message.set_producer(row.producer);
   message.set_epoch(row.epoch);
   message.set_oldest_number(row.oldest_number);

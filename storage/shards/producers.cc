@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/check.h"
 #include "storage/base/clock.h"
@@ -195,9 +196,12 @@ class Producers::BatchDecider {
   }
 
   NewRow& RowOf(const ProducerStamp& stamp) {
-    const auto [at, is_first] =
-        row_of_.try_emplace(stamp.producer, rows_.size());
-    if (!is_first) return rows_[at->second];
+    if (!rows_.empty()) {
+      if (rows_.front().row.producer == stamp.producer) return rows_.front();
+      const auto [at, is_first] =
+          row_of_.try_emplace(stamp.producer, rows_.size());
+      if (!is_first) return rows_[at->second];
+    }
     NewRow& made = rows_.emplace_back();
     made.row.producer = stamp.producer;
     made.row.stamp_ms = place_.stamp_ms;
@@ -245,8 +249,9 @@ class Producers::BatchDecider {
   std::vector<RecordFate>
       fates_;             // Of the records up to here, if not all were.
   uint32_t written_ = 0;  // Of the records up to here.
-  std::vector<NewRow> rows_;
-  absl::flat_hash_map<absl::string_view, size_t> row_of_;  // By producer.
+  // Most batches are of one producer, who needs no memory here.
+  absl::InlinedVector<NewRow, 1> rows_;
+  absl::flat_hash_map<absl::string_view, size_t> row_of_;  // Of the others.
 };
 
 Producers::Decision Producers::Decide(const ShardBatch& batch,

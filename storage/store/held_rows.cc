@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/store/keys.h"
-
 namespace trireme {
 
 bool HeldRows::Takes(absl::string_view key) {
@@ -14,7 +12,7 @@ bool HeldRows::Takes(absl::string_view key) {
 }
 
 void HeldRows::Add(Change change) {
-  const auto [at, is_first] = rows_.try_emplace(std::move(change.key));
+  const auto [at, is_first] = rows_.try_emplace(change.key);
   Row& row = at->second;
   if (is_first) row.is_new = change.is_new;
   if (row.value.has_value()) bytes_ -= row.value->size();
@@ -35,7 +33,9 @@ std::vector<HeldRows::Change> HeldRows::TakeAll() {
   rows_.clear();
   bytes_ = 0;
   std::sort(changes.begin(), changes.end(),
-            [](const Change& a, const Change& b) { return a.key < b.key; });
+            [](const Change& a, const Change& b) {
+              return a.key.view() < b.key.view();
+            });
   return changes;
 }
 

@@ -14,13 +14,14 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
+#include "storage/store/keys.h"
 
 namespace trireme {
 
 class HeldRows {
  public:
   struct Change {
-    std::string key;
+    Key key;
     std::optional<std::string> value;  // None: the row goes.
     bool is_new = false;               // There was no such row before.
 
@@ -46,7 +47,7 @@ class HeldRows {
     bool is_new = false;
   };
 
-  absl::flat_hash_map<std::string, Row> rows_;
+  absl::flat_hash_map<Key, Row> rows_;
   size_t bytes_ = 0;  // Of their values.
 };
 

@@ -10,8 +10,10 @@
 #include <cstring>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/string_view.h"
+#include "storage/base/check.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/ids.h"
 
@@ -63,6 +65,11 @@ std::optional<RetentionClass> ToRetentionClass(uint64_t number);
 class Key {
  public:
   explicit Key(KeyKind kind) { Then(static_cast<uint8_t>(kind)); }
+  // Of what view() gave.
+  explicit Key(absl::string_view key) : size_(key.size()) {
+    CHECK(size_ <= bytes_.size(), "a key is too long");
+    std::memcpy(bytes_.data(), key.data(), size_);
+  }
 
   template <typename Int>
   Key& Then(Int value) {
@@ -73,6 +80,14 @@ class Key {
   absl::string_view view() const { return {bytes_.data(), size_}; }
   // The key above all that begin with this one's bytes.
   std::string PrefixEnd() const;
+
+  friend bool operator==(const Key& a, const Key& b) {
+    return a.view() == b.view();
+  }
+  template <typename H>
+  friend H AbslHashValue(H state, const Key& key) {
+    return H::combine(std::move(state), key.view());
+  }
 
  private:
   std::array<char, 32> bytes_;

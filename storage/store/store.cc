@@ -117,7 +117,7 @@ void Store::Batch::Put(const Family& family, absl::string_view key,
                        absl::string_view value) {
   bytes_ += kRowBytes + key.size() + value.size();
   if (MayBeHeld(family, key))
-    return changes_->rows.push_back({std::string(key), std::string(value)});
+    return changes_->rows.push_back({Key(key), std::string(value)});
   changes_->others_have_tables |= IsTables(family);
   const rocksdb::Status status =
       changes_->others.Put(family.handle_, ToSlice(key), ToSlice(value));
@@ -128,8 +128,7 @@ void Store::Batch::PutNew(const Family& family, absl::string_view key,
                           std::string value) {
   if (!MayBeHeld(family, key)) return Put(family, key, value);
   bytes_ += kRowBytes + key.size() + value.size();
-  changes_->rows.push_back(
-      {std::string(key), std::move(value), /*is_new=*/true});
+  changes_->rows.push_back({Key(key), std::move(value), /*is_new=*/true});
 }
 
 void Store::Batch::PutBlock(const Family& family, HeldBlocks::Block block) {
@@ -141,7 +140,7 @@ void Store::Batch::PutBlock(const Family& family, HeldBlocks::Block block) {
 void Store::Batch::Delete(const Family& family, absl::string_view key) {
   bytes_ += kRowBytes + key.size();
   if (MayBeHeld(family, key))
-    return changes_->rows.push_back({std::string(key), std::nullopt});
+    return changes_->rows.push_back({Key(key), std::nullopt});
   changes_->others_have_tables |= IsTables(family);
   const rocksdb::Status status =
       changes_->others.Delete(family.handle_, ToSlice(key));

@@ -90,9 +90,9 @@ rocksdb::Status StoreWriter::BeforeFlush() {
 
 rocksdb::Status StoreWriter::WriteWithAll(rocksdb::WriteBatch& batch) {
   for (const HeldRows::Change& row : rows_.TakeAll()) {
-    const rocksdb::Status status = row.value.has_value()
-                                       ? batch.Put(row.key, *row.value)
-                                       : batch.Delete(row.key);
+    const rocksdb::Slice key(row.key.view().data(), row.key.view().size());
+    const rocksdb::Status status =
+        row.value.has_value() ? batch.Put(key, *row.value) : batch.Delete(key);
     CHECK(status.ok(), status.ToString());
   }
   lacks_rows_ = !WriteWithBlocks(batch).ok();

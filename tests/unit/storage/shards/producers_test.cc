@@ -119,6 +119,16 @@ TEST_F(ProducersTest, CopiesInOneEntryAreSeen) {
   EXPECT_THAT(Data(), ElementsAre("1", "2", "plain", "3", "1", "2"));
 }
 
+TEST_F(ProducersTest, EachProducerOfAnEntryKnowsItsOwnCopies) {
+  const ApplyResult result =
+      replica_.Apply(1, Records(kStart, {{Stamp({1})},
+                                         {Stamp({1}, 1, 1, "other")},
+                                         {Stamp({1})},
+                                         {Stamp({1}, 1, 1, "other")}}));
+  EXPECT_THAT(Places(result.batches.at(0)),
+              ElementsAre(At(2, 0), At(2, 1), -At(2, 0), -At(2, 1)));
+}
+
 TEST_F(ProducersTest, NothingIsWrittenWhenAllIsKnown) {
   Put(Stamp({1}));
   const AppliedBatch again = Put(Stamp({1}));
