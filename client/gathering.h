@@ -18,15 +18,23 @@ namespace trireme::client {
 
 class Gathering {
  public:
-  // However long another request takes.
+  // However long another request takes, unless WaitsForAnswer.
   static constexpr absl::Duration kMax = absl::Milliseconds(10);
   // For those who put again: a part of what their request took, and at most:
   static constexpr int kPartOfRequest = 4;
   static constexpr absl::Duration kReturnMax = absl::Microseconds(500);
 
+  struct UnderWay {
+    size_t requests = 0;
+    size_t records = 0;  // Of the newest one.
+    size_t batches = 0;  // Likewise.
+    absl::Duration longest;
+  };
+
   // A request of so many records was answered, while others were `waiting`.
   void OnAnswer(absl::Time now, absl::Duration took, size_t records,
                 size_t waiting) {
+    fastest_ = std::min(fastest_, took);
     expected_ = waiting + records;
     expected_until_ = now + std::min(took / kPartOfRequest, kReturnMax);
   }
@@ -40,8 +48,20 @@ class Gathering {
     if (is_any_under_way) return put_at + kMax;
     return waiting >= expected_ ? absl::InfinitePast() : expected_until_;
   }
+  // Whether the next request waits for an answer, however large it is. The
+  // cluster pays for each shard of a request, and a request is of few shards
+  // only if much waits to choose from: small records for many shards had better
+  // wait here than there. Not while the way is what takes the time.
+  bool WaitsForAnswer(const UnderWay& out) const {
+    constexpr size_t kFewBatchesMax = 64;
+    constexpr size_t kRecordsMax = 8'192;
+    return out.batches > kFewBatchesMax &&
+           out.requests * out.records >= kRecordsMax &&
+           out.longest > 2 * fastest_;
+  }
 
  private:
+  absl::Duration fastest_ = absl::InfiniteDuration();
   size_t expected_ = 0;
   absl::Time expected_until_ = absl::InfinitePast();
 };

@@ -240,6 +240,15 @@ bool ProducerLane::MaySendOrEnds() const {
   return resumes || SendAt() <= now || (closing_ && sent_.empty() && IsEmpty());
 }
 
+bool ProducerLane::WaitsForAnswer() const {
+  return !sent_.empty() &&
+         gathering_.WaitsForAnswer(
+             {.requests = sent_.size(),
+              .records = sent_.back().count,
+              .batches = sent_.back().records.batch_count(),
+              .longest = absl::Now() - sent_.front().sent_at});
+}
+
 absl::Time ProducerLane::SendAt() const {
   if (!MayHaveMoreUnderWay()) return absl::InfiniteFuture();
   const Backlog backlog = Sendable();

@@ -169,8 +169,11 @@ class ProducerLane {
     return aborted_ || closing_ || !IsEmpty();
   }
   bool MayHaveMoreUnderWay() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return std::ssize(sent_) < options_.requests_in_flight_max;
+    return std::ssize(sent_) < options_.requests_in_flight_max &&
+           !WaitsForAnswer();
   }
+  // As Gathering says of what is under way.
+  bool WaitsForAnswer() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool MaySendOrEnds() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void SealDue(absl::Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void SealAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {

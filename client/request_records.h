@@ -28,6 +28,8 @@ class RequestRecords {
             v1::PutRecordsRequest& request);
   // Of their data, as it was sent.
   uint64_t bytes() const { return bytes_; }
+  // One for each shard that it has batched records of.
+  size_t batch_count() const { return batches_.size(); }
 
   // The answer says what became of each.
   bool AreAnsweredBy(const v1::PutRecordsResponse& answer) const;

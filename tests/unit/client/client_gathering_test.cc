@@ -46,5 +46,22 @@ TEST_F(GatheringTest, NotForLongAfterASlowAnswer) {
   EXPECT_TRUE(GoesNow(1));
 }
 
+TEST_F(GatheringTest, OnlyManyRecordsForManyShardsWaitForAnAnswer) {
+  constexpr absl::Duration kLong = absl::Milliseconds(20);
+  gathering_.OnAnswer(now_, kMillisecond, /*records=*/1, /*waiting=*/0);
+  EXPECT_FALSE(gathering_.WaitsForAnswer({1, 5'000, /*batches=*/999, kLong}));
+  EXPECT_TRUE(gathering_.WaitsForAnswer({2, 5'000, /*batches=*/999, kLong}));
+  EXPECT_FALSE(gathering_.WaitsForAnswer({7, 5'000, /*batches=*/64, kLong}));
+  EXPECT_FALSE(gathering_.WaitsForAnswer({7, 1'000, /*batches=*/600, kLong}));
+}
+
+TEST_F(GatheringTest, ALongWayIsKeptFull) {
+  constexpr absl::Duration kWay = absl::Milliseconds(50);
+  gathering_.OnAnswer(now_, kWay, /*records=*/1, /*waiting=*/0);
+  gathering_.OnAnswer(now_, 9 * kWay, /*records=*/1, /*waiting=*/0);
+  EXPECT_FALSE(gathering_.WaitsForAnswer({7, 5'000, 999, 2 * kWay}));
+  EXPECT_TRUE(gathering_.WaitsForAnswer({7, 5'000, 999, 3 * kWay}));
+}
+
 }  // namespace
 }  // namespace trireme::client

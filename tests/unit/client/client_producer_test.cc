@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <map>
 #include <vector>
 
@@ -94,6 +95,29 @@ TEST_F(ProducerTest, RecordsInPacksAndLargerOnesKeepTheirOrder) {
   ExpectEachOnceInOrder(3000, 3);
   EXPECT_EQ(producer.metrics().user_records_put, 3000u);
   EXPECT_GT(producer.metrics().retries, 0u);
+}
+
+TEST_F(ProducerTest, SmallRecordsForManyShardsGatherWhileTwoRequestsAreOut) {
+  constexpr int kSingles = 100;
+  constexpr int kRecords = 50'000;
+  // So many that a full request is of more than 64, however much waits.
+  ASSERT_TRUE(client_->CreateStream("wide", 1'000).ok());
+  std::atomic<int> sent = 0;
+  Producer producer(
+      *client_, {.stream_name = "wide", .on_send = [&](uint64_t) { ++sent; }});
+  // It learns that the server takes batches, and how soon that can answer.
+  for (int i = 0; i < kSingles; ++i) {
+    ASSERT_TRUE(producer.Put({"single", "x"}).get().ok());
+  }
+  fake_.HoldPutStreams(true);
+  for (int i = 0; i < kRecords; ++i) {
+    EXPECT_TRUE(producer.Put({absl::StrCat(i), "x"}, nullptr).ok());
+  }
+  // Requests that the lane's timer cuts short may be more than two.
+  EXPECT_LT(sent, 24'000);
+  fake_.HoldPutStreams(false);
+  producer.Close();
+  EXPECT_EQ(std::ssize(fake_.records("wide")), kSingles + kRecords);
 }
 
 TEST_F(ProducerTest, AnOlderServerGetsAnEntryForEachRecord) {

@@ -370,8 +370,10 @@ void FakeTrireme::PutOne(Stream& stream, const v1::PutRecordsEntry& entry,
       client::HashKeyOf(entry.partition_key(), entry.explicit_hash_key());
   std::vector<Shard*> open;
   for (Shard& shard : stream.shards) {
-    const auto range =
-        client::ParseHashKeyRange(shard.description.hash_key_range());
+    auto& range = shard.range;
+    if (!range.has_value()) {
+      range = client::ParseHashKeyRange(shard.description.hash_key_range());
+    }
     if (!shard.closed && (ignores_hash_keys_ || range->Contains(key.value()))) {
       open.push_back(&shard);
     }

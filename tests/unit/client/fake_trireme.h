@@ -18,6 +18,7 @@
 
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "client/hash_key.h"
 #include "trireme/v1/cluster.grpc.pb.h"
 #include "trireme/v1/consumer_groups.grpc.pb.h"
 #include "trireme/v1/records.grpc.pb.h"
@@ -166,6 +167,7 @@ class FakeTrireme {
     std::vector<v1::Record> records;
     std::vector<v1::ChildShard> children;  // Of a closed shard.
     bool closed = false;
+    std::optional<client::HashKeyRange> range;  // Parsed by the first put.
   };
   struct Stream {
     std::string id;
