@@ -152,11 +152,15 @@ Row MeasureGrowth(const Scale& scale) {
       variant.options.stream_name = stream;
       variant.options.unanswered_records_max = times * kFewInFlight;
     }
+    Variant& bulk = variants.emplace_back();
+    bulk.title = absl::StrCat(shards, " shards, 100 B in bulk");
+    bulk.options.stream_name = stream;
+    bulk.record_bytes = kProducerRecordBytes;
   }
   MeasureInTurns(scale, cluster, variants);
   Row row{.name = "growth",
           .title = "Producer, 640 in flight, 1,000 shards",
-          .figure = Median(variants.back().rate),
+          .figure = Median(variants[4].rate),
           .unit = "/s",
           .floor = Median(variants.front().rate),
           .floor_title = "64 in flight, 8 shards",

@@ -133,17 +133,24 @@ Row MeasureUnary(const Scale& scale) {
   const Echo durable(scale.places, Echo::Kind::kDurable, 2);
   const Channels channels = cluster.Connect(2);
   const std::string stream = cluster.MakeStream(kWriteShards);
+  // Where the client library would send them, by as many as the echoes have.
+  const Channels to_leader = {cluster.ConnectToLeader(stream).front(),
+                              cluster.ConnectToLeader(stream).front()};
   const LoadTimes times{.measured_s = scale.measured_s};
-  std::vector<double> rates, floors, ratios, p50, p99, cpu, echo_cpu, promised;
+  const auto rate_of = [&](const Channels& to) {
+    return RunUnary(to, stream, kWriteRecordBytes, kWriteInFlight, times)
+        .RecordsPerSecond();
+  };
+  std::vector<double> rates, floors, ratios, p50, p99, cpu, echo_cpu, promised,
+      at_leader;
   uint64_t failed = 0;
   for (int i = 0; i < scale.repetitions; ++i) {
     const double echo_before = echo.process().CpuMilliseconds();
     const LoadResult bare = RunUnary(echo.channels(), stream, kWriteRecordBytes,
                                      kWriteInFlight, times);
     const double echo_ms = echo.process().CpuMilliseconds() - echo_before;
-    promised.push_back(RunUnary(durable.channels(), stream, kWriteRecordBytes,
-                                kWriteInFlight, times)
-                           .RecordsPerSecond());
+    promised.push_back(rate_of(durable.channels()));
+    at_leader.push_back(rate_of(to_leader));
     const double before = cluster.CpuMilliseconds();
     const LoadResult result =
         RunUnary(channels, stream, kWriteRecordBytes, kWriteInFlight, times);
@@ -172,6 +179,7 @@ Row MeasureUnary(const Scale& scale) {
                  {"p99 ms", Median(p99)},
                  {"CPU us/record", Median(cpu)},
                  {"echo's", Median(echo_cpu)},
+                 {"all at the leader /s", Median(at_leader)},
                  {"durable echo /s", Median(promised)},
                  {"failed", static_cast<double>(failed)}};
   return row;
