@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/check.h"
+#include "storage/store/slices.h"
 
 namespace trireme {
 
@@ -21,10 +22,10 @@ void HeldBlocks::MoveTo(HeldBlocks& other) {
 
 void HeldBlocks::MoveTo(rocksdb::WriteBatch& batch) {
   for (const auto& [family, block] : blocks_) {
-    const rocksdb::Slice key(block.key.view().data(), block.key.view().size());
+    const rocksdb::Slice key = ToSlice(block.key.view());
     const std::array value = {
         rocksdb::Slice(block.header.data(), block.header.size()),
-        rocksdb::Slice(block.records.data(), block.records.size())};
+        ToSlice(block.records)};
     const rocksdb::Status status =
         batch.Put(family, rocksdb::SliceParts(&key, 1),
                   rocksdb::SliceParts(value.data(), value.size()));

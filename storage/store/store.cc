@@ -17,19 +17,12 @@
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/store/rocksdb_options.h"
+#include "storage/store/slices.h"
 #include "storage/store/store_files.h"
 #include "storage/store/store_writer.h"
 
 namespace trireme {
 namespace {
-
-rocksdb::Slice ToSlice(absl::string_view bytes) {
-  return rocksdb::Slice(bytes.data(), bytes.size());
-}
-
-absl::string_view ToView(const rocksdb::Slice& slice) {
-  return absl::string_view(slice.data(), slice.size());
-}
 
 absl::Status ToStatus(const rocksdb::Status& status) {
   if (status.ok()) return absl::OkStatus();

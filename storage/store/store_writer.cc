@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "storage/base/check.h"
+#include "storage/store/slices.h"
 
 namespace trireme {
 namespace {
@@ -90,7 +91,7 @@ rocksdb::Status StoreWriter::BeforeFlush() {
 
 rocksdb::Status StoreWriter::WriteWithAll(rocksdb::WriteBatch& batch) {
   for (const HeldRows::Change& row : rows_.TakeAll()) {
-    const rocksdb::Slice key(row.key.view().data(), row.key.view().size());
+    const rocksdb::Slice key = ToSlice(row.key.view());
     const rocksdb::Status status =
         row.value.has_value() ? batch.Put(key, *row.value) : batch.Delete(key);
     CHECK(status.ok(), status.ToString());
