@@ -60,6 +60,7 @@ add_library(trireme_grpc_transport STATIC
   digest_calls.cc
   grpc_listener.cc
   grpc_transport.cc
+  link_tls.cc
   peer_connection.cc
   peer_gate.cc
   peer_link.cc
@@ -67,4 +68,4 @@ add_library(trireme_grpc_transport STATIC
 )
 target_link_libraries(trireme_grpc_transport
   PUBLIC trireme_replication
-  PRIVATE trireme_warnings trireme_replication_proto)
+  PRIVATE trireme_warnings trireme_replication_proto OpenSSL::SSL)

@@ -134,10 +134,10 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
  public:
   ExchangeReceiver(const Formation* formation,
                    std::shared_ptr<const PeerAddresses> addresses,
-                   bool offers_links, std::function<bool(NodeId)> is_connected)
+                   LinkKind link_kind, std::function<bool(NodeId)> is_connected)
       : formation_(formation),
         peers_(std::move(addresses)),
-        offers_links_(offers_links),
+        link_kind_(link_kind),
         is_connected_(std::move(is_connected)),
         gate_(formation, peers_) {}
 
@@ -266,7 +266,7 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
   }
 
   LinkReceivers& links() { return links_; }
-  bool offers_links() const { return offers_links_; }
+  LinkKind link_kind() const { return link_kind_; }
 
   // Null: not connected yet, or not any more.
   Crew* crew() {
@@ -352,7 +352,7 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
   // Set at construction.
   const Formation* const formation_;
   const std::shared_ptr<const PeerAddresses> peers_;
-  const bool offers_links_;
+  const LinkKind link_kind_;
   const std::function<bool(NodeId)> is_connected_;  // From here to that node.
   PeerGate gate_;
   LinkReceivers links_;
@@ -385,12 +385,12 @@ class ServedExchange
       End(absl::UnavailableError("the node is starting"));
       return;
     }
-    if (service_->offers_links()) {
+    if (const LinkKind kind = service_->link_kind(); kind != LinkKind::kNone) {
       link_ = service_->links().Offer(
-          crew,
+          kind, crew,
           [this](v1::Envelope& message) { return service_->Take(message); },
           [this](const absl::Status& status) { End(status); });
-      context->AddInitialMetadata(kLinkMetadata, link_);
+      context->AddInitialMetadata(LinkMetadata(kind), link_);
     }
     StartSendInitialMetadata();
     StartRead(&message_);
@@ -414,7 +414,7 @@ class ServedExchange
   }
 
   ExchangeReceiver* const service_;
-  std::string link_;  // Its key; empty: none.
+  std::string link_;  // Its offer; empty: none.
   std::atomic<bool> ended_ = false;
   v1::Envelope message_;
 };
@@ -440,7 +440,7 @@ absl::StatusOr<std::unique_ptr<GrpcTransport>> GrpcTransport::Start(
       [transport = transport.get()](NodeId node) {
         return transport->ConnectionTo(node).ok();
       });
-  if (options.links) {
+  if (options.links != LinkKind::kNone) {
     transport->listener_->Divert(
         kLinkGreeting, [service = transport->service_.get()](int connection) {
           service->links().Accept(connection);
@@ -482,9 +482,9 @@ PeerConnection* GrpcTransport::ConnectionWith(NodeId peer) const {
   const auto known = connections_.find(peer);
   if (known != connections_.end()) return known->second.get();
   if (stopped_ || options_.peers->Of(peer).empty()) return nullptr;
-  auto made = std::make_unique<PeerConnection>(self(), peer, options_.peers,
-                                               options_.channel_credentials,
-                                               options_.queued_bytes_max);
+  auto made = std::make_unique<PeerConnection>(
+      self(), peer, options_.peers, options_.channel_credentials,
+      options_.links, options_.queued_bytes_max);
   if (receiver_ != nullptr) made->Start(receiver_);
   return connections_.emplace(peer, std::move(made)).first->second.get();
 }

@@ -17,6 +17,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/synchronization/mutex.h"
 #include "replication/formation.h"
+#include "replication/link_kind.h"
 #include "replication/peer_addresses.h"
 #include "replication/peer_gate.h"
 #include "replication/transport.h"
@@ -39,9 +40,8 @@ struct GrpcTransportOptions {
   std::shared_ptr<PeerAddresses> peers = std::make_shared<PeerAddresses>();
   // Envelope bytes waiting for a peer before Send refuses.
   uint64_t queued_bytes_max = 64u << 20;
-  // Peers may send their envelopes beside gRPC (replication/peer_link.h). Not
-  // with credentials that encrypt, for links do not.
-  bool links = false;
+  // How envelopes may go beside gRPC: with TLS if the credentials encrypt.
+  LinkKind links = LinkKind::kNone;
   std::shared_ptr<grpc::ServerCredentials> server_credentials;
   std::shared_ptr<grpc::ChannelCredentials> channel_credentials;
 };

@@ -79,10 +79,11 @@ class PeerConnection::Stream
       if (!is_open_) return false;
     }
     const auto& metadata = context_.GetServerInitialMetadata();
-    const auto key = metadata.find(kLinkMetadata);
-    if (key == metadata.end()) return true;
-    auto link = LinkSender::Connect(context_.peer(),
-                                    {key->second.data(), key->second.size()});
+    const LinkKind kind = connection_->links_;
+    const auto offer = metadata.find(LinkMetadata(kind));
+    if (kind == LinkKind::kNone || offer == metadata.end()) return true;
+    auto link = LinkSender::Connect(
+        kind, context_.peer(), {offer->second.data(), offer->second.size()});
     if (link.ok()) {
       link_ = *std::move(link);
     } else {
@@ -101,6 +102,11 @@ class PeerConnection::Stream
     return false;
   }
   void Cancel() { context_.TryCancel(); }
+  // Once it is open.
+  absl::string_view way() const {
+    if (link_ == nullptr) return "gRPC";
+    return connection_->links_ == LinkKind::kTls ? "a link with TLS" : "a link";
+  }
 
   // The connecting thread.
   grpc::Status WaitUntilDone() {
@@ -188,12 +194,13 @@ class PeerConnection::Stream
 PeerConnection::PeerConnection(
     PeerCaller self, NodeId peer,
     std::shared_ptr<const PeerAddresses> addresses,
-    std::shared_ptr<grpc::ChannelCredentials> credentials,
+    std::shared_ptr<grpc::ChannelCredentials> credentials, LinkKind links,
     uint64_t queued_bytes_max)
     : self_(std::move(self)),
       peer_(peer),
       addresses_(std::move(addresses)),
       credentials_(std::move(credentials)),
+      links_(links),
       queued_bytes_max_(queued_bytes_max),
       tell_at_(absl::Now() + kTellAfter) {}
 
@@ -277,7 +284,8 @@ void PeerConnection::Run() {
 }
 
 void PeerConnection::OnConnected(Stream* stream) {
-  LogInfo(absl::StrCat("connected to node ", peer_.value()));
+  LogInfo(absl::StrCat("connected to node ", peer_.value(), ", by ",
+                       stream->way()));
   absl::MutexLock lock(&mu_);
   // It may have broken before we hear that it was open.
   if (broken_) return;

@@ -17,6 +17,7 @@
 #include "absl/time/time.h"
 #include "grpcpp/security/credentials.h"
 #include "replication/identity.h"
+#include "replication/link_kind.h"
 #include "replication/peer_addresses.h"
 #include "replication/peer_gate.h"
 #include "replication/transport.h"
@@ -30,7 +31,7 @@ class PeerConnection {
   PeerConnection(PeerCaller self, NodeId peer,
                  std::shared_ptr<const PeerAddresses> addresses,
                  std::shared_ptr<grpc::ChannelCredentials> credentials,
-                 uint64_t queued_bytes_max);
+                 LinkKind links, uint64_t queued_bytes_max);
   ~PeerConnection();
 
   // Opens the stream, and again whenever it breaks, until Stop.
@@ -71,6 +72,7 @@ class PeerConnection {
   const NodeId peer_;
   const std::shared_ptr<const PeerAddresses> addresses_;
   const std::shared_ptr<grpc::ChannelCredentials> credentials_;
+  const LinkKind links_;
   const uint64_t queued_bytes_max_;
 
   EnvelopeReceiver* receiver_ = nullptr;  // Set by Start.

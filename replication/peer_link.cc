@@ -21,12 +21,17 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "storage/base/check.h"
+#include "storage/base/clock.h"
+#include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
 
-constexpr int kConnectMsMax = 1000;
+// To connect, and to be let in.
+constexpr absl::Duration kLinkStepMax = absl::Seconds(1);
+// It takes the peer's crew, which has much to do when it has just started.
+constexpr absl::Duration kLinkHandshakeMax = absl::Seconds(5);
 // As long as gRPC's keepalive gives a peer that was cut off without a word.
 constexpr int kUnsentMsMax = 8000;
 // Who receives lets the sender in with this.
@@ -65,9 +70,12 @@ absl::StatusOr<std::unique_ptr<addrinfo, void (*)(addrinfo*)>> AddressOf(
   return std::unique_ptr<addrinfo, void (*)(addrinfo*)>(found, ::freeaddrinfo);
 }
 
-absl::Status Await(int socket, short event, absl::string_view what) {
+absl::Status Await(int socket, short event, absl::string_view what,
+                   absl::Duration timeout = kLinkStepMax) {
+  if (timeout <= absl::ZeroDuration()) return Failed(what, ETIMEDOUT);
   pollfd polled = {socket, event, 0};
-  const int ready = ::poll(&polled, 1, kConnectMsMax);
+  const int ready =
+      ::poll(&polled, 1, static_cast<int>(absl::ToInt64Milliseconds(timeout)));
   if (ready < 0) return Failed(what, errno);
   if (ready == 0) return Failed(what, ETIMEDOUT);
   return absl::OkStatus();
@@ -103,23 +111,68 @@ absl::Status Greet(int socket, absl::string_view key) {
   return absl::UnavailableError("the peer does not know the link's key");
 }
 
-std::string NewKey() {
-  std::array<char, kLinkKeyBytes / 2> random;
+std::string RandomHex(size_t digits) {
+  std::string random(digits / 2, '\0');
   CHECK(::getrandom(random.data(), random.size(), 0) ==
             static_cast<ssize_t>(random.size()),
         "the system has no random numbers");
-  return absl::BytesToHexString({random.data(), random.size()});
+  return absl::BytesToHexString(random);
 }
 
 // Of a frame, in one system call.
 constexpr size_t kPiecesMax = 256;
+
+// Sends what a FrameWriter or a LinkTls has left.
+template <typename Source>
+LinkSender::Sent Drain(Source& source, int socket) {
+  std::array<iovec, kPiecesMax> vectors;
+  for (auto rest = source.rest(); !rest.empty(); rest = source.rest()) {
+    msghdr message = {};
+    message.msg_iov = vectors.data();
+    message.msg_iovlen = std::min(rest.size(), vectors.size());
+    for (size_t i = 0; i < message.msg_iovlen; ++i) {
+      vectors[i] = {const_cast<char*>(rest[i].data()), rest[i].size()};
+    }
+    const ssize_t sent =
+        ::sendmsg(socket, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+    if (sent >= 0) {
+      source.Sent(static_cast<size_t>(sent));
+    } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
+      return LinkSender::Sent::kPart;
+    } else if (errno != EINTR) {
+      return LinkSender::Sent::kBroken;
+    }
+  }
+  return LinkSender::Sent::kAll;
+}
+
+// One step of the handshake, of which a new connection takes all at once.
+absl::Status Shake(LinkTls& tls, int socket) {
+  RETURN_IF_ERROR(tls.Shake());
+  if (Drain(tls, socket) == LinkSender::Sent::kAll) return absl::OkStatus();
+  return Failed("handshake", errno);
+}
+
+// As LinkTls::Read.
+absl::StatusOr<size_t> ReadBare(int socket, std::span<char> room) {
+  const ssize_t bytes = ::recv(socket, room.data(), room.size(), 0);
+  if (bytes > 0) return static_cast<size_t>(bytes);
+  if (bytes < 0 && (errno == EINTR || errno == EAGAIN)) return 0;
+  return absl::OutOfRangeError("the other end has closed");
+}
 
 }  // namespace
 
 // --- the sender ---
 
 absl::StatusOr<std::unique_ptr<LinkSender>> LinkSender::Connect(
-    absl::string_view peer, absl::string_view key) {
+    LinkKind kind, absl::string_view peer, absl::string_view offer) {
+  const size_t secret_bytes = kind == LinkKind::kTls ? kLinkSecretBytes : 0;
+  if (offer.size() != kLinkKeyBytes + secret_bytes) {
+    return absl::UnavailableError(absl::StrCat("the offer of a link has ",
+                                               offer.size(), " bytes, not ",
+                                               kLinkKeyBytes + secret_bytes));
+  }
   ASSIGN_OR_RETURN(const auto address, AddressOf(peer));
   const int socket =
       ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
@@ -127,8 +180,24 @@ absl::StatusOr<std::unique_ptr<LinkSender>> LinkSender::Connect(
   if (socket < 0) return Failed("no socket", errno);
   std::unique_ptr<LinkSender> sender(new LinkSender(socket));
   RETURN_IF_ERROR(ConnectTo(socket, *address));
-  RETURN_IF_ERROR(Greet(socket, key));
+  RETURN_IF_ERROR(Greet(socket, offer.substr(0, kLinkKeyBytes)));
+  if (kind == LinkKind::kTls) {
+    RETURN_IF_ERROR(sender->Encrypt(offer.substr(kLinkKeyBytes)));
+  }
   return sender;
+}
+
+absl::Status LinkSender::Encrypt(absl::string_view secret) {
+  ASSIGN_OR_RETURN(
+      tls_, LinkTls::Make(LinkTls::End::kSends, socket_, std::string(secret)));
+  const Clock& clock = *SystemClock::Get();
+  const absl::Duration deadline = clock.MonotonicNow() + kLinkHandshakeMax;
+  for (;;) {
+    RETURN_IF_ERROR(Shake(*tls_, socket_));
+    if (tls_->is_open()) return absl::OkStatus();
+    RETURN_IF_ERROR(
+        Await(socket_, POLLIN, "handshake", deadline - clock.MonotonicNow()));
+  }
 }
 
 LinkSender::~LinkSender() { ::close(socket_); }
@@ -139,36 +208,30 @@ LinkSender::Sent LinkSender::Send(Envelope envelope) {
 }
 
 LinkSender::Sent LinkSender::SendRest() {
-  std::array<iovec, kPiecesMax> vectors;
-  while (!frame_.rest().empty()) {
-    msghdr message = {};
-    message.msg_iov = vectors.data();
-    message.msg_iovlen = std::min(frame_.rest().size(), vectors.size());
-    for (size_t i = 0; i < message.msg_iovlen; ++i) {
-      const absl::string_view piece = frame_.rest()[i];
-      vectors[i] = {const_cast<char*>(piece.data()), piece.size()};
-    }
-    const ssize_t sent =
-        ::sendmsg(socket_, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-    if (sent >= 0) {
-      frame_.Sent(static_cast<size_t>(sent));
-    } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
-      return Sent::kPart;
-    } else if (errno != EINTR) {
+  if (tls_ == nullptr) return Drain(frame_, socket_);
+  for (;;) {
+    const Sent sent = Drain(*tls_, socket_);
+    if (sent != Sent::kAll || frame_.rest().empty()) return sent;
+    const absl::StatusOr<size_t> taken = tls_->Write(frame_.rest());
+    if (!taken.ok()) {
+      LogWarning(absl::StrCat("a link ends: ", taken.status().message()));
       return Sent::kBroken;
     }
+    frame_.Sent(*taken);
   }
-  return Sent::kAll;
 }
 
 // --- the receivers ---
 
-std::string LinkReceivers::Offer(Crew* crew, Take take, Ended ended) {
-  std::string key = NewKey();
+std::string LinkReceivers::Offer(LinkKind kind, Crew* crew, Take take,
+                                 Ended ended) {
+  const std::string key = RandomHex(kLinkKeyBytes);
+  const std::string secret =
+      kind == LinkKind::kTls ? RandomHex(kLinkSecretBytes) : "";
   absl::MutexLock lock(&mu_);
-  links_[key] =
-      std::make_unique<Link>(Link{crew, std::move(take), std::move(ended)});
-  return key;
+  links_[key] = std::make_unique<Link>(
+      Link{crew, std::move(take), std::move(ended), secret});
+  return key + secret;
 }
 
 void LinkReceivers::Accept(int connection) {
@@ -177,22 +240,34 @@ void LinkReceivers::Accept(int connection) {
                                0) == static_cast<ssize_t>(greeting.size());
   absl::MutexLock lock(&mu_);
   const auto found = links_.find(greeting.substr(sizeof(kLinkGreeting) - 1));
-  if (!is_whole || found == links_.end() || found->second->connection >= 0 ||
-      ::send(connection, &kWelcome, 1, MSG_NOSIGNAL) != 1) {
+  if (!is_whole || found == links_.end() ||
+      !Begin(*found->second, connection)) {
     ::close(connection);
-    return;
   }
-  Link& link = *found->second;
-  link.connection = connection;
-  link.listening =
-      link.crew->Listen(connection, [&link] { return Read(link); });
 }
 
-void LinkReceivers::Withdraw(const std::string& key) {
+bool LinkReceivers::Begin(Link& link, int connection) {
+  if (link.connection >= 0) return false;
+  if (!link.secret.empty()) {
+    auto tls = LinkTls::Make(LinkTls::End::kReceives, connection, link.secret);
+    if (!tls.ok()) {
+      LogWarning(absl::StrCat("a link is refused: ", tls.status().message()));
+      return false;
+    }
+    link.tls = *std::move(tls);
+  }
+  if (::send(connection, &kWelcome, 1, MSG_NOSIGNAL) != 1) return false;
+  link.connection = connection;
+  link.listening =
+      link.crew->Listen(connection, [&link] { return Hear(link); });
+  return true;
+}
+
+void LinkReceivers::Withdraw(const std::string& offer) {
   std::unique_ptr<Link> link;
   {
     absl::MutexLock lock(&mu_);
-    const auto found = links_.find(key);
+    const auto found = links_.find(offer.substr(0, kLinkKeyBytes));
     if (found == links_.end()) return;
     link = std::move(found->second);
     links_.erase(found);
@@ -202,22 +277,38 @@ void LinkReceivers::Withdraw(const std::string& key) {
   ::close(link->connection);
 }
 
+bool LinkReceivers::Hear(Link& link) {
+  if (link.tls != nullptr && !link.tls->is_open()) {
+    const absl::Status shaken = Shake(*link.tls, link.connection);
+    if (!shaken.ok()) {
+      LogWarning(absl::StrCat("a link is refused: ", shaken.message()));
+      // Its peer may take the handshake for done.
+      ::shutdown(link.connection, SHUT_RDWR);
+      return false;
+    }
+    if (!link.tls->is_open()) return true;
+  }
+  return Read(link);
+}
+
 bool LinkReceivers::Read(Link& link) {
   for (;;) {
     const std::span<char> room = link.frames.Room();
-    const ssize_t bytes = ::recv(link.connection, room.data(), room.size(), 0);
-    if (bytes < 0 && (errno == EINTR || errno == EAGAIN)) return true;
-    if (bytes <= 0) {
-      link.ended(absl::OkStatus());
+    const absl::StatusOr<size_t> bytes = link.tls != nullptr
+                                             ? link.tls->Read(room)
+                                             : ReadBare(link.connection, room);
+    if (!bytes.ok()) {
+      const bool is_closed = absl::IsOutOfRange(bytes.status());
+      link.ended(is_closed ? absl::OkStatus() : bytes.status());
       return false;
     }
-    link.frames.Took(static_cast<size_t>(bytes));
+    link.frames.Took(*bytes);
     const absl::Status status = TakeFrames(link);
     if (!status.ok()) {
       link.ended(status);
       return false;
     }
-    if (static_cast<size_t>(bytes) < room.size()) return true;
+    if (*bytes < room.size()) return true;
     // There is likely to be more.
     Crew::Share();
   }

@@ -35,7 +35,8 @@ absl::StatusOr<std::unique_ptr<PeerTransport>> StartPeerTransport(
   if (config.memory > 0) {
     options.queued_bytes_max = ShareOutMemory(config.memory).peer_queue;
   }
-  options.links = !config.peer_tls.has_value();
+  options.links =
+      config.peer_tls.has_value() ? LinkKind::kTls : LinkKind::kBare;
   options.server_credentials = grpc::InsecureServerCredentials();
   ASSIGN_OR_RETURN(options.channel_credentials, CredentialsFor(config));
   if (config.peer_tls.has_value()) {
@@ -53,7 +54,8 @@ absl::StatusOr<Identity> AskWhoIsThere(const NodeConfig& config,
   const auto address = std::make_shared<PeerAddresses>();
   address->Set(somebody, config.join);
   PeerConnection connection({config.cluster, config.node}, somebody, address,
-                            std::move(credentials), /*queued_bytes_max=*/0);
+                            std::move(credentials), LinkKind::kNone,
+                            /*queued_bytes_max=*/0);
   return connection.Introduce(self);
 }
 

@@ -110,6 +110,13 @@ class AccessTest : public ::testing::Test {
   std::string told_;
 };
 
+TEST_F(AccessTest, NodesEncryptTheirLinks) {
+  for (int node = 0; node < ClusterProcess::kNodes; ++node) {
+    EXPECT_THAT(ReadFileText(cluster_.log_path(node)),
+                HasSubstr("by a link with TLS"));
+  }
+}
+
 TEST_F(AccessTest, AKeyDoesWhatItsRoleSaysOnEveryNode) {
   ASSERT_EQ(RunAs(root_, 0, {"stream", "create", "orders", "--wait"}), 0)
       << told_;

@@ -274,8 +274,10 @@ trireme_test(replication_test SOURCES
 trireme_test(grpc_transport_test SOURCES
   replication/digest_calls_test.cc
   replication/grpc_transport_test.cc
+  replication/link_tls_test.cc
+  replication/peer_link_test.cc
   LIBRARIES trireme_grpc_transport trireme_cluster_sim
-            trireme_replication_proto trireme_free_ports)
+            trireme_replication_proto trireme_free_ports OpenSSL::SSL)
 trireme_test(kinesis_test SOURCES
   server/intake/json_documents_test.cc
   server/kinesis/kinesis_access_test.cc

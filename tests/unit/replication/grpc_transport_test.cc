@@ -1,46 +1,27 @@
 #include "replication/grpc_transport.h"
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
-#include "grpcpp/create_channel.h"
-#include "grpcpp/security/credentials.h"
 #include "grpcpp/security/server_credentials.h"
 #include "gtest/gtest.h"
-#include "replication/crew.h"
-#include "replication/peer_connection.h"
-#include "replication/peer_link.h"
 #include "replication/wire.h"
 #include "storage/base/entry_payload.h"
 #include "tests/free_ports.h"
 #include "tests/sim/sim_state.h"
-#include "tests/unit/replication/envelope_recorder.h"
+#include "tests/unit/replication/grpc_transport_fixture.h"
 #include "trireme/v1/replication.grpc.pb.h"
 
 namespace trireme {
 namespace {
-
-constexpr uint32_t kGroups = 3;
-constexpr GroupId kPulledGroup{1};
-constexpr char kCluster[] = "test";
-
-Envelope Numbered(uint64_t number) {
-  Envelope envelope;
-  envelope.from = NodeId(1);
-  envelope.reads.push_back({number, kPulledGroup});
-  return envelope;
-}
 
 // One that weighs as much as a proposal of this many bytes.
 Envelope Heavy(uint64_t number, size_t bytes) {
@@ -52,103 +33,11 @@ Envelope Heavy(uint64_t number, size_t bytes) {
   return envelope;
 }
 
-std::vector<uint64_t> UpTo(uint64_t count) {
-  std::vector<uint64_t> numbers;
-  for (uint64_t i = 0; i < count; ++i) numbers.push_back(i);
-  return numbers;
-}
+INSTANTIATE_TEST_SUITE_P(Links, GrpcTransportKindTest,
+                         ::testing::Values(LinkKind::kBare, LinkKind::kTls),
+                         KindName);
 
-// Nodes 1 and 2 on loopback; what node 1 sends arrives at node 2.
-class GrpcTransportTest : public ::testing::Test {
- protected:
-  struct Node {
-    std::unique_ptr<Formation> formation;
-    std::unique_ptr<EnvelopeRecorder> receiver;
-    std::unique_ptr<GrpcTransport> transport;
-  };
-
-  GrpcTransportTest() { crew_.Start(2); }
-  void TearDown() override {
-    for (auto& [id, node] : nodes_) node.receiver->Hold(false);
-    nodes_.clear();
-  }
-
-  std::string AddressOf(uint32_t id) const {
-    return absl::StrCat("127.0.0.1:", ports_[id - 1]);
-  }
-
-  // Listens; says nothing before Connect.
-  Node& Start(uint32_t id, const std::string& cluster = kCluster) {
-    Node& node = nodes_[id];
-    node.transport.reset();
-    Identity identity;
-    identity.cluster = cluster;
-    identity.node = NodeId(id);
-    identity.group_count = kGroups;
-    identity.incarnation = 100 + id;
-    node.formation = std::make_unique<Formation>(
-        identity, std::vector<NodeId>{NodeId(1), NodeId(2)});
-    node.receiver = std::make_unique<EnvelopeRecorder>();
-    GrpcTransportOptions options;
-    options.cluster = cluster;
-    options.self = NodeId(id);
-    options.listen = AddressOf(id);
-    options.peers->Set(NodeId(3 - id), AddressOf(3 - id));
-    options.queued_bytes_max = queued_bytes_max_;
-    options.links = links_;
-    options.server_credentials = grpc::InsecureServerCredentials();
-    options.channel_credentials = grpc::InsecureChannelCredentials();
-    auto transport = GrpcTransport::Start(options, node.formation.get());
-    EXPECT_TRUE(transport.ok()) << transport.status();
-    node.transport = *std::move(transport);
-    return node;
-  }
-  void Connect(uint32_t id, ReplicatedState* state = nullptr) {
-    nodes_[id].transport->Connect(nodes_[id].receiver.get(), state, &crew_);
-  }
-  void StartBoth(ReplicatedState* state_of_2 = nullptr) {
-    Start(1);
-    Start(2);
-    Connect(1);
-    Connect(2, state_of_2);
-  }
-
-  bool Send(Envelope envelope) {
-    return nodes_[1].transport->Send(NodeId(2), std::move(envelope));
-  }
-  // Nothing tells when a connection is there but that it takes something.
-  void SendOnceConnected(uint64_t number) {
-    const absl::Time deadline = absl::Now() + kPatience;
-    while (!Send(Numbered(number))) {
-      ASSERT_LT(absl::Now(), deadline) << "no connection";
-      absl::SleepFor(absl::Milliseconds(1));
-    }
-  }
-
-  // What node 2 answers to one envelope from somebody who says that he is of
-  // `cluster`.
-  grpc::Status ExchangeOne(const std::string& cluster,
-                           const v1::Envelope& envelope, uint32_t node = 1) {
-    const auto stub = v1::Replication::NewStub(
-        grpc::CreateChannel(AddressOf(2), grpc::InsecureChannelCredentials()));
-    grpc::ClientContext context;
-    PeerCaller{cluster, NodeId(node)}.AddTo(&context);
-    const auto stream = stub->Exchange(&context);
-    stream->Write(envelope);
-    // Nothing is ever answered but the end.
-    v1::ExchangeResponse ignored;
-    EXPECT_FALSE(stream->Read(&ignored));
-    return stream->Finish();
-  }
-
-  std::vector<int> ports_ = FreePorts(2);
-  uint64_t queued_bytes_max_ = 64u << 20;
-  bool links_ = true;
-  Crew crew_{"crew"};  // Of both nodes.
-  std::map<uint32_t, Node> nodes_;
-};
-
-TEST_F(GrpcTransportTest, EnvelopesArriveInTheOrderTheyWereSent) {
+TEST_P(GrpcTransportKindTest, EnvelopesArriveInTheOrderTheyWereSent) {
   constexpr uint64_t kCount = 3000;
   StartBoth();
   SendOnceConnected(0);
@@ -157,16 +46,19 @@ TEST_F(GrpcTransportTest, EnvelopesArriveInTheOrderTheyWereSent) {
   EXPECT_EQ(nodes_[2].receiver->from(), NodeId(1));
 }
 
-TEST_F(GrpcTransportTest, APeerThatOffersNoLinkGetsAllByGrpc) {
+TEST_P(GrpcTransportKindTest, APeerThatOffersNoLinkGetsAllByGrpc) {
   constexpr uint64_t kCount = 3000;
-  links_ = false;
-  StartBoth();
+  Start(1);
+  links_ = LinkKind::kNone;
+  Start(2);
+  Connect(1);
+  Connect(2);
   SendOnceConnected(0);
   for (uint64_t i = 1; i < kCount; ++i) ASSERT_TRUE(Send(Numbered(i)));
   EXPECT_EQ(nodes_[2].receiver->AwaitNumbers(kCount), UpTo(kCount));
 }
 
-TEST_F(GrpcTransportTest, APeerThatTakesNothingHoldsABoundedQueue) {
+TEST_P(GrpcTransportKindTest, APeerThatTakesNothingHoldsABoundedQueue) {
   constexpr size_t kEnvelopeBytes = 256u << 10;
   // What the sockets and windows between the two may hold.
   constexpr uint64_t kOnTheWayMax = 128u << 20;
@@ -189,7 +81,7 @@ TEST_F(GrpcTransportTest, APeerThatTakesNothingHoldsABoundedQueue) {
   EXPECT_EQ(nodes_[2].receiver->AwaitNumbers(sent + 1), UpTo(sent + 1));
 }
 
-TEST_F(GrpcTransportTest, ALostConnectionIsReportedAndMadeAgain) {
+TEST_P(GrpcTransportKindTest, ALostConnectionIsReportedAndMadeAgain) {
   StartBoth();
   SendOnceConnected(0);
   nodes_[2].receiver->AwaitNumbers(1);
@@ -313,79 +205,6 @@ TEST_F(GrpcTransportTest, AnAddressInUseIsNamed) {
   EXPECT_EQ(second.status(), absl::UnavailableError(
                                  absl::StrCat("cannot listen on ", AddressOf(1),
                                               ": address already in use")));
-}
-
-// --- links ---
-
-// A peer that speaks to node 2 by hand: its stream, and what it makes of it.
-class GrpcTransportLinkTest : public GrpcTransportTest {
- protected:
-  void SetUp() override {
-    Start(2);
-    Connect(2);
-    stub_ = v1::Replication::NewStub(
-        grpc::CreateChannel(AddressOf(2), grpc::InsecureChannelCredentials()));
-    PeerCaller{kCluster, NodeId(1)}.AddTo(&context_);
-    stream_ = stub_->Exchange(&context_);
-    stream_->WaitForInitialMetadata();
-    const auto& metadata = context_.GetServerInitialMetadata();
-    const auto key = metadata.find(kLinkMetadata);
-    ASSERT_NE(key, metadata.end());
-    key_.assign(key->second.data(), key->second.size());
-  }
-
-  absl::StatusOr<std::unique_ptr<LinkSender>> Link(const std::string& key) {
-    return LinkSender::Connect(context_.peer(), key);
-  }
-  // Once the peer ends it.
-  grpc::Status EndOfStream() {
-    v1::ExchangeResponse ignored;
-    EXPECT_FALSE(stream_->Read(&ignored));
-    return stream_->Finish();
-  }
-
-  std::unique_ptr<v1::Replication::Stub> stub_;
-  grpc::ClientContext context_;
-  std::unique_ptr<grpc::ClientReaderWriter<v1::Envelope, v1::ExchangeResponse>>
-      stream_;
-  std::string key_;
-};
-
-TEST_F(GrpcTransportLinkTest, ALinkBringsEnvelopesAndItsEndIsTheStreams) {
-  auto link = Link(key_);
-  ASSERT_TRUE(link.ok()) << link.status();
-  EXPECT_EQ((*link)->Send(Numbered(0)), LinkSender::Sent::kAll);
-  EXPECT_EQ((*link)->Send(Numbered(1)), LinkSender::Sent::kAll);
-  EXPECT_EQ(nodes_[2].receiver->AwaitNumbers(2), UpTo(2));
-  link->reset();
-  EXPECT_TRUE(EndOfStream().ok());
-}
-
-TEST_F(GrpcTransportLinkTest, AKeyIsGoodForOneLinkOfItsStream) {
-  const auto with_wrong_key = Link(std::string(kLinkKeyBytes, '0'));
-  EXPECT_TRUE(absl::IsUnavailable(with_wrong_key.status()))
-      << with_wrong_key.status();
-  const auto link = Link(key_);
-  ASSERT_TRUE(link.ok()) << link.status();
-  EXPECT_TRUE(absl::IsUnavailable(Link(key_).status()));
-  context_.TryCancel();
-  EndOfStream();
-  // The first one goes on for nobody: its peer has ended it.
-  const absl::Time deadline = absl::Now() + kPatience;
-  while ((*link)->Send(Numbered(0)) != LinkSender::Sent::kBroken) {
-    ASSERT_LT(absl::Now(), deadline);
-  }
-  EXPECT_TRUE(absl::IsUnavailable(Link(key_).status()));
-}
-
-TEST_F(GrpcTransportLinkTest, AMalformedEnvelopeEndsLinkAndStream) {
-  const auto link = Link(key_);
-  ASSERT_TRUE(link.ok()) << link.status();
-  Envelope envelope = Numbered(0);
-  envelope.messages.emplace_back().second.type = raft::MessageType(99);
-  (*link)->Send(envelope);
-  EXPECT_EQ(EndOfStream().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
-  EXPECT_EQ(nodes_[2].receiver->envelopes(), 0u);
 }
 
 // --- pulling a state ---
