@@ -1,9 +1,11 @@
 #include "client/aggregation.h"
 
+#include <cstdlib>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 
 namespace trireme::client {
 namespace {
@@ -20,20 +22,15 @@ uint64_t VarintBytes(uint64_t value) {
 // What a field numbered up to 15 takes: its tag, length and bytes.
 uint64_t FieldBytes(uint64_t bytes) { return 1 + VarintBytes(bytes) + bytes; }
 
-// `key`'s index, and what its entry adds to the table.
-template <typename Table>
-std::pair<uint64_t, uint64_t> Place(const Table& table,
-                                    const std::string& key) {
-  const auto found = table.find(key);
-  if (found != table.end()) return {found->second, 0};
-  return {table.size(), FieldBytes(key.size())};
-}
+enum class WireType : uint8_t { kVarint = 0, kBytes = 2 };
 
-template <typename Table, typename Keys>
-uint64_t IndexOf(std::string key, Table& table, Keys* keys) {
-  const auto [found, is_new] = table.try_emplace(key, table.size());
-  if (is_new) *keys->Add() = std::move(key);
-  return found->second;
+// A field's tag, and its number or its length.
+void BeginField(int field, WireType type, uint64_t value, std::string& to) {
+  to.push_back(static_cast<char>(field << 3 | static_cast<int>(type)));
+  for (; value >= 0x80; value >>= 7) {
+    to.push_back(static_cast<char>(value | 0x80));
+  }
+  to.push_back(static_cast<char>(value));
 }
 
 // The record's message; none if it is not one of ours.
@@ -96,73 +93,117 @@ absl::Time TimeOf(const v1::Record& record) {
 
 }  // namespace
 
-Aggregate::Aggregate()
-    : arena_(std::make_unique<google::protobuf::Arena>()),
-      message_(google::protobuf::Arena::CreateMessage<v1::AggregatedRecord>(
-          arena_.get())) {}
+uint64_t Aggregate::Table::IndexOf(const std::string& key) const {
+  const auto found = indices.find(key);
+  return found == indices.end() ? indices.size() : found->second;
+}
 
-uint64_t Aggregate::BytesWith(const ProducerRecord& record) const {
-  const auto [key, key_bytes] = Place(partition_keys_, record.partition_key);
-  uint64_t bytes = 1 + VarintBytes(key) + FieldBytes(record.data.size());
-  uint64_t table_bytes = key_bytes;
-  if (!record.explicit_hash_key.empty()) {
-    const auto [hash_key, hash_key_bytes] =
-        Place(explicit_hash_keys_, record.explicit_hash_key);
-    bytes += 1 + VarintBytes(hash_key);
-    table_bytes += hash_key_bytes;
+uint64_t Aggregate::Table::BytesOf(const std::string& key,
+                                   uint64_t index) const {
+  return index < indices.size() ? 0 : FieldBytes(key.size());
+}
+
+void Aggregate::Table::Add(int field, const std::string& key, uint64_t index) {
+  if (index < indices.size()) return;
+  indices.emplace(key, index);
+  BeginField(field, WireType::kBytes, key.size(), fields);
+  fields.append(key);
+}
+
+Aggregate::Place Aggregate::PlaceOf(const ProducerRecord& record) const {
+  Place place{.key = partition_keys_.IndexOf(record.partition_key)};
+  place.record_bytes =
+      1 + VarintBytes(place.key) + FieldBytes(record.data.size());
+  place.bytes = partition_keys_.BytesOf(record.partition_key, place.key);
+  if (const std::string& key = record.explicit_hash_key; !key.empty()) {
+    place.hash_key = explicit_hash_keys_.IndexOf(key);
+    place.record_bytes += 1 + VarintBytes(place.hash_key);
+    place.bytes += explicit_hash_keys_.BytesOf(key, place.hash_key);
   }
-  return bytes_ + table_bytes + FieldBytes(bytes);
+  place.bytes += FieldBytes(place.record_bytes);
+  return place;
 }
 
 void Aggregate::Add(ProducerRecord record) {
-  bytes_ = BytesWith(record);
-  v1::AggregatedRecord::Record& added = *message_->add_records();
-  added.set_partition_key_index(
-      IndexOf(std::move(record.partition_key), partition_keys_,
-              message_->mutable_partition_key_table()));
-  if (!record.explicit_hash_key.empty()) {
-    added.set_explicit_hash_key_index(
-        IndexOf(std::move(record.explicit_hash_key), explicit_hash_keys_,
-                message_->mutable_explicit_hash_key_table()));
+  if (count_ > 0) {
+    AddWithin(record, UINT64_MAX);
+    return;
   }
-  added.set_data(std::move(record.data));
+  AddUpToData(record, PlaceOf(record), before_first_data_);
+  first_ = {std::move(record.partition_key), std::move(record.data),
+            std::move(record.explicit_hash_key)};
+}
+
+bool Aggregate::AddWithin(const ProducerRecord& record, uint64_t bytes_max) {
+  const Place place = PlaceOf(record);
+  if (bytes() + place.bytes > bytes_max) return false;
+  AddUpToData(record, place, others_);
+  others_.append(record.data);
+  return true;
+}
+
+void Aggregate::AddUpToData(const ProducerRecord& record, const Place& place,
+                            std::string& to) {
+  using Message = v1::AggregatedRecord;
+  ++count_;
+  BeginField(Message::kRecordsFieldNumber, WireType::kBytes, place.record_bytes,
+             to);
+  partition_keys_.Add(Message::kPartitionKeyTableFieldNumber,
+                      record.partition_key, place.key);
+  BeginField(Message::Record::kPartitionKeyIndexFieldNumber, WireType::kVarint,
+             place.key, to);
+  if (!record.explicit_hash_key.empty()) {
+    explicit_hash_keys_.Add(Message::kExplicitHashKeyTableFieldNumber,
+                            record.explicit_hash_key, place.hash_key);
+    BeginField(Message::Record::kExplicitHashKeyIndexFieldNumber,
+               WireType::kVarint, place.hash_key, to);
+  }
+  BeginField(Message::Record::kDataFieldNumber, WireType::kBytes,
+             record.data.size(), to);
+}
+
+void Aggregate::AppendMessage(std::string& to) const {
+  absl::StrAppend(&to, partition_keys_.fields, explicit_hash_keys_.fields,
+                  before_first_data_, first_.data, others_);
 }
 
 HashKey Aggregate::FirstHashKey() const {
-  const auto& first = message_->records(0);
-  const int key = static_cast<int>(first.partition_key_index());
-  const int hash_key = static_cast<int>(first.explicit_hash_key_index());
-  return HashKeyOf(message_->partition_key_table(key),
-                   first.has_explicit_hash_key_index()
-                       ? message_->explicit_hash_key_table(hash_key)
-                       : "")
-      .value();
+  return HashKeyOf(first_.partition_key, first_.explicit_hash_key).value();
 }
 
 std::string Aggregate::Encode() const {
   std::string encoded(kMagic);
-  encoded.reserve(bytes_);
-  message_->AppendToString(&encoded);
+  encoded.reserve(bytes());
+  AppendMessage(encoded);
   // Whoever aggregates has hashed keys before.
   const Md5Digest digest =
       Md5(absl::string_view(encoded).substr(kMagic.size())).value();
-  return encoded.append(digest.data(), digest.size());
+  encoded.append(digest.data(), digest.size());
+  return encoded;
 }
 
 std::vector<ProducerRecord> Aggregate::TakeRecords() {
+  Aggregate taken = std::exchange(*this, {});
   std::vector<ProducerRecord> records;
-  records.reserve(count());
-  for (auto& member : *message_->mutable_records()) {
+  records.reserve(taken.count());
+  if (taken.count() == 1) {
+    records.push_back(std::move(taken.first_));
+    return records;
+  }
+  std::string bytes;
+  taken.AppendMessage(bytes);
+  v1::AggregatedRecord message;
+  if (!message.ParseFromString(bytes)) std::abort();  // They are our own.
+  for (auto& member : *message.mutable_records()) {
     ProducerRecord& record = records.emplace_back();
-    record.partition_key = message_->partition_key_table(
+    record.partition_key = message.partition_key_table(
         static_cast<int>(member.partition_key_index()));
     if (member.has_explicit_hash_key_index()) {
-      record.explicit_hash_key = message_->explicit_hash_key_table(
+      record.explicit_hash_key = message.explicit_hash_key_table(
           static_cast<int>(member.explicit_hash_key_index()));
     }
     record.data = std::move(*member.mutable_data());
   }
-  *this = Aggregate();
   return records;
 }
 

@@ -4,11 +4,8 @@
 #ifndef TRIREME_CLIENT_AGGREGATION_H_
 #define TRIREME_CLIENT_AGGREGATION_H_
 
-#include <google/protobuf/arena.h>
-
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -29,18 +26,28 @@ inline constexpr char kAggregatePartitionKey[] = "a";
 inline constexpr uint64_t kAggregateOverheadBytes = 20;
 
 // User records of one shard, in order. No thread's in particular.
+//
+// It holds them as the message's bytes: a message of protobuf has two
+// allocations for each, which another thread would free.
 class Aggregate {
  public:
-  Aggregate();
-
   // How long Encode's answer would be with `record` too.
-  uint64_t BytesWith(const ProducerRecord& record) const;
+  uint64_t BytesWith(const ProducerRecord& record) const {
+    return bytes() + PlaceOf(record).bytes;
+  }
   // Takes the key, the explicit hash key and the data.
   void Add(ProducerRecord record);
+  // Copies them, to one that is not empty. False, and nothing is added, when
+  // Encode's answer would be longer than `bytes_max`.
+  bool AddWithin(const ProducerRecord& record, uint64_t bytes_max);
 
-  size_t count() const { return static_cast<size_t>(message_->records_size()); }
+  size_t count() const { return count_; }
   // How long Encode's answer would be.
-  uint64_t bytes() const { return bytes_; }
+  uint64_t bytes() const {
+    return kAggregateOverheadBytes + partition_keys_.fields.size() +
+           explicit_hash_keys_.fields.size() + before_first_data_.size() +
+           first_.data.size() + others_.size();
+  }
   // The first user record's. There is one, and it has a hash key.
   HashKey FirstHashKey() const;
   // What goes out as the data. One user record alone is to be sent plain.
@@ -49,14 +56,36 @@ class Aggregate {
   std::vector<ProducerRecord> TakeRecords();
 
  private:
-  using Table = absl::flat_hash_map<std::string, uint64_t>;  // To indices.
+  struct Table {
+    // Its size for a key that it does not have.
+    uint64_t IndexOf(const std::string& key) const;
+    // What the key adds to `fields`, at its index.
+    uint64_t BytesOf(const std::string& key, uint64_t index) const;
+    void Add(int field, const std::string& key, uint64_t index);
 
-  // Members are many and small: they are not allocated one by one.
-  std::unique_ptr<google::protobuf::Arena> arena_;
-  v1::AggregatedRecord* message_;  // In the arena.
+    absl::flat_hash_map<std::string, uint64_t> indices;
+    std::string fields;
+  };
+  // Of a record that is to be added.
+  struct Place {
+    uint64_t key = 0;
+    uint64_t hash_key = 0;      // If it has one.
+    uint64_t record_bytes = 0;  // Of its message.
+    uint64_t bytes = 0;         // All that it adds.
+  };
+
+  Place PlaceOf(const ProducerRecord& record) const;
+  // All of its field but the data, and its keys to the tables.
+  void AddUpToData(const ProducerRecord& record, const Place& place,
+                   std::string& to);
+  void AppendMessage(std::string& to) const;
+
   Table partition_keys_;
   Table explicit_hash_keys_;
-  uint64_t bytes_ = kAggregateOverheadBytes;
+  std::string before_first_data_;
+  ProducerRecord first_;  // Is not copied: it may be large, and stay alone.
+  std::string others_;
+  size_t count_ = 0;
 };
 
 // The record as one user record.

@@ -56,11 +56,10 @@ bool Container::Join(UserPut& put, const AggregationOptions& limits) {
       put.record.partition_key.size() + put.record.explicit_hash_key.size();
   if (aggregate_->count() >= limits.aggregate_records_max ||
       key_bytes_ + key_bytes > kAggregateKeyBytesMax ||
-      aggregate_->BytesWith(put.record) > limits.aggregate_bytes_max) {
+      !aggregate_->AddWithin(put.record, limits.aggregate_bytes_max)) {
     return false;
   }
   key_bytes_ += key_bytes;
-  aggregate_->Add(std::move(put.record));
   AddMember(std::move(put.member));
   return true;
 }
@@ -93,19 +92,8 @@ void Container::FillEntry(Compressor* compressor,
 
 void Container::Succeed(Container&& container, PutOutcome outcome,
                         Outcomes& outcomes) {
-  auto& members = container.members_;
-  if (members.size() == 1) {  // Mostly: nothing is copied.
-    Member& member = members.front();
-    if (!member.is_told) outcomes.Add(member, std::move(outcome));
-    outcomes.Release(member);
-  } else {
-    outcomes.Reserve(members.size());
-    for (Member& member : members) {
-      if (!member.is_told) outcomes.Add(member, outcome);
-      outcomes.Release(member);
-      ++outcome.sub_sequence_number;
-    }
-  }
+  outcomes.AddWritten(container.members_, std::move(outcome));
+  for (const Member& member : container.members_) outcomes.Release(member);
   outcomes.AddContainer();
   outcomes.Settle(container.number);
 }

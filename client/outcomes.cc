@@ -11,8 +11,32 @@ void Outcomes::Add(Member& member, absl::StatusOr<PutOutcome> outcome) {
     ++counts_.user_records_failed;
   }
   member.is_told = true;
-  if (member.done)
-    told_.emplace_back(std::move(member.done), std::move(outcome));
+  Told& told = told_.emplace_back(Told{{}, std::move(outcome)});
+  told.callbacks.push_back(std::move(member.done));
+}
+
+void Outcomes::AddWritten(std::span<Member> members, PutOutcome first) {
+  Told& told = told_.emplace_back(Told{{}, std::move(first)});
+  told.callbacks.reserve(members.size());
+  for (Member& member : members) {
+    if (std::exchange(member.is_told, true)) {
+      told.callbacks.emplace_back();
+      continue;
+    }
+    CountPut(member);
+    told.callbacks.push_back(std::move(member.done));
+  }
+}
+
+void Outcomes::Told::Call() && {
+  for (PutCallback& done : callbacks) {
+    if (&done == &callbacks.back()) {
+      if (done) done(std::move(outcome));
+      return;
+    }
+    if (done) done(outcome);
+    ++outcome->sub_sequence_number;
+  }
 }
 
 void Outcomes::AddError(const absl::Status& error) {
@@ -24,9 +48,7 @@ void Outcomes::AddError(const absl::Status& error) {
 void Outcomes::Tell(NumberWindow& numbers, ByteBudget& budget,
                     ProducerCounters& counters) {
   Report(counters);
-  for (auto& [done, outcome] : std::exchange(told_, {})) {
-    done(std::move(outcome));
-  }
+  for (Told& told : std::exchange(told_, {})) std::move(told).Call();
   if (!numbers_.empty()) numbers.Settle(std::exchange(numbers_, {}));
   if (records_ != ByteBudget::Counts()) budget.Release(bytes_, records_);
   bytes_ = 0;

@@ -5,9 +5,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -37,6 +39,9 @@ class Outcomes {
  public:
   // Once for each member.
   void Add(Member& member, absl::StatusOr<PutOutcome> outcome);
+  // The same for those members of a container that are not told yet. `first`
+  // is the outcome of the first of all.
+  void AddWritten(std::span<Member> members, PutOutcome first);
   // In its place, for one that is written and whom the caller tells.
   void CountPut(const Member& member) {
     ++counts_.user_records_put;
@@ -68,7 +73,16 @@ class Outcomes {
             ProducerCounters& counters);
 
  private:
-  std::vector<std::pair<PutCallback, absl::StatusOr<PutOutcome>>> told_;
+  // Members that share a record, and the outcome of the first. The others' are
+  // made as they are told, each in the memory of the one before.
+  struct Told {
+    absl::InlinedVector<PutCallback, 1> callbacks;  // Null: nobody waits.
+    absl::StatusOr<PutOutcome> outcome;
+
+    void Call() &&;
+  };
+
+  std::vector<Told> told_;
   std::vector<uint64_t> numbers_;
   uint64_t bytes_ = 0;
   ByteBudget::Counts records_ = {};

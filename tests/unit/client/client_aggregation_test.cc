@@ -86,6 +86,44 @@ TEST(AggregationTest, TellsItsSizeAndWhatItWouldBe) {
   EXPECT_EQ(aggregate.count(), 1000u);
 }
 
+TEST(AggregationTest, WritesWhatProtobufWould) {
+  Aggregate aggregate;
+  v1::AggregatedRecord message;
+  // Indices and lengths of one, two and three bytes.
+  for (int i = 0; i < 200; ++i) {
+    const ProducerRecord record =
+        Put(absl::StrCat("key", i), std::string(i * i, 'd'), absl::StrCat(i));
+    aggregate.Add(record);
+    message.add_partition_key_table(record.partition_key);
+    message.add_explicit_hash_key_table(record.explicit_hash_key);
+    v1::AggregatedRecord::Record& member = *message.add_records();
+    member.set_partition_key_index(i);
+    member.set_explicit_hash_key_index(i);
+    member.set_data(record.data);
+  }
+  const std::string encoded = aggregate.Encode();
+  EXPECT_TRUE(encoded.substr(4, encoded.size() - kAggregateOverheadBytes) ==
+              message.SerializeAsString());
+}
+
+TEST(AggregationTest, ARecordBeyondTheLimitLeavesNothingOfItself) {
+  Aggregate aggregate;
+  aggregate.Add(Put("k1", "A"));
+  const ProducerRecord other = Put("other", "C", "7");
+  EXPECT_FALSE(aggregate.AddWithin(other, aggregate.BytesWith(other) - 1));
+  const ProducerRecord second = Put("k2", "B");
+  EXPECT_TRUE(aggregate.AddWithin(second, aggregate.BytesWith(second)));
+  EXPECT_EQ(absl::BytesToHexString(aggregate.Encode()), kVector);
+}
+
+TEST(AggregationTest, ARecordThatStaysAloneIsNotCopied) {
+  ProducerRecord record = Put("k", std::string(1000, 'd'));
+  const void* const data = record.data.data();
+  Aggregate aggregate;
+  aggregate.Add(std::move(record));
+  EXPECT_EQ(aggregate.TakeRecords().at(0).data.data(), data);
+}
+
 TEST(AggregationTest, GivesBackWhatItTook) {
   Aggregate aggregate;
   aggregate.Add(Put("k", "1", "5"));
