@@ -64,7 +64,7 @@ target_link_libraries(cluster_bench PRIVATE trireme_warnings trireme_aws
                       absl::synchronization)
 
 # The programs that it starts.
-add_dependencies(cluster_bench triremed echo_server durable_echo)
+add_dependencies(cluster_bench triremed trireme echo_server durable_echo)
 
 # Not a benchmark by itself: what load generators of HTTP are pointed at.
 add_executable(http_echo http_echo.cc)

@@ -47,7 +47,8 @@ Cluster::Cluster(const Places& places, Shape shape)
   for (size_t i = 0; i < count; ++i) {
     addresses_.push_back(Loopback(FreePort()));
   }
-  if (shape == Shape::kThreeProcesses) WriteConfigurations();
+  if (shape == Shape::kThreeWithTls) MakeCertificates();
+  if (shape != Shape::kOneProcess) WriteConfigurations();
   processes_.resize(count);
   for (size_t i = 0; i < count; ++i) Start(i);
   for (const std::string& address : addresses_) AwaitListening(address);
@@ -80,6 +81,17 @@ Cluster::~Cluster() {
   fs::remove_all(directory_);
 }
 
+// All nodes have one host, and share its certificate.
+void Cluster::MakeCertificates() const {
+  const std::string program = places_.bin + "/trireme";
+  const std::string log = directory_ + "/cert.log";
+  Process({program, "cert", "authority", "--dir", directory_}, log).Await();
+  Process({program, "cert", "node", "node", "127.0.0.1", "--dir", directory_},
+          log)
+      .Await();
+  CHECK(fs::exists(directory_ + "/node.crt"), "no certificate; see " + log);
+}
+
 void Cluster::WriteConfigurations() {
   for (size_t i = 0; i < kZones; ++i)
     peer_addresses_.push_back(Loopback(FreePort()));
@@ -95,12 +107,18 @@ void Cluster::WriteConfigurations() {
 }
 
 void Cluster::Configure(size_t process, const std::string& peers) {
+  std::string tls;
+  if (shape_ == Shape::kThreeWithTls) {
+    tls = absl::StrCat("peer_tls:\n  certificate: ", directory_,
+                       "/node.crt\n  key: ", directory_,
+                       "/node.key\n  ca: ", directory_, "/ca.crt\n");
+  }
   std::ofstream(absl::StrCat(directory_, "/", process, ".yaml"))
       << "cluster: bench\nnode: " << process + 1 << "\nzone: zone-"
       << process % kZones << "\ndata_dir: " << directory_ << "/data-" << process
       << "\nlisten: " << addresses_[process]
       << "\npeer_listen: " << peer_addresses_[process] << "\n"
-      << peers;
+      << tls << peers;
 }
 
 void Cluster::AddCell() {

@@ -22,7 +22,8 @@ struct Places {
 
 class Cluster {
  public:
-  enum class Shape { kOneProcess, kThreeProcesses };
+  // With TLS between the nodes, that is: clients come without.
+  enum class Shape { kOneProcess, kThreeProcesses, kThreeWithTls };
 
   // Returns when it serves.
   Cluster(const Places& places, Shape shape);
@@ -62,6 +63,7 @@ class Cluster {
 
  private:
   std::vector<std::string> Command(size_t process) const;
+  void MakeCertificates() const;
   void WriteConfigurations();
   void Configure(size_t process, const std::string& peers);
   void AwaitLeaders();

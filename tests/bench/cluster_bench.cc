@@ -36,6 +36,7 @@ const std::vector<NamedRow>& AllRows() {
       {"few", MeasureFew, true},
       {"growth", MeasureGrowth},
       {"bulk", MeasureBulk, true},
+      {"tls", MeasureTls},
       {"fair", MeasureFairness},
       {"push", MeasurePush, true},
       {"fanout", MeasureFanOut},

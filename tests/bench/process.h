@@ -23,6 +23,8 @@ class Process {
   void Kill();
   // SIGTERM, and waits for the planned end.
   void Terminate();
+  // Until it ends by itself.
+  void Await() { End(/*signal=*/0); }
 
   double CpuMilliseconds() const;  // User and system, of all threads.
   double ResidentBytes() const;

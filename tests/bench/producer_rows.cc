@@ -15,22 +15,24 @@ constexpr uint32_t kKibibyte = 1024;
 constexpr uint64_t kFewInFlight = 64;
 constexpr int kBulkShards = 4;
 constexpr double kBulkMegabytesMin = 50;
+constexpr double kShareOfBareMin = 0.8;
 
 // What is put, and what came of it in each repetition.
 struct Variant {
   std::string title;
+  Cluster* cluster = nullptr;
   client::ProducerOptions options;
   uint32_t record_bytes = kKibibyte;
   std::vector<double> rate, cpu, own_cpu, switches, in_request;
 };
 
 // In turns, so that what the machine does besides hits all of them.
-void MeasureInTurns(const Scale& scale, Cluster& cluster,
-                    std::vector<Variant>& variants) {
+void MeasureInTurns(const Scale& scale, std::vector<Variant>& variants) {
   for (int i = 0; i < scale.repetitions; ++i) {
     for (Variant& variant : variants) {
-      const ProducerResult result = RunProducer(
-          cluster, variant.options, variant.record_bytes, scale.measured_s);
+      const ProducerResult result =
+          RunProducer(*variant.cluster, variant.options, variant.record_bytes,
+                      scale.measured_s);
       variant.rate.push_back(result.records_per_s);
       variant.cpu.push_back(result.cpu_us_per_record);
       variant.own_cpu.push_back(result.own_cpu_us_per_record);
@@ -113,7 +115,7 @@ Row MeasureFew(const Scale& scale) {
   Cluster cluster(scale.places, scale.shape);
   std::vector<Variant> variants;
   for (const int shards : {1, 2, 4, 8}) {
-    Variant& variant = variants.emplace_back();
+    Variant& variant = variants.emplace_back(Variant{.cluster = &cluster});
     variant.title = absl::StrCat(shards, " shards");
     variant.options.stream_name = cluster.MakeStream(shards);
     variant.options.unanswered_records_max = kFewInFlight;
@@ -125,7 +127,7 @@ Row MeasureFew(const Scale& scale) {
   spread.title = "8 shards in 8 groups";
   spread.options.stream_name = cluster.MakeStream(8);
   cluster.Spread(spread.options.stream_name);
-  MeasureInTurns(scale, cluster, variants);
+  MeasureInTurns(scale, variants);
   Row row{.name = "few",
           .title = "Producer, 64 in flight, 8 shards",
           .figure = Median(variants[3].rate),
@@ -146,18 +148,18 @@ Row MeasureGrowth(const Scale& scale) {
   for (const int shards : {8, 1000}) {
     const std::string stream = cluster.MakeStream(shards);
     for (const uint64_t times : {1, 10}) {
-      Variant& variant = variants.emplace_back();
+      Variant& variant = variants.emplace_back(Variant{.cluster = &cluster});
       variant.title =
           absl::StrCat(shards, " shards, ", times * kFewInFlight, " in flight");
       variant.options.stream_name = stream;
       variant.options.unanswered_records_max = times * kFewInFlight;
     }
-    Variant& bulk = variants.emplace_back();
+    Variant& bulk = variants.emplace_back(Variant{.cluster = &cluster});
     bulk.title = absl::StrCat(shards, " shards, 100 B in bulk");
     bulk.options.stream_name = stream;
     bulk.record_bytes = kProducerRecordBytes;
   }
-  MeasureInTurns(scale, cluster, variants);
+  MeasureInTurns(scale, variants);
   Row row{.name = "growth",
           .title = "Producer, 640 in flight, 1,000 shards",
           .figure = Median(variants[4].rate),
@@ -174,14 +176,14 @@ Row MeasureGrowth(const Scale& scale) {
 // As many as it takes, of both sizes.
 Row MeasureBulk(const Scale& scale) {
   Cluster cluster(scale.places, scale.shape);
-  std::vector<Variant> variants(2);
+  std::vector<Variant> variants(2, {.cluster = &cluster});
   for (Variant& variant : variants) {
     variant.options.stream_name = cluster.MakeStream(kBulkShards);
   }
   variants[0].title = "1 KiB";
   variants[1].title = "100 B";
   variants[1].record_bytes = kProducerRecordBytes;
-  MeasureInTurns(scale, cluster, variants);
+  MeasureInTurns(scale, variants);
   Row row{.name = "bulk",
           .title = "Producer, 4 shards, 1 KiB",
           .figure = Median(variants[0].rate) * kKibibyte / 1e6,
@@ -191,6 +193,40 @@ Row MeasureBulk(const Scale& scale) {
           .target = ">= 50 MB/s",
           .details = {}};
   row.reached = row.figure / kBulkMegabytesMin;
+  AddDetails(variants, row);
+  return row;
+}
+
+// Nodes on several machines have TLS between them.
+Row MeasureTls(const Scale& scale) {
+  Cluster with(scale.places, Cluster::Shape::kThreeWithTls);
+  Cluster without(scale.places, Cluster::Shape::kThreeProcesses);
+  std::vector<Variant> loads = {{.title = "64 in flight"},
+                                {.title = "one at a time"},
+                                {.title = "1 KiB in bulk"},
+                                {.title = "100 B in bulk"}};
+  loads[0].options.unanswered_records_max = kFewInFlight;
+  loads[1].options.unanswered_records_max = 1;
+  loads[3].record_bytes = kProducerRecordBytes;
+  std::vector<Variant> variants;
+  for (const Variant& load : loads) {
+    for (Cluster* const cluster : {&with, &without}) {
+      Variant& variant = variants.emplace_back(load);
+      if (cluster == &with) variant.title += ", TLS";
+      variant.cluster = cluster;
+      variant.options.stream_name = cluster->MakeStream(kProducerShards);
+    }
+  }
+  MeasureInTurns(scale, variants);
+  Row row{.name = "tls",
+          .title = "Producer, 64 in flight, TLS between nodes",
+          .figure = Median(variants[0].rate),
+          .unit = "/s",
+          .floor = Median(variants[1].rate),
+          .floor_title = "without TLS",
+          .target = ">= 80 % of that without",
+          .details = {}};
+  row.reached = row.figure / row.floor / kShareOfBareMin;
   AddDetails(variants, row);
   return row;
 }

@@ -37,6 +37,7 @@ Row MeasureProducer(const Scale& scale);
 Row MeasureFew(const Scale& scale);
 Row MeasureGrowth(const Scale& scale);
 Row MeasureBulk(const Scale& scale);
+Row MeasureTls(const Scale& scale);
 
 // fairness_rows.cc
 Row MeasureFairness(const Scale& scale);
