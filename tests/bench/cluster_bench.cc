@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/synchronization/mutex.h"
+#include "tests/bench/floors.h"
 #include "tests/bench/report.h"
 #include "tests/bench/rows.h"
 
@@ -128,7 +129,9 @@ int Main(int argc, char** argv) {
   const auto measure = [&](const NamedRow& row, int processes) {
     std::cerr << "bench: " << row.name << std::endl;
     const int64_t start = SteadyNow();
+    const StolenTime stolen;
     rows.push_back(row.measure(flags.scale));
+    rows.back().details.emplace_back("stolen by the host %", stolen.Percent());
     if (processes > 0) {
       rows.back().details.emplace_back("processes", processes);
     }

@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <thread>
@@ -166,6 +167,26 @@ double LoopbackMegabytesPerSecond(double seconds) {
   reader.join();
   close(far);
   return bytes / 1e6 / (static_cast<double>(SteadyNow() - start) / 1e9);
+}
+
+StolenTime::Ticks StolenTime::Now() {
+  constexpr int kColumns = 8;  // The last is `steal` (proc_stat(5)).
+  std::ifstream stat("/proc/stat");
+  std::string name;
+  stat >> name;
+  Ticks ticks;
+  for (int i = 0; i < kColumns; ++i) {
+    stat >> ticks.stolen;
+    ticks.all += ticks.stolen;
+  }
+  CHECK(stat.good(), "cannot read /proc/stat");
+  return ticks;
+}
+
+double StolenTime::Percent() const {
+  const Ticks now = Now();
+  if (now.all == begun_.all) return 0;
+  return 100 * (now.stolen - begun_.stolen) / (now.all - begun_.all);
 }
 
 }  // namespace trireme::bench

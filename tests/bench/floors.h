@@ -22,6 +22,22 @@ double LoopbackRoundTripMilliseconds(double seconds);
 // One loopback connection, 256 KiB a write.
 double LoopbackMegabytesPerSecond(double seconds);
 
+// Of the time of all cores since it was made, what the host of a virtual
+// machine has kept from them when they had work. Latencies follow it.
+class StolenTime {
+ public:
+  double Percent() const;
+
+ private:
+  struct Ticks {
+    double stolen = 0;
+    double all = 0;
+  };
+  static Ticks Now();
+
+  const Ticks begun_ = Now();
+};
+
 }  // namespace trireme::bench
 
 #endif  // TRIREME_TESTS_BENCH_FLOORS_H_
