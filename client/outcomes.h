@@ -74,7 +74,7 @@ class Outcomes {
 
  private:
   // Members that share a record, and the outcome of the first. The others' are
-  // made as they are told, each in the memory of the one before.
+  // copied from it as they are told, outside the lane's lock.
   struct Told {
     absl::InlinedVector<PutCallback, 1> callbacks;  // Null: nobody waits.
     absl::StatusOr<PutOutcome> outcome;

@@ -1,6 +1,6 @@
 // LinkTls encrypts one end of a link (replication/peer_link.h): TLS 1.3 with a
-// key that both ends have beforehand, and no certificates. The link's stream
-// has checked those, and brought the key.
+// secret that both ends have beforehand, and no certificates. The link's stream
+// has checked those, and brought the secret.
 //
 // It reads from the socket itself. What it has to say waits in rest(), to be
 // sent with one system call for many TLS records.
@@ -23,7 +23,7 @@
 
 namespace trireme {
 
-// All its errors are Unavailable, and its last.
+// An error is its last word; Unavailable, unless said otherwise.
 class LinkTls {
  public:
   enum class End : uint8_t { kSends, kReceives };
