@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/logging.h"
+#include "storage/base/machine.h"
 
 namespace trireme {
 
@@ -20,7 +21,7 @@ bool CatchUp::WaitForWork() {
   const auto ready = [this]() ABSL_SHARED_LOCKS_REQUIRED(mu_) {
     return stopping_ || !pulls_.empty();
   };
-  mu_.Await(absl::Condition(&ready));
+  Machine::Current().Await(mu_, absl::Condition(&ready));
   return !stopping_;
 }
 

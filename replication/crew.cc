@@ -11,7 +11,6 @@
 
 #include "storage/base/check.h"
 #include "storage/base/clock.h"
-#include "storage/base/named_thread.h"
 
 namespace trireme {
 namespace {
@@ -66,7 +65,8 @@ Crew::Stage Crew::AddStage(absl::AnyInvocable<void()> work) {
 
 void Crew::Start(size_t threads) {
   for (size_t i = 0; i < threads; ++i) {
-    threads_.push_back(NamedThread(name_, [this] { Run(); }));
+    threads_.push_back(
+        Machine::Current().StartThread(name_, [this] { Run(); }));
   }
 }
 
@@ -76,7 +76,7 @@ void Crew::Stop() {
     stopping_ = true;
   }
   Ring();
-  for (std::thread& thread : std::exchange(threads_, {})) thread.join();
+  threads_.clear();
 }
 
 void Crew::Call(Stage stage) {

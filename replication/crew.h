@@ -14,39 +14,33 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "replication/stages.h"
+#include "storage/base/machine.h"
 
 namespace trireme {
 
-class Crew {
+class Crew final : public Stages {
  public:
-  // A number that Call takes.
-  using Stage = size_t;
   // False: the connection is no longer listened to.
   using Reader = absl::AnyInvocable<bool()>;
 
   explicit Crew(std::string name);
-  ~Crew();
+  ~Crew() override;
   Crew(const Crew&) = delete;
   Crew& operator=(const Crew&) = delete;
 
-  // Before Start. Those added first are worked at first.
-  Stage AddStage(absl::AnyInvocable<void()> work);
-  void Start(size_t threads);
-  // The stages that are being worked at end their turn, no other begins.
-  void Stop();
-
-  // The stage is worked at, once more if it is already.
-  void Call(Stage stage);
-  // The same at a moment of the monotonic clock, the one last named for any
-  // stage.
-  void CallAt(Stage stage, absl::Duration when);
+  // Stages
+  Stage AddStage(absl::AnyInvocable<void()> work) override;
+  void Start(size_t threads) override;
+  void Stop() override;
+  void Call(Stage stage) override;
+  void CallAt(Stage stage, absl::Duration when) override;
 
   // For a stage that goes on for longer: another thread begins with what it has
   // called, once its turn has taken so long. Does nothing on other threads.
@@ -85,7 +79,7 @@ class Crew {
   const int events_;  // An epoll, which all threads sleep in.
   const int bell_;    // Wakes one of them.
   const int timer_;
-  std::vector<std::thread> threads_;
+  std::vector<std::unique_ptr<Thread>> threads_;
 
   absl::Mutex mu_;
   std::vector<std::unique_ptr<Turns>> stages_ ABSL_GUARDED_BY(mu_);

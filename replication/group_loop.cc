@@ -51,7 +51,8 @@ GroupLoop::GroupLoop(const GroupLoopOptions& options, Clock* clock,
       inbox_(options.waiting_bytes_max),
       has_group_(kGroupCountMax),
       leaders_(kGroupCountMax),
-      followings_(kGroupCountMax),
+      out_of_space_(kGroupCountMax),
+      followings_(new std::atomic<uint32_t>[kGroupCountMax]()),
       on_fatal_(std::move(on_fatal)),
       cells_(options.nodes, options.group_count, {}),
       forwarding_(options.seed),
@@ -126,7 +127,7 @@ void GroupLoop::TakePart(GroupId id, const Replay& replay,
   const bool is_founder = std::find(founders.begin(), founders.end(),
                                     options_.self) != founders.end();
   // Joined nodes follow the meta group from the start.
-  if (is_founder || id == kMetaGroup) has_group_[id.value()] = true;
+  if (is_founder || id == kMetaGroup) SetHasGroup(id, true);
 }
 
 GroupLoop::Group GroupLoop::Restore(GroupId id, const Replay& replay,
@@ -224,8 +225,7 @@ void GroupLoop::Dispatch(InboxEvent event) {
   } else if (auto* outcome = std::get_if<OutcomeForPeer>(&event)) {
     OutboxFor(outcome->peer).outcomes.push_back(std::move(outcome->outcome));
   } else if (auto* barrier = std::get_if<PendingBarrier>(&event)) {
-    if (!HasGroup(barrier->group)) return AwaitElsewhere(std::move(*barrier));
-    FindGroup(barrier->group)->barriers->Add(std::move(*barrier));
+    AddBarrier(std::move(*barrier));
   } else if (auto* lost = std::get_if<ConnectionLostTo>(&event)) {
     forwarding_.OnConnectionLost(lost->peer);
   } else if (auto* ready = std::get_if<ReadyToPull>(&event)) {

@@ -129,8 +129,13 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   bool HasGroup(GroupId group) const override {
     return group.value() < has_group_.size() && has_group_[group.value()];
   }
-  void Follow(GroupId group) override { ++followings_[group.value()]; }
-  void Unfollow(GroupId group) override { --followings_[group.value()]; }
+  uint64_t placement_version() const override { return placement_version_; }
+  bool IsOutOfSpace(GroupId group) const override {
+    return group.value() < out_of_space_.size() && out_of_space_[group.value()];
+  }
+  std::shared_ptr<std::atomic<uint32_t>> FollowersOf(GroupId group) override {
+    return {followings_, &followings_[group.value()]};
+  }
 
   // EnvelopeReceiver
   void Receive(Envelope envelope) override;
@@ -241,6 +246,8 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   ForwardTarget TargetElsewhere(GroupId group) const;
   // `node` was taken for the leader of the group.
   void OnNotLeading(GroupId group, NodeId node);
+  void SetHasGroup(GroupId id, bool has);
+  void AddBarrier(PendingBarrier barrier);
   void AwaitElsewhere(PendingBarrier barrier);
   void AskElsewhere();
   void LookElsewhere();
@@ -301,7 +308,9 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   std::atomic<uint32_t> group_count_ = 0;
   std::vector<std::atomic<bool>> has_group_;    // By group.
   std::vector<std::atomic<uint32_t>> leaders_;  // By group.
-  std::vector<std::atomic<uint32_t>> followings_;  // How many, by group.
+  std::vector<std::atomic<bool>> out_of_space_;  // By group.
+  std::atomic<uint64_t> placement_version_ = 0;
+  const std::shared_ptr<std::atomic<uint32_t>[]> followings_;  // By group.
 
   // Owned by RunOnce.
   absl::AnyInvocable<void(absl::Status)> on_fatal_;

@@ -24,8 +24,7 @@ constexpr LogIndex kEntriesBehindMax = 64;
 void GroupLoop::HearElsewhere(NodeId from, const NodeReport& report) {
   for (const GroupReport& group : report.groups) {
     // Whoever had it hears no more of it from those who have it now.
-    if (group.is_handed_over && !HasFormed())
-      has_group_[group.group.value()] = false;
+    if (group.is_handed_over && !HasFormed()) SetHasGroup(group.group, false);
     if (HasGroup(group.group)) continue;
     LeadingElsewhere& known = leading_elsewhere_[group.group.value()];
     if (group.leads && group.term >= known.target.term) {
@@ -58,6 +57,20 @@ void GroupLoop::OnNotLeading(GroupId id, NodeId node) {
   deposed_[id] = {target, clock_->MonotonicNow() + kDeposedFor};
 }
 
+void GroupLoop::SetHasGroup(GroupId id, bool has) {
+  if (HasGroup(id) == has) return;
+  // Before and after: a reader that sees the new value, and one that began
+  // with the old value, both find the version changed.
+  ++placement_version_;
+  has_group_[id.value()] = has;
+  ++placement_version_;
+}
+
+void GroupLoop::AddBarrier(PendingBarrier barrier) {
+  if (!HasGroup(barrier.group)) return AwaitElsewhere(std::move(barrier));
+  FindGroup(barrier.group)->barriers->Add(std::move(barrier));
+}
+
 void GroupLoop::AwaitElsewhere(PendingBarrier barrier) {
   const GroupId id = barrier.group;
   barriers_elsewhere_
@@ -72,7 +85,13 @@ void GroupLoop::AskElsewhere() {
     // Nothing of it is applied here.
     for (PendingBarrier& barrier :
          barriers.TakeReleased(std::numeric_limits<LogIndex>::max())) {
-      barrier.done(absl::OkStatus());
+      // This node has taken the group over meanwhile, so the caller is about
+      // to read the local replica.
+      if (HasGroup(id)) {
+        AddBarrier(std::move(barrier));
+      } else {
+        barrier.done(absl::OkStatus());
+      }
     }
     const NodeId leader = TargetElsewhere(id).leader;
     if (leader != NodeId()) {
@@ -152,7 +171,7 @@ void GroupLoop::ShowTakenOver() {
       continue;
     }
     LogInfo(absl::StrCat("group ", id.value(), ": this node has it now"));
-    has_group_[id.value()] = true;
+    SetHasGroup(id, true);
   }
 }
 

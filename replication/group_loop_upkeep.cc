@@ -35,6 +35,7 @@ void GroupLoop::OnTick(absl::Duration now) {
   BoundMemory();
   for (Group& group : groups_) {
     group.takes_puts = TakesPuts(*group.raft);
+    out_of_space_[group.raft->id().value()] = !group.takes_puts;
     group.leads_at_home = LeadsAtHome(*group.raft);
     HandOver(group);
     TellLeader(group, now);

@@ -4,6 +4,8 @@
 #ifndef TRIREME_REPLICATION_REPLICAS_H_
 #define TRIREME_REPLICATION_REPLICAS_H_
 
+#include <atomic>
+#include <memory>
 #include <vector>
 
 #include "replication/node_report.h"
@@ -28,27 +30,38 @@ class Replicas {
   virtual bool HasGroup(GroupId /*group*/) const { return true; }
   // This node and what its peers reported; by node id.
   virtual std::vector<KnownNode> KnownNodes() const = 0;
-  // For Following. Nothing where all is applied at once.
-  virtual void Follow(GroupId /*group*/) {}
-  virtual void Unfollow(GroupId /*group*/) {}
+  // Changes whenever HasGroup does for some group. A read barrier says nothing
+  // about a replica that this node took over after the barrier began.
+  virtual uint64_t placement_version() const { return 0; }
+  // True while this node leads the group and rejects puts because disks are
+  // full.
+  virtual bool IsOutOfSpace(GroupId /*group*/) const { return false; }
+
+  // For Following: how many follow the group. Null where all is applied at
+  // once.
+  virtual std::shared_ptr<std::atomic<uint32_t>> FollowersOf(
+      GroupId /*group*/) {
+    return nullptr;
+  }
 };
 
 // While it lives, this node hears at once what is committed in the group. Else
 // it hears of it with the entries that follow, or within some heartbeats:
-// enough for whoever reads behind a barrier.
+// enough for whoever reads behind a barrier. It may outlive `replicas`.
 class Following {
  public:
   Following(Replicas* replicas, GroupId group)
-      : replicas_(replicas), group_(group) {
-    replicas_->Follow(group_);
+      : followers_(replicas->FollowersOf(group)) {
+    if (followers_ != nullptr) ++*followers_;
   }
-  ~Following() { replicas_->Unfollow(group_); }
+  ~Following() {
+    if (followers_ != nullptr) --*followers_;
+  }
   Following(const Following&) = delete;
   Following& operator=(const Following&) = delete;
 
  private:
-  Replicas* const replicas_;
-  const GroupId group_;
+  const std::shared_ptr<std::atomic<uint32_t>> followers_;
 };
 
 }  // namespace trireme

@@ -106,6 +106,7 @@ target_link_libraries(trireme_access
 # Reads, and pushes to subscribers.
 add_library(trireme_reading STATIC
   reading/claim_requests.cc
+  reading/event_room.cc
   reading/log_answers.cc
   reading/read_checks.cc
   reading/read_operations.cc
@@ -115,9 +116,11 @@ add_library(trireme_reading STATIC
   reading/shard_logs.cc
   reading/shard_reader.cc
   reading/shard_tail.cc
+  reading/start_positions.cc
   reading/stream_loads.cc
   reading/subscription.cc
   reading/subscriptions.cc
+  reading/trim_horizons.cc
   reading/written_elsewhere.cc
 )
 target_link_libraries(trireme_reading
@@ -128,6 +131,7 @@ target_link_libraries(trireme_reading
 add_library(trireme_queues STATIC
   queues/queue_journal.cc
   queues/queue_keeper.cc
+  queues/queue_lookup.cc
   queues/queue_source.cc
   queues/queue_state.cc
   queues/queue_takeover.cc
@@ -519,10 +523,16 @@ target_link_libraries(trireme_operations
   PUBLIC trireme_endpoint trireme_grpc_server
   PRIVATE trireme_warnings nlohmann_json::nlohmann_json)
 
+# The broker, the leader's duties and the servers of one node, wired together.
+add_library(trireme_front_end STATIC daemon/front_end.cc)
+target_link_libraries(trireme_front_end
+  PUBLIC trireme_endpoint trireme_grpc_server trireme_leader trireme_node
+         trireme_operations
+  PRIVATE trireme_warnings)
+
 add_executable(triremed
   daemon/certificate_watch.cc
   daemon/daemon.cc
-  daemon/front_end.cc
   daemon/join.cc
   daemon/json_log.cc
   daemon/kept_nodes.cc
@@ -533,12 +543,10 @@ add_executable(triremed
   daemon/secret_sources.cc
 )
 target_link_libraries(triremed PRIVATE trireme_warnings trireme_backup
-                      trireme_grpc_server
-                      trireme_endpoint trireme_leader trireme_node
-                      trireme_operations spdlog::spdlog)
+                      trireme_front_end spdlog::spdlog)
 
 # Seldom called: -O1 is quicker to build.
 foreach(target trireme_config trireme_dynamodb trireme_endpoint trireme_leader
-        triremed)
+        trireme_front_end triremed)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
 endforeach()

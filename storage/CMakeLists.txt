@@ -11,6 +11,7 @@ add_library(trireme_storage STATIC
   base/errors.cc
   base/hash_key.cc
   base/logging.cc
+  base/machine.cc
   base/monotonic_event.cc
   base/named_thread.cc
   base/producer_stamp.cc

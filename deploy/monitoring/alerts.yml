@@ -52,6 +52,29 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Readers of {{ $labels.stream }} are {{ $value }} s behind'
+      - alert: TriremeReadGap
+        expr: increase(trireme_read_gaps_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'Reads on {{ $labels.instance }} miss unexpired records; run trireme cluster verify'
+      - alert: TriremeReadsBlockedByLag
+        expr: rate(trireme_reads_blocked_by_lag_total[2m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Reads on {{ $labels.instance }} wait for a replica that does not catch up'
+      - alert: TriremeSubscribersEvicted
+        expr: rate(trireme_subscribers_evicted_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} closes subscriptions that have stopped reading, to free memory'
+      - alert: TriremeQueueUnserved
+        expr: max by (queue) (trireme_queue_unserved) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Queue {{ $labels.queue }} is not served; the log of its node says why'
       - alert: TriremeGroupBehind
         expr: max by (stream, group) (trireme_consumer_group_behind_seconds) > 600
         for: 10m

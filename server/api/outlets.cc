@@ -1,12 +1,12 @@
 #include "server/api/outlets.h"
 
-#include "absl/random/random.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "storage/base/errors.h"
+#include "storage/base/machine.h"
 #include "storage/base/validation.h"
 
 namespace trireme {
@@ -26,7 +26,7 @@ absl::string_view OutletStatusName(OutletStatus status) {
 }
 
 std::string NewOutletId() {
-  return absl::StrFormat("%016x", absl::Uniform<uint64_t>(absl::BitGen()));
+  return absl::StrFormat("%016x", Machine::Current().RandomBits());
 }
 
 std::string OutletArn(const OutletKind& kind, const Account& account,

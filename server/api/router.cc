@@ -57,7 +57,10 @@ void Router::Find(const StreamRef& ref, absl::string_view shard_id,
   StreamPtr stream = FindHere(ref);
   const absl::StatusOr<ShardIndex> shard = ParseShardId(shard_id);
   // What is no id of a shard is none after a barrier either.
+  // A stream that is not usable here may be by now, or may have been replaced.
   const bool known = stream != nullptr &&
+                     stream->status != StreamStatus::kCreating &&
+                     stream->status != StreamStatus::kDeleting &&
                      (!shard.ok() || stream->FindShard(*shard) != nullptr);
   if (known) return found(std::move(stream));
   FindFresh(ref, timeout, std::move(found));

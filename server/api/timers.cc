@@ -1,13 +1,11 @@
 #include "server/api/timers.h"
 
-#include "storage/base/named_thread.h"
-
 namespace trireme {
 
 Timers::~Timers() { Stop(); }
 
 void Timers::Start() {
-  thread_ = NamedThread("timers", [this] { Run(); });
+  thread_ = Machine::Current().StartThread("timers", [this] { Run(); });
 }
 
 void Timers::Stop() {
@@ -16,7 +14,7 @@ void Timers::Stop() {
     stopping_ = true;
   }
   changed_.Set();
-  if (thread_.joinable()) thread_.join();
+  thread_.reset();
   Queue left;  // Goes without the lock: who is let go of may call After.
   absl::MutexLock lock(&mu_);
   left.swap(queue_);

@@ -8,7 +8,7 @@
 
 #include <cstdint>
 #include <map>
-#include <thread>
+#include <memory>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
@@ -16,6 +16,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "storage/base/clock.h"
+#include "storage/base/machine.h"
 #include "storage/base/monotonic_event.h"
 
 namespace trireme {
@@ -45,7 +46,7 @@ class Timers {
 
   // Set at construction.
   Clock* const clock_;
-  std::thread thread_;
+  std::unique_ptr<Thread> thread_;
 
   MonotonicEvent changed_;  // The first callback's time, or stopping_.
 

@@ -2,15 +2,14 @@
 
 #include <utility>
 
-#include "storage/base/named_thread.h"
-
 namespace trireme {
 
 WorkPool::WorkPool(const std::string& name, int threads, size_t queue_max)
     : queue_max_(queue_max) {
   threads_.reserve(static_cast<size_t>(threads));
   for (int i = 0; i < threads; ++i) {
-    threads_.push_back(NamedThread(name, [this] { Work(); }));
+    threads_.push_back(
+        Machine::Current().StartThread(name, [this] { Work(); }));
   }
 }
 
@@ -52,9 +51,7 @@ void WorkPool::Stop() {
     stopping_ = true;
     dropped.swap(queue_);
   }
-  for (std::thread& thread : threads_) {
-    if (thread.joinable()) thread.join();
-  }
+  threads_.clear();
 }
 
 void WorkPool::Work() {
@@ -65,7 +62,7 @@ void WorkPool::Work() {
       const auto ready = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
         return stopping_ || !queue_.empty();
       };
-      mu_.Await(absl::Condition(&ready));
+      Machine::Current().Await(mu_, absl::Condition(&ready));
       if (stopping_) return;
       // Before the lock is given up, which would wake another thread for it.
       job = TakeFirst();

@@ -9,13 +9,14 @@
 
 #include <cstddef>
 #include <deque>
+#include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/synchronization/mutex.h"
+#include "storage/base/machine.h"
 
 namespace trireme {
 
@@ -48,7 +49,7 @@ class WorkPool {
 
   // Set at construction.
   const size_t queue_max_;
-  std::vector<std::thread> threads_;
+  std::vector<std::unique_ptr<Thread>> threads_;
 
   absl::Mutex mu_;
   std::deque<Job> queue_ ABSL_GUARDED_BY(mu_);

@@ -132,7 +132,13 @@ absl::Status BalanceOperations::Plan(Call* call) const {
   RETURN_IF_ERROR(PlanPlacements(placements, loads, &plan));
   for (const PlannedMove& move : plan.moves) {
     const StreamId stream = move.shard.stream;
-    call->balanced.stream_names[stream] = catalog.Find(stream)->name;
+    const StreamPtr found = catalog.Find(stream);
+    if (found == nullptr) {
+      return MakeError(
+          ErrorReason::kResourceInUse,
+          "A stream was deleted while its shards were being balanced. Retry.");
+    }
+    call->balanced.stream_names[stream] = found->name;
     v1::MoveShardsCommand& moves =
         *call->commands[stream].mutable_move_shards();
     moves.set_stream_id(stream.value());

@@ -33,6 +33,7 @@ PutOperations& Broker::puts() { return operations_->puts; }
 ReadOperations& Broker::reads() { return operations_->reads; }
 SubscribeOperations& Broker::subscriptions() { return operations_->subscribes; }
 void Broker::StopSubscriptions() { operations_->pushed.Stop(); }
+void Broker::ConfirmTrimHorizons() { operations_->reader.ConfirmHorizons(); }
 void Broker::CheckSubscriptions() { operations_->pushed.CheckAccess(); }
 ConsumerGroupOperations& Broker::consumer_groups() {
   return operations_->consumer_groups;
@@ -378,10 +379,16 @@ void Broker::UpdateAccountSettings(const UpdateAccountRequest& request,
 }
 
 BrokerLoad Broker::load() const {
+  const std::optional<EventRoom>& room = operations_->event_room;
   return {operations_->puts_admission.calls(),
           operations_->puts_admission.bytes(),
           operations_->reads_admission.calls(),
-          operations_->reads_admission.bytes(), operations_->pushed.count()};
+          operations_->reads_admission.bytes(),
+          operations_->pushed.count(),
+          room ? room->held_bytes() : 0,
+          operations_->reader.not_here_yet_count(),
+          operations_->reader.gap_count(),
+          room ? room->eviction_count() : 0};
 }
 
 std::vector<ReaderReport> Broker::DescribeReaders() const {

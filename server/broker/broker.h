@@ -127,6 +127,11 @@ struct BrokerLoad {
   uint64_t read_calls = 0;
   uint64_t read_bytes = 0;
   size_t subscriptions = 0;
+  uint64_t event_bytes = 0;  // Counted only where they are bounded.
+  // Since the node started; see ShardReader and EventRoom.
+  uint64_t reads_not_here_yet = 0;
+  uint64_t read_gaps = 0;
+  uint64_t subscribers_evicted = 0;
 };
 
 class Broker {
@@ -146,6 +151,8 @@ class Broker {
   SubscribeOperations& subscriptions();
   // Ends all of them, for a planned stop.
   void StopSubscriptions();
+  // Keeps what counts as expired up to date; call it every second.
+  void ConfirmTrimHorizons();
   // Who may do what has changed.
   void CheckSubscriptions();
   ConsumerGroupOperations& consumer_groups();

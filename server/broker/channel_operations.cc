@@ -109,7 +109,8 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
     }
     return CheckFreshness(seconds, is_limited);
   };
-  Add(std::move(channel), request.stream, check, timeout, std::move(done));
+  Add(std::move(channel), request.stream, /*only_new_records=*/true, check,
+      timeout, std::move(done));
 }
 
 void ChannelOperations::Update(absl::string_view arn,

@@ -22,9 +22,10 @@ class ChannelOperations : public OutletOperations<Channel> {
  public:
   // All pointers must outlive it.
   ChannelOperations(const ChannelTable* channels, TableOperations* tables,
-                    Router* router, const Upgrade* upgrade, Clock* clock,
-                    LimitsOptions limits, ChannelPlaces places)
-      : OutletOperations(channels, router, clock),
+                    Router* router, const ShardLogs* logs,
+                    const Upgrade* upgrade, Clock* clock, LimitsOptions limits,
+                    ChannelPlaces places)
+      : OutletOperations(channels, router, logs, clock),
         upgrade_(upgrade),
         limits_(std::move(limits)),
         places_(std::move(places)),

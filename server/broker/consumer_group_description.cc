@@ -149,7 +149,9 @@ void ConsumerGroupDescription::FillPage(Call* call) const {
 void ConsumerGroupDescription::AwaitShards(std::shared_ptr<Call> call) {
   std::set<GroupId> groups;
   for (const auto& row : call->response.rows) {
-    if (row.found.lease.has_value()) groups.insert(row.found.shard->group);
+    if (!row.found.lease.has_value()) continue;
+    for (const Extent& extent : row.found.shard->Extents())
+      groups.insert(extent.group);
   }
   AwaitBarriers(groups, call->deadline - clock_->MonotonicNow(), replicas_,
                 [this, call](absl::Status fresh) {
@@ -169,8 +171,6 @@ absl::Status ConsumerGroupDescription::ReadLags(Call* call) const {
     absl::StatusOr<std::optional<int64_t>> behind =
         MillisBehind(*call->response.stream, *row.found.shard,
                      row.found.lease->checkpoint);
-    // It was forgotten just now.
-    if (ReasonOf(behind.status()) == ErrorReason::kResourceNotFound) continue;
     RETURN_IF_ERROR(behind.status());
     row.millis_behind = *behind;
   }
@@ -235,7 +235,8 @@ absl::StatusOr<std::optional<int64_t>> ConsumerGroupDescription::MillisBehind(
     ASSIGN_OR_RETURN(read,
                      reader_->ReadLog(stream, shard, next, kOneRecord));
   }
-  if (read->run.record_count == 0) return 0;
+  if (read->outcome == ReadOutcome::kNotHereYet) return std::nullopt;
+  if (read->outcome != ReadOutcome::kRecords) return 0;
   const int64_t now_ms = absl::ToUnixMillis(clock_->WallNow());
   return std::max<int64_t>(1, now_ms - read->run.last_arrival_ms);
 }

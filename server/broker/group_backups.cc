@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/notification.h"
 #include "server/access/sha256.h"
+#include "server/broker/await.h"
 #include "server/encryption/data_keys.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -38,14 +38,9 @@ std::string FingerprintOf(const GroupInstall& read) {
 }  // namespace
 
 absl::Status GroupBackups::WaitUntilFresh(GroupId group) const {
-  absl::Status fresh;
-  absl::Notification is_fresh;
-  replicas_->ReadBarrier({group, kFreshTimeout, [&](absl::Status status) {
-                            fresh = std::move(status);
-                            is_fresh.Notify();
-                          }});
-  is_fresh.WaitForNotification();
-  return fresh;
+  return Await<absl::Status>([&](auto done) {
+    replicas_->ReadBarrier({group, kFreshTimeout, std::move(done)});
+  });
 }
 
 absl::StatusOr<std::unique_ptr<StateSource>> GroupBackups::Open(
@@ -53,12 +48,13 @@ absl::StatusOr<std::unique_ptr<StateSource>> GroupBackups::Open(
   // A cell that was removed had nothing any more; so has this node of it.
   if (catalog_->cells().NodesOf(group).empty())
     return state_->OpenSource(group, held);
+  // The barrier says nothing about a replica that is taken over meanwhile.
+  const bool is_here = transport_ == nullptr || replicas_->HasGroup(group);
   RETURN_IF_ERROR(WaitUntilFresh(group));
-  if (transport_ == nullptr || replicas_->HasGroup(group))
-    return state_->OpenSource(group, held);
+  if (is_here) return state_->OpenSource(group, held);
   // Of another cell's group its leader has all that was acknowledged.
   const NodeId leader = replicas_->LeaderOf(group);
-  if (leader == NodeId()) {
+  if (leader == NodeId() || leader == replicas_->self()) {
     return MakeError(ErrorReason::kNoLeader,
                      absl::StrCat("group ", group.value(), " has no leader"));
   }

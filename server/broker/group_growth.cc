@@ -8,10 +8,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
 #include "replication/cell_handover.h"
 #include "server/broker/node_operations.h"
+#include "storage/base/clock.h"
 #include "storage/base/errors.h"
+#include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
 #include "trireme/v1/command.pb.h"
 
@@ -46,9 +47,10 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
   }
   absl::Status may = upgrade_->Check("take part in added groups");
   if (!may.ok()) return done(std::move(may));
-  const absl::Time deadline = absl::Now() + timeout;
+  Clock* const clock = Machine::Current().clock();
+  const absl::Duration deadline = clock->MonotonicNow() + timeout;
   router_->Refresh(
-      timeout, [this, count, find, deadline,
+      timeout, [this, count, find, clock, deadline,
                 done = std::move(done)](absl::Status fresh) mutable {
         v1::Command command;
         v1::AddGroupsCommand& add = *command.mutable_add_groups();
@@ -57,7 +59,8 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
         add.set_before(router_->catalog().group_count());
         add.set_after(add.before() + count);
         replicas_->Propose(ProposalOfCommand(
-            kMetaGroup, command.SerializeAsString(), deadline - absl::Now(),
+            kMetaGroup, command.SerializeAsString(),
+            deadline - clock->MonotonicNow(),
             [done = std::move(done),
              after = add.after()](const ProposalOutcome& outcome) mutable {
               if (!outcome.status.ok()) return done(outcome.status);

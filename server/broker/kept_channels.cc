@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/broker/await.h"
 #include "server/channels/piped_object.h"
+#include "server/reading/start_positions.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -19,8 +20,6 @@ constexpr absl::Duration kDuePeriod = absl::Seconds(1);
 constexpr absl::Duration kChangeTimeout = absl::Seconds(10);
 constexpr absl::Duration kPauseAfterFailure = absl::Seconds(10);
 constexpr int kPauseDoublings = 4;
-// Of the node that was asked for the channel, and those that take records.
-constexpr absl::Duration kClocksApartMax = absl::Seconds(1);
 // Of a channel's program, on the same records.
 constexpr int kProgramFailuresMax = 3;
 
@@ -165,9 +164,12 @@ void KeptChannels::Deliver(const Channel& channel, const StreamPtr& stream,
     return;
   }
   due.is_busy = false;
-  // A bucket may be away for long; a program is asked again and then helped.
+  // A bucket may be away for long; a program is asked again and then helped,
+  // and a replica or a leader is soon back.
   const absl::Duration pause =
-      IsProgramFailure(delivered)
+      IsProgramFailure(delivered) ||
+              ReasonOf(delivered) == ErrorReason::kNoLeader ||
+              ReasonOf(delivered) == ErrorReason::kOutcomeUnknown
           ? kDuePeriod
           : kPauseAfterFailure * (1 << std::min(due.failures, kPauseDoublings));
   due.not_before = parts_.clock->MonotonicNow() + pause;
@@ -225,14 +227,16 @@ absl::StatusOr<Delivered> KeptChannels::DeliverPortion(
 // beginnings.
 void KeptChannels::Begin(const Channel& channel, const StreamPtr& stream) {
   if (channel.status() == OutletStatus::kCreating) {
-    for (const Shard& shard : stream->shards) {
-      const auto first = parts_.reader->FindTime(
-          *stream, shard,
-          absl::FromUnixMillis(channel.row.created_ms()) - kClocksApartMax);
-      if (!first.ok()) return;  // Tried again, as all of this.
-      const Counter position = positions_.Get(channel, shard.index).next();
-      if (position < *first &&
-          !positions_.Advance(channel, shard.index, position, *first).ok())
+    const absl::StatusOr<ShardPositions> start =
+        channel.row.has_start_positions()
+            ? PositionsIn(channel.row.start_positions())
+            : PositionsAt(*parts_.reader, *stream,
+                          EarliestCreation(channel.row.created_ms()));
+    if (!start.ok()) return;  // Tried again, as all of this.
+    for (const auto& [shard, first] : *start) {
+      const Counter position = positions_.Get(channel, shard).next();
+      if (position < first &&
+          !positions_.Advance(channel, shard, position, first).ok())
         return;
     }
   }
@@ -242,6 +246,7 @@ void KeptChannels::Begin(const Channel& channel, const StreamPtr& stream) {
         [](v1::ChannelRow* row) {
           if (row->status() != static_cast<uint32_t>(OutletStatus::kDeleting))
             row->set_status(static_cast<uint32_t>(OutletStatus::kActive));
+          row->clear_start_positions();
           return absl::OkStatus();
         },
         kChangeTimeout, std::move(done));

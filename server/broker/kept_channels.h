@@ -53,8 +53,10 @@ class KeptChannels {
   explicit KeptChannels(KeptChannelsParts parts)
       : parts_(std::move(parts)),
         positions_(parts_.tables),
-        tools_{BucketsAt(parts_.places.buckets, /*makes=*/parts_.is_alone,
-                         [this] { return stops_.load(); }),
+        tools_{parts_.places.open != nullptr
+                   ? parts_.places.open
+                   : BucketsAt(parts_.places.buckets, /*makes=*/parts_.is_alone,
+                               [this] { return stops_.load(); }),
                parts_.places.transformers, [this] { return stops_.load(); }},
         look_pool_("channels", 1, 1),
         pool_("deliver", kThreads, kJobsMax) {}

@@ -1,12 +1,15 @@
 #include "server/broker/kept_queues.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "server/broker/await.h"
 #include "server/broker/queue_steps.h"
+#include "server/reading/shard_extents.h"
+#include "server/reading/start_positions.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -19,6 +22,17 @@ constexpr absl::Duration kLookPeriod = absl::Milliseconds(100);
 // A journal begins with all that was known; it must not expire, not even while
 // the whole cluster is down for as long as the stream keeps its records.
 constexpr uint32_t kRetentionMarginHours = 24;
+
+// Every failed takeover leaves a journal behind that the next one must drop.
+constexpr absl::Duration kTakeoverPauseMax = absl::Seconds(3);
+
+absl::Status JournalDiskFull(GroupId group) {
+  return MakeError(
+      ErrorReason::kDiskFull,
+      absl::StrCat("The queue cannot record deliveries because the disks of "
+                   "replication group ",
+                   group.value(), " are full. Free some space and retry."));
+}
 
 // Its journal goes to another group when that one's cell is drained.
 bool IsToBeTakenOver(const std::shared_ptr<QueueKeeper>& keeper, GroupId home) {
@@ -38,7 +52,7 @@ void KeptQueues::Start() {
 }
 
 void KeptQueues::Stop() {
-  absl::flat_hash_map<std::string, std::shared_ptr<QueueKeeper>> keepers;
+  std::map<std::string, std::shared_ptr<QueueKeeper>> keepers;
   {
     absl::MutexLock lock(&mu_);
     stopped_ = true;
@@ -77,7 +91,10 @@ void KeptQueues::Look() {
   std::vector<std::shared_ptr<QueueKeeper>> gone;
   {
     absl::MutexLock lock(&mu_);
-    absl::erase_if(keepers_, [&](const auto& kept) {
+    std::erase_if(failures_, [&](const auto& failure) {
+      return !there.contains(failure.first);
+    });
+    std::erase_if(keepers_, [&](const auto& kept) {
       if (there.contains(kept.first)) return false;
       gone.push_back(kept.second);
       return true;
@@ -94,7 +111,7 @@ void KeptQueues::LookAt(const Queue& queue) {
       keeper->Stop();
       Put(queue.id, nullptr);
     }
-    return;
+    return NoteTakeover(queue, absl::OkStatus());
   }
   const StreamPtr stream =
       parts_.keeper.catalog->Find(StreamId(queue.row.stream_id()));
@@ -104,9 +121,58 @@ void KeptQueues::LookAt(const Queue& queue) {
   }
   if (IsToBeTakenOver(keeper, home) ||
       queue.status() != OutletStatus::kActive) {
+    if (!IsDueForTakeover(queue.id)) return;
+    if (parts_.replicas->IsOutOfSpace(home))
+      return NoteTakeover(queue, JournalDiskFull(home));
     return Do(queue, [this, queue, home] { TakeOver(queue, home); });
   }
   keeper->Tend(queue.row.settings());
+}
+
+bool KeptQueues::IsDueForTakeover(const std::string& id) const {
+  const absl::Duration now = parts_.keeper.clock->MonotonicNow();
+  absl::MutexLock lock(&mu_);
+  const auto failure = failures_.find(id);
+  return failure == failures_.end() || now >= failure->second.retry_at;
+}
+
+void KeptQueues::NoteTakeover(const Queue& queue, const absl::Status& outcome) {
+  const absl::Duration now = parts_.keeper.clock->MonotonicNow();
+  absl::MutexLock lock(&mu_);
+  if (outcome.ok()) {
+    failures_.erase(queue.id);
+    return;
+  }
+  Failure& failure = failures_[queue.id];
+  failure.status = outcome;
+  failure.retry_at =
+      now + std::min(kLookPeriod * (1 << std::min(failure.attempts, 10u)),
+                     kTakeoverPauseMax);
+  if (!std::has_single_bit(++failure.attempts)) return;
+  LogWarning(absl::StrCat("queue ", queue.row.name(),
+                          " is not served yet: ", outcome.message()));
+}
+
+absl::Status KeptQueues::WhyNotServed(const std::string& id) const {
+  absl::MutexLock lock(&mu_);
+  const auto failure = failures_.find(id);
+  if (failure == failures_.end()) {
+    return MakeError(ErrorReason::kNoLeader,
+                     absl::StrCat("queue ", id, " is not kept here"));
+  }
+  const absl::Status& why = failure->second.status;
+  if (ReasonOf(why) == ErrorReason::kDiskFull) return why;
+  return MakeError(
+      ErrorReason::kNoLeader,
+      absl::StrCat("queue ", id, " is not served yet: ", why.message()));
+}
+
+std::vector<std::string> KeptQueues::Unserved() const {
+  std::vector<std::string> ids;
+  absl::MutexLock lock(&mu_);
+  ids.reserve(failures_.size());
+  for (const auto& [id, failure] : failures_) ids.push_back(id);
+  return ids;
 }
 
 void KeptQueues::Do(const Queue& queue, WorkPool::Job job) {
@@ -136,17 +202,14 @@ void KeptQueues::TakeOver(const Queue& queue, GroupId home) {
                                 kRetentionHoursMax),
                        parts_.keeper.clock->WallNow()},
                       [&] { return Begin(queue); });
-    if (!kept.ok()) {
-      LogWarning(absl::StrCat("queue ", queue.row.name(),
-                              " is not served yet: ", kept.status().message()));
-      return;
-    }
+    if (!kept.ok()) return NoteTakeover(queue, kept.status());
     const std::shared_ptr<QueueKeeper> former = std::move(keeper);
     keeper = std::make_shared<QueueKeeper>(parts_.keeper, queue.row,
                                            *std::move(kept));
     Put(queue.id, keeper);
     if (former != nullptr) former->Stop();
   }
+  NoteTakeover(queue, absl::OkStatus());
   keeper->Tend(queue.row.settings());
   if (queue.status() == OutletStatus::kActive) return;
   const int64_t start_ms = EffectiveStartMs(queue);
@@ -157,6 +220,7 @@ void KeptQueues::TakeOver(const Queue& queue, GroupId home) {
           return absl::OkStatus();
         row->set_status(static_cast<uint32_t>(OutletStatus::kActive));
         row->mutable_start()->set_timestamp_ms(start_ms);
+        row->clear_start_positions();
         return absl::OkStatus();
       })
       .IgnoreError();
@@ -206,32 +270,29 @@ absl::StatusOr<QueueState> KeptQueues::Begin(const Queue& queue) const {
                         ? static_cast<QueueStartKind>(queue.row.start().kind())
                         : QueueStartKind::kAtTimestamp;
   if (stream == nullptr || kind == QueueStartKind::kTrimHorizon) return state;
-  std::vector<LogPlace> places;
-  for (const Shard& shard : stream->shards) {
-    const Extent extent = shard.NewestExtent();
-    places.push_back({extent.group, {stream->id, extent.log}});
+  ShardPositions positions;
+  if (kind == QueueStartKind::kLatest && queue.row.has_start_positions()) {
+    positions = PositionsIn(queue.row.start_positions());
+  } else {
+    RETURN_IF_ERROR(StepsOf(queue).AwaitFresh(LogsOf(*stream)));
+    const absl::Time since =
+        kind == QueueStartKind::kLatest
+            ? EarliestCreation(queue.row.created_ms())
+            : absl::FromUnixMillis(queue.row.start().timestamp_ms());
+    ASSIGN_OR_RETURN(positions,
+                     PositionsAt(*parts_.keeper.reader, *stream, since));
   }
-  RETURN_IF_ERROR(StepsOf(queue).AwaitFresh(places));
-  for (const Shard& shard : stream->shards) {
-    Counter next = parts_.keeper.reader->StateOf(*stream, shard).next;
-    if (kind == QueueStartKind::kAtTimestamp) {
-      ASSIGN_OR_RETURN(
-          next, parts_.keeper.reader->FindTime(
-                    *stream, shard,
-                    absl::FromUnixMillis(queue.row.start().timestamp_ms())));
-    }
-    state.Begin(shard.index, next);
-  }
+  for (const auto& [shard, next] : positions) state.Begin(shard, next);
   return state;
 }
 
 void KeptQueues::Call(const v1::QueueCall& call, QueueKeeper::Replied done) {
   const std::shared_ptr<QueueKeeper> keeper = KeeperOf(call.queue());
-  if (keeper == nullptr) {
-    return done(QueueErrorReply(
-        MakeError(ErrorReason::kNoLeader,
-                  absl::StrCat("queue ", call.queue(), " is not kept here"))));
-  }
+  if (keeper == nullptr || keeper->has_ended())
+    return done(QueueErrorReply(WhyNotServed(call.queue())));
+  // A write that fails would end the keeper.
+  if (parts_.replicas->IsOutOfSpace(keeper->group()))
+    return done(QueueErrorReply(JournalDiskFull(keeper->group())));
   if (call.has_receive()) {
     keeper->Receive(call.receive(), std::move(done));
   } else {

@@ -10,9 +10,9 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "replication/replicas.h"
@@ -49,18 +49,32 @@ class KeptQueues : public QuestionReceiver {
   // The group that has the queue's journal, or is to have the next one.
   GroupId HomeOf(const v1::QueueRow& queue) const;
   bool IsKeptHere(GroupId home) const;
-  // Errors in the reply: kNoLeader when the queue is not kept here (yet).
+  // Errors in the reply: kNoLeader when the queue is not kept here (yet),
+  // kDiskFull when its journal cannot be written.
   void Call(const v1::QueueCall& call, QueueKeeper::Replied done);
 
   // Those that are kept here, by id.
   std::map<std::string, QueueCounts> Counts() const;
 
+  // The ids of the queues that this node has failed to take over.
+  std::vector<std::string> Unserved() const;
   // QuestionReceiver: a serialized QueueCall, answered by a QueueReply.
   void Answer(std::string question, Done done) override;
 
  private:
+  // Why the last attempts to take a queue over have failed.
+  struct Failure {
+    absl::Status status;
+    uint32_t attempts = 0;
+    absl::Duration retry_at;  // Monotonic.
+  };
+
   void Look();
   void LookAt(const Queue& queue);
+  bool IsDueForTakeover(const std::string& id) const;
+  void NoteTakeover(const Queue& queue, const absl::Status& outcome);
+  // What callers get while the queue has no keeper here.
+  absl::Status WhyNotServed(const std::string& id) const;
   // These block.
   void TakeOver(const Queue& queue, GroupId home);
   void Delete(const Queue& queue);
@@ -77,8 +91,9 @@ class KeptQueues : public QuestionReceiver {
 
   mutable absl::Mutex mu_;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  absl::flat_hash_map<std::string, std::shared_ptr<QueueKeeper>> keepers_
+  std::map<std::string, std::shared_ptr<QueueKeeper>> keepers_
       ABSL_GUARDED_BY(mu_);
+  std::map<std::string, Failure> failures_ ABSL_GUARDED_BY(mu_);
   std::set<std::string> busy_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -8,6 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/limits/limits.h"
+#include "server/reading/shard_extents.h"
+#include "server/reading/start_positions.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
@@ -32,31 +34,52 @@ FoundOutlet<Outlet> OutletOperations<Outlet>::WithStream(Outlet outlet) const {
 
 template <typename Outlet>
 void OutletOperations<Outlet>::Add(Outlet outlet, const StreamAddress& address,
-                                   Check check, absl::Duration timeout,
+                                   bool only_new_records, Check check,
+                                   absl::Duration timeout,
                                    Done<Found> done) const {
   const auto ref = ResolveStream(address, router_->account());
   if (!ref.ok()) return done(ref.status());
   const absl::Duration deadline = clock_->MonotonicNow() + timeout;
   router_->FindFresh(
       *ref, timeout,
-      [this, deadline, outlet = std::move(outlet), check = std::move(check),
+      [this, deadline, only_new_records, outlet = std::move(outlet),
+       check = std::move(check),
        done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
         if (!found.ok()) return done(found.status());
         const StreamPtr stream = *std::move(found);
-        outlet.row.set_stream_id(stream->id.value());
-        outlet.row.set_created_ms(absl::ToUnixMillis(clock_->WallNow()));
-        outlets_->Add(
-            outlet,
-            [stream,
-             check = std::move(check)](const std::vector<Outlet>& outlets) {
-              return check(*stream, outlets);
-            },
+        logs_->AwaitFresh(
+            only_new_records ? LogsOf(*stream) : std::vector<LogPlace>(),
             deadline - clock_->MonotonicNow(),
-            [stream, outlet,
-             done = std::move(done)](const absl::Status& added) mutable {
-              if (!added.ok()) return done(added);
-              done(Found{std::move(outlet), stream->name, stream->created});
+            [this, deadline, only_new_records, stream,
+             outlet = std::move(outlet), check = std::move(check),
+             done = std::move(done)](const absl::Status& fresh) mutable {
+              if (!fresh.ok()) return done(fresh);
+              if (only_new_records) {
+                *outlet.row.mutable_start_positions() =
+                    NewestPositions(*logs_, *stream);
+              }
+              AddTo(stream, std::move(outlet), std::move(check),
+                    deadline - clock_->MonotonicNow(), std::move(done));
             });
+      });
+}
+
+template <typename Outlet>
+void OutletOperations<Outlet>::AddTo(const StreamPtr& stream, Outlet outlet,
+                                     Check check, absl::Duration timeout,
+                                     Done<Found> done) const {
+  outlet.row.set_stream_id(stream->id.value());
+  outlet.row.set_created_ms(absl::ToUnixMillis(clock_->WallNow()));
+  outlets_->Add(
+      outlet,
+      [stream, check = std::move(check)](const std::vector<Outlet>& outlets) {
+        return check(*stream, outlets);
+      },
+      timeout,
+      [stream, outlet,
+       done = std::move(done)](const absl::Status& added) mutable {
+        if (!added.ok()) return done(added);
+        done(Found{std::move(outlet), stream->name, stream->created});
       });
 }
 
@@ -126,9 +149,6 @@ void OutletOperations<Outlet>::FindArn(const std::string& name,
                                        absl::Duration timeout,
                                        Done<std::string> done) const {
   if (!IsResourceName(name)) return done(name);
-  const Account& account = router_->account();
-  if (const auto known = outlets_->FindNamed(name))
-    return done(OutletArn(Outlet::kKind, account, known->id));
   router_->Refresh(timeout, [this, name, done = std::move(done)](
                                 const absl::Status& fresh) mutable {
     if (!fresh.ok()) return done(fresh);
@@ -136,6 +156,17 @@ void OutletOperations<Outlet>::FindArn(const std::string& name,
     if (!found) return done(OutletNotFound(Outlet::kKind, name));
     done(OutletArn(Outlet::kKind, router_->account(), found->id));
   });
+}
+
+template <typename Outlet>
+void OutletOperations<Outlet>::FindKnownArn(const std::string& name,
+                                            absl::Duration timeout,
+                                            Done<std::string> done) const {
+  const std::optional<Outlet> known =
+      IsResourceName(name) ? outlets_->FindNamed(name) : std::nullopt;
+  if (!known || known->status() == OutletStatus::kDeleting)
+    return FindArn(name, timeout, std::move(done));
+  done(OutletArn(Outlet::kKind, router_->account(), known->id));
 }
 
 template <typename Outlet>

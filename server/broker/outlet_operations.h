@@ -18,6 +18,7 @@
 #include "server/api/outlets.h"
 #include "server/api/router.h"
 #include "server/broker/outlet_table.h"
+#include "server/reading/shard_logs.h"
 #include "storage/base/clock.h"
 
 namespace trireme {
@@ -30,8 +31,8 @@ class OutletOperations {
 
   // All must outlive it.
   OutletOperations(const OutletTable<Outlet>* outlets, Router* router,
-                   Clock* clock)
-      : outlets_(outlets), router_(router), clock_(clock) {}
+                   const ShardLogs* logs, Clock* clock)
+      : outlets_(outlets), router_(router), clock_(clock), logs_(logs) {}
 
   void Describe(absl::string_view arn, absl::Duration timeout,
                 Done<Found> done) const;
@@ -43,6 +44,10 @@ class OutletOperations {
   // Of one that is named by that, or by its name.
   void FindArn(const std::string& name, absl::Duration timeout,
                Done<std::string> done) const;
+  // The same for frequent calls: it has no read barrier while this node knows
+  // the name, which may belong to a newer one by now.
+  void FindKnownArn(const std::string& name, absl::Duration timeout,
+                    Done<std::string> done) const;
 
   // As this node knows them:
   std::string NameOf(absl::string_view id) const;  // Empty: it is gone.
@@ -50,11 +55,12 @@ class OutletOperations {
 
  protected:
   // Makes one over the stream. `check` is asked with that, and with all there
-  // are of the kind.
+  // are of the kind. With `only_new_records` it begins after the records that
+  // were acknowledged before the call, and before all that are put after it.
   using Check =
       std::function<absl::Status(const Stream&, const std::vector<Outlet>&)>;
-  void Add(Outlet outlet, const StreamAddress& stream, Check check,
-           absl::Duration timeout, Done<Found> done) const;
+  void Add(Outlet outlet, const StreamAddress& stream, bool only_new_records,
+           Check check, absl::Duration timeout, Done<Found> done) const;
   // UPDATING then, if it was ACTIVE.
   void Change(absl::string_view arn,
               typename OutletTable<Outlet>::Change change,
@@ -68,7 +74,11 @@ class OutletOperations {
   Clock* const clock_;
 
  private:
+  void AddTo(const StreamPtr& stream, Outlet outlet, Check check,
+             absl::Duration timeout, Done<Found> done) const;
   Found WithStream(Outlet outlet) const;
+
+  const ShardLogs* const logs_;  // Set at construction.
 };
 
 // ResourceInUse, which names them, while any reads the stream.

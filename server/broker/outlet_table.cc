@@ -69,7 +69,12 @@ std::optional<Outlet> OutletTable<Outlet>::FindNamed(
   if (!table) return std::nullopt;
   const std::optional<StoredItem> id =
       tables_->Get(table->number, NameKeyOf(name));
-  return id ? Find(*id->bytes) : std::nullopt;
+  if (id) return Find(*id->bytes);
+  // Version 0.2 could remove the name of one that had been created again.
+  for (Outlet& outlet : ListOf<Outlet>(*tables_, table->number)) {
+    if (outlet.row.name() == name) return std::move(outlet);
+  }
+  return std::nullopt;
 }
 
 template <typename Outlet>
@@ -83,10 +88,11 @@ template <typename Outlet>
 void OutletTable<Outlet>::Add(Outlet outlet, Check check,
                               absl::Duration timeout, StatusDone done) const {
   const auto plan =
-      [tables = tables_, outlet = std::move(outlet), check = std::move(check)](
+      [this, tables = tables_, outlet = std::move(outlet),
+       check = std::move(check)](
           const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
     const std::string name_key = NameKeyOf(outlet.row.name());
-    if (tables->Get(table.number, name_key)) {
+    if (FindNamed(outlet.row.name())) {
       return MakeError(ErrorReason::kResourceInUse,
                        absl::StrCat(Outlet::kKind.title, " ", outlet.row.name(),
                                     " exists already."));
@@ -136,12 +142,17 @@ void OutletTable<Outlet>::Remove(const Outlet& outlet,
                                  absl::Duration timeout,
                                  StatusDone done) const {
   keys.push_back(KeyOf<Outlet>(outlet.id));
-  keys.push_back(NameKeyOf(outlet.row.name()));
-  const auto plan = [keys = std::move(keys)](const FoundTable&) {
+  const auto plan = [tables = tables_, keys = std::move(keys), id = outlet.id,
+                     name_key = NameKeyOf(outlet.row.name())](
+                        const FoundTable& table) {
     std::vector<TableWrite> writes;
-    writes.reserve(keys.size());
+    writes.reserve(keys.size() + 1);
     for (const std::string& key : keys)
       writes.push_back({0, key, std::nullopt, WriteAction::kRemove, ""});
+    // A removal may come late, when the name belongs to another one.
+    const std::optional<StoredItem> name = tables->Get(table.number, name_key);
+    if (name && *name->bytes == id)
+      writes.push_back({0, name_key, name->version, WriteAction::kRemove, ""});
     return writes;
   };
   tables_->ChangeOwn(Outlet::kKind.table, plan, timeout, std::move(done));

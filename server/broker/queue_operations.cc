@@ -53,6 +53,7 @@ struct QueueOperations::Call {
   absl::Duration until;  // Monotonic. When it may be answered with nothing.
   absl::Duration deadline;
   QueueKeeper::Replied done;
+  bool has_refreshed = false;  // The table of queues, on this node.
 };
 
 void QueueOperations::Create(const CreateQueueRequest& request,
@@ -95,7 +96,9 @@ void QueueOperations::Create(const CreateQueueRequest& request,
     return CheckRoom(queues, stream,
                      has_commitment ? kConsumersMaxCommitted : kConsumersMax);
   };
-  Add(std::move(queue), request.stream, check, timeout, std::move(done));
+  Add(std::move(queue), request.stream,
+      request.start == QueueStartKind::kLatest, check, timeout,
+      std::move(done));
 }
 
 void QueueOperations::Update(const UpdateQueueRequest& request,
@@ -215,6 +218,15 @@ void QueueOperations::Settle(const DeliveriesRequest& request,
 
 void QueueOperations::Send(const std::shared_ptr<Call>& call) {
   const std::optional<Queue> queue = parts_.queues->Find(call->message.queue());
+  // It may have been created a moment ago, through another node.
+  if (!queue && !std::exchange(call->has_refreshed, true)) {
+    return router_->Refresh(call->deadline - parts_.clock->MonotonicNow(),
+                            [this, call](const absl::Status& fresh) {
+                              if (!fresh.ok())
+                                return call->done(QueueErrorReply(fresh));
+                              Send(call);
+                            });
+  }
   if (!queue || queue->status() == OutletStatus::kDeleting) {
     return call->done(QueueErrorReply(OutletNotFound(
         kQueueKind,

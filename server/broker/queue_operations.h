@@ -32,6 +32,7 @@ struct QueueOperationsParts {
   const QueueTable* queues = nullptr;
   KeptQueues* kept = nullptr;
   Router* router = nullptr;
+  const ShardLogs* logs = nullptr;
   RemoteLogs* remote = nullptr;  // Null: there are no other nodes.
   const Upgrade* upgrade = nullptr;
   const TokenSigner* signer = nullptr;
@@ -43,7 +44,7 @@ struct QueueOperationsParts {
 class QueueOperations : public OutletOperations<Queue> {
  public:
   explicit QueueOperations(const QueueOperationsParts& parts)
-      : OutletOperations(parts.queues, parts.router, parts.clock),
+      : OutletOperations(parts.queues, parts.router, parts.logs, parts.clock),
         parts_(parts) {}
 
   void Create(const CreateQueueRequest& request, absl::Duration timeout,

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/broker/await.h"
+#include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -43,6 +44,11 @@ absl::Status QueueSteps::Read(const LogPlace& place, TakeBatch take) {
     ASSIGN_OR_RETURN(const bool is_whole,
                      logs_->TryRead(place, next, kJournalReadBytes,
                                     /*horizon_ms=*/0, keep, &at));
+    // Without its seal, the end of what is here need not be the journal's end.
+    if (!at.exists || !at.end.has_value()) {
+      return MakeError(ErrorReason::kNoLeader,
+                       "this node does not have the queue's whole journal");
+    }
     if (!is_whole) continue;
     if (blocks.empty()) return absl::OkStatus();
     for (const auto& [after, batch] : blocks) {

@@ -8,11 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/synchronization/notification.h"
-#include "absl/time/clock.h"
 #include "server/api/shard_limit.h"
 #include "server/broker/await.h"
 #include "storage/base/errors.h"
+#include "storage/base/monotonic_event.h"
 #include "storage/base/record.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/catalog_tables.h"
@@ -143,14 +142,8 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
 
 absl::Status StreamRestore::RestoreRecords(NextChunk next_chunk) {
   if (!kept_->kms_key_id.empty()) {
-    absl::Status made;
-    absl::Notification is_made;
-    keys_->Ensure(id_, kStepTimeout, [&](absl::Status status) {
-      made = std::move(status);
-      is_made.Notify();
-    });
-    is_made.WaitForNotification();
-    RETURN_IF_ERROR(made);
+    RETURN_IF_ERROR(Await<absl::Status>(
+        [&](auto done) { keys_->Ensure(id_, kStepTimeout, std::move(done)); }));
     ASSIGN_OR_RETURN(key_, keys_->KeyFor(id_));
   }
   std::set<GroupId> groups;
@@ -175,11 +168,13 @@ absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
       feed.shard().set_stream_id(id_.value());
       feed.shard().set_shard(extent.log.value());
       feed.shard().set_created_s(shard.created_s);
-      if (end) feed.shard().set_end_counter(extent.InLog(*end));
       feed.shard().set_retention_hours(retention_hours_);
       feed.shard().set_retention_change(kept_->retention_change);
       // Opens it, even if there is no record.
       RETURN_IF_ERROR(Send(&feed));
+      // Only now, or the log would be sealed before it has its records, and a
+      // lagging replica would show its readers an end without them.
+      if (end) feed.shard().set_end_counter(extent.InLog(*end));
     }
   }
   GroupInstall backup;
@@ -198,10 +193,14 @@ absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
     return absl::DataLossError(
         absl::StrCat("group ", group.value(), " of the backup is not whole"));
   }
+  v1::Command command;
+  v1::SealShardsCommand& seal = *command.mutable_seal_shards();
+  seal.set_stream_id(id_.value());
   for (auto& [shard, feed] : feeds) {
     if (feed.bytes > 0) RETURN_IF_ERROR(Send(&feed));
+    if (feed.shard().has_end_counter()) seal.add_shards(shard.value());
   }
-  return absl::OkStatus();
+  return seal.shards().empty() ? absl::OkStatus() : Propose(group, command);
 }
 
 absl::Status StreamRestore::TakeBlock(const BlockView& block, ShardFeed* feed) {
@@ -253,7 +252,7 @@ absl::Status StreamRestore::Propose(GroupId group, const v1::Command& command) {
     if (status.ok() || !MayPass(status) || clock_->MonotonicNow() >= deadline) {
       return status;
     }
-    absl::SleepFor(kRetryPause);
+    MonotonicEvent().WaitFor(kRetryPause);
   }
 }
 

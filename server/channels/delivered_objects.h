@@ -16,13 +16,11 @@
 #include "absl/time/time.h"
 #include "client/user_record.h"
 #include "server/api/channel_api.h"
+#include "server/api/channel_places.h"
 #include "storage/objects/object_store.h"
 
 namespace trireme {
 
-// The store of a bucket, by its ARN.
-using OpenBucket = std::function<absl::StatusOr<std::unique_ptr<ObjectStore>>(
-    const std::string& bucket_arn)>;
 // `place`: a folder, of which each bucket is one; or "s3". `makes`: a bucket
 // that is not there is made, in a folder.
 OpenBucket BucketsAt(const std::string& place, bool makes,

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <vector>
 
-#include "absl/random/random.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_format.h"
 #include "client/aggregation.h"
 #include "client/unpack.h"
 #include "storage/base/check.h"
+#include "storage/base/machine.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
@@ -52,7 +52,7 @@ absl::StatusOr<Delivered> DeliverShard(const ShardReader& reader,
   DeliveredObjects objects(
       channel,
       absl::StrFormat("%s-%d-%08x", ShardIdToString(shard.index), range.from,
-                      absl::Uniform<uint32_t>(absl::BitGen())),
+                      static_cast<uint32_t>(Machine::Current().RandomBits())),
       tools);
   Delivered delivered{range.from};
   uint64_t bytes = 0;
@@ -65,6 +65,11 @@ absl::StatusOr<Delivered> DeliverShard(const ShardReader& reader,
     ASSIGN_OR_RETURN(
         const ShardRead read,
         reader.ReadLog(stream, shard, delivered.next, kReadAtOnce));
+    if (read.outcome == ReadOutcome::kNotHereYet) {
+      // What has been read is delivered first.
+      if (taken > 0) break;
+      return NotHereYet(stream, shard);
+    }
     const Counter before = delivered.next;
     for (const EncodedSpan& span : read.run.spans) {
       v1::GetRecordsResponse batch;  // Its records are encoded so.

@@ -27,7 +27,8 @@ struct DeliveredRange {
 };
 
 // Of the range, 128 MiB or so. All are refused when there is a `problem`.
-// Errors: those of DeliveredObjects::Finish; nothing is delivered then. Blocks.
+// Errors: NotHereYet, and those of DeliveredObjects::Finish; nothing is
+// delivered then. Blocks.
 absl::StatusOr<Delivered> DeliverShard(const ShardReader& reader,
                                        const Channel& channel,
                                        const Stream& stream, const Shard& shard,

@@ -11,6 +11,7 @@
 #include "server/reading/written_elsewhere.h"
 #include "storage/base/clock.h"
 #include "storage/base/logging.h"
+#include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -23,11 +24,12 @@ constexpr size_t kJobsMax = 100'000;
 constexpr absl::Duration kHearTimeout = absl::Seconds(10);
 constexpr absl::Duration kHearPause = absl::Milliseconds(100);
 constexpr absl::Duration kAccessPeriod = absl::Milliseconds(250);
+constexpr absl::Duration kHorizonPeriod = absl::Seconds(1);
 constexpr absl::Duration kMasterKeysPeriod = absl::Seconds(30);
 
 }  // namespace
 
-LifecycleDriver::LifecycleDriver() : timers_(SystemClock::Get()) {}
+LifecycleDriver::LifecycleDriver() : timers_(Machine::Current().clock()) {}
 
 LifecycleDriver::~LifecycleDriver() { Stop(); }
 
@@ -36,12 +38,17 @@ void LifecycleDriver::Attach(Node* node, const DataKeys* keys,
   meter_ = std::make_unique<LoadMeter>(keys);
   lifecycle_ = std::make_unique<StreamLifecycle>(
       &node->state().catalog(),
-      [node, remote](GroupId group, ShardKey shard) {
-        return remote == nullptr || node->loop().HasGroup(group)
-                   ? node->state().ProducersOf(group, shard)
-                   : remote->ProducersOf({group, shard});
+      [node, remote](GroupId group, ShardKey shard)
+          -> absl::StatusOr<std::vector<ProducerRow>> {
+        if (remote != nullptr && !node->loop().HasGroup(group))
+          return remote->ProducersOf({group, shard});
+        // A replica that was taken over after the barrier may lack the seal.
+        if (!node->state().GetShardState(group, shard).end.has_value())
+          return absl::UnavailableError(
+              "this replica has not sealed the shard yet");
+        return node->state().ProducersOf(group, shard);
       },
-      &node->loop(), &timers_, SystemClock::Get());
+      &node->loop(), &timers_, Machine::Current().clock());
   observer_.Add(lifecycle_.get());
   loads_ = std::make_unique<StreamLoads>(meter_.get(), remote, &node->loop(),
                                          &node->state().catalog());
@@ -49,8 +56,9 @@ void LifecycleDriver::Attach(Node* node, const DataKeys* keys,
       ScalingRules(), &node->state().catalog(), &node->loop(), loads_.get(),
       &timers_, &node->loop().cluster_clock());
   observer_.Add(meter_.get());
-  assigner_ = std::make_unique<LeaseAssigner>(
-      &node->state().leases(), &node->loop(), &timers_, SystemClock::Get());
+  assigner_ =
+      std::make_unique<LeaseAssigner>(&node->state().leases(), &node->loop(),
+                                      &timers_, Machine::Current().clock());
 }
 
 void LifecycleDriver::Start() {
@@ -70,7 +78,7 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       wake_pool_("wake", kWakeThreads, kJobsMax),
       read_pool_("read", options.read_threads, kJobsMax),
       far_pool_("far", options.read_threads, kJobsMax),
-      timers_(SystemClock::Get()),
+      timers_(Machine::Current().clock()),
       tails_(options.tail_bytes_max, &wake_pool_, &data_keys_),
       claims_(&wake_pool_),
       meter_(&data_keys_) {
@@ -168,6 +176,11 @@ void FrontEnd::WatchMasterKeys() {
   timers_.After(kMasterKeysPeriod, [this] { WatchMasterKeys(); });
 }
 
+void FrontEnd::WatchTrimHorizons() {
+  broker_->ConfirmTrimHorizons();
+  timers_.After(kHorizonPeriod, [this] { WatchTrimHorizons(); });
+}
+
 void FrontEnd::Serve(Node* node) {
   timers_.Start();
   Clock* const clock = &node->loop().cluster_clock();
@@ -206,7 +219,8 @@ void FrontEnd::Serve(Node* node) {
   HearOfAccess(&node->loop());
   WatchAccess(access_.directory());
   WatchMasterKeys();
-  server_->Serve(broker_.get());
+  WatchTrimHorizons();
+  if (server_ != nullptr) server_->Serve(broker_.get());
   if (kinesis_ != nullptr) kinesis_->Serve(broker_.get());
   read_pool_.Schedule([this, node] { MeasureReaders(node); });
   if (operations_ == nullptr) return;
@@ -222,7 +236,7 @@ void FrontEnd::Serve(Node* node) {
 }
 
 void FrontEnd::MeasureReaders(Node* node) {
-  const absl::Duration now = SystemClock::Get()->MonotonicNow();
+  const absl::Duration now = Machine::Current().clock()->MonotonicNow();
   node->loop().DescribeReaders(broker_->DescribeReaders());
   history_.Measure(*broker_, now,
                    AskWhatIsWritten(node->state().catalog(), node->loop(),

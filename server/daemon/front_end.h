@@ -98,8 +98,11 @@ class FrontEnd {
     options_.broker.members = std::move(founders);
     options_.broker.group_count = group_count;
   }
-  // Serves `node`, which is running. Once, after Listen and Attach.
+  // Serves `node`, which is running. Once, after Attach. Without Listen, calls
+  // arrive only through broker().
   void Serve(Node* node);
+  // After Serve.
+  Broker& broker() { return *broker_; }
   // Those of the daemon's file.
   void ReplaceAccessKeys(AccessKeys keys) {
     access_.ReplaceFileKeys(std::move(keys));
@@ -126,6 +129,7 @@ class FrontEnd {
   void HearOfAccess(Replicas* replicas);
   void CloseCluster();
   void WatchMasterKeys();
+  void WatchTrimHorizons();
   void WatchAccess(const std::shared_ptr<const AccessDirectory>& known);
   // Tells the other nodes of the readers here, and keeps the history of all;
   // again and again.

@@ -8,7 +8,6 @@
 
 #include "absl/time/time.h"
 #include "storage/base/clock.h"
-#include "storage/base/named_thread.h"
 
 namespace trireme {
 namespace {
@@ -33,12 +32,12 @@ uint64_t ResidentBytes() {
 MemoryWatch::MemoryWatch(uint64_t bytes_max) : bytes_max_(bytes_max) {
   ::mallopt(M_ARENA_MAX,
             static_cast<int>(std::min(bytes_max / kBytesPerArena, kArenasMax)));
-  thread_ = NamedThread("memory", [this] { Run(); });
+  thread_ = Machine::Current().StartThread("memory", [this] { Run(); });
 }
 
 MemoryWatch::~MemoryWatch() {
   stop_.Set();
-  thread_.join();
+  thread_.reset();
 }
 
 void MemoryWatch::Run() {

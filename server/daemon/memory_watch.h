@@ -7,8 +7,9 @@
 #define TRIREME_SERVER_DAEMON_MEMORY_WATCH_H_
 
 #include <cstdint>
-#include <thread>
+#include <memory>
 
+#include "storage/base/machine.h"
 #include "storage/base/monotonic_event.h"
 
 namespace trireme {
@@ -25,7 +26,7 @@ class MemoryWatch {
 
   const uint64_t bytes_max_;  // Set at construction.
   MonotonicEvent stop_;
-  std::thread thread_;
+  std::unique_ptr<Thread> thread_;
 };
 
 }  // namespace trireme

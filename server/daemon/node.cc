@@ -1,9 +1,7 @@
 #include "server/daemon/node.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
-#include <random>
 #include <system_error>
 #include <utility>
 
@@ -12,7 +10,6 @@
 #include "replication/restore.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
-#include "storage/base/named_thread.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/cell_commands.h"
 #include "storage/shards/retention.h"
@@ -83,7 +80,7 @@ absl::Status MarkStarted(const std::string& directory,
     log->Publish(batch);
   }
   identity->started = true;
-  return SaveIdentity(PosixFileSystem::Get(), directory, *identity);
+  return SaveIdentity(Machine::Current().files(), directory, *identity);
 }
 
 bool LeadsAny(const NodeReport& report) {
@@ -98,10 +95,10 @@ bool MayTakeOver(const KnownNode& peer) {
 // What this disk vouched for before is void, and its peers are told so by a
 // new incarnation before anything else is said (replication/raft/recovery.cc).
 absl::Status BeginNewLife(const std::string& directory, Identity* identity) {
-  identity->incarnation =
-      std::max(identity->incarnation + 1,
-               static_cast<uint64_t>(absl::GetCurrentTimeNanos()) / 1000);
-  return SaveIdentity(PosixFileSystem::Get(), directory, *identity);
+  identity->incarnation = std::max(identity->incarnation + 1,
+                                   static_cast<uint64_t>(absl::ToUnixMicros(
+                                       Machine::Current().clock()->WallNow())));
+  return SaveIdentity(Machine::Current().files(), directory, *identity);
 }
 
 }  // namespace
@@ -114,7 +111,10 @@ Node::Node(const NodeOptions& options, const Identity& identity,
       self_(identity.node),
       cluster_id_(ClusterIdOf(identity)),
       transport_(transport),
-      crew_(absl::StrCat("crew-", identity.node.value())) {}
+      crew_(options.stages != nullptr ? nullptr
+                                      : std::make_unique<Crew>(absl::StrCat(
+                                            "crew-", identity.node.value()))),
+      stages_(options.stages != nullptr ? *options.stages : *crew_) {}
 
 Node::~Node() { Stop(); }
 
@@ -123,7 +123,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
                                                  Transport* transport,
                                                  AppliedObserver* observer) {
   std::unique_ptr<Node> node(new Node(options, identity, transport));
-  FileSystem* log_files = PosixFileSystem::Get();
+  FileSystem* log_files = node->machine_.files();
   if (options.disk_bytes_max > 0) {
     node->folder_limit_ = std::make_shared<FolderLimit>(
         options.data_directory, options.disk_bytes_max);
@@ -160,8 +160,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   loop_options.incarnation = identity.incarnation;
   loop_options.group_count = identity.group_count;
   loop_options.added_groups = node->state_->catalog().account().added_groups;
-  std::random_device random;
-  loop_options.seed = uint64_t{random()} << 32 | random();
+  loop_options.seed = node->machine_.RandomBits();
   loop_options.recovering = identity.rejoined;
   loop_options.log_own_leaderships_only = options.log_own_leaderships_only;
   loop_options.put_limits =
@@ -175,10 +174,10 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       std::make_unique<Applier>(node->state_.get(), self, on_fatal);
   node->writer_ = std::make_unique<LogWriter>(node->log_.get());
   node->catch_up_ = std::make_unique<CatchUp>(
-      node->state_.get(), transport, SystemClock::Get(),
+      node->state_.get(), transport, node->machine_.clock(),
       options.catch_up_bytes_per_second, on_fatal);
   node->loop_ = std::make_unique<GroupLoop>(
-      loop_options, SystemClock::Get(), node->log_.get(), replay,
+      loop_options, node->machine_.clock(), node->log_.get(), replay,
       node->state_.get(), node->applier_.get(), node->writer_.get(),
       node->catch_up_.get(), transport, on_fatal);
   node->DescribeDisk();
@@ -214,46 +213,48 @@ void Node::TakePartInAddedGroups() {
 }
 
 void Node::FormCrew() {
-  loop_stage_ = crew_.AddStage([this] {
+  loop_stage_ = stages_.AddStage([this] {
     const absl::Duration due = loop_->next_turn();
     loop_->RunOnce();
     if (loop_->next_turn() != due)
-      crew_.CallAt(loop_stage_, loop_->next_turn());
+      stages_.CallAt(loop_stage_, loop_->next_turn());
   });
-  const Crew::Stage writer = crew_.AddStage([this] {
+  const Crew::Stage writer = stages_.AddStage([this] {
     writer_->RunOnce();
     if (writer_->HasWork() || !log_->NextSegmentIsDue()) return;
     Crew::Share();
     // An error is met again, and reported, by the write that needs the file.
     log_->PrepareNextSegment().IgnoreError();
   });
-  const Crew::Stage applier = crew_.AddStage([this] {
+  const Crew::Stage applier = stages_.AddStage([this] {
     applier_->RunOnce();
     if (applier_->HasWork() || !state_->BlocksAreDue()) return;
     Crew::Share();
     if (const absl::Status status = state_->WriteBlocks(); !status.ok())
       OnFatal(status);
   });
-  loop_->OnWork([this] { crew_.Call(loop_stage_); });
-  writer_->OnWork([this, writer] { crew_.Call(writer); });
-  applier_->OnWork([this, applier] { crew_.Call(applier); });
+  loop_->OnWork([this] { stages_.Call(loop_stage_); });
+  writer_->OnWork([this, writer] { stages_.Call(writer); });
+  applier_->OnWork([this, applier] { stages_.Call(applier); });
 }
 
 void Node::Start() {
   const std::string suffix = absl::StrCat("-", self_.value());
-  crew_.CallAt(loop_stage_, loop_->next_turn());
-  crew_.Start(kCrewThreads);
-  threads_.push_back(NamedThread("catch-up" + suffix, [this] {
+  stages_.CallAt(loop_stage_, loop_->next_turn());
+  stages_.Start(kCrewThreads);
+  threads_.push_back(machine_.StartThread("catch-up" + suffix, [this] {
     while (catch_up_->WaitForWork()) catch_up_->RunOnce();
   }));
-  threads_.push_back(NamedThread("upkeep" + suffix, [this] { RunUpkeep(); }));
-  threads_.push_back(NamedThread("flush" + suffix, [this] { RunFlushes(); }));
+  threads_.push_back(
+      machine_.StartThread("upkeep" + suffix, [this] { RunUpkeep(); }));
+  threads_.push_back(
+      machine_.StartThread("flush" + suffix, [this] { RunFlushes(); }));
 }
 
 void Node::Drain(absl::Duration timeout) {
   loop_->StartDraining();
-  const absl::Duration until = SystemClock::Get()->MonotonicNow() + timeout;
-  while (SystemClock::Get()->MonotonicNow() < until) {
+  const absl::Duration until = machine_.clock()->MonotonicNow() + timeout;
+  while (machine_.clock()->MonotonicNow() < until) {
     bool leads = false;
     bool has_heir = false;
     for (const KnownNode& known : loop_->KnownNodes()) {
@@ -276,8 +277,8 @@ void Node::Stop() {
   catch_up_->Stop();
   // What a full disk keeps from being flushed is in the segment log.
   state_->StopWaiting();
-  crew_.Stop();
-  for (std::thread& thread : threads_) thread.join();
+  stages_.Stop();
+  threads_.clear();
   // A mark vouches for the last batch, as on an idle log. What cannot be
   // written now was promised to nobody.
   log_->Write(LogBatch()).IgnoreError();
@@ -289,11 +290,11 @@ void Node::Stop() {
 bool Node::PauseUpkeep() { return !stop_.WaitFor(kUpkeepPeriod); }
 
 void Node::RunUpkeep() {
-  absl::Duration next_expiry = SystemClock::Get()->MonotonicNow();
+  absl::Duration next_expiry = machine_.clock()->MonotonicNow();
   while (PauseUpkeep()) {
     DescribeDisk();
     ReplaceDamagedStore();
-    const absl::Duration now = SystemClock::Get()->MonotonicNow();
+    const absl::Duration now = machine_.clock()->MonotonicNow();
     if (now < next_expiry) continue;
     next_expiry = now + kExpiryPeriod;
     const absl::Status status = Expire();
@@ -339,9 +340,9 @@ bool Node::AwaitFresh() {
 }
 
 void Node::RunFlushes() {
-  absl::Duration next_flush = SystemClock::Get()->MonotonicNow() + kFlushPeriod;
+  absl::Duration next_flush = machine_.clock()->MonotonicNow() + kFlushPeriod;
   while (PauseUpkeep()) {
-    const absl::Duration now = SystemClock::Get()->MonotonicNow();
+    const absl::Duration now = machine_.clock()->MonotonicNow();
     if (!state_->FlushDue() && now < next_flush) continue;
     next_flush = now + kFlushPeriod;
     absl::Status status = state_->FlushAtLeisure();
@@ -394,7 +395,7 @@ void Node::ReplaceDamagedStore() {
   const std::string aside = store + ".damaged";
   std::error_code ignored;  // If it is not gone, renaming says so.
   std::filesystem::remove_all(aside, ignored);
-  const absl::Status renamed = PosixFileSystem::Get()->RenameFile(store, aside);
+  const absl::Status renamed = machine_.files()->RenameFile(store, aside);
   if (!renamed.ok()) return OnFatal(renamed);
   OnFatal(absl::DataLossError(absl::StrCat(
       damage.message(), ". The store is kept as ", aside,
@@ -416,7 +417,7 @@ int64_t Node::ExpiryTimeMs() const {
 
 absl::StatusOr<FolderLimit::Room> Node::LookAtDisk() const {
   ASSIGN_OR_RETURN(const uint64_t free,
-                   PosixFileSystem::Get()->FreeBytes(options_.data_directory));
+                   machine_.files()->FreeBytes(options_.data_directory));
   if (folder_limit_ == nullptr) {
     return FolderLimit::Room{state_->bytes_on_disk() + log_->live_bytes(),
                              free};
@@ -449,8 +450,7 @@ void Node::OnFatal(const absl::Status& why) const {
   // more may be promised on it (docs/replication.md#when-the-disk-fails). No
   // destructors: they would write.
   LogCritical(absl::StrCat("stopping at once: ", why.ToString()));
-  EndLogging();
-  std::_Exit(EXIT_FAILURE);
+  machine_.Halt();
 }
 
 }  // namespace trireme

@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -27,6 +26,7 @@
 #include "server/limits/limits_profile.h"
 #include "storage/base/clock.h"
 #include "storage/base/folder_limit.h"
+#include "storage/base/machine.h"
 #include "storage/base/monotonic_event.h"
 #include "storage/log/segment_log.h"
 #include "storage/state/state_machine.h"
@@ -52,6 +52,8 @@ struct NodeOptions {
   GroupLoopOptions loop;
   StateMachineOptions state;
   SegmentLogOptions log;
+  // Runs the replication stages and outlives the node. Null: a Crew does.
+  Stages* stages = nullptr;
 };
 
 // The daemon's version, as reported to clients and peers.
@@ -83,7 +85,8 @@ class Node : private AppliedObserver {
   GroupLoop& loop() { return *loop_; }
   StateMachine& state() { return *state_; }
   Transport& transport() { return *transport_; }
-  Crew& crew() { return crew_; }
+  // Only of a node without NodeOptions::stages.
+  Crew& crew() { return *crew_; }
 
  private:
   Node(const NodeOptions& options, const Identity& identity,
@@ -129,6 +132,7 @@ class Node : private AppliedObserver {
   const NodeId self_;
   const std::string cluster_id_;
   Transport* const transport_;
+  Machine& machine_ = Machine::Current();
   AppliedObserver* observer_ = nullptr;        // Null: there is none.
   std::shared_ptr<FolderLimit> folder_limit_;  // Null: none.
   std::unique_ptr<FileSystem> limited_files_;  // The same.
@@ -141,9 +145,10 @@ class Node : private AppliedObserver {
 
   bool told_of_damage_ = false;  // Upkeep thread only.
   // Works at the loop, the log and the applier.
-  Crew crew_;
+  const std::unique_ptr<Crew> crew_;  // Null: see NodeOptions::stages.
+  Stages& stages_;
   Crew::Stage loop_stage_ = 0;
-  std::vector<std::thread> threads_;
+  std::vector<std::unique_ptr<Thread>> threads_;
 
   std::atomic<bool> stopping_{false};
   MonotonicEvent stop_;  // Wakes who waits.

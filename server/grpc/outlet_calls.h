@@ -15,15 +15,18 @@ namespace trireme {
 
 // Goes on with the ARN of the queue, or the channel, that the call names.
 // `run` takes the call, the ARN and the time there is.
+// `is_frequent`: see OutletOperations::FindKnownArn.
 template <typename Operations, typename Call, typename Run>
 void WithOutletArn(Operations& operations, const std::string& name, Call call,
-                   absl::Duration timeout, Run run) {
-  operations.FindArn(name, timeout,
-                     [call = std::move(call), timeout,
-                      run](const absl::StatusOr<std::string>& arn) mutable {
-                       if (!arn.ok()) return call->Reply(arn.status());
-                       run(std::move(call), *arn, timeout);
-                     });
+                   absl::Duration timeout, Run run, bool is_frequent = false) {
+  auto found = [call = std::move(call), timeout,
+                run](const absl::StatusOr<std::string>& arn) mutable {
+    if (!arn.ok()) return call->Reply(arn.status());
+    run(std::move(call), *arn, timeout);
+  };
+  if (is_frequent)
+    return operations.FindKnownArn(name, timeout, std::move(found));
+  operations.FindArn(name, timeout, std::move(found));
 }
 
 // Ends a call whose response has nothing.

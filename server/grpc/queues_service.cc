@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -75,7 +76,12 @@ template <typename Call, typename Run>
 void WithArn(Call call, absl::Duration timeout, Run run) {
   QueueOperations& queues = call->broker().queues();
   const std::string name = call->request().queue();
-  WithOutletArn(queues, name, std::move(call), timeout, std::move(run));
+  using Request = std::decay_t<decltype(call->request())>;
+  constexpr bool kIsFrequent =
+      std::is_same_v<Request, v1::ReceiveQueueRecordsRequest> ||
+      std::is_same_v<Request, v1::SettleQueueRecordsRequest>;
+  WithOutletArn(queues, name, std::move(call), timeout, std::move(run),
+                kIsFrequent);
 }
 
 void OnCreateQueue(

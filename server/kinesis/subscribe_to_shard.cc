@@ -25,12 +25,16 @@ absl::string_view Continuation(const SubscriptionEvent& event) {
   return event.continuation_sequence_number;
 }
 
+// An upper estimate of the event in JSON.
+size_t EventJsonBytes(const RecordRun& records) {
+  return records.bytes / 3 * 4 + kEventMembersBytes +
+         records.record_count * kRecordMembersBytes;
+}
+
 // Its payload is JSON whatever the request was: all clients read that
 // (docs/contract.md#messages).
 absl::Cord EncodeEvent(const SubscriptionEvent& event) {
-  MessageWriter writer(MessageFormat::kJson,
-                       event.records.bytes / 3 * 4 + kEventMembersBytes +
-                           event.records.record_count * kRecordMembersBytes);
+  MessageWriter writer(MessageFormat::kJson, EventJsonBytes(event.records));
   writer.BeginMap();
   WriteRecords(event.records, event.encrypted, &writer);
   if (!Continuation(event).empty()) {
@@ -123,6 +127,9 @@ class ShardEventStream : public SubscriptionSink,
 
   absl::Duration gather() const override { return gather_; }
 
+  uint64_t CopiedBytes(const RecordRun& records) const override {
+    return EventJsonBytes(records);
+  }
   absl::Status CheckAccess() const override { return call_->CheckAccess(); }
 
   void Abandon() override {

@@ -220,6 +220,11 @@ void AddQueues(Broker& broker, MetricText* text) {
               double(counts.to_give_again));
     text->Add({{"queue", queue}, {"state", "dead"}}, double(counts.dead));
   }
+  text->Begin("trireme_queue_unserved", Kind::kGauge,
+              "1 for each queue that this node should serve but has failed to "
+              "take over.");
+  for (const std::string& id : broker.kept_queues().Unserved())
+    text->Add({{"queue", broker.queues().NameOf(id)}}, 1);
 }
 
 // Of the shards that this node delivers.
@@ -274,8 +279,20 @@ void AddNode(const MetricSources& sources, const ClusterStatus& status,
   text->Begin("trireme_waiting_bytes", Kind::kGauge, "What those calls hold.");
   text->Add({{"kind", "puts"}}, double(load.put_bytes));
   text->Add({{"kind", "reads"}}, double(load.read_bytes));
+  text->Add({{"kind", "events"}}, double(load.event_bytes));
   text->Single("trireme_subscriptions", Kind::kGauge,
                "Subscriptions that are pushed to.", double(load.subscriptions));
+  text->Single("trireme_subscribers_evicted_total", Kind::kCounter,
+               "Subscriptions that were closed because they had stopped "
+               "reading while others needed their memory.",
+               double(load.subscribers_evicted));
+  text->Single("trireme_reads_blocked_by_lag_total", Kind::kCounter,
+               "Reads that had to wait because this node had not replicated "
+               "their records yet.",
+               double(load.reads_not_here_yet));
+  text->Single("trireme_read_gaps_total", Kind::kCounter,
+               "Reads that failed because a replica lacked unexpired records.",
+               double(load.read_gaps));
   text->Single("trireme_data_keys_without_master_key", Kind::kGauge,
                "Keys of encrypted streams that this node cannot open.",
                double(sources.data_keys->closed_count()));

@@ -15,8 +15,12 @@ constexpr absl::Duration kWriteTimeout = absl::Seconds(5);
 
 absl::Status StatusOf(const ProposalOutcome& outcome) {
   if (!outcome.status.ok()) return outcome.status;
-  return outcome.places.empty() ? absl::InternalError("an entry has no place")
-                                : outcome.places[0].status;
+  if (outcome.places.empty())
+    return absl::InternalError("an entry has no place");
+  if (outcome.places[0].status.ok()) return absl::OkStatus();
+  // The journal was sealed or dropped, but the queue itself is still there.
+  return MakeError(ErrorReason::kNoLeader,
+                   "another node has taken over the queue");
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
-#include "storage/base/sequence_number.h"
+#include "storage/base/machine.h"
 
 namespace trireme {
 namespace {
@@ -20,6 +20,10 @@ constexpr absl::Duration kJournalLife = absl::Hours(8);
 constexpr absl::Duration kExpiryPeriod = absl::Minutes(1);
 // What was read ahead is kept so long when nobody comes for it.
 constexpr absl::Duration kReadAheadLife = absl::Seconds(10);
+// How long redeliveries wait after a record could not be read.
+constexpr absl::Duration kLookupPause = absl::Milliseconds(100);
+// A machine whose clock is further ahead than this has a wrong clock.
+constexpr int64_t kClockLagMaxMs = 60'000;
 // A timer is a little early or late.
 constexpr absl::Duration kTimerSlack = absl::Milliseconds(1);
 
@@ -45,18 +49,6 @@ v1::QueueChange::Kind KindOf(v1::DeliveriesCall::Kind kind) {
   }
 }
 
-v1::ReceivedRecord MessageOf(const QueuePlace& place,
-                             const EncodedRecord& record) {
-  v1::ReceivedRecord message;
-  message.mutable_delivery()->set_shard(place.shard.value());
-  message.mutable_delivery()->set_counter(place.counter);
-  message.set_sequence_number(std::string(record.sequence_number));
-  message.set_arrival_ms(record.arrival_ms);
-  message.set_partition_key(std::string(record.partition_key));
-  message.set_data(std::string(record.data));
-  return message;
-}
-
 }  // namespace
 
 v1::QueueReply QueueErrorReply(const absl::Status& status) {
@@ -70,20 +62,22 @@ v1::QueueReply QueueErrorReply(const absl::Status& status) {
 
 struct QueueKeeper::Handing {
   Waiting to;
-  std::vector<QueuePlace> places;   // To be read again.
-  std::vector<QueuePlace> expired;  // Of these.
   std::vector<v1::ReceivedRecord> records;
-  absl::Status status;
 };
 
 QueueKeeper::QueueKeeper(const QueueKeeperParts& parts,
                          const v1::QueueRow& queue, KeptQueue kept)
     : parts_(parts),
+      lookup_(parts.catalog, parts.reader, parts.replicas, parts.pool,
+              parts.far_pool),
       stream_(queue.stream_id()),
       name_(queue.name()),
       journal_(std::move(kept.journal)),
       began_at_(parts.clock->MonotonicNow()),
-      began_ms_(kept.state.now_ms()),
+      // The takeover took time. A clock that lost it would leap ahead under the
+      // next keeper, and cut visibility timeouts short.
+      began_ms_(std::max(kept.state.now_ms(),
+                         absl::ToUnixMillis(parts.clock->WallNow()))),
       state_(std::move(kept.state)),
       settings_(queue.settings()),
       expired_at_(began_at_),
@@ -135,14 +129,32 @@ void QueueKeeper::Expire() {
   const StreamPtr stream = parts_.catalog->Find(stream_);
   if (now - expired_at_ < kExpiryPeriod || stream == nullptr) return;
   expired_at_ = now;
-  v1::QueueChange settled = NewChange(v1::QueueChange::KIND_SETTLED);
   // They arrived before they were received.
-  for (const QueuePlace& place :
-       state_.ReceivedBefore(stream->TrimHorizonMs(parts_.clock->WallNow())))
-    AddPlace(place, &settled);
-  if (settled.shards().empty()) return;
-  state_.Apply(settled);
-  Write(std::move(settled), [](const absl::Status&) {});
+  std::vector<QueuePlace> old =
+      state_.ReceivedBefore(stream->TrimHorizonMs(parts_.clock->WallNow()));
+  if (!old.empty()) LookUp(std::move(old), [](const LookedUp&) {});
+}
+
+void QueueKeeper::LookUp(std::vector<QueuePlace> places,
+                         absl::AnyInvocable<void(LookedUp)> then) {
+  auto settle = [self = shared_from_this(),
+                 then = std::move(then)](LookedUp found) mutable {
+    if (!found.expired.empty()) {
+      v1::QueueChange settled = self->NewChange(v1::QueueChange::KIND_SETTLED);
+      for (const QueuePlace& place : found.expired) AddPlace(place, &settled);
+      self->state_.Apply(settled);
+      self->Write(std::move(settled), [](const absl::Status&) {});
+    }
+    then(std::move(found));
+  };
+  lookup_.Find(stream_, std::move(places), kReplyBytes,
+               [self = shared_from_this(),
+                settle = std::move(settle)](LookedUp found) mutable {
+                 self->turns_.Take([settle = std::move(settle),
+                                    found = std::move(found)]() mutable {
+                   settle(std::move(found));
+                 });
+               });
 }
 
 void QueueKeeper::Stop() {
@@ -180,10 +192,11 @@ bool QueueKeeper::ServeFirst(bool dead) {
   if (line.empty()) return false;
   const size_t count = line.front().call.records_max();
   const bool is_full = state_.in_flight() >= kQueueInFlightMax;
+  const bool may_look_up = parts_.clock->MonotonicNow() >= looks_up_at_;
   std::vector<QueuePlace> places;
   for (const QueuePlace& place :
        state_.Visible(dead, count + being_read_.size())) {
-    if (places.size() < count && !being_read_.contains(place))
+    if (may_look_up && places.size() < count && !being_read_.contains(place))
       places.push_back(place);
   }
   std::vector<ReadRecord> records;
@@ -198,13 +211,12 @@ bool QueueKeeper::ServeFirst(bool dead) {
     return true;
   }
   being_read_.insert(places.begin(), places.end());
-  auto handing = std::make_shared<Handing>();
-  handing->to = std::move(waiting);
-  handing->places = std::move(places);
-  parts_.pool->Schedule([self = shared_from_this(), handing] {
-    self->ReadAgain(handing);
-    self->turns_.Take([self, handing] { self->GiveAgain(handing); });
-  });
+  LookUp(places,
+         [this, places, waiting = std::move(waiting)](LookedUp found) mutable {
+           for (const QueuePlace& place : places) being_read_.erase(place);
+           GiveAgain(std::move(waiting), std::move(found));
+           Serve();
+         });
   return true;
 }
 
@@ -220,60 +232,21 @@ void QueueKeeper::GiveNew(Waiting waiting,
   Hand(handing);
 }
 
-void QueueKeeper::ReadAgain(const HandingPtr& handing) const {
-  const StreamPtr stream = parts_.catalog->Find(stream_);
-  size_t bytes = 0;
-  for (const QueuePlace& place : handing->places) {
-    if (bytes >= kReplyBytes) break;
-    const Shard* const shard =
-        stream == nullptr ? nullptr : stream->FindShard(place.shard);
-    std::optional<EncodedRecord> found;
-    absl::StatusOr<ShardRead> read;
-    if (shard != nullptr) {
-      read = parts_.reader->ReadLog(*stream, *shard, place.counter, {1, 1});
-      if (!read.ok()) {
-        handing->status = read.status();
-        return;
-      }
-      if (!read->run.spans.empty()) {
-        absl::string_view encoded = read->run.spans.front().bytes;
-        found = TakeRecord(&encoded);
-        const auto number = SequenceNumber::Parse(found->sequence_number);
-        if (!number.ok() || number->counter != place.counter)
-          found = std::nullopt;
-      }
-    }
-    if (!found) {
-      handing->expired.push_back(place);
-      continue;
-    }
-    bytes += found->data.size();
-    handing->records.push_back(MessageOf(place, *found));
-  }
-}
-
-void QueueKeeper::GiveAgain(const HandingPtr& handing) {
-  for (const QueuePlace& place : handing->places) being_read_.erase(place);
-  if (!handing->expired.empty()) {
-    v1::QueueChange settled = NewChange(v1::QueueChange::KIND_SETTLED);
-    for (const QueuePlace& place : handing->expired) AddPlace(place, &settled);
-    state_.Apply(settled);
-    Write(std::move(settled), [](const absl::Status&) {});
-  }
+void QueueKeeper::GiveAgain(Waiting waiting, LookedUp found) {
+  if (!found.status.ok()) return waiting.done(QueueErrorReply(found.status));
+  if (found.must_retry)
+    looks_up_at_ = parts_.clock->MonotonicNow() + kLookupPause;
   // What was settled, or taken back, meanwhile is not given.
-  std::erase_if(handing->records, [this](const v1::ReceivedRecord& record) {
+  std::erase_if(found.records, [this](const v1::ReceivedRecord& record) {
     const OpenRecord* const open = state_.Find(PlaceOf(record.delivery()));
     return open == nullptr || open->visible_ms > NowMs();
   });
-  if (!handing->status.ok())
-    return handing->to.done(QueueErrorReply(handing->status));
-  if (!handing->records.empty()) {
-    Hand(handing);
-  } else {
-    std::deque<Waiting>& line = waiting_[handing->to.call.dead()];
-    line.push_front(std::move(handing->to));
+  if (found.records.empty()) {
+    std::deque<Waiting>& line = waiting_[waiting.call.dead()];
+    return line.push_front(std::move(waiting));
   }
-  Serve();
+  Hand(std::make_shared<Handing>(
+      Handing{std::move(waiting), std::move(found.records)}));
 }
 
 void QueueKeeper::Hand(const HandingPtr& handing) {
@@ -385,6 +358,7 @@ void QueueKeeper::ArmTimer(absl::Duration now) {
   const int64_t now_ms = NowMs();
   for (const bool dead : {false, true}) {
     if (waiting_[dead].empty()) continue;
+    if (looks_up_at_ > now) next = std::min(next, looks_up_at_);
     for (const Waiting& waiting : waiting_[dead])
       next = std::min(next, waiting.until);
     if (const auto visible_ms = state_.NextVisibleMs(dead))
@@ -415,6 +389,12 @@ v1::QueueChange QueueKeeper::NewChange(v1::QueueChange::Kind kind) const {
   v1::QueueChange change;
   change.set_kind(kind);
   change.set_at_ms(NowMs());
+  // The cluster's clock runs late while messages are delayed, and the queue's
+  // clock may have started from it then. The machine's own clock shows that.
+  const int64_t wall_ms =
+      absl::ToUnixMillis(Machine::Current().clock()->WallNow());
+  if (wall_ms - change.at_ms() <= kClockLagMaxMs)
+    change.set_clock_lag_ms(std::max<int64_t>(0, wall_ms - change.at_ms()));
   return change;
 }
 

@@ -27,6 +27,7 @@
 #include "server/api/turns.h"
 #include "server/api/work_pool.h"
 #include "server/queues/queue_journal.h"
+#include "server/queues/queue_lookup.h"
 #include "server/queues/queue_source.h"
 #include "server/queues/queue_state.h"
 #include "server/queues/queue_takeover.h"
@@ -44,6 +45,8 @@ struct QueueKeeperParts {
   WorkPool* pool = nullptr;  // Its threads may wait for the disk.
   Timers* timers = nullptr;
   Clock* clock = nullptr;
+  Replicas* replicas = nullptr;
+  WorkPool* far_pool = nullptr;  // Its threads may wait for other nodes.
 };
 
 // In somebody's hands at a time, of a queue.
@@ -98,7 +101,11 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   // False when there is nothing for the first of them now.
   bool ServeFirst(bool dead);
   void GiveNew(Waiting waiting, const std::vector<ReadRecord>& records);
-  void GiveAgain(const HandingPtr& handing);
+  // Looks the records up in the stream, settles those that have expired, and
+  // calls `then` in a turn.
+  void LookUp(std::vector<QueuePlace> places,
+              absl::AnyInvocable<void(LookedUp)> then);
+  void GiveAgain(Waiting waiting, LookedUp found);
   // Notes that they are received, and answers once that stands in the journal.
   void Hand(const HandingPtr& handing);
   void SettleNow(const v1::DeliveriesCall& call, Replied done);
@@ -110,11 +117,9 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   int64_t NowMs() const;  // By the queue's clock.
   v1::QueueChange NewChange(v1::QueueChange::Kind kind) const;
 
-  // Blocks.
-  void ReadAgain(const HandingPtr& handing) const;
-
   // Set at construction.
   const QueueKeeperParts parts_;
+  const QueueLookup lookup_;
   const StreamId stream_;
   const std::string name_;
   const std::shared_ptr<QueueJournal> journal_;
@@ -138,6 +143,8 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   absl::btree_set<QueuePlace> being_read_;
   absl::Duration timer_at_ = absl::InfiniteDuration();  // Monotonic.
   absl::Duration expired_at_;                           // The same.
+  // The same: nothing is looked up before, because a replica lagged.
+  absl::Duration looks_up_at_ = -absl::InfiniteDuration();
   absl::Duration wanted_at_;  // The same: somebody waited for new records.
 };
 

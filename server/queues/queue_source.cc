@@ -24,7 +24,8 @@ class QueueSource::Feed : public SubscriptionSink,
     {
       absl::MutexLock lock(&mu_);
       if (shard.end.has_value() && next_ >= *shard.end) has_ended_ = true;
-      if (self_ != nullptr || !events_.empty() || has_ended_) return;
+      if (self_ != nullptr || !events_.empty() || has_ended_ || is_stopped_)
+        return;
       self_ = shared_from_this();
       next = next_;
     }
@@ -50,6 +51,7 @@ class QueueSource::Feed : public SubscriptionSink,
       *taken = {
           {shard_, number->counter}, record.arrival_ms, record.sequence_number,
           record.partition_key,      record.data,       span.owner};
+      untaken_ = number->counter + 1;
       if (span.bytes.empty()) events_.erase(events_.begin());
       if (events_.empty()) drained = std::exchange(writes_to_, nullptr);
     }
@@ -61,7 +63,7 @@ class QueueSource::Feed : public SubscriptionSink,
     std::shared_ptr<Subscription> subscription;
     {
       absl::MutexLock lock(&mu_);
-      has_ended_ = true;
+      is_stopped_ = true;
       subscription = subscription_;
     }
     if (subscription == nullptr) return;
@@ -75,8 +77,9 @@ class QueueSource::Feed : public SubscriptionSink,
     {
       absl::MutexLock lock(&mu_);
       if (event.continuation_sequence_number.empty()) has_ended_ = true;
-      next_ = event.records.next;
-      events_ = std::move(event.records.spans);
+      untaken_ = std::exchange(next_, event.records.next);
+      // Nobody would take them.
+      if (!is_stopped_) events_ = std::move(event.records.spans);
       writer = subscription_;
       if (!events_.empty()) writes_to_ = std::exchange(writer, nullptr);
     }
@@ -100,6 +103,12 @@ class QueueSource::Feed : public SubscriptionSink,
     {
       absl::MutexLock lock(&mu_);
       writer = std::exchange(writes_to_, nullptr);
+      // The memory is needed elsewhere. The next subscription reads them again.
+      if (!events_.empty()) {
+        events_.clear();
+        next_ = untaken_;
+        has_ended_ = false;
+      }
     }
     if (writer != nullptr) writer->OnWritten(false);
   }
@@ -115,8 +124,10 @@ class QueueSource::Feed : public SubscriptionSink,
   // Waits until the event that is here is taken.
   std::shared_ptr<Subscription> writes_to_ ABSL_GUARDED_BY(mu_);
   std::vector<EncodedSpan> events_ ABSL_GUARDED_BY(mu_);
-  Counter next_ ABSL_GUARDED_BY(mu_);  // After what is here.
+  Counter next_ ABSL_GUARDED_BY(mu_);         // After what is here.
+  Counter untaken_ ABSL_GUARDED_BY(mu_) = 0;  // Where what is here begins.
   bool has_ended_ ABSL_GUARDED_BY(mu_) = false;
+  bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 void QueueSource::Follow(const QueueState& state) {

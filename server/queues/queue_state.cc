@@ -1,6 +1,7 @@
 #include "server/queues/queue_state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/base/check.h"
 
@@ -64,6 +65,14 @@ void QueueState::Advance(int64_t now_ms) {
       const OpenRecord record = Take(open_.find(place));
       Add(place, record);
     }
+  }
+}
+
+void QueueState::ExtendTimeouts(int64_t by_ms) {
+  if (by_ms <= 0) return;
+  for (Line& line : lines_) {
+    for (const auto& [visible_ms, place] : std::exchange(line.in_flight, {}))
+      line.in_flight.emplace(open_[place].visible_ms += by_ms, place);
   }
 }
 

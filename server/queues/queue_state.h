@@ -55,6 +55,8 @@ class QueueState {
   // What was in somebody's hands until now is not any more. Time never goes
   // back.
   void Advance(int64_t now_ms);
+  // Hides the records that are in flight for so much longer.
+  void ExtendTimeouts(int64_t by_ms);
   int64_t now_ms() const { return now_ms_; }
 
   // The first record of the shard that was never received; nothing: the queue

@@ -1,5 +1,6 @@
 #include "server/queues/queue_takeover.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,7 +20,8 @@ constexpr size_t kSnapshotRecords = 20'000;  // An entry's; some 500 KB.
 // What a journal says.
 struct ToldState {
   QueueState state;
-  bool begins = false;  // All that came before is in it.
+  bool begins = false;       // All that came before is in it.
+  int64_t clock_lag_ms = 0;  // The most of any change.
 };
 
 absl::Status ProposeCommand(TakeoverSteps* steps, GroupId group,
@@ -72,8 +74,10 @@ absl::Status Apply(absl::string_view batch, ToldState* told) {
                               static_cast<int>(record.data.size())))
       return absl::DataLossError("an entry of a queue's journal is malformed");
     told->state.Restore(entry.snapshot());
-    for (const v1::QueueChange& change : entry.changes())
+    for (const v1::QueueChange& change : entry.changes()) {
       told->state.Apply(change);
+      told->clock_lag_ms = std::max(told->clock_lag_ms, change.clock_lag_ms());
+    }
     told->begins |= entry.begins();
   }
   return records.status();
@@ -121,6 +125,7 @@ absl::StatusOr<std::optional<QueueState>> SealAndRead(TakeoverSteps* steps,
     RETURN_IF_ERROR(steps->Read(place, [&told](absl::string_view batch) {
       return Apply(batch, &told);
     }));
+    told.state.ExtendTimeouts(told.clock_lag_ms);
     if (told.begins) return std::optional<QueueState>(std::move(told.state));
   }
   return std::optional<QueueState>();

@@ -5,13 +5,13 @@
 
 #include "server/limits/limits.h"
 #include "storage/base/errors.h"
+#include "storage/base/machine.h"
 #include "trireme/v1/command.pb.h"
 
 namespace trireme {
 
 uint64_t ClaimRequests::NewSubscription() {
-  absl::MutexLock lock(&mu_);
-  return absl::Uniform<uint64_t>(random_);
+  return Machine::Current().RandomBits();
 }
 
 void ClaimRequests::Claim(const WantedShard& wanted, absl::Duration timeout) {

@@ -12,7 +12,6 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
-#include "absl/random/random.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
@@ -64,7 +63,6 @@ class ClaimRequests {
 
   absl::Mutex mu_;
   absl::flat_hash_map<GroupId, Queue> queues_ ABSL_GUARDED_BY(mu_);
-  absl::BitGen random_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace trireme

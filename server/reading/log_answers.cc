@@ -20,6 +20,7 @@ constexpr absl::Duration kFreshTimeout = absl::Seconds(5);
 // However much is asked for.
 constexpr uint64_t kBytesMax = 16u << 20;
 constexpr absl::Duration kWaitMax = absl::Seconds(10);
+constexpr absl::Duration kLagPause = absl::Milliseconds(20);
 constexpr size_t kSamplesMax = 300;  // Of a log.
 
 ShardKey KeyOf(const v1::LogName& name) {
@@ -103,7 +104,10 @@ class LogAnswers::Call : public TailWaiter,
     }
     const absl::Status added = AddMore(&answer);
     if (!added.ok()) return End(added);
-    if (MustWait(answer)) return Wait();
+    // The records up to the log's end may have expired, and waking up for them
+    // would never end.
+    if (MustWait(answer))
+      return Wait(std::max(question_.read().from(), answer.states(0).next()));
     AddClaims(&answer);
     End(answer.SerializeAsString());
   }
@@ -226,19 +230,22 @@ class LogAnswers::Call : public TailWaiter,
            parts_.clock->MonotonicNow() < waits_until_;
   }
 
-  void Wait() {
+  void Wait(Counter from) {
     // Commits are heard of at once while somebody waits for them.
     if (!following_.has_value()) following_.emplace(parts_.replicas, group_);
     const ShardKey log = KeyOf(question_.logs(0));
-    const Counter from = question_.read().from();
     waits_ = true;
-    if (!parts_.tails->Wait(log, from, shared_from_this())) return WakeOnce();
+    const bool is_registered =
+        parts_.tails->Wait(log, from, shared_from_this());
     if (ended_) return Leave();  // Stopped meanwhile.
     // Something may have come before.
     const ShardState state = parts_.state->GetShardState(group_, log);
     if (state.next > from || state.end.has_value() || !state.exists)
       return WakeOnce();
-    parts_.timers->After(waits_until_ - parts_.clock->MonotonicNow(),
+    const absl::Duration left = waits_until_ - parts_.clock->MonotonicNow();
+    // After a hand-over the tail may be ahead of this replica. It then wakes
+    // nobody when the replica catches up.
+    parts_.timers->After(is_registered ? left : std::min(left, kLagPause),
                          [self = shared_from_this()] { self->WakeOnce(); });
   }
 

@@ -29,6 +29,9 @@ struct ReadOperations::PositionCall {
   GetShardIteratorRequest request;
   const PositionNames* names = nullptr;
   absl::Duration deadline;  // Monotonic.
+  StreamRef ref;            // Its name is a view into `request`.
+  bool has_refreshed = false;      // The catalog, after a failure.
+  uint64_t placement_version = 0;  // Before the barrier.
   ShardPosition position;
   Done<ShardPosition> done;
 };
@@ -41,6 +44,8 @@ struct ReadOperations::ReadCall {
   absl::Duration deadline;  // Monotonic.
   StreamPtr stream;
   const Shard* shard = nullptr;
+  bool has_refreshed = false;      // The catalog, after kNotHereYet.
+  uint64_t placement_version = 0;  // Before the barrier.
   Done<GetRecordsResponse> done;
 };
 
@@ -79,6 +84,7 @@ void ReadOperations::FindPosition(const GetShardIteratorRequest& request,
   auto call = std::make_shared<PositionCall>();
   call->request = request;
   call->names = &names;
+  call->ref = *ref;
   call->deadline = clock_->MonotonicNow() + timeout;
   call->done = std::move(done);
   router_->Find(*ref, request.shard_id, timeout,
@@ -106,7 +112,7 @@ void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
     const absl::StatusOr<Counter> next =
         PositionOfNumber(call->request.position, *position.stream, **shard,
                          account, *call->names);
-    if (!next.ok()) return call->done(next.status());
+    if (!next.ok()) return FailOrRefresh(std::move(call), next.status());
     position.next = *next;
   }
   // A position that does not depend on what is there needs no barrier, so
@@ -122,6 +128,7 @@ void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
   const Counter from = type == ShardIteratorType::kAtTimestamp
                            ? 0
                            : std::numeric_limits<Counter>::max();
+  call->placement_version = reader_->placement_version();
   fresh_shards_->Find(position.stream, index, from, left,
                       [this, call, index](absl::StatusOr<StreamPtr> fresh) {
                         if (!fresh.ok()) return call->done(fresh.status());
@@ -140,13 +147,29 @@ void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
                       });
 }
 
+// The stream that this node knows by the name may have been deleted and created
+// again.
+void ReadOperations::FailOrRefresh(std::shared_ptr<PositionCall> call,
+                                   absl::Status why) {
+  if (std::exchange(call->has_refreshed, true))
+    return call->done(std::move(why));
+  router_->FindFresh(call->ref, call->deadline - clock_->MonotonicNow(),
+                     [this, call](absl::StatusOr<StreamPtr> stream) {
+                       if (!stream.ok()) return call->done(stream.status());
+                       FindPositionIn(call, *std::move(stream));
+                     });
+}
+
 // On the pool.
 void ReadOperations::Locate(std::shared_ptr<PositionCall> call) {
   ShardPosition& position = call->position;
   const ShardState state = reader_->StateOf(*position.stream, *position.shard);
+  if (call->placement_version != reader_->placement_version())
+    return FindPositionIn(call, position.stream);
   if (!state.exists) {
-    return call->done(ShardNotFound(ShardIdToString(position.shard->index),
-                                    position.stream->name, router_->account()));
+    return FailOrRefresh(
+        call, ShardNotFound(ShardIdToString(position.shard->index),
+                            position.stream->name, router_->account()));
   }
   switch (call->request.position.type) {
     case ShardIteratorType::kLatest:
@@ -224,59 +247,87 @@ void ReadOperations::BeginRead(std::shared_ptr<ReadCall> call) {
 }
 
 void ReadOperations::AwaitFresh(std::shared_ptr<ReadCall> call) {
-  const bool here = reader_->StateOf(*call->stream, *call->shard).exists;
-  const bool is_near =
-      here && !reader_->IsElsewhere(*call->shard, call->iterator.next);
-  if (read_from_ == ReadFrom::kNearest && is_near) {
+  call->placement_version = reader_->placement_version();
+  if (read_from_ == ReadFrom::kNearest && !call->has_refreshed &&
+      reader_->StateOf(*call->stream, *call->shard).exists &&
+      !reader_->IsElsewhere(*call->shard, call->iterator.next)) {
     return ScheduleRead(std::move(call));
   }
-  const absl::Duration left = call->deadline - clock_->MonotonicNow();
-  const ShardIndex index = call->shard->index;
-  fresh_shards_->Find(
-      call->stream, index, call->iterator.next, left,
-      [this, call, index](absl::StatusOr<StreamPtr> fresh) {
-        if (!fresh.ok()) return call->done(fresh.status());
-        call->stream = *std::move(fresh);
-        call->shard = call->stream->FindShard(index);
-        if (call->shard != nullptr) return ScheduleRead(call);
-        call->done(ShardNotFound(ShardIdToString(index), call->stream->name,
-                                 router_->account()));
-      });
+  fresh_shards_->Find(call->stream, call->shard->index, call->iterator.next,
+                      call->deadline - clock_->MonotonicNow(),
+                      [this, call](absl::StatusOr<StreamPtr> fresh) {
+                        if (Adopt(*call, std::move(fresh))) ScheduleRead(call);
+                      });
+}
+
+bool ReadOperations::Adopt(ReadCall& call,
+                           absl::StatusOr<StreamPtr> stream) const {
+  if (!stream.ok()) {
+    call.done(stream.status());
+    return false;
+  }
+  const ShardIndex index = call.iterator.shard.shard;
+  call.stream = *std::move(stream);
+  call.shard = call.stream->FindShard(index);
+  if (call.shard != nullptr) return true;
+  call.done(ShardNotFound(ShardIdToString(index), call.stream->name,
+                          router_->account()));
+  return false;
 }
 
 void ReadOperations::ScheduleRead(std::shared_ptr<ReadCall> call) {
   WorkPool* const pool = PoolFor(*call->shard, call->iterator.next);
-  WorkPool::Job job = [this, call] { call->done(Read(*call)); };
+  WorkPool::Job job = [this, call] { Read(call); };
   if (!pool->TrySchedule(job)) call->done(TooManyReads());
 }
 
-absl::StatusOr<GetRecordsResponse> ReadOperations::Read(const ReadCall& call) {
-  ASSIGN_OR_RETURN(
-      Ticket ticket,
-      admission_->AdmitUpTo(call.stream->name, call.limits.bytes_max,
-                            std::min(call.limits.bytes_max, kReadBytesMin)));
-  RunLimits limits = call.limits;
-  limits.bytes_max = ticket.bytes();
-  ASSIGN_OR_RETURN(ShardRead read, ReadShard(call, limits));
-  ticket.ShrinkTo(read.run.bytes);
+void ReadOperations::Read(std::shared_ptr<ReadCall> call) {
+  absl::StatusOr<Ticket> ticket =
+      admission_->AdmitUpTo(call->stream->name, call->limits.bytes_max,
+                            std::min(call->limits.bytes_max, kReadBytesMin));
+  if (!ticket.ok()) return call->done(ticket.status());
+  RunLimits limits = call->limits;
+  limits.bytes_max = ticket->bytes();
+  absl::StatusOr<ShardRead> read = ReadShard(*call, limits);
+  ticket->ShrinkTo(read.ok() ? read->run.bytes : 0);
+  if (!read.ok()) return call->done(read.status());
+  // The barrier was for another replica than the one that has been read.
+  if (call->placement_version != reader_->placement_version())
+    return AwaitFresh(std::move(call));
+  if (read->outcome == ReadOutcome::kNotHereYet)
+    return ReadAfterRefresh(std::move(call));
+  call->done(ResponseOf(*call, *std::move(read), *std::move(ticket)));
+}
+
+// Either this replica lags, or the log was dropped and the catalog here lags.
+void ReadOperations::ReadAfterRefresh(std::shared_ptr<ReadCall> call) {
+  if (std::exchange(call->has_refreshed, true)) {
+    return call->done(call->stream->status == StreamStatus::kDeleting
+                          ? ShardNotFound(ShardIdToString(call->shard->index),
+                                          call->stream->name,
+                                          router_->account())
+                          : NotHereYet(*call->stream, *call->shard));
+  }
+  router_->FindFresh(call->stream->id, call->deadline - clock_->MonotonicNow(),
+                     [this, call](absl::StatusOr<StreamPtr> fresh) {
+                       if (Adopt(*call, std::move(fresh))) AwaitFresh(call);
+                     });
+}
+
+GetRecordsResponse ReadOperations::ResponseOf(const ReadCall& call,
+                                              ShardRead read, Ticket ticket) {
   const uint64_t bytes = CountedBytes(read.run);
   rates_->CountRead(*call.stream, *call.shard, bytes);
   traffic_->AddRead(call.iterator.shard, "",
                     {.records = read.run.record_count, .bytes = bytes},
                     absl::Milliseconds(read.millis_behind_latest),
                     clock_->WallNow());
-
   GetRecordsResponse response;
   response.millis_behind_latest = read.millis_behind_latest;
   // The last records come with an iterator, as from a shard that goes on, and
   // the end after them: some readers overlook records without an iterator.
-  if (read.at_end && read.run.record_count == 0) {
-    // The newest catalogue here: children are made after the reader's lookup.
-    const StreamPtr stream = router_->catalog().Find(call.stream->id);
-    if (stream != nullptr) {
-      response.child_shards = ChildrenOf(*stream, call.shard->index);
-    }
-  }
+  if (read.outcome == ReadOutcome::kEnd)
+    response.child_shards = ChildrenOf(*call.stream, call.shard->index);
   if (response.child_shards.empty()) {
     response.next_shard_iterator = EncodeShardIterator(
         *signer_,

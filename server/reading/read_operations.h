@@ -70,6 +70,8 @@ class ReadOperations {
   struct ReadCall;
 
   void FindPositionIn(std::shared_ptr<PositionCall> call, StreamPtr stream);
+  // Fails the call with `why`, unless a fresh catalog leads to another result.
+  void FailOrRefresh(std::shared_ptr<PositionCall> call, absl::Status why);
   // Once what the position depends on is here.
   void Locate(std::shared_ptr<PositionCall> call);
   // Whose threads may wait for what is read of the shard from there on.
@@ -78,8 +80,15 @@ class ReadOperations {
   }
   void BeginRead(std::shared_ptr<ReadCall> call);
   void AwaitFresh(std::shared_ptr<ReadCall> call);
+  // Continues the call with a newer version of its stream; false when that
+  // has ended the call.
+  bool Adopt(ReadCall& call, absl::StatusOr<StreamPtr> stream) const;
   void ScheduleRead(std::shared_ptr<ReadCall> call);
-  absl::StatusOr<GetRecordsResponse> Read(const ReadCall& call);
+  // These run on the pool.
+  void Read(std::shared_ptr<ReadCall> call);
+  void ReadAfterRefresh(std::shared_ptr<ReadCall> call);
+  GetRecordsResponse ResponseOf(const ReadCall& call, ShardRead read,
+                                Ticket ticket);
   absl::StatusOr<ShardRead> ReadShard(const ReadCall& call,
                                       const RunLimits& limits);
 

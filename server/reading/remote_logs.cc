@@ -19,6 +19,8 @@ constexpr absl::Duration kPollWait = absl::Seconds(2);
 constexpr absl::Duration kPollTimeout = absl::Seconds(5);
 // To a log that has ended, or that nobody answers for.
 constexpr absl::Duration kPollPause = absl::Milliseconds(200);
+// Whoever has asked may wait this long for other answers before it looks.
+constexpr absl::Duration kKnownLife = absl::Minutes(1);
 constexpr uint64_t kPollBytes = 1u << 20;
 
 bool IsWorthAskingAgain(const absl::Status& status) {
@@ -166,13 +168,15 @@ NodeId RemoteLogs::WhoHas(GroupId group, int tries) const {
 void RemoteLogs::Learn(const v1::LogQuestion& question,
                        const v1::LogAnswer& answer) {
   if (answer.states_size() != question.logs_size()) return;
+  const absl::Duration now = clock_->MonotonicNow();
   absl::MutexLock lock(&mu_);
-  if (known_.size() >= prune_at_) Prune();
+  if (known_.size() >= prune_at_) Prune(now);
   for (int i = 0; i < question.logs_size(); ++i) {
     const v1::LogName& name = question.logs(i);
     const ShardState told = FromMessage(answer.states(i));
-    std::optional<ShardState>& state =
-        known_[{StreamId(name.stream()), ShardIndex(name.log())}].state;
+    Known& known = known_[{StreamId(name.stream()), ShardIndex(name.log())}];
+    known.told_at = now;
+    std::optional<ShardState>& state = known.state;
     // One that has lost its disk has none of it: somebody who knows is asked
     // before it is read again.
     if (!told.exists && !question.fresh()) {
@@ -187,9 +191,10 @@ void RemoteLogs::Learn(const v1::LogQuestion& question,
   }
 }
 
-void RemoteLogs::Prune() {
-  absl::erase_if(known_, [](const auto& known) {
-    return known.second.followers == 0 && !known.second.polled;
+void RemoteLogs::Prune(absl::Duration now) {
+  absl::erase_if(known_, [now](const auto& known) {
+    return known.second.followers == 0 && !known.second.polled &&
+           now - known.second.told_at > kKnownLife;
   });
   prune_at_ = std::max<size_t>(1024, 2 * known_.size());
 }
@@ -225,12 +230,12 @@ void RemoteLogs::Poll(const LogPlace& place) {
     question.set_shard(known.shard.value());
   }
   Ask(question, kPollTimeout,
-      [this, place](absl::StatusOr<v1::LogAnswer> answer) {
-        OnPolled(place, std::move(answer));
+      [this, place, from = read.from()](absl::StatusOr<v1::LogAnswer> answer) {
+        OnPolled(place, from, std::move(answer));
       });
 }
 
-void RemoteLogs::OnPolled(const LogPlace& place,
+void RemoteLogs::OnPolled(const LogPlace& place, Counter from,
                           absl::StatusOr<v1::LogAnswer> answer) {
   const bool is_answer = answer.ok() && answer->states_size() == 1;
   const bool has_ended =
@@ -255,8 +260,8 @@ void RemoteLogs::OnPolled(const LogPlace& place,
       claims_->OnDecidedElsewhere({{place.log.stream, shard}, claim.consumer()},
                                   claim.subscription(), /*refused_for_ms=*/0);
     }
-    tails_->OnArrived(place.group, place.log, TakeBlocks(place.log, *answer),
-                      has_ended);
+    tails_->OnArrived(place.group, place.log, from,
+                      TakeBlocks(place.log, *answer), has_ended);
   }
   if (!has_ended) return Poll(place);
   timers_->After(kPollPause, [this, place] { Poll(place); });

@@ -79,6 +79,7 @@ class RemoteLogs {
   struct Attempt;
   struct Known {
     std::optional<ShardState> state;  // Nothing: not told yet.
+    absl::Duration told_at;           // Monotonic.
     int followers = 0;
     bool polled = false;  // A question is out, or soon will be.
     Counter next = 0;     // That the tails get.
@@ -89,8 +90,9 @@ class RemoteLogs {
   NodeId WhoHas(GroupId group, int tries) const;
   void Learn(const v1::LogQuestion& question, const v1::LogAnswer& answer);
   void Poll(const LogPlace& place);
-  void OnPolled(const LogPlace& place, absl::StatusOr<v1::LogAnswer> answer);
-  void Prune() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void OnPolled(const LogPlace& place, Counter from,
+                absl::StatusOr<v1::LogAnswer> answer);
+  void Prune(absl::Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Set at construction.
   const Catalog* const catalog_;

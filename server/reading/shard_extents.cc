@@ -23,6 +23,15 @@ ShardState StateOfShard(const ShardLogs& logs, StreamId stream,
   return found;
 }
 
+std::vector<LogPlace> LogsOf(const Stream& stream) {
+  std::vector<LogPlace> places;
+  for (const Shard& shard : stream.shards) {
+    for (const Extent& extent : shard.Extents())
+      places.push_back({extent.group, {stream.id, extent.log}});
+  }
+  return places;
+}
+
 struct FreshShards::Search {
   StreamPtr stream;
   ShardIndex shard;

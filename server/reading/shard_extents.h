@@ -19,6 +19,9 @@ namespace trireme {
 ShardState StateOfShard(const ShardLogs& logs, StreamId stream,
                         const Shard& shard);
 
+// The logs of all extents of all shards of the stream.
+std::vector<LogPlace> LogsOf(const Stream& stream);
+
 // FreshShards waits until what is acknowledged of a shard can be read, wherever
 // that has moved. Owned by the Broker; thread-safe.
 class FreshShards {

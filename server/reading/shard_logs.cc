@@ -15,6 +15,8 @@ constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
 
 }  // namespace
 
+const Catalog& ShardLogs::catalog() const { return state_->catalog(); }
+
 bool ShardLogs::Knows(const LogPlace& place) const {
   return IsHere(place.group) || remote_->StateOf(place.log).has_value();
 }
@@ -77,6 +79,20 @@ absl::StatusOr<Counter> ShardLogs::FindTime(const LogPlace& place,
 void ShardLogs::AwaitFresh(const std::vector<LogPlace>& places,
                            absl::Duration timeout,
                            absl::AnyInvocable<void(absl::Status)> done) const {
+  AwaitFreshOnce(places, timeout,
+                 [this, places, timeout, version = placement_version(),
+                  done = std::move(done)](absl::Status status) mutable {
+                   // Another cell's answer says nothing about a replica that
+                   // this node has taken over meanwhile.
+                   if (status.ok() && version != placement_version())
+                     return AwaitFresh(places, timeout, std::move(done));
+                   done(std::move(status));
+                 });
+}
+
+void ShardLogs::AwaitFreshOnce(
+    const std::vector<LogPlace>& places, absl::Duration timeout,
+    absl::AnyInvocable<void(absl::Status)> done) const {
   std::set<GroupId> here;
   std::map<GroupId, v1::LogQuestion> elsewhere;
   for (const LogPlace& place : places) {

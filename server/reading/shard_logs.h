@@ -31,6 +31,10 @@ class ShardLogs {
   bool IsHere(GroupId group) const {
     return remote_ == nullptr || replicas_->HasGroup(group);
   }
+  const Catalog& catalog() const;
+  Replicas* replicas() const { return replicas_; }
+  // See Replicas::placement_version.
+  uint64_t placement_version() const { return replicas_->placement_version(); }
   // StateOf says something.
   bool Knows(const LogPlace& place) const;
   // From memory; of a log elsewhere, as it was told last.
@@ -53,6 +57,10 @@ class ShardLogs {
   std::shared_ptr<void> Follow(const LogPlace& place, ShardIndex shard) const;
 
  private:
+  void AwaitFreshOnce(const std::vector<LogPlace>& places,
+                      absl::Duration timeout,
+                      absl::AnyInvocable<void(absl::Status)> done) const;
+
   // Set at construction.
   const StateMachine* const state_;
   Replicas* const replicas_;

@@ -1,6 +1,7 @@
 #include "server/reading/shard_reader.h"
 
 #include <algorithm>
+#include <bit>
 #include <memory>
 #include <string>
 #include <utility>
@@ -10,8 +11,10 @@
 #include "server/api/resource_names.h"
 #include "server/reading/shard_extents.h"
 #include "storage/base/errors.h"
+#include "storage/base/logging.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
+#include "storage/shards/retention.h"
 
 namespace trireme {
 namespace {
@@ -19,24 +22,53 @@ namespace {
 // Blocks of one read: bounds the slices of one answer.
 constexpr size_t kBlocksPerRead = 1024;
 
-absl::Status NotHere(const Stream& stream, const Shard& shard) {
-  return MakeError(ErrorReason::kResourceNotFound,
-                   absl::StrCat("Shard ", ShardIdToString(shard.index),
-                                " in stream ", stream.name, " does not exist"));
+// Fills in what follows from where a run that was read at `from` ended. `state`
+// is of a moment before the records were read.
+ShardRead Conclude(const Shard& shard, const ShardState& state, Counter from,
+                   RecordRun run) {
+  ShardRead read;
+  read.at_tip = run.next >= state.next;
+  read.is_sealed = state.end.has_value();
+  read.at_end = read.at_tip && read.is_sealed && shard.end.has_value();
+  if (run.record_count > 0) {
+    read.outcome = ReadOutcome::kRecords;
+  } else if (read.at_end) {
+    read.outcome = ReadOutcome::kEnd;
+  } else {
+    read.outcome =
+        run.next > from ? ReadOutcome::kExpired : ReadOutcome::kCaughtUp;
+  }
+  // Behind means more than nothing, also within one millisecond.
+  if (!read.at_tip && run.record_count > 0) {
+    read.millis_behind_latest = state.last_arrival_ms - run.last_arrival_ms;
+  }
+  if (!read.at_tip) {
+    read.millis_behind_latest = std::max<int64_t>(1, read.millis_behind_latest);
+  }
+  read.run = std::move(run);
+  return read;
 }
 
-// Fills in what follows from where the run ended. `tip` and `newest_ms` are
-// of a moment before the records were read.
-void Conclude(Counter tip, int64_t newest_ms, bool closed, ShardRead* read) {
-  read->at_tip = read->run.next >= tip;
-  read->at_end = read->at_tip && closed;
-  if (read->at_tip) return;
-  // Behind means more than nothing, also within one millisecond.
-  read->millis_behind_latest =
-      std::max<int64_t>(1, newest_ms - read->run.last_arrival_ms);
+// Whether a replica has every record that the log will ever have.
+bool IsComplete(const ShardState& state) {
+  return state.exists && state.end.has_value();
+}
+
+// Of an extent that is not its shard's newest.
+bool HasExpired(const Extent& extent, int64_t horizon_ms) {
+  return extent.closed_s == 0 || EndedBefore(horizon_ms, extent.closed_s);
 }
 
 }  // namespace
+
+absl::Status NotHereYet(const Stream& stream, const Shard& shard) {
+  return MakeError(
+      ErrorReason::kNoLeader,
+      absl::StrCat("Cannot read ", ShardIdToString(shard.index), " of stream ",
+                   stream.name,
+                   ": this node has not replicated all of its records yet. "
+                   "Retry, or use another node."));
+}
 
 absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
     const Stream& stream, const Shard& shard, Counter from,
@@ -48,45 +80,40 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
   if (!logs_->Knows({extent.group, {stream.id, extent.log}}))
     return std::nullopt;
   // Taken first: a closed shard's last records are in the tail already.
-  const ShardState state = StateOf(stream, shard);
-  if (!state.exists) return NotHere(stream, shard);
-
-  ShardRead read;
-  read.run.next = from;
+  ShardState state = StateOf(stream, shard);
+  // ReadLog says what a log that is missing or incomplete here means.
+  if (!state.exists || (shard.end.has_value() && !IsComplete(state)))
+    return std::nullopt;
+  RecordRun run{.next = from};
   const ShardTails::Found found =
       tails_->Find({stream.id, extent.log}, extent.InLog(from),
                    limits.bytes_max, kBlocksPerRead);
   // A catch-up shows what it brought, an end maybe, in the state first: until
   // the tail is forgotten, its tip is not the shard's.
-  const Counter tip = std::max(extent.InShard(found.tip), state.next);
-  const int64_t newest_ms = std::max(found.newest_ms, state.last_arrival_ms);
+  state.next = std::max(extent.InShard(found.tip), state.next);
+  state.last_arrival_ms = std::max(found.newest_ms, state.last_arrival_ms);
   switch (found.place) {
     case ShardTails::Place::kBefore:
       return std::nullopt;
     case ShardTails::Place::kUnknown:
-      if (from < state.next) return std::nullopt;
-      Conclude(state.next, state.last_arrival_ms, state.end.has_value(), &read);
-      return read;
     case ShardTails::Place::kTip:
-      // From elsewhere records come a little later than the news of them.
-      if (from < state.next && !logs_->IsHere(extent.group))
-        return std::nullopt;
-      Conclude(tip, newest_ms, state.end.has_value(), &read);
-      return read;
+      // The tail may be behind the state, which then has the records.
+      if (from < state.next) return std::nullopt;
+      return Conclude(shard, state, from, std::move(run));
     case ShardTails::Place::kHeld:
       break;
   }
   // Expired records of a quiet shard may still be in memory: let the log,
   // which skips what is expired, find the first that is not.
-  if (found.blocks.front()->arrival_ms() < HorizonMs(stream)) {
+  if (found.blocks.front()->arrival_ms() <
+      stream.TrimHorizonMs(clock_->WallNow())) {
     return std::nullopt;
   }
   for (const std::shared_ptr<TailBlock>& block : found.blocks) {
     ASSIGN_OR_RETURN(const EncodedBatch batch, tails_->Encode(*block, shard));
-    if (!AppendToRun(batch, limits, &read.run)) break;
+    if (!AppendToRun(batch, limits, &run)) break;
   }
-  Conclude(tip, newest_ms, state.end.has_value(), &read);
-  return read;
+  return Conclude(shard, state, from, std::move(run));
 }
 
 absl::StatusOr<ShardRead> ShardReader::ReadLog(const Stream& stream,
@@ -94,29 +121,77 @@ absl::StatusOr<ShardRead> ShardReader::ReadLog(const Stream& stream,
                                                const RunLimits& limits) const {
   const Extent newest = shard.NewestExtent();
   RETURN_IF_ERROR(logs_->Learn({newest.group, {stream.id, newest.log}}));
+  // For the newest record's arrival, which may be in an earlier extent.
   for (const Extent& extent : shard.earlier)
     RETURN_IF_ERROR(logs_->Learn({extent.group, {stream.id, extent.log}}));
-  const ShardState state = StateOf(stream, shard);
-  if (!state.exists) return NotHere(stream, shard);
-  ShardRead read;
-  read.run.next = from;
-  while (read.run.record_count == 0) {
-    const Extent extent = shard.ExtentAt(read.run.next);
-    ASSIGN_OR_RETURN(read.run,
-                     ReadExtent(stream, shard, extent, read.run.next, limits));
-    if (extent.end == 0 || read.run.next < extent.end) break;
-  }
-  Conclude(state.next, state.last_arrival_ms, state.end.has_value(), &read);
-  return read;
+  TrimHorizon horizon = horizons_.Of(stream);
+  do {
+    ASSIGN_OR_RETURN(std::optional<ShardRead> read,
+                     ReadExtents(stream, shard, from, limits, horizon));
+    if (read.has_value()) return *std::move(read);
+    horizons_.Confirm();
+    horizon = horizons_.Of(stream);
+  } while (horizon.is_recent);
+  return Lagging(from);
 }
 
-absl::StatusOr<RecordRun> ShardReader::ReadExtent(
+absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadExtents(
+    const Stream& stream, const Shard& shard, Counter from,
+    const RunLimits& limits, const TrimHorizon& horizon) const {
+  const ShardState state = StateOf(stream, shard);
+  Counter next = from;
+  for (const Extent& extent : shard.earlier) {
+    if (next >= extent.end) continue;
+    if (!HasExpired(extent, horizon.certain_ms)) {
+      if (!horizon.is_recent && HasExpired(extent, horizon.likely_ms))
+        return std::nullopt;
+      ASSIGN_OR_RETURN(ExtentRead read, ReadExtent(stream, shard, extent, next,
+                                                   limits, horizon));
+      if (read.is_in_doubt) return std::nullopt;
+      if (read.run.record_count > 0)
+        return Conclude(shard, state, from, std::move(read.run));
+      if (!IsComplete(read.log)) return Lagging(read.run.next);
+    }
+    next = extent.end;
+  }
+  ASSIGN_OR_RETURN(
+      ExtentRead read,
+      ReadExtent(stream, shard, shard.NewestExtent(), next, limits, horizon));
+  if (read.is_in_doubt) return std::nullopt;
+  const bool lacks_log =
+      !read.log.exists || (shard.end.has_value() && !IsComplete(read.log));
+  if (read.run.record_count == 0 && lacks_log) return Lagging(read.run.next);
+  return Conclude(shard, state, from, std::move(read.run));
+}
+
+ShardRead ShardReader::Lagging(Counter next) const {
+  ++not_here_yet_count_;
+  return {.outcome = ReadOutcome::kNotHereYet,
+          .run = {.next = next},
+          .millis_behind_latest = 1};
+}
+
+absl::Status ShardReader::ReportGap(const Stream& stream, const Shard& shard,
+                                    Counter from) const {
+  const std::string message = absl::StrCat(
+      "Cannot read ", ShardIdToString(shard.index), " of stream ", stream.name,
+      ": a replica lacks unexpired records after counter ", from,
+      ". Use another node, and run `trireme cluster verify`.");
+  // Readers retry, so the log gets the 1st, 2nd, 4th, 8th... of these.
+  if (std::has_single_bit(++gap_count_)) LogError(message);
+  return MakeError(ErrorReason::kInternalFailure, message);
+}
+
+absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
     const Stream& stream, const Shard& shard, const Extent& extent,
-    Counter from, const RunLimits& limits) const {
-  ShardState state;
-  RecordRun run;
+    Counter from, const RunLimits& limits, const TrimHorizon& horizon) const {
+  ExtentRead read;
   bool is_any = false;
   const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
+    // Only the first block can be, because stamps never decrease.
+    read.is_in_doubt =
+        !horizon.is_recent && block.arrival_ms < horizon.likely_ms;
+    if (read.is_in_doubt) return false;
     is_any = true;
     const Counter first = extent.InShard(block.id.first);
     ASSIGN_OR_RETURN(std::string bytes,
@@ -125,39 +200,47 @@ absl::StatusOr<RecordRun> ShardReader::ReadExtent(
                                    block.batch, keys_));
     return AppendToRun({std::make_shared<const std::string>(std::move(bytes)),
                         first, block.record_count, block.arrival_ms},
-                       limits, &run);
+                       limits, &read.run);
   };
   for (bool is_whole = false; !is_whole;) {
     is_any = false;
-    run = {.next = from};
+    read = {.run = {.next = from}};
     ASSIGN_OR_RETURN(is_whole,
                      logs_->TryRead({extent.group, {stream.id, extent.log}},
                                     extent.InLog(from), limits.bytes_max,
-                                    HorizonMs(stream), take, &state));
+                                    horizon.certain_ms, take, &read.log));
   }
-  // Nothing unexpired up to where the log stood: go on from there.
-  const Counter next = extent.InShard(state.next);
-  if (!is_any) run.next = std::max(from, next);
-  // An older extent ends where it was sealed, which this node may not have
-  // heard yet; or it has expired.
-  const bool is_over = !state.exists || state.end.has_value();
-  if (extent.end > 0 && is_over && run.next >= next)
-    run.next = std::max(run.next, extent.end);
-  return run;
+  if (is_any || read.is_in_doubt || !read.log.exists) return read;
+  // If the newest record was to be found, it must have expired. An interrupted
+  // catch-up may leave `next` at the start of an entry instead of at a record.
+  if (read.log.next > extent.InLog(from) &&
+      CounterPosition(read.log.next) != 0 &&
+      read.log.last_arrival_ms >= horizon.likely_ms) {
+    if (horizon.is_recent) return ReportGap(stream, shard, from);
+    read.is_in_doubt = true;
+    return read;
+  }
+  read.run.next = std::max(from, extent.InShard(read.log.next));
+  return read;
 }
 
 absl::StatusOr<Counter> ShardReader::FindTime(const Stream& stream,
                                               const Shard& shard,
                                               absl::Time time) const {
+  const int64_t horizon_ms = horizons_.Of(stream).certain_ms;
   Counter begin = 0;
   for (const Extent& extent : shard.Extents()) {
-    ShardState state;
-    ASSIGN_OR_RETURN(const Counter found,
-                     logs_->FindTime({extent.group, {stream.id, extent.log}},
-                                     absl::ToUnixMillis(time), &state));
-    // None there: then it gives what comes after its records.
-    if (found < state.next || extent.end == 0)
-      return std::max(begin, extent.InShard(found));
+    const bool is_newest = extent.end == 0;
+    if (is_newest || !HasExpired(extent, horizon_ms)) {
+      ShardState state;
+      ASSIGN_OR_RETURN(const Counter found,
+                       logs_->FindTime({extent.group, {stream.id, extent.log}},
+                                       absl::ToUnixMillis(time), &state));
+      // None there: then it gives what comes after its records.
+      if (found < state.next || is_newest)
+        return std::max(begin, extent.InShard(found));
+      if (!IsComplete(state)) return NotHereYet(stream, shard);
+    }
     begin = extent.end;
   }
   return begin;
@@ -182,10 +265,6 @@ std::shared_ptr<void> ShardReader::Follow(const Stream& stream,
                                           const Shard& shard) const {
   const Extent extent = shard.NewestExtent();
   return logs_->Follow({extent.group, {stream.id, extent.log}}, shard.index);
-}
-
-int64_t ShardReader::HorizonMs(const Stream& stream) const {
-  return stream.TrimHorizonMs(clock_->WallNow());
 }
 
 }  // namespace trireme

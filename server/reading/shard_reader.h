@@ -4,6 +4,7 @@
 #ifndef TRIREME_SERVER_READING_SHARD_READER_H_
 #define TRIREME_SERVER_READING_SHARD_READER_H_
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,37 +13,71 @@
 #include "server/api/record_encoding.h"
 #include "server/reading/shard_logs.h"
 #include "server/reading/shard_tail.h"
+#include "server/reading/trim_horizons.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
 
 namespace trireme {
 
-// What a read found.
+// What a read found at its position. The absence of records on this replica
+// never means that they have expired or that the shard has ended: only the
+// catalog decides that (docs/read-path.md#what-a-read-returns).
+enum class ReadOutcome {
+  // The run has at least one record.
+  kRecords,
+  // This replica has nothing newer yet, and the catalog knows of nothing newer.
+  kCaughtUp,
+  // The catalog names a log that this replica lacks, wholly or in part, or the
+  // catalog here is too old to say that the next record has expired. Read again
+  // later, or on another node.
+  kNotHereYet,
+  // Every record before `run.next` has expired according to the catalog, and
+  // this replica has nothing newer yet.
+  kExpired,
+  // The catalog says that the shard is closed, and no unexpired record is left.
+  kEnd,
+};
+
 struct ShardRead {
-  RecordRun run;        // `run.next` is where the next read goes on.
-  bool at_tip = false;  // Nothing was beyond it at that moment.
-  bool at_end = false;  // Nothing ever will be: the shard is closed.
+  ReadOutcome outcome = ReadOutcome::kNotHereYet;
+  // With every outcome it is safe to continue at `run.next`.
+  RecordRun run;
+  bool at_tip = false;  // This replica had nothing beyond the run.
+  // The shard is closed and read to its end: with kEnd, or with its last
+  // records. The stream that was passed to the read has its children.
+  bool at_end = false;
+  // The newest log takes no more records. Without `at_end`, the catalog is yet
+  // to say whether the shard was closed or moved.
+  bool is_sealed = false;
   int64_t millis_behind_latest = 0;
 };
+
+// The retryable error for a caller that cannot wait for a lagging replica.
+absl::Status NotHereYet(const Stream& stream, const Shard& shard);
 
 class ShardReader {
  public:
   // `keys` as in EncodeRecords. All pointers must outlive it.
   ShardReader(const ShardLogs* logs, ShardTails* tails, Clock* clock,
               const DataKeys* keys = nullptr)
-      : logs_(logs), tails_(tails), clock_(clock), keys_(keys) {}
+      : logs_(logs),
+        tails_(tails),
+        clock_(clock),
+        keys_(keys),
+        horizons_(&logs->catalog(), logs->replicas(), clock) {}
 
   // Reads without touching the disk; nullopt when the position is not in
-  // memory and ReadLog must be asked. ResourceNotFoundException when the shard
-  // is not here (not yet, or not any more).
+  // memory and ReadLog must be asked.
   absl::StatusOr<std::optional<ShardRead>> ReadMemory(
       const Stream& stream, const Shard& shard, Counter from,
       const RunLimits& limits) const;
-  // Reads from the shard log; blocks on the disk.
+  // Reads from the shard log; blocks on the disk. InternalFailure when an
+  // unexpired record that the replica should have is missing.
   absl::StatusOr<ShardRead> ReadLog(const Stream& stream, const Shard& shard,
                                     Counter from,
                                     const RunLimits& limits) const;
   // The first position whose record arrived at or after `time`; blocks.
+  // Errors: NotHereYet.
   absl::StatusOr<Counter> FindTime(const Stream& stream, const Shard& shard,
                                    absl::Time time) const;
 
@@ -55,19 +90,47 @@ class ShardReader {
   // See ShardLogs; of the shard's newest extent.
   std::shared_ptr<void> Follow(const Stream& stream, const Shard& shard) const;
 
+  // Call it every second, so that reads seldom have to wait for it.
+  void ConfirmHorizons() const { horizons_.Confirm(); }
+  uint64_t placement_version() const { return logs_->placement_version(); }
+
+  // Since the node started: reads that ended with kNotHereYet, and reads that
+  // failed because a record was missing.
+  uint64_t not_here_yet_count() const { return not_here_yet_count_; }
+  uint64_t gap_count() const { return gap_count_; }
+
  private:
-  // From one extent, and beyond it at its end.
-  absl::StatusOr<RecordRun> ReadExtent(const Stream& stream, const Shard& shard,
-                                       const Extent& extent, Counter from,
-                                       const RunLimits& limits) const;
-  // What is older has expired (docs/contract.md#retention).
-  int64_t HorizonMs(const Stream& stream) const;
+  // What a read of one extent has found.
+  struct ExtentRead {
+    RecordRun run;
+    ShardState log;  // Where the extent's log stood before the read.
+    // Whether the next record has expired depends on a newer catalog. The run
+    // is empty.
+    bool is_in_doubt = false;
+  };
+
+  // Nothing: the horizon must be confirmed first.
+  absl::StatusOr<std::optional<ShardRead>> ReadExtents(
+      const Stream& stream, const Shard& shard, Counter from,
+      const RunLimits& limits, const TrimHorizon& horizon) const;
+  absl::StatusOr<ExtentRead> ReadExtent(const Stream& stream,
+                                        const Shard& shard,
+                                        const Extent& extent, Counter from,
+                                        const RunLimits& limits,
+                                        const TrimHorizon& horizon) const;
+  ShardRead Lagging(Counter next) const;
+  absl::Status ReportGap(const Stream& stream, const Shard& shard,
+                         Counter from) const;
 
   // Set at construction.
   const ShardLogs* const logs_;
   ShardTails* const tails_;
   Clock* const clock_;
   const DataKeys* const keys_;
+  const TrimHorizons horizons_;
+
+  mutable std::atomic<uint64_t> not_here_yet_count_ = 0;
+  mutable std::atomic<uint64_t> gap_count_ = 0;
 };
 
 }  // namespace trireme

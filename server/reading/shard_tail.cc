@@ -58,8 +58,8 @@ void ShardTails::OnApplied(const CommittedEntry& entry,
       const ShardBatch& batch = applied.written;
       if (!applied.status.ok() || batch.record_count == 0) continue;
       Tail& tail = tails_[batch.shard];
-      if (!Advance(tail, entry.group, first, first + batch.record_count,
-                   result.stamp_ms, &woken))
+      if (!Advance(tail, entry.group, applied.follows, first,
+                   first + batch.record_count, result.stamp_ms, &woken))
         continue;
       if (!tail.asked_at.has_value()) {
         tail.blocks.clear();
@@ -123,7 +123,7 @@ void ShardTails::OnStateReplaced(GroupId group) {
   Wake(std::move(woken));
 }
 
-void ShardTails::OnArrived(GroupId group, ShardKey log,
+void ShardTails::OnArrived(GroupId group, ShardKey log, Counter from,
                            std::vector<Arrived> blocks, bool has_ended) {
   Waiters woken;
   std::vector<Aged> excess;
@@ -131,7 +131,8 @@ void ShardTails::OnArrived(GroupId group, ShardKey log,
     absl::MutexLock lock(&mu_);
     for (auto& [block, bytes] : blocks) {
       Tail& tail = tails_[log];
-      if (Advance(tail, group, block->first(), block->next(),
+      const Counter follows = std::exchange(from, block->next());
+      if (Advance(tail, group, follows, block->first(), block->next(),
                   block->arrival_ms(), &woken))
         Hold(log, tail, std::move(block), bytes);
     }
@@ -153,8 +154,9 @@ void ShardTails::Forget(ShardKey log) {
   Wake(std::move(woken));
 }
 
-bool ShardTails::Advance(Tail& tail, GroupId group, Counter first, Counter next,
-                         int64_t arrival_ms, Waiters* woken) {
+bool ShardTails::Advance(Tail& tail, GroupId group, Counter follows,
+                         Counter first, Counter next, int64_t arrival_ms,
+                         Waiters* woken) {
   if (!tail.known) {
     tail.known = true;
     tail.group = group;
@@ -163,6 +165,13 @@ bool ShardTails::Advance(Tail& tail, GroupId group, Counter first, Counter next,
   // Entries that are applied again after a start are known to the state, not
   // to us; within one run a shard's blocks only grow.
   if (first < tail.tip) return false;
+  // While a group is handed over, both the applier and another cell supply its
+  // blocks, each from its own position. The tail never spans records that it
+  // has not seen: it starts again, and readers find those in the log.
+  if (follows > tail.tip) {
+    tail.blocks.clear();
+    tail.held_from = first;
+  }
   tail.tip = next;
   tail.newest_ms = arrival_ms;
   MoveWaiters(tail.waiters, woken);

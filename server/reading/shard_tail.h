@@ -94,14 +94,15 @@ class ShardTails : public AppliedObserver {
                  const ApplyResult& result) override;
   void OnStateReplaced(GroupId group) override;
 
-  // The same of logs that are elsewhere: what one sent, in order. `has_ended`:
-  // nothing may follow, and who waits is to look.
+  // The same of logs that are elsewhere: what one sent when it was asked for
+  // the records from `from` on, in order. `has_ended`: nothing may follow, and
+  // who waits is to look.
   struct Arrived {
     std::shared_ptr<TailBlock> block;
     size_t bytes = 0;
   };
-  void OnArrived(GroupId group, ShardKey log, std::vector<Arrived> blocks,
-                 bool has_ended);
+  void OnArrived(GroupId group, ShardKey log, Counter from,
+                 std::vector<Arrived> blocks, bool has_ended);
   // Nothing more arrives.
   void Forget(ShardKey log);
 
@@ -155,9 +156,10 @@ class ShardTails : public AppliedObserver {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnCommand(const v1::Command& command);
   // Moves the tip behind the records from `first` to `next`, and takes the
-  // waiters. False: they were known.
-  static bool Advance(Tail& tail, GroupId group, Counter first, Counter next,
-                      int64_t arrival_ms, Waiters* woken);
+  // waiters. The log has no record from `follows` up to `first`. False: they
+  // were known.
+  static bool Advance(Tail& tail, GroupId group, Counter follows, Counter first,
+                      Counter next, int64_t arrival_ms, Waiters* woken);
   void Hold(ShardKey shard, Tail& tail, std::shared_ptr<TailBlock> block,
             size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Forgets what is held of a shard, and takes its waiters.

@@ -4,9 +4,11 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "server/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
+#include "storage/base/shard_id.h"
 
 namespace trireme {
 namespace {
@@ -18,6 +20,11 @@ constexpr absl::Duration kChildrenRetryMax = absl::Milliseconds(100);
 constexpr absl::Duration kReadRetry = absl::Milliseconds(100);
 // A subscription that is over and still cannot write its last event.
 constexpr absl::Duration kStuckLife = absl::Seconds(30);
+// How long an event may hold room that other subscriptions wait for.
+constexpr absl::Duration kStallMax = absl::Seconds(2);
+// How long a subscription waits for a lagging replica before it sends its
+// subscriber to another node.
+constexpr absl::Duration kLagMax = absl::Seconds(10);
 
 }  // namespace
 
@@ -110,8 +117,15 @@ void Subscription::Step(Happened happened) {
 bool Subscription::Absorb(Happened& happened) {
   if (happened.written.has_value()) {
     writing_ = false;
-    FreeRoom();
+    has_taken_records_ |= static_cast<bool>(held_);
+    held_ = {};
   }
+  if (happened.reservation) {
+    reservation_ = std::move(happened.reservation);
+    waits_for_room_ = false;
+    WatchForStall();
+  }
+  if (happened.stall) CheckStall();
   if (happened.log_read.has_value()) reading_ = false;
   if (happened.tail) waiting_ = false;
   if (happened.retry) retrying_ = false;
@@ -143,7 +157,7 @@ void Subscription::DecideEnding(Happened& happened) {
   if (ending_.has_value()) return;
   if (happened.begun.has_value() && !happened.begun->ok()) {
     ending_ = happened.begun->status();
-  } else if (happened.written == false) {
+  } else if (happened.written == false || (abandoned_ && !writing_)) {
     ending_ = absl::CancelledError("the subscriber is gone");
   } else if (closing_ && !writing_) {
     const absl::Duration left =
@@ -157,10 +171,7 @@ void Subscription::DecideEnding(Happened& happened) {
   } else if (position_.has_value()) {
     const absl::Duration now = context_.clock->MonotonicNow();
     if (now >= ends_at_ && !writing_) ending_ = absl::OkStatus();
-    if (now >= ends_at_ + kStuckLife && !abandoned_) {
-      abandoned_ = true;
-      sink_->Abandon();
-    }
+    if (now >= ends_at_ + kStuckLife) Abandon();
   }
 }
 
@@ -185,27 +196,36 @@ absl::Duration Subscription::Pause() const {
 void Subscription::Advance() {
   const absl::Duration pause = Pause();
   if (pause > absl::ZeroDuration()) return StepAgainAfter(pause);
-  const StreamPtr stream = FollowShard();
+  if (waits_for_room_) {
+    if (!HeartbeatDue()) return;
+    return Send({.run = {.next = position_->next},
+                 .millis_behind_latest = std::max<int64_t>(1, millis_behind_)},
+                {});
+  }
+  FollowShard();
   absl::StatusOr<std::optional<ShardRead>> read = context_.reader->ReadMemory(
-      *stream, *position_->shard, position_->next, EventLimits());
+      *position_->stream, *position_->shard, position_->next, EventLimits());
   if (!read.ok()) return Deliver(read.status());
   if (!read->has_value()) return StartLogRead();
   Deliver(**std::move(read));
 }
 
-StreamPtr Subscription::FollowShard() {
-  StreamPtr stream = StreamNow();
-  if (stream == position_->stream) return stream;
-  const Shard* const shard = stream->FindShard(position_->shard->index);
-  if (shard == nullptr) return stream;
-  const bool has_moved = shard->group != position_->shard->group;
-  position_->stream = stream;
-  position_->shard = shard;
+void Subscription::FollowShard() {
+  bool has_moved = placement_version_ != context_.reader->placement_version();
+  StreamPtr stream = context_.catalog->Find(position_->stream->id);
+  const Shard* const shard = stream == nullptr || stream == position_->stream
+                                 ? nullptr
+                                 : stream->FindShard(position_->shard->index);
+  if (shard != nullptr) {
+    has_moved |= shard->NewestExtent() != position_->shard->NewestExtent();
+    position_->stream = std::move(stream);
+    position_->shard = shard;
+  }
   if (has_moved) FollowGroup();
-  return stream;
 }
 
 void Subscription::FollowGroup() {
+  placement_version_ = context_.reader->placement_version();
   if (context_.replicas != nullptr)
     following_.emplace(context_.replicas, position_->shard->group);
   followed_ = context_.reader->Follow(*position_->stream, *position_->shard);
@@ -217,17 +237,58 @@ RunLimits Subscription::EventLimits() const {
                               : context_.room->EventBytes()};
 }
 
-void Subscription::FreeRoom() {
-  if (written_bytes_ > 0) context_.room->Return(written_bytes_);
-  written_bytes_ = 0;
+bool Subscription::TakeRoom(RecordRun* run) {
+  EventRoom::Share reservation = std::move(reservation_);
+  if (context_.room == nullptr || run->record_count == 0) return true;
+  auto granted = [pool = context_.read_pool,
+                  weak = weak_from_this()](EventRoom::Share share) {
+    // Not on the thread of the subscription that has made room.
+    pool->Schedule([weak, share = std::move(share)]() mutable {
+      const auto self = weak.lock();
+      if (self == nullptr) return;
+      {
+        absl::MutexLock lock(&self->mu_);
+        self->happened_.reservation = std::move(share);
+        self->pending_ = true;
+      }
+      self->Run();
+    });
+  };
+  held_ =
+      context_.room->Hold(run, {sink_->CopiedBytes(*run), has_taken_records_,
+                                std::move(reservation), std::move(granted)});
+  waits_for_room_ = !held_;
+  if (held_) WatchForStall();
+  return !waits_for_room_;
+}
+
+void Subscription::WatchForStall() {
+  if (std::exchange(watches_stall_, true)) return;
+  context_.timers->After(kStallMax, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->OnTimer(&Happened::stall);
+  });
+}
+
+void Subscription::CheckStall() {
+  watches_stall_ = false;
+  if (abandoned_ || (!held_ && !reservation_)) return;
+  const bool has_stalled =
+      writing_ && context_.clock->MonotonicNow() - last_sent_at_ >= kStallMax;
+  if (!has_stalled || !context_.room->has_waiters()) return WatchForStall();
+  context_.room->CountEviction();
+  Abandon();
+}
+
+void Subscription::Abandon() {
+  if (!std::exchange(abandoned_, true)) sink_->Abandon();
 }
 
 void Subscription::StartLogRead() {
   reading_ = true;
-  WorkPool::Job job = [self = shared_from_this(), stream = StreamNow(),
-                       position = *position_, limits = EventLimits()] {
+  WorkPool::Job job = [self = shared_from_this(), position = *position_,
+                       limits = EventLimits()] {
     absl::StatusOr<ShardRead> read = self->context_.reader->ReadLog(
-        *stream, *position.shard, position.next, limits);
+        *position.stream, *position.shard, position.next, limits);
     {
       absl::MutexLock lock(&self->mu_);
       self->happened_.log_read = std::move(read);
@@ -251,23 +312,53 @@ void Subscription::Deliver(absl::StatusOr<ShardRead> read) {
     return StepAgainAfter(kReadRetry);
   }
   if (!read.ok()) return End(read.status());
+  millis_behind_ = read->millis_behind_latest;
+  // It reads the same again once there is room.
+  if (!TakeRoom(&read->run)) return StepAgain();
   position_->next = read->run.next;
+  if (read->outcome != ReadOutcome::kNotHereYet) lags_since_.reset();
   if (read->at_end) {
-    std::vector<ChildShard> children = ChildrenHere();
+    std::vector<ChildShard> children =
+        ChildrenOf(*position_->stream, position_->shard->index);
     closing_ = !children.empty();
     if (closing_) return Send(*std::move(read), std::move(children));
   }
-  if (read->run.record_count > 0 || HeartbeatDue()) {
-    return Send(*std::move(read), {});
+  if (read->outcome == ReadOutcome::kRecords) return Send(*std::move(read), {});
+  Wait(*read);
+}
+
+void Subscription::Wait(const ShardRead& read) {
+  const bool lags = read.outcome == ReadOutcome::kNotHereYet;
+  if (lags || read.is_sealed) {
+    absl::Status exists = CheckShardExists();
+    if (!exists.ok()) return End(std::move(exists));
   }
-  if (read->at_end) {
+  if (lags) {
+    const absl::Duration now = context_.clock->MonotonicNow();
+    if (!lags_since_.has_value()) lags_since_ = now;
+    if (now - *lags_since_ >= kLagMax)
+      return End(NotHereYet(*position_->stream, *position_->shard));
+  }
+  if (HeartbeatDue()) return Send(read, {});
+  // No tail reports that a replica has caught up or that the catalog has news.
+  if (lags || read.is_sealed) {
     children_retry_ =
         std::clamp(2 * children_retry_, kChildrenRetryMin, kChildrenRetryMax);
     return StepAgainAfter(children_retry_);
   }
   children_retry_ = absl::ZeroDuration();
-  // At the tip, or what the state has beyond it is about to reach the tail.
   WaitForMore();
+}
+
+absl::Status Subscription::CheckShardExists() const {
+  const StreamPtr stream = context_.catalog->Find(position_->stream->id);
+  const ShardIndex index = position_->shard->index;
+  if (stream != nullptr && stream->status != StreamStatus::kDeleting &&
+      stream->FindShard(index) != nullptr)
+    return absl::OkStatus();
+  return MakeError(ErrorReason::kResourceNotFound,
+                   absl::StrCat("Shard ", ShardIdToString(index), " in stream ",
+                                position_->stream->name, " does not exist"));
 }
 
 void Subscription::Send(ShardRead read, std::vector<ChildShard> children) {
@@ -290,13 +381,9 @@ void Subscription::Send(ShardRead read, std::vector<ChildShard> children) {
         absl::Milliseconds(read.millis_behind_latest),
         context_.clock->WallNow());
   }
-  if (context_.room != nullptr) {
-    written_bytes_ = read.run.bytes;
-    context_.room->Take(written_bytes_);
-  }
   event.records = std::move(read.run);
   event.child_shards = std::move(children);
-  event.encrypted = IsEncrypted(*StreamNow());
+  event.encrypted = IsEncrypted(*position_->stream);
   sent_any_ = true;
   last_sent_at_ = context_.clock->MonotonicNow();
   writing_ = true;
@@ -304,17 +391,20 @@ void Subscription::Send(ShardRead read, std::vector<ChildShard> children) {
 }
 
 void Subscription::WaitForMore() {
-  if (waiting_) return;  // The tail's next news wakes this.
   const Extent extent = position_->shard->ExtentAt(position_->next);
   const Counter next = extent.InLog(position_->next);
-  awaited_ = {position_->stream->id, extent.log};
+  const ShardKey log{position_->stream->id, extent.log};
+  if (waiting_ && log == awaited_) return;  // The tail's next news wakes this.
+  // The shard has moved, and its former log has no more news.
+  if (waiting_) context_.tails->StopWaiting(awaited_, this);
+  awaited_ = log;
   waiting_ = context_.tails->Wait(awaited_, next, shared_from_this());
   // Look once more: something may have come before it was registered.
   const ShardState state = context_.reader->StateOf(*position_->stream, extent);
-  if (!waiting_ || state.next > next || state.end.has_value() ||
-      !state.exists) {
-    StepAgain();
-  }
+  if (state.next > next || state.end.has_value() || !state.exists)
+    return StepAgain();
+  // Another cell has brought the tail further than this replica has come.
+  if (!waiting_) StepAgainAfter(kReadRetry);
 }
 
 void Subscription::StepAgainAfter(absl::Duration delay) {
@@ -353,15 +443,6 @@ bool Subscription::HeartbeatDue() const {
          context_.clock->MonotonicNow() - last_sent_at_ >= kHeartbeatPeriod;
 }
 
-StreamPtr Subscription::StreamNow() const {
-  StreamPtr stream = context_.catalog->Find(position_->stream->id);
-  return stream == nullptr ? position_->stream : stream;
-}
-
-std::vector<ChildShard> Subscription::ChildrenHere() const {
-  return ChildrenOf(*StreamNow(), position_->shard->index);
-}
-
 void Subscription::End(absl::Status status) {
   if (waiting_) {
     context_.tails->StopWaiting(awaited_, this);
@@ -369,6 +450,8 @@ void Subscription::End(absl::Status status) {
   }
   following_.reset();
   followed_.reset();
+  held_ = {};
+  reservation_ = {};
   position_.reset();
   std::exchange(sink_, nullptr)->Finish(std::move(status));
 }

@@ -49,6 +49,8 @@ class SubscriptionSink {
   // How long after an event the next one comes at the earliest, with all that
   // arrives meanwhile; kGatherMax at most.
   virtual absl::Duration gather() const { return absl::ZeroDuration(); }
+  // The size of the copy that Write makes of the records; 0: it makes none.
+  virtual uint64_t CopiedBytes(const RecordRun& /*records*/) const { return 0; }
   // Why the subscriber may not have the next event; asked before each.
   virtual absl::Status CheckAccess() const { return absl::OkStatus(); }
   // The subscriber did not take an event for too long: give its call up, so
@@ -78,7 +80,6 @@ class Subscription : public TailWaiter,
  public:
   Subscription(const SubscriptionContext& context, SubscriptionSink* sink)
       : context_(context), sink_(sink) {}
-  ~Subscription() override { FreeRoom(); }
 
   // Starts at a position, or ends with why there is none.
   void Begin(absl::StatusOr<ShardPosition> position);
@@ -100,7 +101,9 @@ class Subscription : public TailWaiter,
     std::optional<absl::StatusOr<ShardRead>> log_read;
     std::optional<bool> written;
     std::optional<absl::Status> stopped;
+    EventRoom::Share reservation;
     bool tail = false;
+    bool stall = false;      // The timer of WatchForStall fired.
     bool access = false;     // Who may do what has changed.
     bool heartbeat = false;  // The heartbeat timer fired.
     bool retry = false;      // The timer of StepAgainAfter fired.
@@ -111,20 +114,29 @@ class Subscription : public TailWaiter,
   void Step(Happened happened);
   // False when there is nothing to read or send now.
   bool Absorb(Happened& happened);
-  // Why the call should end, if it should.
   bool CutOff();
+  // Why the call should end, if it should.
   void DecideEnding(Happened& happened);
   void Advance();
   // So that new records are heard of soon, wherever the shard is.
   void FollowGroup();
-  // The stream as it is now; the shard may have moved meanwhile.
-  StreamPtr FollowShard();
+  // Takes the stream as it is now; the shard may have moved meanwhile.
+  void FollowShard();
   // How long until the next event may be sent.
   absl::Duration Pause() const;
   void Deliver(absl::StatusOr<ShardRead> read);
   void Send(ShardRead read, std::vector<ChildShard> children);
   RunLimits EventLimits() const;
-  void FreeRoom();
+  // False when the event must wait for room; the run is to be dropped then.
+  bool TakeRoom(RecordRun* run);
+  // Closes the call if its event holds room for long while others wait for it.
+  void WatchForStall();
+  void CheckStall();
+  void Abandon();
+  // After a read without records, at a shard that has not ended.
+  void Wait(const ShardRead& read);
+  // ResourceNotFound once the catalog has dropped the shard.
+  absl::Status CheckShardExists() const;
   void WaitForMore();
   void StartLogRead();
   // Makes another step happen: at once, or a little later.
@@ -133,9 +145,6 @@ class Subscription : public TailWaiter,
   void OnTimer(bool Happened::*fired);
   void ArmHeartbeat();
   bool HeartbeatDue() const;
-  // As this node knows it by now: its retention may have changed.
-  StreamPtr StreamNow() const;
-  std::vector<ChildShard> ChildrenHere() const;
   void End(absl::Status status);
   std::string Continuation(const ShardRead& read) const;
 
@@ -154,7 +163,15 @@ class Subscription : public TailWaiter,
   absl::Duration last_sent_at_;
   bool sent_any_ = false;
   bool writing_ = false;
-  uint64_t written_bytes_ = 0;  // What it takes of the context's room.
+  EventRoom::Share held_;         // By the event that is being written.
+  EventRoom::Share reservation_;  // For the next event.
+  bool waits_for_room_ = false;
+  bool has_taken_records_ = false;  // The subscriber has read an event of some.
+  bool watches_stall_ = false;      // The timer of WatchForStall is set.
+  int64_t millis_behind_ = 0;       // At the last read.
+  // Since when reads have ended with kNotHereYet; monotonic.
+  std::optional<absl::Duration> lags_since_;
+  uint64_t placement_version_ = 0;  // When `followed_` was made.
   bool reading_ = false;   // From the shard log, on the pool.
   bool waiting_ = false;   // Registered with the tails.
   ShardKey awaited_;       // For this, then.

@@ -1,12 +1,13 @@
 #include "storage/base/monotonic_event.h"
 
+#include "storage/base/machine.h"
+
 namespace trireme {
 
 void MonotonicEvent::Set() {
-  {
-    const std::lock_guard<std::mutex> lock(mu_);
-    is_set_ = true;
-  }
+  // Under the lock, so that a waiter may destroy the event once it has woken.
+  const std::lock_guard<std::mutex> lock(mu_);
+  is_set_ = true;
   changed_.notify_all();
 }
 
@@ -17,12 +18,8 @@ void MonotonicEvent::Reset() {
 
 bool MonotonicEvent::WaitFor(absl::Duration timeout) {
   std::unique_lock<std::mutex> lock(mu_);
-  const auto set = [this] { return is_set_; };
-  if (timeout == absl::InfiniteDuration()) {
-    changed_.wait(lock, set);
-    return true;
-  }
-  return changed_.wait_for(lock, absl::ToChronoNanoseconds(timeout), set);
+  return Machine::Current().WaitFor(
+      changed_, lock, [this] { return is_set_; }, timeout);
 }
 
 }  // namespace trireme

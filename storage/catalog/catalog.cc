@@ -8,13 +8,6 @@
 #include "storage/shards/retention.h"
 
 namespace trireme {
-namespace {
-
-bool EndedBefore(int64_t horizon_ms, uint64_t ended_s) {
-  return static_cast<int64_t>(ended_s + 1) * 1000 + kExpirySlackMs < horizon_ms;
-}
-
-}  // namespace
 
 absl::string_view StreamStatusName(StreamStatus status) {
   switch (status) {

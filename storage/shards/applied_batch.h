@@ -29,6 +29,9 @@ struct AppliedBatch {
   Payload rebuilt = nullptr;
   // One a record, when some were not written; else empty.
   std::vector<RecordFate> fates = {};
+  // The log has no record from this counter up to those written, which lets an
+  // observer detect that it has missed some.
+  Counter follows = 0;
 
   // What `written` points into.
   const Payload& OwnerOr(const Payload& of_entry) const {

@@ -18,6 +18,12 @@ inline constexpr uint32_t kRetentionHoursMax = 8760;  // 365 days.
 // different groups may differ by that much.
 inline constexpr int64_t kExpirySlackMs = 60'000;
 
+// Whether all records of a log that ended in that second are older than the
+// horizon.
+constexpr bool EndedBefore(int64_t horizon_ms, uint64_t ended_s) {
+  return static_cast<int64_t>(ended_s + 1) * 1000 + kExpirySlackMs < horizon_ms;
+}
+
 constexpr int64_t HoursToMs(uint32_t hours) { return hours * 3'600'000LL; }
 
 // Where new blocks of a stream with this retention go.

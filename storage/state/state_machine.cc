@@ -91,6 +91,7 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
     result.batches.push_back(Decide(entry, batch, *record, stamp_ms));
     const ShardBatch& written = result.batches.back().written;
     const Counter first = MakeCounter(entry.index, 0);
+    result.batches.back().follows = std::min(record->next, first);
     // An interrupted catch-up may have brought the block already.
     if (record->next > first || written.record_count == 0) continue;
     const auto retention = ClassOfRetention(record->retention_hours);

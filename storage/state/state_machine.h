@@ -61,6 +61,7 @@ struct StateMachineOptions {
   uint64_t cache_bytes = 64u << 20;
   bool cache_holds_indexes = false;           // See StoreOptions.
   std::shared_ptr<FolderLimit> folder_limit;  // The same.
+  std::shared_ptr<rocksdb::FileSystem> file_system;  // The same.
   // Asked while Open waits for space on a full disk; once true, Open fails.
   std::function<bool()> stop_opening;
   // Time partitions of streams with up to a day of retention

@@ -51,6 +51,7 @@ absl::StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(
   store_options.cache_bytes = options.cache_bytes;
   store_options.cache_holds_indexes = options.cache_holds_indexes;
   store_options.folder_limit = options.folder_limit;
+  store_options.file_system = options.file_system;
   store_options.stop_opening = options.stop_opening;
   ASSIGN_OR_RETURN(auto store, Store::Open(directory, store_options));
   std::unique_ptr<StateMachine> state(

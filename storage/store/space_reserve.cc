@@ -26,7 +26,7 @@ bool SpaceReserve::empty() const {
 
 void SpaceReserve::Restore() {
   absl::MutexLock lock(&mu_);
-  if (bytes_ >= kBytes) return;
+  if (path_.empty() || bytes_ >= kBytes) return;
   const int file = ::open(path_.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0644);
   if (file < 0) return;
   for (uint64_t bytes = kBytes; bytes > bytes_ && bytes >= kSmallFileBytes;

@@ -19,7 +19,8 @@ class SpaceReserve {
   // What a small file takes at most; a reserve of less is not kept.
   static constexpr uint64_t kSmallFileBytes = 4u << 20;
 
-  // Finds what an earlier process has set aside at `path`.
+  // Finds what an earlier process has set aside at `path`. With an empty path
+  // there is never a reserve.
   explicit SpaceReserve(std::string path);
 
   const std::string& path() const { return path_; }

@@ -218,7 +218,8 @@ Store::~Store() { StopWaiting(); }
 
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(
     const std::string& directory, const StoreOptions& options) {
-  RETURN_IF_ERROR(CheckNothingIsOrphaned(directory));
+  if (options.file_system == nullptr)
+    RETURN_IF_ERROR(CheckNothingIsOrphaned(directory));
   std::unique_ptr<Store> store(new Store(directory));
   RETURN_IF_ERROR(store->OpenDatabase(options));
   store->files_->OpeningEnds();
@@ -229,18 +230,20 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(
 absl::Status Store::OpenDatabase(const StoreOptions& options) {
   write_buffer_bytes_ = options.write_buffer_bytes;
   table_factory_ = MakeTableFactory(options);
-  files_ = std::make_shared<StoreFiles>(directory_, options.folder_limit,
-                                        options.stop_opening);
+  files_ =
+      std::make_shared<StoreFiles>(directory_, options.folder_limit,
+                                   options.stop_opening, options.file_system);
   std::shared_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files_);
   rocksdb::DBOptions db_options =
-      DatabaseOptions(env.get(), CanWriteDirectly(directory_));
+      DatabaseOptions(env.get(), options.file_system == nullptr &&
+                                     CanWriteDirectly(directory_));
   // What a compaction may come to write is not taken ahead of it.
   db_options.allow_fallocate = options.folder_limit == nullptr;
   flush_watch_ = std::make_shared<FlushWatch>();
   db_options.listeners.push_back(flush_watch_);
   std::vector<std::string> names = {rocksdb::kDefaultColumnFamilyName};
   rocksdb::Status status;
-  if (std::filesystem::exists(directory_ + "/CURRENT"))
+  if (env->FileExists(directory_ + "/CURRENT").ok())
     status = rocksdb::DB::ListColumnFamilies(db_options, directory_, &names);
 
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;

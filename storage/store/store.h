@@ -33,6 +33,7 @@ class DB;
 class Iterator;
 class Snapshot;
 class Env;
+class FileSystem;
 class TableFactory;
 }  // namespace rocksdb
 
@@ -55,6 +56,9 @@ struct StoreOptions {
   std::shared_ptr<FolderLimit> folder_limit;
   // Asked while Open waits for space on a full disk; once true, Open fails.
   std::function<bool()> stop_opening;
+  // Where RocksDB keeps its files. Null: on the real disk, with direct I/O and
+  // a space reserve.
+  std::shared_ptr<rocksdb::FileSystem> file_system;
 };
 
 class Store {

@@ -131,15 +131,24 @@ class StoreFiles::WaitingFile final
 
 StoreFiles::StoreFiles(const std::string& directory,
                        std::shared_ptr<FolderLimit> limit,
-                       std::function<bool()> stop_opening)
-    : FileSystemWrapper(rocksdb::FileSystem::Default()),
+                       std::function<bool()> stop_opening,
+                       const std::shared_ptr<rocksdb::FileSystem>& simulated)
+    : FileSystemWrapper(simulated != nullptr ? simulated
+                                             : rocksdb::FileSystem::Default()),
       directory_(directory),
+      is_simulated_(simulated != nullptr),
       limit_(std::move(limit)),
-      reserve_(directory + "/reserve"),
+      reserve_(is_simulated_ ? "" : directory + "/reserve"),
       stop_opening_(std::move(stop_opening)) {}
 
 uint64_t StoreFiles::FreeBytes() const {
-  return PosixFileSystem::Get()->FreeBytes(directory_).value_or(0);
+  // RocksDB would count the blocks that the file system keeps for root.
+  if (!is_simulated_)
+    return PosixFileSystem::Get()->FreeBytes(directory_).value_or(0);
+  uint64_t bytes = 0;
+  const rocksdb::IOStatus status =
+      target()->GetFreeSpace(directory_, {}, &bytes, nullptr);
+  return status.ok() ? bytes : 0;
 }
 
 bool StoreFiles::HasSpaceForSmallFiles() const {

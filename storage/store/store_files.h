@@ -33,8 +33,10 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   // For the store in `directory`, which exists. Tables are written below
   // `limit` (may be null); the rest is small. Until OpeningEnds, `stop_opening`
   // (may be empty) is asked while a write waits; once true, such writes fail.
+  // `simulated` (may be null) replaces the real disk, and has no reserve.
   StoreFiles(const std::string& directory, std::shared_ptr<FolderLimit> limit,
-             std::function<bool()> stop_opening);
+             std::function<bool()> stop_opening,
+             const std::shared_ptr<rocksdb::FileSystem>& simulated = nullptr);
 
   // True while a write waits.
   bool waits_for_space() const { return waiting_.load() > 0; }
@@ -92,6 +94,7 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
 
   // Set at construction.
   const std::string directory_;
+  const bool is_simulated_;
   const std::shared_ptr<FolderLimit> limit_;
 
   std::atomic<int> waiting_{0};

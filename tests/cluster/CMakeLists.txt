@@ -44,6 +44,7 @@ add_executable(cluster_test
   resource_limits_test.cc
   service_test.cc
   startup_test.cc
+  subscribers_test.cc
   verify_test.cc
 )
 target_link_libraries(cluster_test PRIVATE trireme_warnings GTest::gmock

@@ -162,6 +162,8 @@ trireme_test(dynamodb_test SOURCES
 trireme_test(queues_test SOURCES
   server/queues/queue_keeper_test.cc
   server/queues/queue_state_test.cc
+  server/broker/outlet_test.cc
+  server/reading/lagging_replica_test.cc
   LIBRARIES trireme_queues trireme_leader trireme_api_proto)
 trireme_test(channels_test SOURCES
   server/channels/object_key_test.cc

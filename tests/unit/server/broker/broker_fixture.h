@@ -78,6 +78,7 @@ class InstantReplicas : public Replicas {
   NodeId self() const override { return NodeId(1); }
   NodeId LeaderOf(GroupId) const override { return leader; }
   std::vector<KnownNode> KnownNodes() const override { return known; }
+  bool IsOutOfSpace(GroupId) const override { return is_out_of_space; }
 
   void Propose(Proposal proposal) override {
     if (!proposal.body->charges.empty()) return Charge(std::move(proposal));
@@ -155,6 +156,7 @@ class InstantReplicas : public Replicas {
   NodeId leader = NodeId(1);
   std::vector<KnownNode> known;
   bool holding = false;
+  std::atomic<bool> is_out_of_space = false;
   std::deque<absl::Status> refuse_with;  // One a proposal,
   int commit_first = 0;                  // after so many were committed.
   absl::Status barrier_status;

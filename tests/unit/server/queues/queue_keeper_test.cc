@@ -57,7 +57,7 @@ class QueueKeeperTest : public ::testing::Test {
   }
 
   // Another node, as far as the journal knows.
-  std::shared_ptr<QueueKeeper> TakeOver() {
+  std::shared_ptr<QueueKeeper> TakeOver(absl::Duration takes = {}) {
     const Queue queue = *queues_.Find("id");
     QueueSteps steps(queue.id, &queues_, &node_.replicas, &logs_);
     auto kept = TakeQueueOver(&steps, &node_.replicas, queue.row,
@@ -65,10 +65,11 @@ class QueueKeeperTest : public ::testing::Test {
                                 return absl::StatusOr<QueueState>(QueueState());
                               });
     EXPECT_OK(kept);
+    node_.clock.Advance(takes);
     auto keeper = std::make_shared<QueueKeeper>(
         QueueKeeperParts{&node_.replica.state().catalog(), &subscriptions_,
                          &reader_, &node_.read_pool, &node_.timers,
-                         &node_.clock},
+                         &node_.clock, &node_.replicas, &node_.read_pool},
         queue.row, *std::move(kept));
     keeper->Tend(queue.row.settings());
     return keeper;
@@ -178,6 +179,18 @@ TEST_F(QueueKeeperTest, TheNextKeeperGoesOn) {
   EXPECT_THAT(refused.records(), IsEmpty());
   EXPECT_NE(refused.error().reason(), 0u);
   EXPECT_TRUE(former->has_ended());
+}
+
+TEST_F(QueueKeeperTest, ASlowTakeoverDoesNotShortenVisibilityTimeouts) {
+  keeper_ = TakeOver(/*takes=*/absl::Seconds(20));
+  ASSERT_OK(node_.Put("s", "k", "a"));
+  ASSERT_EQ(ReceiveFirst().records_size(), 1);
+  keeper_->Stop();
+  keeper_ = TakeOver();
+  node_.clock.Advance(absl::Seconds(29));
+  EXPECT_EQ(Receive().records_size(), 0);
+  node_.clock.Advance(absl::Seconds(1));
+  EXPECT_EQ(ReceiveFirst().records_size(), 1);
 }
 
 TEST_F(QueueKeeperTest, DeadLettersAreRestored) {

@@ -83,6 +83,27 @@ TEST_F(ShardTailsTest, BlocksComeFromThePositionOn) {
   EXPECT_EQ(Find(MakeCounter(1, 0), 1).blocks.size(), 1u);
 }
 
+TEST_F(ShardTailsTest, ATailThatIsFedFromTwoPositionsNeverSpansAGap) {
+  const auto arrive = [this](Counter from, LogIndex index) {
+    const Payload batch = MakePayload("");
+    tails_.OnArrived(
+        GroupId(1), kShard, from,
+        {{std::make_shared<TailBlock>(kShard.stream, MakeCounter(index, 0), 1,
+                                      1'000, batch, *batch),
+          1}},
+        /*has_ended=*/false);
+  };
+  AwaitRecords();
+  Apply(5, {{kShard, {"a"}}});
+  arrive(MakeCounter(5, 1), 7);
+  EXPECT_EQ(Find(MakeCounter(5, 0)).blocks.size(), 2u);
+  // Another cell has sent what follows entry 20; those before it are unknown.
+  arrive(MakeCounter(20, 1), 21);
+  EXPECT_EQ(Find(MakeCounter(5, 0)).place, ShardTails::Place::kBefore);
+  EXPECT_EQ(Find(MakeCounter(7, 1)).place, ShardTails::Place::kBefore);
+  EXPECT_EQ(Find(MakeCounter(21, 0)).blocks.size(), 1u);
+}
+
 TEST_F(ShardTailsTest, ABatchTheStateRefusedIsNotThere) {
   AwaitRecords();
   const CommittedEntry entry =

@@ -49,6 +49,7 @@ class SubscriptionTest : public ::testing::Test {
     Shard child = stream->shards[0];
     child.index = ShardIndex(1);
     child.parent = ShardIndex(0);
+    stream->shards[0].end = kCounterMax;
     stream->shards.push_back(child);
     const_cast<Catalog&>(node_.replica.state().catalog()).Put(stream);
   }
