@@ -11,7 +11,8 @@ packages=(
   libprotobuf-dev libprotoc-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
   libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libsqlite3-dev
   libboost-dev libnghttp2-dev libcbor-dev rapidjson-dev
-  libgtest-dev libgmock-dev libbenchmark-dev e2fsprogs iproute2 mount
+  libgtest-dev libgmock-dev libbenchmark-dev libboost-context-dev
+  e2fsprogs iproute2 mount
   "$@"
 )
 

@@ -84,6 +84,8 @@ trireme_find_pkg(SQLITE sqlite3 3.40 libsqlite3-dev)
 if(BUILD_TESTING)
   # Unit tests (BSD-3-Clause).
   trireme_find(GTest 1.12 "libgtest-dev libgmock-dev" CONFIG)
+  # The threads of simulated nodes, as coroutines (BSL-1.0).
+  trireme_find(Boost 1.74 libboost-context-dev COMPONENTS context)
   # Micro benchmarks in tests/bench (Apache-2.0).
   trireme_find(benchmark 1.7 libbenchmark-dev CONFIG)
 endif()

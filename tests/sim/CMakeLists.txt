@@ -34,7 +34,9 @@ add_library(trireme_cluster_sim STATIC
   sim_clients.cc
   sim_cluster.cc
   sim_faults.cc
+  sim_fleet.cc
   sim_history.cc
+  sim_host.cc
   sim_network.cc
   sim_node.cc
   sim_producers.cc
@@ -77,10 +79,6 @@ trireme_test(group_sim_test SOURCES group_sim_test.cc
 # TRIREME_SEEDS=1..1000 build/bin/cell_sim_test
 trireme_test(cell_sim_test SOURCES cell_sim_test.cc
              LIBRARIES trireme_stream_sim spdlog::spdlog trireme_command_proto)
-# TRIREME_SEEDS=1..1000 build/bin/queue_sim_test
-trireme_test(queue_sim_test SOURCES queue_sim_test.cc
-             LIBRARIES trireme_stream_sim trireme_queues spdlog::spdlog
-                       trireme_command_proto)
 trireme_test(table_sim_test SOURCES table_sim_test.cc
              LIBRARIES trireme_stream_sim spdlog::spdlog trireme_command_proto)
 target_compile_definitions(stream_sim_test PRIVATE
@@ -90,3 +88,5 @@ trireme_test(cluster_scenario_test SOURCES
   disk_scenario_test.cc
   limits_scenario_test.cc
   LIBRARIES trireme_cluster_sim spdlog::spdlog)
+
+add_subdirectory(node)

@@ -22,7 +22,7 @@ class ClusterScenarioTest : public ::testing::Test {
       : cluster_({.seed = 7, .node = node}), clients_(&cluster_, {}) {
     spdlog::set_level(spdlog::level::off);
     for (int i = 0; i < SimCluster::kNodes; ++i) {
-      cluster_.node(i).OnFatal([this, i](SimNode*) {
+      cluster_.node(i).OnFatal([this, i] {
         cluster_.events().After(kSecond, [this, i] {
           if (!cluster_.node(i).up()) cluster_.node(i).Start();
         });

@@ -20,7 +20,7 @@ const std::vector<SimFaults::Fault>& SimFaults::All() {
   return *all;
 }
 
-SimFaults::SimFaults(SimCluster* cluster, Put put)
+SimFaults::SimFaults(SimFleet* cluster, Put put)
     : cluster_(cluster), put_(std::move(put)) {
   Random& random = cluster_->random();
   const double density = random.Chance(0.5) ? 0.2 : 0.6;
@@ -37,6 +37,12 @@ SimFaults::SimFaults(SimCluster* cluster, Put put)
 }
 
 void SimFaults::AlsoDrain() { mix_.push_back(&SimFaults::DrainForAWhile); }
+
+void SimFaults::AlsoTerminate() { mix_.push_back(&SimFaults::TerminateOne); }
+
+void SimFaults::AlsoLag() {
+  mix_.insert(mix_.end(), (mix_.size() + 1) / 2, &SimFaults::LagOneReplica);
+}
 
 void SimFaults::Start() {
   ++round_;
@@ -74,67 +80,69 @@ int SimFaults::AnyNode() {
 
 void SimFaults::StartLater(int i, Micros delay_max) {
   After(Between(10 * kMillisecond, delay_max), [this, i] {
-    if (!cluster_->node(i).up()) cluster_->node(i).Start();
+    if (!cluster_->host(i).up()) cluster_->host(i).Start();
   });
 }
 
 void SimFaults::RestartWhenItStopsItself() {
   for (int i = 0; i < cluster_->node_count(); ++i) {
-    cluster_->node(i).OnFatal([this, i, round = round_](SimNode*) {
+    cluster_->host(i).OnFatal([this, i, round = round_] {
       if (round == round_) return StartLater(i, 2 * kSecond);
       cluster_->events().After(kSecond, [this, i] {
-        if (!cluster_->node(i).up()) cluster_->node(i).Start();
+        if (!cluster_->host(i).up()) cluster_->host(i).Start();
       });
     });
   }
 }
 
-void SimFaults::Crash(int i, SimNode::Stop how) {
-  cluster_->node(i).Crash(how, cluster_->random().Chance(0.5));
+void SimFaults::Crash(int i, SimHost::Stop how) {
+  cluster_->host(i).Crash(how, cluster_->random().Chance(0.5));
 }
 
 // --- processes and machines ---
 
 void SimFaults::KillOne() {
   const int i = AnyNode();
-  Crash(i, SimNode::Stop::kKill);
+  Crash(i, SimHost::Stop::kKill);
   StartLater(i, 3 * kSecond);
 }
 
 void SimFaults::PowerFailureOfOne() {
   const int i = AnyNode();
-  Crash(i, SimNode::Stop::kPowerFailure);
+  Crash(i, SimHost::Stop::kPowerFailure);
   StartLater(i, 3 * kSecond);
 }
 
 void SimFaults::PowerFailureOfAll() {
   for (int i = 0; i < cluster_->node_count(); ++i) {
-    Crash(i, SimNode::Stop::kPowerFailure);
+    Crash(i, SimHost::Stop::kPowerFailure);
     StartLater(i, kSecond);
   }
 }
 
 void SimFaults::PauseOne() {
-  cluster_->node(AnyNode()).Pause(Between(100 * kMillisecond, pause_max_));
+  cluster_->host(AnyNode()).Pause(Between(100 * kMillisecond, pause_max_));
 }
 
 void SimFaults::DrainAndStop() {
   const int i = AnyNode();
-  if (!cluster_->node(i).up()) return;
+  if (!cluster_->host(i).up()) return;
   cluster_->trace().Add("drain", i + 1);
-  cluster_->node(i).loop()->StartDraining();
+  cluster_->host(i).loop()->StartDraining();
   After(Between(200 * kMillisecond, 2 * kSecond), [this, i] {
-    Crash(i, SimNode::Stop::kKill);
+    Crash(i, SimHost::Stop::kKill);
     StartLater(i, 2 * kSecond);
   });
 }
 
+void SimFaults::TerminateOne() { cluster_->host(AnyNode()).Terminate(); }
+
 void SimFaults::DrainForAWhile() {
   const int i = AnyNode();
   const auto set_drained = [this, i](bool is_drained) {
-    if (!cluster_->node(i).up()) return;
+    if (!cluster_->host(i).up()) return;
     cluster_->trace().Add(is_drained ? "drained" : "may lead", i + 1);
-    cluster_->node(i).loop()->SetDrained(is_drained);
+    cluster_->host(i).loop()->SetDrained(is_drained);
   };
   set_drained(true);
   After(Between(500 * kMillisecond, 5 * kSecond),
@@ -161,7 +169,7 @@ void SimFaults::StrandLeader() {
   cluster_->Isolate(leader);
   for (int i = 0; i < kPuts; ++i) {
     After(i * 10 * kMillisecond, [this, leader, group] {
-      if (cluster_->node(leader).up()) put_(leader, group);
+      if (cluster_->host(leader).up()) put_(leader, group);
     });
   }
   After(Between(kSecond, 4 * kSecond), [this, leader, group] {
@@ -176,16 +184,28 @@ void SimFaults::StrandLeader() {
             [this, next] { cluster_->Rejoin(next); });
       // What the first one has written by then is read at a start.
       After(Between(300 * kMillisecond, 5 * kSecond), [this, leader] {
-        Crash(leader, SimNode::Stop::kPowerFailure);
+        Crash(leader, SimHost::Stop::kPowerFailure);
         StartLater(leader, kSecond);
       });
     });
   });
 }
 
+// One replica falls far behind the other replicas on the same node.
+void SimFaults::LagOneReplica() {
+  const NodeId node = cluster_->host(AnyNode()).id();
+  const GroupId group(
+      static_cast<uint32_t>(cluster_->random().Below(cluster_->group_count())));
+  cluster_->network().Starve(
+      node, group,
+      /*keeps_heartbeats=*/cluster_->random().Chance(0.5));
+  After(Between(kSecond, 10 * kSecond),
+        [this, node, group] { cluster_->network().Feed(node, group); });
+}
+
 void SimFaults::BlockOneWay() {
-  const NodeId from = cluster_->node(AnyNode()).id();
-  const NodeId to = cluster_->node(AnyNode()).id();
+  const NodeId from = cluster_->host(AnyNode()).id();
+  const NodeId to = cluster_->host(AnyNode()).id();
   if (from == to) return;
   cluster_->network().Block(from, to);
   After(Between(300 * kMillisecond, 5 * kSecond),
@@ -193,8 +213,8 @@ void SimFaults::BlockOneWay() {
 }
 
 void SimFaults::BlockPair() {
-  const NodeId a = cluster_->node(AnyNode()).id();
-  const NodeId b = cluster_->node(AnyNode()).id();
+  const NodeId a = cluster_->host(AnyNode()).id();
+  const NodeId b = cluster_->host(AnyNode()).id();
   if (a == b) return;
   cluster_->network().Block(a, b);
   cluster_->network().Block(b, a);
@@ -205,14 +225,14 @@ void SimFaults::BlockPair() {
 }
 
 void SimFaults::BreakOne() {
-  const NodeId a = cluster_->node(AnyNode()).id();
-  const NodeId b = cluster_->node(AnyNode()).id();
+  const NodeId a = cluster_->host(AnyNode()).id();
+  const NodeId b = cluster_->host(AnyNode()).id();
   if (a != b) cluster_->network().Break(a, b);
 }
 
 void SimFaults::SlowLink() {
-  const NodeId a = cluster_->node(AnyNode()).id();
-  const NodeId b = cluster_->node(AnyNode()).id();
+  const NodeId a = cluster_->host(AnyNode()).id();
+  const NodeId b = cluster_->host(AnyNode()).id();
   if (a == b) return;
   const Micros delay = Between(5 * kMillisecond, 300 * kMillisecond);
   cluster_->network().SetExtraDelay(a, b, delay);
@@ -232,28 +252,28 @@ void SimFaults::BadNetwork() {
 
 void SimFaults::SlowDisk() {
   const int i = AnyNode();
-  SimSpeeds slow = cluster_->node(i).speeds();
+  SimSpeeds slow = cluster_->host(i).speeds();
   slow.sync_min = 50 * kMillisecond;
   slow.sync_max = 500 * kMillisecond;
-  cluster_->node(i).set_speeds(slow);
+  cluster_->host(i).set_speeds(slow);
   After(Between(kSecond, 5 * kSecond),
-        [this, i] { cluster_->node(i).set_speeds({}); });
+        [this, i] { cluster_->host(i).set_speeds({}); });
 }
 
 void SimFaults::SlowApplier() {
   const int i = AnyNode();
-  SimSpeeds slow = cluster_->node(i).speeds();
+  SimSpeeds slow = cluster_->host(i).speeds();
   slow.apply_max = 100 * kMillisecond;
   slow.loop_max = 5 * kMillisecond;
-  cluster_->node(i).set_speeds(slow);
+  cluster_->host(i).set_speeds(slow);
   After(Between(kSecond, 5 * kSecond),
-        [this, i] { cluster_->node(i).set_speeds({}); });
+        [this, i] { cluster_->host(i).set_speeds({}); });
 }
 
 void SimFaults::Fill(int node) {
-  cluster_->node(node).disk().SetFreeBytes(0);
+  cluster_->host(node).disk().SetFreeBytes(0);
   // Memory that is soon used up, or never.
-  cluster_->node(node).state().HoldAtMost(static_cast<size_t>(Between(1, 400)));
+  cluster_->host(node).HoldAtMost(static_cast<size_t>(Between(1, 400)));
 }
 
 void SimFaults::FillDisk() {
@@ -262,7 +282,7 @@ void SimFaults::FillDisk() {
   Fill(i);
   After(Between(kSecond, 5 * kSecond), [this, i] {
     cluster_->trace().Add("disk has space", i + 1);
-    cluster_->node(i).disk().SetFreeBytes(16u << 20);
+    cluster_->host(i).disk().SetFreeBytes(16u << 20);
   });
 }
 
@@ -272,41 +292,39 @@ void SimFaults::FillAllDisks() {
     Fill(i);
     After(Between(kSecond, 3 * kSecond), [this, i] {
       cluster_->trace().Add("disk has space", i + 1);
-      cluster_->node(i).disk().SetFreeBytes(16u << 20);
+      cluster_->host(i).disk().SetFreeBytes(16u << 20);
     });
   }
 }
 
 void SimFaults::FailSync() {
-  cluster_->node(AnyNode()).disk().FailSync(
+  cluster_->host(AnyNode()).disk().FailSync(
       static_cast<int>(cluster_->random().Below(5)));
 }
 
 void SimFaults::FailWrite() {
-  cluster_->node(AnyNode()).disk().FailWrite(
+  cluster_->host(AnyNode()).disk().FailWrite(
       static_cast<int>(cluster_->random().Below(5)));
 }
 
-void SimFaults::FailApply() {
-  cluster_->node(AnyNode()).state().FailNextApply();
-}
+void SimFaults::FailApply() { cluster_->host(AnyNode()).FailNextApply(); }
 
 void SimFaults::LoseDisk() {
   const int i = AnyNode();
   if (!cluster_->DiskMayBeLost(i)) return;
-  Crash(i, SimNode::Stop::kPowerFailure);
-  cluster_->node(i).Wipe();
+  Crash(i, SimHost::Stop::kPowerFailure);
+  cluster_->host(i).Wipe();
   StartLater(i, 2 * kSecond);
 }
 
 void SimFaults::DamageDisk() {
   const int i = AnyNode();
   if (!cluster_->DiskMayBeLost(i)) return;
-  Crash(i, SimNode::Stop::kKill);
+  Crash(i, SimHost::Stop::kKill);
   if (cluster_->random().Chance(0.3)) {
-    cluster_->node(i).LoseNewestSegment();
+    cluster_->host(i).LoseNewestSegment();
   } else {
-    cluster_->node(i).FlipBits(static_cast<int>(Between(1, 3)));
+    cluster_->host(i).FlipBits(static_cast<int>(Between(1, 3)));
   }
   StartLater(i, kSecond);
 }
@@ -316,7 +334,7 @@ void SimFaults::JumpWallClock() {
       absl::Hours(cluster_->random().Chance(0.5) ? 1 : -1);
   const int i = AnyNode();
   cluster_->trace().Add("wall clock jumps", i + 1, absl::ToInt64Hours(jump));
-  cluster_->node(i).clock().JumpWall(jump);
+  cluster_->host(i).clock().JumpWall(jump);
 }
 
 }  // namespace trireme::sim

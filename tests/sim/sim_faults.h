@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "tests/sim/sim_cluster.h"
+#include "tests/sim/sim_fleet.h"
 
 namespace trireme::sim {
 
@@ -16,12 +16,16 @@ class SimFaults {
   // The cluster must outlive all its events. `put` asks a node to write to a
   // group, without waiting; without it no leader is stranded.
   using Put = absl::AnyInvocable<void(int node, GroupId group)>;
-  explicit SimFaults(SimCluster* cluster, Put put = nullptr);
+  explicit SimFaults(SimFleet* cluster, Put put = nullptr);
 
   // Before Start: nodes are drained, too, and may lead again later.
   void AlsoDrain();
+  // Nodes are stopped in order, too.
+  void AlsoTerminate();
+  // Single replicas lag, too, and often.
+  void AlsoLag();
   void Start();
-  // No new ones; SimCluster::EndFaults ends those that last.
+  // No new ones; SimFleet::EndFaults ends those that last.
   void Stop();
 
  private:
@@ -36,9 +40,11 @@ class SimFaults {
   void PauseOne();
   void DrainAndStop();
   void DrainForAWhile();
+  void TerminateOne();
   // Network.
   void CutOneOff();
   void StrandLeader();
+  void LagOneReplica();
   void BlockOneWay();
   void BlockPair();
   void BreakOne();
@@ -62,11 +68,11 @@ class SimFaults {
   // Later, if the faults have not been stopped since.
   void After(Micros delay, absl::AnyInvocable<void()> run);
   int AnyNode();
-  void Crash(int i, SimNode::Stop how);
+  void Crash(int i, SimHost::Stop how);
   void StartLater(int i, Micros delay_max);
   void RestartWhenItStopsItself();
 
-  SimCluster* const cluster_;
+  SimFleet* const cluster_;
   Put put_;
   std::vector<Fault> mix_;
   Micros pause_max_ = 0;

@@ -125,6 +125,11 @@ void SimNetwork::Arrive(NodeId from, NodeId to, uint64_t epoch,
                         Envelope envelope) {
   EnvelopeReceiver* const receiver = members_[to].receiver;
   if (StreamOf(from, to).epoch != epoch || receiver == nullptr) return;
+  std::erase_if(envelope.messages, [&](const auto& of_group) {
+    const auto starved = starved_.find({to, of_group.first});
+    return starved != starved_.end() &&
+           (!starved->second || !of_group.second.entries.empty());
+  });
   receiver->Receive(std::move(envelope));
 }
 
@@ -141,7 +146,7 @@ bool SimNetwork::Reachable(NodeId by, NodeId from) const {
 
 absl::StatusOr<std::unique_ptr<StateSource>> SimNetwork::PullState(
     NodeId by, NodeId from, GroupId group, absl::string_view held) {
-  if (!Reachable(by, from)) {
+  if (!Reachable(by, from) || starved_.contains({by, group})) {
     return absl::UnavailableError(
         absl::StrCat("node ", from.value(), " cannot be reached"));
   }
@@ -228,7 +233,18 @@ void SimNetwork::Reconnect(NodeId from, NodeId to, uint64_t epoch) {
                  });
 }
 
+void SimNetwork::Starve(NodeId node, GroupId group, bool keeps_heartbeats) {
+  trace_->Add("starve", node.value(), group.value(), keeps_heartbeats);
+  starved_[{node, group}] = keeps_heartbeats;
+}
+
+void SimNetwork::Feed(NodeId node, GroupId group) {
+  trace_->Add("feed", node.value(), group.value());
+  starved_.erase({node, group});
+}
+
 void SimNetwork::Heal() {
+  starved_.clear();
   set_conditions({.encodes = conditions_.encodes});
   for (auto& [ends, stream] : streams_) {
     stream.extra_delay = 0;

@@ -57,6 +57,10 @@ class SimNetwork {
   void Block(NodeId from, NodeId to);
   void Unblock(NodeId from, NodeId to);
   void Break(NodeId from, NodeId to);
+  // The node's replica of the group gets no entries and no state until Feed.
+  // Without heartbeats it does not know its leader either.
+  void Starve(NodeId node, GroupId group, bool keeps_heartbeats);
+  void Feed(NodeId node, GroupId group);
   void Heal();
 
   uint64_t envelopes() const { return envelopes_; }  // Sent so far.
@@ -98,6 +102,8 @@ class SimNetwork {
   NetworkConditions conditions_;
   uint64_t envelopes_ = 0;
   std::map<NodeId, Member> members_;
+  // Whether each keeps its heartbeats.
+  std::map<std::pair<NodeId, GroupId>, bool> starved_;
   std::map<std::pair<NodeId, NodeId>, Stream> streams_;
 };
 

@@ -11,11 +11,6 @@
 #include "storage/base/check.h"
 
 namespace trireme::sim {
-namespace {
-
-constexpr char kDirectory[] = "node/log";
-
-}  // namespace
 
 class SimNode::NodeTransport : public Transport {
  public:
@@ -55,13 +50,7 @@ struct SimNode::Life {
 
 SimNode::SimNode(NodeId id, const SimNodeOptions& options,
                  const SimWorld& world)
-    : id_(id),
-      options_(options),
-      world_(world),
-      clock_(world.events, absl::Seconds(1000 * id.value())),
-      disk_random_(world.random->Next()),
-      disk_(std::make_unique<FaultDisk>(&disk_random_)),
-      state_(NewState()) {
+    : SimHost(id, world), options_(options), state_(NewState()) {
   state_->LieOn(disk_.get());
   state_->LagPulls(world_.events, world_.random, options_.pull_lag_max);
   disk_->SetFreeBytes(options_.disk_bytes);
@@ -80,27 +69,14 @@ std::unique_ptr<SimState> SimNode::NewState() const {
 
 GroupLoop* SimNode::loop() { return up() ? life_->loop.get() : nullptr; }
 
-GroupReport SimNode::ReportOf(GroupId group) const {
-  for (const KnownNode& known : life_->loop->KnownNodes()) {
-    if (known.report.node != id_) continue;
-    for (const GroupReport& report : known.report.groups) {
-      if (report.group == group) return report;
-    }
-  }
-  // Just started; it has not looked yet.
-  GroupReport report;
-  report.recovering = true;
-  return report;
-}
-
 void SimNode::Start() {
   CHECK(!up());
   ++life_number_;
   paused_until_ = 0;
   stopped_itself_ = false;
   life_ = std::make_unique<Life>();
-  absl::StatusOr<std::unique_ptr<SegmentLog>> log =
-      SegmentLog::Open(disk_.get(), kDirectory, options_.log, &life_->replay);
+  absl::StatusOr<std::unique_ptr<SegmentLog>> log = SegmentLog::Open(
+      disk_.get(), kLogDirectory, options_.log, &life_->replay);
   if (!log.ok()) return StopAtStart(log.status());
   life_->replay.damage =
       CheckPromises(life_->replay, *state_,
@@ -162,7 +138,7 @@ void SimNode::StopAtStart(const absl::Status& status) {
   if (!absl::StrContains(status.message(), "injected")) {
     world_.history->Fail("heals", status.ToString());
   }
-  if (on_fatal_) on_fatal_(this);
+  if (on_fatal_) on_fatal_();
 }
 
 void SimNode::Crash(Stop how, bool in_write) {
@@ -199,97 +175,12 @@ void SimNode::Wipe() {
   takes_over_ = false;
 }
 
-std::vector<std::string> SimNode::SegmentPaths() const {
-  std::vector<std::string> paths;
-  const auto names = disk_->ListDirectory(kDirectory);
-  for (const std::string& name : *names) {
-    if (absl::StartsWith(name, "segment-") && absl::EndsWith(name, ".log")) {
-      paths.push_back(absl::StrCat(kDirectory, "/", name));
-    }
-  }
-  return paths;
-}
-
-void SimNode::LoseNewestSegment() {
-  CHECK(!up());
-  const std::vector<std::string> paths = SegmentPaths();
-  for (auto path = paths.rbegin(); path != paths.rend(); ++path) {
-    const bool blank =
-        disk_->Content(*path).find_first_not_of('\0') == std::string::npos;
-    world_.trace->Add(absl::StrCat("lose ", *path), id_.value());
-    CHECK(disk_->RemoveFile(*path).ok());
-    if (!blank) return;
-  }
-}
-
-void SimNode::FlipBitOfLastWrite() {
-  CHECK(!up());
-  const std::string path = SegmentPaths().back();
-  const std::string content = disk_->Content(path);
-  uint64_t number = 0;
-  uint64_t last_begin = 0;
-  std::optional<FrameHeader> frame;
-  for (uint64_t at = 0, segment = 0; at < content.size();) {
-    frame = DecodeFrameHeader(absl::string_view(content).substr(at));
-    if (!frame || frame->offset != at) break;
-    if (at == 0) segment = frame->segment;
-    if (frame->segment != segment || frame->batch < number) break;
-    const bool begins = frame->batch > number;
-    number = frame->batch;
-    if (begins && frame->kind != FrameKind::kMark) last_begin = at;
-    at = frame->last_of_batch ? RoundUp(frame->end(), kBatchAlignment)
-                              : frame->end();
-  }
-  world_.trace->Add(absl::StrCat("flip a bit of ", path), id_.value(),
-                    last_begin);
-  disk_->FlipBit(path, last_begin + 8, 0);
-}
-
-int SimNode::FlipBits(int bits) {
-  CHECK(!up());
-  std::vector<std::string> synced = SegmentPaths();
-  // The newest file, and the end of the one before it when the newest is
-  // blank, may hold writes that nothing vouches for.
-  if (synced.size() < 3) return 0;
-  synced.resize(synced.size() - 2);
-  for (int i = 0; i < bits; ++i) {
-    const std::string& path = synced[world_.random->Below(synced.size())];
-    const uint64_t offset = world_.random->Below(disk_->Content(path).size());
-    world_.trace->Add(absl::StrCat("flip a bit of ", path), id_.value(),
-                      offset);
-    disk_->FlipBit(path, offset, static_cast<int>(world_.random->Below(8)));
-  }
-  return bits;
-}
-
-void SimNode::Pause(Micros duration) {
-  world_.trace->Add("pause", id_.value(), duration);
-  paused_until_ = std::max(paused_until_, world_.events->now() + duration);
-}
-
 void SimNode::EndFaults() {
-  disk_->SetFreeBytes(options_.disk_bytes);
-  disk_->FailSync(-1);
-  disk_->FailWrite(-1);
+  EndHostFaults(options_.disk_bytes);
   state_->EndFaults();
-  paused_until_ = std::min(paused_until_, world_.events->now());
 }
 
 // --- running ---
-
-void SimNode::Later(Micros time, absl::AnyInvocable<void()> run) {
-  world_.events->At(
-      time, [this, life = life_number_, run = std::move(run)]() mutable {
-        if (life_number_ != life || !up()) return;
-        if (world_.events->now() < paused_until_) {
-          // The pause may end early.
-          return Later(
-              std::min(paused_until_, world_.events->now() + 20 * kMillisecond),
-              std::move(run));
-        }
-        run();
-      });
-}
 
 void SimNode::Wake() {
   if (!up()) return;
@@ -345,7 +236,7 @@ void SimNode::StopIfFatal() {
                     id_.value());
   Crash(Stop::kKill);
   stopped_itself_ = true;
-  if (on_fatal_) on_fatal_(this);
+  if (on_fatal_) on_fatal_();
 }
 
 void SimNode::DescribeDisk() {
@@ -353,7 +244,7 @@ void SimNode::DescribeDisk() {
   about.node = id_;
   // 0 would mean "not looked yet".
   about.disk_free_bytes =
-      std::max<uint64_t>(1, disk_->FreeBytes(kDirectory).value());
+      std::max<uint64_t>(1, disk_->FreeBytes(kLogDirectory).value());
   life_->loop->DescribeSelf(about);
   Later(world_.events->now() + 500 * kMillisecond, [this] { DescribeDisk(); });
 }

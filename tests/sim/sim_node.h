@@ -9,32 +9,15 @@
 
 #include <cstdint>
 #include <memory>
-#include <random>
 #include <string>
 #include <vector>
 
 #include "replication/group_loop.h"
 #include "storage/log/segment_log.h"
-#include "tests/sim/fault_disk.h"
-#include "tests/sim/random.h"
-#include "tests/sim/sim_clock.h"
-#include "tests/sim/sim_events.h"
-#include "tests/sim/sim_history.h"
-#include "tests/sim/sim_network.h"
+#include "tests/sim/sim_host.h"
 #include "tests/sim/sim_state.h"
-#include "tests/sim/sim_trace.h"
 
 namespace trireme::sim {
-
-// What nodes share; all of it outlives them.
-struct SimWorld {
-  Events* events;
-  Random* random;
-  Trace* trace;
-  History* history;
-  SimNetwork* network;
-  const std::vector<AddedGroups>* added_groups;
-};
 
 struct SimNodeOptions {
   GroupLoopOptions
@@ -52,65 +35,28 @@ struct SimNodeOptions {
   uint32_t groups_to_add = 0;  // That may come, all together.
 };
 
-// How long the node's threads take for one turn.
-struct SimSpeeds {
-  Micros loop_max = 100;
-  Micros sync_min = 100;
-  Micros sync_max = 1000;
-  Micros apply_max = 200;
-};
-
-class SimNode : public EnvelopeReceiver {
+class SimNode : public SimHost, public EnvelopeReceiver {
  public:
-  enum class Stop {
-    kKill,          // The process dies; what it wrote stays.
-    kPowerFailure,  // The machine dies; what was not synced may be gone.
-  };
-
   SimNode(NodeId id, const SimNodeOptions& options, const SimWorld& world);
   ~SimNode() override;
 
-  NodeId id() const { return id_; }
-  bool up() const { return life_ != nullptr; }
-  // Grows with each start.
-  uint64_t life() const { return life_number_; }
-  // Null when not up.
-  GroupLoop* loop();
-  SimState& state() { return *state_; }
-  FaultDisk& disk() { return *disk_; }
-  SimClock& clock() { return clock_; }
-  // The group's part of the node's own report; the node is up. Until its first
-  // tick a node is taken to recover.
-  GroupReport ReportOf(GroupId group) const;
+  // SimHost
+  bool up() const override { return life_ != nullptr; }
+  GroupLoop* loop() override;
+  void Start() override;
+  void Crash(Stop how, bool in_write = false) override;
+  void Wipe() override;
+  void EndFaults() override;
+  void FailNextApply() override { state_->FailNextApply(); }
+  void HoldAtMost(size_t entries) override { state_->HoldAtMost(entries); }
 
-  void Start();
-  // `in_write`: in the middle of a write of the log, if there is one.
-  void Crash(Stop how, bool in_write = false);
-  // A new, empty disk. The node is not up.
-  void Wipe();
-  // Damages up to `bits` bits of segments that were surely synced. The node is
-  // not up. Returns how many.
-  int FlipBits(int bits);
-  // Damages the last batch that is not a mark. The node is not up.
-  void FlipBitOfLastWrite();
-  // Removes the newest segment that holds a batch. The node is not up.
-  void LoseNewestSegment();
+  SimState& state() { return *state_; }
   // Groups were added: it hears of them soon, and again after each start.
   void LearnGroups();
   uint64_t incarnation() const { return incarnation_; }
-  void Pause(Micros duration);
-  Micros paused_until() const { return paused_until_; }
-  // The disk is whole and has space again, the process runs.
-  void EndFaults();
-  void set_speeds(const SimSpeeds& speeds) { speeds_ = speeds; }
-  const SimSpeeds& speeds() const { return speeds_; }
 
   // Something was pushed to the loop.
   void Wake();
-  // Called when the node has stopped itself, after its crash.
-  void OnFatal(absl::AnyInvocable<void(SimNode*)> on_fatal) {
-    on_fatal_ = std::move(on_fatal);
-  }
   // Whether it stopped itself in its last life.
   bool stopped_itself() const { return stopped_itself_; }
   uint64_t pulls() const { return pulls_; }
@@ -124,7 +70,6 @@ class SimNode : public EnvelopeReceiver {
   struct Life;
   class NodeTransport;
 
-  std::vector<std::string> SegmentPaths() const;
   void DescribeDisk();
   void ScheduleFlush();
   std::unique_ptr<SimState> NewState() const;
@@ -133,8 +78,6 @@ class SimNode : public EnvelopeReceiver {
   template <typename Thread>
   void ScheduleThread(bool Life::*scheduled, Thread& thread, Micros low,
                       Micros high);
-  // Runs `run` in this life, once the node is not paused.
-  void Later(Micros time, absl::AnyInvocable<void()> run);
   void RunLoop(Micros time);
   void StopAtStart(const absl::Status& status);
   // Whether it surely replaces entries of the log.
@@ -142,26 +85,17 @@ class SimNode : public EnvelopeReceiver {
   void StopIfFatal();
 
   // Set at construction.
-  const NodeId id_;
   const SimNodeOptions options_;
-  const SimWorld world_;
 
-  SimClock clock_;
-  std::mt19937_64 disk_random_;
-  std::unique_ptr<FaultDisk> disk_;
   std::unique_ptr<SimState> state_;
   uint64_t incarnation_ = 1;
   bool recovering_ = false;  // The disk replaced a member's.
   bool knows_groups_ = false;  // Has heard of those that were added.
   bool takes_over_ = false;    // Some of them from another cell: for good.
-  SimSpeeds speeds_;
-  Micros paused_until_ = 0;
-  uint64_t life_number_ = 0;
   std::unique_ptr<Life> life_;
   bool stopped_itself_ = false;
   uint64_t pulls_ = 0;
   uint64_t damages_ = 0;
-  absl::AnyInvocable<void(SimNode*)> on_fatal_;
 };
 
 }  // namespace trireme::sim

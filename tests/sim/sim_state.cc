@@ -108,26 +108,6 @@ std::vector<ProducerRow> SimState::ProducersOf(GroupId group,
   return rows;
 }
 
-std::vector<std::string> SimState::BatchesOf(GroupId group,
-                                             ShardKey log) const {
-  std::vector<std::string> batches;
-  const Item none;
-  const Item* before = &none;
-  for (const Item& item : groups_[group.value()].items) {
-    const auto decoded = DecodePayload(item.payload == nullptr
-                                           ? absl::string_view()
-                                           : absl::string_view(*item.payload));
-    if (decoded.ok() && decoded->kind == PayloadKind::kRecords) {
-      for (const ShardBatch& batch : decoded->batches) {
-        if (batch.shard == log && Admit(*before, log).ok())
-          batches.emplace_back(batch.batch);
-      }
-    }
-    before = &item;
-  }
-  return batches;
-}
-
 void SimState::FollowCommand(absl::string_view command,
                              const SimEntryPlace& place, Item* item,
                              ApplyResult* result) const {

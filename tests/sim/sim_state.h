@@ -63,8 +63,6 @@ class SimState : public ReplicatedState {
 
   // With the product's commands: what they have made of the group so far.
   const SimTables& TablesOf(GroupId group) const;
-  // What the group has taken for the log, batch by batch.
-  std::vector<std::string> BatchesOf(GroupId group, ShardKey log) const;
   // As StateMachine's.
   std::vector<ProducerRow> ProducersOf(GroupId group, ShardKey shard) const;
   // The meta group's streams, as TablesOf has them.

@@ -1,0 +1,44 @@
+# The node simulator: whole servers on simulated machines
+# (docs/testing.md#the-node-simulator).
+add_library(trireme_node_sim STATIC
+  sim_buckets.cc
+  sim_machine.cc
+  sim_stages.cc
+  sim_transport.cc
+  store_disk.cc
+  whole_cluster.cc
+  whole_node.cc
+  group_workers.cc
+  ledger.cc
+  node_story.cc
+  node_swarm.cc
+  operators.cc
+  outlet_users.cc
+  producers.cc
+  scene.cc
+  shard_clients.cc
+  shard_readers.cc
+)
+target_link_libraries(trireme_node_sim
+  PUBLIC trireme_cluster_sim trireme_front_end
+  PRIVATE trireme_warnings Boost::context nlohmann_json::nlohmann_json
+          ${TRIREME_ROCKSDB} spdlog::spdlog)
+
+# node_swarm --seeds 20000 [--seed S] [--trace]
+add_executable(node_swarm node_swarm_main.cc)
+target_link_libraries(node_swarm PRIVATE trireme_node_sim trireme_warnings
+                      PkgConfig::CLI11)
+# Symbols are resolved once, not again in the process of each seed.
+target_link_options(node_swarm PRIVATE LINKER:-z,now)
+# It only parses the command line, and optimizing CLI11 takes long.
+target_compile_options(node_swarm PRIVATE $<$<CONFIG:Release>:-O1>)
+# Short units, so that the simulator builds on both cores.
+set_target_properties(trireme_node_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 6)
+
+# The short set, in two halves that can run concurrently.
+foreach(first 1 151)
+  add_test(NAME node_sim_from_seed_${first}
+           COMMAND node_swarm --seed ${first} --seeds 150 --jobs 1)
+endforeach()
+add_test(NAME node_sim_repeats_itself
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>)

@@ -1,0 +1,69 @@
+// The actors of the node simulator. Each function starts some and returns. They
+// finish by themselves once the scene's phase allows it, and a reader finishes
+// only when it has every record that it must get.
+#ifndef TRIREME_TESTS_SIM_NODE_ACTORS_H_
+#define TRIREME_TESTS_SIM_NODE_ACTORS_H_
+
+#include <optional>
+#include <string>
+
+#include "tests/sim/node/scene.h"
+
+namespace trireme::sim {
+
+// --- producers.cc ---
+
+// Puts numbered records with one partition key, each exactly once.
+void StartProducer(Scene& scene, StreamLedger& stream, const std::string& key);
+
+// --- shard_readers.cc ---
+
+struct ReaderOptions {
+  bool reads_are_fresh = true;  // The nodes have `read: leader`.
+  std::string consumer_arn;  // Some subscriptions use it, unless it is empty.
+};
+
+// Starts pollers and subscribers again and again: at any shard, position and
+// node.
+void StartShardReaders(Scene& scene, StreamLedger& stream,
+                       const ReaderOptions& options);
+// Reads every shard from its start through every node.
+void StartFinalReaders(Scene& scene, StreamLedger& stream,
+                       const ReaderOptions& options);
+// A random start. Sequence numbers are possible only with a shard.
+ReadStart AnyStart(Scene& scene, const StreamLedger& stream,
+                   std::optional<ShardIndex> shard);
+
+// --- group_workers.cc ---
+
+void StartConsumerGroup(Scene& scene, StreamLedger& stream,
+                        const std::string& name);
+
+// --- outlet_users.cc ---
+
+// These create the queue or the channel, and now and then delete it and create
+// it again under the same name.
+void StartQueue(Scene& scene, StreamLedger& stream, const std::string& name);
+class SimBuckets;
+void StartChannel(Scene& scene, StreamLedger& stream, const SimBuckets& buckets,
+                  const std::string& name);
+
+// --- operators.cc ---
+
+// Creates a stream and waits until it is active. Blocks the actor.
+StreamLedger& CreateStream(Scene& scene, Scene::Actor& actor,
+                           const std::string& name, int32_t shards);
+// Splits, merges and moves shards.
+void StartResharder(Scene& scene, StreamLedger& stream);
+// Adds the cells that wait, and removes each of them again. With
+// `awaits_expiry`, none is removed before records have expired.
+void StartCellOperator(Scene& scene, bool awaits_expiry);
+// Creates a stream, uses it, deletes it, and begins again.
+void StartShortLivedStreams(Scene& scene, const ReaderOptions& options);
+// Backs the cluster up, restores the stream under another name, and reads that.
+void StartBackup(Scene& scene, StreamLedger& stream,
+                 const ReaderOptions& options);
+
+}  // namespace trireme::sim
+
+#endif  // TRIREME_TESTS_SIM_NODE_ACTORS_H_

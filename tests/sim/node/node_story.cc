@@ -1,0 +1,243 @@
+#include "tests/sim/node/node_story.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "server/api/consumer_names.h"
+#include "server/broker/put_operations.h"
+#include "spdlog/spdlog.h"
+#include "tests/sim/node/actors.h"
+#include "tests/sim/node/sim_buckets.h"
+#include "tests/sim/sim_faults.h"
+
+namespace trireme::sim {
+namespace {
+
+// A channel waits for up to 160 seconds after its bucket has failed.
+constexpr Micros kProgressLimit = 240 * kSecond;
+
+// Small limits, so that logs are trimmed, states are transferred, tails drop
+// blocks and events wait for room within a few seconds.
+WholeClusterOptions ClusterFor(uint64_t seed, bool trace, Random& random) {
+  WholeClusterOptions options{.seed = seed, .trace = trace};
+  options.cells = random.Chance(0.6) ? 1 : random.Chance(0.9) ? 2 : 3;
+  options.chunk_delay_max = random.Chance(0.5) ? 10 * kMillisecond : kSecond;
+  WholeNodeOptions& node = options.node;
+  node.flush_period_max =
+      static_cast<Micros>(random.Between(3 * kSecond, 20 * kSecond));
+  node.thread_stall_chance = random.Chance(0.5) ? 0 : 0.02;
+  node.node.loop.log_bytes_kept = random.Between(2u << 10, 64u << 10);
+  node.node.loop.cached_payload_bytes = random.Between(1u << 10, 16u << 10);
+  node.node.loop.apply_bytes_max = random.Between(1u << 10, 16u << 10);
+  node.node.loop.disk_free_bytes_min = 512u << 10;
+  node.node.log.segment_bytes = 64u << 10;
+  node.node.state.cache_bytes = 256u << 10;
+  node.node.state.memtable_bytes_max = 16u << 20;
+  FrontEndOptions& front_end = node.front_end;
+  front_end.read_threads = 2;
+  front_end.auto_cells = false;
+  front_end.tail_bytes_max = random.Chance(0.7) ? 1u << 20 : 8u << 10;
+  front_end.broker.group_count = static_cast<uint32_t>(random.Between(3, 4));
+  front_end.broker.read_from =
+      random.Chance(0.7) ? ReadFrom::kLeader : ReadFrom::kNearest;
+  front_end.broker.event_bytes_total_max = random.Chance(0.7) ? 0 : 8u << 10;
+  front_end.broker.channels.buckets = "simulated";
+  return options;
+}
+
+class Story {
+ public:
+  Story(uint64_t seed, bool trace)
+      : choices_(seed ^ 0x5EED),
+        buckets_(seed),
+        cluster_(OptionsFor(seed, trace)),
+        scene_(&cluster_),
+        faults_(&cluster_, [this](int node, GroupId) { PutAt(node); }) {}
+
+  StoryResult Run() {
+    scene_.Spawn("founder", Scene::Role::kWriter,
+                 [this](Scene::Actor& actor) { SetUp(actor); });
+    if (Await(Scene::Role::kWriter)) Live();
+    if (is_well() && Await(Scene::Role::kWriter)) Finish();
+    for (const StreamLedger& stream : scene_.streams()) stream.CheckReaders();
+    scene_.Count("virtual seconds",
+                 static_cast<uint64_t>(scene_.now() / kSecond));
+    for (int i = 0; i < cluster_.node_count(); ++i)
+      scene_.Count("node starts", cluster_.node(i).life());
+    return {cluster_.history().failures(), cluster_.trace().hash(),
+            scene_.counts()};
+  }
+
+ private:
+  WholeClusterOptions OptionsFor(uint64_t seed, bool trace) {
+    WholeClusterOptions options = ClusterFor(seed, trace, choices_);
+    BrokerOptions& broker = options.node.front_end.broker;
+    broker.channels.open = buckets_.Opener();
+    readers_.reads_are_fresh = broker.read_from == ReadFrom::kLeader;
+    return options;
+  }
+
+  bool is_well() { return cluster_.history().failures().empty(); }
+
+  // Before the faults.
+  void SetUp(Scene::Actor& actor) {
+    stream_ = &CreateStream(scene_, actor, "main",
+                            static_cast<int32_t>(choices_.Between(1, 3)));
+    absl::StatusOr<FoundConsumer> consumer;
+    while (!(consumer = scene_.Call<FoundConsumer>(0, [this](Broker& broker,
+                                                             auto done) {
+              broker.RegisterConsumer({stream_->address(), "reader"},
+                                      kCallTimeout, std::move(done));
+            })).ok())
+      scene_.BackOff(actor, consumer.status());
+    readers_.consumer_arn = ConsumerArn(Account(), consumer->stream_name,
+                                        consumer->name, consumer->created_s);
+    if (choices_.Chance(0.8)) return;
+    while (true) {
+      const absl::Status encrypted =
+          scene_.Do(0, [this](Broker& broker, auto done) {
+            broker.StartStreamEncryption(
+                {stream_->address(), true, "alias/aws/kinesis"}, kCallTimeout,
+                std::move(done));
+          });
+      if (encrypted.ok()) return scene_.Count("encrypted streams");
+      scene_.BackOff(actor, encrypted);
+    }
+  }
+
+  // Runs `start` at a random time in the first third of the faults.
+  void Maybe(double chance, Micros duration, absl::AnyInvocable<void()> start) {
+    if (choices_.Chance(chance))
+      scene_.machine().After(static_cast<Micros>(choices_.Below(duration / 3)),
+                             std::move(start));
+  }
+
+  void StartActors(Micros duration) {
+    for (uint64_t key = choices_.Between(2, 4); key > 0; --key)
+      StartProducer(scene_, *stream_, absl::StrCat("key", key));
+    StartShardReaders(scene_, *stream_, readers_);
+    if (choices_.Chance(0.9)) StartResharder(scene_, *stream_);
+    Maybe(0.4, duration,
+          [this] { StartConsumerGroup(scene_, *stream_, "billing"); });
+    Maybe(0.6, duration, [this] { StartQueue(scene_, *stream_, "work"); });
+    Maybe(0.4, duration,
+          [this] { StartChannel(scene_, *stream_, buckets_, "lake"); });
+    Maybe(0.2, duration, [this] { StartShortLivedStreams(scene_, readers_); });
+    Maybe(0.2, duration, [this] { StartBackup(scene_, *stream_, readers_); });
+    if (choices_.Chance(0.1)) buckets_.set_failure_chance(0.1);
+  }
+
+  void RunFor(Micros duration) {
+    cluster_.RunUntil([this] { return !is_well(); }, duration);
+  }
+
+  // A day passes, so all records so far expire. The cluster relies on clocks
+  // that agree within a minute, so the faults pause until every node has heard
+  // the new time from all others.
+  void SkipADay() {
+    constexpr Micros kQuietTime = 3 * kSecond;
+    faults_.Stop();
+    cluster_.EndFaults();
+    cluster_.AdvanceClocks(absl::Hours(25));
+    scene_.set_expired_before(cluster_.latest_wall_time() +
+                              absl::Microseconds(kQuietTime));
+    scene_.Count("runs in which records expire");
+    RunFor(kQuietTime);
+    faults_.Start();
+  }
+
+  void Live() {
+    const auto duration =
+        static_cast<Micros>(choices_.Between(8 * kSecond, 20 * kSecond));
+    if (choices_.Chance(0.1))
+      cluster_.network().set_conditions({.encodes = true});
+    if (choices_.Chance(0.2)) faults_.AlsoDrain();
+    if (choices_.Chance(0.4)) faults_.AlsoTerminate();
+    if (choices_.Chance(0.7)) faults_.AlsoLag();
+    StartActors(duration);
+    const bool expires = choices_.Chance(0.1);
+    StartCellOperator(scene_, expires);
+    faults_.Start();
+    RunFor(duration / 3);
+    if (expires) SkipADay();
+    RunFor(duration / 3 * 2);
+    faults_.Stop();
+    cluster_.EndFaults();
+    cluster_.AdvanceClocks(absl::ZeroDuration());
+    cluster_.set_chunk_delay_max(10 * kMillisecond);
+    buckets_.set_failure_chance(0);
+    scene_.set_phase(Scene::Phase::kSettling);
+  }
+
+  void Finish() {
+    scene_.set_phase(Scene::Phase::kFinishing);
+    cluster_.trace().Add("writers have finished");
+    for (StreamLedger& stream : scene_.streams()) {
+      if (!stream.is_deleted()) StartFinalReaders(scene_, stream, readers_);
+    }
+    Await(Scene::Role::kReader);
+  }
+
+  // Runs until all actors of the role have finished; false after a failure.
+  bool Await(Scene::Role role) {
+    const auto has_role = [role](const Scene::Actor& actor) {
+      return actor.role == role;
+    };
+    const auto& actors = scene_.actors();
+    if (cluster_.RunUntil(
+            [&] {
+              return !is_well() ||
+                     std::none_of(actors.begin(), actors.end(), has_role);
+            },
+            kProgressLimit))
+      return is_well();
+    for (const Scene::Actor& actor : actors) {
+      if (!has_role(actor)) continue;
+      scene_.Fail(
+          "progress",
+          absl::StrCat(actor.name,
+                       " never finished; it waits for: ", actor.waits_for,
+                       "; its last error was: ", actor.last_error.message()));
+    }
+    return false;
+  }
+
+  // A put that a stranded leader takes, and that is not retried. It may be
+  // written, and then every reader must get it.
+  void PutAt(int node) {
+    if (!scene_.random().Chance(0.2)) return;
+    scene_.Spawn(
+        "careless producer", Scene::Role::kWriter, [this, node](Scene::Actor&) {
+          const std::string data = absl::StrCat("stray-", ++strays_);
+          const Micros put_at = scene_.now();
+          const auto put =
+              scene_.Call<PutResult>(node, [&](Broker& broker, auto done) {
+                broker.puts().PutRecord({stream_->address(), {data, data}},
+                                        kCallTimeout, std::move(done));
+              });
+          if (put.ok())
+            stream_->Acknowledge(put->sequence_number, data, put_at,
+                                 scene_.now());
+        });
+  }
+
+  Random choices_;
+  SimBuckets buckets_;
+  ReaderOptions readers_;
+  WholeCluster cluster_;
+  Scene scene_;
+  SimFaults faults_;
+  StreamLedger* stream_ = nullptr;
+  uint64_t strays_ = 0;
+};
+
+}  // namespace
+
+StoryResult RunStory(uint64_t seed, bool trace) {
+  spdlog::set_level(trace ? spdlog::level::info : spdlog::level::off);
+  spdlog::set_pattern("             log: %v");
+  static Story* const story = new Story(seed, trace);
+  return story->Run();
+}
+
+}  // namespace trireme::sim

@@ -1,0 +1,303 @@
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "server/broker/balance_operations.h"
+#include "server/broker/group_backups.h"
+#include "server/broker/group_growth.h"
+#include "server/broker/stream_restore.h"
+#include "storage/base/errors.h"
+#include "storage/base/shard_id.h"
+#include "storage/base/status_macros.h"
+#include "tests/sim/node/actors.h"
+
+namespace trireme::sim {
+namespace {
+
+constexpr size_t kOpenShardsMax = 5;
+
+// --- shards ---
+
+absl::Status MoveShard(Scene& scene, const Stream& stream, const Shard& shard) {
+  const uint32_t groups = scene.cluster().group_count();
+  // The newest group is in the newest cell.
+  const auto group = static_cast<uint32_t>(
+      scene.random().Chance(0.3) ? groups - 1
+                                 : scene.random().Between(1, groups - 1));
+  BalanceRequest request;
+  request.placements.push_back(
+      {stream.name, ShardIdToString(shard.index), GroupId(group)});
+  RETURN_IF_ERROR(scene
+                      .Call<BalancedGroups>(scene.cluster().AnyMember(),
+                                            [&](Broker& broker, auto done) {
+                                              broker.balance().Balance(
+                                                  request, kCallTimeout,
+                                                  std::move(done));
+                                            })
+                      .status());
+  scene.Count("shards moved");
+  return absl::OkStatus();
+}
+
+absl::Status Reshard(Scene& scene, const StreamLedger& ledger) {
+  ASSIGN_OR_RETURN(const StreamPtr stream, scene.Describe(ledger.address()));
+  const size_t at = scene.random().Below(stream->open.size());
+  const Shard& shard = stream->shards[stream->open[at]];
+  if (scene.random().Chance(0.7)) return MoveShard(scene, *stream, shard);
+  const std::string shard_id = ShardIdToString(shard.index);
+  const bool merges = at > 0 && (stream->open.size() >= kOpenShardsMax ||
+                                 scene.random().Chance(0.5));
+  const std::string other =
+      merges ? ShardIdToString(stream->shards[stream->open[at - 1]].index)
+             : HashKeyToString(shard.range.start / 2 + shard.range.end / 2);
+  RETURN_IF_ERROR(
+      scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
+        if (merges)
+          return broker.MergeShards({ledger.address(), shard_id, other},
+                                    kCallTimeout, std::move(done));
+        broker.SplitShard({ledger.address(), shard_id, other}, kCallTimeout,
+                          std::move(done));
+      }));
+  scene.Count(merges ? "shards merged" : "shards split");
+  return absl::OkStatus();
+}
+
+// --- cells ---
+
+// Repeats `attempt` until it succeeds or the faults are over.
+bool Persist(Scene& scene, Scene::Actor& actor,
+             absl::FunctionRef<absl::Status(int node)> attempt) {
+  while (scene.has_faults()) {
+    const absl::Status status = attempt(scene.cluster().AnyMember());
+    if (status.ok()) return true;
+    scene.BackOff(actor, status);
+  }
+  return false;
+}
+
+// Moves the shards away, and removes the cell once its records have expired.
+absl::Status DrainAndRemove(Scene& scene, int node, uint32_t cell) {
+  const auto set_state = [&](CellState state) {
+    return scene.Do(node, [&](Broker& broker, auto done) {
+      broker.group_growth().SetCellState(cell, state, kCallTimeout,
+                                         std::move(done));
+    });
+  };
+  RETURN_IF_ERROR(set_state(CellState::kDrained));
+  RETURN_IF_ERROR(scene
+                      .Call<BalancedGroups>(node,
+                                            [&](Broker& broker, auto done) {
+                                              broker.balance().Balance(
+                                                  {}, kCallTimeout,
+                                                  std::move(done));
+                                            })
+                      .status());
+  return set_state(CellState::kRemoved);
+}
+
+absl::Status HandOver(Scene& scene, int node, uint32_t cell) {
+  return scene
+      .Call<uint32_t>(node,
+                      [&](Broker& broker, auto done) {
+                        broker.group_growth().HandOverCell(cell, kCallTimeout,
+                                                           std::move(done));
+                      })
+      .status();
+}
+
+// A node of the first cell applies slowly while it takes the groups over, so it
+// is read while both its replica and the leaving cell supply records.
+void SlowDownAnHeir(Scene& scene) {
+  const auto heir = static_cast<int>(scene.random().Below(SimFleet::kNodes));
+  const Micros duration = scene.Between(2 * kSecond, 4 * kSecond);
+  SimHost& host = scene.cluster().host(heir);
+  host.set_speeds(
+      {.apply_max = scene.Between(100 * kMillisecond, 700 * kMillisecond)});
+  scene.cluster().events().After(duration, [&host] { host.set_speeds({}); });
+  scene.FocusOn(heir, duration);
+}
+
+void OperateCells(Scene& scene, Scene::Actor& actor, bool awaits_expiry) {
+  WholeCluster& cluster = scene.cluster();
+  const auto cells =
+      static_cast<uint32_t>(cluster.node_count() / SimFleet::kNodes);
+  for (uint32_t cell = 2; cell <= cells; ++cell) {
+    const auto groups = static_cast<uint32_t>(scene.random().Between(1, 2));
+    const bool was_added = Persist(scene, actor, [&](int node) {
+      if (cluster.cells().all().size() >= cell) return absl::OkStatus();
+      const auto added = scene.Call<uint32_t>(node, [&](Broker& broker,
+                                                        auto done) {
+        broker.group_growth().AddCell(groups, kCallTimeout, std::move(done));
+      });
+      return added.ok() ? absl::UnavailableError("its nodes are starting")
+                        : added.status();
+    });
+    if (!was_added) return;
+    scene.Count("cells added");
+    scene.Sleep(2 * kSecond, 7 * kSecond);
+    while (awaits_expiry && scene.has_faults() && !scene.has_expired())
+      scene.Sleep(1, kSecond);
+    const bool hands_over = scene.random().Chance(awaits_expiry ? 0.4 : 0.9);
+    if (hands_over && scene.has_faults() && scene.random().Chance(0.7))
+      SlowDownAnHeir(scene);
+    const bool has_left = Persist(scene, actor, [&](int node) {
+      if (cluster.cells().all()[cell - 1].empty()) return absl::OkStatus();
+      RETURN_IF_ERROR(hands_over ? HandOver(scene, node, cell)
+                                 : DrainAndRemove(scene, node, cell));
+      return absl::UnavailableError("the cell is leaving");
+    });
+    if (has_left)
+      scene.Count(hands_over ? "cells handed over"
+                             : "cells drained and removed");
+  }
+}
+
+// --- streams ---
+
+void DeleteStream(Scene& scene, Scene::Actor& actor, StreamLedger& stream) {
+  stream.MarkDeleted();
+  const DeleteStreamRequest request{stream.address(),
+                                    /*enforce_consumer_deletion=*/true};
+  for (absl::Status status;
+       ReasonOf(status) != ErrorReason::kResourceNotFound;) {
+    status =
+        scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
+          broker.DeleteStream(request, kCallTimeout, std::move(done));
+        });
+    scene.BackOff(actor, status);
+  }
+  scene.Count("streams deleted");
+}
+
+// --- backups ---
+
+using Backup = std::map<GroupId, std::deque<std::string>>;
+
+// Reads the meta group before and after the others, as `trireme backup` does.
+absl::Status TakeBackup(Broker& broker, Backup* backup) {
+  const auto read = [&broker](GroupId group, std::deque<std::string>* chunks) {
+    return broker.backups()->Read(group, "",
+                                  [chunks](const std::string& chunk) {
+                                    chunks->push_back(chunk);
+                                    return true;
+                                  });
+  };
+  backup->clear();
+  ASSIGN_OR_RETURN(const BackupPosition before,
+                   read(kMetaGroup, &(*backup)[kMetaGroup]));
+  for (uint32_t group = 1; group < broker.catalog().group_count(); ++group)
+    RETURN_IF_ERROR(read(GroupId(group), &(*backup)[GroupId(group)]).status());
+  std::deque<std::string> ignored;
+  ASSIGN_OR_RETURN(const BackupPosition after, read(kMetaGroup, &ignored));
+  return before.fingerprint == after.fingerprint
+             ? absl::OkStatus()
+             : absl::AbortedError("the catalog has changed");
+}
+
+absl::Status Restore(Broker& broker, Backup backup,
+                     const RestoreRequest& request) {
+  const auto next_chunk =
+      [&backup](GroupId group) -> absl::StatusOr<std::string> {
+    std::deque<std::string>& chunks = backup[group];
+    if (chunks.empty()) return "";
+    std::string chunk = std::move(chunks.front());
+    chunks.pop_front();
+    return chunk;
+  };
+  return broker.NewRestore()->Run(request, next_chunk).status();
+}
+
+void BackUpAndRestore(Scene& scene, Scene::Actor& actor,
+                      const StreamLedger& stream,
+                      const ReaderOptions& options) {
+  scene.Sleep(2 * kSecond, 10 * kSecond);
+  Backup backup;
+  Micros began_at = 0;
+  const bool is_taken = Persist(scene, actor, [&](int node) {
+    began_at = scene.now();
+    return scene.RunOn(
+        node, [&](Broker& broker) { return TakeBackup(broker, &backup); });
+  });
+  if (!is_taken) return;
+  scene.Count("backups taken");
+  RestoreRequest request{.kept_name = stream.name()};
+  int attempts = 0;
+  const bool is_restored = Persist(scene, actor, [&](int node) {
+    request.name = absl::StrCat("copy-", ++attempts);
+    return scene.RunOn(
+        node, [&](Broker& broker) { return Restore(broker, backup, request); });
+  });
+  if (!is_restored) return;
+  absl::StatusOr<StreamPtr> restored;
+  while (!(restored = scene.Describe({request.name})).ok())
+    scene.BackOff(actor, restored.status());
+  scene.Count("streams restored");
+  StreamLedger& copy = scene.AddStream(request.name, (*restored)->id);
+  copy.CopyFrom(stream, began_at);
+  StartFinalReaders(scene, copy, options);
+}
+
+}  // namespace
+
+StreamLedger& CreateStream(Scene& scene, Scene::Actor& actor,
+                           const std::string& name, int32_t shards) {
+  while (true) {
+    const absl::StatusOr<StreamPtr> stream = scene.Describe({name});
+    if (stream.ok() && (*stream)->status == StreamStatus::kActive)
+      return scene.AddStream(name, (*stream)->id);
+    absl::Status status = stream.status();
+    if (ReasonOf(status) == ErrorReason::kResourceNotFound) {
+      status =
+          scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
+            broker.CreateStream({name, shards}, kCallTimeout, std::move(done));
+          });
+    }
+    if (!status.ok()) scene.BackOff(actor, status);
+  }
+}
+
+void StartResharder(Scene& scene, StreamLedger& stream) {
+  scene.Spawn("resharder", Scene::Role::kWriter,
+              [&scene, &stream](Scene::Actor& actor) {
+                const Micros pause_max = scene.Between(kSecond, 5 * kSecond);
+                while (scene.has_faults() && !stream.is_deleted()) {
+                  const absl::Status status = Reshard(scene, stream);
+                  if (!status.ok()) scene.BackOff(actor, status);
+                  scene.Sleep(1, status.ok() ? pause_max : 100 * kMillisecond);
+                }
+              });
+}
+
+void StartCellOperator(Scene& scene, bool awaits_expiry) {
+  scene.Spawn("operator of cells", Scene::Role::kWriter,
+              [&scene, awaits_expiry](Scene::Actor& actor) {
+                OperateCells(scene, actor, awaits_expiry);
+              });
+}
+
+void StartShortLivedStreams(Scene& scene, const ReaderOptions& options) {
+  scene.Spawn("owner of short-lived streams", Scene::Role::kWriter,
+              [&scene, options](Scene::Actor& actor) {
+                while (scene.has_faults()) {
+                  StreamLedger& stream = CreateStream(scene, actor, "brief", 1);
+                  StartProducer(scene, stream,
+                                absl::StrCat("brief", stream.id().value()));
+                  StartShardReaders(scene, stream, {options.reads_are_fresh});
+                  StartResharder(scene, stream);
+                  scene.Sleep(2 * kSecond, 6 * kSecond);
+                  if (scene.has_faults()) DeleteStream(scene, actor, stream);
+                }
+              });
+}
+
+void StartBackup(Scene& scene, StreamLedger& stream,
+                 const ReaderOptions& options) {
+  scene.Spawn("operator of backups", Scene::Role::kWriter,
+              [&scene, &stream, options](Scene::Actor& actor) {
+                BackUpAndRestore(scene, actor, stream, options);
+              });
+}
+
+}  // namespace trireme::sim

@@ -1,0 +1,167 @@
+#include "tests/sim/node/shard_clients.h"
+
+#include <utility>
+
+#include "server/broker/subscribe_operations.h"
+#include "server/reading/read_operations.h"
+#include "storage/base/shard_id.h"
+
+namespace trireme::sim {
+namespace {
+
+// Its views are of `number`, which this fills in.
+StartingPosition PositionOf(const ReadStart& start, std::string* number) {
+  StartingPosition position{start.type};
+  if (start.type == ShardIteratorType::kAtTimestamp)
+    position.timestamp = start.time;
+  if (start.type == ShardIteratorType::kAtSequenceNumber ||
+      start.type == ShardIteratorType::kAfterSequenceNumber) {
+    *number = start.number.ToString();
+    position.sequence_number = *number;
+  }
+  return position;
+}
+
+}  // namespace
+
+void ForEachRecord(const Page& page,
+                   absl::FunctionRef<void(const EncodedRecord&)> take) {
+  for (const EncodedSpan& span : page.records.spans) {
+    for (absl::string_view rest = span.bytes; !rest.empty();)
+      take(TakeRecord(&rest));
+  }
+}
+
+absl::StatusOr<std::string> GetIterator(Scene& scene, int node,
+                                        const StreamLedger& stream,
+                                        ShardIndex shard,
+                                        const ReadStart& start) {
+  std::string number;
+  const std::string shard_id = ShardIdToString(shard);
+  const GetShardIteratorRequest request{stream.address(), shard_id,
+                                        PositionOf(start, &number)};
+  const auto response = scene.Call<GetShardIteratorResponse>(
+      node, [&](Broker& broker, auto done) {
+        broker.reads().GetShardIterator(request, kCallTimeout, std::move(done));
+      });
+  if (!response.ok()) return response.status();
+  return response->shard_iterator;
+}
+
+absl::StatusOr<Page> GetPage(Scene& scene, int node,
+                             const std::string& iterator, int32_t limit) {
+  return scene.Call<Page>(node, [&](Broker& broker, auto done) {
+    // The response's ticket stays on the node.
+    broker.reads().GetRecords(
+        {iterator, limit}, kCallTimeout,
+        [done =
+             std::move(done)](absl::StatusOr<GetRecordsResponse> got) mutable {
+          if (!got.ok()) return done(got.status());
+          done(Page{std::move(got->records),
+                    std::move(got->next_shard_iterator),
+                    got->millis_behind_latest, std::move(got->child_shards)});
+        });
+  });
+}
+
+// The node's end of the call. Its process keeps it.
+class Subscriber::Sink : public SubscriptionSink,
+                         public std::enable_shared_from_this<Sink> {
+ public:
+  Sink(Scene* scene, SimProcess* process) : scene_(scene), process_(process) {}
+
+  // These run on the node.
+  void Begin(const SubscribeToShardRequest& request) {
+    process_->OnStop([self = shared_from_this()] { self->Cancel(); });
+    auto begun = process_->broker().subscriptions().Subscribe(
+        request, kCallTimeout, this);
+    if (!begun.ok()) return Finish(begun.status());
+    if (!has_finished_) subscription_ = *std::move(begun);
+  }
+  void EndWrite(bool ok) {
+    const std::shared_ptr<Subscription> subscription = subscription_;
+    if (std::exchange(is_writing_, false)) subscription->OnWritten(ok);
+  }
+  void Cancel() {
+    if (const std::shared_ptr<Subscription> subscription = subscription_)
+      subscription->Stop(absl::CancelledError("the call was cancelled"));
+    EndWrite(false);
+  }
+
+  // SubscriptionSink
+  void Write(SubscriptionEvent written) override {
+    is_writing_ = true;
+    Page page{std::move(written.records),
+              std::move(written.continuation_sequence_number),
+              written.millis_behind_latest, std::move(written.child_shards)};
+    scene_->machine().After(kWireDelay, [self = shared_from_this(),
+                                         page = std::move(page)]() mutable {
+      self->event = std::move(page);
+    });
+  }
+  void Finish(absl::Status status) override {
+    has_finished_ = true;
+    subscription_ = nullptr;
+    if (status.ok()) status = absl::CancelledError("the call has ended");
+    scene_->machine().After(kWireDelay, [self = shared_from_this(), status] {
+      self->end = status;
+    });
+  }
+  void Abandon() override {
+    process_->machine().After(1,
+                              [self = shared_from_this()] { self->Cancel(); });
+  }
+
+  // What has reached the client.
+  std::optional<Page> event;
+  absl::Status end;
+
+ private:
+  // Constant, so that the end never overtakes an event.
+  static constexpr Micros kWireDelay = 200;
+
+  Scene* const scene_;
+  SimProcess* const process_;
+  std::shared_ptr<Subscription> subscription_;  // Null once finished.
+  bool is_writing_ = false;
+  bool has_finished_ = false;
+};
+
+Subscriber::Subscriber(Scene* scene, int node, const StreamLedger& stream,
+                       ShardIndex shard, const ReadStart& start,
+                       const std::string& consumer_arn)
+    : scene_(scene),
+      process_(scene->cluster().node(node).process()),
+      sink_(std::make_shared<Sink>(scene, process_)) {
+  std::string number;
+  const std::string shard_id = ShardIdToString(shard);
+  const SubscribeToShardRequest request{
+      stream.address(), shard_id, PositionOf(start, &number), consumer_arn};
+  const absl::Status sent = scene_->Do(node, [&](Broker&, auto done) {
+    sink_->Begin(request);
+    done(absl::OkStatus());
+  });
+  if (!sent.ok()) sink_->end = sent;
+}
+
+Subscriber::~Subscriber() {
+  if (process_ == nullptr) return;
+  process_->machine().After(scene_->Latency(),
+                            [sink = sink_] { sink->Cancel(); });
+}
+
+absl::StatusOr<std::optional<Page>> Subscriber::Next(Micros timeout) {
+  if (std::exchange(holds_event_, false))
+    process_->machine().After(scene_->Latency(),
+                              [sink = sink_] { sink->EndWrite(true); });
+  scene_->machine().Block(
+      [this] { return sink_->event.has_value() || !sink_->end.ok(); }, timeout);
+  holds_event_ = sink_->event.has_value();
+  if (holds_event_) return std::exchange(sink_->event, std::nullopt);
+  if (!sink_->end.ok()) return sink_->end;
+  if (!process_->machine().is_alive())
+    return absl::UnavailableError("the connection broke");
+  return std::optional<Page>();
+}
+
+}  // namespace trireme::sim
