@@ -15,6 +15,8 @@ namespace trireme::sim {
 
 // Puts numbered records with one partition key, each exactly once.
 void StartProducer(Scene& scene, StreamLedger& stream, const std::string& key);
+// The same, but it puts many records within a few seconds and then stops.
+void StartBurst(Scene& scene, StreamLedger& stream, const std::string& key);
 
 // --- shard_readers.cc ---
 
@@ -57,7 +59,8 @@ StreamLedger& CreateStream(Scene& scene, Scene::Actor& actor,
 void StartResharder(Scene& scene, StreamLedger& stream);
 // Adds the cells that wait, and removes each of them again. With
 // `awaits_expiry`, none is removed before records have expired.
-void StartCellOperator(Scene& scene, bool awaits_expiry);
+void StartCellOperator(Scene& scene, bool awaits_expiry,
+                       const ReaderOptions& options);
 // Creates a stream, uses it, deletes it, and begins again.
 void StartShortLivedStreams(Scene& scene, const ReaderOptions& options);
 // Backs the cluster up, restores the stream under another name, and reads that.

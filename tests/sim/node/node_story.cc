@@ -156,7 +156,7 @@ class Story {
     if (choices_.Chance(0.7)) faults_.AlsoLag();
     StartActors(duration);
     const bool expires = choices_.Chance(0.1);
-    StartCellOperator(scene_, expires);
+    StartCellOperator(scene_, expires, readers_);
     faults_.Start();
     RunFor(duration / 3);
     if (expires) SkipADay();

@@ -20,15 +20,22 @@ constexpr size_t kOpenShardsMax = 5;
 
 // --- shards ---
 
-absl::Status MoveShard(Scene& scene, const Stream& stream, const Shard& shard) {
-  const uint32_t groups = scene.cluster().group_count();
-  // The newest group is in the newest cell.
-  const auto group = static_cast<uint32_t>(
-      scene.random().Chance(0.3) ? groups - 1
-                                 : scene.random().Between(1, groups - 1));
+// It is in the newest cell.
+GroupId NewestGroup(Scene& scene) {
+  return GroupId(scene.cluster().group_count() - 1);
+}
+
+GroupId AnyDataGroup(Scene& scene) {
+  const GroupId newest = NewestGroup(scene);
+  if (scene.random().Chance(0.3)) return newest;
+  return GroupId(
+      static_cast<uint32_t>(scene.random().Between(1, newest.value())));
+}
+
+absl::Status MoveShard(Scene& scene, const std::string& stream,
+                       ShardIndex shard, GroupId group) {
   BalanceRequest request;
-  request.placements.push_back(
-      {stream.name, ShardIdToString(shard.index), GroupId(group)});
+  request.placements.push_back({stream, ShardIdToString(shard), group});
   RETURN_IF_ERROR(scene
                       .Call<BalancedGroups>(scene.cluster().AnyMember(),
                                             [&](Broker& broker, auto done) {
@@ -45,7 +52,8 @@ absl::Status Reshard(Scene& scene, const StreamLedger& ledger) {
   ASSIGN_OR_RETURN(const StreamPtr stream, scene.Describe(ledger.address()));
   const size_t at = scene.random().Below(stream->open.size());
   const Shard& shard = stream->shards[stream->open[at]];
-  if (scene.random().Chance(0.7)) return MoveShard(scene, *stream, shard);
+  if (scene.random().Chance(0.7))
+    return MoveShard(scene, stream->name, shard.index, AnyDataGroup(scene));
   const std::string shard_id = ShardIdToString(shard.index);
   const bool merges = at > 0 && (stream->open.size() >= kOpenShardsMax ||
                                  scene.random().Chance(0.5));
@@ -109,17 +117,32 @@ absl::Status HandOver(Scene& scene, int node, uint32_t cell) {
 
 // A node of the first cell applies slowly while it takes the groups over, so it
 // is read while both its replica and the leaving cell supply records.
-void SlowDownAnHeir(Scene& scene) {
+void SlowDownAnHeir(Scene& scene, Micros apply_max) {
   const auto heir = static_cast<int>(scene.random().Below(SimFleet::kNodes));
-  const Micros duration = scene.Between(2 * kSecond, 4 * kSecond);
+  const Micros duration = scene.Between(3 * kSecond, 5 * kSecond);
   SimHost& host = scene.cluster().host(heir);
-  host.set_speeds(
-      {.apply_max = scene.Between(100 * kMillisecond, 700 * kMillisecond)});
+  host.set_speeds({.apply_max = scene.Between(apply_max / 4, apply_max)});
   scene.cluster().events().After(duration, [&host] { host.set_speeds({}); });
   scene.FocusOn(heir, duration);
 }
 
-void OperateCells(Scene& scene, Scene::Actor& actor, bool awaits_expiry) {
+// Gives the newest cell a busy shard and slows down transfers of state, so that
+// the nodes that take its group over start far behind.
+void KeepCellBusy(Scene& scene, Scene::Actor& actor, uint32_t cell,
+                  const ReaderOptions& options) {
+  const std::string name = absl::StrCat("busy-", cell);
+  StreamLedger& stream = CreateStream(scene, actor, name, 1);
+  const bool is_moved = Persist(scene, actor, [&](int) {
+    return MoveShard(scene, name, ShardIndex(0), NewestGroup(scene));
+  });
+  if (!is_moved) return;
+  scene.cluster().set_chunk_delay_max(kSecond);
+  StartBurst(scene, stream, name);
+  StartShardReaders(scene, stream, {options.reads_are_fresh});
+}
+
+void OperateCells(Scene& scene, Scene::Actor& actor, bool awaits_expiry,
+                  const ReaderOptions& options) {
   WholeCluster& cluster = scene.cluster();
   const auto cells =
       static_cast<uint32_t>(cluster.node_count() / SimFleet::kNodes);
@@ -140,8 +163,11 @@ void OperateCells(Scene& scene, Scene::Actor& actor, bool awaits_expiry) {
     while (awaits_expiry && scene.has_faults() && !scene.has_expired())
       scene.Sleep(1, kSecond);
     const bool hands_over = scene.random().Chance(awaits_expiry ? 0.4 : 0.9);
-    if (hands_over && scene.has_faults() && scene.random().Chance(0.7))
-      SlowDownAnHeir(scene);
+    if (hands_over && scene.has_faults() && scene.random().Chance(0.7)) {
+      const bool is_busy = scene.random().Chance(0.4);
+      if (is_busy) KeepCellBusy(scene, actor, cell, options);
+      SlowDownAnHeir(scene, (is_busy ? 120 : 700) * kMillisecond);
+    }
     const bool has_left = Persist(scene, actor, [&](int node) {
       if (cluster.cells().all()[cell - 1].empty()) return absl::OkStatus();
       RETURN_IF_ERROR(hands_over ? HandOver(scene, node, cell)
@@ -270,10 +296,11 @@ void StartResharder(Scene& scene, StreamLedger& stream) {
               });
 }
 
-void StartCellOperator(Scene& scene, bool awaits_expiry) {
+void StartCellOperator(Scene& scene, bool awaits_expiry,
+                       const ReaderOptions& options) {
   scene.Spawn("operator of cells", Scene::Role::kWriter,
-              [&scene, awaits_expiry](Scene::Actor& actor) {
-                OperateCells(scene, actor, awaits_expiry);
+              [&scene, awaits_expiry, options](Scene::Actor& actor) {
+                OperateCells(scene, actor, awaits_expiry, options);
               });
 }
 

@@ -1,3 +1,4 @@
+#include <limits>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -29,11 +30,9 @@ std::optional<SequenceNumber> PutOnce(Scene& scene, Scene::Actor& actor,
 }
 
 void Produce(Scene& scene, Scene::Actor& actor, StreamLedger& stream,
-             const std::string& key) {
-  const Micros pause_max =
-      scene.Between(100 * kMillisecond, 600 * kMillisecond);
+             const std::string& key, Micros pause_max, uint64_t records) {
   Place last;
-  for (uint64_t number = 1; scene.has_faults(); ++number) {
+  for (uint64_t number = 1; scene.has_faults() && number <= records; ++number) {
     const size_t padding =
         scene.random().Below(scene.random().Chance(0.05) ? 6000 : 200);
     const std::string data =
@@ -57,7 +56,17 @@ void Produce(Scene& scene, Scene::Actor& actor, StreamLedger& stream,
 void StartProducer(Scene& scene, StreamLedger& stream, const std::string& key) {
   scene.Spawn(absl::StrCat("producer ", key), Scene::Role::kWriter,
               [&scene, &stream, key](Scene::Actor& actor) {
-                Produce(scene, actor, stream, key);
+                Produce(scene, actor, stream, key,
+                        scene.Between(100 * kMillisecond, 600 * kMillisecond),
+                        std::numeric_limits<uint64_t>::max());
+              });
+}
+
+void StartBurst(Scene& scene, StreamLedger& stream, const std::string& key) {
+  scene.Spawn(absl::StrCat("producer ", key), Scene::Role::kWriter,
+              [&scene, &stream, key](Scene::Actor& actor) {
+                Produce(scene, actor, stream, key, 70 * kMillisecond,
+                        /*records=*/120);
               });
 }
 
