@@ -67,8 +67,9 @@ void GroupLoop::SetHasGroup(GroupId id, bool has) {
 }
 
 void GroupLoop::AddBarrier(PendingBarrier barrier) {
-  if (!HasGroup(barrier.group)) return AwaitElsewhere(std::move(barrier));
-  FindGroup(barrier.group)->barriers->Add(std::move(barrier));
+  const GroupId id = barrier.group;
+  if (!HasGroup(id)) return AwaitElsewhere(std::move(barrier));
+  FindGroup(id)->barriers->Add(std::move(barrier));
 }
 
 void GroupLoop::AwaitElsewhere(PendingBarrier barrier) {

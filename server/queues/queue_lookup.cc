@@ -47,9 +47,9 @@ void QueueLookup::Schedule(std::shared_ptr<Call> call) const {
   const bool waits =
       stream != nullptr &&
       std::any_of(call->places.begin(), call->places.end(), is_far);
-  (waits ? far_pool_ : pool_)->Schedule([lookup = *this, call] {
-    lookup.Run(call);
-  });
+  (waits ? far_pool_ : pool_)
+      ->Schedule(
+          [lookup = *this, call = std::move(call)] { lookup.Run(call); });
 }
 
 // A lagging catalog may lack a new shard, which looks like one that has
@@ -61,7 +61,7 @@ void QueueLookup::Run(std::shared_ptr<Call> call) const {
     return call->done(std::move(found));
   replicas_->ReadBarrier(
       {kMetaGroup, kCatalogTimeout,
-       [lookup = *this, call,
+       [lookup = *this, call = std::move(call),
         found = std::move(found)](const absl::Status& fresh) mutable {
          call->catalog_is_current = fresh.ok();
          if (fresh.ok()) return lookup.Schedule(call);

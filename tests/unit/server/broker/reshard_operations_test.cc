@@ -149,12 +149,10 @@ TEST(ReshardOperationsTest, WhatACatchUpBroughtIsNotSkippedAtTheEnd) {
       node.Get(*node.Iterator("s", "0", ShardIteratorType::kAfterSequenceNumber,
                               first->sequence_number.ToString()));
   ASSERT_OK(read);
+  // The tail has not seen this record, so it comes from the log.
+  EXPECT_EQ(DataOf(read->records), std::vector<std::string>{"2"});
   ASSERT_NE(read->next_shard_iterator, "");
   EXPECT_TRUE(read->child_shards.empty());
-  node.tails.OnStateReplaced(parent.group);
-  read = node.Get(read->next_shard_iterator);
-  ASSERT_OK(read);
-  EXPECT_EQ(DataOf(read->records), std::vector<std::string>{"2"});
   read = node.Get(read->next_shard_iterator);
   ASSERT_OK(read);
   EXPECT_EQ(read->child_shards.size(), 2u);

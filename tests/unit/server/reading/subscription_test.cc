@@ -227,7 +227,12 @@ TEST_F(SubscriptionTest, AClosedShardEndsWithItsChildren) {
 TEST_F(SubscriptionTest, ADeletedStreamEndsItWithNotFound) {
   Subscribe(ShardIteratorType::kLatest);
   Written();
+  // Only the catalog can say that a missing log was deleted.
   Command(DropShards(stream_->id.value(), {0}));
+  ASSERT_FALSE(sink_.finished.has_value());
+  node_.broker.DeleteStream({{"s", ""}}, TestNode::kTimeout,
+                            [](const absl::Status& done) { EXPECT_OK(done); });
+  node_.Advance(absl::Seconds(1));
   ASSERT_TRUE(sink_.finished.has_value());
   EXPECT_EQ(ReasonOf(*sink_.finished), ErrorReason::kResourceNotFound);
 }
