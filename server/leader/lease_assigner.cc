@@ -112,6 +112,8 @@ std::vector<WorkerNumber> LeaseAssigner::Silent(const Watch& watch,
       silent.push_back(number);
     }
   }
+  // The order of a hash table differs between runs of the simulator.
+  std::sort(silent.begin(), silent.end());
   return silent;
 }
 

@@ -118,6 +118,8 @@ void ShardTails::OnStateReplaced(GroupId group) {
       // A tail that only has waiters does not know its group: wake it too.
       if (!tail.known || tail.group == group) replaced.push_back(shard);
     }
+    // The order of a hash table differs between runs of the simulator.
+    std::sort(replaced.begin(), replaced.end());
     for (const ShardKey& shard : replaced) Forget(shard, &woken);
   }
   Wake(std::move(woken));
