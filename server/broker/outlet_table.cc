@@ -92,10 +92,13 @@ void OutletTable<Outlet>::Add(Outlet outlet, Check check,
        check = std::move(check)](
           const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
     const std::string name_key = NameKeyOf(outlet.row.name());
-    if (FindNamed(outlet.row.name())) {
-      return MakeError(ErrorReason::kResourceInUse,
-                       absl::StrCat(Outlet::kKind.title, " ", outlet.row.name(),
-                                    " exists already."));
+    if (const std::optional<Outlet> namesake = FindNamed(outlet.row.name())) {
+      return MakeError(
+          ErrorReason::kResourceInUse,
+          absl::StrCat(Outlet::kKind.title, " ", outlet.row.name(),
+                       namesake->status() == OutletStatus::kDeleting
+                           ? " is still being deleted. Retry in a few seconds."
+                           : " exists already."));
     }
     RETURN_IF_ERROR(check(ListOf<Outlet>(*tables, table.number)));
     // Also so that two that are made at once do not miss each other.
