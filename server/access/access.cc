@@ -28,6 +28,13 @@ std::shared_ptr<const AccessDirectory> MakeDirectory(const AccessKeys& keys,
 
 }  // namespace
 
+absl::Status AccessNotCurrent() {
+  return MakeError(
+      ErrorReason::kNodeStarting,
+      "The node is starting and has not received the cluster's "
+      "current access keys and policies. Nothing was done; retry.");
+}
+
 Access::Access(AccessOptions options)
     : closed_(options.closed),
       sources_{.file_keys = std::move(options.file_keys)} {}
@@ -94,6 +101,7 @@ std::shared_ptr<const AccessDirectory> Access::Renew(
 }
 
 absl::StatusOr<std::string> Access::OpenToken(absl::string_view text) const {
+  const bool was_current = is_current();
   const std::shared_ptr<const AccessDirectory> known = directory();
   absl::Time now;
   {
@@ -110,6 +118,7 @@ absl::StatusOr<std::string> Access::OpenToken(absl::string_view text) const {
   const UserKey* const key = known->FindKey(token->key_id);
   if (key == nullptr) {
     if (!known->closed()) return std::string();
+    if (!was_current) return AccessNotCurrent();
     return RefuseToken("is of an access key that is not known here");
   }
   if (!token->IsSignedWith(key->secret)) {

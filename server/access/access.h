@@ -29,6 +29,10 @@ struct AccessOptions {
   bool closed = false;
 };
 
+// What a node responds instead of a rejection until it is current: the key or
+// the permission that it lacks may have been created while it was down.
+absl::Status AccessNotCurrent();
+
 class Access {
  public:
   static constexpr size_t kTokensMax = 10'000;
@@ -49,7 +53,7 @@ class Access {
 
   // The id of the key that a call's token was made with; empty when the token
   // names a key that is not known, and who calls does not matter.
-  // Unauthenticated.
+  // Unauthenticated; AccessNotCurrent.
   absl::StatusOr<std::string> OpenToken(absl::string_view token) const;
 
  private:

@@ -101,11 +101,15 @@ absl::Status Authorizer::CheckKnown(const Caller& caller,
                      "the node is starting: it has not heard yet whether this "
                      "cluster asks who calls; nothing was done");
   }
+  const bool has_identity =
+      !caller.access_key_id.empty() || !caller.certificate_name.empty();
+  if (has_identity && !is_current) return AccessNotCurrent();
   return Refuse(caller, action, RefuseStranger(*known, caller));
 }
 
 absl::Status Authorizer::Check(const Caller& caller, absl::string_view action,
                                const AccessTarget& target) {
+  const bool is_current = access_->is_current();
   const std::shared_ptr<const AccessDirectory> known = access_->directory();
   const std::shared_ptr<const AccessUser> user = FindUser(*known, caller);
   if (user == nullptr || action == kWhoAmI) return CheckKnown(caller, action);
@@ -129,6 +133,7 @@ absl::Status Authorizer::Check(const Caller& caller, absl::string_view action,
   absl::Status decided = user->is_root
                              ? absl::OkStatus()
                              : Decide(*user, facts, resource.policy());
+  if (!decided.ok() && !is_current) return AccessNotCurrent();
   audit_->Add({caller, user->name, action, resource.arn, decided}, now);
   if (!decided.ok()) return decided;
   // Whoever gives records out must be one who may have them.

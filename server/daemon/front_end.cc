@@ -82,6 +82,8 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       tails_(options.tail_bytes_max, &wake_pool_, &data_keys_),
       claims_(&wake_pool_),
       meter_(&data_keys_) {
+  // The ports listen before the node has opened its store.
+  access_.SetCurrent(false);
   observers_.Add(&tails_);
   observers_.Add(&claims_);
   observers_.Add(&meter_);
@@ -127,7 +129,6 @@ absl::Status FrontEnd::Listen() {
 void FrontEnd::Attach(Node* node) {
   Clock* const clock = &node->loop().cluster_clock();
   access_.Attach(&node->state().tables(), clock);
-  access_.SetCurrent(false);
   data_keys_.Attach(&node->state().tables(), clock);
   remote_logs_ = std::make_unique<RemoteLogs>(
       &node->state().catalog(), &node->loop(), &node->transport(), &tails_,

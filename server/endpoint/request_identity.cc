@@ -35,6 +35,10 @@ std::string ShownKeyId(const HttpRequest& request) {
   return shown->credential.substr(0, shown->credential.find('/'));
 }
 
+bool IsUnknown(absl::string_view key_id, const AccessKeys& keys) {
+  return !key_id.empty() && keys.FindSecret(key_id) == nullptr;
+}
+
 // What the request says it is for, as policies name it; maybe nothing.
 std::string ClaimedAction(const HttpRequest& request) {
   const std::pair<absl::string_view, absl::string_view> target =
@@ -75,6 +79,7 @@ std::shared_ptr<const RequestIdentity::Known> RequestIdentity::known() const {
 
 AwsOr<Caller> RequestIdentity::OfSigner(const HttpRequest& request,
                                         const RequestId& id) const {
+  const bool is_current = access_->is_current();
   const std::shared_ptr<const Known> callers = known();
   Caller caller = StrangerOf(request, id);
   if (!callers->directory->AsksWho(port_) &&
@@ -82,6 +87,8 @@ AwsOr<Caller> RequestIdentity::OfSigner(const HttpRequest& request,
        callers->directory->FindKey(ShownKeyId(request)) == nullptr)) {
     return caller;
   }
+  if (!is_current && IsUnknown(ShownKeyId(request), callers->keys))
+    return ToAwsError(AccessNotCurrent());
   const AwsOr<CallerIdentity> signer =
       callers->verifier.Verify(request, absl::Now());
   if (!signer.ok()) return Refuse(request, caller, signer.error());
@@ -90,10 +97,15 @@ AwsOr<Caller> RequestIdentity::OfSigner(const HttpRequest& request,
 }
 
 AwsOr<Caller> RequestIdentity::OfSender(const HttpRequest& request) const {
+  const bool is_current = access_->is_current();
   const std::shared_ptr<const Known> callers = known();
   if (!callers->directory->AsksWho(port_) || !HasBasicCredentials(request)) {
     return OfSigner(request);
   }
+  if (!is_current &&
+      IsUnknown(BasicCredentialsOf(request).value_or(AccessKey()).id,
+                callers->keys))
+    return ToAwsError(AccessNotCurrent());
   Caller caller = StrangerOf(request, RequestId());
   const AwsOr<std::string> key_id =
       CheckBasicCredentials(request, callers->keys);

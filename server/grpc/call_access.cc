@@ -78,6 +78,8 @@ absl::StatusOr<CallAccess> CallAccess::Begin(
                     "the call's authorization is no Bearer token"));
     }
     absl::StatusOr<std::string> key_id = authorizer->access().OpenToken(token);
+    if (ReasonOf(key_id.status()) == ErrorReason::kNodeStarting)
+      return key_id.status();
     if (!key_id.ok()) {
       return authorizer->Refuse(caller, action, key_id.status());
     }

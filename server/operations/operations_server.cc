@@ -124,8 +124,15 @@ Broker* OperationsServer::Admit(HttpExchange& exchange,
   const absl::Status allowed =
       caller.ok()
           ? (*broker)->authorizer().Check(*caller, action, AccessTarget())
-          : absl::UnauthenticatedError(caller.error().message);
+          : absl::Status(caller.error().http_status == 503
+                             ? absl::StatusCode::kUnavailable
+                             : absl::StatusCode::kUnauthenticated,
+                         caller.error().message);
   if (allowed.ok()) return *broker;
+  if (absl::IsUnavailable(allowed)) {
+    RespondWith(exchange, 503, kText, absl::StrCat(allowed.message(), "\n"));
+    return nullptr;
+  }
   const bool is_known = absl::IsPermissionDenied(allowed);
   exchange.Respond({is_known ? 403 : 401,
                     {{"content-type", kText},

@@ -178,6 +178,25 @@ TEST_F(AccessTest, ANodeWithoutFileAndDiskLetsNoStrangerIn) {
   EXPECT_THAT(told_, Not(HasSubstr("stranger")));
 }
 
+TEST_F(AccessTest, AStartingNodeDoesNotRejectAKeyThatItHasMissed) {
+  cluster_.Kill(1);
+  const client::AccessKey key = MakeKey("late", {"--role", "view"});
+  // Without its peers the node cannot catch up.
+  cluster_.Pause(0);
+  cluster_.Pause(2);
+  cluster_.Start(1);
+  const absl::Time deadline = absl::Now() + absl::Seconds(60);
+  do {
+    ASSERT_NE(RunAs(key, 1, {"--timeout", "1s", "whoami"}), 0) << told_;
+    ASSERT_THAT(told_, Not(HasSubstr("UnrecognizedClientException")));
+    ASSERT_LT(absl::Now(), deadline) << told_;
+  } while (!absl::StrContains(told_, "current access keys"));
+  cluster_.Resume(0);
+  cluster_.Resume(2);
+  EXPECT_EQ(RunAs(key, 1, {"whoami"}), 0) << told_;
+  EXPECT_THAT(told_, HasSubstr("user/late"));
+}
+
 TEST_F(AccessTest, ACertificateWithoutItsKeyIsNotTaken) {
   const std::string before = ReadFileText(certs_ + "/node-0.key");
   ASSERT_EQ(IssueTo(0), 0) << told_;
