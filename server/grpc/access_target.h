@@ -3,14 +3,27 @@
 #ifndef TRIREME_SERVER_GRPC_ACCESS_TARGET_H_
 #define TRIREME_SERVER_GRPC_ACCESS_TARGET_H_
 
+#include <type_traits>
+
 #include "server/access/resource_finder.h"
 
 namespace trireme {
+
+namespace v1 {
+class ListChannelsRequest;
+class ListQueuesRequest;
+}  // namespace v1
 
 // Views into `message`.
 template <typename Message>
 AccessTarget AccessTargetOf(const Message& message) {
   AccessTarget target;
+  // These lists are about all resources unless they name a stream, and their
+  // tokens name none.
+  if constexpr (std::is_same_v<Message, v1::ListQueuesRequest> ||
+                std::is_same_v<Message, v1::ListChannelsRequest>) {
+    if (message.stream_name().empty()) return target;
+  }
   if constexpr (requires { message.resource_arn(); }) {
     target.stream = {"", message.resource_arn(), /*is_resource=*/true};
   }
