@@ -39,6 +39,10 @@ set_target_properties(trireme_node_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 6)
 foreach(first 1 151)
   add_test(NAME node_sim_from_seed_${first}
            COMMAND node_swarm --seed ${first} --seeds 150 --jobs 1)
+  set_tests_properties(node_sim_from_seed_${first} PROPERTIES
+                       PROCESSORS 2 TIMEOUT 600 COST 60)
 endforeach()
+# A queue starts from a cluster clock that runs late, and is then taken over.
+add_test(NAME node_sim_seed_358 COMMAND node_swarm --seed 358 --seeds 1)
 add_test(NAME node_sim_repeats_itself
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>)
