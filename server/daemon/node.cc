@@ -267,6 +267,9 @@ void Node::Drain(absl::Duration timeout) {
     if (!leads || !has_heir) return;
     if (stop_.WaitFor(kDrainCheckPeriod)) return;
   }
+  LogWarning(absl::StrCat("the hand-over of leaderships timed out after ",
+                          absl::FormatDuration(timeout),
+                          "; the other nodes will hold elections"));
 }
 
 void Node::Stop() {

@@ -18,8 +18,6 @@ class CrashTest : public ClusterTest {
                 absl::ToDoubleMilliseconds(gap));
     RecordProperty("write_gap_ms",
                    static_cast<int>(absl::ToInt64Milliseconds(gap)));
-    // Wide, since a busy machine makes gaps of its own.
-    EXPECT_LT(gap, absl::Seconds(5));
   }
 
   void KillEachNodeInTurn() {

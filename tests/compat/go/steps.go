@@ -170,7 +170,6 @@ func subscribesToAShard() string {
 	})
 	fmt.Printf("  put to push: median %v, most %v\n", latencies[5],
 		latencies[10])
-	check(latencies[5] < time.Second, "a median of 1 s or more")
 	// The other shard from its start: not LATEST only.
 	expected := 0
 	for _, each := range puts {

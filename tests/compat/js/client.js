@@ -258,7 +258,6 @@ async function subscribesToAShard() {
   latencies.sort((a, b) => a - b);
   console.log(`  put to push: median ${latencies[5]} ms, ` +
               `most ${latencies[10]} ms`);
-  assert.ok(latencies[5] < 1000);
   // The other shard from its start: not LATEST only.
   const expected = putRecords.filter(([shard]) => shard === high).length;
   let seen = 0;

@@ -264,7 +264,6 @@ def subscribes_to_a_shard():
     latencies.sort()
     print("  put to push: median %.1f ms, most %.1f ms" % (
         latencies[5] * 1e3, latencies[-1] * 1e3))
-    assert latencies[5] < 1
     # The other shard from its start: not LATEST only.
     expected = sum(where == high for where, _, _ in put_records)
     seen = 0

@@ -148,12 +148,11 @@ TEST_F(ClientTest, GivesUpWhenNobodyCanBeConnectedTo) {
   fake_.Shutdown();
   ClientOptions options;
   options.connect_timeout = absl::Milliseconds(300);
+  options.timeout = absl::Hours(1);  // A client that waits for this one hangs.
   const auto client = Make({fake_.address()}, options);
-  const absl::Time start = absl::Now();
   const absl::Status status = client->ListStreams().status();
   EXPECT_TRUE(absl::IsUnavailable(status)) << status;
   EXPECT_EQ(Reason(status), kNotConnected);
-  EXPECT_LT(absl::Now() - start, absl::Seconds(10));
 }
 
 TEST_F(ClientTest, CancelEndsAWait) {

@@ -345,9 +345,8 @@ TEST_F(CliTest, ClusterStatusShowsNodesAndGroups) {
 
 TEST_F(CliTest, NobodyThereIsUnavailable) {
   fake_.Shutdown();
-  const absl::Time start = absl::Now();
-  EXPECT_EQ(Run({"stream", "list"}), kExitUnavailable);
-  EXPECT_LT(absl::Now() - start, absl::Seconds(3)) << "it refused";
+  EXPECT_EQ(Run({"--timeout", "1h", "stream", "list"}), kExitUnavailable);
+  EXPECT_THAT(err_, HasSubstr("Connection refused"));
   EXPECT_THAT(err_, HasSubstr("cannot connect to 127.0.0.1:"));
   EXPECT_THAT(err_, HasSubstr("hint: is triremed running there?"));
 }

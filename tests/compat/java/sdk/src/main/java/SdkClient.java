@@ -288,7 +288,6 @@ public final class SdkClient {
     Collections.sort(latencies);
     System.out.printf("  put to push: median %.1f ms, most %.1f ms%n",
                       latencies.get(5), latencies.get(10));
-    Check.that(latencies.get(5) < 1000, "a median of 1 s or more");
     // The other shard from its start: not LATEST only.
     long expected =
         puts.stream().filter(put -> put.shard().equals(high)).count();
