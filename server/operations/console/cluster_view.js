@@ -1,19 +1,28 @@
 // Zones, their nodes, and all streams.
-import {historyOf, listAll} from '/api.js';
+import {listAll, newestValues} from '/api.js';
 import {bytes, count, counted, duration, make, show, table, time} from '/dom.js';
 
+/**
+ * @param {ClusterStatus} status
+ * @param {NodeStatus} node
+ */
 function lagOf(status, node) {
   let lag = 0;
   for (const group of status.groups) {
     if (group.leader === 0 || group.leader === node.node_id) continue;
     const replica = group.replicas.find((one) => one.node_id === node.node_id);
     if (replica === undefined) continue;
-    lag = Math.max(lag, group.commit_index - replica.match_index);
+    lag = Math.max(lag,
+                   Number(group.commit_index) - Number(replica.match_index));
   }
   return lag;
 }
 
-// `heading`: the element that names it.
+/**
+ * @param {ClusterStatus} status
+ * @param {NodeStatus} node
+ * @param {'h3'|'h4'} heading The element that names the node.
+ */
 function nodeCard(status, node, heading) {
   const used = Number(node.disk_used_bytes);
   const free = Number(node.disk_free_bytes);
@@ -48,6 +57,10 @@ function nodeCard(status, node, heading) {
 }
 
 // What a cell is and takes; `written`: its newest rates, if it has told them.
+/**
+ * @param {CellStatus} cell
+ * @param {Rates|undefined} written
+ */
 function cellFacts(cell, written) {
   const facts = [counted(cell.open_shard_count, 'open shard')];
   if (written !== undefined) {
@@ -64,7 +77,12 @@ function cellFacts(cell, written) {
 }
 
 // All nodes; by cell where there are several.
+/**
+ * @param {ClusterStatus} status
+ * @param {NewestValues['cells']} written
+ */
 function nodeCards(status, written) {
+  /** @type {(nodes: NodeStatus[], heading: 'h3'|'h4') => HTMLElement} */
   const cards = (nodes, heading) => make(
       'div', {class: 'cards'},
       nodes.map((node) => nodeCard(status, node, heading)));
@@ -81,6 +99,10 @@ function nodeCards(status, written) {
 }
 
 // A group, and its cell where there are several.
+/**
+ * @param {ClusterStatus} status
+ * @param {number} group_id
+ */
 function placeOf(status, group_id) {
   if (status.cells.length < 2) return `group ${group_id}`;
   const group = status.groups.find((one) => one.group_id === group_id);
@@ -90,6 +112,7 @@ function placeOf(status, group_id) {
                               `group ${group_id}, cell ${node.cell}`;
 }
 
+/** @param {ClusterStatus} status */
 const moveTable = (status) => table(
     'Shards that went on elsewhere',
     [
@@ -101,15 +124,24 @@ const moveTable = (status) => table(
     ],
     status.moved_shards, '');
 
+/** @returns {View} */
 export function clusterView() {
   const nodes = make('div');
   const moves = make('div');
   const streams = make('div');
   const filter = make('input', {type: 'search', 'aria-label': 'Filter streams',
                                 placeholder: 'Filter', oninput: () => list()});
+  /** @type {StreamSummary[]} */
   let all = [];
+  /** @type {NewestValues['streams']} */
   let newest = {};
+  /** @type {NewestValues['cells']} */
   let cells = {};
+  /**
+   * @param {StreamSummary} one
+   * @param {keyof Rates|'millis_behind'} name
+   * @param {Format} tell
+   */
   const of = (one, name, tell) => {
     const value = newest[one.stream_name]?.[name];
     return value === undefined ? '–' : tell(value);
@@ -141,7 +173,8 @@ export function clusterView() {
           moves,
           ...(status.moved_shards.length > 0 ? [moveTable(status)] : []));
       [all, {streams: newest, cells}] = await Promise.all([
-        listAll('Streams/ListStreams', {}, 'stream_summaries'), historyOf()
+        listAll('Streams/ListStreams', {}, (page) => page.stream_summaries),
+        newestValues(),
       ]);
       list();
     },

@@ -2,25 +2,28 @@
 // two seconds while somebody looks.
 import {call, signedIn, signIn, signOut} from '/api.js';
 import {clusterView} from '/cluster_view.js';
-import {counted} from '/dom.js';
+import {counted, find} from '/dom.js';
 import {groupView} from '/group_view.js';
 import {streamView} from '/stream_view.js';
 
 const PERIOD_MS = 2000;
 
-const main = document.querySelector('#main');
-const trouble = document.querySelector('#trouble');
-const health = document.querySelector('#health');
-const button = document.querySelector('#sign-in');
-const dialog = document.querySelector('#sign-in-dialog');
-let view = null;
+const main = find('#main', HTMLElement);
+const trouble = find('#trouble', HTMLElement);
+const health = find('#health', HTMLElement);
+const button = find('#sign-in', HTMLButtonElement);
+const dialog = find('#sign-in-dialog', HTMLDialogElement);
+/** @type {View} */
+let view;
 
+/** @param {Error|null} error */
 function tell(error) {
   trouble.hidden = error === null;
   const message = error?.message ?? '';
   if (trouble.textContent !== message) trouble.textContent = message;
 }
 
+/** @param {ClusterStatus} status */
 function showHealth(status) {
   const ill = status.nodes.filter((node) => node.health !== 'HEALTHY');
   const text = ill.length === 0
@@ -38,10 +41,14 @@ async function refresh() {
     await Promise.all([asked.then(showHealth), shown.refresh(asked)]);
     if (shown === view) tell(null);
   } catch (error) {
-    if (shown === view) tell(error);
+    if (shown === view) tell(/** @type {Error} */ (error));
   }
 }
 
+/**
+ * @param {string} address
+ * @returns {View}
+ */
 function viewOf(address) {
   const [, stream, name, group, of_it] =
     address.split('/').map(decodeURIComponent);
@@ -70,18 +77,18 @@ button.addEventListener('click', () => {
   showIdentity();
   refresh();
 });
-document.querySelector('#sign-in-cancel')
+find('#sign-in-cancel', HTMLButtonElement)
     .addEventListener('click', () => dialog.close('cancel'));
 dialog.addEventListener('close', async () => {
-  const form = dialog.querySelector('form');
   if (dialog.returnValue === 'ok') {
-    signIn(form.elements['key-id'].value, form.elements.secret.value);
+    signIn(find('[name=key-id]', HTMLInputElement).value,
+           find('[name=secret]', HTMLInputElement).value);
     await call('Access/GetCallerIdentity').catch((error) => {
       signOut();
       tell(error);
     });
   }
-  form.reset();
+  find('#sign-in-dialog form', HTMLFormElement).reset();
   showIdentity();
   refresh();
 });

@@ -6,11 +6,16 @@ const HEIGHT = 30;
 
 // Values over time, the newest on the right; null: not known. `tell` says one in
 // words.
+/**
+ * @param {Series} values
+ * @param {number} span
+ * @param {Format} tell
+ */
 function curve(values, span, tell) {
   const known = values.filter((value) => value !== null);
   if (known.length === 0) return make('span', {class: 'quiet'}, 'nothing yet');
   const top = Math.max(1, ...known);
-  const now = values.at(-1);
+  const now = values.at(-1) ?? null;
   const label = `Up to ${tell(Math.max(...known))}, ` +
                 `now ${now === null ? 'unknown' : tell(now)}`;
   let path = '';
@@ -28,6 +33,7 @@ function curve(values, span, tell) {
 }
 
 // All of a stream's cover the same time, which `title` names.
+/** @param {StreamHistory} history */
 export function curvesOf(history) {
   const all = [history.records_per_second, history.millis_behind,
                ...Object.values(history.consumers),
@@ -35,6 +41,7 @@ export function curvesOf(history) {
   const span = Math.max(SPAN_MIN, ...all.map((values) => values.length));
   return {
     title: `Last ${Math.round(span * history.period_seconds / 60)} min`,
+    /** @type {(values: Series|undefined, tell: Format) => Element} */
     draw: (values, tell) => curve(values ?? [], span, tell),
   };
 }

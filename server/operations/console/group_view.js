@@ -3,12 +3,14 @@ import {historyOf, pagesOf} from '/api.js';
 import {curvesOf} from '/curves.js';
 import {bytes, count, duration, make, show, table} from '/dom.js';
 
+/** @param {GroupWorker[]} workers */
 const workerTable = (workers) => table('Workers', [
   ['Worker', (one) => one.worker_id],
   ['Leases', (one) => count(one.lease_count), true],
   ['Bytes/s', (one) => bytes(one.bytes_per_second), true],
 ], workers, 'No workers: nobody reads for this group.');
 
+/** @param {Lease[]} leases */
 const leaseTable = (leases) => table('Shards, those behind most first', [
   ['Shard', (one) => one.shard_id],
   ['State', (one) => one.state.toLowerCase().replace('_', ' ')],
@@ -18,18 +20,25 @@ const leaseTable = (leases) => table('Shards, those behind most first', [
                           (one.checkpoint?.kind ?? '')],
 ], leases, 'No shards.');
 
+/** @param {object} request */
 async function describe(request) {
   const leases = [];
-  let workers;  // The first page has them.
+  const workers = [];  // The first page has them.
   for await (const page of pagesOf('ConsumerGroups/DescribeConsumerGroup',
                                    request)) {
-    workers ??= page.workers;
+    workers.push(...page.workers);
     leases.push(...page.leases);
   }
+  /** @param {Lease} one */
   const lag = (one) => Number(one.millis_behind ?? -1);
   return {workers, leases: leases.sort((a, b) => lag(b) - lag(a))};
 }
 
+/**
+ * @param {string} stream
+ * @param {string} group
+ * @returns {View}
+ */
 export function groupView(stream, group) {
   const past = make('div');
   const members = make('div');

@@ -4,11 +4,17 @@ import {call} from '/api.js';
 import {curvesOf} from '/curves.js';
 import {count, duration, make, table, time} from '/dom.js';
 
+/** @param {Series|undefined} values */
 const tellBehind = (values) => duration(values?.at(-1) ?? null);
 
+/** @type {(stream: string, group: string) => string} */
 export const groupPath = (stream, group) =>
   `#/stream/${encodeURIComponent(stream)}/group/${encodeURIComponent(group)}`;
 
+/**
+ * @param {StreamSummary} about
+ * @param {StreamHistory} history
+ */
 export async function readersOf(about, history) {
   const stream = about.stream_name;
   const [{groups}, {consumers}] = await Promise.all([
@@ -16,8 +22,11 @@ export async function readersOf(about, history) {
     call('Streams/ListStreamConsumers', {stream_arn: about.stream_arn}),
   ]);
   const {title, draw} = curvesOf(history);
+  /** @param {Series} values */
   const past = (values) => draw(values, (ms) => `${duration(ms)} behind`);
+  /** @param {ConsumerGroup} one */
   const lagOf = (one) => history.consumer_groups[one.group_name];
+  /** @param {Consumer} one */
   const consumerLagOf = (one) => history.consumers[one.consumer_name];
   return [
     table('Consumer groups', [

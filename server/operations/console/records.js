@@ -5,10 +5,15 @@ const MAGIC = [0xf3, 0x89, 0x9a, 0xc2];
 const DIGEST_BYTES = 16;
 const SHOWN_MAX = 4096;
 
+/** @param {string} base64 */
 const bytesOf = (base64) =>
   Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
 
 // The fields of a protobuf message: [number, bytes or integer].
+/**
+ * @param {Uint8Array} bytes
+ * @returns {Generator<[number, number|Uint8Array]>}
+ */
 function* fields(bytes) {
   let at = 0;
   const integer = () => {
@@ -35,18 +40,30 @@ function* fields(bytes) {
   }
 }
 
+/**
+ * @param {Uint8Array} bytes
+ * @returns {UserRecord[]}
+ */
 function members(bytes) {
+  /** @type {string[]} */
   const keys = [];
   const records = [];
   for (const [field, value] of fields(bytes)) {
+    if (typeof value === 'number') continue;
     if (field === 1) keys.push(new TextDecoder().decode(value));
     if (field === 3) records.push(Object.fromEntries(fields(value)));
   }
-  return records.map((record) => ({key: keys[record[1] ?? 0] ?? '',
-                                   bytes: record[3] ?? new Uint8Array()}));
+  return records.map(({1: key = 0, 3: data}) => ({
+    key: typeof key === 'number' ? keys[key] ?? '' : '',
+    bytes: data instanceof Uint8Array ? data : new Uint8Array(),
+  }));
 }
 
 // One or more of {key, bytes} for a record of GetRecords.
+/**
+ * @param {StoredRecord} record
+ * @returns {UserRecord[]}
+ */
 export function unpack(record) {
   const bytes = bytesOf(record.data);
   const whole = [{key: record.partition_key, bytes}];
@@ -58,6 +75,7 @@ export function unpack(record) {
   }
 }
 
+/** @param {Uint8Array} bytes */
 export function textOf(bytes) {
   let text;
   try {

@@ -1,12 +1,13 @@
 // The records of a stream: looked into, and put.
 import {call, listAll, signedIn} from '/api.js';
-import {count, counted, make, table, time} from '/dom.js';
+import {counted, make, table, time} from '/dom.js';
 import {textOf, unpack} from '/records.js';
 
 const PAGE = 100;
 const RECENT_MS = 300000;
 const KEYS_SHOWN = 5;
 
+/** @param {UserRecord[]} records */
 function busiestKeys(records) {
   const times = new Map();
   for (const {key} of records) times.set(key, (times.get(key) ?? 0) + 1);
@@ -15,6 +16,7 @@ function busiestKeys(records) {
               keys.map(([key, n]) => `${key || '(none)'} ×${n}`).join(', '));
 }
 
+/** @param {(UserRecord & {at: string, number: string})[]} records */
 const recordTable = (records) => table(counted(records.length, 'record'), [
   ['Arrived', (one) => time(one.at)],
   ['Key', (one) => one.key],
@@ -23,16 +25,22 @@ const recordTable = (records) => table(counted(records.length, 'record'), [
 ], records, 'No records there.');
 
 // As GetShardIterator wants it.
-function startOf(form) {
+/**
+ * @param {string} from
+ * @param {string} moment
+ */
+function startOf(from, moment) {
+  /** @param {number} ms */
   const at = (ms) => ({shard_iterator_type: 'AT_TIMESTAMP',
                        timestamp: new Date(ms).toISOString()});
-  switch (form.from.value) {
+  switch (from) {
     case 'RECENT': return at(Date.now() - RECENT_MS);
-    case 'TIME': return at(new Date(form.time.value).getTime());
+    case 'TIME': return at(new Date(moment).getTime());
     default: return {shard_iterator_type: 'TRIM_HORIZON'};
   }
 }
 
+/** @param {string} stream */
 export function readPanel(stream) {
   const shard = make('select', {name: 'shard'});
   const moment = make('input', {type: 'datetime-local', name: 'time', step: 1});
@@ -46,7 +54,7 @@ export function readPanel(stream) {
   const found = make('div', {'aria-live': 'polite'});
   const more = make('button', {type: 'button', hidden: true, onclick: next},
                     'Next records');
-  let iterator;
+  let iterator = '';
   async function next() {
     const page = await call('Records/GetRecords',
                             {shard_iterator: iterator, limit: PAGE});
@@ -59,25 +67,31 @@ export function readPanel(stream) {
     found.replaceChildren(recordTable(records));
     if (records.length > 0) found.prepend(busiestKeys(records));
   }
+  /** @param {Event} event */
   async function read(event) {
     event.preventDefault();
     const begun = await call('Records/GetShardIterator', {
-      stream_name: stream, shard_id: shard.value, ...startOf(event.target)});
+      stream_name: stream, shard_id: shard.value,
+      ...startOf(from.value, moment.value)});
     iterator = begun.shard_iterator;
     await next();
   }
+  /** @type {number|null} */
   let open = null;
   return {
     element: make('div', {}, make('form', {class: 'row', onsubmit: read},
       make('label', {}, 'Shard', shard), make('label', {}, 'From', from), when,
       make('button', {class: 'primary'}, 'Read')), found, more),
     // Closed shards have records too, until they expire. `count`: of open ones.
+    /** @param {number} count */
     async setShards(count) {
       if (open === count) return;
       open = count;
       const shards = await listAll('Streams/ListShards', {stream_name: stream},
-                                   'shards');
+                                   (page) => page.shards);
+      /** @param {Shard} one */
       const isOpen = (one) => !one.sequence_number_range.ending_sequence_number;
+      /** @param {Shard} one */
       const option = (one) => make('option', {value: one.shard_id},
         isOpen(one) ? one.shard_id : `${one.shard_id} (closed)`);
       const chosen = shard.value;
@@ -88,10 +102,12 @@ export function readPanel(stream) {
   };
 }
 
+/** @param {string} stream */
 export function putPanel(stream) {
   const key = make('input', {name: 'key', required: true, maxlength: 256});
   const data = make('textarea', {name: 'data', rows: 2, cols: 40});
   const done = make('p', {role: 'status'});
+  /** @param {Event} event */
   async function put(event) {
     event.preventDefault();
     const raw = new TextEncoder().encode(data.value);

@@ -6,8 +6,10 @@ import {bytes, count, counted, draw, make, show, table, time} from '/dom.js';
 import {readersOf} from '/readers_panel.js';
 import {putPanel, readPanel} from '/records_panel.js';
 
+/** @param {Loads} loads */
 function rangePicture(loads) {
   const busiest = Math.max(1, ...loads.shards.map((one) => one.bytes_per_second));
+  /** @param {number} place */
   const x = (place) => place * 1000;
   return draw('svg', {viewBox: '0 0 1000 74', role: 'img', 'aria-label':
       `${loads.shards.length} open shards over the hash range; the table ` +
@@ -28,6 +30,7 @@ function rangePicture(loads) {
 
 // How much of what is written to a shard has one and the same key, by samples.
 const SAMPLES_MIN = 10;
+/** @param {{samples: number[]}} shard */
 function hottestKey({samples}) {
   if (samples.length < SAMPLES_MIN) return '–';
   const times = new Map();
@@ -36,6 +39,7 @@ function hottestKey({samples}) {
   return `${Math.round(share * 100)} %`;
 }
 
+/** @param {Loads} loads */
 function shardTable(loads) {
   const seconds = Math.round(loads.seconds);
   return table(seconds === 0 ? 'Being measured…'
@@ -49,22 +53,30 @@ function shardTable(loads) {
   ], loads.shards, 'No open shards.');
 }
 
+/** @param {StreamHistory} history */
 function writtenTable(history) {
   const {title, draw} = curvesOf(history);
+  /** @type {[string, Series, Format][]} */
+  const rows = [['Records/s', history.records_per_second, count],
+                ['Bytes/s', history.bytes_per_second, bytes]];
   return table('Written to all shards', [
     ['What', ([name]) => name],
     ['Now', ([, values, tell]) => tell(values.at(-1) ?? 0), true],
     [title, ([, values, tell]) => draw(values, tell)],
-  ], [['Records/s', history.records_per_second, count],
-      ['Bytes/s', history.bytes_per_second, bytes]]);
+  ], rows);
 }
 
+/** @param {ScalingDecision[]} decisions */
 const decisionTable = (decisions) => table('Decided by the cluster', [
   ['When', (one) => time(one.decided_at)],
   ['What', (one) => one.action],
   ['Why', (one) => one.reason],
 ], decisions, 'No scaling decisions yet.');
 
+/**
+ * @param {string} name
+ * @returns {View}
+ */
 export function streamView(name) {
   const facts = make('p', {class: 'quiet'});
   const shards = make('div');
