@@ -1,5 +1,8 @@
 include(GoogleTest)
 
+option(TRIREME_ALL_TESTS
+       "Also the tests that need more than the build packages (./test --all)" OFF)
+
 # trireme_test(<suite> SOURCES a_test.cc... LIBRARIES lib...): one program, each
 # of its test cases a ctest of its own.
 function(trireme_test name)
@@ -17,8 +20,11 @@ add_subdirectory(sim)
 add_subdirectory(unit)
 add_subdirectory(tidy)
 add_subdirectory(fuzz)
-add_subdirectory(bench)
+add_subdirectory(bench EXCLUDE_FROM_ALL)
 add_subdirectory(cluster)
-add_subdirectory(compat)
-add_subdirectory(docker)
-add_subdirectory(kubernetes)
+add_subdirectory(production)
+if(TRIREME_ALL_TESTS)
+  add_subdirectory(compat)
+  add_subdirectory(docker)
+  add_subdirectory(kubernetes)
+endif()

@@ -20,7 +20,7 @@ add_dependencies(trireme_cluster_processes trireme triremed group_worker)
 add_executable(group_worker group_worker.cc)
 target_link_libraries(group_worker PRIVATE trireme_warnings trireme_client)
 
-# One at a time: each has three processes and writers of its own.
+# Each test has three processes, on ports of its own.
 add_executable(cluster_test
   access_test.cc
   balance_test.cc
@@ -53,13 +53,22 @@ target_link_libraries(cluster_test PRIVATE trireme_warnings GTest::gmock
 target_compile_definitions(cluster_test PRIVATE
   COMPOSE_PATH="${CMAKE_SOURCE_DIR}/deploy/docker-compose.yml")
 gtest_discover_tests(cluster_test DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS cluster RUN_SERIAL TRUE TIMEOUT 120)
+  PROPERTIES LABELS cluster PROCESSORS 2 TIMEOUT 180 COST 10)
 
-# Skipped where there is no MinIO.
-add_test(NAME object_store_backup
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/object_store_backup ${CMAKE_BINARY_DIR})
-set_tests_properties(object_store_backup PROPERTIES
-  LABELS cluster RUN_SERIAL TRUE TIMEOUT 180 SKIP_RETURN_CODE 77)
+if(TRIREME_ALL_TESTS)
+  # Skipped where there is no MinIO.
+  add_test(NAME object_store_backup
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/object_store_backup ${CMAKE_BINARY_DIR})
+  set_tests_properties(object_store_backup PROPERTIES
+    LABELS cluster PROCESSORS 2 TIMEOUT 180 SKIP_RETURN_CODE 77)
+  # The first run builds the release.
+  foreach(release 0.1 0.2)
+    add_test(NAME upgrade_from_${release}
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/upgrade ${release} ${CMAKE_BINARY_DIR})
+    set_tests_properties(upgrade_from_${release} PROPERTIES
+      LABELS upgrade RUN_SERIAL TRUE TIMEOUT 1800)
+  endforeach()
+endif()
 
 # Run by tests/cluster/upgrade.
 add_executable(upgrade_test upgrade_test.cc)
@@ -76,7 +85,7 @@ target_compile_definitions(examples_test PRIVATE
   ORDER_ENRICHMENT_PATH="$<TARGET_FILE:order_enrichment>")
 add_dependencies(examples_test ad_conversion order_enrichment)
 gtest_discover_tests(examples_test DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS cluster RUN_SERIAL TRUE TIMEOUT 120)
+  PROPERTIES LABELS cluster PROCESSORS 2 TIMEOUT 180 COST 10)
 
 # cluster_soak --minutes 10 [--seed S]; not in ctest.
 add_executable(cluster_soak soak/cluster_soak.cc)

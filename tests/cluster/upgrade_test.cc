@@ -1,4 +1,4 @@
-// A cluster of the last release becomes one of this: node by node, under load,
+// A cluster of release 0.1 becomes one of this build: node by node, under load,
 // with both at work together. tests/cluster/upgrade builds the release and
 // names its daemon in TRIREMED_RELEASED.
 #include <gmock/gmock.h>

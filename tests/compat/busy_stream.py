@@ -1,12 +1,12 @@
 """What the tests of applications share: a stream that is written to while its
 shards go on elsewhere, are split and merged.
 """
+
 import os
 import threading
 import time
 
 import boto3
-
 from servers import call
 
 STREAM = "compat-busy"
@@ -44,15 +44,14 @@ class Writer:
         self.thread.start()
 
     def run(self):
-        client = boto3.client("kinesis",
-                              endpoint_url=os.environ["AWS_ENDPOINT_URL"])
+        client = boto3.client("kinesis", endpoint_url=os.environ["AWS_ENDPOINT_URL"])
         try:
             while not self.stopping.wait(BATCH_SECONDS):
-                records = [{"Data": b"record %d" % i,
-                            "PartitionKey": "key %d" % i}
-                           for i in range(self.count, self.count + BATCH)]
-                answer = client.put_records(StreamName=STREAM,
-                                            Records=records)
+                records = [
+                    {"Data": b"record %d" % i, "PartitionKey": "key %d" % i}
+                    for i in range(self.count, self.count + BATCH)
+                ]
+                answer = client.put_records(StreamName=STREAM, Records=records)
                 if answer["FailedRecordCount"]:
                     raise AssertionError(str(answer))
                 self.count += BATCH
@@ -77,26 +76,39 @@ def create():
 
 
 def shards(filter_type="FROM_TRIM_HORIZON", stream=STREAM):
-    return {shard["ShardId"]: shard for shard in kinesis.list_shards(
-        StreamName=stream, ShardFilter={"Type": filter_type})["Shards"]}
+    return {
+        shard["ShardId"]: shard
+        for shard in kinesis.list_shards(
+            StreamName=stream, ShardFilter={"Type": filter_type}
+        )["Shards"]
+    }
 
 
 def move_shards():
     """Each goes on in another replication group; in another cell, if any."""
     console = os.environ["TRIREME_CONSOLE_URL"]
-    status = call(console, "Cluster/GetClusterStatus", {})
+    status = call(console, "Cluster/GetClusterStatus", {}, os.environ)
     groups = len(status["groups"]) - 1
 
     def move_to(group_of, dry_run):
-        placements = [{"stream_name": STREAM, "shard_id": str(shard),
-                       "group_id": group_of(shard)} for shard in range(SHARDS)]
-        return call(console, "Cluster/BalanceGroups", {
-            "placements": placements, "dry_run": dry_run})["moved_shards"]
+        placements = [
+            {"stream_name": STREAM, "shard_id": str(shard), "group_id": group_of(shard)}
+            for shard in range(SHARDS)
+        ]
+        return call(
+            console,
+            "Cluster/BalanceGroups",
+            {"placements": placements, "dry_run": dry_run},
+            os.environ,
+        )["moved_shards"]
 
-    now = {int(move["shard_id"][-12:]): move["from_group_id"]
-           for move in move_to(lambda shard: 1, dry_run=True)}
-    moved = move_to(lambda shard: (now[shard] + groups // 2 - 1) % groups + 1,
-                    dry_run=False)
+    now = {
+        int(move["shard_id"][-12:]): move["from_group_id"]
+        for move in move_to(lambda shard: 1, dry_run=True)
+    }
+    moved = move_to(
+        lambda shard: (now[shard] + groups // 2 - 1) % groups + 1, dry_run=False
+    )
     if len(moved) != SHARDS:
         fail("%d shards have moved" % len(moved))
 
@@ -104,9 +116,11 @@ def move_shards():
 def reshard(stream=STREAM):
     """Splits the first shard, merges the last two."""
     ids = sorted(shards("AT_LATEST", stream))
-    kinesis.split_shard(StreamName=stream, ShardToSplit=ids[0],
-                        NewStartingHashKey=str(2**124))
+    kinesis.split_shard(
+        StreamName=stream, ShardToSplit=ids[0], NewStartingHashKey=str(2**124)
+    )
     until("the split is done", lambda: active(stream))
-    kinesis.merge_shards(StreamName=stream, ShardToMerge=ids[-2],
-                         AdjacentShardToMerge=ids[-1])
+    kinesis.merge_shards(
+        StreamName=stream, ShardToMerge=ids[-2], AdjacentShardToMerge=ids[-1]
+    )
     until("the merge is done", lambda: active(stream))

@@ -1,12 +1,10 @@
 """The servers that a client program is run against."""
+
 import base64
-import ctypes
 import json
 import os
-import random
-import signal
-import socket
 import subprocess
+import sys
 import time
 import urllib.error
 import urllib.request
@@ -15,6 +13,11 @@ import urllib.request
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "..", "production"))
+
+from deployment import Cluster, allow  # noqa: E402
+from processes import die_with_parent, free_port  # noqa: E402
 
 START_SECONDS = 60
 STOP_SECONDS = 10
@@ -25,46 +28,32 @@ KEYS = {
     "AWS_REGION": "us-east-1",
     "AWS_DEFAULT_REGION": "us-east-1",
 }
-PR_SET_PDEATHSIG = 1
-_libc = ctypes.CDLL(None)
-
-
-def die_with_parent():
-    _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
 def free_ports(count):
-    """Below those that connections get by themselves."""
-    ports = set()
-    while len(ports) < count:
-        port = random.randrange(15000, 32000)
-        with socket.socket() as tried:
-            try:
-                tried.bind(("127.0.0.1", port))
-                ports.add(port)
-            except OSError:
-                pass
-    return list(ports)
+    return [free_port() for _ in range(count)]
 
 
 def write_keys(folder):
     """A file of access keys: the clients' own."""
     path = os.path.join(folder, "access-keys")
     with open(path, "w") as file:
-        file.write("%s %s\n" % (KEYS["AWS_ACCESS_KEY_ID"],
-                                KEYS["AWS_SECRET_ACCESS_KEY"]))
+        file.write(
+            "%s %s\n" % (KEYS["AWS_ACCESS_KEY_ID"], KEYS["AWS_SECRET_ACCESS_KEY"])
+        )
     return path
 
 
-def call(console, method, request):
+def call(console, method, request, keys=KEYS):
     """The API in JSON, at a port for operations."""
-    identity = "%s:%s" % (KEYS["AWS_ACCESS_KEY_ID"],
-                          KEYS["AWS_SECRET_ACCESS_KEY"])
+    identity = "%s:%s" % (keys["AWS_ACCESS_KEY_ID"], keys["AWS_SECRET_ACCESS_KEY"])
     asked = urllib.request.Request(
         "%s/api/trireme.v1.%s" % (console, method),
         data=json.dumps(request).encode(),
-        headers={"Authorization":
-                 "Basic " + base64.b64encode(identity.encode()).decode()})
+        headers={
+            "Authorization": "Basic " + base64.b64encode(identity.encode()).decode()
+        },
+    )
     with urllib.request.urlopen(asked) as answer:
         return json.load(answer)
 
@@ -77,14 +66,19 @@ class Process:
         self.log_path = os.path.join(folder, name + ".log")
         self.log = open(self.log_path, "ab")
         self.process = subprocess.Popen(
-            [program, *arguments], stdout=self.log, stderr=subprocess.STDOUT,
-            stdin=subprocess.DEVNULL, preexec_fn=die_with_parent,
-            env={**os.environ, **(environment or {})})
+            [program, *arguments],
+            stdout=self.log,
+            stderr=subprocess.STDOUT,
+            stdin=subprocess.DEVNULL,
+            preexec_fn=die_with_parent,
+            env={**os.environ, **(environment or {})},
+        )
 
     def check_running(self):
         if self.process.poll() is not None:
-            raise RuntimeError("%s ended with code %d"
-                               % (self.name, self.process.returncode))
+            raise RuntimeError(
+                "%s ended with code %d" % (self.name, self.process.returncode)
+            )
 
     def ask_to_stop(self):
         self.process.terminate()
@@ -104,18 +98,23 @@ class Process:
             log.seek(0, os.SEEK_END)
             log.seek(max(0, log.tell() - LOG_TAIL_BYTES))
             text = log.read().decode("utf-8", "replace")
-        print("--- the end of %s:\n%s---" % (
-            os.path.basename(self.log_path), text), flush=True)
+        print(
+            "--- the end of %s:\n%s---" % (os.path.basename(self.log_path), text),
+            flush=True,
+        )
 
 
 def kinesis_answers(port):
     client = boto3.client(
-        "kinesis", endpoint_url="http://127.0.0.1:%d" % port,
+        "kinesis",
+        endpoint_url="http://127.0.0.1:%d" % port,
         region_name=KEYS["AWS_REGION"],
         aws_access_key_id=KEYS["AWS_ACCESS_KEY_ID"],
         aws_secret_access_key=KEYS["AWS_SECRET_ACCESS_KEY"],
-        config=Config(connect_timeout=2, read_timeout=2,
-                      retries={"total_max_attempts": 1}))
+        config=Config(
+            connect_timeout=2, read_timeout=2, retries={"total_max_attempts": 1}
+        ),
+    )
     try:
         client.list_streams()
         return True
@@ -130,16 +129,14 @@ def wait_until(what, condition, processes):
         for process in processes:
             process.check_running()
         if time.monotonic() > deadline:
-            raise RuntimeError("%s took more than %d s" % (what,
-                                                           START_SECONDS))
+            raise RuntimeError("%s took more than %d s" % (what, START_SECONDS))
         time.sleep(0.05)
 
 
 class DevServer:
     """`triremed --dev`: one process, whose endpoint takes TLS as well."""
 
-    def __init__(self, triremed, folder, name, flags, channels=None,
-                 environment=None):
+    def __init__(self, triremed, folder, name, flags, channels=None, environment=None):
         grpc, port, operations = free_ports(3)
         self.port = port
         self.grpc = "127.0.0.1:%d" % grpc
@@ -147,13 +144,25 @@ class DevServer:
         self.tls = "https://127.0.0.1:%d" % port
         self.console = "http://127.0.0.1:%d" % operations
         self.start = lambda: Process(
-            triremed, folder, name,
-            ["--dev", "--data-dir", os.path.join(folder, name),
-             "--listen", self.grpc,
-             "--kinesis-listen", "127.0.0.1:%d" % port,
-             "--operations-listen", "127.0.0.1:%d" % operations,
-             "--channels", channels or os.path.join(folder, "buckets"),
-             *flags], environment)
+            triremed,
+            folder,
+            name,
+            [
+                "--dev",
+                "--data-dir",
+                os.path.join(folder, name),
+                "--listen",
+                self.grpc,
+                "--kinesis-listen",
+                "127.0.0.1:%d" % port,
+                "--operations-listen",
+                "127.0.0.1:%d" % operations,
+                "--channels",
+                channels or os.path.join(folder, "buckets"),
+                *flags,
+            ],
+            environment,
+        )
         self.processes = [self.start()]
 
     def restart(self):
@@ -162,8 +171,68 @@ class DevServer:
         self.wait_until_ready()
 
     def wait_until_ready(self):
-        wait_until("the Kinesis endpoint's first answer",
-                   lambda: kinesis_answers(self.port), self.processes)
+        wait_until(
+            "the Kinesis endpoint's first answer",
+            lambda: kinesis_answers(self.port),
+            self.processes,
+        )
+
+
+class Production:
+    """The production profile. Each of the three URLs is on another node."""
+
+    processes = ()  # The cluster stops its own.
+    POLICY = (
+        allow("kinesis:*", on="arn:aws:kinesis:*:*:stream/compat-*"),
+        allow("kinesis:*", on="arn:aws:kinesis:*:*:stream/absent"),
+        allow("dynamodb:*", on="arn:aws:dynamodb:*:*:table/*"),
+        allow("ListStreams", "DescribeLimits", "cloudwatch:PutMetricData", "glue:*"),
+        # Tests of applications move shards.
+        allow("trireme:GetClusterStatus", "trireme:BalanceGroups"),
+    )
+
+    def __init__(self, triremed):
+        self.cluster = Cluster(os.path.dirname(triremed))
+        first, second, third = self.cluster.nodes
+        self.endpoint = "https://" + first.kinesis_address
+        self.tls = "https://" + second.kinesis_address
+        self.console = "https://" + third.operations_address
+
+    def wait_until_ready(self):
+        self.cluster.start()
+
+    def client_environment(self):
+        key = self.cluster.user(*self.POLICY).key
+        authority = str(self.cluster.authority)
+        store = self.cluster.directory / "truststore"
+        subprocess.run(
+            [
+                "keytool",
+                "-importcert",
+                "-noprompt",
+                "-file",
+                authority,
+                "-keystore",
+                store,
+                "-storepass",
+                "changeit",
+            ],
+            check=True,
+            capture_output=True,
+        )
+        return {
+            "AWS_ACCESS_KEY_ID": key.id,
+            "AWS_SECRET_ACCESS_KEY": key.secret,
+            "AWS_CA_BUNDLE": authority,
+            "SSL_CERT_FILE": authority,
+            "JAVA_TOOL_OPTIONS": f"-Djavax.net.ssl.trustStore={store} "
+            "-Djavax.net.ssl.trustStorePassword=changeit",
+        }
+
+    def close(self, print_logs):
+        if print_logs:
+            self.cluster.print_logs()
+        self.cluster.close()
 
 
 class TwoCells:
@@ -172,33 +241,57 @@ class TwoCells:
     The endpoint and the console are a node's of the first cell; TLS is spoken
     by one of the second.
     """
+
     NODES = 6
     GROUPS = 8  # A cell.
 
     def __init__(self, triremed, folder):
         ports = free_ports(4 * self.NODES)
         self.grpc, self.peers, self.kinesis, self.operations = (
-            ports[i * self.NODES:(i + 1) * self.NODES] for i in range(4))
+            ports[i * self.NODES : (i + 1) * self.NODES] for i in range(4)
+        )
         self.endpoint = "http://127.0.0.1:%d" % self.kinesis[0]
         self.tls = "https://127.0.0.1:%d" % self.kinesis[-1]
         self.console = "http://127.0.0.1:%d" % self.operations[0]
         self.folder, self.keys = folder, write_keys(folder)
         self.certificate = self.make_certificate()
         self.processes = [
-            Process(triremed, folder, "node-%d" % (node + 1),
-                    ["--config", self.configure(node)])
-            for node in range(self.NODES)]
+            Process(
+                triremed,
+                folder,
+                "node-%d" % (node + 1),
+                ["--config", self.configure(node)],
+            )
+            for node in range(self.NODES)
+        ]
 
     def make_certificate(self):
-        certificate = {name: os.path.join(self.folder, "tls." + name)
-                       for name in ("key", "certificate")}
+        certificate = {
+            name: os.path.join(self.folder, "tls." + name)
+            for name in ("key", "certificate")
+        }
         subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes",
-             "-days", "2", "-subj", "/CN=localhost",
-             "-addext", "subjectAltName=IP:127.0.0.1",
-             "-keyout", certificate["key"], "-out",
-             certificate["certificate"]],
-            check=True, stderr=subprocess.DEVNULL)
+            [
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "rsa:2048",
+                "-nodes",
+                "-days",
+                "2",
+                "-subj",
+                "/CN=localhost",
+                "-addext",
+                "subjectAltName=IP:127.0.0.1",
+                "-keyout",
+                certificate["key"],
+                "-out",
+                certificate["certificate"],
+            ],
+            check=True,
+            stderr=subprocess.DEVNULL,
+        )
         return certificate
 
     def configure(self, node):
@@ -206,11 +299,14 @@ class TwoCells:
             return "127.0.0.1:%d" % ports[of]
 
         config = {
-            "cluster": "compat", "node": node + 1,
+            "cluster": "compat",
+            "node": node + 1,
             "zone": "zone-%s" % "abc"[node % 3],
             "data_dir": os.path.join(self.folder, "node-%d" % (node + 1)),
-            "listen": at(self.grpc), "peer_listen": at(self.peers),
-            "access_keys": self.keys, "iterator_secret": "of-the-test",
+            "listen": at(self.grpc),
+            "peer_listen": at(self.peers),
+            "access_keys": self.keys,
+            "iterator_secret": "of-the-test",
             "kinesis": {"listen": at(self.kinesis)},
             "operations": {"listen": at(self.operations)},
         }
@@ -218,9 +314,14 @@ class TwoCells:
             config["kinesis"]["tls"] = self.certificate
         if node < 3:
             config["peers"] = [
-                {"id": peer + 1, "zone": "zone-%s" % "abc"[peer],
-                 "address": at(self.peers, peer)}
-                for peer in range(3) if peer != node]
+                {
+                    "id": peer + 1,
+                    "zone": "zone-%s" % "abc"[peer],
+                    "address": at(self.peers, peer),
+                }
+                for peer in range(3)
+                if peer != node
+            ]
         else:
             config["join"] = at(self.peers, 0)
         path = os.path.join(self.folder, "node-%d.yaml" % (node + 1))
@@ -238,13 +339,17 @@ class TwoCells:
     def is_whole(self):
         status = call(self.console, "Cluster/GetClusterStatus", {})
         led = [group for group in status["groups"] if group["leader"]]
-        return (len(status["nodes"]) == self.NODES and
-                all(node["health"] == "HEALTHY" for node in status["nodes"])
-                and len(led) == 1 + 2 * self.GROUPS)
+        return (
+            len(status["nodes"]) == self.NODES
+            and all(node["health"] == "HEALTHY" for node in status["nodes"])
+            and len(led) == 1 + 2 * self.GROUPS
+        )
 
     def wait_until_ready(self):
-        wait_until("taking three nodes in", self.takes_nodes_in,
-                   self.processes)
+        wait_until("taking three nodes in", self.takes_nodes_in, self.processes)
         wait_until("the second cell's start", self.is_whole, self.processes)
-        wait_until("the Kinesis endpoint's first answer",
-                   lambda: kinesis_answers(self.kinesis[0]), self.processes)
+        wait_until(
+            "the Kinesis endpoint's first answer",
+            lambda: kinesis_answers(self.kinesis[0]),
+            self.processes,
+        )

@@ -7,6 +7,7 @@ and would not with a word misspelt.
 The folder is where tests/compat/install puts kubernetes-validate, which has the
 schemas in it.
 """
+
 import pathlib
 import sys
 

@@ -1,4 +1,5 @@
 """A Flink job in a process of its own."""
+
 import os
 import subprocess
 
@@ -13,13 +14,19 @@ class Job:
         self.output_path, self.log_path = path + ".out", path + ".log"
         with open(path + ".sql", "w", encoding="utf-8") as script:
             script.write(sql)
-        with open(self.output_path, "wb") as out, \
-                open(self.log_path, "wb") as log:
+        with open(self.output_path, "wb") as out, open(self.log_path, "wb") as log:
             self.process = subprocess.Popen(
-                ["java", "-Xmx512m",
-                 "@" + os.path.join(folder, "java-arguments"), "Sql",
-                 path + ".sql"],
-                stdin=subprocess.DEVNULL, stdout=out, stderr=log)
+                [
+                    "java",
+                    "-Xmx512m",
+                    "@" + os.path.join(folder, "java-arguments"),
+                    "Sql",
+                    path + ".sql",
+                ],
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=log,
+            )
 
     def is_running(self):
         if self.process.poll() is not None:
@@ -37,5 +44,7 @@ class Job:
 
     def print_log(self):
         with open(self.log_path, encoding="utf-8", errors="replace") as log:
-            print("--- the end of the job's log:\n%s---" %
-                  "".join(log.readlines()[-80:]), flush=True)
+            print(
+                "--- the end of the job's log:\n%s---" % "".join(log.readlines()[-80:]),
+                flush=True,
+            )

@@ -5,12 +5,12 @@ elsewhere, are split and merged: each record comes once each way.
 
 FOLDER has what tests/compat/install made of java/flink.
 """
+
 import collections
 import os
 import sys
 
-from busy_stream import (STREAM, Writer, create, fail, move_shards, reshard,
-                         until)
+from busy_stream import STREAM, Writer, create, fail, move_shards, reshard, until
 from job import Job
 
 WAYS = {"polling": "POLLING", "fan-out": "EFO"}
@@ -32,10 +32,15 @@ INSERT INTO seen
 
 
 def sources():
-    return "".join(SOURCE.format(
-        way=way, publisher=publisher, stream=STREAM,
-        endpoint=os.environ["AWS_ENDPOINT_URL"])
-        for way, publisher in WAYS.items())
+    return "".join(
+        SOURCE.format(
+            way=way,
+            publisher=publisher,
+            stream=STREAM,
+            endpoint=os.environ["AWS_ENDPOINT_URL"],
+        )
+        for way, publisher in WAYS.items()
+    )
 
 
 def read(job):
@@ -58,14 +63,12 @@ def run(job, writer):
         until("the job reads", lambda: has_read(job, 1))
         move_shards()
         moved_at = writer.count
-        until("it has what came after the move",
-              lambda: has_read(job, moved_at + 100))
+        until("it has what came after the move", lambda: has_read(job, moved_at + 100))
         reshard()
     finally:
         writer.stop()
     until("it has all records", lambda: has_read(job, writer.count))
-    expected = collections.Counter(
-        "record %d" % i for i in range(writer.count))
+    expected = collections.Counter("record %d" % i for i in range(writer.count))
     for way, records in read(job).items():
         if records != expected:
             fail("by %s it read %s" % (way, dict(records - expected)))

@@ -6,6 +6,7 @@
 Everything that was put is in the bucket, though the daemon is killed on the
 way: as JSON lines, as a transformer leaves them, and as Parquet.
 """
+
 import gzip
 import json
 import os
@@ -17,12 +18,13 @@ import tempfile
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
-
 from servers import DevServer, Process, free_ports, wait_until
 
 RECORDS = 2000
-KEYS = {"TRIREME_S3_ACCESS_KEY_ID": "channels",
-        "TRIREME_S3_SECRET_ACCESS_KEY": "only-for-this-test"}
+KEYS = {
+    "TRIREME_S3_ACCESS_KEY_ID": "channels",
+    "TRIREME_S3_SECRET_ACCESS_KEY": "only-for-this-test",
+}
 BUCKET = "lake"
 TRANSFORMER = """#!/bin/sh
 grep -v '"number": 1,'
@@ -31,20 +33,33 @@ grep -v '"number": 1,'
 
 class Minio(Process):
     def __init__(self, program, folder):
-        port, = free_ports(1)
+        (port,) = free_ports(1)
         self.url = "http://127.0.0.1:%d" % port
         super().__init__(
-            program, folder, "minio",
-            ["server", "--quiet", "--address", "127.0.0.1:%d" % port,
-             os.path.join(folder, "objects")],
-            {"MINIO_ROOT_USER": KEYS["TRIREME_S3_ACCESS_KEY_ID"],
-             "MINIO_ROOT_PASSWORD": KEYS["TRIREME_S3_SECRET_ACCESS_KEY"],
-             "MINIO_BROWSER": "off"})
+            program,
+            folder,
+            "minio",
+            [
+                "server",
+                "--quiet",
+                "--address",
+                "127.0.0.1:%d" % port,
+                os.path.join(folder, "objects"),
+            ],
+            {
+                "MINIO_ROOT_USER": KEYS["TRIREME_S3_ACCESS_KEY_ID"],
+                "MINIO_ROOT_PASSWORD": KEYS["TRIREME_S3_SECRET_ACCESS_KEY"],
+                "MINIO_BROWSER": "off",
+            },
+        )
         self.s3 = boto3.client(
-            "s3", endpoint_url=self.url, region_name="us-east-1",
+            "s3",
+            endpoint_url=self.url,
+            region_name="us-east-1",
             aws_access_key_id=KEYS["TRIREME_S3_ACCESS_KEY_ID"],
             aws_secret_access_key=KEYS["TRIREME_S3_SECRET_ACCESS_KEY"],
-            config=Config(s3={"addressing_style": "path"}))
+            config=Config(s3={"addressing_style": "path"}),
+        )
 
     def answers(self):
         try:
@@ -55,16 +70,22 @@ class Minio(Process):
 
     def objects(self, prefix):
         pages = self.s3.get_paginator("list_objects_v2").paginate(
-            Bucket=BUCKET, Prefix=prefix)
+            Bucket=BUCKET, Prefix=prefix
+        )
         for page in pages:
             for found in page.get("Contents", []):
-                yield found["Key"], self.s3.get_object(
-                    Bucket=BUCKET, Key=found["Key"])["Body"].read()
+                yield (
+                    found["Key"],
+                    self.s3.get_object(Bucket=BUCKET, Key=found["Key"])["Body"].read(),
+                )
 
 
 def lines_of(minio, prefix):
-    return [json.loads(line) for key, data in minio.objects(prefix)
-            for line in gzip.decompress(data).splitlines()]
+    return [
+        json.loads(line)
+        for key, data in minio.objects(prefix)
+        for line in gzip.decompress(data).splitlines()
+    ]
 
 
 def rows_of(minio, duckdb, folder):
@@ -76,10 +97,16 @@ def rows_of(minio, duckdb, folder):
     if not found:
         return []
     printed = subprocess.run(
-        [duckdb, "-json", "-c",
-         "SELECT DISTINCT data.number AS number, data.of_what AS of_what, "
-         "partitionKey AS key FROM '%s/*.parquet'" % folder],
-        check=True, stdout=subprocess.PIPE).stdout
+        [
+            duckdb,
+            "-json",
+            "-c",
+            "SELECT DISTINCT data.number AS number, data.of_what AS of_what, "
+            "partitionKey AS key FROM '%s/*.parquet'" % folder,
+        ],
+        check=True,
+        stdout=subprocess.PIPE,
+    ).stdout
     return json.loads(printed)
 
 
@@ -93,12 +120,20 @@ def main():
         os.chmod(file.name, 0o700)
         minio = Minio(minio_program, folder)
         environment = {
-            **KEYS, "AWS_ENDPOINT_URL_S3": minio.url, "AWS_REGION": "us-east-1",
+            **KEYS,
+            "AWS_ENDPOINT_URL_S3": minio.url,
+            "AWS_REGION": "us-east-1",
             "no_proxy": "127.0.0.1",
-            "PATH": os.path.dirname(duckdb) + ":" + os.environ["PATH"]}
-        server = DevServer(triremed, folder, "dev",
-                           ["--transformers", programs],
-                           channels="s3", environment=environment)
+            "PATH": os.path.dirname(duckdb) + ":" + os.environ["PATH"],
+        }
+        server = DevServer(
+            triremed,
+            folder,
+            "dev",
+            ["--transformers", programs],
+            channels="s3",
+            environment=environment,
+        )
         processes = [minio, *server.processes]
         try:
             wait_until("MinIO's first answer", minio.answers, [minio])
@@ -117,29 +152,50 @@ def main():
 def check(server, trireme, minio, duckdb, folder):
     def run(*arguments, records=None):
         return subprocess.run(
-            [trireme, "--endpoint", server.grpc, *arguments], check=True,
-            input=records, text=True, stdout=subprocess.PIPE).stdout
+            [trireme, "--endpoint", server.grpc, *arguments],
+            check=True,
+            input=records,
+            text=True,
+            stdout=subprocess.PIPE,
+        ).stdout
 
     run("stream", "create", "orders", "--shards", "2", "--wait")
     for name, *settings in (
-            ("lines", "--compression", "gzip"),
-            ("clean", "--compression", "gzip", "--transformer", "clean"),
-            ("tables", "--compression", "zstd", "--parquet",
-             "--with-metadata")):
-        run("channel", "create", name, "--stream", "orders", "--bucket", BUCKET,
-            "--freshness", "1", "--key-template",
-            name + "/!{yyyy}/!{MM}!{extension}", *settings)
+        ("lines", "--compression", "gzip"),
+        ("clean", "--compression", "gzip", "--transformer", "clean"),
+        ("tables", "--compression", "zstd", "--parquet", "--with-metadata"),
+    ):
+        run(
+            "channel",
+            "create",
+            name,
+            "--stream",
+            "orders",
+            "--bucket",
+            BUCKET,
+            "--freshness",
+            "1",
+            "--key-template",
+            name + "/!{yyyy}/!{MM}!{extension}",
+            *settings,
+        )
 
     def are_active():
         told = json.loads(run("--output", "json", "channel", "list"))
-        return all(channel["ChannelStatus"] == "ACTIVE"
-                   for channel in told["Channels"])
+        return all(channel["ChannelStatus"] == "ACTIVE" for channel in told["Channels"])
 
     wait_until("three channels", are_active, server.processes)
 
     def put(numbers):
-        run("put", "orders", "--lines", "-", records="".join(
-            '{"number": %d, "of-what": "a"}\n' % number for number in numbers))
+        run(
+            "put",
+            "orders",
+            "--lines",
+            "-",
+            records="".join(
+                '{"number": %d, "of-what": "a"}\n' % number for number in numbers
+            ),
+        )
 
     put(range(RECORDS // 2))
     server.processes[0].process.send_signal(signal.SIGKILL)
@@ -150,19 +206,24 @@ def check(server, trireme, minio, duckdb, folder):
         return {line["number"] for line in numbers}
 
     everything = set(range(RECORDS))
-    wait_until("the delivery of lines",
-               lambda: are_there(lines_of(minio, "lines/")) == everything,
-               server.processes)
-    wait_until("the delivery of cleaned lines",
-               lambda: are_there(lines_of(minio, "clean/")) == everything - {1},
-               server.processes)
+    wait_until(
+        "the delivery of lines",
+        lambda: are_there(lines_of(minio, "lines/")) == everything,
+        server.processes,
+    )
+    wait_until(
+        "the delivery of cleaned lines",
+        lambda: are_there(lines_of(minio, "clean/")) == everything - {1},
+        server.processes,
+    )
     tables = os.path.join(folder, "tables")
     os.mkdir(tables)
-    wait_until("the delivery of tables",
-               lambda: are_there(rows_of(minio, duckdb, tables)) == everything,
-               server.processes)
-    row = next(row for row in rows_of(minio, duckdb, tables)
-               if row["number"] == 7)
+    wait_until(
+        "the delivery of tables",
+        lambda: are_there(rows_of(minio, duckdb, tables)) == everything,
+        server.processes,
+    )
+    row = next(row for row in rows_of(minio, duckdb, tables) if row["number"] == 7)
     assert row["of_what"] == "a" and row["key"], row
     print("%d records are in the bucket, in all three forms" % RECORDS)
 

@@ -6,6 +6,7 @@ split and merged, and goes on after a crash.
 JARS is a folder with the connector; PAGE has the job and its settings.
 spark-submit and duckdb are on the PATH.
 """
+
 import collections
 import glob
 import json
@@ -16,7 +17,6 @@ import subprocess
 import sys
 
 import boto3
-
 from busy_stream import fail, reshard, until
 from servers import die_with_parent
 
@@ -29,15 +29,15 @@ kinesis = boto3.client("kinesis", endpoint_url=os.environ["AWS_ENDPOINT_URL"])
 
 def copy_files(page):
     """The page's files, which know this server's address."""
-    names = {"python": "orders.py", "xml": "regions.xml",
-             "properties": "trireme.conf"}
+    names = {"python": "orders.py", "xml": "regions.xml", "properties": "trireme.conf"}
     with open(page, encoding="utf-8") as text:
         blocks = re.findall(r"```(\w+)\n(.*?)```", text.read(), re.DOTALL)
     address = os.environ["TRIREME_TLS_URL"].replace("https://", "")
     for kind, text in blocks:
         if kind in names:
-            with open(os.path.join(FOLDER, names.pop(kind)), "w",
-                      encoding="utf-8") as file:
+            with open(
+                os.path.join(FOLDER, names.pop(kind)), "w", encoding="utf-8"
+            ) as file:
                 file.write(text.replace("localhost:4567", address))
     if names:
         fail("the page has no %s" % ", ".join(names.values()))
@@ -49,21 +49,37 @@ class Job:
     def __init__(self, jars):
         self.log_path = os.path.join(FOLDER, "log")
         self.command = [
-            "spark-submit", "--master", "local[2]", "--driver-memory", "512m",
-            "--conf", "spark.ui.enabled=false",
-            "--jars", ",".join(sorted(glob.glob(os.path.join(jars, "*.jar")))),
-            "--properties-file", "trireme.conf", "orders.py"]
+            "spark-submit",
+            "--master",
+            "local[2]",
+            "--driver-memory",
+            "512m",
+            "--conf",
+            "spark.ui.enabled=false",
+            "--jars",
+            ",".join(sorted(glob.glob(os.path.join(jars, "*.jar")))),
+            "--properties-file",
+            "trireme.conf",
+            "orders.py",
+        ]
         self.start()
 
     def start(self):
         environment = {
-            **os.environ, "SPARK_LOCAL_IP": "127.0.0.1",
+            **os.environ,
+            "SPARK_LOCAL_IP": "127.0.0.1",
             # Compile less, collect simply: it does not live long.
-            "JDK_JAVA_OPTIONS": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"}
+            "JDK_JAVA_OPTIONS": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+        }
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                self.command, cwd=FOLDER, env=environment, stdout=log,
-                stderr=subprocess.STDOUT, preexec_fn=self.in_its_group)
+                self.command,
+                cwd=FOLDER,
+                env=environment,
+                stdout=log,
+                stderr=subprocess.STDOUT,
+                preexec_fn=self.in_its_group,
+            )
 
     @staticmethod
     def in_its_group():
@@ -86,21 +102,34 @@ class Job:
             return collections.Counter()
         rows = subprocess.run(
             ["duckdb", "-json", "-c", "SELECT * FROM 'orders/*.parquet'"],
-            cwd=FOLDER, check=True, capture_output=True).stdout
-        return collections.Counter((row["id"], row["amount"])
-                                   for row in json.loads(rows))
+            cwd=FOLDER,
+            check=True,
+            capture_output=True,
+        ).stdout
+        return collections.Counter(
+            (row["id"], row["amount"]) for row in json.loads(rows)
+        )
 
     def print_log(self):
         with open(self.log_path, encoding="utf-8", errors="replace") as log:
-            print("--- the end of the job's log:\n%s---" %
-                  "".join(log.readlines()[-80:]), flush=True)
+            print(
+                "--- the end of the job's log:\n%s---" % "".join(log.readlines()[-80:]),
+                flush=True,
+            )
 
 
 def put(first):
     orders = [(i, i % 100) for i in range(first, first + ORDERS)]
-    answer = kinesis.put_records(StreamName="orders", Records=[
-        {"Data": json.dumps({"id": order, "amount": amount}),
-         "PartitionKey": str(order)} for order, amount in orders])
+    answer = kinesis.put_records(
+        StreamName="orders",
+        Records=[
+            {
+                "Data": json.dumps({"id": order, "amount": amount}),
+                "PartitionKey": str(order),
+            }
+            for order, amount in orders
+        ],
+    )
     if answer["FailedRecordCount"]:
         fail(str(answer))
     shards = {record["ShardId"] for record in answer["Records"]}
@@ -114,8 +143,9 @@ def main():
     os.mkdir(FOLDER)
     copy_files(page)
     kinesis.create_stream(StreamName="orders", ShardCount=SHARDS)
-    kinesis.get_waiter("stream_exists").wait(StreamName="orders",
-                                             WaiterConfig={"Delay": 1})
+    kinesis.get_waiter("stream_exists").wait(
+        StreamName="orders", WaiterConfig={"Delay": 1}
+    )
     orders = put(0)
     job = Job(jars)
     try:
@@ -129,14 +159,16 @@ def main():
         job.kill()
         orders |= put(3 * ORDERS)
         job.start()
-        until("those from before and after a crash",
-              lambda: set(job.written()) >= orders)
+        until(
+            "those from before and after a crash", lambda: set(job.written()) >= orders
+        )
         rows = job.written()
         if set(rows) != orders:
-            fail("%d different orders are written, of %d" % (
-                len(rows), len(orders)))
-        print("  all %d orders of %d shards; %d came twice" % (
-            len(orders), SHARDS + 3, sum(rows.values()) - len(orders)))
+            fail("%d different orders are written, of %d" % (len(rows), len(orders)))
+        print(
+            "  all %d orders of %d shards; %d came twice"
+            % (len(orders), SHARDS + 3, sum(rows.values()) - len(orders))
+        )
         print("ok")
     except BaseException:
         job.print_log()

@@ -4,6 +4,7 @@
 
 PAGE has the configuration of both, and the command that makes their table.
 """
+
 import collections
 import os
 import re
@@ -11,7 +12,6 @@ import subprocess
 import sys
 
 import boto3
-
 from busy_stream import fail, reshard, until
 from servers import die_with_parent
 
@@ -44,8 +44,12 @@ class Telegraf:
     def start(self):
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                self.command, cwd=FOLDER, stdout=log, stderr=subprocess.STDOUT,
-                preexec_fn=die_with_parent)
+                self.command,
+                cwd=FOLDER,
+                stdout=log,
+                stderr=subprocess.STDOUT,
+                preexec_fn=die_with_parent,
+            )
 
     def stop(self):
         if self.process.poll() is None:
@@ -62,8 +66,11 @@ class Telegraf:
 
     def print_log(self):
         with open(self.log_path, encoding="utf-8", errors="replace") as log:
-            print("--- the end of %s's log:\n%s---" % (
-                self.name, "".join(log.readlines()[-30:])), flush=True)
+            print(
+                "--- the end of %s's log:\n%s---"
+                % (self.name, "".join(log.readlines()[-30:])),
+                flush=True,
+            )
 
 
 def of_page(page):
@@ -71,20 +78,30 @@ def of_page(page):
     with open(page, encoding="utf-8") as text:
         blocks = re.findall(r"```(toml|sh)\n(.*?)```", text.read(), re.DOTALL)
     writer, reader = (text for kind, text in blocks if kind == "toml")
-    command, = (text for kind, text in blocks
-                if kind == "sh" and text.startswith("aws "))
-    return writer, reader, command.replace("http://localhost:4567",
-                                           os.environ["AWS_ENDPOINT_URL"])
+    (command,) = (
+        text for kind, text in blocks if kind == "sh" and text.startswith("aws ")
+    )
+    return (
+        writer,
+        reader,
+        command.replace("http://localhost:4567", os.environ["AWS_ENDPOINT_URL"]),
+    )
 
 
 def put(first):
     """Metrics of other hosts, each host's by a key of its own."""
     for start in range(first, first + METRICS, 500):
-        answer = kinesis.put_records(StreamName="metrics", Records=[
-            {"Data": "load,host=host-%d value=%di %d" % (
-                i % HOSTS, i, 1798000000000000000 + i),
-             "PartitionKey": "host-%d" % (i % HOSTS)}
-            for i in range(start, start + 500)])
+        answer = kinesis.put_records(
+            StreamName="metrics",
+            Records=[
+                {
+                    "Data": "load,host=host-%d value=%di %d"
+                    % (i % HOSTS, i, 1798000000000000000 + i),
+                    "PartitionKey": "host-%d" % (i % HOSTS),
+                }
+                for i in range(start, start + 500)
+            ],
+        )
         if answer["FailedRecordCount"]:
             fail(str(answer))
 
@@ -100,15 +117,18 @@ def in_stream():
     shards = []
     for shard in kinesis.list_shards(StreamName="metrics")["Shards"]:
         position = kinesis.get_shard_iterator(
-            StreamName="metrics", ShardId=shard["ShardId"],
-            ShardIteratorType="TRIM_HORIZON")["ShardIterator"]
+            StreamName="metrics",
+            ShardId=shard["ShardId"],
+            ShardIteratorType="TRIM_HORIZON",
+        )["ShardIterator"]
         shards.append([])
         while True:
             answer = kinesis.get_records(ShardIterator=position)
             if not answer["Records"]:
                 break
-            shards[-1] += [metric(record["Data"].decode())
-                           for record in answer["Records"]]
+            shards[-1] += [
+                metric(record["Data"].decode()) for record in answer["Records"]
+            ]
             position = answer["NextShardIterator"]
     return shards
 
@@ -129,10 +149,10 @@ def main():
     telegraf, page = sys.argv[1:]
     writer_file, reader_file, make_table = of_page(page)
     kinesis.create_stream(StreamName="metrics", ShardCount=SHARDS)
-    kinesis.get_waiter("stream_exists").wait(StreamName="metrics",
-                                             WaiterConfig={"Delay": 1})
-    subprocess.run(make_table, shell=True, check=True,
-                   stdout=subprocess.DEVNULL)
+    kinesis.get_waiter("stream_exists").wait(
+        StreamName="metrics", WaiterConfig={"Delay": 1}
+    )
+    subprocess.run(make_table, shell=True, check=True, stdout=subprocess.DEVNULL)
     put(0)
     agents = []
     try:
@@ -140,14 +160,20 @@ def main():
         agents.append(writer)
         reader = Telegraf(telegraf, "reader", reader_file)
         agents.append(reader)
-        until("metrics of all hosts",
-              lambda: len(in_file()) - len(of_memory(in_file())) >= METRICS and
-              len(of_memory(in_file())) >= 5)
+        until(
+            "metrics of all hosts",
+            lambda: (
+                len(in_file()) - len(of_memory(in_file())) >= METRICS
+                and len(of_memory(in_file())) >= 5
+            ),
+        )
         reader.stop()
         put(METRICS)
         reader.start()
-        until("metrics from before the reader's second start",
-              lambda: len(set(in_file())) >= 2 * METRICS)
+        until(
+            "metrics from before the reader's second start",
+            lambda: len(set(in_file())) >= 2 * METRICS,
+        )
         reshard("metrics")
         put(2 * METRICS)
         writer.stop()
@@ -157,18 +183,24 @@ def main():
         reader.stop()
         read = in_file()
         if not all(shards) or len(of_memory(written)) < 5:
-            fail("the stream has %s records in its shards, %d of Telegraf" % (
-                [len(shard) for shard in shards], len(of_memory(written))))
+            fail(
+                "the stream has %s records in its shards, %d of Telegraf"
+                % ([len(shard) for shard in shards], len(of_memory(written)))
+            )
         # It tells how far it is before it writes the last ones.
         again = collections.Counter(read) - collections.Counter(written)
         if set(read) != set(written) or again.total() > METRICS // 2:
-            fail("%d metrics were read, %d different ones, of %d" % (
-                len(read), len(set(read)), len(written)))
+            fail(
+                "%d metrics were read, %d different ones, of %d"
+                % (len(read), len(set(read)), len(written))
+            )
         for agent in agents:
             agent.check_log()
-        print("  all %d metrics of %d shards, %d of them Telegraf's own; %d "
-              "came twice" % (len(written), len(shards),
-                              len(of_memory(written)), again.total()))
+        print(
+            "  all %d metrics of %d shards, %d of them Telegraf's own; %d "
+            "came twice"
+            % (len(written), len(shards), len(of_memory(written)), again.total())
+        )
         print("ok")
     except BaseException:
         for agent in agents:

@@ -1,7 +1,8 @@
 """What a page describes in Terraform is there, follows changes, and goes.
 
-    streams.py TERRAFORM PAGE
+streams.py TERRAFORM PAGE
 """
+
 import os
 import re
 import subprocess
@@ -23,21 +24,25 @@ def main():
     folder = os.path.join(os.environ["COMPAT_FOLDER"], "terraform")
     os.mkdir(folder)
     with open(page) as text:
-        written, = re.findall(r"```hcl\n(.*?)```", text.read(), re.DOTALL)
+        (written,) = re.findall(r"```hcl\n(.*?)```", text.read(), re.DOTALL)
     for page_has, here in (
-            ("http://localhost:4567", os.environ["AWS_ENDPOINT_URL"]),
-            ('"terraform"', '"%s"' % os.environ["AWS_ACCESS_KEY_ID"]),
-            ('"secret-of-terraform"',
-             '"%s"' % os.environ["AWS_SECRET_ACCESS_KEY"])):
+        ("http://localhost:4567", os.environ["AWS_ENDPOINT_URL"]),
+        ('"terraform"', '"%s"' % os.environ["AWS_ACCESS_KEY_ID"]),
+        ('"secret-of-terraform"', '"%s"' % os.environ["AWS_SECRET_ACCESS_KEY"]),
+    ):
         assert page_has in written, page_has
         written = written.replace(page_has, here)
 
     def run(*arguments, expected=0):
         print("  terraform", *arguments, flush=True)
         done = subprocess.run(
-            [terraform, arguments[0], "-no-color", *arguments[1:]], cwd=folder,
+            [terraform, arguments[0], "-no-color", *arguments[1:]],
+            cwd=folder,
             env={**os.environ, "CHECKPOINT_DISABLE": "1"},
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
         assert done.returncode == expected, done.stdout
 
     def apply(configuration):
@@ -48,20 +53,28 @@ def main():
         run("apply", "-auto-approve")
         run("plan", "-detailed-exitcode")  # Nothing differs any more.
 
-    kinesis = boto3.client("kinesis",
-                           endpoint_url=os.environ["AWS_ENDPOINT_URL"])
+    kinesis = boto3.client("kinesis", endpoint_url=os.environ["AWS_ENDPOINT_URL"])
 
     def orders():
         return kinesis.describe_stream_summary(StreamName="orders")[
-            "StreamDescriptionSummary"]
+            "StreamDescriptionSummary"
+        ]
 
     apply(PROVIDER + written)
-    assert (orders()["OpenShardCount"], orders()["RetentionPeriodHours"],
-            orders()["ConsumerCount"]) == (2, 48, 1), orders()
-    apply(PROVIDER + written.replace("= 2\n", "= 4\n").replace(
-        "= 48\n", "= 24\n").replace('"shop"', '"sales"'))
-    assert (orders()["OpenShardCount"],
-            orders()["RetentionPeriodHours"]) == (4, 24), orders()
+    assert (
+        orders()["OpenShardCount"],
+        orders()["RetentionPeriodHours"],
+        orders()["ConsumerCount"],
+    ) == (2, 48, 1), orders()
+    apply(
+        PROVIDER
+        + written.replace("= 2\n", "= 4\n")
+        .replace("= 48\n", "= 24\n")
+        .replace('"shop"', '"sales"')
+    )
+    assert (orders()["OpenShardCount"], orders()["RetentionPeriodHours"]) == (4, 24), (
+        orders()
+    )
     tags = kinesis.list_tags_for_stream(StreamName="orders")["Tags"]
     assert tags == [{"Key": "team", "Value": "sales"}], tags
     run("destroy", "-auto-approve")

@@ -1,0 +1,17 @@
+# Every command and every public RPC against a cluster that is configured for
+# production (docs/testing.md#the-production-profile).
+add_executable(rpc_call rpc_call.cc)
+target_link_libraries(rpc_call PRIVATE trireme_warnings trireme_storage
+                      gRPC::grpc++ protobuf::libprotobuf)
+target_compile_options(rpc_call PRIVATE $<$<CONFIG:Release>:-O0>)
+add_dependencies(rpc_call trireme triremed)
+
+# Each file has a cluster of its own.
+file(GLOB files CONFIGURE_DEPENDS *_test.py)
+foreach(file ${files})
+  cmake_path(GET file STEM name)
+  string(REGEX REPLACE "_test$" "" name ${name})
+  add_test(NAME production_${name} COMMAND /usr/bin/python3 -B ${file} -v)
+  set_tests_properties(production_${name} PROPERTIES LABELS production COST 40
+    ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+endforeach()

@@ -1,0 +1,241 @@
+"""Users, access keys, contexts and certificates."""
+
+import json
+import signal
+import unittest
+
+from clients import CallError, Client, Key
+from deployment import allow
+from processes import wait_for
+from production import ProductionTest, covers
+
+MANAGE_USERS = allow("trireme:*User*", "trireme:*AccessKey")
+LIST_STREAMS = json.dumps(
+    {"Version": "2012-10-17", "Statement": [allow("ListStreams")]}
+)
+
+
+class AccessTest(ProductionTest):
+    """Changes and their checks go through one node, which has applied them."""
+
+    def setUp(self):
+        super().setUp()
+        self.node = self.cluster.nodes[1]
+
+    def holder(self, key):
+        return Client(self.cluster, key).through(self.node)
+
+    def assert_rejected(self, client):
+        with self.assertRaisesRegex(CallError, "^UNAUTHENTICATED"):
+            client.rpc("Streams/ListStreams")
+
+    def assert_accepted(self, client):
+        self.assertEqual(client.rpc("Streams/ListStreams")["stream_names"], [])
+
+    @covers(
+        *(f"key {one}" for one in ("create", "list", "rotate", "disable", "enable"))
+    )
+    @covers("key delete", "key policy", "key delete-user")
+    def test_key_commands(self):
+        admin = self.user(MANAGE_USERS).through(self.node)
+
+        def new_key(*command):
+            made = admin.cli(*command)["AccessKey"]
+            return self.holder(Key(made["AccessKeyId"], made["SecretAccessKey"]))
+
+        old = new_key("key create", "ann", "--role", "produce:orders")
+        with self.assertRaisesRegex(CallError, "^PERMISSION_DENIED"):
+            old.rpc("Streams/ListStreams")
+        admin.text("key policy", "ann", "--policy", LIST_STREAMS)
+        self.assertEqual(admin.cli("key policy", "ann")["Policy"], LIST_STREAMS)
+        new = new_key("key rotate", "ann")
+        admin.text("key disable", old.key.id)
+        self.assert_rejected(old)
+        self.assert_accepted(new)
+        admin.text("key enable", old.key.id)
+        self.assert_accepted(old)
+        admin.text("key delete", old.key.id)
+        self.assert_rejected(old)
+        users = {one["UserName"]: one for one in admin.cli("key list")["Users"]}
+        self.assertEqual(
+            [one["AccessKeyId"] for one in users["ann"]["AccessKeys"]], [new.key.id]
+        )
+        admin.text("key delete-user", "ann")
+        self.assert_rejected(new)
+
+    @covers(*(f"Access/{one}AccessKey" for one in ("Create", "Update", "Delete")))
+    @covers(
+        "Access/PutUser",
+        "Access/ListUsers",
+        "Access/DeleteUser",
+        "Access/GetCallerIdentity",
+    )
+    def test_key_rpcs(self):
+        admin = self.user(MANAGE_USERS).through(self.node)
+        self.assertEqual(admin.rpc("Access/GetCallerIdentity")["user_name"], admin.name)
+        self.assertTrue(
+            admin.rpc("Access/PutUser", user_name="bob", policy=LIST_STREAMS)["created"]
+        )
+        made = admin.rpc("Access/CreateAccessKey", user_name="bob")
+        bob = self.holder(Key(made["access_key_id"], made["secret_access_key"]))
+        self.assert_accepted(bob)
+        admin.rpc("Access/UpdateAccessKey", access_key_id=bob.key.id, disabled=True)
+        self.assert_rejected(bob)
+
+        def users():
+            return {
+                one["user_name"]: one for one in admin.rpc("Access/ListUsers")["users"]
+            }
+
+        admin.rpc("Access/DeleteAccessKey", access_key_id=bob.key.id)
+        self.assertEqual(users()["bob"]["access_keys"], [])
+        admin.rpc("Access/DeleteUser", user_name="bob")
+        self.assertNotIn("bob", users())
+
+    @covers("key token", "key generate", "whoami")
+    def test_a_token_and_a_generated_key_identify_their_users(self):
+        user = self.user(allow("ListStreams"))
+        self.assertEqual(user.cli("whoami")["AccessKeyId"], user.key.id)
+        bearer = self.holder(None)
+        bearer.token = user.cli("key token", "--for", "5m")["Token"]
+        self.assertEqual(bearer.rpc("Access/GetCallerIdentity")["user_name"], user.name)
+
+        line = user.local("key generate")
+        with self.cluster.access_keys.open("a") as file:
+            file.write(line)
+        self.node.signal(signal.SIGHUP)
+        root = self.holder(Key(*line.split()))
+        wait_for("the reload", lambda: "user/root" in root.attempt("whoami").stdout)
+
+    @covers(
+        *(f"context {one}" for one in ("save", "select", "list", "delete")), "login"
+    )
+    def test_a_context_keeps_the_endpoint_and_the_key(self):
+        user = self.user(allow("ListStreams"))
+        key, user.key = user.key, None
+        for name, node in (("prod", self.node), ("other", self.cluster.nodes[0])):
+            user.local(
+                "context save",
+                *(name, "--endpoint", f"https://{node.address}"),
+                *("--tls-ca", self.cluster.authority),
+            )
+        user.local("context select", "prod")
+        user.local("login", stdin=f"{key.id}\n{key.secret}\n")
+        self.assertIn(f"user/{user.name}", user.local("whoami"))
+        user.local("context delete", "prod")
+        user.local("context delete", "other")
+        self.assertEqual(user.cli("context list")["Contexts"], [])
+
+    @covers("Health/Check", "Health/Watch")
+    def test_health_checks_need_no_key(self):
+        probe = self.user(allow("ListStreams"))
+        probe.key = None
+        self.assertEqual(probe.rpc("Health/Check"), {"status": "SERVING"})
+        with probe.stream("Health/Watch") as watch:
+            watch.end_requests()
+            self.assertEqual(next(watch), {"status": "SERVING"})
+
+    def test_a_starting_node_asks_to_retry_a_key_that_it_has_missed(self):
+        first, late, third = self.cluster.nodes
+        late.kill()
+        user = self.user(roles=["view"])
+        # Without its peers the node cannot catch up.
+        for node in (first, third):
+            node.signal(signal.SIGSTOP)
+        late.start()
+        signed = {
+            "X-Amz-Target": "Kinesis_20131202.ListStreams",
+            "Content-Type": "application/x-amz-json-1.1",
+            "X-Amz-Date": "20260101T000000Z",
+            "Authorization": f"AWS4-HMAC-SHA256 Credential={user.key.id}/20260101/"
+            "us-east-1/kinesis/aws4_request, SignedHeaders=host;x-amz-date, "
+            "Signature=00",
+        }
+        requests = [
+            (late.kinesis_address, "POST", "/", "{}", signed),
+            (late.kinesis_address, "POST", "/streams/orders/records", "{}"),
+            (late.operations_address, "GET", "/metrics"),
+        ]
+
+        def is_waiting_for_keys():
+            try:
+                responses = [user.https(*request) for request in requests]
+            except ConnectionRefusedError:
+                return False
+            self.assertEqual([status for status, _ in responses], [503] * 3, responses)
+            return all("current access keys" in body for _, body in responses)
+
+        try:
+            wait_for("the node to serve", is_waiting_for_keys)
+        finally:
+            for node in (first, third):
+                node.signal(signal.SIGCONT)
+        self.cluster.wait_until_healthy()
+        wait_for("the key to arrive", lambda: user.https(*requests[2])[0] == 200)
+
+
+class AuthenticationModeTest(ProductionTest):
+    @covers("access open", "access close", "access status", "Access/UpdateAccessMode")
+    @covers("cert authority", "cert node", "cert client")
+    def test_authentication_is_switched_and_certificates_identify_users(self):
+        cluster = self.cluster
+        node = cluster.nodes[1]
+        self.user(roles=["admin"])
+        user = self.user(
+            allow("trireme:UpdateAccessMode", "trireme:ListUsers")
+        ).through(node)
+        # The file of keys keeps authentication on, whatever the cluster says.
+        cluster.settings["access_keys"] = None
+        node.stop()
+        node.start()
+        cluster.root = self.users[0]
+        cluster.wait_until_healthy()
+        anonymous = Client(cluster, None).through(node)
+
+        def admits_anonymous():
+            return anonymous.attempt("stream list").returncode == 0
+
+        self.assertFalse(admits_anonymous())
+        user.text("access open")
+        self.assertEqual(user.cli("access status")["AccessMode"], "OPEN")
+        self.assertTrue(admits_anonymous())
+        user.text("access close")
+        self.assertFalse(admits_anonymous())
+        user.rpc("Access/UpdateAccessMode", mode="OPEN")
+        self.assertTrue(admits_anonymous())
+        user.rpc("Access/UpdateAccessMode", mode="CLOSED")
+
+        issued = cluster.directory / "issued"
+        user.local("cert authority", "--dir", issued)
+        user.local("cert node", "server", "127.0.0.1", "--dir", issued)
+        user.local("cert client", user.name, "--dir", issued)
+        cluster.settings["tls"] = {
+            "certificate": f"{issued}/server.crt",
+            "key": f"{issued}/server.key",
+            "ca": f"{issued}/ca.crt",
+        }
+        node.stop()
+        node.start()
+
+        def identity():
+            try:
+                return anonymous.local(
+                    "whoami",
+                    *(
+                        "--endpoint",
+                        f"https://{node.address}",
+                        "--tls-ca",
+                        issued / "ca.crt",
+                    ),
+                    *("--tls-cert", issued / f"{user.name}.crt"),
+                    *("--tls-key", issued / f"{user.name}.key"),
+                )
+            except CallError as error:
+                self.assertIn("exit code 4", str(error))
+                return None
+
+        self.assertIn(f"user/{user.name}", wait_for("the node to serve", identity))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,114 @@
+"""Cells join and leave, also from far away."""
+
+import unittest
+
+from deployment import allow
+from processes import wait_for
+from production import ProductionTest, covers, events
+
+CELL_OPERATOR = allow(
+    "trireme:*Cell", "trireme:GetClusterStatus", "trireme:BalanceGroups"
+)
+
+
+class CellTestCase(ProductionTest):
+    def start_waiting_nodes(self):
+        nodes = [self.cluster.add_node() for _ in range(3)]
+        for node in nodes:
+            node.start()
+
+        def all_know():
+            return all(
+                len(
+                    self.root.through(one).rpc("Cluster/GetClusterStatus")[
+                        "waiting_nodes"
+                    ]
+                )
+                == 3
+                for one in self.cluster.nodes[:3]
+            )
+
+        wait_for("three nodes to ask to join", all_know)
+        return nodes
+
+    def retire(self, nodes):
+        for node in nodes:
+            node.stop()
+        self.cluster.wait_until_healthy()
+
+
+class CellsTest(CellTestCase):
+    def use_new_cell(self, stream, group):
+        self.cluster.wait_until_healthy()
+        self.move_shard(stream, 0, group)
+        return self.put(stream, events(500, 500))
+
+    @covers("cluster add-cell", "cluster remove-cell")
+    def test_1_commands_add_a_cell_and_move_its_data_back(self):
+        stream = self.new_stream("orders")
+        operator = self.user(CELL_OPERATOR)
+        lines = self.put(stream, events(500))
+        nodes = self.start_waiting_nodes()
+        self.assertEqual(
+            operator.cli("cluster add-cell", "--groups", 2)["GroupCount"], 10
+        )
+        lines += self.use_new_cell(stream, group=9)
+        self.assertCountEqual(self.stored(stream, self.root.through(nodes[0])), lines)
+        operator.text("cluster remove-cell", 2, "--move-data", timeout="2m")
+        self.retire(nodes)
+        self.assertCountEqual(self.stored(stream), lines)
+
+    @covers("Cluster/AddCell", "Cluster/DrainCell", "Cluster/RemoveCell")
+    def test_2_rpcs_add_drain_and_remove_a_cell(self):
+        stream = self.new_stream("invoices")
+        operator = self.user(CELL_OPERATOR)
+        nodes = self.start_waiting_nodes()
+        group = operator.rpc("Cluster/AddCell", group_count=2)["group_count"]
+        lines = self.use_new_cell(stream, group)
+
+        def newest_cell():
+            return operator.rpc("Cluster/GetClusterStatus")["cells"][-1]
+
+        cell = newest_cell()["cell"]
+        operator.rpc("Cluster/DrainCell", cell=cell)
+        operator.rpc("Cluster/BalanceGroups")
+        wait_for("the cell to be empty", lambda: newest_cell()["open_shard_count"] == 0)
+        wait_for(
+            "the hand-over",
+            lambda: (
+                not operator.rpc("Cluster/RemoveCell", cell=cell, move_data=True)[
+                    "groups_left"
+                ]
+            ),
+        )
+        self.retire(nodes)
+        self.assertCountEqual(self.stored(stream), lines)
+
+
+class DistantZonesTest(CellTestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.new_cluster(round_trip_ms=100)
+        cls.cluster.start()
+
+    def test_a_cluster_forms_grows_and_fails_over_at_round_trips_of_100_ms(self):
+        stream = self.new_stream("orders")
+        user = self.user(roles=[f"produce:{stream}", f"consume:{stream}"])
+        nodes = self.start_waiting_nodes()
+        self.root.text("cluster add-cell", "--groups", 2)
+        self.cluster.wait_until_healthy()
+        self.move_shard(stream, 0, 9)
+        lines = self.put(stream, events(500), user)
+        self.cluster.nodes[0].kill()
+        # This client is as far away as the other zones.
+        node = nodes[1]
+        node.address = self.cluster.delayed(int(node.address.split(":")[1]))
+        lines += self.put(stream, events(500, 500), user.through(node))
+        everything = ("--from", "trim-horizon", "--limit", len(lines))
+        self.assertEqual(
+            len(user.through(node).lines("tail", stream, *everything)), len(lines)
+        )
+
+
+if __name__ == "__main__":
+    unittest.main()

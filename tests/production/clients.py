@@ -1,0 +1,210 @@
+"""One user's view of a cluster: the command line, gRPC and HTTPS."""
+
+import base64
+import contextlib
+import copy
+import dataclasses
+import hashlib
+import hmac
+import http.client
+import json
+import os
+import ssl
+import subprocess
+import time
+
+import surface
+from processes import die_with_parent
+
+COMMAND_SECONDS = 120
+STATUS_NAMES = (
+    "OK CANCELLED UNKNOWN INVALID_ARGUMENT DEADLINE_EXCEEDED NOT_FOUND ALREADY_EXISTS "
+    "PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION ABORTED OUT_OF_RANGE "
+    "UNIMPLEMENTED INTERNAL UNAVAILABLE DATA_LOSS UNAUTHENTICATED"
+)
+
+
+@dataclasses.dataclass(frozen=True)
+class Key:
+    id: str
+    secret: str
+
+    def token(self):
+        """As docs/access.md#tokens specifies it."""
+        text = f"trireme-v1.{self.id}.{int(time.time())}.600"
+        mac = hmac.new(self.secret.encode(), text.encode(), hashlib.sha256)
+        return f"{text}.{mac.hexdigest()}"
+
+
+class CallError(AssertionError):
+    """The message begins with the exit code or the name of the gRPC status."""
+
+
+class Stream:
+    """A gRPC call in progress."""
+
+    def __init__(self, process):
+        self.process = process
+
+    def send(self, **request):
+        print(json.dumps(request), file=self.process.stdin, flush=True)
+
+    def end_requests(self):
+        self.process.stdin.close()
+
+    def __iter__(self):
+        return self
+
+    def __next__(self):
+        if line := self.process.stdout.readline().strip():
+            return json.loads(line)
+        self.end_requests()
+        message = self.process.stdout.read()
+        code = self.process.wait()
+        if code < 0:
+            raise RuntimeError(f"rpc_call was ended by signal {-code}")
+        if code > 0:
+            raise CallError(f"{STATUS_NAMES.split()[code]}: {message}")
+        raise StopIteration
+
+
+class Client:
+    """Calls go to each of the running nodes in turn, unless one is chosen."""
+
+    def __init__(self, cluster, key, name=""):
+        self.cluster = cluster
+        self.key = key
+        self.name = name
+        self.program = cluster.bin / "trireme"
+        self.node = None
+        self.token = None  # For gRPC, in place of the key.
+        self.calls = 0
+        # The commands and RPCs that it has run. Its copies share the set.
+        self.used = set()
+
+    def through(self, node):
+        client = copy.copy(self)
+        client.node = node
+        return client
+
+    def next_node(self):
+        self.calls += 1
+        nodes = [node for node in self.cluster.running() if node.number <= 3]
+        return self.node or nodes[self.calls % len(nodes)]
+
+    def environment(self):
+        environment = {
+            name: value
+            for name, value in os.environ.items()
+            if not name.startswith(("AWS_", "TRIREME_"))
+        }
+        environment["TRIREME_CONTEXTS"] = str(self.cluster.directory / "contexts.json")
+        if self.key:
+            environment["AWS_ACCESS_KEY_ID"] = self.key.id
+            environment["AWS_SECRET_ACCESS_KEY"] = self.key.secret
+        if self.token or self.key:
+            environment["RPC_TOKEN"] = self.token or self.key.token()
+        return environment
+
+    def connection_flags(self, timeout):
+        return [
+            *("--endpoint", f"https://{self.next_node().address}"),
+            *("--tls-ca", self.cluster.authority),
+            *("--timeout", timeout),
+            *("--output", "json"),
+        ]
+
+    @contextlib.contextmanager
+    def _spawn(self, name, words, **options):
+        self.used.add(name)
+        with subprocess.Popen(
+            [str(word) for word in words],
+            env=self.environment(),
+            text=True,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            preexec_fn=die_with_parent,
+            **options,
+        ) as process:
+            try:
+                yield process
+            finally:
+                process.kill()
+
+    def _run(self, flags, command, arguments, stdin):
+        words = [self.program, *flags, *command.split(), *arguments]
+        with self._spawn(command, words, stderr=subprocess.PIPE) as process:
+            output = process.communicate(stdin, COMMAND_SECONDS)
+            return subprocess.CompletedProcess(command, process.returncode, *output)
+
+    @staticmethod
+    def _output(done):
+        if done.returncode != 0:
+            raise CallError(
+                f"exit code {done.returncode} of {done.args}: "
+                f"{done.stderr}{done.stdout}"
+            )
+        return done.stdout
+
+    def local(self, command, *arguments, stdin=""):
+        """The output of a command that is given no connection flags."""
+        return self._output(self._run([], command, arguments, stdin))
+
+    def attempt(self, command, *arguments, stdin="", timeout="30s"):
+        return self._run(self.connection_flags(timeout), command, arguments, stdin)
+
+    def text(self, command, *arguments, **options):
+        return self._output(self.attempt(command, *arguments, **options))
+
+    def cli(self, command, *arguments, **options):
+        """The JSON that the command prints."""
+        return json.loads(self.text(command, *arguments, **options))
+
+    def lines(self, command, *arguments, **options):
+        """The output of a command that prints one JSON object a line."""
+        output = self.text(command, *arguments, **options)
+        return [json.loads(line) for line in output.splitlines()]
+
+    def background(self, command, *arguments):
+        """A context manager for a command that runs until it is stopped."""
+        flags = self.connection_flags("30s")
+        return self._spawn(
+            command, [self.program, *flags, *command.split(), *arguments]
+        )
+
+    @contextlib.contextmanager
+    def stream(self, method, **first_request):
+        file, full_name = surface.rpcs()[method]
+        words = [
+            self.cluster.bin / "rpc_call",
+            *(surface.PROTO_DIRECTORY, file),
+            *(self.next_node().address, self.cluster.authority, full_name),
+        ]
+        with self._spawn(method, words) as process:
+            stream = Stream(process)
+            stream.send(**first_request)
+            yield stream
+
+    def responses(self, method, **request):
+        with self.stream(method, **request) as stream:
+            stream.end_requests()
+            return list(stream)
+
+    def rpc(self, method, **request):
+        (response,) = self.responses(method, **request)
+        return response
+
+    def https(self, address, method, path, body=None, headers=()):
+        """The status and the body of a request with Basic authentication."""
+        headers = dict(headers)
+        if self.key:
+            pair = f"{self.key.id}:{self.key.secret}".encode()
+            headers.setdefault(
+                "Authorization", "Basic " + base64.b64encode(pair).decode()
+            )
+        context = ssl.create_default_context(cafile=self.cluster.authority)
+        connection = http.client.HTTPSConnection(address, context=context, timeout=30)
+        with contextlib.closing(connection):
+            connection.request(method, path, body, headers)
+            response = connection.getresponse()
+            return response.status, response.read().decode()

@@ -1,0 +1,257 @@
+"""The production profile: a cluster configured as people deploy it.
+
+Three processes with TLS on every port and between them, authentication, a
+master key, limits for memory and disk, and a delay between the zones
+(docs/testing.md#the-production-profile).
+"""
+
+import base64
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+
+from clients import Client, Key
+from processes import die_with_parent, free_port, wait_for
+
+ROUND_TRIP_MS = 4
+FOUNDERS = 3
+STOP_SECONDS = 30
+LOG_TAIL_BYTES = 6000
+
+
+def allow(*actions, on="*"):
+    """A statement of a policy. Actions without a service are those of Kinesis."""
+    return {
+        "Effect": "Allow",
+        "Action": [one if ":" in one else f"kinesis:{one}" for one in actions],
+        "Resource": on,
+    }
+
+
+def new_master_key():
+    return base64.b64encode(os.urandom(32)).decode() + "\n"
+
+
+class Node:
+    def __init__(self, cluster, number):
+        self.cluster = cluster
+        self.number = number
+        self.zone = "zone-" + "abc"[(number - 1) % 3]
+        self.program = cluster.bin / "triremed"
+        self.data = cluster.directory / f"node-{number}"
+        self.log = cluster.directory / f"node-{number}.log"
+        self.address = f"127.0.0.1:{free_port()}"
+        self.kinesis_address = f"127.0.0.1:{free_port()}"
+        self.operations_address = f"127.0.0.1:{free_port()}"
+        self.joins = number > FOUNDERS
+        self.process = None
+        self.move()
+
+    def move(self):
+        """Takes a new address for peers, from the next start on."""
+        self.peer_port = free_port()
+        self.peer_address = self.cluster.delayed(self.peer_port)
+
+    def configuration(self):
+        cluster = self.cluster
+        tls = {
+            "certificate": str(cluster.certificates / f"node-{self.number}.crt"),
+            "key": str(cluster.certificates / f"node-{self.number}.key"),
+        }
+        peers = [node for node in cluster.nodes[:FOUNDERS] if node is not self]
+        configuration = {
+            "cluster": "production",
+            "node": self.number,
+            "zone": self.zone,
+            "data_dir": str(self.data),
+            "listen": self.address,
+            "peer_listen": f"127.0.0.1:{self.peer_port}",
+            "peer_advertise": self.peer_address,
+            "tls": tls,
+            "peer_tls": {**tls, "ca": str(cluster.authority)},
+            "kinesis": {"listen": self.kinesis_address, "tls": tls},
+            "operations": {"listen": self.operations_address, "tls": tls},
+            "access_keys": str(cluster.access_keys),
+            "master_keys": str(cluster.master_keys),
+            "audit_log": str(cluster.directory / f"audit-{self.number}.log"),
+            "iterator_secret": "the same on all nodes",
+            "channels": str(cluster.buckets),
+            "memory": "512MiB",
+            "disk": "2GiB",
+            **cluster.settings,
+        }
+        if self.joins:
+            configuration["join"] = peers[0].peer_address
+        else:
+            configuration["peers"] = [
+                {"id": peer.number, "zone": peer.zone, "address": peer.peer_address}
+                for peer in peers
+            ]
+        return {key: value for key, value in configuration.items() if value is not None}
+
+    def start(self, *flags):
+        path = self.data.with_suffix(".yaml")
+        path.write_text(json.dumps(self.configuration()))  # JSON is YAML, too.
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen(
+                [self.program, "--config", path, *flags],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                preexec_fn=die_with_parent,
+            )
+
+    def signal(self, number):
+        self.process.send_signal(number)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+        self.process = None
+
+    def stop(self):
+        """Stops the node with SIGTERM, and raises unless it exits with 0."""
+        process, self.process = self.process, None
+        process.terminate()
+        process.send_signal(signal.SIGCONT)
+        try:
+            code = process.wait(STOP_SECONDS)
+        finally:
+            process.kill()
+        if code != 0:
+            raise RuntimeError(f"node {self.number} exited with {code}")
+
+    def wipe(self):
+        shutil.rmtree(self.data)
+
+
+class Cluster:
+    """`settings` replace keys of the configuration; None removes one."""
+
+    def __init__(self, binaries, round_trip_ms=ROUND_TRIP_MS, **settings):
+        self.bin = pathlib.Path(binaries).resolve()
+        self.round_trip_ms = round_trip_ms
+        self.settings = settings
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="trireme-production-"))
+        self.certificates = self.directory / "certificates"
+        self.authority = self.certificates / "ca.crt"
+        self.access_keys = self.directory / "access-keys"
+        self.master_keys = self.directory / "master-keys"
+        self.buckets = self.directory / "buckets"
+        self.nodes = []
+        self.proxies = []
+        self.users = 0
+
+        offline = Client(self, None)
+        offline.local("cert authority", "--dir", self.certificates)
+        line = offline.local("key generate")
+        self.access_keys.write_text(line)
+        self.master_keys.write_text(new_master_key())
+        self.buckets.mkdir()
+        # It sets tests up and inspects their results. It runs nothing under test.
+        self.root = Client(self, Key(*line.split()))
+        for _ in range(FOUNDERS):
+            self.add_node()
+
+    def add_node(self):
+        node = Node(self, len(self.nodes) + 1)
+        self.root.local(
+            "cert node", f"node-{node.number}", "127.0.0.1", "--dir", self.certificates
+        )
+        self.nodes.append(node)
+        return node
+
+    def delayed(self, port):
+        """An address that leads to `port` with the delay between zones."""
+        front = free_port()
+        proxy = subprocess.Popen(
+            [
+                sys.executable,
+                pathlib.Path(__file__).with_name("delay_proxy.py"),
+                str(self.round_trip_ms),
+                f"{front}:{port}",
+            ],
+            stdout=subprocess.PIPE,
+            preexec_fn=die_with_parent,
+        )
+        self.proxies.append(proxy)
+        with proxy.stdout:
+            if not proxy.stdout.readline():
+                raise RuntimeError("the delay proxy did not start")
+        return f"127.0.0.1:{front}"
+
+    def running(self):
+        return [node for node in self.nodes if node.process]
+
+    def start(self, *flags):
+        for node in self.nodes:
+            node.start(*flags)
+        self.wait_until_healthy()
+
+    def wait_until_healthy(self, nodes=None):
+        for node in nodes or self.running():
+            client = self.root.through(node)
+
+            def is_healthy(client=client):
+                for each in self.running():
+                    if each.process.poll() is not None:
+                        raise RuntimeError(f"node {each.number} has exited")
+                status = client.attempt("cluster status", "--check", timeout="2s")
+                return status.returncode == 0
+
+            wait_for(f"node {node.number} to report a healthy cluster", is_healthy)
+
+    def wait_until_unreachable(self, gone):
+        for node in self.running():
+            if node is gone:
+                continue
+
+            def has_noticed(node=node):
+                nodes = self.root.through(node).rpc("Cluster/GetClusterStatus")["nodes"]
+                return nodes[gone.number - 1]["health"] == "UNREACHABLE"
+
+            wait_for(f"node {node.number} to miss node {gone.number}", has_noticed)
+
+    def user(self, *statements, roles=()):
+        """A new user who has these IAM statements, or these roles, and no more."""
+        self.users += 1
+        name = f"user-{self.users}"
+        if roles:
+            options = [word for role in roles for word in ("--role", role)]
+        else:
+            policy = {"Version": "2012-10-17", "Statement": list(statements)}
+            options = ["--policy", json.dumps(policy)]
+        made = self.root.cli("key create", name, *options)["AccessKey"]
+        client = Client(self, Key(made["AccessKeyId"], made["SecretAccessKey"]), name)
+        # A node accepts a key once it has applied it, and this read waits for that.
+        for node in self.running():
+            self.root.through(node).cli("key list")
+        return client
+
+    def print_logs(self):
+        for log in sorted(self.directory.glob("node-*.log")):
+            tail = log.read_bytes()[-LOG_TAIL_BYTES:].decode(errors="replace")
+            print(f"--- the end of {log.name}:\n{tail}", flush=True)
+
+    def close(self):
+        """Raises if a node has crashed or does not stop cleanly."""
+        try:
+            for node in self.running():
+                node.signal(signal.SIGTERM)
+            for node in self.running():
+                node.stop()
+        except BaseException:
+            self.print_logs()
+            raise
+        finally:
+            for node in self.running():
+                node.kill()
+            for proxy in self.proxies:
+                proxy.kill()
+                proxy.wait()
+            shutil.rmtree(self.directory)

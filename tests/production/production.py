@@ -1,0 +1,211 @@
+"""The base of the tests that run against the production profile."""
+
+import base64
+import functools
+import json
+import os
+import signal
+import subprocess
+import unittest
+
+from deployment import Cluster
+from processes import wait_for
+
+BINARIES = os.environ.get("TRIREME_BIN", "build/bin")
+SHARDS = 64
+KEY_ALIAS = "alias/aws/kinesis"
+
+
+def arn(stream):
+    return f"arn:aws:kinesis:us-east-1:000000000000:stream/{stream}"
+
+
+def shard_id(index):
+    return f"shardId-{index:012}"
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def decoded(data):
+    return base64.b64decode(data).decode()
+
+
+def events(count, first=0):
+    """Distinct lines of JSON. 500 of them reach each of 64 shards."""
+    return [
+        json.dumps({"order": number, "note": "card 4111, größe ✓"}, ensure_ascii=False)
+        for number in range(first, first + count)
+    ]
+
+
+def covers(*names):
+    """Declares the commands and RPCs whose results a test checks.
+
+    The test fails unless one of its own users has run each of them.
+    """
+
+    def decorate(test):
+        @functools.wraps(test)
+        def run(self):
+            test(self)
+            used = set().union(*(user.used for user in self.users))
+            self.assertEqual(set(names) - used, set(), "declared, but never run")
+
+        run.covers = getattr(test, "covers", ()) + names
+        return run
+
+    return decorate
+
+
+def known_failure(fault, symptom):
+    """The test must fail with a message that matches `symptom`."""
+
+    def decorate(test):
+        @functools.wraps(test)
+        def run(self):
+            with self.assertRaisesRegex(AssertionError, symptom, msg=fault):
+                test(self)
+            print(f"known failure: {fault}", flush=True)
+
+        return run
+
+    return decorate
+
+
+class ProductionTest(unittest.TestCase):
+    """The tests of a class share a cluster, and each has streams of its own."""
+
+    maxDiff = 2000
+
+    @classmethod
+    def new_cluster(cls, **options):
+        cluster = Cluster(BINARIES, **options)
+        cls.addClassCleanup(cluster.close)
+        return cluster
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.new_cluster()
+        cls.cluster.start()
+
+    def setUp(self):
+        self.root = self.cluster.root
+        self.users = []
+
+    def run(self, result=None):
+        def problems():
+            return len(result.errors) + len(result.failures)
+
+        before = problems()
+        super().run(result)
+        if problems() > before:
+            self.cluster.print_logs()
+        return result
+
+    def user(self, *statements, roles=()):
+        self.users.append(self.cluster.user(*statements, roles=roles))
+        return self.users[-1]
+
+    def new_stream(self, name, *options):
+        """Creates an encrypted stream, by default with 64 shards."""
+        self.root.text(
+            "stream create", name, *(options or ("--shards", SHARDS)), "--wait"
+        )
+        self.root.text(
+            "stream start-stream-encryption", name, "--key-id", KEY_ALIAS, "--wait"
+        )
+        return name
+
+    def put(self, stream, lines, client=None):
+        (client or self.root).text(
+            "put", stream, "--lines", "-", stdin="\n".join(lines)
+        )
+        return lines
+
+    def stored(self, stream, client=None):
+        return [
+            decoded(one["Data"]) for one in (client or self.root).lines("get", stream)
+        ]
+
+    def summary(self, stream):
+        described = self.root.rpc("Streams/DescribeStreamSummary", stream_name=stream)
+        return described["stream_description_summary"]
+
+    def settled(self, stream):
+        """The stream's summary, once it is active."""
+
+        def active():
+            summary = self.summary(stream)
+            return summary["stream_status"] == "ACTIVE" and summary
+
+        return wait_for(f"{stream} to become active", active)
+
+    def shards(self, stream):
+        return self.root.rpc("Streams/ListShards", stream_name=stream)["shards"]
+
+    def move_shard(self, stream, index, group=None):
+        """By default it moves to the next of the first eight groups."""
+        group = group or self.shards(stream)[index]["replication_group"] % 8 + 1
+        self.root.text("cluster balance", "--move", f"{stream}:{index}:{group}")
+        self.settled(stream)
+
+    def on_disk(self, texts):
+        """Those of `texts` that some node has stored in the clear."""
+        directories = [node.data for node in self.cluster.running()]
+        return {
+            text
+            for text in texts
+            if subprocess.run(
+                ["grep", "-rqF", text, *directories], check=False
+            ).returncode
+            == 0
+        }
+
+    @staticmethod
+    def data_of(json_lines):
+        return [decoded(json.loads(line)["Data"]) for line in json_lines]
+
+    def consume(self, worker, stream, group, count):
+        """Runs a worker of the group until it has processed `count` records."""
+        options = ("--group", group, "--ack", "read", "--", "cat")
+        with worker.background("consume", stream, *options) as process:
+            lines = [process.stdout.readline() for _ in range(count)]
+            process.send_signal(signal.SIGINT)
+            lines += process.stdout.readlines()
+            self.assertEqual(process.wait(), 0)
+        return self.data_of(lines)
+
+    def drain_queue(self, receiver, queue, expected):
+        """Receives and acknowledges until all of `expected` have come."""
+        received = []
+
+        def has_all():
+            records = receiver.lines("queue receive", queue, "--acknowledge")
+            received.extend(decoded(one["Data"]) for one in records)
+            return set(received) >= set(expected)
+
+        wait_for(f"all records of the queue {queue}", has_all)
+        return received
+
+    def new_bucket(self, name):
+        (self.cluster.buckets / name).mkdir()
+        return name
+
+    def objects(self, bucket):
+        paths = (self.cluster.buckets / bucket).rglob("[!.]*")
+        return sorted(path for path in paths if path.is_file())
+
+    def delivered(self, bucket, count):
+        """The lines of a bucket's objects, once `count` different ones are there."""
+
+        def lines():
+            found = [
+                line
+                for path in self.objects(bucket)
+                for line in path.read_text().splitlines()
+            ]
+            return len(set(found)) >= count and found
+
+        return wait_for(f"{count} records in the bucket {bucket}", lines)

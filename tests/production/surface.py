@@ -1,0 +1,38 @@
+"""The commands and RPCs that the product has, from --help and from the protos."""
+
+import functools
+import pathlib
+import re
+import subprocess
+
+PROTO_DIRECTORY = pathlib.Path(__file__).resolve().parents[2] / "proto"
+INTERNAL_SERVICES = {"Replication"}
+
+
+@functools.cache
+def rpcs():
+    """Maps "Service/Method" to its file and its full name."""
+    found = {}
+    for path in PROTO_DIRECTORY.rglob("*.proto"):
+        text = re.sub(r"//.*", "", path.read_text())
+        package = re.search(r"\bpackage\s+([\w.]+)", text)[1]
+        service = None
+        for keyword, name in re.findall(r"\b(service|rpc)\s+(\w+)\s*[({]", text):
+            if keyword == "service":
+                service = name
+            elif service not in INTERNAL_SERVICES:
+                found[f"{service}/{name}"] = (
+                    str(path.relative_to(PROTO_DIRECTORY)),
+                    f"{package}.{service}.{name}",
+                )
+    return found
+
+
+def commands(trireme, *parents):
+    """Every command that has no subcommands, such as "stream create"."""
+    text = subprocess.check_output([trireme, *parents, "--help"], text=True)
+    section = re.search(r"^Subcommands:\n(.*?)\n\n", text, re.DOTALL | re.MULTILINE)
+    if not section:
+        return {" ".join(parents)}
+    names = re.findall(r"^  (\S+)", section[1], re.MULTILINE)
+    return set().union(*(commands(trireme, *parents, name) for name in names))

@@ -1,0 +1,112 @@
+"""A cluster of the last release is upgraded node by node, with all kinds of data.
+
+tests/cluster/upgrade builds the release and names its directory of programs in
+TRIREME_RELEASED_BIN.
+"""
+
+import os
+import pathlib
+import unittest
+
+from production import ProductionTest, decoded, events
+
+STREAM = "orders"
+SCHEMA = '{"type":"string"}'
+
+
+class UpgradeTest(ProductionTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.released = pathlib.Path(os.environ["TRIREME_RELEASED_BIN"])
+        cls.cluster = cls.new_cluster()
+        for node in cls.cluster.nodes:
+            node.program = cls.released / "triremed"
+        cls.cluster.start()
+
+    def put_through_each_node(self):
+        for node in self.cluster.nodes:
+            more = events(30, len(self.lines))
+            self.lines += self.put(STREAM, more, self.application.through(node))
+
+    def change_shards(self, step):
+        self.root.text("shard split", STREAM, step, "--wait")
+        for shard in range(10 + 8 * step, 14 + 8 * step):
+            self.move_shard(STREAM, shard)
+
+    def use_every_feature(self, step, node):
+        """What this creates through `node` is served by either release."""
+        root = self.root.through(node)
+        root.text("queue create", f"queue-{step}", "--stream", STREAM)
+        self.queue_starts[f"queue-{step}"] = len(self.lines)
+        root.text("schema create", f"schema-{step}", "--definition", SCHEMA)
+        self.put_through_each_node()
+        self.change_shards(step)
+        self.put_through_each_node()
+        for each in self.cluster.nodes:
+            stored = self.stored(STREAM, self.application.through(each))
+            self.assertCountEqual(stored, self.lines)
+        missing = len(self.lines) - len(self.consumed)
+        self.consumed += self.consume(self.application, STREAM, "billing", missing)
+        self.assertCountEqual(self.consumed, self.lines)
+        # Some records are acknowledged, and some stay in flight.
+        receive = ("queue receive", "queue-0")
+        records = self.application.lines(*receive, "--acknowledge")
+        self.acknowledged += [decoded(one["Data"]) for one in records]
+        self.application.lines(*receive, "--visibility-timeout", 5)
+
+    def test_nothing_is_lost_and_both_releases_serve_together(self):
+        self.lines, self.consumed, self.acknowledged = [], [], []
+        self.queue_starts = {}
+        self.new_stream(STREAM)
+        roles = [f"produce:{STREAM}", f"consume:{STREAM}", "receive:*"]
+        self.application = self.user(roles=roles)
+        # Applications keep their old client.
+        self.application.program = self.released / "trireme"
+        bucket = self.new_bucket("lake")
+        self.root.text(
+            "channel create",
+            "lake",
+            "--stream",
+            STREAM,
+            "--bucket",
+            bucket,
+            "--freshness",
+            1,
+        )
+        self.use_every_feature(0, self.cluster.nodes[0])
+        backup = self.cluster.directory / "backup"
+        old_root = self.root.through(self.cluster.nodes[0])
+        old_root.program = self.released / "trireme"
+        old_root.text("backup create", backup)
+        backed_up = list(self.lines)
+
+        for node in self.cluster.nodes:
+            node.stop()
+            node.program = self.cluster.bin / "triremed"
+            node.start()
+            self.cluster.wait_until_healthy()
+            self.use_every_feature(node.number, node)
+
+        self.assertTrue(self.root.cli("cluster finalize-upgrade")["Finalized"])
+        self.assertTrue(self.root.cli("cluster verify")["Same"])
+        self.assert_queues_have_everything()
+        self.assertEqual(set(self.delivered(bucket, len(self.lines))), set(self.lines))
+        for step in range(4):
+            shown = self.root.cli("schema show", f"schema-{step}")
+            self.assertEqual(shown["SchemaDefinition"], SCHEMA)
+        self.assertEqual(self.on_disk(self.lines[:1]), set())
+        self.root.text("backup restore", backup, STREAM, "--as", "copy")
+        self.assertCountEqual(self.stored("copy"), backed_up)
+
+    def assert_queues_have_everything(self):
+        for queue, start in self.queue_starts.items():
+            due = set(self.lines[start:])
+            if start == 0:
+                due -= set(self.acknowledged)
+            received = self.drain_queue(self.application, queue, due)
+            if start == 0:
+                self.assertEqual(set(received) & set(self.acknowledged), set())
+
+
+if __name__ == "__main__":
+    unittest.main()
