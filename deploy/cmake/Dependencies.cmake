@@ -88,4 +88,6 @@ if(BUILD_TESTING)
   trireme_find(Boost 1.74 libboost-context-dev COMPONENTS context)
   # Micro benchmarks in tests/bench (Apache-2.0).
   trireme_find(benchmark 1.7 libbenchmark-dev CONFIG)
+  # Python 3 (PSF-2.0) runs tests/production. tests/tidy/lint installs Ruff and
+  # ESLint (MIT), TypeScript (Apache-2.0) and ShellCheck (GPL-3.0).
 endif()
