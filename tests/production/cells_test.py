@@ -44,22 +44,21 @@ class CellsTest(CellTestCase):
         return self.put(stream, events(500, 500))
 
     @covers("cluster add-cell", "cluster remove-cell")
-    def test_1_commands_add_a_cell_and_move_its_data_back(self):
+    def test_commands_add_a_cell_and_move_its_data_back(self):
         stream = self.new_stream("orders")
         operator = self.user(CELL_OPERATOR)
         lines = self.put(stream, events(500))
         nodes = self.start_waiting_nodes()
-        self.assertEqual(
-            operator.cli("cluster add-cell", "--groups", 2)["GroupCount"], 10
-        )
-        lines += self.use_new_cell(stream, group=9)
+        group = operator.cli("cluster add-cell", "--groups", 2)["GroupCount"]
+        lines += self.use_new_cell(stream, group)
         self.assertCountEqual(self.stored(stream, self.root.through(nodes[0])), lines)
-        operator.text("cluster remove-cell", 2, "--move-data", timeout="2m")
+        cell = operator.cli("cluster status")["Cells"][-1]["Cell"]
+        operator.text("cluster remove-cell", cell, "--move-data", timeout="2m")
         self.retire(nodes)
         self.assertCountEqual(self.stored(stream), lines)
 
     @covers("Cluster/AddCell", "Cluster/DrainCell", "Cluster/RemoveCell")
-    def test_2_rpcs_add_drain_and_remove_a_cell(self):
+    def test_rpcs_add_drain_and_remove_a_cell(self):
         stream = self.new_stream("invoices")
         operator = self.user(CELL_OPERATOR)
         nodes = self.start_waiting_nodes()

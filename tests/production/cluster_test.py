@@ -135,7 +135,7 @@ class ClusterTest(ProductionTest):
         for rewrap in ways:
             new = new_master_key()
             self.reload_master_keys(new + keys.read_text())
-            self.assertEqual(rewrap(), 1)
+            self.assertGreaterEqual(rewrap(), 1)  # A stream has one key a day.
             self.reload_master_keys(new)
         # A restarted node has no unwrapped key in memory.
         node = self.cluster.nodes[0]

@@ -39,6 +39,17 @@ class QueuesTest(ProductionTest):
     def receiver(self, queue_arn):
         return self.user(roles=["receive:" + queue_arn.split("/")[-1]])
 
+    def assert_is_settled(self, queue, handle, kind=""):
+        """A record that is still in flight would come again after this."""
+        self.root.rpc(
+            f"Queues/Update{kind}QueueRecordsVisibility",
+            queue=queue,
+            receipt_handles=[handle],
+        )
+        for each in ("", "DeadLetter"):
+            response = self.root.rpc(f"Queues/Receive{each}QueueRecords", queue=queue)
+            self.assertEqual(response["records"], [])
+
     @covers(
         *(f"queue {one}" for one in ("create", "list", "describe", "update", "delete"))
     )
@@ -69,12 +80,10 @@ class QueuesTest(ProductionTest):
         receiver.lines("queue receive", "work", "--visibility-timeout", 0)
         (dead,) = receiver.lines("queue receive", "work", "--dead-letters")
         receiver.text("queue restore", "work", dead["ReceiptHandle"])
-        (again,) = receiver.lines("queue receive", "work", "--visibility-timeout", 2)
+        (again,) = receiver.lines("queue receive", "work")
         self.assertEqual(decoded(again["Data"]), "poison")
         receiver.text("queue acknowledge", "work", again["ReceiptHandle"])
-        self.assertEqual(
-            receiver.lines("queue receive", "work", "--dead-letters", "--wait", 3), []
-        )
+        self.assert_is_settled("work", again["ReceiptHandle"])
         owner.text("queue delete", "work")
         wait_for("the queue's removal", lambda: made["QueueARN"] not in listed())
 
@@ -123,17 +132,18 @@ class QueuesTest(ProductionTest):
         self.assertEqual(describe()["max_receive_count"], 1)
         self.assertIn(describe(), owner.rpc("Queues/ListQueues")["queues"])
         self.put(stream, ["good"])
-        (good,) = receive(visibility_timeout_seconds=2)
+        (good,) = receive()
         settle("AcknowledgeQueueRecords", good)
+        self.assert_is_settled("jobs", good["receipt_handle"])
         self.put(stream, ["bad"])
         settle("UpdateQueueRecordsVisibility", *receive())
         settle("UpdateDeadLetterQueueRecordsVisibility", *receive("DeadLetter"))
         settle("RestoreDeadLetterQueueRecords", *receive("DeadLetter"))
         settle("UpdateQueueRecordsVisibility", *receive())
-        (bad,) = receive("DeadLetter", visibility_timeout_seconds=2)
+        (bad,) = receive("DeadLetter")
         settle("AcknowledgeDeadLetterQueueRecords", bad)
         self.assertEqual([decoded(one["data"]) for one in (good, bad)], ["good", "bad"])
-        self.assertEqual(receive("DeadLetter", wait_time_seconds=3), [])
+        self.assert_is_settled("jobs", bad["receipt_handle"], "DeadLetter")
         owner.rpc("Queues/DeleteQueue", **queue)
         with self.assertRaisesRegex(CallError, "^NOT_FOUND"):
             receive()
