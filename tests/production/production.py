@@ -154,14 +154,16 @@ class ProductionTest(unittest.TestCase):
     def on_disk(self, texts):
         """Those of `texts` that some node has stored in the clear."""
         directories = [node.data for node in self.cluster.running()]
-        return {
-            text
-            for text in texts
-            if subprocess.run(
-                ["grep", "-rqF", text, *directories], check=False
-            ).returncode
-            == 0
-        }
+
+        def is_stored(text):
+            def search():
+                # grep exits with 2 on an error, such as a file that has just gone.
+                done = subprocess.run(["grep", "-rqF", text, *directories], check=False)
+                return done if done.returncode in (0, 1) else None
+
+            return wait_for("a complete search of the disks", search).returncode == 0
+
+        return set(filter(is_stored, texts))
 
     @staticmethod
     def data_of(json_lines):
