@@ -5,7 +5,6 @@ import json
 import os
 import subprocess
 import sys
-import time
 import urllib.error
 import urllib.request
 
@@ -17,7 +16,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 sys.path.append(os.path.join(os.path.dirname(__file__), "..", "production"))
 
 from deployment import Cluster, allow  # noqa: E402
-from processes import die_with_parent, free_port  # noqa: E402
+from processes import die_with_parent, free_port, wait_for  # noqa: E402
 
 START_SECONDS = 60
 STOP_SECONDS = 10
@@ -124,13 +123,12 @@ def kinesis_answers(port):
 
 
 def wait_until(what, condition, processes):
-    deadline = time.monotonic() + START_SECONDS
-    while not condition():
+    def holds():
         for process in processes:
             process.check_running()
-        if time.monotonic() > deadline:
-            raise RuntimeError("%s took more than %d s" % (what, START_SECONDS))
-        time.sleep(0.05)
+        return condition()
+
+    wait_for(what, holds, START_SECONDS)
 
 
 class DevServer:

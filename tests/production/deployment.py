@@ -131,12 +131,11 @@ class Node:
 
 
 class Cluster:
-    """`settings` replace keys of the configuration; None removes one."""
-
-    def __init__(self, binaries, round_trip_ms=ROUND_TRIP_MS, **settings):
+    def __init__(self, binaries, round_trip_ms=ROUND_TRIP_MS):
         self.bin = pathlib.Path(binaries).resolve()
         self.round_trip_ms = round_trip_ms
-        self.settings = settings
+        # They replace keys of the configuration; None removes one.
+        self.settings = {}
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="trireme-production-"))
         self.certificates = self.directory / "certificates"
         self.authority = self.certificates / "ca.crt"
@@ -193,8 +192,8 @@ class Cluster:
             node.start(*flags)
         self.wait_until_healthy()
 
-    def wait_until_healthy(self, nodes=None):
-        for node in nodes or self.running():
+    def wait_until_healthy(self):
+        for node in self.running():
             client = self.root.through(node)
 
             def is_healthy(client=client):

@@ -108,11 +108,9 @@ class ProductionTest(unittest.TestCase):
         self.users.append(self.cluster.user(*statements, roles=roles))
         return self.users[-1]
 
-    def new_stream(self, name, *options):
-        """Creates an encrypted stream, by default with 64 shards."""
-        self.root.text(
-            "stream create", name, *(options or ("--shards", SHARDS)), "--wait"
-        )
+    def new_stream(self, name):
+        """Creates an encrypted stream of 64 shards."""
+        self.root.text("stream create", name, "--shards", SHARDS, "--wait")
         self.root.text(
             "stream start-stream-encryption", name, "--key-id", KEY_ALIAS, "--wait"
         )
