@@ -3,6 +3,12 @@
 set(PROTO_GENERATED ${PROJECT_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${PROTO_GENERATED})
 
+# For the messages that hold records. Sanitizer builds have -O1 throughout, and
+# GCC 12 crashes on headers that were precompiled with less optimization.
+if(NOT TRIREME_SANITIZE)
+  set(hot_options $<$<CONFIG:Release>:-O2>)
+endif()
+
 function(trireme_protos target)
   cmake_parse_arguments(PROTO "GRPC" "" "FILES" ${ARGN})
   set(sources)
@@ -58,7 +64,7 @@ target_include_directories(trireme_api_proto SYSTEM PUBLIC
 set_source_files_properties(
   ${PROTO_GENERATED}/trireme/v1/aggregated_record.pb.cc
   ${PROTO_GENERATED}/trireme/v1/records.pb.cc
-  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
+  PROPERTIES COMPILE_OPTIONS "${hot_options}")
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()
@@ -88,4 +94,4 @@ target_link_libraries(trireme_replication_proto PUBLIC trireme_command_proto)
 
 set_source_files_properties(
   ${PROTO_GENERATED}/trireme/v1/replication.pb.cc
-  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
+  PROPERTIES COMPILE_OPTIONS "${hot_options}")

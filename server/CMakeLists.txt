@@ -374,6 +374,11 @@ target_link_libraries(trireme_http
          absl::flat_hash_set absl::status absl::statusor
          absl::synchronization absl::time
   PRIVATE trireme_warnings PkgConfig::NGHTTP2 Threads::Threads)
+if(TRIREME_SANITIZE)
+  # At -O1, GCC does not see that Asio's coroutine allocator frees what it gave.
+  target_compile_options(trireme_http PRIVATE
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+endif()
 
 # What bodies of HTTP are packed with.
 add_library(trireme_content_encoding STATIC http/content_encoding.cc)

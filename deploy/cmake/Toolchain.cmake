@@ -68,10 +68,13 @@ target_compile_options(trireme_warnings INTERFACE -Wall -Wextra
 
 set(TRIREME_SANITIZE "" CACHE STRING "address,undefined or thread")
 if(TRIREME_SANITIZE)
-  add_compile_options(-fsanitize=${TRIREME_SANITIZE} -fno-sanitize-recover=all)
+  add_compile_options(-O1 -fsanitize=${TRIREME_SANITIZE} -fno-sanitize-recover=all)
+  # Checks indexes and empty optionals, which the sanitizers do not see.
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # Seen through the instrumentation, an empty optional looks uninitialized.
-    add_compile_options(-Wno-maybe-uninitialized)
+    # Asio has memory fences, which ThreadSanitizer ignores.
+    add_compile_options(-Wno-maybe-uninitialized -Wno-tsan)
   endif()
   add_link_options(-fsanitize=${TRIREME_SANITIZE})
 endif()

@@ -17,6 +17,7 @@
 #include "tests/cluster/history.h"
 #include "tests/cluster/load.h"
 #include "tests/cluster/zone_networks.h"
+#include "tests/sanitizers/slowdown.h"
 
 namespace trireme {
 
@@ -30,7 +31,7 @@ class ClusterTest : public ::testing::Test {
  protected:
   // On each shard; enough to be in the middle of everything.
   static constexpr size_t kSomeRecords = 100;
-  static constexpr absl::Duration kLiveness = absl::Seconds(15);
+  static constexpr absl::Duration kLiveness = absl::Seconds(15 * kSlowdown);
 
   explicit ClusterTest(const ZoneNetworks* networks = nullptr,
                        int node_count = ClusterProcess::kNodes)

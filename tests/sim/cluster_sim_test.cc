@@ -1,12 +1,13 @@
 // A thousand lives of a simulated cluster; more with build/bin/swarm.
 #include <gtest/gtest.h>
 
+#include "tests/sanitizers/slowdown.h"
 #include "tests/sim/swarm.h"
 
 namespace trireme::sim {
 namespace {
 
-constexpr uint64_t kSeedsPerTest = 250;
+constexpr uint64_t kSeedsPerTest = 250 / kSlowdown;
 
 void RunSeeds(uint64_t first) {
   NameSeedOnAbort();

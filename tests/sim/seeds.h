@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "gtest/gtest.h"
+#include "tests/sanitizers/slowdown.h"
 
 namespace trireme::sim {
 
@@ -13,6 +14,7 @@ namespace trireme::sim {
 // fails.
 inline void ForEachSeed(uint64_t last, void (*run)(uint64_t seed)) {
   uint64_t first = 1;
+  last = (last + kSlowdown - 1) / kSlowdown;
   if (const char* const seeds = std::getenv("TRIREME_SEEDS")) {
     char* end = nullptr;
     first = std::strtoull(seeds, &end, 10);

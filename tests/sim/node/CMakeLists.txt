@@ -36,9 +36,13 @@ target_compile_options(node_swarm PRIVATE $<$<CONFIG:Release>:-O1>)
 set_target_properties(trireme_node_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 6)
 
 # The short set, in two halves that can run concurrently.
+set(seeds 150)
+if(TRIREME_SANITIZE)
+  set(seeds 15)
+endif()
 foreach(first 1 151)
   add_test(NAME node_sim_from_seed_${first}
-           COMMAND node_swarm --seed ${first} --seeds 150 --jobs 1)
+           COMMAND node_swarm --seed ${first} --seeds ${seeds} --jobs 1)
   set_tests_properties(node_sim_from_seed_${first} PROPERTIES
                        PROCESSORS 2 TIMEOUT 600 COST 60)
 endforeach()

@@ -19,6 +19,7 @@
 #include "nlohmann/json.hpp"
 #include "storage/base/check.h"
 #include "storage/base/hash_key.h"
+#include "tests/sanitizers/slowdown.h"
 
 namespace trireme::sim {
 namespace {
@@ -33,7 +34,7 @@ struct Child {
 };
 
 [[noreturn]] void RunInChild(uint64_t seed, bool trace, int pipe) {
-  const rlimit limit{kSecondsMax, kSecondsMax};
+  const rlimit limit{kSecondsMax * kSlowdown, kSecondsMax * kSlowdown};
   ::setrlimit(RLIMIT_CPU, &limit);
   // So that the trace is complete when the server crashes.
   if (trace) std::setvbuf(stdout, nullptr, _IOLBF, 0);

@@ -130,6 +130,7 @@ TEST(CrewTest, TwoStagesThatAreCalledAreDoneAtOnce) {
   crew.Call(begins);
   one_is_there.WaitForNotification();
   other_is_there.WaitForNotification();
+  crew.Stop();  // The stages may still be waiting on the notifications.
 }
 
 TEST(CrewTest, AStageThatGoesOnForLongSharesWhatItHasCalled) {
