@@ -1,4 +1,5 @@
 // Runs every file of tests/sim/scenarios/stream, each with some seeds.
+#include "tests/sanitizers/slowdown.h"
 #include "tests/sim/stream_scenario.h"
 
 #include <gtest/gtest.h>
@@ -9,7 +10,7 @@
 namespace trireme::sim {
 namespace {
 
-constexpr uint64_t kSeeds = 5;
+constexpr uint64_t kSeeds = kSlowdown > 1 ? 1 : 5;
 
 class StreamScenarioTest : public testing::TestWithParam<std::string> {};
 

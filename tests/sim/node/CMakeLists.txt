@@ -37,8 +37,10 @@ set_target_properties(trireme_node_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 6)
 
 # The short set, in two halves that can run concurrently.
 set(seeds 150)
+set(repeated_seeds 20)
 if(TRIREME_SANITIZE)
   set(seeds 15)
+  set(repeated_seeds 2)
 endif()
 foreach(first 1 151)
   add_test(NAME node_sim_from_seed_${first}
@@ -49,4 +51,5 @@ endforeach()
 # A queue starts from a cluster clock that runs late, and is then taken over.
 add_test(NAME node_sim_seed_358 COMMAND node_swarm --seed 358 --seeds 1)
 add_test(NAME node_sim_repeats_itself
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>)
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>
+          ${repeated_seeds})
