@@ -52,19 +52,21 @@ target_link_libraries(cluster_test PRIVATE trireme_warnings GTest::gmock
                       trireme_free_ports nlohmann_json::nlohmann_json)
 target_compile_definitions(cluster_test PRIVATE
   COMPOSE_PATH="${CMAKE_SOURCE_DIR}/deploy/docker-compose.yml")
-set(cluster_timeout 180)
-if(TRIREME_SANITIZE)
-  set(cluster_timeout 600)
+set(cluster_limits PROCESSORS 2 TIMEOUT 180)
+if(TRIREME_SANITIZE STREQUAL "thread")
+  set(cluster_limits PROCESSORS 4 TIMEOUT 900)
+elseif(TRIREME_SANITIZE)
+  set(cluster_limits PROCESSORS 2 TIMEOUT 600)
 endif()
 gtest_discover_tests(cluster_test DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS cluster PROCESSORS 2 TIMEOUT ${cluster_timeout} COST 10)
+  PROPERTIES LABELS cluster ${cluster_limits} COST 10)
 
 if(TRIREME_ALL_TESTS)
   # Skipped where there is no MinIO.
   add_test(NAME object_store_backup
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/object_store_backup ${CMAKE_BINARY_DIR})
   set_tests_properties(object_store_backup PROPERTIES
-    LABELS cluster PROCESSORS 2 TIMEOUT ${cluster_timeout} SKIP_RETURN_CODE 77)
+    LABELS cluster ${cluster_limits} SKIP_RETURN_CODE 77)
   # The first run builds the release.
   foreach(release 0.1 0.2)
     add_test(NAME upgrade_from_${release}
@@ -89,7 +91,7 @@ target_compile_definitions(examples_test PRIVATE
   ORDER_ENRICHMENT_PATH="$<TARGET_FILE:order_enrichment>")
 add_dependencies(examples_test ad_conversion order_enrichment)
 gtest_discover_tests(examples_test DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS cluster PROCESSORS 2 TIMEOUT ${cluster_timeout} COST 10)
+  PROPERTIES LABELS cluster ${cluster_limits} COST 10)
 
 # cluster_soak --minutes 10 [--seed S]; not in ctest.
 add_executable(cluster_soak soak/cluster_soak.cc)

@@ -16,6 +16,7 @@
 #include "absl/time/clock.h"
 #include "storage/base/check.h"
 #include "tests/free_ports.h"
+#include "tests/sanitizers/slowdown.h"
 
 namespace trireme {
 namespace {
@@ -51,7 +52,7 @@ absl::StatusOr<pid_t> Spawn(const std::vector<std::string>& arguments,
 }
 
 absl::StatusOr<int> WaitForExit(pid_t pid, absl::Duration timeout) {
-  const absl::Time deadline = absl::Now() + timeout;
+  const absl::Time deadline = absl::Now() + timeout * kSlowdown;
   while (true) {
     int status = 0;
     if (waitpid(pid, &status, WNOHANG) == pid) {
@@ -60,7 +61,7 @@ absl::StatusOr<int> WaitForExit(pid_t pid, absl::Duration timeout) {
     if (absl::Now() >= deadline) {
       return absl::DeadlineExceededError(
           absl::StrCat("process ", pid, " still runs after ",
-                       absl::FormatDuration(timeout)));
+                       absl::FormatDuration(timeout * kSlowdown)));
     }
     absl::SleepFor(kPollPeriod);
   }
@@ -225,7 +226,7 @@ absl::Status ClusterProcess::Readiness(int node) {
 }
 
 absl::Status ClusterProcess::WaitReady(absl::Duration timeout) {
-  const absl::Time deadline = absl::Now() + timeout;
+  const absl::Time deadline = absl::Now() + timeout * kSlowdown;
   for (int node = 0; node < member_count_; ++node) {
     while (running(node)) {
       const absl::Status status = Readiness(node);
@@ -245,7 +246,7 @@ absl::Status ClusterProcess::WaitReady(absl::Duration timeout) {
 }
 
 absl::Status ClusterProcess::CheckReplicas(absl::Duration timeout) const {
-  const absl::Time deadline = absl::Now() + timeout;
+  const absl::Time deadline = absl::Now() + timeout * kSlowdown;
   while (true) {
     std::string differ;
     std::string not_compared;

@@ -85,7 +85,7 @@ class ClusterTest : public ::testing::Test {
   template <typename Condition>
   static bool Await(Condition condition,
                     absl::Duration timeout = absl::Seconds(40)) {
-    const absl::Time deadline = absl::Now() + timeout;
+    const absl::Time deadline = absl::Now() + timeout * kSlowdown;
     while (!condition()) {
       if (absl::Now() >= deadline) return false;
       absl::SleepFor(absl::Milliseconds(50));
