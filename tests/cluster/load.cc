@@ -1,6 +1,5 @@
 #include "tests/cluster/load.h"
 
-#include <algorithm>
 #include <deque>
 #include <utility>
 
@@ -20,7 +19,8 @@ namespace trireme {
 namespace {
 
 constexpr int kKeysPerWriter = 16;
-constexpr size_t kProducerQueueMax = 200 / kSlowdown;
+// With a sanitizer, reading a full load back would take many minutes.
+constexpr size_t kProducerQueueMax = ScaledDown(200);
 // Then another one through another node.
 constexpr absl::Duration kStreamTime = absl::Seconds(2);
 constexpr size_t kRequestsInFlight = 8;
@@ -33,11 +33,6 @@ std::string Decimal(absl::uint128 value) {
     value /= 10;
   } while (value != 0);
   return digits;
-}
-
-// With a sanitizer, reading a full load back would take many minutes.
-int BatchRecords(const LoadOptions& options) {
-  return std::max(options.batch_records / kSlowdown, 1);
 }
 
 std::string KeyOf(int writer, int number) {
@@ -155,7 +150,7 @@ v1::PutRecordsRequest Load::NextBatch(int writer, int* number,
                                       std::vector<uint64_t>* ids) {
   v1::PutRecordsRequest request;
   request.set_stream_name(options_.stream);
-  for (int i = 0; i < BatchRecords(options_); ++i, ++*number) {
+  for (int i = 0; i < ScaledDown(options_.batch_records); ++i, ++*number) {
     ids->push_back(
         history_.Invoke(writer, KeyOf(writer, *number), options_.data_bytes));
     v1::PutRecordsEntry* const entry = request.add_records();
@@ -195,7 +190,7 @@ void Load::Produce(int writer) {
   Slots slots;
   client::ProducerOptions options;
   options.stream_name = options_.stream;
-  options.request_records_max = BatchRecords(options_);
+  options.request_records_max = ScaledDown(options_.batch_records);
   // What the order of a key needs (client/producer.h).
   options.requests_in_flight_max = 1;
   options.delivery_timeout = options_.write_timeout;

@@ -6,12 +6,18 @@
 
 namespace trireme {
 
-// Tests multiply their deadlines, and divide their seeds, by this factor.
+// Tests multiply their deadlines by this factor.
 #if defined(ABSL_HAVE_ADDRESS_SANITIZER) || defined(ABSL_HAVE_THREAD_SANITIZER)
 inline constexpr int kSlowdown = 10;
 #else
 inline constexpr int kSlowdown = 1;
 #endif
+
+// A number of seeds or records, divided by that factor and rounded up.
+template <typename Count>
+constexpr Count ScaledDown(Count count) {
+  return (count + kSlowdown - 1) / kSlowdown;
+}
 
 }  // namespace trireme
 

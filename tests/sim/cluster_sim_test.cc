@@ -7,7 +7,7 @@
 namespace trireme::sim {
 namespace {
 
-constexpr uint64_t kSeedsPerTest = 250 / kSlowdown;
+constexpr uint64_t kSeedsPerTest = ScaledDown(250);
 
 void RunSeeds(uint64_t first) {
   NameSeedOnAbort();

@@ -14,7 +14,7 @@ namespace trireme::sim {
 // fails.
 inline void ForEachSeed(uint64_t last, void (*run)(uint64_t seed)) {
   uint64_t first = 1;
-  last = (last + kSlowdown - 1) / kSlowdown;
+  last = ScaledDown(last);
   if (const char* const seeds = std::getenv("TRIREME_SEEDS")) {
     char* end = nullptr;
     first = std::strtoull(seeds, &end, 10);

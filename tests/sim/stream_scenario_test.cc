@@ -1,16 +1,16 @@
 // Runs every file of tests/sim/scenarios/stream, each with some seeds.
-#include "tests/sanitizers/slowdown.h"
 #include "tests/sim/stream_scenario.h"
 
 #include <gtest/gtest.h>
 
 #include "spdlog/spdlog.h"
+#include "tests/sanitizers/slowdown.h"
 #include "tests/sim/scenario_files.h"
 
 namespace trireme::sim {
 namespace {
 
-constexpr uint64_t kSeeds = kSlowdown > 1 ? 1 : 5;
+constexpr uint64_t kSeeds = ScaledDown(5);
 
 class StreamScenarioTest : public testing::TestWithParam<std::string> {};
 
