@@ -72,8 +72,14 @@ class FakeTrireme::GroupsService : public v1::ConsumerGroups::Service {
     Group* group = Find(in->worker());
     if (group == nullptr) return Expired();
     for (const v1::ShardCheckpoint& one : in->checkpoints()) {
+      v1::LeaseResult& result = *out->add_results();
+      // A periodic checkpoint may arrive after the one of the shard's end.
+      if (IsAtEnd(*group, one.shard_id()) &&
+          one.checkpoint().kind() != v1::ShardPosition::SHARD_END) {
+        result.set_error_code("LeaseLostException");
+        continue;
+      }
       group->checkpoints[one.shard_id()] = one.checkpoint();
-      out->add_results();
     }
     return Status::OK;
   }

@@ -174,6 +174,19 @@ TEST_F(ConsumerGroupOperationsTest, AShardsEndMayBeToldTwice) {
   EXPECT_OK(Checkpoint(worker, counter, ""));
 }
 
+TEST_F(ConsumerGroupOperationsTest, ALateCheckpointDoesNotReopenAnEndedShard) {
+  const WorkerHandle worker = Start("w");
+  const uint64_t counter = CounterOf(worker);
+  const std::string last_record = Put("k");
+  ASSERT_OK(node_.Split("s", kShard0, kHalf));
+  node_.lifecycle.RunOnce();
+  node_.Settle();
+  ASSERT_OK(Checkpoint(worker, counter, ""));
+  EXPECT_EQ(ReasonOf(Checkpoint(worker, counter, last_record)),
+            ErrorReason::kLeaseLost);
+  EXPECT_TRUE(Describe()->rows[0].found.lease->checkpoint.at_end());
+}
+
 TEST_F(ConsumerGroupOperationsTest, WhatIsNoCheckpointIsRefusedAsAWhole) {
   const WorkerHandle worker = Start("w");
   const uint64_t counter = CounterOf(worker);

@@ -33,17 +33,24 @@ class FakeExchange : public HttpExchange {
   void BeginStream(HttpResponse head,
                    std::shared_ptr<HttpStreamWriter> writer) override {
     Respond(std::move(head));
+    past_writer_ = writer;
     writer_ = std::move(writer);
   }
   void Write(absl::Cord piece) override {
     EXPECT_FALSE(ended_ || aborted_);
     if (!closed_) response_->body.Append(piece);
-    (stalled_ ? held_ : jobs_).push_back([this, writer = writer_] {
+    (stalled_ ? held_ : jobs_).push_back([this, writer = past_writer_.lock()] {
       writer->OnWritten(!closed_ && !aborted_);
     });
   }
-  void End() override { ended_ = true; }
-  void Abort() override { aborted_ = true; }
+  void End() override {
+    ended_ = true;
+    ReleaseWriter();
+  }
+  void Abort() override {
+    aborted_ = true;
+    ReleaseWriter();
+  }
   bool IsClosed() const override { return closed_; }
   void Post(absl::AnyInvocable<void()> job) override {
     jobs_.push_back(std::move(job));
@@ -67,7 +74,7 @@ class FakeExchange : public HttpExchange {
   }
   void Close() {
     if (writer_ != nullptr && !std::exchange(closed_, true)) {
-      writer_->OnClosed();
+      std::exchange(writer_, nullptr)->OnClosed();
     }
   }
 
@@ -81,10 +88,17 @@ class FakeExchange : public HttpExchange {
   }
 
  private:
+  // The writer owns the exchange, so a real connection releases the writer when
+  // the response ends. The writer may be the caller, so a job releases it.
+  void ReleaseWriter() {
+    jobs_.push_back([writer = std::move(writer_)] {});
+  }
+
   std::deque<absl::AnyInvocable<void()>> jobs_;
   std::deque<absl::AnyInvocable<void()>> held_;  // While it is stalled.
   std::optional<HttpResponse> response_;
   std::shared_ptr<HttpStreamWriter> writer_;
+  std::weak_ptr<HttpStreamWriter> past_writer_;
   uint64_t room_ = UINT64_MAX;
   bool stalled_ = false;
   bool closed_ = false;
