@@ -107,6 +107,8 @@ add_library(trireme_cli STATIC
   cli/group_text.cc
   cli/latency.cc
   cli/progress.cc
+  cli/policy_options.cc
+  cli/role_commands.cc
   cli/role_policy.cc
   cli/session.cc
   cli/shard_program.cc

@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace trireme::client {
@@ -34,7 +35,11 @@ std::optional<AccessKey> AccessKeyOfEnvironment() {
   if (id == nullptr || secret == nullptr || *id == '\0' || *secret == '\0') {
     return std::nullopt;
   }
-  return AccessKey{id, secret};
+  // A token from AWS itself means nothing to Trireme.
+  const char* const token = std::getenv("AWS_SESSION_TOKEN");
+  const bool is_ours =
+      token != nullptr && absl::StartsWith(token, "trireme-session.");
+  return AccessKey{id, secret, is_ours ? token : ""};
 }
 
 std::string MakeKeyToken(const AccessKey& key, absl::Time now,
@@ -42,7 +47,8 @@ std::string MakeKeyToken(const AccessKey& key, absl::Time now,
   const std::string said =
       absl::StrCat("trireme-v1.", key.id, ".", absl::ToUnixSeconds(now), ".",
                    absl::ToInt64Seconds(life));
-  return absl::StrCat(said, ".", HexHmac(key.secret, said));
+  return absl::StrCat(said, ".", HexHmac(key.secret, said),
+                      key.session_token.empty() ? "" : "~", key.session_token);
 }
 
 std::string KeyTokens::TokenAt(absl::Time now) {

@@ -16,10 +16,11 @@ namespace trireme::client {
 struct AccessKey {
   std::string id;
   std::string secret;
+  std::string session_token = {};  // Only temporary credentials have one.
 };
 
-// As AWS's tools have it: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Nothing
-// when one of them is not set.
+// As AWS's tools have it: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
+// AWS_SESSION_TOKEN. Nothing when one of the first two is not set.
 std::optional<AccessKey> AccessKeyOfEnvironment();
 
 // Good from `now` on, up to twelve hours.

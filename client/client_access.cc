@@ -13,10 +13,24 @@ absl::StatusOr<bool> Client::PutUser(absl::string_view name,
   v1::PutUserRequest request;
   request.set_user_name(std::string(name));
   request.set_policy(std::string(policy));
+  CLIENT_ASSIGN_OR_RETURN(const v1::PutUserResponse response, PutUser(request));
+  return response.created();
+}
+
+absl::StatusOr<v1::PutUserResponse> Client::PutUser(
+    const v1::PutUserRequest& request) {
   v1::PutUserResponse response;
   CLIENT_RETURN_IF_ERROR(Call("PutUser", Repeat::kWhenNotDone,
                               &v1::Access::Stub::PutUser, request, &response));
-  return response.created();
+  return response;
+}
+
+absl::StatusOr<v1::PutRoleResponse> Client::PutRole(
+    const v1::PutRoleRequest& request) {
+  v1::PutRoleResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("PutRole", Repeat::kFreely,
+                              &v1::Access::Stub::PutRole, request, &response));
+  return response;
 }
 
 absl::Status Client::DeleteUser(absl::string_view name) {
@@ -75,6 +89,15 @@ absl::StatusOr<v1::GetCallerIdentityResponse> Client::GetCallerIdentity() {
   CLIENT_RETURN_IF_ERROR(Call("GetCallerIdentity", Repeat::kFreely,
                               &v1::Access::Stub::GetCallerIdentity,
                               v1::GetCallerIdentityRequest(), &response));
+  return response;
+}
+
+absl::StatusOr<v1::SimulateAccessResponse> Client::SimulateAccess(
+    const v1::SimulateAccessRequest& request) {
+  v1::SimulateAccessResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("SimulateAccess", Repeat::kFreely,
+                              &v1::Access::Stub::SimulateAccess, request,
+                              &response));
   return response;
 }
 

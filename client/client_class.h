@@ -131,6 +131,9 @@ class Client {
   // JSON; that of a resource that has none is "{}".
   absl::Status PutResourcePolicy(absl::string_view arn,
                                  absl::string_view policy);
+  // The same, with the warnings about the policy.
+  absl::StatusOr<v1::PutResourcePolicyResponse> PutResourcePolicy(
+      const v1::PutResourcePolicyRequest& request);
   absl::StatusOr<std::string> GetResourcePolicy(absl::string_view arn);
   absl::Status DeleteResourcePolicy(absl::string_view arn);
   absl::StatusOr<v1::EnableEnhancedMonitoringResponse> EnableEnhancedMonitoring(
@@ -218,6 +221,11 @@ class Client {
   // JSON as IAM has it. True: there was no such user.
   absl::StatusOr<bool> PutUser(absl::string_view name,
                                absl::string_view policy);
+  // The same, with the warnings about the policy.
+  absl::StatusOr<v1::PutUserResponse> PutUser(
+      const v1::PutUserRequest& request);
+  absl::StatusOr<v1::PutRoleResponse> PutRole(
+      const v1::PutRoleRequest& request);
   absl::Status DeleteUser(absl::string_view name);
   absl::StatusOr<v1::ListUsersResponse> ListUsers();
   absl::StatusOr<AccessKey> CreateAccessKey(absl::string_view user_name);
@@ -225,6 +233,8 @@ class Client {
   absl::Status DeleteAccessKey(absl::string_view key_id);
   absl::Status UpdateAccessMode(v1::AccessMode mode);
   absl::StatusOr<v1::GetCallerIdentityResponse> GetCallerIdentity();
+  absl::StatusOr<v1::SimulateAccessResponse> SimulateAccess(
+      const v1::SimulateAccessRequest& request);
 
   // --- queues over streams (queues.proto) ---
   // By name or ARN, where it is one that is there.

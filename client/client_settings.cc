@@ -111,9 +111,16 @@ absl::Status Client::PutResourcePolicy(absl::string_view arn,
   v1::PutResourcePolicyRequest request;
   request.set_resource_arn(std::string(arn));
   request.set_policy(std::string(policy));
+  return PutResourcePolicy(request).status();
+}
+
+absl::StatusOr<v1::PutResourcePolicyResponse> Client::PutResourcePolicy(
+    const v1::PutResourcePolicyRequest& request) {
   v1::PutResourcePolicyResponse response;
-  return Call("PutResourcePolicy", Repeat::kFreely,
-              &v1::Streams::Stub::PutResourcePolicy, request, &response);
+  CLIENT_RETURN_IF_ERROR(Call("PutResourcePolicy", Repeat::kFreely,
+                              &v1::Streams::Stub::PutResourcePolicy, request,
+                              &response));
+  return response;
 }
 
 absl::StatusOr<std::string> Client::GetResourcePolicy(absl::string_view arn) {

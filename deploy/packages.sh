@@ -12,7 +12,7 @@ packages=(
   libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libsqlite3-dev
   libboost-dev libnghttp2-dev libcbor-dev rapidjson-dev
   libgtest-dev libgmock-dev libbenchmark-dev libboost-context-dev
-  e2fsprogs iproute2 mount python3
+  e2fsprogs iproute2 mount openssl python3
   "$@"
 )
 

@@ -145,6 +145,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   // report. The groups of `about` are ignored.
   void DescribeSelf(NodeReport about);
   void DescribeReaders(std::vector<ReaderReport> readers);
+  void DescribeKeys(KeyReport keys);
   // Hands all leaderships to other nodes, for a planned stop. KnownNodes tells
   // when none is left.
   void StartDraining();

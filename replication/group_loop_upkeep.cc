@@ -235,6 +235,7 @@ void GroupLoop::DescribeSelf(NodeReport about) {
   about.draining = self_.draining;
   about.incarnation = self_.incarnation;
   about.readers = std::move(self_.readers);
+  about.keys = std::move(self_.keys);
   self_ = std::move(about);
   self_.node = options_.self;
 }
@@ -242,6 +243,11 @@ void GroupLoop::DescribeSelf(NodeReport about) {
 void GroupLoop::DescribeReaders(std::vector<ReaderReport> readers) {
   absl::MutexLock lock(&mu_);
   self_.readers = std::move(readers);
+}
+
+void GroupLoop::DescribeKeys(KeyReport keys) {
+  absl::MutexLock lock(&mu_);
+  self_.keys = std::move(keys);
 }
 
 std::vector<KnownNode> GroupLoop::KnownNodes() const {

@@ -53,6 +53,18 @@ struct WaitingNode {
   friend bool operator==(const WaitingNode&, const WaitingNode&) = default;
 };
 
+struct CertificateReport {
+  std::string name;  // Its key in the configuration, such as "peer_tls.ca".
+  absl::Time expires;
+};
+
+// The keys and certificates that a node has loaded.
+struct KeyReport {
+  std::string master_key_id;  // Of the current one. Empty: it has none.
+  std::vector<CertificateReport> certificates;
+  uint64_t locked_secrets = 0;  // Access secrets whose master key it lacks.
+};
+
 struct NodeReport {
   NodeId node;
   std::string zone;
@@ -69,6 +81,8 @@ struct NodeReport {
   std::vector<LostPeer> lost_peers;
   std::vector<ReaderReport> readers;
   std::vector<WaitingNode> waiting_nodes;  // That asked it lately.
+  uint32_t format_level = 0;  // That it reads; 0 up to release 0.2.
+  KeyReport keys;
 };
 
 // A node that was not heard of for longer counts as gone: three reports in a

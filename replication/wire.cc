@@ -301,6 +301,14 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
   wire->set_disk_used_bytes(report.disk_used_bytes);
   wire->set_log_write_us(absl::ToInt64Microseconds(report.log_write_time));
   wire->set_draining(report.draining);
+  wire->set_format_level(report.format_level);
+  wire->set_master_key_id(report.keys.master_key_id);
+  wire->set_locked_secrets(report.keys.locked_secrets);
+  for (const CertificateReport& certificate : report.keys.certificates) {
+    v1::CertificateReport* const encoded = wire->add_certificates();
+    encoded->set_name(certificate.name);
+    encoded->set_expires_s(absl::ToUnixSeconds(certificate.expires));
+  }
   for (const GroupReport& group : report.groups) {
     v1::GroupReport* const encoded = wire->add_groups();
     encoded->set_group(group.group.value());
@@ -351,6 +359,13 @@ NodeReport DecodeReport(const v1::NodeReport& wire) {
   report.disk_used_bytes = wire.disk_used_bytes();
   report.log_write_time = absl::Microseconds(wire.log_write_us());
   report.draining = wire.draining();
+  report.format_level = wire.format_level();
+  report.keys.master_key_id = wire.master_key_id();
+  report.keys.locked_secrets = wire.locked_secrets();
+  for (const v1::CertificateReport& certificate : wire.certificates()) {
+    report.keys.certificates.push_back(
+        {certificate.name(), absl::FromUnixSeconds(certificate.expires_s())});
+  }
   for (const v1::GroupReport& encoded : wire.groups()) {
     GroupReport& group = report.groups.emplace_back();
     group.group = GroupId(encoded.group());

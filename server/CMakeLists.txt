@@ -87,16 +87,23 @@ add_library(trireme_access STATIC
   access/access_facts.cc
   access/access_keys.cc
   access/address_range.cc
+  access/api_operations.cc
   access/audit_log.cc
   access/authorizer.cc
   access/key_token.cc
+  access/nearest_word.cc
   access/policy.cc
   access/policy_conditions.cc
+  access/policy_evaluator.cc
   access/policy_json.cc
   access/policy_text.cc
   access/policy_values.cc
+  access/policy_warnings.cc
   access/resource_finder.cc
+  access/role_session.cc
   access/sha256.cc
+  access/stored_secret.cc
+  access/trust_rule.cc
 )
 target_link_libraries(trireme_access
   PUBLIC trireme_api nlohmann_json::nlohmann_json
@@ -196,6 +203,7 @@ add_library(trireme_broker STATIC
   broker/stream_changes.cc
   broker/stream_operations.cc
   broker/subscribe_operations.cc
+  broker/table_budgets.cc
   broker/table_operations.cc
   broker/upgrade.cc
 )
@@ -241,6 +249,7 @@ add_library(trireme_dynamodb STATIC
   dynamodb/expressions/placeholders.cc
   dynamodb/expressions/update.cc
   dynamodb/expressions/update_parser.cc
+  dynamodb/item_expiry.cc
   dynamodb/item_keys.cc
   dynamodb/item_writer.cc
   dynamodb/key_condition.cc
@@ -271,6 +280,7 @@ add_library(trireme_schemas STATIC
   schemas/definition_json.cc
   schemas/json_schema_format.cc
   schemas/protobuf_format.cc
+  schemas/schema_access.cc
   schemas/schema_changes.cc
   schemas/schema_compatibility.cc
   schemas/schema_format.cc
@@ -314,6 +324,7 @@ target_link_libraries(trireme_config
 # The gRPC front end: the only part of the server that includes gRPC.
 add_library(trireme_grpc_server STATIC
   grpc/access_service.cc
+  grpc/access_simulation.cc
   grpc/schemas_service.cc
   grpc/backup_call.cc
   grpc/restore_call.cc
@@ -405,6 +416,7 @@ add_library(trireme_aws STATIC
   aws/message_reader.cc
   aws/message_tree.cc
   aws/message_writer.cc
+  aws/query_protocol.cc
   aws/request_content.cc
   aws/request_id.cc
   aws/shape.cc
@@ -483,6 +495,18 @@ target_link_libraries(trireme_intake
   PUBLIC trireme_kinesis trireme_text
   PRIVATE trireme_warnings)
 
+# AWS STS: temporary credentials for the holders of OpenID Connect tokens.
+add_library(trireme_sts STATIC
+  sts/identity_token.cc
+  sts/key_set.cc
+  sts/sts_service.cc
+  sts/token_issuers.cc
+  sts/web_identity_login.cc
+)
+target_link_libraries(trireme_sts
+  PUBLIC trireme_aws
+  PRIVATE trireme_warnings OpenSSL::Crypto PkgConfig::CURL)
+
 # Where AWS clients connect: all of their services, and plain HTTP.
 add_library(trireme_endpoint STATIC
   endpoint/aws_server.cc
@@ -490,9 +514,10 @@ add_library(trireme_endpoint STATIC
   endpoint/metric_data.cc
   endpoint/metrics_sink.cc
   endpoint/request_identity.cc
+  endpoint/service_names.cc
 )
 target_link_libraries(trireme_endpoint
-  PUBLIC trireme_dynamodb trireme_glue trireme_http trireme_intake trireme_kinesis
+  PUBLIC trireme_dynamodb trireme_glue trireme_http trireme_intake trireme_sts trireme_kinesis
   PRIVATE trireme_warnings)
 
 # The console's files become part of the program.
@@ -538,6 +563,7 @@ target_link_libraries(trireme_front_end
 add_executable(triremed
   daemon/certificate_watch.cc
   daemon/daemon.cc
+  daemon/file_modes.cc
   daemon/join.cc
   daemon/json_log.cc
   daemon/kept_nodes.cc

@@ -257,6 +257,7 @@ int RunTrireme(std::vector<std::string> arguments, Console& console,
   AddTailCommand(app, session);
   AddClusterCommands(app, session);
   AddKeyCommands(app, session);
+  AddRoleCommands(app, session);
   AddAccessCommands(app, session);
   AddContextCommands(app, session);
   AddCertCommands(app, session);

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "client/cli/cluster_health.h"
 #include "client/cli/commands.h"
 #include "client/cli/conclude.h"
@@ -97,6 +98,45 @@ void PrintGroups(const v1::GetClusterStatusResponse& status, Console& console) {
   table.Print(console.out, console.out_is_terminal);
 }
 
+absl::Time ExpiryOf(const v1::CertificateStatus& certificate) {
+  return absl::FromUnixMillis(certificate.expires_ms());
+}
+
+void PrintCertificates(const v1::GetClusterStatusResponse& status,
+                       Console& console) {
+  Table table({{"NODE", Align::kRight},
+               {"CERTIFICATE"},
+               {"EXPIRES (UTC)"},
+               {"DAYS LEFT", Align::kRight}});
+  bool has_any = false;
+  for (const v1::NodeStatus& node : status.nodes()) {
+    for (const v1::CertificateStatus& certificate : node.certificates()) {
+      const absl::Duration left = ExpiryOf(certificate) - absl::Now();
+      table.AddRow({absl::StrCat(node.node_id()), certificate.name(),
+                    absl::FormatTime("%Y-%m-%d %H:%M", ExpiryOf(certificate),
+                                     absl::UTCTimeZone()),
+                    left < absl::ZeroDuration()
+                        ? "expired"
+                        : absl::StrCat(left / absl::Hours(24))});
+      has_any = true;
+    }
+  }
+  if (!has_any) return;
+  console.out << "\n";
+  table.Print(console.out, console.out_is_terminal);
+}
+
+Json CertificatesJson(const v1::NodeStatus& node) {
+  Json json = Json::array();
+  for (const v1::CertificateStatus& certificate : node.certificates()) {
+    json.push_back({{"Name", certificate.name()},
+                    {"Expires", absl::FormatTime("%Y-%m-%dT%H:%M:%SZ",
+                                                 ExpiryOf(certificate),
+                                                 absl::UTCTimeZone())}});
+  }
+  return json;
+}
+
 Json NodeJson(const v1::NodeStatus& node) {
   return {{"NodeId", node.node_id()},
           {"Zone", node.zone()},
@@ -110,7 +150,9 @@ Json NodeJson(const v1::NodeStatus& node) {
           {"GroupsLed", node.groups_led()},
           {"Drained", node.drained()},
           {"Cell", node.cell()},
-          {"Version", node.version()}};
+          {"Version", node.version()},
+          {"LockedSecretCount", node.locked_secret_count()},
+          {"Certificates", CertificatesJson(node)}};
 }
 
 Json GroupJson(const v1::GetClusterStatusResponse& status,
@@ -188,6 +230,7 @@ int Status(Session& session, const StatusOptions& options) {
     if (has_cells) PrintCells(*status, console);
     if (has_cells && options.groups) console.out << "\n";
     if (!has_cells || options.groups) PrintGroups(*status, console);
+    PrintCertificates(*status, console);
     console.out << "\n"
                 << Counted(status->stream_count(), "stream") << ", "
                 << Counted(status->open_shard_count(), "open shard") << "\n";
@@ -270,9 +313,12 @@ int RewrapKeys(Session& session, client::Client& client) {
   return Conclude(
       session, absl::OkStatus(),
       {{"RewrappedCount", rewrapped->rewrapped_count()},
+       {"RewrappedSecretCount", rewrapped->rewrapped_secret_count()},
        {"MasterKeyId", master_key}},
       absl::StrCat(
-          Counted(rewrapped->rewrapped_count(), "key"), " rewrapped; ",
+          Counted(rewrapped->rewrapped_count(), "key"), " and ",
+          Counted(rewrapped->rewrapped_secret_count(), "access secret"),
+          " rewrapped; ",
           master_key.empty()
               ? "no master key is configured: they lie bare"
               : absl::StrCat("all are under the master key ", master_key)));
@@ -318,8 +364,8 @@ Examples:
   });
   CLI::App* const rewrap = cluster->add_subcommand(
       "rewrap-keys",
-      "wrap the keys of encrypted streams with the newest "
-      "master key, so that older ones may go");
+      "wrap data keys and access secrets with the newest master key, so that "
+      "older ones can be removed");
   rewrap->footer("\nExamples:\n  trireme cluster rewrap-keys\n");
   RunWithClient(*rewrap, session, [&session](client::Client& client) {
     return RewrapKeys(session, client);

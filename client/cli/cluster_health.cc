@@ -76,6 +76,16 @@ void AddTroublesOf(const v1::GetClusterStatusResponse& status,
         name, " has no room on its disk: ", FormatBytes(node.disk_free_bytes()),
         " are free"));
   }
+  if (node.locked_secret_count() > 0) {
+    troubles->push_back(
+        absl::StrCat(name, " lacks the master key of ",
+                     Counted(node.locked_secret_count(), "access secret")));
+  }
+  for (const v1::CertificateStatus& certificate : node.certificates()) {
+    if (absl::FromUnixMillis(certificate.expires_ms()) > absl::Now()) continue;
+    troubles->push_back(absl::StrCat("the certificate ", certificate.name(),
+                                     " of ", name, " has expired"));
+  }
 }
 
 void AddTroublesOf(const v1::GetClusterStatusResponse& status,

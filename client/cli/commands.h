@@ -40,6 +40,7 @@ void AddCellCommands(CLI::App& app, Session& session);
 void AddVerifyCommand(CLI::App& app, Session& session);
 void AddKeyCommands(CLI::App& app, Session& session);
 void AddAccessCommands(CLI::App& app, Session& session);
+void AddRoleCommands(CLI::App& app, Session& session);
 void AddContextCommands(CLI::App& app, Session& session);
 void AddCertCommands(CLI::App& app, Session& session);
 void AddBackupCommands(CLI::App& app, Session& session);

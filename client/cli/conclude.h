@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
 #include "client/cli/session.h"
@@ -17,6 +18,16 @@ inline int Conclude(Session& session, const absl::Status& status,
   if (!status.ok()) return session.Fail(status);
   session.console().out << (session.json() ? Dump(json, true) : text) << "\n";
   return kExitOk;
+}
+
+// Prints the warnings of a response about a policy, and returns its status.
+template <typename Response>
+absl::Status ShowWarnings(Session& session,
+                          const absl::StatusOr<Response>& response) {
+  if (!response.ok()) return response.status();
+  for (const std::string& warning : response->warnings())
+    session.console().err << "warning: " << warning << "\n";
+  return absl::OkStatus();
 }
 
 }  // namespace trireme::cli

@@ -11,9 +11,8 @@
 #include "absl/time/clock.h"
 #include "client/cli/commands.h"
 #include "client/cli/conclude.h"
-#include "client/cli/role_policy.h"
+#include "client/cli/policy_options.h"
 #include "client/cli/table.h"
-#include "client/cli/text_option.h"
 #include "client/status_macros.h"
 
 namespace trireme::cli {
@@ -23,18 +22,18 @@ constexpr absl::Duration kTokenLifeMax = absl::Hours(12);
 
 struct KeyOptions {
   std::string name;  // A user's, or the id of a key.
-  std::vector<std::string> roles;
-  std::string policy;
+  PolicyOptions policy;
   bool disable_others = false;
   absl::Duration life = absl::Hours(1);
 };
 using KeyRun = int (*)(Session&, client::Client&, const KeyOptions&);
 
-// Empty when nothing was said of it.
-absl::StatusOr<std::string> PolicyOf(const KeyOptions& options) {
-  if (!options.policy.empty()) return ReadTextOption(options.policy);
-  if (options.roles.empty()) return std::string();
-  return PolicyOfRoles(options.roles);
+absl::Status PutUser(Session& session, client::Client& client,
+                     const std::string& name, const std::string& policy) {
+  v1::PutUserRequest request;
+  request.set_user_name(name);
+  request.set_policy(policy);
+  return ShowWarnings(session, client.PutUser(request));
 }
 
 // Lines that a shell can read.
@@ -58,7 +57,7 @@ int ShowKey(Session& session, const std::string& user,
 
 int Create(Session& session, client::Client& client,
            const KeyOptions& options) {
-  const absl::StatusOr<std::string> policy = PolicyOf(options);
+  const absl::StatusOr<std::string> policy = PolicyOf(options.policy);
   if (!policy.ok()) return session.Fail(policy.status());
   if (!policy->empty()) {
     const auto users = client.ListUsers();
@@ -74,8 +73,8 @@ int Create(Session& session, client::Client& client,
           "` shows and changes them, and without --role and "
           "--policy he gets one more key"));
     }
-    const auto put = client.PutUser(options.name, *policy);
-    if (!put.ok()) return session.Fail(put.status());
+    const absl::Status put = PutUser(session, client, options.name, *policy);
+    if (!put.ok()) return session.Fail(put);
   }
   const auto key = client.CreateAccessKey(options.name);
   if (absl::IsNotFound(key.status()) && policy->empty()) {
@@ -134,7 +133,9 @@ int ListKeys(Session& session, client::Client& client,
                       {"Created", created}});
       table.AddRow({user.user_name(), key.access_key_id(), status, created});
     }
-    if (keys.empty()) table.AddRow({user.user_name(), "none"});
+    if (keys.empty())
+      table.AddRow({user.user_name(),
+                    user.trust_rules().empty() ? "none" : "none (a role)"});
     json["Users"].push_back({{"UserName", user.user_name()},
                              {"Arn", user.arn()},
                              {"AccessKeys", keys}});
@@ -174,7 +175,7 @@ int DeleteUser(Session& session, client::Client& client,
 // Shows it, or replaces it when another one is given.
 int UserPolicy(Session& session, client::Client& client,
                const KeyOptions& options) {
-  const absl::StatusOr<std::string> policy = PolicyOf(options);
+  const absl::StatusOr<std::string> policy = PolicyOf(options.policy);
   if (!policy.ok()) return session.Fail(policy.status());
   const auto users = client.ListUsers();
   if (!users.ok()) return session.Fail(users.status());
@@ -186,7 +187,7 @@ int UserPolicy(Session& session, client::Client& client,
           user.is_root() ? "root may do everything" : user.policy());
     }
     return Conclude(
-        session, client.PutUser(options.name, *policy).status(),
+        session, PutUser(session, client, options.name, *policy),
         {{"UserName", options.name}, {"Policy", *policy}},
         absl::StrCat("user ", options.name, " has this policy now"));
   }
@@ -221,22 +222,6 @@ int Token(Session& session, client::Client& client, const KeyOptions& options) {
   return Conclude(session, absl::OkStatus(), {{"Token", token}}, token);
 }
 
-CLI::App* AddRoleOptions(CLI::App* command, KeyOptions& options) {
-  CLI::Option* const policy =
-      command
-          ->add_option("--policy", options.policy,
-                       "JSON as IAM has it, or file://PATH")
-          ->type_name("JSON");
-  command
-      ->add_option("--role", options.roles,
-                   "instead: admin, view, schemas, produce:STREAM, "
-                   "consume:STREAM (STREAM may have wildcards), "
-                   "receive:QUEUE-ID, kcl:APPLICATION; may be repeated")
-      ->excludes(policy)
-      ->allow_extra_args(false);
-  return command;
-}
-
 }  // namespace
 
 void AddKeyCommands(CLI::App& app, Session& session) {
@@ -262,9 +247,9 @@ void AddKeyCommands(CLI::App& app, Session& session) {
                   });
     return added;
   };
-  AddRoleOptions(add("create", "make a key, and its user if he is new", "USER",
-                     " ingest --role 'produce:orders*'", Create),
-                 *options);
+  AddPolicyOptions(add("create", "make a key, and its user if he is new",
+                       "USER", " ingest --role 'produce:orders*'", Create),
+                   options->policy);
   add("list", "show users and the ids of their keys", "", "", ListKeys);
   add("rotate", "make one more key of a user, to take the others' place",
       "USER", " ingest --disable-others", Rotate)
@@ -274,9 +259,9 @@ void AddKeyCommands(CLI::App& app, Session& session) {
       " TR...", SetDisabled<true>);
   add("enable", "take them again", "KEY-ID", " TR...", SetDisabled<false>);
   add("delete", "forget a key", "KEY-ID", " TR...", DeleteKey);
-  AddRoleOptions(add("policy", "show or replace what a user may do", "USER",
-                     " ingest --policy file://policy.json", UserPolicy),
-                 *options);
+  AddPolicyOptions(add("policy", "show or replace what a user may do", "USER",
+                       " ingest --policy file://policy.json", UserPolicy),
+                   options->policy);
   add("delete-user", "forget a user and his keys", "USER", " ingest",
       DeleteUser);
   AddDurationOption(*add("token",

@@ -50,7 +50,11 @@ int PutPolicy(Session& session, client::Client& client,
               const ResourceOptions& options) {
   const auto policy = ReadTextOption(options.policy);
   if (!policy.ok()) return session.Fail(policy.status());
-  return Conclude(session, client.PutResourcePolicy(options.arn, *policy),
+  v1::PutResourcePolicyRequest request;
+  request.set_resource_arn(options.arn);
+  request.set_policy(*policy);
+  return Conclude(session,
+                  ShowWarnings(session, client.PutResourcePolicy(request)),
                   {{"ResourceARN", options.arn}, {"Policy", *policy}},
                   absl::StrCat(options.arn, " has this policy now"));
 }

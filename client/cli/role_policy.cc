@@ -11,6 +11,7 @@ namespace {
 
 constexpr char kStreamArn[] = "arn:aws:kinesis:*:*:stream/";
 constexpr char kQueueArn[] = "arn:aws:kinesis:*:*:queue/";
+constexpr char kSchemaArn[] = "arn:aws:glue:*:*:schema/";
 constexpr char kTableArn[] = "arn:aws:dynamodb:*:*:table/";
 
 Json Allow(Json actions, Json resources) {
@@ -48,16 +49,32 @@ Json AllowConsuming(const std::string& stream) {
 }
 
 Json AllowReceiving(const std::string& queue) {
-  return Allow({"kinesis:*QueueRecords", "kinesis:*QueueRecordsVisibility",
-                "kinesis:DescribeQueue"},
-               kQueueArn + queue);
+  // In an ARN, a pattern for names would match the IDs of other queues, too.
+  const bool is_pattern =
+      queue != "*" && queue.find_first_of("*?") != std::string::npos;
+  Json statement =
+      Allow({"kinesis:*QueueRecords", "kinesis:*QueueRecordsVisibility",
+             "kinesis:DescribeQueue"},
+            kQueueArn + (is_pattern ? "*" : queue));
+  if (is_pattern)
+    statement["Condition"]["StringLike"]["trireme:ResourceName"] = queue;
+  return statement;
 }
 
-Json AllowRegisteringSchemas() {
+// The tables that the KCL creates by default. A table's indexes go with it.
+Json AllowKclTables(const std::string& application) {
+  const std::string leases = kTableArn + application;
+  return Allow("dynamodb:*", {leases, leases + "-WorkerMetricStats",
+                              leases + "-CoordinatorState"});
+}
+
+Json AllowRegisteringSchemas(const std::string& registry) {
+  const std::string resource =
+      registry.empty() ? "*" : kSchemaArn + registry + "/*";
   return Allow({"glue:CreateSchema", "glue:RegisterSchemaVersion",
                 "glue:PutSchemaVersionMetadata", "trireme:CreateSchema",
                 "trireme:RegisterSchemaVersion"},
-               "*");
+               resource);
 }
 
 Json AllowViewing() {
@@ -87,17 +104,16 @@ absl::StatusOr<std::string> PolicyOfRoles(
       statements.push_back(AllowConsuming(of));
     } else if (name == "receive" && !of.empty()) {
       statements.push_back(AllowReceiving(of));
-    } else if (name == "schemas" && of.empty()) {
-      statements.push_back(AllowRegisteringSchemas());
+    } else if (name == "schemas") {
+      statements.push_back(AllowRegisteringSchemas(of));
     } else if (name == "kcl" && !of.empty()) {
-      // KCL makes several tables, and an index of one.
-      statements.push_back(Allow("dynamodb:*", kTableArn + of + "*"));
+      statements.push_back(AllowKclTables(of));
     } else {
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", role,
-                       "' is no role; there are admin, view, schemas, "
-                       "produce:STREAM, consume:STREAM, receive:QUEUE-ID and "
-                       "kcl:APPLICATION"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", role,
+          "' is no role; there are admin, view, schemas[:REGISTRY], "
+          "produce:STREAM, consume:STREAM, receive:QUEUE and "
+          "kcl:APPLICATION"));
     }
   }
   if (statements.empty()) {

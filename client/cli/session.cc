@@ -64,6 +64,9 @@ const Hint kHints[] = {
     {"ResourceNotFoundException", "UpdateAccessKey", kKeysHint},
     {"ResourceNotFoundException", "DeleteAccessKey", kKeysHint},
     {"ResourceNotFoundException", "DeleteUser", kKeysHint},
+    {"ResourceNotFoundException", "SimulateAccess", kKeysHint},
+    {"ResourceInUseException", "PutRole", ""},
+    {"ResourceInUseException", "PutUser", ""},
     {"ResourceNotFoundException", "RestoreStream", ""},
     {"ResourceInUseException", "RestoreStream",
      "--as gives the restored stream another name"},
@@ -115,7 +118,8 @@ const Hint kHints[] = {
      "--wait, a change is waited for"},
     {"UnrecognizedClientException", "",
      "`trireme login` keeps an access key; AWS_ACCESS_KEY_ID and "
-     "AWS_SECRET_ACCESS_KEY name one too"},
+     "AWS_SECRET_ACCESS_KEY name one too, with AWS_SESSION_TOKEN if it is "
+     "temporary"},
     {"AccessDeniedException", "",
      "`trireme whoami` says whose calls these are, `trireme key policy USER` "
      "what he may do"},

@@ -59,7 +59,8 @@ set(TRIREME_ROCKSDB RocksDB::rocksdb-shared CACHE STRING
 # Bodies of HTTP that are gzip or deflate, as agents send them; gRPC needs it too
 # (Zlib).
 trireme_find(ZLIB 1.2 zlib1g-dev)
-# Requests to S3, signed, through proxies too (curl).
+# Requests to S3, signed, through proxies too, and downloads of the public keys
+# of token issuers (curl).
 trireme_find_pkg(CURL libcurl 7.88 libcurl4-openssl-dev)
 # Configuration files (MIT).
 trireme_find(yaml-cpp 0.7 libyaml-cpp-dev CONFIG)

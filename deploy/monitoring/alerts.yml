@@ -75,6 +75,34 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Queue {{ $labels.queue }} is not served; the log of its node says why'
+      - alert: TriremeQuotaNearlyFull
+        expr: max by (quota) (trireme_quota_used / trireme_quota_limit) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The quota {{ $labels.quota }} is {{ $value | humanizePercentage }} full'
+      - alert: TriremeCertificateExpiresSoon
+        expr: trireme_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: 'The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires within 14 days'
+      - alert: TriremeCertificateExpiring
+        expr: trireme_certificate_expiry_timestamp_seconds - time() < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: 'The certificate {{ $labels.certificate }} of {{ $labels.instance }} has expired or expires within a day'
+      - alert: TriremeAccessSecretsLocked
+        expr: max by (node) (trireme_node_locked_secrets) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.node }} rejects valid access keys, because it lacks their master key'
+      - alert: TriremeIssuerKeysFailing
+        expr: trireme_issuer_keys_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot load the public keys of {{ $labels.issuer }}; its log says why'
       - alert: TriremeGroupBehind
         expr: max by (stream, group) (trireme_consumer_group_behind_seconds) > 600
         for: 10m

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "server/access/key_token.h"
+#include "server/access/role_session.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 
@@ -16,14 +18,14 @@ absl::Status RefuseToken(absl::string_view why) {
                    absl::StrCat("the token of this call ", why));
 }
 
-std::shared_ptr<const AccessDirectory> MakeDirectory(const AccessKeys& keys,
-                                                     bool closed,
-                                                     const ItemTable* table) {
-  auto made = AccessDirectory::Make(keys, closed, table);
+std::shared_ptr<const AccessDirectory> MakeDirectory(
+    const AccessKeys& keys, bool closed, const ItemTable* table,
+    const MasterKeys& master_keys) {
+  auto made = AccessDirectory::Make(keys, closed, table, master_keys);
   if (made.ok()) return *std::move(made);
   LogError(absl::StrCat("only the keys of the daemon's file count: ",
                         made.status().message()));
-  return *AccessDirectory::Make(keys, /*closed=*/true, nullptr);
+  return *AccessDirectory::Make(keys, /*closed=*/true, nullptr, master_keys);
 }
 
 }  // namespace
@@ -33,6 +35,13 @@ absl::Status AccessNotCurrent() {
       ErrorReason::kNodeStarting,
       "The node is starting and has not received the cluster's "
       "current access keys and policies. Nothing was done; retry.");
+}
+
+absl::Status LockedSecret(const StoredSecret& secret) {
+  return absl::UnavailableError(absl::StrCat(
+      "This node cannot verify the credentials, because it lacks the master "
+      "key ",
+      secret.master_key, ". Nothing was done; retry on another node."));
 }
 
 Access::Access(AccessOptions options)
@@ -50,6 +59,13 @@ void Access::Attach(const ItemTableSet* tables, Clock* clock) {
 void Access::ReplaceFileKeys(AccessKeys keys) {
   absl::MutexLock lock(&mu_);
   sources_.file_keys = std::move(keys);
+  ++sources_.number;
+  directory_ = nullptr;
+}
+
+void Access::ReplaceMasterKeys(MasterKeys keys) {
+  absl::MutexLock lock(&mu_);
+  sources_.master_keys = std::move(keys);
   ++sources_.number;
   directory_ = nullptr;
 }
@@ -97,10 +113,11 @@ std::shared_ptr<const AccessDirectory> Access::Renew(
   }
   if (is_same) return known;
   return MakeDirectory(sources.file_keys, closed_,
-                       table.has_value() ? &*table : nullptr);
+                       table.has_value() ? &*table : nullptr,
+                       sources.master_keys);
 }
 
-absl::StatusOr<std::string> Access::OpenToken(absl::string_view text) const {
+absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
   const bool was_current = is_current();
   const std::shared_ptr<const AccessDirectory> known = directory();
   absl::Time now;
@@ -110,18 +127,32 @@ absl::StatusOr<std::string> Access::OpenToken(absl::string_view text) const {
     const auto opened = tokens_.find(text);
     if (known == directory_ && opened != tokens_.end() &&
         now < opened->second.until) {
-      return opened->second.key_id;
+      caller->access_key_id = opened->second.key_id;
+      caller->session = opened->second.session;
+      return absl::OkStatus();
     }
   }
-  const std::optional<KeyToken> token = KeyToken::Parse(text);
+  // The token of temporary credentials is followed by their session token.
+  const std::pair<absl::string_view, absl::string_view> parts =
+      absl::StrSplit(text, absl::MaxSplits('~', 1));
+  const std::optional<KeyToken> token = KeyToken::Parse(parts.first);
   if (!token.has_value()) return RefuseToken("is malformed");
+  RoleSessionPtr session;
   const UserKey* const key = known->FindKey(token->key_id);
-  if (key == nullptr) {
-    if (!known->closed()) return std::string();
+  if (key == nullptr && !parts.second.empty()) {
+    absl::StatusOr<RoleSessionPtr> opened =
+        OpenSession(*known, token->key_id, parts.second);
+    if (!opened.ok()) return was_current ? opened.status() : AccessNotCurrent();
+    session = *std::move(opened);
+  } else if (key == nullptr) {
+    if (!known->closed()) return absl::OkStatus();
     if (!was_current) return AccessNotCurrent();
     return RefuseToken("is of an access key that is not known here");
+  } else if (key->is_locked()) {
+    return LockedSecret(key->stored);
   }
-  if (!token->IsSignedWith(key->secret)) {
+  if (!token->IsSignedWith(key == nullptr ? session->key.secret
+                                          : key->secret)) {
     return RefuseToken("was made with another secret than its access key has");
   }
   if (!token->HoldsAt(now)) {
@@ -130,13 +161,15 @@ absl::StatusOr<std::string> Access::OpenToken(absl::string_view text) const {
                                     "; it is ", absl::FormatTime(now),
                                     " here: are the clocks right?"));
   }
-  std::string key_id(token->key_id);
+  caller->access_key_id = std::string(token->key_id);
+  caller->session = session;
   absl::MutexLock lock(&mu_);
   if (known == directory_) {
     if (tokens_.size() >= kTokensMax) tokens_.clear();
-    tokens_.emplace(text, OpenedToken{key_id, token->until});
+    tokens_.emplace(text,
+                    OpenedToken{caller->access_key_id, token->until, session});
   }
-  return key_id;
+  return absl::OkStatus();
 }
 
 }  // namespace trireme

@@ -32,6 +32,8 @@ struct AccessOptions {
 // What a node responds instead of a rejection until it is current: the key or
 // the permission that it lacks may have been created while it was down.
 absl::Status AccessNotCurrent();
+// What a node responds when it cannot unwrap a secret that a call needs.
+absl::Status LockedSecret(const StoredSecret& secret);
 
 class Access {
  public:
@@ -42,6 +44,7 @@ class Access {
   // What the cluster keeps counts from here on. Both must outlive this.
   void Attach(const ItemTableSet* tables, Clock* clock);
   void ReplaceFileKeys(AccessKeys keys);
+  void ReplaceMasterKeys(MasterKeys keys);
   // Whether this node has heard what the cluster keeps: one that has just
   // started may not know yet that it asks who calls.
   bool is_current() const { return is_current_.load(); }
@@ -51,15 +54,16 @@ class Access {
   // anything has changed since.
   std::shared_ptr<const AccessDirectory> directory() const;
 
-  // The id of the key that a call's token was made with; empty when the token
-  // names a key that is not known, and who calls does not matter.
-  // Unauthenticated; AccessNotCurrent.
-  absl::StatusOr<std::string> OpenToken(absl::string_view token) const;
+  // Sets the key of `caller`, and its session if it has one, from a call's
+  // token. The key stays empty when it is not known, and who calls does not
+  // matter. Unauthenticated; AccessNotCurrent.
+  absl::Status OpenToken(absl::string_view token, Caller* caller) const;
 
  private:
   struct OpenedToken {
     std::string key_id;
     absl::Time until;
+    std::shared_ptr<const RoleSession> session;
   };
 
   // What a directory is made of.
@@ -67,6 +71,7 @@ class Access {
     AccessKeys file_keys;
     const ItemTableSet* tables = nullptr;
     uint64_t number = 0;  // Grows when one of them is replaced.
+    MasterKeys master_keys;
   };
 
   // `known` when it still holds.

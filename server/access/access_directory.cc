@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "storage/base/status_macros.h"
@@ -17,11 +18,19 @@ absl::Status MalformedAccessRow(absl::string_view key) {
 
 }  // namespace
 
+bool AccessUser::Trusts(const WebIdentity& identity) const {
+  return absl::c_any_of(trust_rules, [&](const TrustRule& rule) {
+    return rule.Matches(identity);
+  });
+}
+
 absl::StatusOr<std::shared_ptr<const AccessDirectory>> AccessDirectory::Make(
-    const AccessKeys& file_keys, bool closed, const ItemTable* table) {
+    const AccessKeys& file_keys, bool closed, const ItemTable* table,
+    const MasterKeys& master_keys) {
   std::shared_ptr<AccessDirectory> directory(new AccessDirectory());
   directory->Add(file_keys);
   directory->closed_ = closed;
+  directory->master_keys_ = master_keys;
   if (table == nullptr) return directory;
   if (const StoredItem* const item = FindItem(*table, kAccessSettingsKey)) {
     v1::AccessSettingsRow settings;
@@ -72,6 +81,14 @@ absl::Status AccessDirectory::AddUser(absl::string_view name,
       policy.ok()) {
     user->policy = *std::move(policy);
   }
+  for (const v1::TrustRuleRow& rule : row.trust_rules())
+    user->trust_rules.push_back(
+        {rule.issuer(), rule.audience(), rule.subject()});
+  if (user->is_role()) {
+    user->stored = {row.session_secret(), row.master_key()};
+    user->session_secret =
+        OpenSecret(user->stored, absl::StrCat(kUserPrefix, name));
+  }
   users_.emplace(user->name, std::move(user));
   return absl::OkStatus();
 }
@@ -83,9 +100,24 @@ absl::Status AccessDirectory::AddKey(absl::string_view id,
   if (!row.ParseFromString(bytes)) return MalformedAccessRow(id);
   const std::shared_ptr<const AccessUser> user = FindUser(row.user());
   if (user == nullptr) return MalformedAccessRow(id);
-  keys_.emplace(id, UserKey{user, row.secret(), row.disabled(),
-                            absl::FromUnixMillis(row.created_ms())});
+  const StoredSecret stored{row.secret(), row.master_key()};
+  keys_.emplace(
+      id,
+      UserKey{user, OpenSecret(stored, absl::StrCat(kAccessKeyPrefix, id)),
+              row.disabled(), absl::FromUnixMillis(row.created_ms()), stored});
   return absl::OkStatus();
+}
+
+std::string AccessDirectory::OpenSecret(const StoredSecret& stored,
+                                        const std::string& row) {
+  std::optional<std::string> secret = stored.Unwrap(master_keys_, row);
+  if (stored.master_key.empty()) {
+    ++secret_counts_.plain;
+  } else {
+    ++(secret.has_value() ? secret_counts_.wrapped : secret_counts_.locked);
+    secret_counts_.master_keys.insert(stored.master_key);
+  }
+  return std::move(secret).value_or("");
 }
 
 const UserKey* AccessDirectory::FindKey(absl::string_view id) const {

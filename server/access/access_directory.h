@@ -6,7 +6,9 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
@@ -15,6 +17,8 @@
 #include "server/access/access_keys.h"
 #include "server/access/caller.h"
 #include "server/access/policy.h"
+#include "server/access/stored_secret.h"
+#include "server/access/trust_rule.h"
 #include "storage/tables/item_tables.h"
 
 namespace trireme {
@@ -34,6 +38,13 @@ struct AccessUser {
   std::string policy_text;  // As it was given.
   Policy policy;
   absl::Time created;
+  // The rest is for roles.
+  std::vector<TrustRule> trust_rules;
+  std::string session_secret;  // Empty if it is locked; see UserKey.
+  StoredSecret stored;
+
+  bool is_role() const { return !trust_rules.empty(); }
+  bool Trusts(const WebIdentity& identity) const;
 };
 
 struct UserKey {
@@ -41,6 +52,18 @@ struct UserKey {
   std::string secret;
   bool disabled = false;
   absl::Time created;
+  StoredSecret stored;
+
+  // This node lacks the master key of the secret.
+  bool is_locked() const { return secret.empty(); }
+};
+
+// Of the secrets that the cluster stores.
+struct SecretCounts {
+  size_t plain = 0;
+  size_t wrapped = 0;
+  size_t locked = 0;
+  std::set<std::string> master_keys;  // The IDs that have wrapped them.
 };
 
 class AccessDirectory {
@@ -48,7 +71,8 @@ class AccessDirectory {
   // `closed`: whatever the table says, which is null when the cluster keeps
   // nobody yet. DataLoss for rows that cannot be read.
   static absl::StatusOr<std::shared_ptr<const AccessDirectory>> Make(
-      const AccessKeys& file_keys, bool closed, const ItemTable* table);
+      const AccessKeys& file_keys, bool closed, const ItemTable* table,
+      const MasterKeys& master_keys);
 
   // Every port asks who calls.
   bool closed() const { return closed_; }
@@ -62,6 +86,8 @@ class AccessDirectory {
   bool knows_nobody() const { return users_.empty(); }
   // Of the table's settings; 0: there are none.
   ItemVersion version() const { return version_; }
+  const SecretCounts& secret_counts() const { return secret_counts_; }
+  const MasterKeys& master_keys() const { return master_keys_; }
 
   const std::map<std::string, std::shared_ptr<const AccessUser>, std::less<>>&
   users() const {
@@ -80,11 +106,15 @@ class AccessDirectory {
   void Add(const AccessKeys& file_keys);
   absl::Status AddUser(absl::string_view name, const std::string& row);
   absl::Status AddKey(absl::string_view id, const std::string& row);
+  // Counts the secret. Returns an empty one if it is locked.
+  std::string OpenSecret(const StoredSecret& stored, const std::string& row);
 
   bool closed_ = false;
   bool closed_by_cluster_ = false;
   bool has_file_keys_ = false;
   ItemVersion version_ = 0;
+  MasterKeys master_keys_;
+  SecretCounts secret_counts_;
   std::map<std::string, std::shared_ptr<const AccessUser>, std::less<>> users_;
   absl::flat_hash_map<std::string, UserKey> keys_;
 };

@@ -10,23 +10,32 @@ using Values = std::vector<std::string>;
 
 constexpr absl::string_view kResourceTag = "aws:ResourceTag/";
 constexpr absl::string_view kRequestTag = "aws:RequestTag/";
+constexpr absl::string_view kPrincipalTag = "aws:PrincipalTag/";
 
 Values OneOrNone(absl::string_view value) {
   return value.empty() ? Values() : Values{std::string(value)};
 }
 
+// As in IAM, the tag's key matches in any case.
 Values TagOf(const Tags* tags, absl::string_view key) {
-  if (tags == nullptr) return {};
-  const auto tag = tags->find(std::string(key));
-  return tag == tags->end() ? Values() : Values{tag->second};
+  Values values;
+  if (tags == nullptr) return values;
+  for (const auto& [name, value] : *tags) {
+    if (absl::EqualsIgnoreCase(name, key)) values.push_back(value);
+  }
+  return values;
 }
 
-Values KeysOf(const Tags* tags) {
-  Values keys;
-  if (tags == nullptr) return keys;
-  for (const auto& [key, value] : *tags) keys.push_back(key);
+Values TagKeysOf(const AccessFacts& facts) {
+  if (facts.request == nullptr) return {};
+  Values keys = facts.request->removed_tag_keys;
+  for (const auto& [key, value] : facts.request->tags) keys.push_back(key);
   return keys;
 }
+
+Values AccountOf(const AccessFacts& facts) { return {facts.account.id}; }
+Values AlwaysFalse(const AccessFacts& /*facts*/) { return {"false"}; }
+Values AlwaysAbsent(const AccessFacts& /*facts*/) { return {}; }
 
 // The names of keys are the same in any case.
 struct Fact {
@@ -53,15 +62,40 @@ constexpr Fact kFacts[] = {
      [](const AccessFacts& facts) { return OneOrNone(facts.user); }},
     {"aws:PrincipalArn",
      [](const AccessFacts& facts) {
-       return facts.user.empty() ? Values()
-                                 : Values{UserArn(facts.account, facts.user)};
+       if (facts.user.empty()) return Values();
+       return Values{
+           (facts.is_role ? RoleArn : UserArn)(facts.account, facts.user)};
      }},
-    {"aws:PrincipalAccount",
-     [](const AccessFacts& facts) { return Values{facts.account.id}; }},
+    {"aws:PrincipalAccount", AccountOf},
+    {"aws:ResourceAccount", AccountOf},
+    {"aws:userid",
+     [](const AccessFacts& facts) { return OneOrNone(facts.user); }},
     {"aws:RequestedRegion",
      [](const AccessFacts& facts) { return Values{facts.account.region}; }},
-    {"aws:TagKeys",
-     [](const AccessFacts& facts) { return KeysOf(facts.request_tags); }},
+    {"aws:TagKeys", TagKeysOf},
+    {"trireme:ResourceName",
+     [](const AccessFacts& facts) { return OneOrNone(facts.resource_name); }},
+    {"cloudwatch:namespace",
+     [](const AccessFacts& facts) {
+       return facts.request == nullptr
+                  ? Values()
+                  : OneOrNone(facts.request->metric_namespace);
+     }},
+    // These describe parts of AWS that no call to Trireme comes through.
+    {"aws:ViaAWSService", AlwaysFalse},
+    {"aws:PrincipalIsAWSService", AlwaysFalse},
+    {"aws:CalledVia", AlwaysAbsent},
+    {"aws:MultiFactorAuthAge", AlwaysAbsent},
+    {"aws:MultiFactorAuthPresent", AlwaysAbsent},
+    {"aws:PrincipalOrgID", AlwaysAbsent},
+    {"aws:PrincipalOrgPaths", AlwaysAbsent},
+    {"aws:PrincipalServiceName", AlwaysAbsent},
+    {"aws:ResourceOrgID", AlwaysAbsent},
+    {"aws:SourceAccount", AlwaysAbsent},
+    {"aws:SourceArn", AlwaysAbsent},
+    {"aws:SourceVpc", AlwaysAbsent},
+    {"aws:SourceVpce", AlwaysAbsent},
+    {"aws:VpcSourceIp", AlwaysAbsent},
 };
 
 }  // namespace
@@ -72,16 +106,36 @@ std::optional<std::vector<std::string>> FindFact(const AccessFacts& facts,
     return TagOf(facts.resource_tags, key.substr(kResourceTag.size()));
   }
   if (absl::StartsWithIgnoreCase(key, kRequestTag)) {
-    return TagOf(facts.request_tags, key.substr(kRequestTag.size()));
+    return TagOf(facts.request == nullptr ? nullptr : &facts.request->tags,
+                 key.substr(kRequestTag.size()));
   }
+  // Users have no tags.
+  if (absl::StartsWithIgnoreCase(key, kPrincipalTag)) return Values();
   for (const Fact& fact : kFacts) {
     if (absl::EqualsIgnoreCase(fact.key, key)) return fact.find(facts);
   }
   return std::nullopt;
 }
 
+std::vector<absl::string_view> ConditionKeys() {
+  std::vector<absl::string_view> keys = {kResourceTag, kRequestTag,
+                                         kPrincipalTag};
+  for (const Fact& fact : kFacts) keys.push_back(fact.key);
+  return keys;
+}
+
 std::string UserArn(const Account& account, absl::string_view user) {
   return absl::StrCat("arn:aws:iam::", account.id, ":user/", user);
+}
+
+std::string RoleArn(const Account& account, absl::string_view role) {
+  return absl::StrCat("arn:aws:iam::", account.id, ":role/", role);
+}
+
+std::string AssumedRoleArn(const Account& account, absl::string_view role,
+                           absl::string_view session_name) {
+  return absl::StrCat("arn:aws:sts::", account.id, ":assumed-role/", role, "/",
+                      session_name);
 }
 
 }  // namespace trireme

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
+#include "server/access/role_session.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -23,8 +24,8 @@ constexpr size_t kAuditFileBytes = 64u << 20;
 constexpr size_t kAuditFiles = 10;
 
 // What begins so reads.
-constexpr absl::string_view kReadingVerbs[] = {"Get", "List", "Describe",
-                                               "BatchGet", "TransactGet"};
+constexpr absl::string_view kReadingVerbs[] = {
+    "Get", "List", "Describe", "BatchGet", "TransactGet", "Simulate"};
 // What streams, tables and workers live of.
 constexpr absl::string_view kTraffic[] = {"PutRecord",
                                           "PutRecords",
@@ -124,6 +125,11 @@ void AuditLog::Add(const AuditedCall& call, absl::Time now) {
       {"allowed", call.refusal.ok()}};
   const absl::string_view request_id = call.caller.request_id.text();
   if (!request_id.empty()) line["requestId"] = request_id;
+  if (const RoleSession* const session = call.caller.session.get()) {
+    line["issuer"] = session->identity.issuer;
+    line["subject"] = session->identity.subject;
+    line["sessionName"] = session->name;
+  }
   if (!call.refusal.ok()) {
     line["error"] = ErrorReasonName(ReasonOf(call.refusal));
     line["message"] = call.refusal.message();

@@ -2,32 +2,28 @@
 
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/access/audit_log.h"
+#include "server/access/policy_warnings.h"
+#include "server/access/role_session.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
 
-// Any policy allows it.
-constexpr absl::string_view kWhoAmI = "trireme:GetCallerIdentity";
-constexpr absl::string_view kRegister = "kinesis:RegisterStreamConsumer";
-// Whoever makes a queue decides who gets its stream's records.
-constexpr absl::string_view kCreateQueue = "kinesis:CreateQueue";
-constexpr absl::string_view kCreateChannel = "kinesis:CreateChannel";
-constexpr absl::string_view kGetRecords = "kinesis:GetRecords";
-constexpr absl::string_view kAssociate = "kinesis:AssociateStreamsWithQueue";
 // What operators ask of a node that is alone.
 constexpr absl::string_view kStatus = "trireme:GetClusterStatus";
 
 // Null: nobody knows who it is. No certificate makes anybody root.
 std::shared_ptr<const AccessUser> FindUser(const AccessDirectory& known,
-                                           const Caller& caller) {
+                                           const Caller& caller, Clock* clock) {
+  if (caller.session != nullptr)
+    return RoleOfSession(known, *caller.session, clock->WallNow())
+        .value_or(nullptr);
   if (caller.access_key_id.empty()) {
     auto user = known.FindUser(caller.certificate_name);
-    return user == nullptr || user->is_root ? nullptr : user;
+    return user == nullptr || user->is_root || user->is_role() ? nullptr : user;
   }
   const UserKey* const key = known.FindKey(caller.access_key_id);
   return key == nullptr || key->disabled ? nullptr : key->user;
@@ -35,7 +31,7 @@ std::shared_ptr<const AccessUser> FindUser(const AccessDirectory& known,
 
 // Who shows no key that is known here. A disabled one is no stranger's.
 bool MayBeAnybody(const AccessDirectory& known, const Caller& caller) {
-  return !known.AsksWho(caller.port) &&
+  return !known.AsksWho(caller.port) && caller.session == nullptr &&
          known.FindKey(caller.access_key_id) == nullptr;
 }
 
@@ -63,23 +59,64 @@ absl::Status RefuseStranger(const AccessDirectory& known,
 }
 
 // In AWS's words.
-absl::Status Deny(const AccessFacts& facts, absl::string_view why) {
-  return MakeError(ErrorReason::kAccessDenied,
-                   absl::StrCat("User: ", UserArn(facts.account, facts.user),
-                                " is not authorized to perform: ", facts.action,
-                                " on resource: ", facts.resource, " ", why));
-}
-
-// Calls by which a policy that nobody can read is put right.
-bool IsAboutPolicies(absl::string_view action) {
-  return absl::EndsWith(action, "ResourcePolicy");
+absl::Status StatusOf(const AccessDecision& decision,
+                      absl::string_view principal) {
+  std::string why;
+  switch (decision.outcome) {
+    case AccessDecision::Outcome::kAllow:
+      return absl::OkStatus();
+    case AccessDecision::Outcome::kImplicitDeny:
+      why = absl::StrCat("because no identity-based policy allows the ",
+                         decision.action, " action");
+      break;
+    case AccessDecision::Outcome::kExplicitDeny:
+      why = absl::StrCat(
+          "with an explicit deny in ",
+          decision.is_from_resource_policy ? "a resource" : "an identity",
+          "-based policy");
+      break;
+    case AccessDecision::Outcome::kUnreadablePolicy:
+      why = "because the resource's policy cannot be read";
+      break;
+  }
+  return MakeError(
+      ErrorReason::kAccessDenied,
+      absl::StrCat("User: ", principal,
+                   " is not authorized to perform: ", decision.action,
+                   " on resource: ", decision.resource, " ", why));
 }
 
 }  // namespace
 
 std::shared_ptr<const AccessUser> Authorizer::UserOf(
     const Caller& caller) const {
-  return FindUser(*access_->directory(), caller);
+  return FindUser(*access_->directory(), caller, clock_);
+}
+
+std::string Authorizer::CallerArn(const Caller& caller,
+                                  const AccessUser& user) const {
+  if (caller.session == nullptr) return UserArn(account(), user.name);
+  return AssumedRoleArn(account(), user.name, caller.session->name);
+}
+
+std::vector<std::string> Authorizer::ResourcePolicyWarnings(
+    const StreamAddress& resource, absl::string_view policy) const {
+  AccessTarget target;
+  target.stream = resource;
+  const absl::StatusOr<AccessedResources> found =
+      resources_.Find(ActsOn::kResourceArn, target, clock_->WallNow());
+  // The operation itself reports that error.
+  if (!found.ok()) return {};
+  const std::shared_ptr<const AccessDirectory> known = access_->directory();
+  return PolicyWarnings(policy, Policy::Kind::kOfResource, account(),
+                        {&found->front(), known.get()});
+}
+
+void Authorizer::AuditLogin(const Caller& caller, absl::string_view role,
+                            const absl::Status& outcome) {
+  audit_->Add({caller, role, "sts:AssumeRoleWithWebIdentity",
+               RoleArn(account(), role), outcome},
+              clock_->WallNow());
 }
 
 absl::Status Authorizer::Refuse(const Caller& caller, absl::string_view action,
@@ -94,7 +131,7 @@ absl::Status Authorizer::CheckKnown(const Caller& caller,
   // Before the directory is looked at: what it says then is of today.
   const bool is_current = access_->is_current();
   const std::shared_ptr<const AccessDirectory> known = access_->directory();
-  if (FindUser(*known, caller) != nullptr) return absl::OkStatus();
+  if (FindUser(*known, caller, clock_) != nullptr) return absl::OkStatus();
   if (MayBeAnybody(*known, caller)) {
     if (is_current || action == kStatus) return absl::OkStatus();
     return MakeError(ErrorReason::kNodeStarting,
@@ -104,87 +141,77 @@ absl::Status Authorizer::CheckKnown(const Caller& caller,
   const bool has_identity =
       !caller.access_key_id.empty() || !caller.certificate_name.empty();
   if (has_identity && !is_current) return AccessNotCurrent();
-  return Refuse(caller, action, RefuseStranger(*known, caller));
+  absl::Status why;
+  if (caller.session != nullptr)
+    why = RoleOfSession(*known, *caller.session, clock_->WallNow()).status();
+  why.Update(RefuseStranger(*known, caller));
+  return Refuse(caller, action, std::move(why));
 }
 
-absl::Status Authorizer::Check(const Caller& caller, absl::string_view action,
+absl::Status Authorizer::Check(const Caller& caller,
+                               const ApiOperation& operation,
                                const AccessTarget& target) {
+  if (IsOpenToAll()) return absl::OkStatus();
   const bool is_current = access_->is_current();
-  const std::shared_ptr<const AccessDirectory> known = access_->directory();
-  const std::shared_ptr<const AccessUser> user = FindUser(*known, caller);
-  if (user == nullptr || action == kWhoAmI) return CheckKnown(caller, action);
-  const absl::Time now = clock_->WallNow();
-  // A consumer that is to be registered is none yet: it is the stream's matter.
-  AccessTarget asked = target;
-  if (action == kRegister) asked.consumer_name = "";
-  if (action == kCreateQueue) asked.outlet = "*";
-  ASSIGN_OR_RETURN(const AccessedResource resource,
-                   resources_.Find(asked, now));
+  const std::shared_ptr<const AccessUser> user = UserOf(caller);
+  if (user == nullptr) return CheckAnonymous(caller, operation.action);
+  ASSIGN_OR_RETURN(
+      const AccessedResources found,
+      resources_.Find(operation.acts_on, target, clock_->WallNow()));
+  for (const AccessedResource& resource : found)
+    RETURN_IF_ERROR(CheckUser(*user, caller, operation, resource, target.values,
+                              is_current));
+  return absl::OkStatus();
+}
+
+absl::Status Authorizer::Check(const Caller& caller,
+                               const ApiOperation& operation,
+                               const AccessedResource& resource,
+                               const RequestValues& values) {
+  const bool is_current = access_->is_current();
+  const std::shared_ptr<const AccessUser> user = UserOf(caller);
+  if (user == nullptr) return CheckAnonymous(caller, operation.action);
+  return CheckUser(*user, caller, operation, resource, values, is_current);
+}
+
+absl::Status Authorizer::CheckAnonymous(const Caller& caller,
+                                        absl::string_view action) {
+  RETURN_IF_ERROR(CheckKnown(caller, action));
+  // A key that has arrived in the meantime must not pass without its policy.
+  return UserOf(caller) == nullptr ? absl::OkStatus() : AccessNotCurrent();
+}
+
+absl::Status Authorizer::CheckUser(const AccessUser& user, const Caller& caller,
+                                   const ApiOperation& operation,
+                                   const AccessedResource& resource,
+                                   const RequestValues& values,
+                                   bool is_current) {
+  const AccessDecision decision =
+      Decide(user, caller, operation, resource, values);
+  absl::Status status;
+  if (decision.outcome != AccessDecision::Outcome::kAllow) {
+    if (!is_current) return AccessNotCurrent();
+    status = StatusOf(decision, CallerArn(caller, user));
+  }
+  audit_->Add({caller, user.name, decision.action, decision.resource, status},
+              clock_->WallNow());
+  return status;
+}
+
+AccessDecision Authorizer::Decide(const AccessUser& user, const Caller& caller,
+                                  const ApiOperation& operation,
+                                  const AccessedResource& resource,
+                                  const RequestValues& values) {
   AccessFacts facts;
-  facts.action = action;
-  facts.resource = resource.arn;
-  facts.user = user->name;
+  facts.user = user.name;
+  facts.is_role = user.is_role();
+  if (caller.session != nullptr) facts.session_name = caller.session->name;
   facts.account = account();
   facts.address = caller.address;
   facts.secure = caller.secure;
-  facts.now = now;
-  facts.resource_tags = resource.tags();
-  facts.request_tags = target.tags.has_value() ? &*target.tags : nullptr;
-  absl::Status decided = user->is_root
-                             ? absl::OkStatus()
-                             : Decide(*user, facts, resource.policy());
-  if (!decided.ok() && !is_current) return AccessNotCurrent();
-  audit_->Add({caller, user->name, action, resource.arn, decided}, now);
-  if (!decided.ok()) return decided;
-  // Whoever gives records out must be one who may have them.
-  if (action == kCreateQueue) return Check(caller, kAssociate, target);
-  if (action == kCreateChannel) return Check(caller, kGetRecords, target);
-  return decided;
-}
-
-absl::Status Authorizer::Decide(const AccessUser& user,
-                                const AccessFacts& facts,
-                                absl::string_view resource_policy) {
-  PolicyEffect of_resource = PolicyEffect::kNone;
-  if (!resource_policy.empty()) {
-    const std::shared_ptr<const Policy> policy = PolicyOf(resource_policy);
-    if (policy != nullptr) {
-      of_resource = policy->Decide(facts);
-    } else if (!IsAboutPolicies(facts.action)) {
-      return Deny(facts, "because the resource's policy cannot be read");
-    }
-  }
-  const PolicyEffect of_user = user.policy.Decide(facts);
-  if (of_user == PolicyEffect::kDeny) {
-    return Deny(facts, "with an explicit deny in an identity-based policy");
-  }
-  // Who may do so by his own policy can always put the resource's right.
-  const bool puts_right =
-      IsAboutPolicies(facts.action) && of_user == PolicyEffect::kAllow;
-  if (of_resource == PolicyEffect::kDeny && !puts_right) {
-    return Deny(facts, "with an explicit deny in a resource-based policy");
-  }
-  if (of_user == PolicyEffect::kAllow || of_resource == PolicyEffect::kAllow) {
-    return absl::OkStatus();
-  }
-  return Deny(facts,
-              absl::StrCat("because no identity-based policy allows the ",
-                           facts.action, " action"));
-}
-
-std::shared_ptr<const Policy> Authorizer::PolicyOf(absl::string_view text) {
-  {
-    absl::MutexLock lock(&mu_);
-    const auto found = policies_.find(text);
-    if (found != policies_.end()) return found->second;
-  }
-  const absl::StatusOr<Policy> parsed =
-      Policy::Parse(text, Policy::Kind::kOfResource);
-  auto policy = parsed.ok() ? std::make_shared<const Policy>(*parsed) : nullptr;
-  absl::MutexLock lock(&mu_);
-  if (policies_.size() >= kPoliciesMax) policies_.clear();
-  policies_.emplace(text, policy);
-  return policy;
+  facts.now = clock_->WallNow();
+  facts.request = &values;
+  return evaluator_.Decide(user, operation, resource, facts);
 }
 
 }  // namespace trireme

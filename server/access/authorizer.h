@@ -1,7 +1,6 @@
-// Authorizer decides whether a caller may do what he asks for
-// (docs/access.md#policies): what any policy denies is denied; else his own, or
-// that of the stream or consumer, must allow it. Every operation of every front
-// end asks here before it does anything.
+// Authorizer admits or rejects each call, and writes the audit log. Every front
+// end gives it the declared operation and the parsed request before the
+// operation does anything (docs/access.md#actions-and-resources).
 //
 // Owned by the Broker; thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_ACCESS_AUTHORIZER_H_
@@ -9,15 +8,15 @@
 
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/synchronization/mutex.h"
 #include "server/access/access.h"
+#include "server/access/api_operations.h"
 #include "server/access/caller.h"
-#include "server/access/policy.h"
+#include "server/access/policy_evaluator.h"
 #include "server/access/resource_finder.h"
 #include "storage/base/clock.h"
 
@@ -27,9 +26,6 @@ class AuditLog;
 
 class Authorizer {
  public:
-  // Of resources, that are remembered in a form that is quick to ask.
-  static constexpr size_t kPoliciesMax = 1'000;
-
   // All pointers must outlive it.
   Authorizer(const Access* access, AuditLog* audit, ResourceFinder resources,
              Clock* clock)
@@ -39,9 +35,13 @@ class Authorizer {
         clock_(clock) {}
 
   const Access& access() const { return *access_; }
+  const ResourceFinder& resources() const { return resources_; }
+  const Account& account() const { return resources_.account(); }
 
   // Nobody needs to be asked who he is: all may do everything.
   bool IsOpenToAll() const {
+    // A node that is catching up may not know yet that users exist.
+    if (!access_->is_current()) return false;
     const auto known = access_->directory();
     return !known->closed() && known->knows_nobody();
   }
@@ -50,20 +50,36 @@ class Authorizer {
   // knows who calls, and it matters.
   absl::Status CheckKnown(const Caller& caller, absl::string_view action);
   // The same, and kAccessDenied, and the errors of ResourceFinder::Find.
-  absl::Status Check(const Caller& caller, absl::string_view action,
+  absl::Status Check(const Caller& caller, const ApiOperation& operation,
                      const AccessTarget& target);
+  // The same for a resource that the front end has resolved.
+  absl::Status Check(const Caller& caller, const ApiOperation& operation,
+                     const AccessedResource& resource,
+                     const RequestValues& values);
+  // The decision alone, without authentication and without the audit log.
+  AccessDecision Decide(const AccessUser& user, const Caller& caller,
+                        const ApiOperation& operation,
+                        const AccessedResource& resource,
+                        const RequestValues& values);
+
   // Of a caller who could not prove who he is: noted, and given back.
   absl::Status Refuse(const Caller& caller, absl::string_view action,
                       absl::Status why);
   // Null: nobody knows who it is.
   std::shared_ptr<const AccessUser> UserOf(const Caller& caller) const;
-  const Account& account() const { return resources_.account(); }
+  std::string CallerArn(const Caller& caller, const AccessUser& user) const;
+  // The warnings about a policy for the resource that has this ARN.
+  std::vector<std::string> ResourcePolicyWarnings(
+      const StreamAddress& resource, absl::string_view policy) const;
+  void AuditLogin(const Caller& caller, absl::string_view role,
+                  const absl::Status& outcome);
 
  private:
-  absl::Status Decide(const AccessUser& user, const AccessFacts& facts,
-                      absl::string_view resource_policy);
-  // Null: it cannot be read.
-  std::shared_ptr<const Policy> PolicyOf(absl::string_view text);
+  absl::Status CheckAnonymous(const Caller& caller, absl::string_view action);
+  absl::Status CheckUser(const AccessUser& user, const Caller& caller,
+                         const ApiOperation& operation,
+                         const AccessedResource& resource,
+                         const RequestValues& values, bool is_current);
 
   // Set at construction.
   const Access* const access_;
@@ -71,10 +87,7 @@ class Authorizer {
   const ResourceFinder resources_;
   Clock* const clock_;
 
-  absl::Mutex mu_;
-  // By their text.
-  absl::flat_hash_map<std::string, std::shared_ptr<const Policy>> policies_
-      ABSL_GUARDED_BY(mu_);
+  PolicyEvaluator evaluator_;  // Thread-safe.
 };
 
 }  // namespace trireme

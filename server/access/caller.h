@@ -2,11 +2,14 @@
 #ifndef TRIREME_SERVER_ACCESS_CALLER_H_
 #define TRIREME_SERVER_ACCESS_CALLER_H_
 
+#include <memory>
 #include <string>
 
 #include "server/api/request_id.h"
 
 namespace trireme {
+
+struct RoleSession;
 
 // The ports that clients come to.
 enum class Port {
@@ -23,6 +26,8 @@ struct Caller {
   std::string address;           // Without its port.
   bool secure = false;           // By TLS.
   RequestId request_id;          // Of the call.
+  // Set if `access_key_id` is that of temporary credentials.
+  std::shared_ptr<const RoleSession> session;
 };
 
 }  // namespace trireme

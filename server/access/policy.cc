@@ -1,6 +1,5 @@
 #include "server/access/policy.h"
 
-#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -9,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "nlohmann/json.hpp"
+#include "server/access/nearest_word.h"
 #include "server/access/policy_json.h"
 #include "server/access/policy_values.h"
 #include "storage/base/status_macros.h"
@@ -24,11 +24,12 @@ constexpr size_t kArnParts = 6;
 // InvalidArgument names a member that is none of `known`: a word that is
 // misspelt would mean nothing, and allow too much.
 absl::Status CheckMembers(const json& object, absl::string_view what,
-                          const std::set<std::string>& known) {
+                          const std::vector<absl::string_view>& known) {
   for (const auto& [name, value] : object.items()) {
-    if (known.contains(name)) continue;
-    return absl::InvalidArgumentError(
-        absl::StrCat(what, " has no member ", json(name).dump()));
+    if (absl::c_linear_search(known, name)) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        what, " has no member ", json(name).dump(), "; did you mean \"",
+        FindNearestWord(name, known).word, "\"?"));
   }
   return absl::OkStatus();
 }
@@ -93,6 +94,71 @@ bool IsAny(const std::vector<PolicyText>& texts, absl::string_view value,
   });
 }
 
+bool ListsAction(const Policy::Statement& statement, const AccessFacts& facts) {
+  // A Deny of "trireme:*" has never covered the actions of Glue.
+  const bool restricts = statement.allows == statement.actions.negated;
+  return absl::c_any_of(statement.actions.any_of, [&](const PolicyText& text) {
+    if (text.Matches(facts.action, facts, LetterCase::kIgnored)) return true;
+    return !facts.former_action.empty() &&
+           !(restricts && text.written() == "trireme:*") &&
+           text.Matches(facts.former_action, facts, LetterCase::kIgnored);
+  });
+}
+
+bool ListsResource(const Policy::Texts& resources, const AccessFacts& facts) {
+  return IsAny(resources.any_of, facts.resource, facts) ||
+         absl::c_any_of(facts.resource_aliases, [&](const std::string& alias) {
+           return IsAny(resources.any_of, alias, facts);
+         });
+}
+
+bool CoversAction(const Policy::Statement& statement,
+                  const AccessFacts& facts) {
+  if (!statement.actions.negated) return ListsAction(statement, facts);
+  return !ListsAction(statement, facts) &&
+         (facts.implied_by == nullptr ||
+          !ListsAction(statement, *facts.implied_by));
+}
+
+bool CoversResource(const Policy::Statement& statement,
+                    const AccessFacts& facts) {
+  if (!statement.resources.has_value()) return true;
+  const Policy::Texts& resources = *statement.resources;
+  if (!resources.negated) return ListsResource(resources, facts);
+  return !ListsResource(resources, facts) &&
+         (facts.implied_by == nullptr ||
+          !ListsResource(resources, *facts.implied_by));
+}
+
+bool CoversPrincipal(const Policy::Statement& statement,
+                     const AccessFacts& facts) {
+  if (!statement.principals.has_value()) return true;
+  const Policy::Texts& principals = *statement.principals;
+  bool is_listed =
+      IsAny(principals.any_of, UserArn(facts.account, facts.user), facts);
+  if (facts.is_role) {
+    is_listed |=
+        IsAny(principals.any_of, RoleArn(facts.account, facts.user), facts) ||
+        IsAny(principals.any_of,
+              AssumedRoleArn(facts.account, facts.user, facts.session_name),
+              facts);
+  }
+  // Listing the account stands for all its users only where that restricts
+  // them. It neither grants them access nor exempts them from a Deny.
+  if (statement.allows == principals.negated) {
+    is_listed |=
+        IsAny(principals.any_of, facts.account.id, facts) ||
+        IsAny(principals.any_of,
+              absl::StrCat("arn:aws:iam::", facts.account.id, ":root"), facts);
+  }
+  return is_listed != principals.negated;
+}
+
+bool Covers(const Policy::Statement& statement, const AccessFacts& facts) {
+  return CoversAction(statement, facts) && CoversResource(statement, facts) &&
+         CoversPrincipal(statement, facts);
+}
+
 }  // namespace
 
 absl::StatusOr<Policy> Policy::Parse(absl::string_view text, Kind kind) {
@@ -113,6 +179,8 @@ absl::StatusOr<Policy> Policy::Parse(absl::string_view text, Kind kind) {
       return absl::InvalidArgumentError(
           absl::StrCat(path, ": ", parsed.status().message()));
     }
+    parsed->text = std::make_shared<StatementText>(
+        StatementText{policy.statements_.size(), statement.dump()});
     policy.statements_.push_back(*std::move(parsed));
     return absl::OkStatus();
   };
@@ -131,10 +199,10 @@ absl::StatusOr<Policy::Statement> Policy::ParseStatement(const json& object,
   if (!object.is_object()) {
     return absl::InvalidArgumentError("is no object");
   }
-  RETURN_IF_ERROR(CheckMembers(
-      object, "a statement",
-      {"Sid", "Effect", "Action", "NotAction", "Resource", "NotResource",
-       kPrincipal, absl::StrCat("Not", kPrincipal), "Condition"}));
+  RETURN_IF_ERROR(
+      CheckMembers(object, "a statement",
+                   {"Sid", "Effect", "Action", "NotAction", "Resource",
+                    "NotResource", kPrincipal, "NotPrincipal", "Condition"}));
   Statement statement;
   const json effect = object.value("Effect", json());
   if (effect != "Allow" && effect != "Deny") {
@@ -191,51 +259,29 @@ absl::StatusOr<std::optional<Policy::Texts>> Policy::ParseTexts(
   return std::optional<Texts>(std::move(texts));
 }
 
-bool Policy::Statement::Names(const AccessFacts& facts) const {
-  if (!principals.has_value()) return true;
-  const std::string user = UserArn(facts.account, facts.user);
-  bool named = IsAny(principals->any_of, user, facts);
-  // An account allows nothing by being named: its users' policies do. What is
-  // denied to it is denied to all of them.
-  if (!allows || principals->negated) {
-    named |=
-        IsAny(principals->any_of, facts.account.id, facts) ||
-        IsAny(principals->any_of,
-              absl::StrCat("arn:aws:iam::", facts.account.id, ":root"), facts);
-  }
-  return named != principals->negated;
-}
-
-bool Policy::Statement::Covers(const AccessFacts& facts) const {
-  return IsAny(actions.any_of, facts.action, facts, LetterCase::kIgnored) !=
-             actions.negated &&
-         (!resources.has_value() || IsAny(resources->any_of, facts.resource,
-                                          facts) != resources->negated) &&
-         Names(facts);
-}
-
 bool Policy::AllowsAlways(const AccessFacts& facts) const {
   bool allows = false;
   for (const Statement& statement : statements_) {
-    if (!statement.Covers(facts)) continue;
+    if (!Covers(statement, facts)) continue;
     if (!statement.allows) return false;
     allows |= statement.conditions.empty();
   }
   return allows;
 }
 
-PolicyEffect Policy::Decide(const AccessFacts& facts) const {
-  PolicyEffect effect = PolicyEffect::kNone;
+PolicyDecision Policy::Decide(const AccessFacts& facts) const {
+  PolicyDecision decision;
   for (const Statement& statement : statements_) {
-    if (!statement.Covers(facts)) continue;
+    if (!Covers(statement, facts)) continue;
     const PolicyConditions::Outcome outcome = statement.conditions.Check(facts);
     if (outcome == PolicyConditions::Outcome::kFail) continue;
-    if (!statement.allows) return PolicyEffect::kDeny;
-    if (outcome == PolicyConditions::Outcome::kHold) {
-      effect = PolicyEffect::kAllow;
+    if (!statement.allows) return {PolicyEffect::kDeny, statement.text};
+    if (outcome == PolicyConditions::Outcome::kHold &&
+        decision.statement == nullptr) {
+      decision = {PolicyEffect::kAllow, statement.text};
     }
   }
-  return effect;
+  return decision;
 }
 
 }  // namespace trireme

@@ -4,6 +4,7 @@
 #ifndef TRIREME_SERVER_ACCESS_POLICY_H_
 #define TRIREME_SERVER_ACCESS_POLICY_H_
 
+#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -23,19 +24,22 @@ enum class PolicyEffect {
   kDeny,  // Whatever other policies allow.
 };
 
+// A statement, for showing it to people.
+struct StatementText {
+  size_t index = 0;  // In its policy, from 0.
+  std::string json;
+};
+
+struct PolicyDecision {
+  PolicyEffect effect = PolicyEffect::kNone;
+  std::shared_ptr<const StatementText> statement;  // Null with kNone.
+};
+
 class Policy {
  public:
   // Whose it is: a user's has no Principal, a resource's must have one.
   enum class Kind { kOfUser, kOfResource };
 
-  // InvalidArgument names the member that cannot be read.
-  static absl::StatusOr<Policy> Parse(absl::string_view json, Kind kind);
-
-  PolicyEffect Decide(const AccessFacts& facts) const;
-  // Whether it allows that whatever its conditions come to.
-  bool AllowsAlways(const AccessFacts& facts) const;
-
- private:
   // A member that a call must match, or, as Not..., must not.
   struct Texts {
     std::vector<PolicyText> any_of;
@@ -47,11 +51,19 @@ class Policy {
     std::optional<Texts> resources;   // Nothing: any.
     std::optional<Texts> principals;  // Nothing: anyone.
     PolicyConditions conditions;
-
-    bool Covers(const AccessFacts& facts) const;
-    bool Names(const AccessFacts& facts) const;
+    std::shared_ptr<const StatementText> text;
   };
 
+  // InvalidArgument names the member that cannot be read.
+  static absl::StatusOr<Policy> Parse(absl::string_view json, Kind kind);
+
+  PolicyDecision Decide(const AccessFacts& facts) const;
+  // Whether it allows that whatever its conditions come to.
+  bool AllowsAlways(const AccessFacts& facts) const;
+
+  const std::vector<Statement>& statements() const { return statements_; }
+
+ private:
   static absl::StatusOr<Statement> ParseStatement(const nlohmann::json& json,
                                                   Kind kind);
   // The member `name` or "Not" and `name`; nothing when neither is there.

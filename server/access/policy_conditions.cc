@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
 #include "server/access/address_range.h"
+#include "server/access/nearest_word.h"
 #include "server/access/policy_values.h"
 #include "storage/base/status_macros.h"
 
@@ -118,12 +119,19 @@ constexpr ConditionOperator kOperators[] = {
     OfDates<std::greater<>>("DateGreaterThan"),
     OfDates<std::greater_equal<>>("DateGreaterThanEquals"),
     {"Bool", MatchesAnyCase, false, Wildcards::kNone, IsBool},
+    {"BinaryEquals", MatchesText},
     {"IpAddress", IsInRange, false, Wildcards::kNone, AddressRange::IsRange},
     {"NotIpAddress", IsInRange, true, Wildcards::kNone, AddressRange::IsRange},
 };
 
 constexpr absl::string_view kNull = "Null";
 constexpr absl::string_view kIfExists = "IfExists";
+
+absl::string_view NearestOperator(absl::string_view name) {
+  std::vector<absl::string_view> names = {kNull};
+  for (const ConditionOperator& known : kOperators) names.push_back(known.name);
+  return FindNearestWord(name, names).word;
+}
 
 }  // namespace
 
@@ -141,9 +149,9 @@ absl::StatusOr<PolicyConditions::Condition> PolicyConditions::ParseOperator(
   const auto* const found = absl::c_find_if(
       kOperators, [rest](const auto& known) { return known.name == rest; });
   if (found == std::end(kOperators)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("Condition has the operator '", name,
-                     "', which is not known; StringEquals is one"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "Condition has the operator '", name,
+        "', which is not known; did you mean ", NearestOperator(rest), "?"));
   }
   condition.compare = found;
   return condition;
@@ -182,6 +190,38 @@ absl::StatusOr<PolicyConditions> PolicyConditions::Parse(
   return parsed;
 }
 
+std::vector<absl::string_view> PolicyConditions::Keys() const {
+  std::vector<absl::string_view> keys;
+  keys.reserve(conditions_.size());
+  for (const Condition& condition : conditions_) keys.push_back(condition.key);
+  return keys;
+}
+
+std::optional<std::string> PolicyConditions::FindWrongOperator() const {
+  for (const Condition& condition : conditions_) {
+    const ConditionOperator* const compare = condition.compare;
+    if (compare == nullptr || !absl::StartsWith(compare->name, "String"))
+      continue;
+    for (const PolicyText& wanted : condition.wanted) {
+      const std::string& text = wanted.written();
+      absl::string_view better;
+      if (absl::EqualsIgnoreCase(condition.key, "aws:SourceIp") &&
+          absl::StrContains(text, '/')) {
+        better = compare->negated ? "NotIpAddress" : "IpAddress";
+      } else if (compare->wildcards == Wildcards::kNone &&
+                 absl::StrContains(text, '*') &&
+                 !absl::StrContains(text, "${*}")) {
+        better = compare->negated ? "StringNotLike" : "StringLike";
+      } else {
+        continue;
+      }
+      return absl::StrCat(compare->name, " takes \"", text,
+                          "\" literally; did you mean \"", better, "\"?");
+    }
+  }
+  return std::nullopt;
+}
+
 PolicyConditions::Outcome PolicyConditions::Check(
     const AccessFacts& facts) const {
   Outcome outcome = Outcome::kHold;
@@ -198,9 +238,18 @@ PolicyConditions::Outcome PolicyConditions::Check(const Condition& condition,
   const auto outcome = [](bool holds) {
     return holds ? Outcome::kHold : Outcome::kFail;
   };
-  const std::optional<std::vector<std::string>> values =
+  std::optional<std::vector<std::string>> values =
       FindFact(facts, condition.key);
-  if (!values.has_value()) return Outcome::kUnknown;
+  if (!values.has_value()) {
+    // These operators say what holds without the key. DynamoDB's keys restrict
+    // access to items, and AWS would have them, so they never count as absent.
+    const bool expects_absence =
+        condition.if_exists || condition.compare == nullptr;
+    if (!expects_absence ||
+        absl::StartsWithIgnoreCase(condition.key, "dynamodb:"))
+      return Outcome::kUnknown;
+    values.emplace();
+  }
   if (condition.compare == nullptr) {
     return outcome(absl::c_any_of(condition.wanted, [&](const auto& wanted) {
       return absl::EqualsIgnoreCase(wanted.written(), "true") ==
@@ -217,10 +266,12 @@ PolicyConditions::Outcome PolicyConditions::Check(const Condition& condition,
              return compare.matches(wanted, value, facts);
            });
   };
-  // Keys of a single value have one here, so that all is as good as any.
-  return outcome(condition.quantifier == Quantifier::kAny
-                     ? absl::c_any_of(*values, holds)
-                     : absl::c_all_of(*values, holds));
+  const bool any = absl::c_any_of(*values, holds);
+  const bool all = absl::c_all_of(*values, holds);
+  // Without a quantifier, values that disagree must not evade a Deny.
+  if (condition.quantifier == Quantifier::kSingle && any != all)
+    return Outcome::kUnknown;
+  return outcome(condition.quantifier == Quantifier::kAny ? any : all);
 }
 
 }  // namespace trireme

@@ -5,6 +5,7 @@
 #define TRIREME_SERVER_ACCESS_POLICY_CONDITIONS_H_
 
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,7 @@ class PolicyConditions {
   enum class Outcome {
     kHold,
     kFail,
-    kUnknown,  // One asks for what Trireme does not know.
+    kUnknown,  // One has an unknown key, or its key's values disagree.
   };
 
   PolicyConditions() = default;  // None, which hold.
@@ -33,6 +34,9 @@ class PolicyConditions {
 
   Outcome Check(const AccessFacts& facts) const;
   bool empty() const { return conditions_.empty(); }
+  std::vector<absl::string_view> Keys() const;
+  // Describes a value that was probably meant for another operator.
+  std::optional<std::string> FindWrongOperator() const;
 
  private:
   enum class Quantifier { kSingle, kAll, kAny };

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 
 namespace trireme {
 namespace {
@@ -53,6 +55,21 @@ bool IsMatch(absl::string_view value, absl::string_view pattern,
                      pattern.end(), [](char c) { return c == kAnyRun; });
 }
 
+// What stands between the braces of ${KEY} or ${KEY, 'DEFAULT'}.
+struct Variable {
+  absl::string_view key;
+  std::optional<absl::string_view> fallback;
+};
+
+Variable ParseVariable(absl::string_view text) {
+  const size_t comma = text.find(',');
+  if (comma == absl::string_view::npos) return {text};
+  absl::string_view quoted = absl::StripAsciiWhitespace(text.substr(comma + 1));
+  if (!absl::ConsumePrefix(&quoted, "'") || !absl::ConsumeSuffix(&quoted, "'"))
+    return {text};
+  return {absl::StripAsciiWhitespace(text.substr(0, comma)), quoted};
+}
+
 // Nothing when a variable has no single value, or one that could be taken for
 // a wildcard.
 std::optional<std::string> FillIn(absl::string_view pattern,
@@ -63,13 +80,16 @@ std::optional<std::string> FillIn(absl::string_view pattern,
     absl::StrAppend(&filled, pattern.substr(0, begin));
     if (begin == absl::string_view::npos) break;
     const size_t end = pattern.find(kVariableEnd, begin);
-    const auto values =
-        FindFact(facts, pattern.substr(begin + 1, end - begin - 1));
-    if (!values.has_value() || values->size() != 1 ||
-        !absl::c_none_of(values->front(), IsControl)) {
+    const Variable variable =
+        ParseVariable(pattern.substr(begin + 1, end - begin - 1));
+    std::vector<std::string> values =
+        FindFact(facts, variable.key).value_or(std::vector<std::string>());
+    if (values.empty() && variable.fallback.has_value())
+      values.emplace_back(*variable.fallback);
+    if (values.size() != 1 || !absl::c_none_of(values.front(), IsControl)) {
       return std::nullopt;
     }
-    filled += values->front();
+    filled += values.front();
     pattern.remove_prefix(end + 1);
   }
   return filled;
@@ -92,9 +112,14 @@ absl::StatusOr<PolicyText> PolicyText::Parse(absl::string_view text,
         return absl::InvalidArgumentError("has a variable without its '}'");
       }
       const absl::string_view name = text.substr(at + 2, end - at - 2);
+      const Variable variable = ParseVariable(name);
+      if (!absl::c_none_of(name, IsControl)) {
+        return absl::InvalidArgumentError("has a control character");
+      }
       if (name == "*" || name == "?" || name == "$") {
         absl::StrAppend(&pattern, name);
-      } else if (FindFact(AccessFacts(), name).has_value()) {
+      } else if (variable.fallback.has_value() ||
+                 FindFact(AccessFacts(), variable.key).has_value()) {
         pattern += kVariableBegin;
         absl::StrAppend(&pattern, name);
         pattern += kVariableEnd;

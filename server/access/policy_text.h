@@ -1,6 +1,7 @@
 // PolicyText is one text of a policy: an action, a resource, a value that a
 // condition compares with. It may hold wildcards, `*` for any characters and
-// `?` for one, and variables, `${aws:username}`, which each call fills in.
+// `?` for one, and variables, `${aws:username}` or `${KEY, 'DEFAULT'}`, which
+// each call fills in.
 #ifndef TRIREME_SERVER_ACCESS_POLICY_TEXT_H_
 #define TRIREME_SERVER_ACCESS_POLICY_TEXT_H_
 

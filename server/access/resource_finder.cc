@@ -1,89 +1,108 @@
 #include "server/access/resource_finder.h"
 
+#include <memory>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "server/access/access_facts.h"
-#include "server/api/outlets.h"
 #include "server/api/shard_iterator.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/validation.h"
+#include "trireme/v1/table_commands.pb.h"
 
 namespace trireme {
+namespace {
 
-const Tags* AccessedResource::tags() const {
-  if (outlet.has_value()) return &outlet->tags;
-  if (consumer != nullptr) return &consumer->tags;
-  return stream == nullptr ? nullptr : &stream->tags;
+// A queue with such a name could pass for the queue that has it as its ID.
+bool LooksLikeOutletId(absl::string_view name) {
+  constexpr size_t kIdCharacters = 16;
+  return name.size() == kIdCharacters &&
+         absl::c_all_of(name, absl::ascii_isxdigit);
 }
 
-absl::string_view AccessedResource::policy() const {
-  if (outlet.has_value()) return outlet->policy;
-  if (consumer != nullptr) return consumer->policy;
-  return stream == nullptr ? absl::string_view() : stream->policy;
+}  // namespace
+
+absl::StatusOr<AccessedResources> ResourceFinder::Find(
+    ActsOn acts_on, const AccessTarget& target, absl::Time now) const {
+  AccessedResources found;
+  if (acts_on != ActsOn::kFilteredQueues &&
+      acts_on != ActsOn::kFilteredChannels) {
+    ASSIGN_OR_RETURN(AccessedResource one, FindOne(acts_on, target, now));
+    found.push_back(std::move(one));
+    return found;
+  }
+  for (const StreamAddress& address : target.stream_filter) {
+    ASSIGN_OR_RETURN(AccessedResource stream, OfStream(address));
+    found.push_back(std::move(stream));
+  }
+  if (found.empty()) found.push_back({"*", {StreamArn(account_, "*")}});
+  const OutletKind& kind =
+      acts_on == ActsOn::kFilteredQueues ? kQueueKind : kChannelKind;
+  for (AccessedResource& resource : found)
+    resource.aliases.push_back(OutletArn(kind, account_, "*"));
+  return found;
 }
 
-absl::StatusOr<AccessedResource> ResourceFinder::Find(
-    const AccessTarget& target, absl::Time now) const {
-  if (!target.arn.empty()) return AccessedResource{target.arn};
-  if (!target.outlet.empty()) {
-    return OfOutlet(IsOutletArn(kChannelKind, target.outlet)
-                        ? kChannelKind
-                        : *target.outlet_kind,
-                    target.outlet);
+absl::StatusOr<AccessedResource> ResourceFinder::FindOne(
+    ActsOn acts_on, const AccessTarget& target, absl::Time now) const {
+  switch (acts_on) {
+    case ActsOn::kNothing:
+    case ActsOn::kCluster:
+      return AccessedResource{"*"};
+    case ActsOn::kAllStreams:
+      return AccessedResource{"*", {StreamArn(account_, "*")}};
+    case ActsOn::kStream:
+      return OfStream(target.stream);
+    case ActsOn::kListedStream:
+      return OfListedStream(target, now);
+    case ActsOn::kIteratorStream: {
+      ASSIGN_OR_RETURN(
+          const ShardIterator iterator,
+          DecodeShardIterator(signer_, target.shard_iterator, now));
+      return OfStream(iterator.shard.stream);
+    }
+    case ActsOn::kWorkerStream:
+      return OfStream(target.worker_stream);
+    case ActsOn::kSubscription:
+      if (target.consumer_arn.empty()) return OfStream(target.stream);
+      [[fallthrough]];
+    case ActsOn::kConsumer:
+      return OfConsumer(
+          {target.stream, target.consumer_name, target.consumer_arn});
+    case ActsOn::kResourceArn:
+      return OfArn(target.stream);
+    case ActsOn::kNewQueue:
+      return OfNewQueue(target);
+    case ActsOn::kQueue:
+      return OfOutlet(kQueueKind, target.outlet);
+    case ActsOn::kChannel:
+      return OfOutlet(kChannelKind, target.outlet);
+    case ActsOn::kUser:
+      return AccessedResource{UserArn(account_, target.user_name)};
+    case ActsOn::kAccessKey:
+      return AccessedResource{absl::StrCat(
+          "arn:aws:iam::", account_.id, ":access-key/", target.access_key_id)};
+    default:
+      return absl::InternalError(
+          "the front end did not resolve the operation's resource");
   }
-  if (!target.user_name.empty()) {
-    return AccessedResource{UserArn(account_, target.user_name)};
-  }
-  if (!target.access_key_id.empty()) {
-    return AccessedResource{absl::StrCat("arn:aws:iam::", account_.id,
-                                         ":access-key/", target.access_key_id)};
-  }
-  if (target.stream_number.has_value()) return OfStream(*target.stream_number);
-  const bool is_resource = target.stream && target.stream->is_resource;
-  if (!target.consumer_arn.empty() || !target.consumer_name.empty()) {
-    return OfConsumer({target.stream.value_or(StreamAddress()),
-                       target.consumer_name, target.consumer_arn});
-  }
-  if (is_resource && IsConsumerArn(target.stream->arn)) {
-    return OfConsumer(
-        {StreamAddress(), "", target.stream->arn, /*is_resource=*/true});
-  }
-  for (const OutletKind* kind : {&kQueueKind, &kChannelKind}) {
-    if (is_resource && IsOutletArn(*kind, target.stream->arn))
-      return OfOutlet(*kind, target.stream->arn);
-  }
-  if (!target.shard_iterator.empty()) {
-    ASSIGN_OR_RETURN(const ShardIterator iterator,
-                     DecodeShardIterator(signer_, target.shard_iterator, now));
-    return OfStream(iterator.shard.stream);
-  }
-  const bool names_stream =
-      is_resource || (target.stream && (!target.stream->name.empty() ||
-                                        !target.stream->arn.empty() ||
-                                        !target.stream->id.empty()));
-  if (!names_stream && !target.next_token.empty()) {
-    ASSIGN_OR_RETURN(const std::optional<StreamId> id,
-                     StreamOfToken(target.next_token, now));
-    if (id.has_value()) return OfStream(*id);
-  } else if (target.stream.has_value()) {
-    ASSIGN_OR_RETURN(const StreamRef ref,
-                     ResolveStream(*target.stream, account_));
-    // That a name and an id agree is seen to where the stream is used.
-    return ref.name.empty() ? OfStream(*ref.id) : OfStream(ref.name);
-  }
-  return AccessedResource{"*"};
 }
 
-AccessedResource ResourceFinder::OfStream(absl::string_view name) const {
-  return {StreamArn(account_, name), catalog_->Find(name)};
+AccessedResource ResourceFinder::OfStream(absl::string_view name,
+                                          StreamPtr stream) const {
+  AccessedResource found{StreamArn(account_, name)};
+  if (stream == nullptr) return found;
+  found.tags = &stream->tags;
+  found.policy = stream->policy;
+  found.owner = std::move(stream);
+  return found;
 }
 
 absl::StatusOr<AccessedResource> ResourceFinder::OfStream(StreamId id) const {
-  StreamPtr stream = catalog_->Find(id);
-  if (stream != nullptr) {
-    return AccessedResource{StreamArn(account_, stream->name), stream};
-  }
+  if (const StreamPtr stream = catalog_->Find(id))
+    return OfStream(stream->name, stream);
   if (catalog_->newest_id() < id) {
     return absl::UnavailableError(
         "this node does not know the stream yet; nothing was done");
@@ -91,45 +110,101 @@ absl::StatusOr<AccessedResource> ResourceFinder::OfStream(StreamId id) const {
   return StreamNotFound(StreamIdToString(id), account_);
 }
 
+absl::StatusOr<AccessedResource> ResourceFinder::OfStream(
+    const StreamAddress& address) const {
+  ASSIGN_OR_RETURN(const StreamRef ref, ResolveStream(address, account_));
+  if (ref.name.empty() && ref.id.has_value()) return OfStream(*ref.id);
+  // The Router rejects an ID that belongs to a stream with another name.
+  return OfStream(ref.name, catalog_->Find(ref.name));
+}
+
+absl::StatusOr<AccessedResource> ResourceFinder::OfListedStream(
+    const AccessTarget& target, absl::Time now) const {
+  if (target.next_token.empty()) return OfStream(target.stream);
+  ASSIGN_OR_RETURN(const ListPosition position,
+                   DecodeNextToken(signer_, ListOperation::kListShards,
+                                   target.next_token, now));
+  return OfStream(position.stream);
+}
+
 absl::StatusOr<AccessedResource> ResourceFinder::OfConsumer(
     const ConsumerAddress& address) const {
   ASSIGN_OR_RETURN(const ConsumerName name, ResolveConsumer(address, account_));
-  AccessedResource found{"", catalog_->Find(name.stream)};
+  const StreamPtr stream = catalog_->Find(name.stream);
   const ConsumerRow* const row =
-      found.stream == nullptr ? nullptr : FindConsumer(*found.stream, name);
-  uint64_t created_s = name.created_s.value_or(0);
-  if (row != nullptr) {
-    found.consumer = &row->second;
-    created_s = row->second.created_s;
-  } else {
-    found.stream = nullptr;
-  }
-  found.arn = ConsumerArn(account_, name.stream, name.name, created_s);
+      stream == nullptr ? nullptr : FindConsumer(*stream, name);
+  AccessedResource found{ConsumerArn(
+      account_, name.stream, name.name,
+      row == nullptr ? name.created_s.value_or(0) : row->second.created_s)};
+  found.parent =
+      std::make_shared<AccessedResource>(OfStream(name.stream, stream));
+  if (row == nullptr) return found;
+  found.tags = &row->second.tags;
+  found.policy = row->second.policy;
+  found.owner = stream;
   return found;
 }
 
-AccessedResource ResourceFinder::OfOutlet(const OutletKind& kind,
-                                          absl::string_view name) const {
-  std::optional<OutletLabels> labels = outlets_(kind, name);
-  if (!labels.has_value()) {
-    return {IsOutletArn(kind, name) ? std::string(name)
-                                    : OutletArn(kind, account_, name)};
+absl::StatusOr<AccessedResource> ResourceFinder::OfOutlet(
+    const OutletKind& kind, absl::string_view name) const {
+  absl::string_view id_or_name = name;
+  if (!IsResourceName(name)) {
+    ASSIGN_OR_RETURN(id_or_name, ResolveOutlet(kind, name, account_));
   }
+  std::optional<OutletLabels> stored = outlets_(kind, name);
+  if (!stored.has_value())
+    return AccessedResource{OutletArn(kind, account_, id_or_name)};
+  const auto labels = std::make_shared<const OutletLabels>(*std::move(stored));
   AccessedResource found{labels->arn};
-  found.outlet = std::move(labels);
+  if (!LooksLikeOutletId(labels->name))
+    found.aliases.push_back(OutletArn(kind, account_, labels->name));
+  if (const StreamPtr stream = catalog_->Find(labels->stream))
+    found.parent =
+        std::make_shared<AccessedResource>(OfStream(stream->name, stream));
+  found.name = labels->name;
+  found.tags = &labels->tags;
+  found.policy = labels->policy;
+  found.owner = labels;
   return found;
 }
 
-absl::StatusOr<std::optional<StreamId>> ResourceFinder::StreamOfToken(
-    absl::string_view next_token, absl::Time now) const {
-  if (DecodeNextToken(signer_, ListOperation::kListStreams, next_token, now)
-          .ok()) {
-    return std::optional<StreamId>();
+absl::StatusOr<AccessedResource> ResourceFinder::OfNewQueue(
+    const AccessTarget& target) const {
+  ASSIGN_OR_RETURN(AccessedResource stream, OfStream(target.stream));
+  AccessedResource found{OutletArn(kQueueKind, account_, "*")};
+  if (!LooksLikeOutletId(target.outlet))
+    found.aliases.push_back(OutletArn(kQueueKind, account_, target.outlet));
+  found.parent = std::make_shared<AccessedResource>(std::move(stream));
+  return found;
+}
+
+// The order is the Broker's.
+absl::StatusOr<AccessedResource> ResourceFinder::OfArn(
+    const StreamAddress& address) const {
+  for (const OutletKind* kind : {&kQueueKind, &kChannelKind}) {
+    if (IsOutletArn(*kind, address.arn)) return OfOutlet(*kind, address.arn);
   }
-  ASSIGN_OR_RETURN(
-      const ListPosition position,
-      DecodeNextToken(signer_, ListOperation::kListShards, next_token, now));
-  return std::optional<StreamId>(position.stream);
+  if (!IsConsumerArn(address.arn)) return OfStream(address);
+  return OfConsumer({StreamAddress(), "", address.arn, /*is_resource=*/true});
+}
+
+AccessedResource ResourceFinder::OfTable(absl::string_view name,
+                                         absl::string_view index) const {
+  AccessedResource found{absl::StrCat("arn:aws:dynamodb:", account_.region, ":",
+                                      account_.id, ":table/", name)};
+  if (!index.empty()) {
+    // A permission on the table covers its indexes.
+    found.aliases.push_back(found.arn);
+    absl::StrAppend(&found.arn, "/index/", index);
+  }
+  tables_->Read([&](const ItemTables& tables) {
+    const auto* const table = tables.Find(name);
+    v1::TableDefinition definition;
+    if (table != nullptr &&
+        definition.ParseFromString(table->second.head.definition))
+      found.SetTags({definition.tags().begin(), definition.tags().end()});
+  });
+  return found;
 }
 
 }  // namespace trireme

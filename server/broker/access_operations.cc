@@ -4,6 +4,7 @@
 
 #include <array>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -13,6 +14,7 @@
 #include "server/limits/limits.h"
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
+#include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 #include "trireme/v1/access_rows.pb.h"
 
@@ -118,13 +120,90 @@ TableWrite RemoveRow(absl::string_view prefix, absl::string_view name) {
   return write;
 }
 
-v1::AccessKeyRow RowOf(const UserKey& key) {
+TableWrite PutKeyRow(absl::string_view id, const UserKey& key) {
   v1::AccessKeyRow row;
   row.set_user(key.user->name);
-  row.set_secret(key.secret);
+  row.set_secret(key.stored.text);
+  row.set_master_key(key.stored.master_key);
   row.set_created_ms(absl::ToUnixMillis(key.created));
   row.set_disabled(key.disabled);
-  return row;
+  return PutRow(kAccessKeyPrefix, id, row);
+}
+
+TableWrite PutUserRow(const AccessUser& user) {
+  v1::UserRow row;
+  row.set_policy(user.policy_text);
+  row.set_created_ms(absl::ToUnixMillis(user.created));
+  for (const TrustRule& rule : user.trust_rules) {
+    v1::TrustRuleRow& added = *row.add_trust_rules();
+    added.set_issuer(rule.issuer);
+    added.set_audience(rule.audience);
+    added.set_subject(rule.subject);
+  }
+  row.set_session_secret(user.stored.text);
+  row.set_master_key(user.stored.master_key);
+  return PutRow(kUserPrefix, user.name, row);
+}
+
+// The existing user or a new one, with this policy.
+absl::StatusOr<AccessUser> UserWithPolicy(const AccessDirectory& known,
+                                          const std::string& name,
+                                          const std::string& policy,
+                                          absl::Time now) {
+  const auto existing = known.FindUser(name);
+  if (existing == nullptr &&
+      known.users().size() >= AccessOperations::kUsersMax) {
+    return MakeError(
+        ErrorReason::kLimitExceeded,
+        absl::StrCat("The cluster has reached its limit of ",
+                     AccessOperations::kUsersMax, " users and roles."));
+  }
+  AccessUser user = existing == nullptr
+                        ? AccessUser{.name = name, .created = now}
+                        : *existing;
+  user.policy_text = policy;
+  return user;
+}
+
+absl::Status CheckTrustRules(const std::vector<TrustRule>& rules) {
+  if (rules.empty() || rules.size() > AccessOperations::kTrustRulesMax) {
+    return MakeError(ErrorReason::kInvalidArgument,
+                     absl::StrCat("The role has ", rules.size(),
+                                  " trust rules; it must have 1 to ",
+                                  AccessOperations::kTrustRulesMax, "."));
+  }
+  for (const TrustRule& rule : rules) RETURN_IF_ERROR(rule.Check());
+  return absl::OkStatus();
+}
+
+// As many rows as fit one command, with their secrets under the current key.
+absl::StatusOr<std::vector<TableWrite>> RewrappedRows(
+    const AccessDirectory& known) {
+  constexpr size_t kRowsMax = 50;
+  const MasterKeys& keys = known.master_keys();
+  const std::string current = keys.current_id();
+  std::vector<TableWrite> writes;
+  for (const auto& [id, key] : known.keys()) {
+    if (key.user->is_root || key.stored.master_key == current ||
+        writes.size() == kRowsMax)
+      continue;
+    if (key.is_locked()) return LockedSecret(key.stored);
+    UserKey changed = key;
+    changed.stored = StoredSecret::Wrap(key.secret, keys, current,
+                                        absl::StrCat(kAccessKeyPrefix, id));
+    writes.push_back(PutKeyRow(id, changed));
+  }
+  for (const auto& [name, user] : known.users()) {
+    if (!user->is_role() || user->stored.master_key == current ||
+        writes.size() == kRowsMax)
+      continue;
+    if (user->session_secret.empty()) return LockedSecret(user->stored);
+    AccessUser changed = *user;
+    changed.stored = StoredSecret::Wrap(user->session_secret, keys, current,
+                                        absl::StrCat(kUserPrefix, name));
+    writes.push_back(PutUserRow(changed));
+  }
+  return writes;
 }
 
 // Whether he could put things right that went wrong with others.
@@ -158,9 +237,9 @@ ItemTable TableAfter(const FoundItems& items,
 
 // A cluster that asks who calls must know somebody who may answer.
 absl::Status CheckSomebodyIsLeft(const ItemTable& table) {
-  ASSIGN_OR_RETURN(
-      const auto after,
-      AccessDirectory::Make(AccessKeys(), /*closed=*/true, &table));
+  ASSIGN_OR_RETURN(const auto after,
+                   AccessDirectory::Make(AccessKeys(), /*closed=*/true, &table,
+                                         MasterKeys()));
   if (absl::c_any_of(after->keys(), [](const auto& key) {
         return !key.second.disabled && MayManageAccess(*key.second.user);
       })) {
@@ -192,19 +271,48 @@ void AccessOperations::PutUser(absl::string_view name, absl::string_view policy,
       [name = std::string(name), policy = std::string(policy), is_new,
        now = tables_->clock()->WallNow()](
           const AccessDirectory& known) -> absl::StatusOr<Changes> {
-        const auto user = known.FindUser(name);
-        *is_new = user == nullptr;
-        v1::UserRow row;
-        row.set_policy(policy);
-        row.set_created_ms(absl::ToUnixMillis(*is_new ? now : user->created));
-        return Changes{{PutRow(kUserPrefix, name, row)},
-                       known.closed_by_cluster()};
+        *is_new = known.FindUser(name) == nullptr;
+        ASSIGN_OR_RETURN(const AccessUser user,
+                         UserWithPolicy(known, name, policy, now));
+        return Changes{{PutUserRow(user)}, known.closed_by_cluster()};
       },
       timeout,
       [is_new, done = std::move(done)](absl::Status status) mutable {
         if (!status.ok()) return done(std::move(status));
         done(*is_new);
       });
+}
+
+void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
+                               std::vector<TrustRule> trust_rules,
+                               absl::Duration timeout, StatusDone done) {
+  absl::Status checked = CheckUserName(name);
+  if (checked.ok()) checked = CheckUserPolicy(policy);
+  if (checked.ok()) checked = CheckTrustRules(trust_rules);
+  if (checked.ok())
+    checked = upgrade_->Check("verify temporary credentials", /*level=*/3);
+  if (!checked.ok()) return done(std::move(checked));
+  Change(
+      [this, name = std::string(name), policy = std::string(policy),
+       trust_rules = std::move(trust_rules), now = tables_->clock()->WallNow()](
+          const AccessDirectory& known) -> absl::StatusOr<Changes> {
+        ASSIGN_OR_RETURN(AccessUser role,
+                         UserWithPolicy(known, name, policy, now));
+        if (known.FindUser(name) == nullptr) {
+          role.stored = StoredSecret::Wrap(
+              RandomText(kSecretCharacters, kSecretAlphabet),
+              known.master_keys(), MasterKeyForSecrets(known),
+              absl::StrCat(kUserPrefix, name));
+        } else if (!role.is_role()) {
+          return MakeError(ErrorReason::kResourceInUse,
+                           absl::StrCat("'", name,
+                                        "' is a user. Choose another name for "
+                                        "the role, or delete the user."));
+        }
+        role.trust_rules = trust_rules;
+        return Changes{{PutUserRow(role)}, known.closed_by_cluster()};
+      },
+      timeout, std::move(done));
 }
 
 void AccessOperations::DeleteUser(absl::string_view name,
@@ -228,20 +336,30 @@ void AccessOperations::CreateKey(absl::string_view user_name,
                                  absl::Duration timeout, Done<AccessKey> done) {
   AccessKey made = MakeAccessKey();
   Change(
-      [made, user_name = std::string(user_name),
+      [this, made, user_name = std::string(user_name),
        now = tables_->clock()->WallNow()](
           const AccessDirectory& known) -> absl::StatusOr<Changes> {
         const auto user = known.FindUser(user_name);
         if (user == nullptr || user->is_root) return NoSuchUser(user_name);
+        if (user->is_role()) {
+          return MakeError(
+              ErrorReason::kInvalidArgument,
+              absl::StrCat("'", user_name,
+                           "' is a role, and a role has no access keys."));
+        }
         if (known.keys().size() >= AccessKeys::kKeysMax) {
           return MakeError(ErrorReason::kLimitExceeded,
                            absl::StrCat("there are ", known.keys().size(),
                                         " access keys; the limit is ",
                                         AccessKeys::kKeysMax));
         }
-        return Changes{{PutRow(kAccessKeyPrefix, made.id,
-                               RowOf({user, made.secret, false, now}))},
-                       known.closed_by_cluster()};
+        const StoredSecret stored = StoredSecret::Wrap(
+            made.secret, known.master_keys(), MasterKeyForSecrets(known),
+            absl::StrCat(kAccessKeyPrefix, made.id));
+        return Changes{
+            {PutKeyRow(made.id,
+                       {.user = user, .created = now, .stored = stored})},
+            known.closed_by_cluster()};
       },
       timeout,
       [made, done = std::move(done)](absl::Status status) mutable {
@@ -256,10 +374,9 @@ void AccessOperations::SetDisabled(absl::string_view key_id, bool disabled,
       [key_id = std::string(key_id),
        disabled](const AccessDirectory& known) -> absl::StatusOr<Changes> {
         ASSIGN_OR_RETURN(const UserKey* const key, FindKept(known, key_id));
-        v1::AccessKeyRow row = RowOf(*key);
-        row.set_disabled(disabled);
-        return Changes{{PutRow(kAccessKeyPrefix, key_id, row)},
-                       known.closed_by_cluster()};
+        UserKey changed = *key;
+        changed.disabled = disabled;
+        return Changes{{PutKeyRow(key_id, changed)}, known.closed_by_cluster()};
       },
       timeout, std::move(done));
 }
@@ -283,6 +400,75 @@ void AccessOperations::SetClosed(bool closed, absl::Duration timeout,
         return Changes{{}, closed};
       },
       timeout, std::move(done));
+}
+
+// A secret under a key that some node lacks would lock its holder out of that
+// node. So a key is used only if all nodes have it, or it is in use already.
+std::string AccessOperations::MasterKeyForSecrets(
+    const AccessDirectory& known) const {
+  const std::set<std::string>& in_use = known.secret_counts().master_keys;
+  std::string current = known.master_keys().current_id();
+  if (current.empty() || in_use.contains(current) ||
+      upgrade_->AllUseMasterKey(current))
+    return current;
+  for (const std::string& id : in_use) {
+    if (known.master_keys().Has(id)) return id;
+  }
+  LogWarning(
+      "A new access secret is stored without a master key, because not every "
+      "node has reported the same one. It will be wrapped once they have.");
+  return "";
+}
+
+void AccessOperations::Rewrap(absl::Duration timeout, Done<uint64_t> done) {
+  const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
+  Read(timeout, [this, deadline, done = std::move(done)](
+                    const absl::StatusOr<DirectoryPtr>& known) mutable {
+    if (!known.ok()) return done(known.status());
+    RewrapSome(0, deadline, std::move(done));
+  });
+}
+
+void AccessOperations::RewrapSome(uint64_t count, absl::Duration deadline,
+                                  Done<uint64_t> done) {
+  const absl::StatusOr<std::vector<TableWrite>> due =
+      RewrappedRows(*access_->directory());
+  if (!due.ok()) return done(due.status());
+  if (due->empty()) return done(count);
+  absl::Status may =
+      upgrade_->Check("read wrapped access secrets", /*level=*/3);
+  if (!may.ok()) return done(std::move(may));
+  const auto changed = std::make_shared<uint64_t>(0);
+  Change(
+      [changed](const AccessDirectory& known) -> absl::StatusOr<Changes> {
+        ASSIGN_OR_RETURN(std::vector<TableWrite> writes, RewrappedRows(known));
+        *changed = writes.size();
+        return Changes{std::move(writes), known.closed_by_cluster()};
+      },
+      deadline - tables_->clock()->MonotonicNow(),
+      [this, count, changed, deadline,
+       done = std::move(done)](absl::Status status) mutable {
+        if (!status.ok()) return done(std::move(status));
+        RewrapSome(count + *changed, deadline, std::move(done));
+      });
+}
+
+void AccessOperations::MaybeWrapPlainSecrets() {
+  constexpr absl::Duration kWrapTimeout = absl::Minutes(1);
+  const DirectoryPtr known = access_->directory();
+  const SecretCounts& secrets = known->secret_counts();
+  const std::string current = known->master_keys().current_id();
+  if (secrets.plain == 0 || secrets.locked > 0 || current.empty() ||
+      !upgrade_->AllUseMasterKey(current) || is_wrapping_.exchange(true))
+    return;
+  Rewrap(kWrapTimeout, [this](const absl::StatusOr<uint64_t>& count) {
+    is_wrapping_ = false;
+    if (count.ok())
+      return LogInfo(absl::StrCat("Wrapped ", *count,
+                                  " access secrets with the master key."));
+    LogWarning(absl::StrCat("Cannot wrap the access secrets yet: ",
+                            count.status().message()));
+  });
 }
 
 void AccessOperations::Change(Planner planner, absl::Duration timeout,

@@ -7,6 +7,7 @@
 #ifndef TRIREME_SERVER_BROKER_ACCESS_OPERATIONS_H_
 #define TRIREME_SERVER_BROKER_ACCESS_OPERATIONS_H_
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -20,6 +21,7 @@
 #include "server/access/access.h"
 #include "server/api/api.h"
 #include "server/broker/table_operations.h"
+#include "server/broker/upgrade.h"
 
 namespace trireme {
 
@@ -28,9 +30,13 @@ class AccessOperations {
   using StatusDone = absl::AnyInvocable<void(absl::Status)>;
   using DirectoryPtr = std::shared_ptr<const AccessDirectory>;
 
-  // Both must outlive it.
-  AccessOperations(const Access* access, TableOperations* tables)
-      : access_(access), tables_(tables) {}
+  static constexpr size_t kUsersMax = 10'000;
+  static constexpr size_t kTrustRulesMax = 100;
+
+  // All must outlive it.
+  AccessOperations(const Access* access, TableOperations* tables,
+                   const Upgrade* upgrade)
+      : access_(access), tables_(tables), upgrade_(upgrade) {}
 
   // With all that was acknowledged anywhere before.
   void Read(absl::Duration timeout, Done<DirectoryPtr> done);
@@ -39,6 +45,9 @@ class AccessOperations {
   // access.proto says.
   void PutUser(absl::string_view name, absl::string_view policy,
                absl::Duration timeout, Done<bool> done);
+  void PutRole(absl::string_view name, absl::string_view policy,
+               std::vector<TrustRule> trust_rules, absl::Duration timeout,
+               StatusDone done);
   void DeleteUser(absl::string_view name, absl::Duration timeout,
                   StatusDone done);
   void CreateKey(absl::string_view user, absl::Duration timeout,
@@ -49,6 +58,13 @@ class AccessOperations {
                  StatusDone done);
   void SetClosed(bool closed, absl::Duration timeout, StatusDone done);
 
+  // Wraps all stored secrets with this node's current master key, and returns
+  // how many it changed. kResourceInUse while a node runs an older release.
+  void Rewrap(absl::Duration timeout, Done<uint64_t> done);
+  // Starts to wrap the secrets that are still plain, if all nodes can read them
+  // afterwards. The meta group's leader calls it periodically.
+  void MaybeWrapPlainSecrets();
+
  private:
   // Of some items of the table.
   struct Changes {
@@ -58,6 +74,9 @@ class AccessOperations {
   using Planner =
       std::function<absl::StatusOr<Changes>(const AccessDirectory&)>;
 
+  // The ID of the master key for a new secret. Empty: it is stored plain.
+  std::string MasterKeyForSecrets(const AccessDirectory& known) const;
+  void RewrapSome(uint64_t count, absl::Duration deadline, Done<uint64_t> done);
   void Change(Planner planner, absl::Duration timeout, StatusDone done);
   absl::StatusOr<std::vector<TableWrite>> Plan(const Planner& planner,
                                                const FoundTable& table) const;
@@ -65,6 +84,9 @@ class AccessOperations {
   // Set at construction.
   const Access* const access_;
   TableOperations* const tables_;
+  const Upgrade* const upgrade_;
+
+  std::atomic<bool> is_wrapping_ = false;
 };
 
 }  // namespace trireme

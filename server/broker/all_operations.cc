@@ -20,7 +20,8 @@ Broker::Operations::Operations(const BrokerOptions& options,
       fresh_shards(&router, &logs, parts.clock),
       authorizer(parts.access, parts.audit,
                  ResourceFinder(
-                     options.account, &parts.state->catalog(), signer,
+                     options.account, &parts.state->catalog(),
+                     &parts.state->tables(), signer,
                      [this](const OutletKind& kind, absl::string_view name) {
                        return &kind == &kChannelKind ? channel_labels.Find(name)
                                                      : queue_labels.Find(name);
@@ -33,7 +34,7 @@ Broker::Operations::Operations(const BrokerOptions& options,
       capacity(&router, &stream_changes, &rates, parts.clock),
       policies(&router, &stream_changes),
       tables(&parts.state->tables(), &router, parts.replicas, parts.read_pool,
-             parts.clock),
+             parts.clock, options.limits.tables),
       queue_table(&tables),
       channel_table(&tables),
       data_keys(parts.data_keys, &parts.state->catalog(), &tables, &upgrade),
@@ -55,7 +56,7 @@ Broker::Operations::Operations(const BrokerOptions& options,
       consumers(&router, parts.replicas, &signer, parts.clock),
       consumer_groups({&parts.state->leases(), &router, parts.replicas, &reader,
                        &signer, parts.read_pool, parts.timers, parts.clock}),
-      access(parts.access, &tables),
+      access(parts.access, &tables, &upgrade),
       event_room(
           options.event_bytes_total_max == 0
               ? std::nullopt

@@ -78,6 +78,7 @@ struct BrokerOptions {
   // Other machines reach the port for clients, and only the cluster's own
   // directory can say that who calls is asked there.
   bool lets_strangers_in = false;
+  std::vector<std::string> token_issuers;  // Those of `oidc_issuers`.
 
   // What a node holds for its callers at most; beyond it they are refused.
   uint64_t put_calls_max = 20'000;
@@ -144,6 +145,9 @@ class Broker {
   ~Broker();
 
   const Account& account() const { return options_.account; }
+  const std::vector<std::string>& token_issuers() const {
+    return options_.token_issuers;
+  }
   Clock* clock() const { return clock_; }
 
   PutOperations& puts();

@@ -45,7 +45,7 @@ std::vector<std::string> ChannelPositions::KeysOf(
   range.from = absl::StrCat("position/", channel.id, "/");
   range.to = absl::StrCat("position/", channel.id, "0");  // Follows '/'.
   range.items_max = kShardsMax;
-  range.bytes_max = kTableItemsBytesMax;
+  range.bytes_max = UINT64_MAX;
   std::vector<std::string> keys;
   for (FoundItem& row : tables_->List(range).items)
     keys.push_back(std::move(row.key));

@@ -24,7 +24,8 @@ std::optional<OutletLabels> OutletLabelOperations<Outlet>::Find(
   if (!found) return std::nullopt;
   const auto& tags = found->row.tags();
   return OutletLabels{OutletArn(Outlet::kKind, account, found->id),
-                      Tags(tags.begin(), tags.end()), found->row.policy()};
+                      Tags(tags.begin(), tags.end()), found->row.policy(),
+                      found->row.name(), StreamId(found->row.stream_id())};
 }
 
 template <typename Outlet>

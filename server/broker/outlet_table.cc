@@ -33,7 +33,7 @@ std::vector<Outlet> ListOf(const TableOperations& tables, TableNumber table) {
   range.from = std::string(prefix);
   range.to = absl::StrCat(absl::StripSuffix(prefix, "/"), "0");  // Follows '/'.
   range.items_max = kOutletsMax;
-  range.bytes_max = kTableItemsBytesMax;
+  range.bytes_max = UINT64_MAX;
   std::vector<Outlet> outlets;
   for (const FoundItem& item : tables.List(range).items) {
     Outlet& outlet = outlets.emplace_back();

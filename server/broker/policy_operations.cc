@@ -1,10 +1,7 @@
 #include "server/broker/policy_operations.h"
 
-#include <nlohmann/json.hpp>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/access/policy.h"
 #include "server/limits/limits.h"
@@ -17,12 +14,6 @@ namespace trireme {
 namespace {
 
 constexpr char kNoPolicy[] = "{}";
-
-// Only says whether it is JSON: nothing is built of it, however deep it is.
-bool IsJsonObject(absl::string_view text) {
-  return absl::StartsWith(absl::StripLeadingAsciiWhitespace(text), "{") &&
-         nlohmann::json::accept(text.begin(), text.end());
-}
 
 v1::Command SetPolicy(const Stream& stream, const std::string& policy) {
   v1::Command command;
@@ -43,13 +34,6 @@ absl::Status CheckPolicy(const PutPolicyRequest& request) {
     return MakeError(ErrorReason::kInvalidArgument,
                      absl::StrCat("the policy is ", policy.size(),
                                   " bytes; the limit is ", kPolicyBytesMax));
-  }
-  // Version 0.1 took any object; one that says nothing still is taken.
-  if (!absl::StrContains(policy, R"("Statement")")) {
-    if (IsJsonObject(policy)) return absl::OkStatus();
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the policy is not a JSON object: ",
-                                  Utf8Prefix(policy, 256)));
   }
   const absl::StatusOr<Policy> parsed =
       Policy::Parse(policy, Policy::Kind::kOfResource);

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "server/limits/limits.h"
+#include "storage/base/errors.h"
 #include "trireme/v1/command.pb.h"
 
 namespace trireme {
@@ -51,6 +53,25 @@ absl::Status Malformed() {
   return absl::DataLossError("the reply about tables is malformed");
 }
 
+// The budget of a write. A transaction's token goes with its items.
+TableBudget BudgetOfWrites(const ItemTables& tables,
+                           const std::vector<TableWrite>& writes) {
+  for (const TableWrite& write : writes) {
+    const ItemTable* const table = tables.Find(write.table);
+    if (table == nullptr) return TableBudget::kApplications;
+    const TableBudget budget = BudgetOf(table->head.name);
+    if (budget != TableBudget::kCluster) return budget;
+  }
+  return TableBudget::kCluster;
+}
+
+// The state machine's message counts all tables, so it is replaced.
+absl::Status ExplainLimit(const absl::Status& status,
+                          absl::FunctionRef<std::string()> message) {
+  if (ReasonOf(status) != ErrorReason::kLimitExceeded) return status;
+  return MakeError(ErrorReason::kLimitExceeded, message());
+}
+
 v1::ItemWrite Encode(const TableWrite& write) {
   v1::ItemWrite message;
   message.set_table(write.table);
@@ -81,6 +102,15 @@ std::vector<std::string> TableOperations::Names() const {
   });
   std::sort(names.begin(), names.end());
   return names;
+}
+
+std::vector<FoundTable> TableOperations::All() const {
+  std::vector<FoundTable> all;
+  tables_->Read([&all](const ItemTables& tables) {
+    for (const auto& [number, table] : tables.by_number())
+      all.push_back(FoundOf(number, table));
+  });
+  return all;
 }
 
 std::optional<StoredItem> TableOperations::Get(TableNumber table,
@@ -121,18 +151,37 @@ FoundItems TableOperations::List(const ItemRange& range) const {
   return found;
 }
 
+TableUsage TableOperations::Usage(TableBudget budget) const {
+  TableUsage usage;
+  tables_->Read(
+      [&](const ItemTables& tables) { usage = UsageOf(tables, budget); });
+  return usage;
+}
+
 void TableOperations::Create(absl::string_view name, std::string definition,
                              absl::Duration timeout, Done<FoundTable> done) {
   v1::TableCommand command;
   v1::CreateTableCommand& create = *command.mutable_create_table();
   create.set_name(std::string(name));
   create.set_definition(definition);
-  create.set_tables_max(kTablesMax);
+  // The state machine counts all tables, so the limit includes the cluster's.
+  if (BudgetOf(name) == TableBudget::kApplications) {
+    create.set_tables_max(quota_.tables_max +
+                          Usage(TableBudget::kCluster).tables +
+                          Usage(TableBudget::kSchemas).tables);
+  }
   ItemTableHead head{std::string(name), std::move(definition)};
   Propose(std::move(command), timeout,
-          [head = std::move(head), done = std::move(done)](
+          [this, head = std::move(head), done = std::move(done)](
               const absl::StatusOr<std::string>& reply) mutable {
-            if (!reply.ok()) return done(reply.status());
+            if (!reply.ok()) {
+              return done(ExplainLimit(reply.status(), [this] {
+                return absl::StrCat("The cluster has reached its limit of ",
+                                    quota_.tables_max,
+                                    " DynamoDB tables. Delete a table, or "
+                                    "raise dynamodb.max_tables.");
+              }));
+            }
             v1::CreateTableReply created;
             if (!created.ParseFromString(*reply)) return done(Malformed());
             head.created_ms = created.created_ms();
@@ -230,11 +279,30 @@ void TableOperations::Write(const std::vector<TableWrite>& writes,
   v1::TableCommand command;
   v1::WriteItemsCommand& items = *command.mutable_write_items();
   for (const TableWrite& write : writes) *items.add_writes() = Encode(write);
-  items.set_bytes_max(kTableItemsBytesMax);
+  TableBudget budget = TableBudget::kCluster;
+  uint64_t bytes_max = 0;
+  tables_->Read([&](const ItemTables& tables) {
+    budget = BudgetOfWrites(tables, writes);
+    if (budget == TableBudget::kCluster) return;
+    bytes_max =
+        budget == TableBudget::kSchemas ? kSchemaBytesMax : quota_.bytes_max;
+    // The state machine counts all tables, so the limit includes the others.
+    items.set_bytes_max(bytes_max + tables.bytes() -
+                        UsageOf(tables, budget).bytes);
+  });
   Propose(std::move(command), timeout,
-          [done = std::move(done)](
+          [budget, bytes_max, done = std::move(done)](
               const absl::StatusOr<std::string>& reply) mutable {
-            if (!reply.ok()) return done(reply.status());
+            if (!reply.ok()) {
+              return done(ExplainLimit(reply.status(), [&] {
+                const bool of_schemas = budget == TableBudget::kSchemas;
+                return absl::StrCat(
+                    of_schemas ? "Schemas" : "The items of all DynamoDB tables",
+                    " would exceed their limit of ", bytes_max,
+                    " bytes. Delete some",
+                    of_schemas ? "." : ", or raise dynamodb.max_size.");
+              }));
+            }
             v1::WriteItemsReply written;
             if (!written.ParseFromString(*reply)) return done(Malformed());
             std::vector<WriteConflict> conflicts;

@@ -23,6 +23,8 @@
 #include "server/api/router.h"
 #include "server/api/table_api.h"
 #include "server/api/work_pool.h"
+#include "server/broker/table_budgets.h"
+#include "server/limits/limits_profile.h"
 #include "storage/base/clock.h"
 #include "storage/tables/item_table_set.h"
 
@@ -41,15 +43,18 @@ class TableOperations {
 
   // All pointers must outlive it.
   TableOperations(const ItemTableSet* tables, Router* router,
-                  Replicas* replicas, WorkPool* pool, Clock* clock)
+                  Replicas* replicas, WorkPool* pool, Clock* clock,
+                  const TableQuota& quota)
       : tables_(tables),
         router_(router),
         replicas_(replicas),
         pool_(pool),
-        clock_(clock) {}
+        clock_(clock),
+        quota_(quota) {}
 
   const Account& account() const { return router_->account(); }
   Clock* clock() const { return clock_; }
+  const TableQuota& quota() const { return quota_; }
 
   // What is read here after `done` was called with OK is fresh.
   void Refresh(absl::Duration timeout, StatusDone done) {
@@ -59,11 +64,13 @@ class TableOperations {
   // --- as this node knows them ---
   std::optional<FoundTable> Find(absl::string_view name) const;
   std::vector<std::string> Names() const;  // Ascending.
+  std::vector<FoundTable> All() const;
   std::optional<StoredItem> Get(TableNumber table, absl::string_view key) const;
   // The same of several, as they are at one moment.
   std::vector<std::optional<StoredItem>> GetAll(
       const std::vector<std::pair<TableNumber, std::string>>& items) const;
   FoundItems List(const ItemRange& range) const;
+  TableUsage Usage(TableBudget budget) const;
 
   // --- changes ---
   // Errors: kResourceInUse, kLimitExceeded.
@@ -108,6 +115,7 @@ class TableOperations {
   Replicas* const replicas_;
   WorkPool* const pool_;
   Clock* const clock_;
+  const TableQuota quota_;
 };
 
 }  // namespace trireme

@@ -25,8 +25,12 @@ class Upgrade {
       : members_(members), catalog_(catalog), replicas_(replicas) {}
 
   // ResourceInUse names a node that cannot `do_what`, "read encrypted records",
-  // or has not said yet what it runs.
-  absl::Status Check(absl::string_view do_what) const;
+  // or has not said yet what it runs. `level` is the format level that brought
+  // it.
+  absl::Status Check(absl::string_view do_what, uint32_t level = 2) const;
+  // Whether every node has reported this key as its current master key. Nodes
+  // of format level 2 report none.
+  bool AllUseMasterKey(absl::string_view id) const;
   // Errors: as Check.
   void Finish(absl::Duration timeout,
               absl::AnyInvocable<void(absl::Status)> done);
@@ -35,8 +39,8 @@ class Upgrade {
   void FinishSoon(Timers* timers);
 
  private:
-  bool is_finished() const {
-    return catalog_->account().format_level >= kFormatLevel;
+  bool has_reached(uint32_t level) const {
+    return catalog_->account().format_level >= level;
   }
 
   // Set at construction.

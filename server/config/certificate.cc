@@ -1,12 +1,17 @@
 #include "server/config/certificate.h"
 
 #include <openssl/bio.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
+#include <algorithm>
 #include <ctime>
 #include <memory>
 #include <string>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -26,9 +31,45 @@ std::unique_ptr<BIO, FreeBio> ReaderOf(const std::string& pem) {
       BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
 }
 
+absl::StatusOr<Validity> ValidityOf(const X509& certificate) {
+  std::tm from = {};
+  std::tm until = {};
+  if (ASN1_TIME_to_tm(X509_get0_notBefore(&certificate), &from) != 1 ||
+      ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &until) != 1) {
+    return absl::InvalidArgumentError("the certificate's dates cannot be read");
+  }
+  return Validity{absl::FromTM(from, absl::UTCTimeZone()),
+                  absl::FromTM(until, absl::UTCTimeZone())};
+}
+
+absl::StatusOr<Validity> ValidityOfAuthorities(const std::string& pem) {
+  const auto reader = ReaderOf(pem);
+  std::optional<Validity> latest;
+  while (const std::unique_ptr<X509, FreeX509> authority{
+      PEM_read_bio_X509(reader.get(), nullptr, nullptr, nullptr)}) {
+    ASSIGN_OR_RETURN(const Validity validity, ValidityOf(*authority));
+    if (!latest.has_value()) latest = validity;
+    latest = {std::min(latest->from, validity.from),
+              std::max(latest->until, validity.until)};
+  }
+  ERR_clear_error();  // The end of the file counts as an error.
+  if (latest.has_value()) return *latest;
+  return absl::InvalidArgumentError("the authority's cannot be read");
+}
+
+absl::Status CheckStaysValid(absl::string_view what, const Validity& in_use,
+                             const Validity& next, absl::Time now) {
+  if (!in_use.Contains(now) || next.Contains(now)) return absl::OkStatus();
+  const bool has_expired = now >= next.until;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the new ", what, has_expired ? " expired on " : " is not valid before ",
+      absl::FormatTime(has_expired ? next.until : next.from,
+                       absl::UTCTimeZone())));
+}
+
 }  // namespace
 
-absl::StatusOr<absl::Time> CheckCertificate(const TlsContents& contents) {
+absl::StatusOr<TlsValidity> CheckCertificate(const TlsContents& contents) {
   const std::unique_ptr<X509, FreeX509> certificate(PEM_read_bio_X509(
       ReaderOf(contents.certificate).get(), nullptr, nullptr, nullptr));
   if (certificate == nullptr) {
@@ -42,18 +83,24 @@ absl::StatusOr<absl::Time> CheckCertificate(const TlsContents& contents) {
   if (X509_check_private_key(certificate.get(), key.get()) != 1) {
     return absl::InvalidArgumentError("the key is not the certificate's");
   }
-  const std::unique_ptr<X509, FreeX509> authority(
-      contents.ca.empty() ? nullptr
-                          : PEM_read_bio_X509(ReaderOf(contents.ca).get(),
-                                              nullptr, nullptr, nullptr));
-  if (authority == nullptr && !contents.ca.empty()) {
-    return absl::InvalidArgumentError("the authority's cannot be read");
+  TlsValidity validity;
+  ASSIGN_OR_RETURN(validity.certificate, ValidityOf(*certificate));
+  if (!contents.ca.empty()) {
+    ASSIGN_OR_RETURN(validity.authority, ValidityOfAuthorities(contents.ca));
   }
-  std::tm until = {};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &until) != 1) {
-    return absl::InvalidArgumentError("the certificate's end cannot be read");
-  }
-  return absl::FromTM(until, absl::UTCTimeZone());
+  return validity;
+}
+
+absl::StatusOr<TlsValidity> CheckReplacement(const TlsValidity& in_use,
+                                             const TlsContents& contents,
+                                             absl::Time now) {
+  ASSIGN_OR_RETURN(const TlsValidity next, CheckCertificate(contents));
+  RETURN_IF_ERROR(CheckStaysValid("certificate", in_use.certificate,
+                                  next.certificate, now));
+  if (in_use.authority.has_value() && next.authority.has_value())
+    RETURN_IF_ERROR(
+        CheckStaysValid("authority", *in_use.authority, *next.authority, now));
+  return next;
 }
 
 }  // namespace trireme

@@ -2,15 +2,38 @@
 #ifndef TRIREME_SERVER_CONFIG_CERTIFICATE_H_
 #define TRIREME_SERVER_CONFIG_CERTIFICATE_H_
 
+#include <optional>
+
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/config/tls_files.h"
 
 namespace trireme {
 
-// When the certificate ends to be valid. InvalidArgument when it or the
-// authority's cannot be read, or the key is not its own.
-absl::StatusOr<absl::Time> CheckCertificate(const TlsContents& contents);
+struct Validity {
+  absl::Time from;
+  absl::Time until;
+
+  bool Contains(absl::Time time) const { return from <= time && time < until; }
+};
+
+struct TlsValidity {
+  Validity certificate;
+  // Of the authority that expires last, because a file holds the old and the
+  // new one while authorities are rotated.
+  std::optional<Validity> authority;
+};
+
+// InvalidArgument when the certificate or the authority's cannot be read, or
+// the key is not its own.
+absl::StatusOr<TlsValidity> CheckCertificate(const TlsContents& contents);
+
+// The same, and InvalidArgument when `contents` would replace a certificate
+// that is valid now with one that is not.
+absl::StatusOr<TlsValidity> CheckReplacement(const TlsValidity& in_use,
+                                             const TlsContents& contents,
+                                             absl::Time now);
 
 }  // namespace trireme
 

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/config/address.h"
 #include "server/config/byte_size.h"
@@ -64,6 +65,39 @@ void ReadLimits(ConfigSection* section, LimitsOptions* limits) {
     limits->of_streams[name] = ReadProfile(&*streams, name);
   }
   streams->RefuseOthers();
+}
+
+void ReadTableQuota(ConfigSection* section, TableQuota* quota) {
+  constexpr uint32_t kTableQuotaMax = 10'000;
+  constexpr uint64_t kTableBytesMin = 1u << 20;
+  std::optional<ConfigSection> dynamodb = section->SectionAt("dynamodb");
+  if (!dynamodb.has_value()) return;
+  quota->tables_max =
+      dynamodb->NumberOr("max_tables", 1, kTableQuotaMax, quota->tables_max);
+  if (const uint64_t bytes =
+          dynamodb->ByteSizeOrZero("max_size", kTableBytesMin))
+    quota->bytes_max = bytes;
+  dynamodb->RefuseOthers();
+}
+
+void ReadIssuers(ConfigSection* section, std::vector<IssuerConfig>* issuers) {
+  if (!section->Has("oidc_issuers")) return;
+  std::set<std::string> names;
+  for (ConfigSection& entry : section->SectionsAt("oidc_issuers")) {
+    IssuerConfig issuer{entry.Text("issuer"), entry.TextOr("jwks_file", ""),
+                        entry.TextOr("jwks_url", ""), entry.TextOr("ca", "")};
+    if (!names.insert(issuer.issuer).second)
+      entry.AddError("issuer", "is listed twice");
+    if (issuer.jwks_file.empty() == issuer.jwks_url.empty())
+      entry.AddError("issuer",
+                     "needs exactly one of `jwks_file` and `jwks_url`");
+    if (!issuer.jwks_url.empty() &&
+        !absl::StartsWith(issuer.jwks_url, "https://"))
+      entry.AddError("jwks_url", absl::StrCat("is ", issuer.jwks_url,
+                                              "; it must begin with https://"));
+    entry.RefuseOthers();
+    issuers->push_back(std::move(issuer));
+  }
 }
 
 void ReadAccount(ConfigSection* section, Account* account) {
@@ -179,6 +213,8 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   // One value for now: a key already so that a file says what it relies on.
   section->Choice("durability", {"fsync"});
   ReadLimits(section, &config.limits);
+  ReadTableQuota(section, &config.limits.tables);
+  ReadIssuers(section, &config.oidc_issuers);
   config.channels = {section->TextOr("channels", ""),
                      section->TextOr("transformers", "")};
   config.memory = section->ByteSizeOrZero(

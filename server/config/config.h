@@ -15,6 +15,7 @@
 #include "server/api/channel_places.h"
 #include "server/api/read_from.h"
 #include "server/api/resource_names.h"
+#include "server/config/issuer_config.h"
 #include "server/config/tls_files.h"
 #include "server/limits/limits_profile.h"
 #include "storage/base/ids.h"
@@ -77,6 +78,7 @@ struct NodeConfig {
   // A file of keys that may do everything; then every port asks who calls.
   std::string access_keys;
   std::string audit_log;  // A file; empty: the daemon's log.
+  std::vector<IssuerConfig> oidc_issuers;
   MasterKeySource master_keys;
   bool insecure = false;
   std::optional<KinesisConfig> kinesis;

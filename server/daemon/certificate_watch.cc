@@ -5,8 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "server/config/certificate.h"
+#include "server/daemon/file_modes.h"
 #include "storage/base/logging.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -17,7 +18,8 @@ constexpr absl::Duration kWarnPeriod = absl::Hours(24);
 }  // namespace
 
 CertificateWatch::CertificateWatch(const NodeConfig& config,
-                                   FrontEnd* front_end) {
+                                   FrontEnd* front_end)
+    : front_end_(front_end) {
   const auto add = [this](const char* key, const std::optional<TlsFiles>& files,
                           Replace replace) {
     if (!files.has_value()) return;
@@ -40,47 +42,60 @@ CertificateWatch::CertificateWatch(const NodeConfig& config,
 }
 
 void CertificateWatch::Look() {
-  for (Watched& watched : watched_) LookAt(&watched);
+  std::vector<CertificateReport> reports;
+  for (Watched& watched : watched_) {
+    // It is tried again each time, because a certificate may become valid.
+    const std::string problem(Reload(&watched).message());
+    if (!problem.empty() && problem != watched.rejected) {
+      LogError(absl::StrCat("the files of `", watched.key,
+                            "` have changed and cannot be used: ", problem,
+                            "; those before stay"));
+    }
+    watched.rejected = problem;
+    if (watched.in_use.empty()) continue;
+    WarnOfExpiry(&watched);
+    reports.push_back({watched.key, watched.validity.certificate.until});
+    if (watched.validity.authority.has_value())
+      reports.push_back(
+          {watched.key + ".ca", watched.validity.authority->until});
+  }
+  front_end_->ReportCertificates(std::move(reports));
 }
 
-void CertificateWatch::LookAt(Watched* watched) {
-  const absl::StatusOr<TlsContents> contents = ReadTlsFiles(watched->files);
-  const std::string seen =
-      contents.ok()
-          ? absl::StrCat(contents->certificate, contents->key, contents->ca)
-          : std::string(contents.status().message());
-  if (seen != watched->seen) {
-    const bool is_first = watched->seen.empty();
-    watched->seen = seen;
-    const absl::StatusOr<absl::Time> until =
-        contents.ok() ? CheckCertificate(*contents) : contents.status();
-    absl::Status used = until.status();
-    if (used.ok() && !is_first && watched->replace != nullptr) {
-      used = watched->replace(*contents);
-    }
-    if (!used.ok()) {
-      return LogError(absl::StrCat("the files of `", watched->key,
-                                   "` have changed and cannot be used: ",
-                                   used.message(), "; those before stay"));
-    }
-    watched->until = *until;
-    watched->warned = absl::InfinitePast();
-    if (!is_first) {
-      LogInfo(absl::StrCat("the certificate of `", watched->key,
-                           "` is read again; it is valid until ",
-                           absl::FormatTime(*until, absl::UTCTimeZone())));
-    }
+absl::Status CertificateWatch::Reload(Watched* watched) {
+  ASSIGN_OR_RETURN(const TlsContents contents, ReadTlsFiles(watched->files));
+  std::string all =
+      absl::StrCat(contents.certificate, contents.key, contents.ca);
+  if (all == watched->in_use) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const TlsValidity validity,
+                   CheckReplacement(watched->validity, contents, absl::Now()));
+  if (watched->in_use.empty()) {
+    WarnIfOthersCanRead(watched->files.key);
+  } else {
+    if (watched->replace != nullptr)
+      RETURN_IF_ERROR(watched->replace(contents));
+    LogInfo(absl::StrCat(
+        "the certificate of `", watched->key,
+        "` is read again; it is valid until ",
+        absl::FormatTime(validity.certificate.until, absl::UTCTimeZone())));
   }
+  watched->in_use = std::move(all);
+  watched->validity = validity;
+  watched->warned = absl::InfinitePast();
+  return absl::OkStatus();
+}
+
+void CertificateWatch::WarnOfExpiry(Watched* watched) {
+  const absl::Time until = watched->validity.certificate.until;
   const absl::Time now = absl::Now();
-  if (watched->until - now > kWarnBefore ||
-      now - watched->warned < kWarnPeriod) {
+  if (until - now > kWarnBefore || now - watched->warned < kWarnPeriod) {
     return;
   }
   watched->warned = now;
   LogWarning(absl::StrCat("the certificate of `", watched->key, "`, ",
                           watched->files.certificate,
-                          now < watched->until ? ", ends on " : ", ended on ",
-                          absl::FormatTime(watched->until, absl::UTCTimeZone()),
+                          now < until ? ", ends on " : ", ended on ",
+                          absl::FormatTime(until, absl::UTCTimeZone()),
                           "; replace the file, the node reads it by itself"));
 }
 

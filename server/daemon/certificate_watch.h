@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "server/config/certificate.h"
 #include "server/config/config.h"
 #include "server/config/tls_files.h"
 #include "server/daemon/front_end.h"
@@ -32,13 +33,17 @@ class CertificateWatch {
   struct Watched {
     std::string key;  // Of the configuration.
     TlsFiles files;
-    Replace replace;   // None: gRPC reads its files by itself.
-    std::string seen;  // All that was in them last time.
-    absl::Time until;  // Of the certificate.
+    Replace replace;       // None: gRPC reads its files by itself.
+    std::string in_use;    // The contents of the files that the server has.
+    std::string rejected;  // The last problem that was logged.
+    TlsValidity validity;  // Of `in_use`.
     absl::Time warned = absl::InfinitePast();
   };
 
-  void LookAt(Watched* watched);
+  static absl::Status Reload(Watched* watched);
+  static void WarnOfExpiry(Watched* watched);
+
+  FrontEnd* const front_end_;
 
   std::vector<Watched> watched_;
 };

@@ -18,6 +18,7 @@
 #include "server/daemon/certificate_watch.h"
 #include "server/daemon/dev_cluster.h"
 #include "server/daemon/directory_lock.h"
+#include "server/daemon/file_modes.h"
 #include "server/daemon/front_end.h"
 #include "server/daemon/join.h"
 #include "server/daemon/kept_nodes.h"
@@ -249,9 +250,12 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
                                             int descriptors_max) {
   FrontEndOptions options;
   options.grpc.descriptors_max = descriptors_max;
+  for (const IssuerConfig& issuer : config.oidc_issuers)
+    options.broker.token_issuers.push_back(issuer.issuer);
   if (config.kinesis.has_value()) {
     ASSIGN_OR_RETURN(options.kinesis, KinesisFor(*config.kinesis));
     options.kinesis->descriptors_max = descriptors_max;
+    options.kinesis->issuers = config.oidc_issuers;
   }
   if (config.operations.has_value()) {
     options.operations.emplace();
@@ -293,6 +297,7 @@ void BlockSignals() {
 absl::Status RunNode(NodeConfig config, const std::string& backup) {
   std::optional<MemoryWatch> memory;
   if (config.memory > 0) memory.emplace(config.memory);
+  MakeDataPrivate(config.data_dir, config.channels.buckets);
   ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
                    DirectoryLock::Acquire(config.data_dir));
   Identity expected;
@@ -381,12 +386,17 @@ absl::Status RunNode(NodeConfig config, const std::string& backup) {
         "access close` ends that"));
   }
   CertificateWatch certificates(config, &front_end);
-  WaitForStop([&] { certificates.Look(); },
-              [&] {
-                ReopenAuditLog(audit.get());
-                ReloadAccessKeys(AccessKeyFileOf(config), &front_end);
-                ReloadMasterKeys(config.master_keys, &front_end);
-              });
+  front_end.RefreshIssuers();
+  WaitForStop(
+      [&] {
+        certificates.Look();
+        front_end.RefreshIssuers();
+      },
+      [&] {
+        ReopenAuditLog(audit.get());
+        ReloadAccessKeys(AccessKeyFileOf(config), &front_end);
+        ReloadMasterKeys(config.master_keys, &front_end);
+      });
   front_end.StartDraining();
   node->Drain(kDrainTimeout);
   front_end.Stop(kCallGrace);
@@ -398,15 +408,16 @@ absl::Status RunNode(NodeConfig config, const std::string& backup) {
 }
 
 absl::Status RunDevCluster(const DaemonFlags& flags) {
+  const std::string buckets =
+      flags.channels.empty() ? flags.data_dir + "/buckets" : flags.channels;
+  MakeDataPrivate(flags.data_dir, buckets);
   ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
                    DirectoryLock::Acquire(flags.data_dir));
   FrontEndOptions front_options;
   front_options.broker.cluster = "dev";
   front_options.broker.is_alone = true;
   front_options.broker.shards_together = NodeConfig().shards_together;
-  front_options.broker.channels = {
-      flags.channels.empty() ? flags.data_dir + "/buckets" : flags.channels,
-      flags.transformers};
+  front_options.broker.channels = {buckets, flags.transformers};
   front_options.broker.account = {flags.account, flags.region};
   front_options.grpc.address = flags.listen;
   ASSIGN_OR_RETURN(front_options.access.file_keys,

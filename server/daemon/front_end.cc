@@ -8,6 +8,7 @@
 #include "server/broker/access_operations.h"
 #include "server/broker/kept_channels.h"
 #include "server/broker/kept_queues.h"
+#include "server/dynamodb/item_expiry.h"
 #include "server/reading/written_elsewhere.h"
 #include "storage/base/clock.h"
 #include "storage/base/logging.h"
@@ -24,7 +25,7 @@ constexpr size_t kJobsMax = 100'000;
 constexpr absl::Duration kHearTimeout = absl::Seconds(10);
 constexpr absl::Duration kHearPause = absl::Milliseconds(100);
 constexpr absl::Duration kAccessPeriod = absl::Milliseconds(250);
-constexpr absl::Duration kHorizonPeriod = absl::Seconds(1);
+constexpr uint64_t kExpirySeconds = 10;
 constexpr absl::Duration kMasterKeysPeriod = absl::Seconds(30);
 
 }  // namespace
@@ -84,6 +85,8 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       meter_(&data_keys_) {
   // The ports listen before the node has opened its store.
   access_.SetCurrent(false);
+  access_.ReplaceMasterKeys(options.master_keys);
+  key_report_.master_key_id = options.master_keys.current_id();
   observers_.Add(&tails_);
   observers_.Add(&claims_);
   observers_.Add(&meter_);
@@ -127,6 +130,8 @@ absl::Status FrontEnd::Listen() {
 }
 
 void FrontEnd::Attach(Node* node) {
+  node_ = node;
+  ChangeKeyReport([](KeyReport& /*as_constructed*/) {});
   Clock* const clock = &node->loop().cluster_clock();
   access_.Attach(&node->state().tables(), clock);
   data_keys_.Attach(&node->state().tables(), clock);
@@ -135,6 +140,32 @@ void FrontEnd::Attach(Node* node) {
       &claims_, &timers_, clock);
   loads_ = std::make_unique<StreamLoads>(
       &meter_, remote_logs_.get(), &node->loop(), &node->state().catalog());
+}
+
+void FrontEnd::ReplaceMasterKeys(const MasterKeys& keys) {
+  data_keys_.ReplaceMasterKeys(keys);
+  access_.ReplaceMasterKeys(keys);
+  ChangeKeyReport(
+      [&](KeyReport& report) { report.master_key_id = keys.current_id(); });
+}
+
+void FrontEnd::ReportCertificates(std::vector<CertificateReport> certificates) {
+  ChangeKeyReport([&](KeyReport& report) {
+    report.certificates = std::move(certificates);
+  });
+}
+
+// Other nodes tell of it, because the key of a scraper may be locked as well.
+void FrontEnd::ReportLockedSecrets(const AccessDirectory& known) {
+  ChangeKeyReport([&](KeyReport& report) {
+    report.locked_secrets = known.secret_counts().locked;
+  });
+}
+
+void FrontEnd::ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change) {
+  absl::MutexLock lock(&key_report_mu_);
+  change(key_report_);
+  node_->loop().DescribeKeys(key_report_);
 }
 
 // Until this node has applied what the meta group had committed when it
@@ -166,7 +197,10 @@ void FrontEnd::CloseCluster() {
 void FrontEnd::WatchAccess(
     const std::shared_ptr<const AccessDirectory>& known) {
   std::shared_ptr<const AccessDirectory> now = access_.directory();
-  if (now != known) broker_->CheckSubscriptions();
+  if (now != known) {
+    broker_->CheckSubscriptions();
+    ReportLockedSecrets(*now);
+  }
   timers_.After(kAccessPeriod,
                 [this, now = std::move(now)] { WatchAccess(now); });
 }
@@ -174,12 +208,32 @@ void FrontEnd::WatchAccess(
 void FrontEnd::WatchMasterKeys() {
   const absl::Status whole = data_keys_.CheckMasterKeys();
   if (!whole.ok()) LogError(whole.message());
+  if (const size_t locked = access_.directory()->secret_counts().locked) {
+    LogError(absl::StrCat("This node cannot verify ", locked,
+                          " access keys and roles, because it lacks their "
+                          "master key. Add that key to `master_keys`."));
+  }
   timers_.After(kMasterKeysPeriod, [this] { WatchMasterKeys(); });
 }
 
-void FrontEnd::WatchTrimHorizons() {
+void FrontEnd::RunEverySecond(uint64_t second) {
   broker_->ConfirmTrimHorizons();
-  timers_.After(kHorizonPeriod, [this] { WatchTrimHorizons(); });
+  if (node_->loop().LeaderOf(kMetaGroup) == node_->loop().self()) {
+    broker_->access().MaybeWrapPlainSecrets();
+    if (second % kExpirySeconds == 0) ExpireItems();
+  }
+  timers_.After(absl::Seconds(1),
+                [this, second] { RunEverySecond(second + 1); });
+}
+
+void FrontEnd::ExpireItems() {
+  for (dynamodb::TablePtr& table :
+       dynamodb::TablesWithTimeToLive(&broker_->tables())) {
+    read_pool_.Schedule([this, table = std::move(table)] {
+      dynamodb::DeleteExpiredItems(&broker_->tables(), *table,
+                                   broker_->clock()->WallNow());
+    });
+  }
 }
 
 void FrontEnd::Serve(Node* node) {
@@ -218,9 +272,9 @@ void FrontEnd::Serve(Node* node) {
     cell_former_->Start();
   }
   HearOfAccess(&node->loop());
-  WatchAccess(access_.directory());
+  WatchAccess(/*known=*/nullptr);
   WatchMasterKeys();
-  WatchTrimHorizons();
+  RunEverySecond(0);
   if (server_ != nullptr) server_->Serve(broker_.get());
   if (kinesis_ != nullptr) kinesis_->Serve(broker_.get());
   read_pool_.Schedule([this, node] { MeasureReaders(node); });
@@ -232,6 +286,7 @@ void FrontEnd::Serve(Node* node) {
   if (kinesis_ != nullptr) {
     sources.aws = &kinesis_->calls();
     sources.clients = &kinesis_->client_metrics();
+    sources.issuers = &kinesis_->sts().issuers();
   }
   operations_->Serve(sources);
 }
@@ -246,6 +301,10 @@ void FrontEnd::MeasureReaders(Node* node) {
   timers_.After(History::kPeriod - now % History::kPeriod, [this, node] {
     read_pool_.Schedule([this, node] { MeasureReaders(node); });
   });
+}
+
+void FrontEnd::RefreshIssuers() {
+  if (kinesis_ != nullptr) kinesis_->sts().RefreshIssuers();
 }
 
 absl::Status FrontEnd::ReplaceTls(const TlsContents& tls) {

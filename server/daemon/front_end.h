@@ -11,7 +11,9 @@
 #include <optional>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/access/access.h"
 #include "server/access/audit_log.h"
@@ -107,15 +109,17 @@ class FrontEnd {
   void ReplaceAccessKeys(AccessKeys keys) {
     access_.ReplaceFileKeys(std::move(keys));
   }
-  void ReplaceMasterKeys(MasterKeys keys) {
-    data_keys_.ReplaceMasterKeys(std::move(keys));
-  }
+  // These two are for the main thread, after Attach.
+  void ReplaceMasterKeys(const MasterKeys& keys);
+  void ReportCertificates(std::vector<CertificateReport> certificates);
   const DataKeys* data_keys() const { return &data_keys_; }
   // After Attach.
   RemoteLogs* remote_logs() const { return remote_logs_.get(); }
   // Of the endpoint for AWS clients; gRPC reads its files by itself.
   absl::Status ReplaceTls(const TlsContents& tls);
   absl::Status ReplaceOperationsTls(const TlsContents& tls);
+  // Loads the public keys of token issuers in the background, if they are due.
+  void RefreshIssuers();
   void StartDraining();
   // Calls that run get `grace` to finish.
   void Stop(absl::Duration grace);
@@ -128,8 +132,12 @@ class FrontEnd {
  private:
   void HearOfAccess(Replicas* replicas);
   void CloseCluster();
+  void ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change);
+  void ReportLockedSecrets(const AccessDirectory& known);
   void WatchMasterKeys();
-  void WatchTrimHorizons();
+  // `second` counts the calls.
+  void RunEverySecond(uint64_t second);
+  void ExpireItems();
   void WatchAccess(const std::shared_ptr<const AccessDirectory>& known);
   // Tells the other nodes of the readers here, and keeps the history of all;
   // again and again.
@@ -137,6 +145,9 @@ class FrontEnd {
 
   FrontEndOptions options_;  // Complete once the founders are known.
   AuditLog* const audit_;
+  Node* node_ = nullptr;  // Set by Attach.
+  absl::Mutex key_report_mu_;
+  KeyReport key_report_ ABSL_GUARDED_BY(key_report_mu_);
   Access access_;
   DataKeys data_keys_;
   WorkPool wake_pool_;

@@ -435,6 +435,7 @@ void Node::DescribeDisk() {
   report.client_address = options_.client_address;
   report.version = std::string(Version());
   report.reads_encrypted = true;
+  report.format_level = kFormatLevel;
   report.waiting_nodes = transport_->WaitingNodes();
   const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();
   // 0 means "not known"; a full disk has 1. The file system does not know of

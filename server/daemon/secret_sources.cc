@@ -17,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "server/daemon/file_modes.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -28,6 +29,7 @@ constexpr absl::Duration kCommandPeriod = absl::Milliseconds(100);
 
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path,
                                            const char* what) {
+  WarnIfOthersCanRead(path);
   std::ifstream file(path, std::ios::binary);
   std::ostringstream text;
   text << file.rdbuf();

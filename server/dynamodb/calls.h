@@ -34,6 +34,8 @@ Replied DescribeContinuousBackups(const TableReader& reader,
 // Taken, and answered with what is so: there are none.
 Replied UpdateContinuousBackups(const TableReader& reader, const Json& request);
 Replied DescribeTimeToLive(const TableReader& reader, const Json& request);
+void UpdateTimeToLive(TableOperations* tables, const Json& request,
+                      absl::Duration timeout, AnswerDone done);
 Replied ListTagsOfResource(const TableReader& reader, const Json& request);
 void TagResource(TableOperations* tables, const Json& request,
                  absl::Duration timeout, AnswerDone done);

@@ -41,6 +41,7 @@ constexpr Call kCalls[] = {
     {"UpdateContinuousBackups", UpdateContinuousBackups},
     {"UpdateItem", nullptr, UpdateItem},
     {"UpdateTable", nullptr, UpdateTable},
+    {"UpdateTimeToLive", nullptr, UpdateTimeToLive},
 };
 
 const Call* FindCall(absl::string_view operation) {
@@ -51,6 +52,10 @@ const Call* FindCall(absl::string_view operation) {
 }
 
 }  // namespace
+
+bool DynamoDb::Has(absl::string_view operation) {
+  return FindCall(operation) != nullptr;
+}
 
 void DynamoDb::Serve(absl::string_view operation, Json request, Done done) {
   const Call* const call = FindCall(operation);

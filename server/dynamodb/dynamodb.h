@@ -23,6 +23,8 @@ class DynamoDb {
 
   explicit DynamoDb(TableOperations* tables) : tables_(tables) {}
 
+  static bool Has(absl::string_view operation);
+
   // `operation`: what follows "DynamoDB_20120810." in X-Amz-Target.
   // `request` is an object.
   void Serve(absl::string_view operation, Json request, Done done);

@@ -13,14 +13,17 @@ namespace trireme {
 namespace {
 
 // Whether who calls may do all that the request asks for.
-absl::Status CheckAccess(Broker& broker, AwsCall& call) {
+absl::Status CheckAccess(Broker& broker, AwsCall& call,
+                         const ApiOperation& operation) {
   Authorizer& authorizer = broker.authorizer();
   if (authorizer.IsOpenToAll()) return absl::OkStatus();
-  for (dynamodb::TableAccess& access : dynamodb::TableAccessesOf(
-           call.operation(), call.message(), broker.account())) {
-    AccessTarget table;
-    table.arn = std::move(access.arn);
-    RETURN_IF_ERROR(authorizer.Check(call.caller(), access.action, table));
+  const RequestValues values =
+      dynamodb::TableRequestValues(operation, call.message());
+  for (const dynamodb::TableAccess& access :
+       dynamodb::TableAccessesOf(operation, call.message())) {
+    RETURN_IF_ERROR(authorizer.Check(
+        call.caller(), *access.operation,
+        authorizer.resources().OfTable(access.table, access.index), values));
   }
   return absl::OkStatus();
 }
@@ -28,15 +31,21 @@ absl::Status CheckAccess(Broker& broker, AwsCall& call) {
 }  // namespace
 
 void DynamoDbApi::Run(std::shared_ptr<AwsCall> call) {
-  call->Measure(served_->calls().Of(call->operation()));
+  // Clients choose the name, so an unknown one must not become a metric's
+  // label.
+  const bool is_served = dynamodb::DynamoDb::Has(call->operation());
+  call->Measure(served_->calls().Of(is_served ? call->operation() : "Unknown"));
   if (call->format() != MessageFormat::kJson) {
     return call->Fail(
         {400, "SerializationException", "DynamoDB is spoken in JSON here."});
   }
   const absl::StatusOr<Broker*> broker = served_->Get();
   if (!broker.ok()) return call->Fail(ToAwsError(broker.status()));
-  absl::Status allowed = CheckAccess(**broker, *call);
-  if (!allowed.ok()) return call->Fail(ToAwsError(allowed));
+  if (is_served) {
+    const absl::Status allowed = CheckAccess(
+        **broker, *call, DeclaredOperation("dynamodb:" + call->operation()));
+    if (!allowed.ok()) return call->Fail(ToAwsError(allowed));
+  }
   AwsCall& served = *call;
   dynamodb::DynamoDb(&(*broker)->tables())
       .Serve(

@@ -14,11 +14,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "server/access/access_directory.h"
-#include "server/broker/node_operations.h"
 #include "server/broker/table_operations.h"
 #include "server/dynamodb/expressions/dynamodb_error.h"
-#include "server/encryption/data_keys.h"
 
 namespace trireme::dynamodb {
 
@@ -27,8 +24,7 @@ inline constexpr absl::string_view kRequestTokensTable =
     "trireme.request-tokens";
 // That, and those that the cluster keeps for itself.
 inline bool IsReservedTable(absl::string_view name) {
-  return name == kRequestTokensTable || name == kAccessTable ||
-         name == kDataKeyTable || name == kNodeTable;
+  return BudgetOf(name) != TableBudget::kApplications;
 }
 // How many are remembered; transactions beyond it are throttled.
 inline constexpr uint64_t kRequestTokensMax = 100'000;

@@ -2,7 +2,8 @@
 
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "server/dynamodb/expressions/json_fields.h"
+#include "server/dynamodb/table_json.h"
 #include "server/dynamodb/table_reader.h"
 
 namespace trireme::dynamodb {
@@ -12,59 +13,75 @@ constexpr char kAnyTable[] = "*";
 
 // What the parts of a transaction do, by their names.
 constexpr std::pair<const char*, const char*> kActionsOfParts[] = {
-    {"Get", "GetItem"},
-    {"Put", "PutItem"},
-    {"Update", "UpdateItem"},
-    {"Delete", "DeleteItem"},
-    {"ConditionCheck", "ConditionCheckItem"}};
+    {"Get", "dynamodb:GetItem"},
+    {"Put", "dynamodb:PutItem"},
+    {"Update", "dynamodb:UpdateItem"},
+    {"Delete", "dynamodb:DeleteItem"},
+    {"ConditionCheck", "dynamodb:ConditionCheckItem"}};
 
-std::string ActionOnTable(absl::string_view operation) {
-  return absl::StrCat("dynamodb:", operation);
+std::vector<TableAccess> BatchAccesses(const ApiOperation& operation,
+                                       const Json& request) {
+  std::vector<TableAccess> accesses;
+  const Json* const batch =
+      ObjectField(request, "RequestItems").value_or(nullptr);
+  if (batch == nullptr) return accesses;
+  for (const auto& [name, items] : batch->items())
+    accesses.push_back({&operation, ParseTableName(name).value_or(kAnyTable)});
+  return accesses;
 }
 
-// What no table can be named is told so by the operation.
-std::string ArnNamedBy(const Json& name, const Account& account) {
-  if (!name.is_string()) return kAnyTable;
-  const absl::StatusOr<std::string> table =
-      ParseTableName(name.get_ref<const std::string&>());
-  return table.ok() ? TableArn(account, *table) : kAnyTable;
-}
-
-std::string ArnIn(const Json& object, const Account& account) {
-  for (const char* const member : {"TableName", "ResourceArn"}) {
-    const auto name = object.find(member);
-    if (name != object.end()) return ArnNamedBy(*name, account);
+std::vector<TableAccess> TransactionAccesses(const Json& request) {
+  std::vector<TableAccess> accesses;
+  const Json* const items =
+      ArrayField(request, "TransactItems").value_or(nullptr);
+  if (items == nullptr) return accesses;
+  for (const Json& item : *items) {
+    for (const auto& [field, action] : kActionsOfParts) {
+      const Json* const part = ObjectField(item, field).value_or(nullptr);
+      if (part == nullptr) continue;
+      accesses.push_back(
+          {&DeclaredOperation(action), TableNameIn(*part).value_or(kAnyTable)});
+    }
   }
-  return kAnyTable;
+  return accesses;
 }
 
 }  // namespace
 
-std::vector<TableAccess> TableAccessesOf(absl::string_view operation,
-                                         const Json& request,
-                                         const Account& account) {
+std::vector<TableAccess> TableAccessesOf(const ApiOperation& operation,
+                                         const Json& request) {
   std::vector<TableAccess> accesses;
-  const auto batch = request.find("RequestItems");
-  if (batch != request.end() && batch->is_object()) {
-    for (const auto& [name, items] : batch->items()) {
-      accesses.push_back(
-          {ActionOnTable(operation), ArnNamedBy(Json(name), account)});
-    }
+  switch (operation.acts_on) {
+    case ActsOn::kTable:
+      return {{&operation, TableNameIn(request).value_or(kAnyTable)}};
+    case ActsOn::kTableOrIndex:
+      return {{&operation, TableNameIn(request).value_or(kAnyTable),
+               StringField(request, "IndexName").value_or("")}};
+    case ActsOn::kTableArn:
+      return {{&operation, ResourceNameIn(request).value_or(kAnyTable)}};
+    case ActsOn::kBatchTables:
+      accesses = BatchAccesses(operation, request);
+      break;
+    case ActsOn::kTransactionTables:
+      accesses = TransactionAccesses(request);
+      break;
+    default:
+      break;
   }
-  const auto transaction = request.find("TransactItems");
-  if (transaction != request.end() && transaction->is_array()) {
-    for (const Json& item : *transaction) {
-      for (const auto& [part, action] : kActionsOfParts) {
-        const auto named = item.find(part);
-        if (named == item.end() || !named->is_object()) continue;
-        accesses.push_back({ActionOnTable(action), ArnIn(*named, account)});
-      }
-    }
-  }
-  if (accesses.empty()) {
-    accesses.push_back({ActionOnTable(operation), ArnIn(request, account)});
-  }
+  if (accesses.empty()) accesses.push_back({&operation, kAnyTable});
   return accesses;
+}
+
+RequestValues TableRequestValues(const ApiOperation& operation,
+                                 const Json& request) {
+  RequestValues values;
+  if (operation.action == "dynamodb:TagResource" ||
+      !operation.tag_action.empty())
+    values.tags = ParseTags(request).value_or(Tags());
+  if (operation.action == "dynamodb:UntagResource")
+    values.removed_tag_keys =
+        StringsField(request, "TagKeys").value_or(std::vector<std::string>());
+  return values;
 }
 
 }  // namespace trireme::dynamodb

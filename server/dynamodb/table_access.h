@@ -7,22 +7,28 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/string_view.h"
-#include "server/api/resource_names.h"
+#include "absl/status/statusor.h"
+#include "server/access/access_facts.h"
+#include "server/access/api_operations.h"
 #include "server/dynamodb/expressions/dynamodb_error.h"
 
 namespace trireme::dynamodb {
 
 struct TableAccess {
-  std::string action;  // "dynamodb:GetItem".
-  std::string arn;     // "*": of no single table.
+  const ApiOperation* operation = nullptr;
+  std::string table;  // "*": no single table.
+  std::string index;  // May be empty.
 };
 
-// At least one. A request that is malformed names what it can; the operation
-// refuses it.
-std::vector<TableAccess> TableAccessesOf(absl::string_view operation,
-                                         const Json& request,
-                                         const Account& account);
+// At least one. It reads only the fields that the operation reads, with the
+// same functions. A name that they reject gives "*", and the operation rejects
+// it too.
+std::vector<TableAccess> TableAccessesOf(const ApiOperation& operation,
+                                         const Json& request);
+
+// The tags that the request sets or removes.
+RequestValues TableRequestValues(const ApiOperation& operation,
+                                 const Json& request);
 
 }  // namespace trireme::dynamodb
 

@@ -85,6 +85,7 @@ std::string EncodeDefinition(const TableDefinition& definition) {
   message.set_pay_per_request(definition.pay_per_request);
   Encode(definition.throughput, message.mutable_throughput());
   message.set_table_class(definition.table_class);
+  message.set_ttl_attribute(definition.ttl_attribute);
   return message.SerializeAsString();
 }
 
@@ -102,6 +103,7 @@ absl::StatusOr<TableDefinition> DecodeDefinition(absl::string_view bytes) {
   definition.pay_per_request = message.pay_per_request();
   definition.throughput = Decode(message.throughput());
   definition.table_class = message.table_class();
+  definition.ttl_attribute = message.ttl_attribute();
   return definition;
 }
 

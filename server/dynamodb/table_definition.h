@@ -52,6 +52,7 @@ struct TableDefinition {
   bool pay_per_request = false;
   Throughput throughput;
   std::string table_class;
+  std::string ttl_attribute;  // Empty: items do not expire.
 
   // Null when there is none of that name.
   const TableIndex* FindIndex(absl::string_view name) const;

@@ -65,6 +65,11 @@ absl::StatusOr<std::string> TableNameIn(const Json& request) {
   return ParseTableName(name);
 }
 
+absl::StatusOr<std::string> ResourceNameIn(const Json& request) {
+  ASSIGN_OR_RETURN(const std::string arn, StringField(request, "ResourceArn"));
+  return ParseTableName(arn);
+}
+
 std::string TableArn(const Account& account, absl::string_view name) {
   return absl::StrCat(kArnPrefix, account.region, ":", account.id, kArnTable,
                       name);

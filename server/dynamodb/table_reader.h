@@ -37,6 +37,8 @@ class TableReader {
 // A table's name, or the one in its ARN. ValidationException.
 absl::StatusOr<std::string> ParseTableName(absl::string_view name);
 absl::StatusOr<std::string> TableNameIn(const Json& request);
+// The table of the field ResourceArn.
+absl::StatusOr<std::string> ResourceNameIn(const Json& request);
 
 std::string TableArn(const Account& account, absl::string_view name);
 

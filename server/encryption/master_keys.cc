@@ -61,9 +61,14 @@ absl::StatusOr<MasterKeys> MasterKeys::Parse(absl::string_view text,
 
 std::string MasterKeys::Wrap(absl::string_view secret,
                              absl::string_view name) const {
-  if (keys_.empty()) return std::string(secret);
+  return WrapWith(current_id(), secret, name);
+}
+
+std::string MasterKeys::WrapWith(absl::string_view id, absl::string_view secret,
+                                 absl::string_view name) const {
+  if (id.empty()) return std::string(secret);
   std::string wrapped(secret.size() + AesGcm::kOverheadBytes, '\0');
-  keys_[0].cipher->Seal({secret}, name, Nonce::Random(), wrapped.data());
+  Find(id)->cipher->Seal({secret}, name, Nonce::Random(), wrapped.data());
   return wrapped;
 }
 

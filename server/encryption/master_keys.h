@@ -35,6 +35,9 @@ class MasterKeys {
   // With the current one; `name` is that of the row it lies in. Without any it
   // stays as it is.
   std::string Wrap(absl::string_view secret, absl::string_view name) const;
+  // The same with the key `id`, which it must have.
+  std::string WrapWith(absl::string_view id, absl::string_view secret,
+                       absl::string_view name) const;
   // Errors: kKmsNotFound when the master key is not among these, DataLoss.
   absl::StatusOr<std::string> Unwrap(absl::string_view wrapped,
                                      absl::string_view id,

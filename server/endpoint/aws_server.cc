@@ -5,11 +5,12 @@
 #include "server/access/authorizer.h"
 #include "server/aws/identity/sigv4.h"
 #include "server/aws/web_origin.h"
+#include "server/endpoint/service_names.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
 
-AwsServer::AwsServer(const Access* access)
+AwsServer::AwsServer(const Access* access, std::vector<IssuerConfig> issuers)
     : access_(access),
       identity_(access, &served_),
       kinesis_(&served_),
@@ -24,13 +25,23 @@ AwsServer::AwsServer(const Access* access)
               [this](const HttpRequest& request) {
                 return identity_.OfSender(request);
               }),
-      metrics_(
-          [this](const HttpRequest& request) { return CheckMetrics(request); }),
+      metrics_({[this](const HttpRequest& request) {
+                  return identity_.OfSigner(request);
+                },
+                [this](const Caller& caller, const std::string& space) {
+                  return AuthorizeMetrics(caller, space);
+                }}),
+      sts_(
+          &served_,
+          [this](const HttpRequest& request, const RequestId& id) {
+            return identity_.OfSigner(request, id);
+          },
+          std::move(issuers)),
       health_(&served_) {}
 
 absl::StatusOr<std::unique_ptr<AwsServer>> AwsServer::Start(
     const AwsServerOptions& options, const Access* access) {
-  std::unique_ptr<AwsServer> server(new AwsServer(access));
+  std::unique_ptr<AwsServer> server(new AwsServer(access, options.issuers));
   HttpServerOptions http;
   http.address = options.address;
   http.tls = options.tls;
@@ -53,8 +64,12 @@ void AwsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
          absl::Cord("This server has no access keys, so it takes no requests "
                     "of pages from other machines (Origin).\n")});
   }
-  if (RecordIntake::Takes(request)) {
-    intake_.Serve(std::move(exchange));
+  if (RecordIntake::Takes(request)) return intake_.Serve(std::move(exchange));
+  const std::string other_service = OtherServiceOf(request);
+  if (other_service == "sts") {
+    sts_.Serve(std::move(exchange));
+  } else if (!other_service.empty()) {
+    exchange->Respond(UnservedServiceResponse(request, other_service));
   } else if (MetricsSink::Takes(request)) {
     metrics_.Serve(std::move(exchange));
   } else {
@@ -62,16 +77,18 @@ void AwsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
   }
 }
 
-std::optional<AwsError> AwsServer::CheckMetrics(
-    const HttpRequest& request) const {
-  const AwsOr<Caller> caller = identity_.OfSigner(request);
-  if (!caller.ok()) return caller.error();
+AwsOr<std::string> AwsServer::AuthorizeMetrics(
+    const Caller& caller, const std::string& metric_namespace) const {
   const absl::StatusOr<Broker*> broker = served_.Get();
-  if (!broker.ok()) return std::nullopt;  // They are dropped anyway.
-  const absl::Status allowed = (*broker)->authorizer().Check(
-      *caller, "cloudwatch:PutMetricData", AccessTarget());
-  if (allowed.ok()) return std::nullopt;
-  return ToAwsError(allowed);
+  if (!broker.ok()) return ToAwsError(broker.status());
+  Authorizer& authorizer = (*broker)->authorizer();
+  AccessTarget target;
+  target.values.metric_namespace = metric_namespace;
+  const absl::Status allowed = authorizer.Check(
+      caller, DeclaredOperation("cloudwatch:PutMetricData"), target);
+  if (!allowed.ok()) return ToAwsError(allowed);
+  const auto user = authorizer.UserOf(caller);
+  return user == nullptr ? std::string() : user->name;
 }
 
 }  // namespace trireme

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -24,6 +25,7 @@
 #include "server/http/http_server.h"
 #include "server/intake/record_intake.h"
 #include "server/kinesis/kinesis_api.h"
+#include "server/sts/sts_service.h"
 
 namespace trireme {
 
@@ -33,6 +35,7 @@ struct AwsServerOptions {
   bool plaintext = true;                   // Beside TLS, on the same port.
   int descriptors_max = INT_MAX;           // See HttpLimits.
   uint64_t body_bytes_total_max = HttpLimits().body_bytes_total_max;
+  std::vector<IssuerConfig> issuers;
 };
 
 class AwsServer : public HttpService {
@@ -45,6 +48,7 @@ class AwsServer : public HttpService {
   int port() const { return http_->port(); }
   const CallMetrics& calls() const { return served_.calls(); }
   const ClientMetrics& client_metrics() const { return metrics_.metrics(); }
+  StsService& sts() { return sts_; }
   // `broker` must outlive the server.
   void Serve(Broker* broker) { served_.Set(broker); }
   // For new connections. InvalidArgument changes nothing.
@@ -57,15 +61,19 @@ class AwsServer : public HttpService {
   }
   // Lets calls finish for up to `grace`. The Broker's subscriptions have been
   // stopped. No call is running when this returns.
-  void Stop(absl::Duration grace) { http_->Stop(grace); }
+  void Stop(absl::Duration grace) {
+    http_->Stop(grace);
+    sts_.Stop();
+  }
 
   // HttpService: gives each request to the service that it is for.
   void Serve(std::shared_ptr<HttpExchange> exchange) override;
 
  private:
-  explicit AwsServer(const Access* access);
-  // Why a request for CloudWatch is not let in.
-  std::optional<AwsError> CheckMetrics(const HttpRequest& request) const;
+  AwsServer(const Access* access, std::vector<IssuerConfig> issuers);
+  // See MetricsSink::Checks.
+  AwsOr<std::string> AuthorizeMetrics(
+      const Caller& caller, const std::string& metric_namespace) const;
 
   ServedBroker served_;  // Thread-safe.
 
@@ -78,6 +86,7 @@ class AwsServer : public HttpService {
   AwsEndpoint endpoint_;
   RecordIntake intake_;
   MetricsSink metrics_;
+  StsService sts_;
   HealthCheck health_;
   // Set by Start. Destroyed first: its threads use all of the above.
   std::unique_ptr<HttpServer> http_;

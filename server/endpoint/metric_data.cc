@@ -5,9 +5,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "server/aws/identity/canonical_request.h"
+#include "server/aws/query_protocol.h"
+#include "server/aws/utf8.h"
+#include "storage/base/validation.h"
 
 namespace trireme {
 namespace {
@@ -29,8 +30,8 @@ const json& Member(const json& of, const char* name) {
 
 std::string TextIn(const json& of, const char* name) {
   const json& member = Member(of, name);
-  return member.is_string() ? member.get<std::string>().substr(0, kTextMax)
-                            : "";
+  if (!member.is_string()) return "";
+  return ToUtf8(Utf8Prefix(member.get_ref<const std::string&>(), kTextMax));
 }
 
 // Forms have numbers as texts.
@@ -104,8 +105,7 @@ std::vector<ClientDatum> MetricDataOf(const json& message) {
 
 json MessageOfForm(const std::string& form) {
   json message = json::object();
-  for (const QueryParameter& parameter :
-       ParseQuery(absl::StrReplaceAll(form, {{"+", "%20"}}))) {
+  for (const QueryParameter& parameter : ParseForm(form)) {
     const std::vector<std::string> parts = absl::StrSplit(parameter.name, '.');
     if (parts.size() > kDepthMax) continue;
     json* at = &message;

@@ -6,12 +6,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "absl/time/clock.h"
 #include "server/aws/message_reader.h"
+#include "server/aws/query_protocol.h"
 #include "server/aws/request_content.h"
 #include "server/aws/request_id.h"
-#include "server/aws/utf8.h"
 #include "server/endpoint/metric_data.h"
 
 namespace trireme {
@@ -42,12 +42,9 @@ std::optional<Meant> MeantBy(const HttpRequest& request) {
   if (absl::ConsumePrefix(&path, kPathPrefix)) {
     return Meant{Protocol::kRpcCbor, path};
   }
-  if (request.target != "/" || !target.empty() ||
-      !absl::StartsWith(request.Header("content-type"),
-                        "application/x-www-form-urlencoded")) {
-    return std::nullopt;
-  }
-  // The operation is in the body; no one else sends forms here.
+  if (!IsQueryRequest(request)) return std::nullopt;
+  // The operation is in the body. The AwsServer has taken other services'
+  // forms.
   return Meant{Protocol::kQuery, ""};
 }
 
@@ -85,18 +82,8 @@ nlohmann::json ReadBody(Protocol protocol, const std::string& body) {
       .value_or(nlohmann::json());
 }
 
-std::string EscapeXml(absl::string_view text) {
-  return absl::StrReplaceAll(ToUtf8(text),
-                             {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}});
-}
-
 std::string Document(Protocol protocol, const AwsError& error) {
-  if (protocol == Protocol::kQuery) {
-    return absl::StrCat("<ErrorResponse xmlns=\"", kNamespace,
-                        "\"><Error><Type>Sender</Type><Code>", error.code,
-                        "</Code><Message>", EscapeXml(error.message),
-                        "</Message></Error></ErrorResponse>");
-  }
+  if (protocol == Protocol::kQuery) return QueryErrorXml(kNamespace, error);
   return EncodeError(
       protocol == Protocol::kJson ? MessageFormat::kJson : MessageFormat::kCbor,
       error);
@@ -119,10 +106,9 @@ bool MetricsSink::Takes(const HttpRequest& request) {
 void MetricsSink::Serve(std::shared_ptr<HttpExchange> exchange) {
   Meant meant = *MeantBy(exchange->request());
   const std::string id = MakeRequestId();
-  if (const std::optional<AwsError> refused =
-          authenticate_(exchange->request())) {
-    return exchange->Respond(Refusal(meant.protocol, id, *refused));
-  }
+  const AwsOr<Caller> caller = checks_.authenticate(exchange->request());
+  if (!caller.ok())
+    return exchange->Respond(Refusal(meant.protocol, id, caller.error()));
   const RequestContent content(*exchange);
   if (meant.protocol == Protocol::kQuery) {
     if (content.error().has_value()) {
@@ -138,10 +124,15 @@ void MetricsSink::Serve(std::shared_ptr<HttpExchange> exchange) {
         {400, "UnknownOperationException",
          "Of CloudWatch's operations Trireme takes PutMetricData only."}));
   }
-  for (const ClientDatum& datum :
-       MetricDataOf(ReadBody(meant.protocol, content.text()))) {
-    metrics_.Add(datum);
-  }
+  const std::vector<ClientDatum> data =
+      MetricDataOf(ReadBody(meant.protocol, content.text()));
+  // A request has one namespace for all its data.
+  const AwsOr<std::string> user =
+      checks_.authorize(*caller, data.empty() ? "" : data.front().space);
+  if (!user.ok())
+    return exchange->Respond(Refusal(meant.protocol, id, user.error()));
+  const absl::Time now = absl::Now();
+  for (const ClientDatum& datum : data) metrics_.Add(*user, datum, now);
   exchange->Respond(Answer(meant.protocol, id));
 }
 

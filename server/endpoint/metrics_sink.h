@@ -7,8 +7,9 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
+#include <string>
 
+#include "server/access/caller.h"
 #include "server/aws/aws_error.h"
 #include "server/http/http_exchange.h"
 #include "server/metrics/client_metrics.h"
@@ -17,22 +18,27 @@ namespace trireme {
 
 class MetricsSink : public HttpService {
  public:
-  using Check = std::function<std::optional<AwsError>(const HttpRequest&)>;
+  // Both are thread-safe.
+  struct Checks {
+    std::function<AwsOr<Caller>(const HttpRequest&)> authenticate;
+    // Returns the name of the caller's user, which is empty on an open cluster.
+    std::function<AwsOr<std::string>(const Caller&,
+                                     const std::string& metric_namespace)>
+        authorize;
+  };
 
   // Whether a request is meant for CloudWatch.
   static bool Takes(const HttpRequest& request);
 
-  // `authenticate`: why a request is not let in; thread-safe.
-  explicit MetricsSink(Check authenticate)
-      : authenticate_(std::move(authenticate)) {}
+  explicit MetricsSink(Checks checks) : checks_(std::move(checks)) {}
 
   const ClientMetrics& metrics() const { return metrics_; }
 
   void Serve(std::shared_ptr<HttpExchange> exchange) override;
 
  private:
-  const Check authenticate_;  // Set at construction.
-  ClientMetrics metrics_;     // Thread-safe.
+  const Checks checks_;    // Set at construction.
+  ClientMetrics metrics_;  // Thread-safe.
 };
 
 }  // namespace trireme

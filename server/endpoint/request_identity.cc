@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "server/access/authorizer.h"
 #include "server/aws/identity/basic_credentials.h"
+#include "server/aws/identity/canonical_request.h"
 #include "server/aws/identity/presented_signature.h"
 #include "storage/base/errors.h"
 
@@ -17,13 +18,13 @@ namespace trireme {
 namespace {
 
 const std::vector<std::string> kServices = {"kinesis", "dynamodb", "monitoring",
-                                            "glue"};
+                                            "glue", "sts"};
 
 // A disabled key is as good as none.
 AccessKeys EnabledKeysOf(const AccessDirectory& directory) {
   std::vector<AccessKey> keys;
   for (const auto& [id, key] : directory.keys()) {
-    if (!key.disabled) keys.push_back({id, key.secret});
+    if (!key.disabled && !key.is_locked()) keys.push_back({id, key.secret});
   }
   return AccessKeys::Make(std::move(keys)).value_or(AccessKeys());
 }
@@ -35,8 +36,22 @@ std::string ShownKeyId(const HttpRequest& request) {
   return shown->credential.substr(0, shown->credential.find('/'));
 }
 
-bool IsUnknown(absl::string_view key_id, const AccessKeys& keys) {
-  return !key_id.empty() && keys.FindSecret(key_id) == nullptr;
+// Why this node cannot verify a key that may be valid; clients retry on it.
+absl::Status CheckCanVerify(absl::string_view key_id,
+                            const AccessDirectory& known, bool is_current) {
+  const UserKey* const key = known.FindKey(key_id);
+  if (key != nullptr && key->is_locked()) return LockedSecret(key->stored);
+  const bool is_unknown = !key_id.empty() && (key == nullptr || key->disabled);
+  return is_unknown && !is_current ? AccessNotCurrent() : absl::OkStatus();
+}
+
+// A presigned request has it in its query.
+std::string SessionTokenOf(const HttpRequest& request) {
+  for (QueryParameter& parameter : ParseQuery(QueryOf(request.target))) {
+    if (parameter.name == "X-Amz-Security-Token")
+      return std::move(parameter.value);
+  }
+  return std::string(request.Header("x-amz-security-token"));
 }
 
 // What the request says it is for, as policies name it; maybe nothing.
@@ -82,17 +97,39 @@ AwsOr<Caller> RequestIdentity::OfSigner(const HttpRequest& request,
   const bool is_current = access_->is_current();
   const std::shared_ptr<const Known> callers = known();
   Caller caller = StrangerOf(request, id);
-  if (!callers->directory->AsksWho(port_) &&
-      (callers->directory->knows_nobody() ||
-       callers->directory->FindKey(ShownKeyId(request)) == nullptr)) {
-    return caller;
+  const AccessDirectory& directory = *callers->directory;
+  if (!directory.AsksWho(port_) && directory.knows_nobody()) return caller;
+  const std::string key_id = ShownKeyId(request);
+  if (directory.FindKey(key_id) == nullptr) {
+    const std::string token = SessionTokenOf(request);
+    if (IsSessionToken(token)) {
+      const absl::StatusOr<RoleSessionPtr> session =
+          OpenSession(directory, key_id, token);
+      if (session.ok()) return OfSession(request, caller, *session);
+      if (is_current)
+        return Refuse(request, caller, ToAwsError(session.status()));
+    }
+    if (!directory.AsksWho(port_)) return caller;
   }
-  if (!is_current && IsUnknown(ShownKeyId(request), callers->keys))
-    return ToAwsError(AccessNotCurrent());
+  const absl::Status verifiable = CheckCanVerify(key_id, directory, is_current);
+  if (!verifiable.ok()) return ToAwsError(verifiable);
   const AwsOr<CallerIdentity> signer =
       callers->verifier.Verify(request, absl::Now());
   if (!signer.ok()) return Refuse(request, caller, signer.error());
   caller.access_key_id = signer->access_key_id;
+  return caller;
+}
+
+AwsOr<Caller> RequestIdentity::OfSession(const HttpRequest& request,
+                                         Caller caller,
+                                         const RoleSessionPtr& session) const {
+  const SignatureVerifier verifier(
+      AccessKeys::Make({session->key}).value_or(AccessKeys()),
+      SignatureScope{kServices, /*region=*/""});
+  const AwsOr<CallerIdentity> signer = verifier.Verify(request, absl::Now());
+  if (!signer.ok()) return Refuse(request, caller, signer.error());
+  caller.access_key_id = session->key.id;
+  caller.session = session;
   return caller;
 }
 
@@ -102,10 +139,10 @@ AwsOr<Caller> RequestIdentity::OfSender(const HttpRequest& request) const {
   if (!callers->directory->AsksWho(port_) || !HasBasicCredentials(request)) {
     return OfSigner(request);
   }
-  if (!is_current &&
-      IsUnknown(BasicCredentialsOf(request).value_or(AccessKey()).id,
-                callers->keys))
-    return ToAwsError(AccessNotCurrent());
+  const absl::Status verifiable =
+      CheckCanVerify(BasicCredentialsOf(request).value_or(AccessKey()).id,
+                     *callers->directory, is_current);
+  if (!verifiable.ok()) return ToAwsError(verifiable);
   Caller caller = StrangerOf(request, RequestId());
   const AwsOr<std::string> key_id =
       CheckBasicCredentials(request, callers->keys);

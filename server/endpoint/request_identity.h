@@ -11,6 +11,7 @@
 #include "absl/synchronization/mutex.h"
 #include "server/access/access.h"
 #include "server/access/caller.h"
+#include "server/access/role_session.h"
 #include "server/aws/aws_error.h"
 #include "server/aws/identity/sigv4.h"
 #include "server/broker/served_broker.h"
@@ -43,6 +44,8 @@ class RequestIdentity {
   };
 
   std::shared_ptr<const Known> known() const;
+  AwsOr<Caller> OfSession(const HttpRequest& request, Caller caller,
+                          const RoleSessionPtr& session) const;
   Caller StrangerOf(const HttpRequest& request, const RequestId& id) const;
   AwsError Refuse(const HttpRequest& request, const Caller& caller,
                   AwsError error) const;

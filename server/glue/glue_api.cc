@@ -14,6 +14,7 @@ GlueApi::GlueApi(const ServedBroker* served) : served_(served) {
         MetadataOperations, TagOperations}) {
     for (GlueOperation& operation : list()) {
       std::string name(operation.name);
+      operation.declared = &DeclaredOperation("glue:" + name);
       operations_.emplace(std::move(name), std::move(operation));
     }
   }
@@ -38,10 +39,8 @@ void GlueApi::Run(std::shared_ptr<AwsCall> call) {
   const absl::StatusOr<Broker*> broker = served_->Get();
   if (!broker.ok())
     return call->Fail(GlueErrorOf(broker.status(), call->request_id()));
-  const auto served = std::make_shared<GlueCall>(std::move(call), *broker);
-  const absl::Status allowed = served->CheckAccess();
-  if (!allowed.ok()) return served->Fail(allowed);
-  operation.run(served);
+  std::make_shared<GlueCall>(std::move(call), *broker)
+      ->RunIfAllowed(*operation.declared, operation.run);
 }
 
 }  // namespace trireme

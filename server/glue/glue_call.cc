@@ -2,10 +2,7 @@
 
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
-#include "server/access/authorizer.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -34,31 +31,19 @@ GlueCall::GlueCall(std::shared_ptr<AwsCall> aws, Broker* broker)
 absl::Time GlueCall::now() const { return broker_->clock()->WallNow(); }
 
 absl::StatusOr<SchemaId> GlueCall::ParseArn(absl::string_view arn) const {
-  const std::string begin =
-      absl::StrCat("arn:aws:glue:", broker_->account().region, ":",
-                   broker_->account().id, ":");
-  const std::vector<std::string> parts =
-      absl::StrSplit(arn.substr(std::min(begin.size(), arn.size())), '/');
-  const bool is_ours = absl::StartsWith(arn, begin);
-  if (is_ours && parts.size() == 2 && parts[0] == "registry")
-    return SchemaId{parts[1], ""};
-  if (is_ours && parts.size() == 3 && parts[0] == "schema")
-    return SchemaId{parts[1], parts[2]};
-  return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("'", arn,
-                                "' is no ARN of this registry; they "
-                                "begin with ",
-                                begin));
+  return ParseSchemaArn(broker_->account(), arn);
 }
 
 std::string GlueCall::ArnOf(const SchemaId& id) const {
-  return absl::StrCat("arn:aws:glue:", broker_->account().region, ":",
-                      broker_->account().id,
-                      id.name.empty() ? ":registry/" : ":schema/", id.registry,
-                      id.name.empty() ? "" : "/", id.name);
+  return SchemaArn(broker_->account(), id);
 }
 
 absl::StatusOr<SchemaId> GlueCall::Schema() const {
+  if (input().Has("SchemaName")) {
+    ASSIGN_OR_RETURN(std::string registry, Registry());
+    return SchemaId{std::move(registry),
+                    std::string(input().String("SchemaName"))};
+  }
   const std::optional<MessageView> named = input().Structure("SchemaId");
   if (named && named->Has("SchemaArn"))
     return ParseArn(named->String("SchemaArn"));
@@ -81,32 +66,43 @@ absl::StatusOr<std::string> GlueCall::Registry() const {
   }
   if (named && named->Has("RegistryName"))
     return std::string(named->String("RegistryName"));
+  if (input().Has("RegistryName"))
+    return std::string(input().String("RegistryName"));
   return std::string(kDefaultRegistry);
 }
 
-absl::Status GlueCall::CheckAccess() const {
-  Authorizer& authorizer = broker_->authorizer();
-  if (authorizer.IsOpenToAll()) return absl::OkStatus();
-  AccessTarget target;
-  target.arn = "*";
+absl::StatusOr<SchemaTarget> GlueCall::Target(ActsOn acts_on) const {
   const MessageView in = input();
-  if (in.Has("SchemaId")) {
-    ASSIGN_OR_RETURN(const SchemaId id, Schema());
-    target.arn = ArnOf(id);
-  } else if (in.Has("SchemaName")) {
-    ASSIGN_OR_RETURN(std::string registry, Registry());
-    target.arn =
-        ArnOf({std::move(registry), std::string(in.String("SchemaName"))});
-  } else if (in.Has("RegistryId") || in.Has("RegistryName")) {
-    ASSIGN_OR_RETURN(std::string registry, Registry());
-    if (in.Has("RegistryName"))
-      registry = std::string(in.String("RegistryName"));
-    target.arn = ArnOf({std::move(registry), ""});
-  } else if (in.Has("ResourceArn")) {
-    target.arn = std::string(in.String("ResourceArn"));
+  SchemaTarget target;
+  target.values.tags =
+      in.StringMap<Tags>(in.Has("TagsToAdd") ? "TagsToAdd" : "Tags");
+  for (const absl::string_view key : in.Strings("TagsToRemove"))
+    target.values.removed_tag_keys.emplace_back(key);
+  if (acts_on == ActsOn::kSchemaVersion && in.Has("SchemaVersionId")) {
+    target.version_id = std::string(in.String("SchemaVersionId"));
+  } else if (acts_on == ActsOn::kSchemaVersion && !in.Has("SchemaId")) {
+    // It names no version, which the operation reports.
+  } else if (acts_on == ActsOn::kSchema || acts_on == ActsOn::kSchemaVersion) {
+    ASSIGN_OR_RETURN(target.id, Schema());
+  } else if (acts_on == ActsOn::kGlueArn) {
+    ASSIGN_OR_RETURN(target.id, ParseArn(in.String("ResourceArn")));
+  } else if (acts_on == ActsOn::kRegistry ||
+             (acts_on == ActsOn::kRegistryOrAll && in.Has("RegistryId"))) {
+    ASSIGN_OR_RETURN(target.id.registry, Registry());
   }
-  return authorizer.Check(aws_->caller(),
-                          absl::StrCat("glue:", aws_->operation()), target);
+  return target;
+}
+
+void GlueCall::RunIfAllowed(const ApiOperation& operation,
+                            void (*run)(const GlueCallPtr& call)) {
+  const absl::StatusOr<SchemaTarget> target = Target(operation.acts_on);
+  if (!target.ok()) return Fail(target.status());
+  CheckSchemaAccess(
+      *broker_, aws_->caller(), operation, *target, kTimeout,
+      [self = shared_from_this(), run](const absl::Status& allowed) {
+        if (!allowed.ok()) return self->Fail(allowed);
+        run(self);
+      });
 }
 
 bool GlueCall::AnswerFromHere(const Writer& write) {

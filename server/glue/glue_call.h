@@ -18,6 +18,7 @@
 #include "server/aws/message_writer.h"
 #include "server/aws/shape.h"
 #include "server/broker/broker.h"
+#include "server/schemas/schema_access.h"
 #include "server/schemas/schema_registry.h"
 
 namespace trireme {
@@ -42,7 +43,9 @@ class GlueCall : public std::enable_shared_from_this<GlueCall> {
   absl::StatusOr<SchemaId> ParseArn(absl::string_view arn) const;
   std::string ArnOf(const SchemaId& id) const;
 
-  absl::Status CheckAccess() const;
+  // Passes this call to `run` if it is allowed, and ends it otherwise.
+  void RunIfAllowed(const ApiOperation& operation,
+                    void (*run)(const std::shared_ptr<GlueCall>& call));
 
   // With all that was acknowledged before.
   void Answer(Writer write);
@@ -53,6 +56,7 @@ class GlueCall : public std::enable_shared_from_this<GlueCall> {
   void Fail(const absl::Status& status);
 
  private:
+  absl::StatusOr<SchemaTarget> Target(ActsOn acts_on) const;
   SchemaRegistry registry() const { return SchemaRegistry(&broker_->tables()); }
   // Ends the call, unless `write` has an error.
   absl::Status Write(const SchemaTable& table, const Writer& write);
@@ -67,6 +71,7 @@ struct GlueOperation {
   absl::string_view name;
   Shape input;
   void (*run)(const GlueCallPtr& call);
+  const ApiOperation* declared = nullptr;  // Set by the GlueApi.
 };
 
 // As the registry's errors are called.

@@ -38,9 +38,9 @@ void WriteTimes(const v1::SchemaRow& row, MessageWriter* writer) {
 
 void OnCreateSchema(const GlueCallPtr& call) {
   const MessageView in = call->input();
-  const absl::StatusOr<std::string> registry = call->Registry();
-  if (!registry.ok()) return call->Fail(registry.status());
-  const SchemaId id{*registry, std::string(in.String("SchemaName"))};
+  const absl::StatusOr<SchemaId> named = call->Schema();
+  if (!named.ok()) return call->Fail(named.status());
+  const SchemaId& id = *named;
   v1::SchemaRow row;
   row.set_data_format(std::string(in.String("DataFormat")));
   row.set_compatibility(in.Has("Compatibility")

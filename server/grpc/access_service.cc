@@ -4,9 +4,15 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "server/access/access_facts.h"
+#include "server/access/policy_warnings.h"
 #include "server/broker/access_operations.h"
+#include "server/grpc/access_simulation.h"
 #include "server/grpc/stream_messages.h"
 #include "storage/base/validation.h"
 
@@ -20,7 +26,13 @@ void ToMessage(const AccessDirectory& known, const Account& account,
   for (const auto& [name, user] : known.users()) {
     v1::User& added = *response->add_users();
     added.set_user_name(name);
-    added.set_arn(UserArn(account, name));
+    added.set_arn((user->is_role() ? RoleArn : UserArn)(account, name));
+    for (const TrustRule& rule : user->trust_rules) {
+      v1::TrustRule& trusted = *added.add_trust_rules();
+      trusted.set_issuer(rule.issuer);
+      trusted.set_audience(rule.audience);
+      trusted.set_subject(rule.subject);
+    }
     added.set_policy(user->policy_text);
     added.set_is_root(user->is_root);
     if (!user->is_root) ToTimestamp(user->created, added.mutable_created());
@@ -44,6 +56,14 @@ void ToMessage(const AccessDirectory& known, const Account& account,
   }
 }
 
+template <typename Call, typename Response>
+void AddPolicyWarnings(const Call& call, Response* response) {
+  for (std::string& warning :
+       PolicyWarnings(call->request().policy(), Policy::Kind::kOfUser,
+                      call->broker().account()))
+    response->add_warnings(std::move(warning));
+}
+
 void OnPutUser(UnaryCallPtr<v1::PutUserRequest, v1::PutUserResponse> call,
                absl::Duration timeout) {
   const v1::PutUserRequest& message = call->request();
@@ -53,6 +73,37 @@ void OnPutUser(UnaryCallPtr<v1::PutUserRequest, v1::PutUserResponse> call,
                    if (!created.ok()) return call->Reply(created.status());
                    v1::PutUserResponse response;
                    response.set_created(*created);
+                   AddPolicyWarnings(call, &response);
+                   call->Reply(std::move(response));
+                 });
+}
+
+void AddIssuerWarning(const v1::PutRoleRequest& request, const Broker& broker,
+                      v1::PutRoleResponse* response) {
+  for (const v1::TrustRule& rule : request.trust_rules()) {
+    if (absl::c_linear_search(broker.token_issuers(), rule.issuer())) continue;
+    return response->add_warnings(
+        absl::StrCat("the issuer \"", rule.issuer(),
+                     "\" is not in this node's oidc_issuers, which has [",
+                     absl::StrJoin(broker.token_issuers(), ", "), "]"));
+  }
+}
+
+void OnPutRole(UnaryCallPtr<v1::PutRoleRequest, v1::PutRoleResponse> call,
+               absl::Duration timeout) {
+  const v1::PutRoleRequest& message = call->request();
+  std::vector<TrustRule> rules;
+  for (const v1::TrustRule& rule : message.trust_rules())
+    rules.push_back({rule.issuer(), rule.audience(), rule.subject()});
+  AccessOperations& access = call->broker().access();
+  access.PutRole(message.user_name(), message.policy(), std::move(rules),
+                 timeout, [call = std::move(call)](const absl::Status& put) {
+                   if (!put.ok()) return call->Reply(put);
+                   v1::PutRoleResponse response;
+                   response.set_role_arn(RoleArn(call->broker().account(),
+                                                 call->request().user_name()));
+                   AddPolicyWarnings(call, &response);
+                   AddIssuerWarning(call->request(), call->broker(), &response);
                    call->Reply(std::move(response));
                  });
 }
@@ -131,11 +182,24 @@ void OnGetCallerIdentity(
   v1::GetCallerIdentityResponse response;
   const Authorizer& authorizer = call->broker().authorizer();
   if (const auto user = authorizer.UserOf(call->caller())) {
-    response.set_arn(UserArn(authorizer.account(), user->name));
+    response.set_arn(authorizer.CallerArn(call->caller(), *user));
     response.set_user_name(user->name);
     response.set_access_key_id(call->caller().access_key_id);
   }
   call->Reply(std::move(response));
+}
+
+void OnSimulateAccess(
+    UnaryCallPtr<v1::SimulateAccessRequest, v1::SimulateAccessResponse> call,
+    absl::Duration timeout) {
+  AccessOperations& access = call->broker().access();
+  access.Read(
+      timeout,
+      [call = std::move(call)](
+          const absl::StatusOr<AccessOperations::DirectoryPtr>& known) {
+        if (!known.ok()) return call->Reply(known.status());
+        call->Reply(SimulateAccess(call->broker(), **known, call->request()));
+      });
 }
 
 }  // namespace
@@ -143,6 +207,7 @@ void OnGetCallerIdentity(
 AccessService::AccessService(const ServedBroker* served)
     : UnaryService(served) {
   Serve("PutUser", OnPutUser);
+  Serve("PutRole", OnPutRole);
   Serve("DeleteUser", OnDeleteUser);
   Serve("ListUsers", OnListUsers);
   Serve("CreateAccessKey", OnCreateAccessKey);
@@ -150,6 +215,7 @@ AccessService::AccessService(const ServedBroker* served)
   Serve("DeleteAccessKey", OnDeleteAccessKey);
   Serve("UpdateAccessMode", OnUpdateAccessMode);
   Serve("GetCallerIdentity", OnGetCallerIdentity);
+  Serve("SimulateAccess", OnSimulateAccess);
 }
 
 }  // namespace trireme

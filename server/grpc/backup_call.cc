@@ -30,12 +30,12 @@ v1::BackupGroupResponse ToMessage(const BackupPosition& position) {
 
 BackupCall::BackupCall(const ServedBroker& served,
                        grpc::ServerContextBase& context,
-                       absl::string_view action,
+                       const ApiOperation& operation,
                        const grpc::ByteBuffer& request)
     : BlockingStream(context) {
   v1::BackupGroupRequest message;
   const absl::StatusOr<BegunCall> begun =
-      BeginCall(served, context, id(), action, request, &message);
+      BeginCall(served, context, id(), operation, request, &message);
   if (!begun.ok()) {
     End(begun.status());
     return;

@@ -48,24 +48,31 @@ void HearOfCaller(const grpc::ServerContextBase& context, Caller* caller) {
 
 }  // namespace
 
-std::string ActionOf(absl::string_view service, absl::string_view method) {
+const ApiOperation& OperationOf(absl::string_view service,
+                                absl::string_view method) {
   const bool is_of_kinesis = absl::EndsWith(service, ".Records") ||
                              absl::EndsWith(service, ".Streams") ||
                              absl::EndsWith(service, ".Queues") ||
                              absl::EndsWith(service, ".Channels");
-  return absl::StrCat(is_of_kinesis ? "kinesis:" : "trireme:", method);
+  if (is_of_kinesis) return DeclaredOperation(absl::StrCat("kinesis:", method));
+  const bool is_of_glue = absl::EndsWith(service, ".Schemas");
+  return DeclaredOperation(
+      absl::StrCat(is_of_glue ? "glue:" : "trireme:", method));
 }
 
 absl::StatusOr<CallAccess> CallAccess::Begin(
     Authorizer* authorizer, const grpc::ServerContextBase& context,
-    const RequestId& id, absl::string_view action) {
-  CallAccess access(authorizer, action);
+    const RequestId& id, const ApiOperation& operation) {
+  const absl::string_view action = operation.action;
+  CallAccess access(authorizer, operation);
   Caller& caller = access.caller_;
   caller.request_id = id;
   if (authorizer->IsOpenToAll()) return access;
   const auto proof = context.auth_context();
   caller.address = AddressOfPeer(context.peer());
-  caller.secure = FirstProperty(*proof, kTransportProperty) == "ssl";
+  // gRPC has one name for each of its two APIs for credentials.
+  const std::string transport = FirstProperty(*proof, kTransportProperty);
+  caller.secure = transport == "tls" || transport == "ssl";
   if (caller.address.empty()) HearOfCaller(context, &caller);
   caller.certificate_name = FirstProperty(*proof, kNameProperty);
   const auto shown = context.client_metadata().find(kAuthorization);
@@ -77,26 +84,16 @@ absl::StatusOr<CallAccess> CallAccess::Begin(
           MakeError(ErrorReason::kUnauthenticated,
                     "the call's authorization is no Bearer token"));
     }
-    absl::StatusOr<std::string> key_id = authorizer->access().OpenToken(token);
-    if (ReasonOf(key_id.status()) == ErrorReason::kNodeStarting)
-      return key_id.status();
-    if (!key_id.ok()) {
-      return authorizer->Refuse(caller, action, key_id.status());
-    }
-    caller.access_key_id = *std::move(key_id);
+    const absl::Status opened = authorizer->access().OpenToken(token, &caller);
+    if (absl::IsUnavailable(opened)) return opened;
+    if (!opened.ok()) return authorizer->Refuse(caller, action, opened);
   }
   const absl::Status known = authorizer->CheckKnown(caller, action);
   if (!known.ok()) return known;
   return access;
 }
 
-absl::Status CallAccess::Check(const AccessTarget& target) const {
-  if (authorizer_->IsOpenToAll()) return absl::OkStatus();
-  return authorizer_->Check(caller_, action_, target);
-}
-
-absl::Status CallAccess::CheckAgain(const AccessTarget& target) const {
-  absl::Status checked = Check(target);
+absl::Status CallAccess::RetryIfNewlyClosed(absl::Status checked) const {
   const bool said_nothing =
       caller_.access_key_id.empty() && caller_.certificate_name.empty();
   if (ReasonOf(checked) == ErrorReason::kUnauthenticated && said_nothing) {

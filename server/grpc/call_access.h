@@ -14,12 +14,13 @@
 #include "server/access/authorizer.h"
 #include "server/access/caller.h"
 #include "server/access/resource_finder.h"
+#include "server/grpc/access_target.h"
 
 namespace trireme {
 
-// What policies call a method of the API, e.g. "kinesis:PutRecord"; what only
-// Trireme has is "trireme:...".
-std::string ActionOf(absl::string_view service, absl::string_view method);
+// The declaration of a method of the API. It CHECKs that there is one.
+const ApiOperation& OperationOf(absl::string_view service,
+                                absl::string_view method);
 
 // Under one of them a call from within this process says the address of the one
 // for whom it is made, who came by TLS or not.
@@ -28,25 +29,36 @@ inline constexpr char kPlainCallerKey[] = "x-trireme-plain-caller";
 
 class CallAccess {
  public:
-  // `action` and `authorizer` must outlive it. kUnauthenticated.
+  // `authorizer` must outlive it. kUnauthenticated.
   static absl::StatusOr<CallAccess> Begin(
       Authorizer* authorizer, const grpc::ServerContextBase& context,
-      const RequestId& id, absl::string_view action);
+      const RequestId& id, const ApiOperation& operation);
 
   // kAccessDenied, and what else Authorizer::Check says.
-  absl::Status Check(const AccessTarget& target) const;
+  template <typename Message>
+  absl::Status Check(const Message& request) const {
+    if (authorizer_->IsOpenToAll()) return absl::OkStatus();
+    return authorizer_->Check(caller_, *operation_,
+                              AccessTargetOf(request, operation_->acts_on));
+  }
   // The same of a call that has begun some time ago. Unavailable when the
   // cluster asks who calls since then: who calls anew can say so.
-  absl::Status CheckAgain(const AccessTarget& target) const;
+  template <typename Message>
+  absl::Status CheckAgain(const Message& request) const {
+    return RetryIfNewlyClosed(Check(request));
+  }
 
+  const ApiOperation& operation() const { return *operation_; }
   const Caller& caller() const { return caller_; }
 
  private:
-  CallAccess(Authorizer* authorizer, absl::string_view action)
-      : authorizer_(authorizer), action_(action) {}
+  CallAccess(Authorizer* authorizer, const ApiOperation& operation)
+      : authorizer_(authorizer), operation_(&operation) {}
+
+  absl::Status RetryIfNewlyClosed(absl::Status checked) const;
 
   Authorizer* authorizer_;
-  absl::string_view action_;
+  const ApiOperation* operation_;
   Caller caller_;
 };
 

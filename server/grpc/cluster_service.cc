@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/broker/access_operations.h"
 #include "server/broker/balance_operations.h"
 #include "server/broker/cluster_status.h"
 #include "server/broker/data_key_operations.h"
@@ -43,6 +44,12 @@ void ToMessage(const NodeStatus& node, v1::NodeStatus* message) {
   message->set_disk_full(!node.has_room);
   message->set_drained(node.is_drained);
   message->set_cell(node.cell);
+  message->set_locked_secret_count(node.report.keys.locked_secrets);
+  for (const CertificateReport& certificate : node.report.keys.certificates) {
+    v1::CertificateStatus& added = *message->add_certificates();
+    added.set_name(certificate.name);
+    added.set_expires_ms(absl::ToUnixMillis(certificate.expires));
+  }
   for (const LostPeer& lost : node.report.lost_peers) {
     v1::UnreachablePeer& added = *message->add_unreachable_peers();
     added.set_node_id(lost.node.value());
@@ -123,13 +130,21 @@ void OnRewrapDataKeys(
     UnaryCallPtr<v1::RewrapDataKeysRequest, v1::RewrapDataKeysResponse> call,
     absl::Duration timeout) {
   DataKeyOperations& keys = call->broker().data_keys();
-  keys.Rewrap(timeout, [call = std::move(call), id = keys.current_master_key()](
-                           const absl::StatusOr<uint64_t>& rewrapped) {
-    if (!rewrapped.ok()) return call->Reply(rewrapped.status());
+  keys.Rewrap(timeout, [call = std::move(call), timeout,
+                        id = keys.current_master_key()](
+                           const absl::StatusOr<uint64_t>& data_keys) mutable {
+    if (!data_keys.ok()) return call->Reply(data_keys.status());
     v1::RewrapDataKeysResponse response;
-    response.set_rewrapped_count(*rewrapped);
+    response.set_rewrapped_count(*data_keys);
     response.set_master_key_id(id);
-    call->Reply(std::move(response));
+    AccessOperations& access = call->broker().access();
+    access.Rewrap(timeout,
+                  [call = std::move(call),
+                   response](const absl::StatusOr<uint64_t>& secrets) mutable {
+                    if (!secrets.ok()) return call->Reply(secrets.status());
+                    response.set_rewrapped_secret_count(*secrets);
+                    call->Reply(std::move(response));
+                  });
   });
 }
 

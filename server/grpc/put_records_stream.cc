@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/broker/put_operations.h"
-#include "server/grpc/access_target.h"
 #include "server/grpc/grpc_status.h"
 #include "server/grpc/record_messages.h"
 #include "server/limits/limits.h"
@@ -69,7 +68,7 @@ void PutRecordsStream::OnReadDone(bool ok) {
 // See Broker::PutRecords for the answer.
 bool PutRecordsStream::Begin(Put* put) {
   absl::Status allowed = ParseMessage(put->buffer, &put->request);
-  if (allowed.ok()) allowed = access_.CheckAgain(AccessTargetOf(put->request));
+  if (allowed.ok()) allowed = access_.CheckAgain(put->request);
   if (!allowed.ok()) {
     OnPut(put, std::move(allowed));
     return true;

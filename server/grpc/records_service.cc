@@ -13,6 +13,20 @@
 namespace trireme {
 namespace {
 
+struct RecordOperations {
+  const ApiOperation& put_record = DeclaredOperation("kinesis:PutRecord");
+  const ApiOperation& put_records = DeclaredOperation("kinesis:PutRecords");
+  const ApiOperation& get_shard_iterator =
+      DeclaredOperation("kinesis:GetShardIterator");
+  const ApiOperation& get_records = DeclaredOperation("kinesis:GetRecords");
+  const ApiOperation& subscribe = DeclaredOperation("kinesis:SubscribeToShard");
+};
+
+const RecordOperations& Declared() {
+  static const RecordOperations operations;
+  return operations;
+}
+
 // A GetRecords call: holds its place among the reads until it is sent.
 class GetRecordsCall : public grpc::ServerUnaryReactor {
  public:
@@ -22,7 +36,7 @@ class GetRecordsCall : public grpc::ServerUnaryReactor {
                  grpc::ByteBuffer* response)
       : id_(AnswerWithId(context)), timer_(metrics) {
     const absl::StatusOr<BegunCall> begun = BeginCall(
-        served, context, id_, "kinesis:GetRecords", request, &request_);
+        served, context, id_, Declared().get_records, request, &request_);
     if (!begun.ok()) {
       End(begun.status());
       return;
@@ -70,7 +84,7 @@ grpc::ServerUnaryReactor* RecordsService::PutRecord(
     grpc::ByteBuffer* response) {
   grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
   auto call = UnaryCall<v1::PutRecordRequest, v1::PutRecordResponse>::Begin(
-      served_, *context, reactor, "kinesis:PutRecord", put_record_, *request,
+      served_, *context, reactor, Declared().put_record, put_record_, *request,
       response);
   if (call == nullptr) return reactor;
   const v1::PutRecordRequest& message = call->request();
@@ -87,8 +101,8 @@ grpc::ServerUnaryReactor* RecordsService::PutRecords(
     grpc::ByteBuffer* response) {
   grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
   auto call = UnaryCall<v1::PutRecordsRequest, v1::PutRecordsResponse>::Begin(
-      served_, *context, reactor, "kinesis:PutRecords", put_records_, *request,
-      response);
+      served_, *context, reactor, Declared().put_records, put_records_,
+      *request, response);
   if (call == nullptr) return reactor;
   const absl::StatusOr<PutRecordsRequest> puts = FromMessage(call->request());
   if (!puts.ok()) {
@@ -110,7 +124,7 @@ PutsReactor* RecordsService::PutRecordsStream(
   const absl::StatusOr<Broker*> broker = served_.Get();
   if (!broker.ok()) return new Refusal<PutsReactor>(broker.status(), id);
   absl::StatusOr<CallAccess> access = CallAccess::Begin(
-      &(*broker)->authorizer(), *context, id, "kinesis:PutRecords");
+      &(*broker)->authorizer(), *context, id, Declared().put_records);
   if (!access.ok()) return new Refusal<PutsReactor>(access.status(), id);
   return new trireme::PutRecordsStream(*broker, *std::move(access), context);
 }
@@ -120,11 +134,9 @@ grpc::ServerUnaryReactor* RecordsService::GetShardIterator(
     grpc::ByteBuffer* response) {
   grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
   auto call =
-      UnaryCall<v1::GetShardIteratorRequest,
-                v1::GetShardIteratorResponse>::Begin(served_, *context, reactor,
-                                                     "kinesis:GetShardIterator",
-                                                     get_shard_iterator_,
-                                                     *request, response);
+      UnaryCall<v1::GetShardIteratorRequest, v1::GetShardIteratorResponse>::
+          Begin(served_, *context, reactor, Declared().get_shard_iterator,
+                get_shard_iterator_, *request, response);
   if (call == nullptr) return reactor;
   const v1::GetShardIteratorRequest& message = call->request();
   call->broker().reads().GetShardIterator(
@@ -147,7 +159,7 @@ EventsReactor* RecordsService::SubscribeToShard(
   const RequestId id = AnswerWithId(*context);
   v1::SubscribeToShardRequest message;
   absl::StatusOr<BegunCall> begun = BeginCall(
-      served_, *context, id, "kinesis:SubscribeToShard", *request, &message);
+      served_, *context, id, Declared().subscribe, *request, &message);
   if (!begun.ok()) return new Refusal<EventsReactor>(begun.status(), id);
   return new SubscribeCall(*std::move(begun), context, std::move(message));
 }

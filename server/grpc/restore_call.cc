@@ -6,7 +6,6 @@
 #include "server/broker/broker.h"
 #include "server/broker/retention_operations.h"
 #include "server/broker/stream_restore.h"
-#include "server/grpc/access_target.h"
 #include "server/grpc/record_messages.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -30,7 +29,7 @@ absl::StatusOr<RestoreRequest> ToRequest(
 
 RestoreCall::RestoreCall(const ServedBroker& served,
                          grpc::ServerContextBase& context,
-                         absl::string_view action)
+                         const ApiOperation& operation)
     : BlockingExchange(context) {
   const absl::StatusOr<Broker*> broker = served.Get();
   if (!broker.ok()) {
@@ -38,7 +37,7 @@ RestoreCall::RestoreCall(const ServedBroker& served,
     return;
   }
   absl::StatusOr<CallAccess> access =
-      CallAccess::Begin(&(*broker)->authorizer(), context, id(), action);
+      CallAccess::Begin(&(*broker)->authorizer(), context, id(), operation);
   if (!access.ok()) {
     End(access.status());
     return;
@@ -52,7 +51,7 @@ absl::Status RestoreCall::Restore(Broker* broker, const CallAccess& access) {
   grpc::ByteBuffer bytes;
   v1::RestoreStreamRequest message;
   if (Take(&bytes)) RETURN_IF_ERROR(ParseMessage(bytes, &message));
-  RETURN_IF_ERROR(access.Check(AccessTargetOf(message)));
+  RETURN_IF_ERROR(access.Check(message));
   ASSIGN_OR_RETURN(const RestoreRequest request, ToRequest(message));
   const std::unique_ptr<StreamRestore> restore = broker->NewRestore();
   const absl::StatusOr<RestoredStream> restored =

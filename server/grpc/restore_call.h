@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "server/access/api_operations.h"
 #include "server/broker/served_broker.h"
 #include "server/grpc/blocking_stream.h"
 #include "server/grpc/call_access.h"
@@ -19,7 +20,7 @@ class Broker;
 class RestoreCall : public BlockingExchange {
  public:
   RestoreCall(const ServedBroker& served, grpc::ServerContextBase& context,
-              absl::string_view action);
+              const ApiOperation& operation);
 
  private:
   absl::Status Restore(Broker* broker, const CallAccess& access);

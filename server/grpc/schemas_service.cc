@@ -13,13 +13,6 @@ namespace {
 
 constexpr size_t kSchemasOfPage = 1'000;
 
-template <typename Message>
-SchemaId IdOf(const Message& message) {
-  return {message.registry_name().empty() ? std::string(kDefaultRegistry)
-                                          : message.registry_name(),
-          message.schema_name()};
-}
-
 absl::Status ToMessage(const SchemaTable& table,
                        const FoundRow<v1::SchemaVersionRow>& row,
                        v1::SchemaVersion* version) {
@@ -82,7 +75,7 @@ void OnCreateSchema(
   row.set_compatibility(
       request.compatibility().empty() ? "BACKWARD" : request.compatibility());
   row.set_description(request.description());
-  const SchemaId id = IdOf(request);
+  const SchemaId id = SchemaIdOf(request);
   const NewVersion first = VersionOf(call);
   const SchemaRegistry registry = RegistryOf(call);
   registry.Change(
@@ -100,7 +93,7 @@ void OnRegisterSchemaVersion(UnaryCallPtr<v1::RegisterSchemaVersionRequest,
                                           v1::RegisterSchemaVersionResponse>
                                  call,
                              absl::Duration timeout) {
-  const SchemaId id = IdOf(call->request());
+  const SchemaId id = SchemaIdOf(call->request());
   const NewVersion version = VersionOf(call);
   const SchemaRegistry registry = RegistryOf(call);
   registry.Change(
@@ -123,7 +116,7 @@ void OnGetSchemaVersion(
       -> absl::StatusOr<FoundRow<v1::SchemaVersionRow>> {
     if (!request.schema_version_id().empty())
       return table.FindVersion(request.schema_version_id());
-    const SchemaId id = IdOf(request);
+    const SchemaId id = SchemaIdOf(request);
     ASSIGN_OR_RETURN(const auto schema, table.FindSchema(id));
     return table.FindVersion(id, request.version_number() == 0
                                      ? schema.row.latest_version()
@@ -175,7 +168,7 @@ void OnUpdateSchema(
   if (request.has_compatibility())
     update.compatibility = request.compatibility();
   if (request.has_description()) update.description = request.description();
-  const SchemaId id = IdOf(request);
+  const SchemaId id = SchemaIdOf(request);
   const absl::Time now = call->broker().clock()->WallNow();
   const SchemaRegistry registry = RegistryOf(call);
   registry.Change(
@@ -188,7 +181,7 @@ void OnUpdateSchema(
 void OnDeleteSchema(
     UnaryCallPtr<v1::DeleteSchemaRequest, v1::DeleteSchemaResponse> call,
     absl::Duration timeout) {
-  const SchemaId id = IdOf(call->request());
+  const SchemaId id = SchemaIdOf(call->request());
   const SchemaRegistry registry = RegistryOf(call);
   registry.Change(
       [=](const SchemaTable& table) { return DeleteSchema(table, id); },

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/access/authorizer.h"
 #include "server/grpc/record_messages.h"
 #include "server/grpc/stream_messages.h"
 #include "server/grpc/streams_service.h"
@@ -148,8 +149,18 @@ void OnPutResourcePolicy(
         call,
     absl::Duration timeout) {
   const v1::PutResourcePolicyRequest& message = call->request();
-  call->broker().PutResourcePolicy({AddressOf(message), message.policy()},
-                                   timeout, Acknowledge(std::move(call)));
+  Broker& broker = call->broker();
+  broker.PutResourcePolicy(
+      {AddressOf(message), message.policy()}, timeout,
+      [call = std::move(call)](const absl::Status& put) {
+        if (!put.ok()) return call->Reply(put);
+        v1::PutResourcePolicyResponse response;
+        for (std::string& warning :
+             call->broker().authorizer().ResourcePolicyWarnings(
+                 AddressOf(call->request()), call->request().policy()))
+          response.add_warnings(std::move(warning));
+        call->Reply(std::move(response));
+      });
 }
 
 v1::GetResourcePolicyResponse ToPolicy(const std::string& policy,

@@ -13,7 +13,6 @@
 
 #include <memory>
 
-#include "server/grpc/access_target.h"
 #include "server/grpc/call_access.h"
 #include "server/grpc/unary_call.h"
 #include "server/reading/subscription.h"
@@ -35,7 +34,7 @@ class SubscribeCall : public grpc::ServerWriteReactor<grpc::ByteBuffer>,
     return absl::Milliseconds(request_.gather_ms());
   }
   absl::Status CheckAccess() const override {
-    return access_.CheckAgain(AccessTargetOf(request_));
+    return access_.CheckAgain(request_);
   }
 
   // ServerWriteReactor

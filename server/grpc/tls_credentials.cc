@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "server/config/address.h"
 #include "server/config/certificate.h"
@@ -60,8 +61,9 @@ class MemoryFile {
 // copies, which only ever change to what fits together.
 class CheckedCertificates : public tls::CertificateProviderInterface {
  public:
-  CheckedCertificates(TlsFiles files, const TlsContents& contents)
-      : files_(std::move(files)) {
+  CheckedCertificates(TlsFiles files, const TlsContents& contents,
+                      const TlsValidity& validity)
+      : files_(std::move(files)), validity_(validity) {
     Copy(contents);
     inner_ = std::make_unique<tls::FileWatcherCertificateProvider>(
         key_.path(), certificate_.path(), files_.ca.empty() ? "" : ca_.path(),
@@ -83,7 +85,12 @@ class CheckedCertificates : public tls::CertificateProviderInterface {
   void Look() {
     const absl::StatusOr<TlsContents> contents = ReadTlsFiles(files_);
     // CertificateWatch tells of what is wrong with them.
-    if (contents.ok() && CheckCertificate(*contents).ok()) Copy(*contents);
+    if (!contents.ok()) return;
+    const absl::StatusOr<TlsValidity> next =
+        CheckReplacement(validity_, *contents, absl::Now());
+    if (!next.ok()) return;
+    validity_ = *next;
+    Copy(*contents);
   }
   void Copy(const TlsContents& contents) {
     std::string all =
@@ -96,6 +103,7 @@ class CheckedCertificates : public tls::CertificateProviderInterface {
   }
 
   const TlsFiles files_;
+  TlsValidity validity_;  // Of the copies; the thread's, once it runs.
   const MemoryFile key_{"key"};
   const MemoryFile certificate_{"certificate"};
   const MemoryFile ca_{"ca"};
@@ -108,12 +116,13 @@ class CheckedCertificates : public tls::CertificateProviderInterface {
 absl::StatusOr<std::shared_ptr<tls::CertificateProviderInterface>> Watch(
     const TlsFiles& files) {
   ASSIGN_OR_RETURN(const TlsContents contents, ReadTlsFiles(files));
-  const absl::Status usable = CheckCertificate(contents).status();
-  if (!usable.ok()) {
+  const absl::StatusOr<TlsValidity> validity = CheckCertificate(contents);
+  if (!validity.ok()) {
     return absl::Status(
-        usable.code(), absl::StrCat(files.certificate, ": ", usable.message()));
+        validity.status().code(),
+        absl::StrCat(files.certificate, ": ", validity.status().message()));
   }
-  return std::make_shared<CheckedCertificates>(files, contents);
+  return std::make_shared<CheckedCertificates>(files, contents, *validity);
 }
 
 // gRPC keeps less of a provider than the provider itself.

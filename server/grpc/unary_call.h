@@ -19,7 +19,6 @@
 #include "absl/status/statusor.h"
 #include "server/access/caller.h"
 #include "server/broker/served_broker.h"
-#include "server/grpc/access_target.h"
 #include "server/grpc/call_access.h"
 #include "server/grpc/call_id.h"
 #include "server/grpc/grpc_status.h"
@@ -35,22 +34,29 @@ struct BegunCall {
   CallAccess access;
 };
 
+// Messages of the Schemas service. AuthorizeSchemaCall decides on them, because
+// it may have to wait for this node to catch up.
+template <typename Message>
+concept SchemaRequest = requires(Message message) {
+  message.registry_name();
+};
+
 // What every call begins with: there is a broker, who calls is known, the bytes
-// are a message, and he may do that. `action` as ActionOf says it; it must
-// outlive the call.
+// are a message, and he may do that.
 template <typename Message>
 absl::StatusOr<BegunCall> BeginCall(const ServedBroker& served,
                                     const grpc::ServerContextBase& context,
                                     const RequestId& id,
-                                    absl::string_view action,
+                                    const ApiOperation& operation,
                                     const grpc::ByteBuffer& request,
                                     Message* message) {
   ASSIGN_OR_RETURN(Broker* const broker, served.Get());
-  ASSIGN_OR_RETURN(CallAccess access,
-                   CallAccess::Begin(&broker->authorizer(), context, id,
-                                     action));
+  ASSIGN_OR_RETURN(
+      CallAccess access,
+      CallAccess::Begin(&broker->authorizer(), context, id, operation));
   RETURN_IF_ERROR(ParseMessage(request, message));
-  RETURN_IF_ERROR(access.Check(AccessTargetOf(*message)));
+  if constexpr (!SchemaRequest<Message>)
+    RETURN_IF_ERROR(access.Check(*message));
   return BegunCall{broker, std::move(access)};
 }
 
@@ -59,16 +65,18 @@ class UnaryCall {
  public:
   // `reactor` is the context's, which makes it anew each time it is asked.
   // Null: the call cannot begin, and has ended with the error.
-  static std::unique_ptr<UnaryCall> Begin(
-      const ServedBroker& served, grpc::CallbackServerContext& context,
-      grpc::ServerUnaryReactor* reactor, absl::string_view action,
-      OperationMetrics* metrics, const grpc::ByteBuffer& request,
-      grpc::ByteBuffer* response) {
+  static std::unique_ptr<UnaryCall> Begin(const ServedBroker& served,
+                                          grpc::CallbackServerContext& context,
+                                          grpc::ServerUnaryReactor* reactor,
+                                          const ApiOperation& operation,
+                                          OperationMetrics* metrics,
+                                          const grpc::ByteBuffer& request,
+                                          grpc::ByteBuffer* response) {
     std::unique_ptr<UnaryCall> call(
         new UnaryCall(AnswerWithId(context), &context, reactor, metrics,
                       response));
-    absl::StatusOr<BegunCall> begun =
-        BeginCall(served, context, call->id_, action, request, &call->request_);
+    absl::StatusOr<BegunCall> begun = BeginCall(
+        served, context, call->id_, operation, request, &call->request_);
     if (!begun.ok()) {
       call->Finish(begun.status());
       return nullptr;

@@ -21,6 +21,7 @@
 #include "absl/time/time.h"
 #include "server/broker/served_broker.h"
 #include "server/grpc/grpc_status.h"
+#include "server/grpc/schema_call_access.h"
 #include "server/grpc/unary_call.h"
 #include "storage/base/check.h"
 
@@ -44,21 +45,28 @@ class UnaryService : public Generated::Service {
                                                          grpc::ByteBuffer>;
     this->MarkMethodRawCallback(
         IndexOf(method),
-        new Handler([this, run, action = ActionOfMethod(method),
+        new Handler([this, run, operation = OperationOfMethod(method),
                      metrics = served_.calls().Of(method)](
                         grpc::CallbackServerContext* context,
                         const grpc::ByteBuffer* request,
                         grpc::ByteBuffer* response) {
           grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
           auto call = UnaryCall<Request, Response>::Begin(
-              served_, *context, reactor, action, metrics, *request, response);
-          if (call != nullptr) run(std::move(call), TimeLeft(*context));
+              served_, *context, reactor, *operation, metrics, *request,
+              response);
+          if (call == nullptr) return reactor;
+          if constexpr (SchemaRequest<Request>) {
+            AuthorizeSchemaCall(std::move(call), *operation, TimeLeft(*context),
+                                run);
+          } else {
+            run(std::move(call), TimeLeft(*context));
+          }
           return reactor;
         }));
   }
 
   // Each call of `method`, which answers with a stream, is a `Call`: a reactor
-  // that is made of the broker, the context, the action and the request, and
+  // that is made of the broker, the context, the operation and the request, and
   // deletes itself.
   template <typename Call>
   void ServeStream(const char* method) {
@@ -66,30 +74,31 @@ class UnaryService : public Generated::Service {
         grpc::internal::CallbackServerStreamingHandler<grpc::ByteBuffer,
                                                        grpc::ByteBuffer>;
     this->MarkMethodRawCallback(
-        IndexOf(method), new Handler([this, action = ActionOfMethod(method)](
-                                         grpc::CallbackServerContext* context,
-                                         const grpc::ByteBuffer* request) {
-          return new Call(served_, *context, action, *request);
+        IndexOf(method),
+        new Handler([this, operation = OperationOfMethod(method)](
+                        grpc::CallbackServerContext* context,
+                        const grpc::ByteBuffer* request) {
+          return new Call(served_, *context, *operation, *request);
         }));
   }
 
   // The same of a method that takes a stream, too: a reactor that is made of
-  // the broker, the context and the action.
+  // the broker, the context and the operation.
   template <typename Call>
   void ServeExchange(const char* method) {
     using Handler =
         grpc::internal::CallbackBidiHandler<grpc::ByteBuffer, grpc::ByteBuffer>;
     this->MarkMethodRawCallback(
         IndexOf(method),
-        new Handler([this, action = ActionOfMethod(method)](
+        new Handler([this, operation = OperationOfMethod(method)](
                         grpc::CallbackServerContext* context) {
-          return new Call(served_, *context, action);
+          return new Call(served_, *context, *operation);
         }));
   }
 
  private:
-  static std::string ActionOfMethod(const char* method) {
-    return ActionOf(Generated::service_full_name(), method);
+  static const ApiOperation* OperationOfMethod(const char* method) {
+    return &OperationOf(Generated::service_full_name(), method);
   }
   static int IndexOf(const char* method) {
     const auto* const service =

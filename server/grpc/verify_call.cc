@@ -82,12 +82,12 @@ VerifyRequest FromMessage(const v1::VerifyGroupsRequest& message) {
 
 VerifyCall::VerifyCall(const ServedBroker& served,
                        grpc::ServerContextBase& context,
-                       absl::string_view action,
+                       const ApiOperation& operation,
                        const grpc::ByteBuffer& request)
     : BlockingStream(context) {
   v1::VerifyGroupsRequest message;
   const absl::StatusOr<BegunCall> begun =
-      BeginCall(served, context, id(), action, request, &message);
+      BeginCall(served, context, id(), operation, request, &message);
   if (!begun.ok()) {
     End(begun.status());
     return;

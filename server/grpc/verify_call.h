@@ -3,6 +3,7 @@
 #define TRIREME_SERVER_GRPC_VERIFY_CALL_H_
 
 #include "absl/strings/string_view.h"
+#include "server/access/api_operations.h"
 #include "server/broker/served_broker.h"
 #include "server/grpc/blocking_stream.h"
 
@@ -11,7 +12,7 @@ namespace trireme {
 class VerifyCall : public BlockingStream {
  public:
   VerifyCall(const ServedBroker& served, grpc::ServerContextBase& context,
-             absl::string_view action, const grpc::ByteBuffer& request);
+             const ApiOperation& operation, const grpc::ByteBuffer& request);
 };
 
 }  // namespace trireme

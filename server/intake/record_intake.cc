@@ -66,8 +66,10 @@ void RecordIntake::Serve(std::shared_ptr<HttpExchange> exchange) {
   }
   AccessTarget target;
   target.stream = {*stream_name, ""};
+  static const ApiOperation& operation =
+      DeclaredOperation("kinesis:PutRecords");
   const absl::Status allowed =
-      (*broker)->authorizer().Check(*caller, "kinesis:PutRecords", target);
+      (*broker)->authorizer().Check(*caller, operation, target);
   if (!allowed.ok()) return RefuseIntake(*exchange, ToAwsError(allowed));
   auto body = std::make_unique<IntakeBody>(*exchange);
   if (const std::optional<AwsError> refused = body->Split()) {

@@ -8,7 +8,7 @@
 namespace trireme {
 
 // Views into `input`, which has passed its operation's shape.
-AccessTarget AccessTargetOf(const nlohmann::json& input);
+AccessTarget AccessTargetOf(const nlohmann::json& input, ActsOn acts_on);
 
 }  // namespace trireme
 

@@ -199,7 +199,7 @@ void CreateChannel(KinesisCallPtr call) {
 
   CreateChannelRequest request;
   request.name = in.String("ChannelName");
-  request.stream.arn = streams[0].String("StreamARN");
+  request.stream.arn = call->Stream().arn;
   request.tags = in.StringMap<Tags>("Tags");
   v1::ChannelRow& settings = request.settings;
   settings.set_role_arn(std::string(in.String("ServiceExecutionRoleARN")));
@@ -243,20 +243,20 @@ void UpdateChannel(KinesisCallPtr call) {
   if (const auto given = in.Structure("LoggingConfiguration"))
     logs = LogsOf(given);
   ChannelOperations& channels = call->broker().channels();
-  const absl::string_view arn = in.String("ChannelARN");
+  const absl::string_view arn = call->target().outlet;
   channels.Update(arn, freshness_s, logs, kKinesisCallTimeout,
                   ReplyWith(std::move(call), WriteChannel));
 }
 
 void DeleteChannel(KinesisCallPtr call) {
   ChannelOperations& channels = call->broker().channels();
-  const absl::string_view arn = call->input().String("ChannelARN");
+  const absl::string_view arn = call->target().outlet;
   channels.Delete(arn, kKinesisCallTimeout, Acknowledge(std::move(call)));
 }
 
 void DescribeChannel(KinesisCallPtr call) {
   ChannelOperations& channels = call->broker().channels();
-  const absl::string_view arn = call->input().String("ChannelARN");
+  const absl::string_view arn = call->target().outlet;
   channels.Describe(arn, kKinesisCallTimeout,
                     ReplyWith(std::move(call), WriteChannel));
 }

@@ -46,7 +46,7 @@ void Reply(KinesisCall& call, GetRecordsResponse found) {
 void RunGetRecords(KinesisCallPtr call) {
   const MessageView in = call->input();
   call->broker().reads().GetRecords(
-      {in.String("ShardIterator"), in.Integer("Limit").value_or(0),
+      {call->target().shard_iterator, in.Integer("Limit").value_or(0),
        in.String("StreamARN"), in.String("StreamId"), in.Boolean("DryRun")},
       kKinesisCallTimeout, [call](absl::StatusOr<GetRecordsResponse> found) {
         if (!found.ok()) return call->Fail(found.status());

@@ -13,6 +13,7 @@ namespace trireme {
 KinesisApi::KinesisApi(const ServedBroker* served) : served_(served) {
   for (KinesisOperation& operation : AllKinesisOperations()) {
     const absl::string_view name = operation.name;
+    operation.declared = &DeclaredOperation(absl::StrCat("kinesis:", name));
     operations_.emplace(name, std::move(operation));
   }
 }
@@ -37,7 +38,8 @@ void KinesisApi::Run(std::shared_ptr<AwsCall> call) {
   // An operation that reads what its shape does not say is our fault; it must
   // not end the process and every other call with it.
   try {
-    auto served = std::make_shared<KinesisCall>(call, *broker);
+    auto served =
+        std::make_shared<KinesisCall>(call, *broker, operation.declared);
     absl::Status allowed = served->CheckAccess();
     if (!allowed.ok()) return call->Fail(ToAwsError(allowed));
     operation.run(std::move(served));

@@ -11,7 +11,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
 #include "server/api/resource_names.h"
 #include "server/aws/aws_call.h"
@@ -27,33 +26,25 @@ namespace trireme {
 class KinesisCall {
  public:
   // `aws`'s message has passed the operation's shape.
-  KinesisCall(std::shared_ptr<AwsCall> aws, Broker* broker)
-      : aws_(std::move(aws)), broker_(broker) {}
+  KinesisCall(std::shared_ptr<AwsCall> aws, Broker* broker,
+              const ApiOperation* operation)
+      : aws_(std::move(aws)),
+        broker_(broker),
+        operation_(operation),
+        target_(AccessTargetOf(aws_->message(), operation->acts_on)) {}
 
   MessageView input() const { return MessageView(aws_->message()); }
   Broker& broker() { return *broker_; }
   const Account& account() const { return broker_->account(); }
   AwsCall& aws() { return *aws_; }
 
-  // The stream that the input names, and the resource.
-  StreamAddress Stream() const {
-    const MessageView in = input();
-    return {in.String("StreamName"), in.String("StreamARN"),
-            /*is_resource=*/false, in.String("StreamId")};
-  }
-  StreamAddress Resource() const {
-    const MessageView in = input();
-    return {"", in.String("ResourceARN"), /*is_resource=*/true,
-            in.String("StreamId")};
-  }
+  // What the input names. Operations act on the values that were authorized.
+  const AccessTarget& target() const { return target_; }
+  const StreamAddress& Stream() const { return target_.stream; }
 
   // Whether who calls may do that: before it is done, and while it lasts.
   absl::Status CheckAccess() const {
-    Authorizer& authorizer = broker_->authorizer();
-    if (authorizer.IsOpenToAll()) return absl::OkStatus();
-    return authorizer.Check(aws_->caller(),
-                            absl::StrCat("kinesis:", aws_->operation()),
-                            AccessTargetOf(aws_->message()));
+    return broker_->authorizer().Check(aws_->caller(), *operation_, target_);
   }
 
   void Fail(const absl::Status& status) {
@@ -63,6 +54,8 @@ class KinesisCall {
  private:
   const std::shared_ptr<AwsCall> aws_;
   Broker* const broker_;
+  const ApiOperation* const operation_;
+  const AccessTarget target_;
 };
 using KinesisCallPtr = std::shared_ptr<KinesisCall>;
 
@@ -99,6 +92,7 @@ struct KinesisOperation {
   // What the shape cannot say; told before the shape's violations. Null: that
   // is all.
   void (*check)(const nlohmann::json& input, Violations* violations) = nullptr;
+  const ApiOperation* declared = nullptr;  // Set by the KinesisApi.
 };
 
 }  // namespace trireme

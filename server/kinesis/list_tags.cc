@@ -25,7 +25,7 @@ void ListOfTheStream(KinesisCallPtr call) {
 }
 
 void ListOfTheResource(KinesisCallPtr call) {
-  call->broker().ListTags({call->Resource(), "", 0}, kKinesisCallTimeout,
+  call->broker().ListTags({call->Stream(), "", 0}, kKinesisCallTimeout,
                           ReplyWith(call, WriteAll));
 }
 

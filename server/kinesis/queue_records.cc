@@ -50,7 +50,7 @@ template <bool kDead>
 void Receive(KinesisCallPtr call) {
   const MessageView in = call->input();
   ReceiveRequest request;
-  request.arn = in.String("QueueARN");
+  request.arn = call->target().outlet;
   request.dead = kDead;
   request.limit = in.Integer("Limit").value_or(0);
   request.wait =
@@ -91,7 +91,7 @@ template <Kind::Kind kKind, bool kDead>
 void Settle(KinesisCallPtr call) {
   const MessageView in = call->input();
   DeliveriesRequest request;
-  request.arn = in.String("QueueARN");
+  request.arn = call->target().outlet;
   request.kind = kKind;
   request.dead = kDead;
   std::vector<std::string> handles;

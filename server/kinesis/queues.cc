@@ -107,7 +107,7 @@ void CreateQueue(KinesisCallPtr call) {
   }
   CreateQueueRequest request;
   request.name = in.String("QueueName");
-  request.stream.arn = streams[0].String("StreamARN");
+  request.stream.arn = call->Stream().arn;
   if (const auto start = streams[0].Structure("StartingPosition")) {
     request.start = StartNamed(start->String("Type"));
     request.timestamp = start->Time("Timestamp");
@@ -131,7 +131,7 @@ void UpdateQueue(KinesisCallPtr call) {
   const MessageView in = call->input();
   const MessageView attributes = *in.Structure("QueueAttributes");
   UpdateQueueRequest request;
-  request.arn = in.String("QueueARN");
+  request.arn = call->target().outlet;
   if (const auto seconds = attributes.Integer("VisibilityTimeoutSeconds"))
     request.visibility_timeout_s = static_cast<uint32_t>(*seconds);
   request.receives_max = ReceivesMaxOf(attributes);
@@ -142,13 +142,13 @@ void UpdateQueue(KinesisCallPtr call) {
 
 void DeleteQueue(KinesisCallPtr call) {
   QueueOperations& queues = call->broker().queues();
-  const absl::string_view arn = call->input().String("QueueARN");
+  const absl::string_view arn = call->target().outlet;
   queues.Delete(arn, kKinesisCallTimeout, Acknowledge(std::move(call)));
 }
 
 void DescribeQueue(KinesisCallPtr call) {
   QueueOperations& queues = call->broker().queues();
-  const absl::string_view arn = call->input().String("QueueARN");
+  const absl::string_view arn = call->target().outlet;
   queues.Describe(arn, kKinesisCallTimeout,
                   ReplyWith(std::move(call), WriteQueue));
 }

@@ -4,32 +4,22 @@
 namespace trireme {
 namespace {
 
-std::vector<std::string> KeysOf(KinesisCall& call) {
-  const std::vector<absl::string_view> keys = call.input().Strings("TagKeys");
-  return {keys.begin(), keys.end()};
-}
-
-void RemoveOfTheStream(KinesisCallPtr call) {
-  call->broker().RemoveTags({call->Stream(), KeysOf(*call)},
-                            kKinesisCallTimeout, Acknowledge(call));
-}
-
-void RemoveOfTheResource(KinesisCallPtr call) {
-  call->broker().RemoveTags({call->Resource(), KeysOf(*call)},
-                            kKinesisCallTimeout, Acknowledge(call));
+void RemoveTags(KinesisCallPtr call) {
+  call->broker().RemoveTags(
+      {call->Stream(), call->target().values.removed_tag_keys},
+      kKinesisCallTimeout, Acknowledge(call));
 }
 
 }  // namespace
 
 KinesisOperation RemoveTagsFromStreamOperation() {
   return {"RemoveTagsFromStream",
-          OfStream({{"TagKeys", TagKeysShape().Required()}}),
-          RemoveOfTheStream};
+          OfStream({{"TagKeys", TagKeysShape().Required()}}), RemoveTags};
 }
 
 KinesisOperation UntagResourceOperation() {
   return {"UntagResource", OfResource({{"TagKeys", TagKeysShape().Required()}}),
-          RemoveOfTheResource};
+          RemoveTags};
 }
 
 }  // namespace trireme

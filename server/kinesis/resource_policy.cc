@@ -1,13 +1,23 @@
+#include "absl/strings/str_cat.h"
+#include "server/access/authorizer.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
+#include "storage/base/logging.h"
 
 namespace trireme {
 namespace {
 
 void Put(KinesisCallPtr call) {
-  call->broker().PutResourcePolicy(
-      {call->Resource(), call->input().String("Policy")}, kKinesisCallTimeout,
-      Acknowledge(call));
+  const absl::string_view policy = call->input().String("Policy");
+  // AWS's response has no field for warnings.
+  for (const std::string& warning :
+       call->broker().authorizer().ResourcePolicyWarnings(call->Stream(),
+                                                          policy))
+    LogWarning(absl::StrCat("A policy from PutResourcePolicy (request ",
+                            call->aws().request_id(),
+                            ") has a mistake: ", warning));
+  call->broker().PutResourcePolicy({call->Stream(), policy},
+                                   kKinesisCallTimeout, Acknowledge(call));
 }
 
 void WritePolicy(const std::string& policy, KinesisCall& /*call*/,
@@ -16,12 +26,12 @@ void WritePolicy(const std::string& policy, KinesisCall& /*call*/,
 }
 
 void Get(KinesisCallPtr call) {
-  call->broker().GetResourcePolicy(call->Resource(), kKinesisCallTimeout,
+  call->broker().GetResourcePolicy(call->Stream(), kKinesisCallTimeout,
                                    ReplyWith(call, WritePolicy));
 }
 
 void Delete(KinesisCallPtr call) {
-  call->broker().DeleteResourcePolicy(call->Resource(), kKinesisCallTimeout,
+  call->broker().DeleteResourcePolicy(call->Stream(), kKinesisCallTimeout,
                                       Acknowledge(call));
 }
 

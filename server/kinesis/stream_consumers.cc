@@ -6,8 +6,8 @@ namespace trireme {
 namespace {
 
 ConsumerAddress ConsumerOf(KinesisCall& call) {
-  const MessageView in = call.input();
-  return {call.Stream(), in.String("ConsumerName"), in.String("ConsumerARN")};
+  return {call.Stream(), call.target().consumer_name,
+          call.target().consumer_arn};
 }
 
 void WriteRegistered(const FoundConsumer& consumer, KinesisCall& call,

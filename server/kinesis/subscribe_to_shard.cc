@@ -165,12 +165,12 @@ void RunSubscribeToShard(KinesisCallPtr call) {
   const MessageView in = call->input();
   const auto position = in.Structure("StartingPosition");
   SubscribeToShardRequest request;
-  request.stream = {"", "", false, in.String("StreamId")};
+  request.stream = call->Stream();
   request.shard_id = in.String("ShardId");
   request.position =
       PositionOf(position->String("Type"), position->String("SequenceNumber"),
                  position->Time("Timestamp"));
-  request.consumer_arn = in.String("ConsumerARN");
+  request.consumer_arn = call->target().consumer_arn;
   request.dry_run = in.Boolean("DryRun");
   std::make_shared<ShardEventStream>(std::move(call))->Begin(request);
 }

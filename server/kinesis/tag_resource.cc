@@ -6,7 +6,7 @@ namespace {
 
 void RunTagResource(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().AddTags({call->Resource(), in.StringMap<Tags>("Tags")},
+  call->broker().AddTags({call->Stream(), in.StringMap<Tags>("Tags")},
                          kKinesisCallTimeout, Acknowledge(call));
 }
 

@@ -52,9 +52,10 @@ inline constexpr size_t kLeasesPerCallMax = 500;
 inline constexpr size_t kLeasesPerHeartbeatMax = 10'000;
 inline constexpr int kDescribeConsumerGroupPage = 1'000;
 
-// Tables of items, and bytes of all their items together.
+// The default quota of DynamoDB tables, and of the bytes of all their items.
 inline constexpr uint32_t kTablesMax = 256;
 inline constexpr uint64_t kTableItemsBytesMax = 64u << 20;
+inline constexpr uint64_t kSchemaBytesMax = 64u << 20;  // All schemas together.
 
 // Streams. Lists take up to kListLimitMax and return at most a page.
 inline constexpr int kListLimitMax = 10'000;

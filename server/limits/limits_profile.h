@@ -10,16 +10,24 @@
 
 #include "absl/strings/string_view.h"
 #include "replication/shard_rates.h"
+#include "server/limits/limits.h"
 #include "storage/catalog/catalog.h"
 
 namespace trireme {
 
 enum class LimitsProfile { kNone, kKinesis };
 
+// For all DynamoDB tables together.
+struct TableQuota {
+  uint32_t tables_max = kTablesMax;
+  uint64_t bytes_max = kTableItemsBytesMax;
+};
+
 struct LimitsOptions {
   LimitsProfile profile = LimitsProfile::kNone;
   // For streams, by name, that differ from the rest.
   std::map<std::string, LimitsProfile, std::less<>> of_streams;
+  TableQuota tables;
 
   bool LimitsStream(absl::string_view name) const {
     const auto found = of_streams.find(name);

@@ -49,4 +49,17 @@ void TrafficMetrics::Forget(absl::FunctionRef<bool(StreamId)> is_gone) {
                  [&](const auto& one) { return is_gone(one.first.first); });
 }
 
+void TrafficMetrics::ForgetShards(absl::FunctionRef<bool(ShardKey)> is_gone) {
+  absl::MutexLock lock(&mu_);
+  absl::erase_if(counts_.shards,
+                 [&](const auto& one) { return is_gone(one.first); });
+}
+
+void TrafficMetrics::ForgetConsumers(
+    absl::FunctionRef<bool(const ConsumerKey&)> is_gone) {
+  absl::MutexLock lock(&mu_);
+  absl::erase_if(counts_.consumers,
+                 [&](const auto& one) { return is_gone(one.first); });
+}
+
 }  // namespace trireme

@@ -75,6 +75,8 @@ class TrafficMetrics {
   }
   // Of streams that are gone.
   void Forget(absl::FunctionRef<bool(StreamId)> is_gone);
+  void ForgetShards(absl::FunctionRef<bool(ShardKey)> is_gone);
+  void ForgetConsumers(absl::FunctionRef<bool(const ConsumerKey&)> is_gone);
 
  private:
   mutable absl::Mutex mu_;

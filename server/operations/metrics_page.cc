@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "server/access/authorizer.h"
 #include "server/broker/channel_operations.h"
 #include "server/broker/kept_channels.h"
 #include "server/broker/kept_queues.h"
@@ -65,10 +66,22 @@ struct Counted {
   Traffic traffic;
 };
 
-void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
-  broker.traffic().Forget([&](StreamId stream) {
-    return broker.catalog().Find(stream) == nullptr;
+// Users can create and delete these without end.
+void ForgetDeleted(const Catalog& catalog, TrafficMetrics& traffic) {
+  traffic.Forget(
+      [&](StreamId stream) { return catalog.Find(stream) == nullptr; });
+  traffic.ForgetShards([&](ShardKey key) {
+    const StreamPtr stream = catalog.Find(key.stream);
+    return stream == nullptr || stream->FindShard(key.shard) == nullptr;
   });
+  traffic.ForgetConsumers([&](const TrafficMetrics::ConsumerKey& key) {
+    const StreamPtr stream = catalog.Find(key.first);
+    return stream == nullptr || !stream->consumers.by_name.contains(key.second);
+  });
+}
+
+void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
+  ForgetDeleted(broker.catalog(), broker.traffic());
   const TrafficMetrics::Counts counts = broker.traffic().Read();
   const auto add = [&](StreamId id, MetricLabels labels, const Traffic& traffic,
                        std::vector<Counted>* to) {
@@ -214,6 +227,7 @@ void AddQueues(Broker& broker, MetricText* text) {
               "flight, to be given again, and dead letters.");
   for (const auto& [id, counts] : broker.kept_queues().Counts()) {
     const std::string queue = broker.queues().NameOf(id);
+    if (queue.empty()) continue;  // It has been deleted.
     text->Add({{"queue", queue}, {"state", "in_flight"}},
               double(counts.in_flight));
     text->Add({{"queue", queue}, {"state", "again"}},
@@ -223,8 +237,10 @@ void AddQueues(Broker& broker, MetricText* text) {
   text->Begin("trireme_queue_unserved", Kind::kGauge,
               "1 for each queue that this node should serve but has failed to "
               "take over.");
-  for (const std::string& id : broker.kept_queues().Unserved())
-    text->Add({{"queue", broker.queues().NameOf(id)}}, 1);
+  for (const std::string& id : broker.kept_queues().Unserved()) {
+    const std::string queue = broker.queues().NameOf(id);
+    if (!queue.empty()) text->Add({{"queue", queue}}, 1);
+  }
 }
 
 // Of the shards that this node delivers.
@@ -233,19 +249,68 @@ void AddChannels(Broker& broker, MetricText* text) {
   text->Begin("trireme_channel_waiting_seconds", Kind::kGauge,
               "How long the oldest record that a channel has not delivered has "
               "waited for that.");
-  for (const auto& [id, count] : counts)
-    text->Add({{"channel", broker.channels().NameOf(id)}},
-              absl::ToDoubleSeconds(count.waiting));
+  for (const auto& [id, count] : counts) {
+    const std::string channel = broker.channels().NameOf(id);
+    if (channel.empty()) continue;  // It has been deleted.
+    text->Add({{"channel", channel}}, absl::ToDoubleSeconds(count.waiting));
+  }
   text->Begin(
       "trireme_channel_records_total", Kind::kCounter,
       "Records that a channel has delivered, and those it has refused.");
   for (const auto& [id, count] : counts) {
     const std::string channel = broker.channels().NameOf(id);
+    if (channel.empty()) continue;
     text->Add({{"channel", channel}, {"outcome", "delivered"}},
               double(count.delivered - count.refused));
     text->Add({{"channel", channel}, {"outcome", "refused"}},
               double(count.refused));
   }
+}
+
+void AddTables(const TableOperations& tables, MetricText* text) {
+  const TableUsage usage = tables.Usage(TableBudget::kApplications);
+  text->Begin("trireme_quota_used", Kind::kGauge,
+              "How much of a quota of the cluster is in use.");
+  text->Add({{"quota", "dynamodb_tables"}}, usage.tables);
+  text->Add({{"quota", "dynamodb_bytes"}}, double(usage.bytes));
+  text->Add({{"quota", "schema_bytes"}},
+            double(tables.Usage(TableBudget::kSchemas).bytes));
+  text->Begin("trireme_quota_limit", Kind::kGauge, "The limit of that quota.");
+  text->Add({{"quota", "dynamodb_tables"}}, tables.quota().tables_max);
+  text->Add({{"quota", "dynamodb_bytes"}}, double(tables.quota().bytes_max));
+  text->Add({{"quota", "schema_bytes"}}, double(kSchemaBytesMax));
+}
+
+void AddCredentials(const MetricSources& sources, const ClusterStatus& status,
+                    MetricText* text) {
+  text->Begin("trireme_certificate_expiry_timestamp_seconds", Kind::kGauge,
+              "When a certificate that this node uses expires, in Unix time.");
+  for (const NodeStatus& node : status.nodes) {
+    if (node.report.node != status.answered_by) continue;
+    for (const CertificateReport& certificate : node.report.keys.certificates)
+      text->Add({{"certificate", certificate.name}},
+                double(absl::ToUnixSeconds(certificate.expires)));
+  }
+  const auto directory = sources.broker->authorizer().access().directory();
+  const SecretCounts& secrets = directory->secret_counts();
+  text->Begin("trireme_access_secrets", Kind::kGauge,
+              "Stored secrets of access keys and roles: plain, wrapped by a "
+              "master key, or locked because this node lacks that key.");
+  text->Add({{"state", "plain"}}, double(secrets.plain));
+  text->Add({{"state", "wrapped"}}, double(secrets.wrapped));
+  text->Add({{"state", "locked"}}, double(secrets.locked));
+  text->Begin("trireme_node_locked_secrets", Kind::kGauge,
+              "Access secrets whose master key a node lacks, as that node "
+              "has last reported.");
+  for (const NodeStatus& node : status.nodes)
+    text->Add({{"node", absl::StrCat(node.report.node.value())}},
+              double(node.report.keys.locked_secrets));
+  text->Begin("trireme_issuer_keys_failing", Kind::kGauge,
+              "1 if the last attempt to load the public keys of a token issuer "
+              "failed.");
+  if (sources.issuers == nullptr) return;
+  for (const auto& [issuer, is_failing] : sources.issuers->Failures())
+    text->Add({{"issuer", issuer}}, is_failing ? 1 : 0);
 }
 
 void AddNode(const MetricSources& sources, const ClusterStatus& status,
@@ -312,6 +377,8 @@ std::string RenderMetrics(const MetricSources& sources, absl::Time now) {
   const ClusterStatus status = sources.broker->DescribeCluster();
   AddNode(sources, status, &text);
   AddReplicas(status, &text);
+  AddTables(sources.broker->tables(), &text);
+  AddCredentials(sources, status, &text);
   AddCells(DescribePlacement(sources.broker->catalog()).cells, &text);
   AddCalls(sources, &text);
   AddTraffic(*sources.broker, now, &text);

@@ -14,6 +14,7 @@
 #include "server/metrics/client_metrics.h"
 #include "server/operations/stream_history.h"
 #include "server/reading/stream_loads.h"
+#include "server/sts/token_issuers.h"
 
 namespace trireme {
 
@@ -24,6 +25,7 @@ struct MetricSources {
   const CallMetrics* grpc = nullptr;
   const CallMetrics* aws = nullptr;        // Null: there is no such endpoint.
   const ClientMetrics* clients = nullptr;  // The same.
+  const TokenIssuers* issuers = nullptr;   // The same.
   const StreamHistory* history = nullptr;
   StreamLoads* loads = nullptr;
 };

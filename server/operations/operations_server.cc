@@ -122,12 +122,12 @@ Broker* OperationsServer::Admit(HttpExchange& exchange,
   }
   const AwsOr<Caller> caller = identity_.OfSender(exchange.request());
   const absl::Status allowed =
-      caller.ok()
-          ? (*broker)->authorizer().Check(*caller, action, AccessTarget())
-          : absl::Status(caller.error().http_status == 503
-                             ? absl::StatusCode::kUnavailable
-                             : absl::StatusCode::kUnauthenticated,
-                         caller.error().message);
+      caller.ok() ? (*broker)->authorizer().Check(
+                        *caller, DeclaredOperation(action), AccessTarget())
+                  : absl::Status(caller.error().http_status == 503
+                                     ? absl::StatusCode::kUnavailable
+                                     : absl::StatusCode::kUnauthenticated,
+                                 caller.error().message);
   if (allowed.ok()) return *broker;
   if (absl::IsUnavailable(allowed)) {
     RespondWith(exchange, 503, kText, absl::StrCat(allowed.message(), "\n"));

@@ -1,5 +1,7 @@
 #include "server/schemas/schema_table.h"
 
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -74,9 +76,10 @@ std::vector<FoundItem> SchemaTable::ListItems(const std::string& prefix,
                                               size_t count) const {
   ItemRange range;
   range.table = number_;
-  // The next possible key.
+  // The next possible key. `after` comes from the client, and must not lead out
+  // of the prefix.
   range.from =
-      after.empty() ? prefix : absl::StrCat(after, absl::string_view("\0", 1));
+      std::max(prefix, absl::StrCat(after, absl::string_view("\0", 1)));
   range.to = absl::StrCat(prefix, "\x7f");
   range.items_max = count;
   range.bytes_max = UINT64_MAX;

@@ -69,6 +69,8 @@ constexpr ReasonRow kReasons[] = {
      "AccessDeniedException"},
     {ErrorReason::kKmsNotFound, absl::StatusCode::kFailedPrecondition,
      "KMSNotFoundException"},
+    {ErrorReason::kExpiredToken, absl::StatusCode::kUnauthenticated,
+     "ExpiredTokenException"},
 };
 
 const ReasonRow& RowOf(ErrorReason reason) {

@@ -57,6 +57,8 @@ enum class ErrorReason : uint8_t {
   // The key that records are encrypted with is under a master key that this
   // node does not have.
   kKmsNotFound = 24,
+  // Temporary credentials have expired.
+  kExpiredToken = 25,
 };
 
 // Whether a number from outside is one of the above.

@@ -80,7 +80,7 @@ struct AddedGroups {
 };
 
 // What is written since version 0.2; version 0.1 reads level 1.
-inline constexpr uint32_t kFormatLevel = 2;
+inline constexpr uint32_t kFormatLevel = 3;
 
 struct AccountSettings {
   uint32_t format_level = 1;  // That all nodes read, for good.

@@ -97,13 +97,24 @@ class FileWriter : public ObjectWriter {
   bool is_finished_ = false;
 };
 
+// A node's umask shuts the group out, so its access is added explicitly. Errors
+// show when the file is opened.
+void CreateDirectories(const fs::path& path, bool for_group) {
+  std::error_code error;
+  if (path.empty() || fs::exists(path, error)) return;
+  CreateDirectories(path.parent_path(), for_group);
+  if (!fs::create_directory(path, error) || !for_group) return;
+  fs::permissions(path, fs::perms::group_read | fs::perms::group_exec,
+                  fs::perm_options::add, error);
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ObjectWriter>> FolderStore::Create(
     const std::string& name) {
   std::string path = PathOf(name);
   std::error_code error;
-  fs::create_directories(fs::path(path).parent_path(), error);
+  CreateDirectories(fs::path(path).parent_path(), for_group_);
   if (fs::exists(path, error)) {
     errno = EEXIST;
     return ErrorOf("write", path);
@@ -113,6 +124,8 @@ absl::StatusOr<std::unique_ptr<ObjectWriter>> FolderStore::Create(
            for_group_ ? 0640 : 0600);
   OpenFile file(descriptor < 0 ? nullptr : fdopen(descriptor, "wb"));
   if (file == nullptr) return ErrorOf("write", path);
+  if (for_group_ && fchmod(descriptor, 0640) != 0)
+    return ErrorOf("write", path);
   const auto depth =
       static_cast<int>(std::count(name.begin(), name.end(), '/')) + 1;
   return std::make_unique<FileWriter>(std::move(path), depth, std::move(file));

@@ -67,9 +67,9 @@ trireme_compat_java(kpl kpl Producer none)
 trireme_compat_java(kpl_with_metrics kpl Producer detailed ${production})
 trireme_compat_java(schemas kpl Schemas ${production})
 trireme_compat_java(schemas_through_streams kpl SchemasThroughStreams)
-trireme_compat_test(kcl2 BUSY SERVERS --production COMMAND
+trireme_compat_test(kcl2 BUSY SERVERS --cells COMMAND
   ${python} ${here}/kcl/takes_over.py ${compat_build}/java/kcl2)
-trireme_compat_test(kcl3 BUSY SERVERS --cells COMMAND
+trireme_compat_test(kcl3 BUSY SERVERS --production COMMAND
   ${python} ${here}/kcl/takes_over.py ${compat_build}/java/kcl3)
 trireme_compat_test(flink BUSY SERVERS --cells COMMAND
   ${python} ${here}/flink/reads_on.py ${compat_build}/java/flink)

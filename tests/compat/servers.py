@@ -15,7 +15,8 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 sys.path.append(os.path.join(os.path.dirname(__file__), "..", "production"))
 
-from deployment import Cluster, allow  # noqa: E402
+from deployment import Cluster, allow, policy_of  # noqa: E402
+from issuer import AUDIENCE, SUBJECT, Issuer  # noqa: E402
 from processes import die_with_parent, free_port, wait_for  # noqa: E402
 
 START_SECONDS = 60
@@ -176,6 +177,45 @@ class DevServer:
         )
 
 
+def kcl_policy(stream, applications):
+    """The permissions that AWS's guide lists for KCL 3 applications, and no more."""
+    stream_arn = f"arn:aws:kinesis:us-east-1:000000000000:stream/{stream}"
+    tables = [
+        f"arn:aws:dynamodb:us-east-1:000000000000:table/{one}" for one in applications
+    ]
+    on_tables = (
+        "CreateTable",
+        "DescribeTable",
+        "Scan",
+        "GetItem",
+        "PutItem",
+        "UpdateItem",
+        "DeleteItem",
+    )
+    on_tables = [f"dynamodb:{one}" for one in on_tables]
+    metadata = [
+        f"{one}-{kind}"
+        for one in tables
+        for kind in ("WorkerMetricStats", "CoordinatorState")
+    ]
+    return (
+        allow(
+            "DescribeStream",
+            "DescribeStreamSummary",
+            "RegisterStreamConsumer",
+            on=stream_arn,
+        ),
+        allow("GetRecords", "GetShardIterator", "ListShards", on=stream_arn),
+        allow(
+            "SubscribeToShard", "DescribeStreamConsumer", on=f"{stream_arn}/consumer/*"
+        ),
+        allow(*on_tables, "dynamodb:UpdateTable", on=tables),
+        allow(*on_tables, on=metadata),
+        allow("dynamodb:Query", on=[f"{one}/index/*" for one in tables]),
+        allow("cloudwatch:PutMetricData"),
+    )
+
+
 class Production:
     """The production profile. Each of the three URLs is on another node."""
 
@@ -191,6 +231,10 @@ class Production:
 
     def __init__(self, triremed):
         self.cluster = Cluster(os.path.dirname(triremed))
+        self.issuer = Issuer("https://kubernetes.test", self.cluster.directory)
+        self.cluster.settings["oidc_issuers"] = [
+            {"issuer": self.issuer.name, "jwks_file": str(self.issuer.key_set)}
+        ]
         first, second, third = self.cluster.nodes
         self.endpoint = "https://" + first.kinesis_address
         self.tls = "https://" + second.kinesis_address
@@ -198,6 +242,26 @@ class Production:
 
     def wait_until_ready(self):
         self.cluster.start()
+
+    def web_identity(self):
+        """The environment of a KCL worker that has a token and no key."""
+        applications = ("compat-busy-polling", "compat-busy-fan-out")
+        role = self.cluster.root.cli(
+            "role put",
+            "worker",
+            *("--policy", policy_of(*kcl_policy("compat-busy", applications))),
+            *(
+                "--issuer",
+                self.issuer.name,
+                "--audience",
+                AUDIENCE,
+                "--subject",
+                SUBJECT,
+            ),
+        )
+        token = self.cluster.directory / "token"
+        token.write_text(self.issuer.token())
+        return {"AWS_ROLE_ARN": role["Arn"], "AWS_WEB_IDENTITY_TOKEN_FILE": str(token)}
 
     def client_environment(self):
         key = self.cluster.user(*self.POLICY).key
@@ -221,6 +285,7 @@ class Production:
         return {
             "AWS_ACCESS_KEY_ID": key.id,
             "AWS_SECRET_ACCESS_KEY": key.secret,
+            "COMPAT_WEB_IDENTITY": json.dumps(self.web_identity()),
             "AWS_CA_BUNDLE": authority,
             "SSL_CERT_FILE": authority,
             "JAVA_TOOL_OPTIONS": f"-Djavax.net.ssl.trustStore={store} "

@@ -82,3 +82,5 @@ trireme_fuzz(state_transfer_fuzz INPUTS 300 SOURCES state_transfer_fuzz.cc
   LIBRARIES trireme_storage trireme_command_proto GTest::gtest)
 trireme_fuzz(text_fuzz CORPUS corpus/text SOURCES text_fuzz.cc
   LIBRARIES trireme_text)
+trireme_fuzz(web_identity_fuzz SOURCES web_identity_fuzz.cc
+  LIBRARIES trireme_sts)

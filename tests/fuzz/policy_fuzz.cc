@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/access/key_token.h"
 #include "server/access/policy.h"
+#include "server/access/policy_warnings.h"
 #include "storage/base/check.h"
 #include "tests/fuzz/input.h"
 
@@ -38,7 +40,9 @@ void CheckPolicy(const std::string& text, Policy::Kind kind) {
   }
   const Tags tags = {{"team", "blue"}};
   const AccessFacts facts = Facts(tags);
-  CHECK(policy->Decide(facts) == policy->Decide(facts));
+  CHECK(policy->Decide(facts).effect == policy->Decide(facts).effect);
+  for (const std::string& warning : PolicyWarnings(text, kind, Account()))
+    CHECK(absl::StartsWith(warning, "Statement["));
 }
 
 std::string Value(Input& input) {
@@ -96,7 +100,7 @@ void CheckMade(Input& input) {
       absl::StrCat(R"({"Statement":[)", statements, ",", kDenyAll, "]}"),
       Policy::Kind::kOfResource);
   if (denying.ok()) {
-    CHECK(denying->Decide(Facts({})) == PolicyEffect::kDeny);
+    CHECK(denying->Decide(Facts({})).effect == PolicyEffect::kDeny);
   }
 }
 

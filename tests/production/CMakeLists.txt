@@ -15,3 +15,5 @@ foreach(file ${files})
   set_tests_properties(production_${name} PROPERTIES LABELS production COST 40
     ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 endforeach()
+# It makes thousands of calls, so it starts first.
+set_tests_properties(production_authorization PROPERTIES COST 200 TIMEOUT 900)

@@ -4,14 +4,18 @@ import base64
 import contextlib
 import copy
 import dataclasses
+import functools
 import hashlib
 import hmac
 import http.client
 import json
 import os
+import re
 import ssl
 import subprocess
 import time
+import urllib.parse
+from xml.etree import ElementTree
 
 import surface
 from processes import die_with_parent
@@ -24,20 +28,60 @@ STATUS_NAMES = (
 )
 
 
+AWS_TARGETS = {
+    "kinesis": "Kinesis_20131202",
+    "dynamodb": "DynamoDB_20120810",
+    "glue": "AWSGlue",
+    "cloudwatch": "GraniteServiceVersion20100801",
+    "firehose": "Firehose_20150804",
+}
+
+
+@functools.cache
+def tls_context(authority):
+    return ssl.create_default_context(cafile=authority)
+
+
+def sha256(text):
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
 @dataclasses.dataclass(frozen=True)
 class Key:
     id: str
     secret: str
+    session_token: str = ""
 
     def token(self):
         """As docs/access.md#tokens specifies it."""
         text = f"trireme-v1.{self.id}.{int(time.time())}.600"
         mac = hmac.new(self.secret.encode(), text.encode(), hashlib.sha256)
-        return f"{text}.{mac.hexdigest()}"
+        session = self.session_token and f"~{self.session_token}"
+        return f"{text}.{mac.hexdigest()}{session}"
+
+    def sign(self, service, headers, body):
+        """The headers of a POST to "/", with AWS's Signature Version 4."""
+        now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+        headers = {**headers, "x-amz-date": now}
+        if self.session_token:
+            headers["x-amz-security-token"] = self.session_token
+        names = ";".join(sorted(headers))
+        lines = "".join(f"{name}:{headers[name]}\n" for name in sorted(headers))
+        request = f"POST\n/\n\n{lines}\n{names}\n{sha256(body)}"
+        scope = f"{now[:8]}/us-east-1/{service}/aws4_request"
+        mac = f"AWS4{self.secret}".encode()
+        text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{sha256(request)}"
+        for part in (*scope.split("/"), text):
+            mac = hmac.digest(mac, part.encode(), "sha256")
+        headers["authorization"] = (
+            f"AWS4-HMAC-SHA256 Credential={self.id}/{scope}, "
+            f"SignedHeaders={names}, Signature={mac.hex()}"
+        )
+        return headers
 
 
 class CallError(AssertionError):
-    """The message begins with the exit code or the name of the gRPC status."""
+    """The message begins with the exit code, or the name of the status or error."""
 
 
 class Stream:
@@ -102,6 +146,7 @@ class Client:
         if self.key:
             environment["AWS_ACCESS_KEY_ID"] = self.key.id
             environment["AWS_SECRET_ACCESS_KEY"] = self.key.secret
+            environment["AWS_SESSION_TOKEN"] = self.key.session_token
         if self.token or self.key:
             environment["RPC_TOKEN"] = self.token or self.key.token()
         return environment
@@ -202,9 +247,75 @@ class Client:
             headers.setdefault(
                 "Authorization", "Basic " + base64.b64encode(pair).decode()
             )
-        context = ssl.create_default_context(cafile=self.cluster.authority)
+        return self._request(address, method, path, body, headers)
+
+    def _request(self, address, method, path, body, headers):
+        context = tls_context(self.cluster.authority)
         connection = http.client.HTTPSConnection(address, context=context, timeout=30)
         with contextlib.closing(connection):
             connection.request(method, path, body, headers)
             response = connection.getresponse()
+            if "eventstream" in response.getheader("content-type", ""):
+                return response.status, "{}"  # It would not end.
             return response.status, response.read().decode()
+
+    def api(self, method, **request):
+        """Calls a gRPC method through the JSON API of the operations port."""
+        address = self.next_node().operations_address
+        path = f"/api/trireme.v1.{method}"
+        status, body = self.https(address, "POST", path, json.dumps(request))
+        response = json.loads(body)
+        if status != 200:
+            raise CallError(f"{response['error']}: {response['message']}")
+        return response
+
+    def _post_to_aws(self, service, headers, body):
+        address = self.next_node().kinesis_address
+        headers = {"host": address, **headers}
+        if self.key:
+            scope = "monitoring" if service == "cloudwatch" else service
+            headers = self.key.sign(scope, headers, body)
+        return self._request(address, "POST", "/", body, headers)
+
+    def aws(self, action, **request):
+        """Calls an operation of the AWS endpoint, such as "kinesis:PutRecord"."""
+        service, operation = action.split(":")
+        headers = {
+            "content-type": "application/x-amz-json-1.1",
+            "x-amz-target": f"{AWS_TARGETS[service]}.{operation}",
+        }
+        status, body = self._post_to_aws(service, headers, json.dumps(request))
+        response = json.loads(body or "{}")
+        if status != 200:
+            raise CallError(f"{response['__type'].split('#')[-1]}: {body}")
+        return response
+
+    def form(self, action, **fields):
+        """The same in the Query protocol. It returns the XML's leaves by name."""
+        service, operation = action.split(":")
+        headers = {"content-type": "application/x-www-form-urlencoded"}
+        body = urllib.parse.urlencode({"Action": operation, **fields})
+        status, xml = self._post_to_aws(service, headers, body)
+        leaves = {
+            element.tag.split("}")[-1]: element.text
+            for element in ElementTree.fromstring(xml).iter()
+        }
+        if status != 200:
+            raise CallError(f"{leaves['Code']}: {leaves['Message']}")
+        return leaves
+
+    def metrics(self):
+        """The node's metrics, by series. It rejects a page that Prometheus would."""
+        status, page = self.https(
+            self.next_node().operations_address, "GET", "/metrics"
+        )
+        assert status == 200, page
+        values = {}
+        for line in page.split("\n"):
+            if line and not line.startswith("#"):
+                series, value = line.rsplit(" ", 1)
+                labels = re.findall(r'(\w+)="(?:[^"\\]|\\.)*"', series)
+                assert len(labels) == len(set(labels)), f"a label is repeated: {line}"
+                assert series not in values, f"a series is repeated: {line}"
+                values[series] = float(value)
+        return values

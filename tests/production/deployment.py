@@ -33,6 +33,14 @@ def allow(*actions, on="*"):
     }
 
 
+def deny(*actions, on="*", **more):
+    return {**allow(*actions, on=on), "Effect": "Deny", **more}
+
+
+def policy_of(*statements):
+    return json.dumps({"Version": "2012-10-17", "Statement": list(statements)})
+
+
 def new_master_key():
     return base64.b64encode(os.urandom(32)).decode() + "\n"
 
@@ -223,8 +231,7 @@ class Cluster:
         if roles:
             options = [word for role in roles for word in ("--role", role)]
         else:
-            policy = {"Version": "2012-10-17", "Statement": list(statements)}
-            options = ["--policy", json.dumps(policy)]
+            options = ["--policy", policy_of(*statements)]
         made = self.root.cli("key create", name, *options)["AccessKey"]
         client = Client(self, Key(made["AccessKeyId"], made["SecretAccessKey"]), name)
         # A node accepts a key once it has applied it, and this read waits for that.

@@ -314,7 +314,6 @@ class SchemasTest(ProductionTest):
         with self.assertRaisesRegex(CallError, "^NOT_FOUND"):
             owner.rpc("Schemas/GetSchemaVersion", **by_id)
 
-    @known_failure("gRPC does not check the actions of Glue", "CallError not raised")
     def test_a_deny_of_glue_holds_for_the_command(self):
         self.root.text("schema create", "kept", "--definition", avro("id"))
         user = self.user(allow("*:*"), {**allow("glue:DeleteSchema"), "Effect": "Deny"})

@@ -28,6 +28,30 @@ def rpcs():
     return found
 
 
+@functools.cache
+def request_fields(method):
+    """The names of the fields of the request of "Service/Method"."""
+    text = "".join(path.read_text() for path in PROTO_DIRECTORY.rglob("*.proto"))
+    text = re.sub(r"//.*", "", text)
+    service, name = method.split("/")
+    call = rf"service {service} .*?rpc {name}\(\s*(?:stream )?(\w+)"
+    message = re.search(call, text, re.DOTALL)[1]
+    body = re.search(
+        rf"^message {message} (\{{\}}|.*?^\}})", text, re.DOTALL | re.MULTILINE
+    )[1]
+    return set(re.findall(r"\b([a-z_]+) = \d+", body))
+
+
+def declared_actions():
+    """The actions of all operations, as the server declares them."""
+    source = PROTO_DIRECTORY.parent / "server/access/api_operations.cc"
+    return set(
+        re.findall(
+            r'^ +\{(?:\.action = )?"(\w+:\w+)",', source.read_text(), re.MULTILINE
+        )
+    )
+
+
 def commands(trireme, *parents):
     """Every command that has no subcommands, such as "stream create"."""
     text = subprocess.check_output([trireme, *parents, "--help"], text=True)

@@ -8,10 +8,14 @@ import os
 import pathlib
 import unittest
 
+from clients import CallError, Client, Key
+from processes import wait_for
 from production import ProductionTest, decoded, events
 
 STREAM = "orders"
 SCHEMA = '{"type":"string"}'
+TRUST = ("--issuer", "https://ci.test", "--audience", "trireme", "--subject", "job")
+PUT_ROLE = ("role put", "job", "--role", "view", *TRUST)
 
 
 class UpgradeTest(ProductionTest):
@@ -86,8 +90,13 @@ class UpgradeTest(ProductionTest):
             node.start()
             self.cluster.wait_until_healthy()
             self.use_every_feature(node.number, node)
+            if node is not self.cluster.nodes[-1]:
+                self.assert_access_suits_both_releases(node)
 
         self.assertTrue(self.root.cli("cluster finalize-upgrade")["Finalized"])
+        plain = 'trireme_access_secrets{state="plain"}'
+        wait_for("wrapped secrets", lambda: self.root.metrics()[plain] == 0)
+        self.root.text(*PUT_ROLE)
         self.assertTrue(self.root.cli("cluster verify")["Same"])
         self.assert_queues_have_everything()
         self.assertEqual(set(self.delivered(bucket, len(self.lines))), set(self.lines))
@@ -97,6 +106,17 @@ class UpgradeTest(ProductionTest):
         self.assertEqual(self.on_disk(self.lines[:1]), set())
         self.root.text("backup restore", backup, STREAM, "--as", "copy")
         self.assertCountEqual(self.stored("copy"), backed_up)
+
+    def assert_access_suits_both_releases(self, upgraded):
+        root = self.root.through(upgraded)
+        with self.assertRaisesRegex(CallError, "upgrade it first"):
+            root.text(*PUT_ROLE)
+        made = root.cli("key create", f"new-{upgraded.number}", "--role", "view")
+        key = Key(*(made["AccessKey"][n] for n in ("AccessKeyId", "SecretAccessKey")))
+        for node in self.cluster.nodes:
+            self.root.through(node).cli("key list")
+            user = Client(self.cluster, key).through(node)
+            self.assertIn("ShardLimit", user.aws("kinesis:DescribeLimits"))
 
     def assert_queues_have_everything(self):
         for queue, start in self.queue_starts.items():

@@ -141,6 +141,7 @@ trireme_test(aws_test SOURCES
   server/access/audit_log_test.cc
   server/access/key_token_test.cc
   server/access/policy_test.cc
+  server/access/role_session_test.cc
   server/aws/identity/canonical_request_test.cc
   server/http/content_encoding_test.cc
   server/aws/crc32_test.cc

@@ -7,7 +7,7 @@
 //  * The body is always under the signature: UNSIGNED-PAYLOAD is refused, in
 //    presigned requests too. Only S3's clients send it.
 //  * X-Amz-Target must be signed where it is sent: it says what is to be done.
-//  * A session token is signed but means nothing: there are only lasting keys.
+//  * A session token means nothing here. RequestIdentity derives its key.
 // A request can be repeated by who overhears it, for as long as its date holds;
 // only TLS guards against that, as with AWS.
 #ifndef TRIREME_SERVER_AWS_IDENTITY_SIGV4_H_

@@ -10,6 +10,7 @@ each application is killed. At the end
 each application processed every record at least once, and started no child
 shard before the ends of its parents.
 """
+import json
 import os
 import signal
 import subprocess
@@ -22,6 +23,15 @@ from busy_stream import (SHARDS, STREAM, Writer, create, fail, move_shards,
 
 # Of the library's log; it goes on by itself, so only its log would tell.
 FORBIDDEN = ["Could not publish", "Unable to execute HTTP request"]
+
+
+def worker_environment():
+    """In the production profile, a worker logs in with a web identity token."""
+    environment = dict(os.environ)
+    if "COMPAT_WEB_IDENTITY" in environment:
+        del environment["AWS_ACCESS_KEY_ID"], environment["AWS_SECRET_ACCESS_KEY"]
+        environment.update(json.loads(environment["COMPAT_WEB_IDENTITY"]))
+    return environment
 
 
 class Worker:
@@ -37,7 +47,8 @@ class Worker:
                 ["java", "-Xmx256m",
                  "@" + os.path.join(folder, "java-arguments"), "Worker",
                  STREAM, self.name, retrieval],
-                stdin=subprocess.DEVNULL, stdout=out, stderr=log)
+                stdin=subprocess.DEVNULL, stdout=out, stderr=log,
+                env=worker_environment())
 
     def events(self):
         """(ms, event, shard, data) of each complete line."""

@@ -99,7 +99,8 @@ TEST_F(CliTest, MessagesNameTheFlagTheValueAndWhatIsAllowed) {
       {{"frobnicate"},
        "unknown command `frobnicate`; commands are stream, shard, consumer, "
        "group, consume, resource, queue, channel, schema, account, "
-       "put, get, tail, cluster, key, access, context, login, whoami, cert, "
+       "put, get, tail, cluster, key, role, access, context, login, whoami, "
+       "cert, "
        "backup, debug, demo\n"},
       {{"stream", "make", "s"},
        "unknown command `make`; commands of stream are create, list, describe, "

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "server/access/policy_warnings.h"
 
 namespace trireme {
 namespace {
@@ -29,7 +30,7 @@ PolicyEffect Decide(const std::string& json, const AccessFacts& facts,
                     Policy::Kind kind = Policy::Kind::kOfUser) {
   const absl::StatusOr<Policy> policy = Policy::Parse(json, kind);
   EXPECT_TRUE(policy.ok()) << policy.status();
-  return policy.ok() ? policy->Decide(facts) : PolicyEffect::kNone;
+  return policy.ok() ? policy->Decide(facts).effect : PolicyEffect::kNone;
 }
 
 // One statement that allows everything under a condition.
@@ -86,10 +87,10 @@ class PolicyConditionTest : public testing::TestWithParam<ConditionCase> {};
 
 TEST_P(PolicyConditionTest, IsDecidedAsIamDoes) {
   const Tags resource_tags = {{"team", "blue"}};
-  const Tags request_tags = {{"team", "red"}, {"env", "prod"}};
+  const RequestValues request{{{"team", "red"}, {"env", "prod"}}};
   AccessFacts facts = Facts("kinesis:PutRecord");
   facts.resource_tags = &resource_tags;
-  facts.request_tags = &request_tags;
+  facts.request = &request;
   facts.secure = true;
   EXPECT_EQ(Decide(When(GetParam().condition), facts),
             GetParam().holds ? PolicyEffect::kAllow : PolicyEffect::kNone)
@@ -131,6 +132,20 @@ INSTANTIATE_TEST_SUITE_P(
             R"({"StringEqualsIfExists": {"aws:ResourceTag/none": "x"}})", true},
         ConditionCase{R"({"Null": {"aws:ResourceTag/none": "true"}})", true},
         ConditionCase{R"({"Null": {"aws:ResourceTag/team": "true"}})", false},
+        ConditionCase{R"({"StringEquals": {"aws:ResourceTag/TEAM": "blue"}})",
+                      true},
+        ConditionCase{R"({"StringEquals": {"aws:ResourceTag/team": "BLUE"}})",
+                      false},
+        ConditionCase{R"({"StringEqualsIfExists": {"any:Key": "x"}})", true},
+        ConditionCase{R"({"Null": {"any:Key": "true"}})", true},
+        ConditionCase{R"({"StringEquals": {"aws:SourceVpc": "v"}})", false},
+        ConditionCase{R"({"StringNotEquals": {"aws:SourceVpc": "v"}})", true},
+        ConditionCase{R"({"StringEquals": {"aws:ResourceTag/team":
+                          "${aws:PrincipalTag/team, 'blue'}"}})",
+                      true},
+        ConditionCase{R"({"StringEquals": {"aws:ResourceTag/team":
+                          "${aws:username, 'blue'}"}})",
+                      false},
         ConditionCase{R"({"ForAllValues:StringEquals": {"aws:TagKeys":
                           ["team", "env", "cost"]}})",
                       true},
@@ -148,11 +163,124 @@ INSTANTIATE_TEST_SUITE_P(
                       true}));
 
 TEST(PolicyTest, WhatNobodyKnowsAllowsNothingAndDeniesAll) {
-  const std::string unknown =
-      R"({"StringEqualsIfExists": {"aws:SourceVpc": "vpc-1"}})";
   const AccessFacts facts = Facts("kinesis:PutRecord");
-  EXPECT_EQ(Decide(When(unknown), facts), PolicyEffect::kNone);
-  EXPECT_EQ(Decide(When(unknown, "Deny"), facts), PolicyEffect::kDeny);
+  for (const char* const unknown :
+       {R"({"Bool": {"aws:SecureTransprot": "false"}})",
+        R"({"StringEqualsIfExists": {"dynamodb:Select": "COUNT"}})"}) {
+    EXPECT_EQ(Decide(When(unknown), facts), PolicyEffect::kNone);
+    EXPECT_EQ(Decide(When(unknown, "Deny"), facts), PolicyEffect::kDeny);
+  }
+}
+
+TEST(PolicyTest, ASecondTagKeyDoesNotEvadeADeny) {
+  const RequestValues request{.removed_tag_keys = {"Other", "Env"}};
+  AccessFacts facts = Facts("kinesis:UntagResource");
+  facts.request = &request;
+  const std::string guard = R"({"StringEquals": {"aws:TagKeys": "Env"}})";
+  EXPECT_EQ(Decide(When(guard, "Deny"), facts), PolicyEffect::kDeny);
+  EXPECT_EQ(Decide(When(guard), facts), PolicyEffect::kNone);
+}
+
+TEST(PolicyTest, NotPrincipalExemptsOnlyTheUsersThatItLists) {
+  const std::string policy = R"({"Statement": {"Effect": "Deny", "Action": "*",
+      "NotPrincipal": {"AWS": ["arn:aws:iam::000000000000:user/bob",
+                               "arn:aws:iam::000000000000:root"]}}})";
+  AccessFacts facts = Facts("kinesis:GetRecords");
+  EXPECT_EQ(Decide(policy, facts, Policy::Kind::kOfResource),
+            PolicyEffect::kDeny);
+  facts.user = "bob";
+  EXPECT_EQ(Decide(policy, facts, Policy::Kind::kOfResource),
+            PolicyEffect::kNone);
+}
+
+TEST(PolicyTest, AFormerNameCountsButADenyOfAllTriremeActionsSparesGlue) {
+  AccessFacts facts = Facts("glue:DeleteSchema");
+  facts.former_action = "trireme:DeleteSchema";
+  const auto decide = [&](const char* effect, const char* action) {
+    return Decide(absl::StrCat(R"({"Statement": {"Resource": "*", "Effect": ")",
+                               effect, R"(", "Action": ")", action, R"("}})"),
+                  facts);
+  };
+  EXPECT_EQ(decide("Allow", "trireme:*"), PolicyEffect::kAllow);
+  EXPECT_EQ(decide("Deny", "trireme:DeleteSchema"), PolicyEffect::kDeny);
+  EXPECT_EQ(decide("Deny", "trireme:*"), PolicyEffect::kNone);
+}
+
+TEST(PolicyTest, WarningsLeaveOtherServicesAndWildcardsAlone) {
+  const auto warnings = [](const char* action, const char* resource) {
+    return PolicyWarnings(
+        absl::StrCat(R"({"Statement": {"Effect": "Deny", "Action": ")", action,
+                     R"(", "Resource": ")", resource, R"("}})"),
+        Policy::Kind::kOfUser, Account());
+  };
+  using testing::ElementsAre;
+  EXPECT_THAT(warnings("iam:PassRole", "arn:aws:iam::1:role/x"), ElementsAre());
+  EXPECT_THAT(warnings("kinesis:put*", "arn:aws:kinesis:*:*:*"), ElementsAre());
+  EXPECT_THAT(warnings("kinesis:AssociateStreamsWithChannel", kOrders),
+              ElementsAre());
+  EXPECT_THAT(warnings("kinesys:PutRecord", "*"),
+              ElementsAre(HasSubstr(R"(mean "kinesis:PutRecord"?)")));
+  EXPECT_THAT(
+      warnings("*", "arn:aws:kinesis:eu-west-1:*:stream/a"),
+      ElementsAre(HasSubstr(R"("eu-west-1"; did you mean "us-east-1"?)")));
+  for (const char* name : {"orders ", "a,b", "{aws:username}"}) {
+    const std::string arn = absl::StrCat("arn:aws:kinesis:*:*:stream/", name);
+    EXPECT_THAT(warnings("*", arn.c_str()),
+                ElementsAre(HasSubstr("a character that no name has")));
+  }
+  for (const char* arn :
+       {"arn:aws:kinesis:*:*:stream/a/*", "arn:aws:dynamodb:*:*:table/a"}) {
+    EXPECT_THAT(warnings("kinesis:PutRecord", arn),
+                ElementsAre(HasSubstr("does not act on")));
+  }
+  EXPECT_THAT(
+      warnings("kinesis:SubscribeToShard", "arn:aws:kinesis:*:*:stream/a/*"),
+      ElementsAre());
+}
+
+TEST(PolicyTest, AnUnknownVersionGivesAWarning) {
+  const auto warnings = [](absl::string_view version) {
+    return PolicyWarnings(
+        absl::StrCat(R"({"Statement": [], "Version": )", version, "}"),
+        Policy::Kind::kOfUser, Account());
+  };
+  EXPECT_THAT(warnings(R"("2012-10-17")"), testing::IsEmpty());
+  for (const char* version : {R"("2012-10-71")", "2012"}) {
+    EXPECT_THAT(warnings(version),
+                testing::ElementsAre(HasSubstr(R"(mean "2012-10-17"?)")));
+  }
+}
+
+TEST(PolicyTest, WarningsFindPrincipalsAndConditionsThatNeverMatch) {
+  const auto warnings = [](absl::string_view more) {
+    const AccessedResource orders{kOrders};
+    return PolicyWarnings(
+        absl::StrCat(R"({"Statement": {"Effect": "Deny", "Action": "*", )",
+                     more, "}}"),
+        Policy::Kind::kOfResource, Account(), {&orders});
+  };
+  const std::pair<const char*, const char*> mistakes[] = {
+      {R"("Principal": {"aws": "*"})", R"(did you mean "AWS"?)"},
+      {R"("Principal": {"AWS": "arn:aws:iam::000000000000:users/a"})",
+       R"(did you mean "arn:aws:iam::000000000000:user/a"?)"},
+      {R"("NotPrincipal": {"AWS": "arn:aws:iam::123456789012:role/a"})",
+       R"(did you mean "arn:aws:iam::000000000000:role/a"?)"},
+      {R"("Principal": {"AWS": "arn:aws:iam::000000000000:user/a-*"})",
+       "cannot have wildcards"},
+      {R"("Principal": "*", "Resource": "arn:aws:kinesis:*:*:stream/order")",
+       kOrders},
+      {R"("Principal": "*",
+          "Condition": {"StringEquals": {"aws:username": "a*"}})",
+       R"(did you mean "StringLike"?)"},
+      {R"("Principal": "*",
+          "Condition": {"StringNotLike": {"aws:SourceIp": "10.0.0.0/8"}})",
+       R"(did you mean "NotIpAddress"?)"}};
+  for (const auto& [text, warning] : mistakes)
+    EXPECT_THAT(warnings(text), testing::ElementsAre(HasSubstr(warning)));
+  EXPECT_THAT(warnings(R"("Resource": "*", "NotPrincipal": {"AWS": [
+      "000000000000", "arn:aws:iam::000000000000:root",
+      "arn:aws:sts::000000000000:assumed-role/a/pod"]})"),
+              testing::IsEmpty());
 }
 
 TEST(PolicyTest, AResourceNamesWhoMay) {

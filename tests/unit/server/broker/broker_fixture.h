@@ -243,6 +243,7 @@ class TestNode {
       KnownNode& node = replicas.known.emplace_back();
       node.report.node = member.node;
       node.report.reads_encrypted = true;
+      node.report.format_level = kFormatLevel;
     }
     access.Attach(&replica.state().tables(), &clock);
     data_keys.Attach(&replica.state().tables(), &clock);

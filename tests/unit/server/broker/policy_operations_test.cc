@@ -47,7 +47,7 @@ class PolicyOperationsTest : public ::testing::Test {
 
 TEST_F(PolicyOperationsTest, APolicyIsGivenBackAsItCame) {
   EXPECT_EQ(*Get(), "{}");
-  const std::string policy = " {\"b\": [1, null],\n \"a\": \"\u00fc\"} ";
+  const std::string policy = " {\"Statement\": [ ],\n \"Id\": \"\u00fc\"} ";
   ASSERT_OK(Put(policy));
   EXPECT_EQ(*Get(), policy);
   ASSERT_OK(Put("{\"Version\": \"2012-10-17\"}"));
@@ -69,7 +69,9 @@ TEST_F(PolicyOperationsTest, APolicyIsAJsonObject) {
        {"no json", "[]", "\"{}\"", "{", "{\"a\": 1} 2", "{'a': 1}"}) {
     const absl::Status status = Put(policy);
     EXPECT_EQ(ReasonOf(status), ErrorReason::kInvalidArgument) << policy;
-    EXPECT_THAT(status.message(), HasSubstr("not a JSON object")) << policy;
+    EXPECT_THAT(std::string(status.message()),
+                testing::ContainsRegex("not (a )?JSON"))
+        << policy;
   }
   EXPECT_EQ(ReasonOf(Put("")), ErrorReason::kValidation);
   EXPECT_EQ(Put("{\n\"Statement\": [}").message(),
@@ -78,7 +80,7 @@ TEST_F(PolicyOperationsTest, APolicyIsAJsonObject) {
   std::string deep;
   for (int i = 0; i < 3'000; ++i) deep += "{\"a\":";
   deep += "1" + std::string(3'000, '}');
-  EXPECT_OK(Put(deep));
+  EXPECT_EQ(Put(deep).message(), "the policy is too deep");
 }
 
 TEST_F(PolicyOperationsTest, StatementsMustBeReadable) {
@@ -92,7 +94,7 @@ TEST_F(PolicyOperationsTest, StatementsMustBeReadable) {
 
 TEST_F(PolicyOperationsTest, APolicyHasALimit) {
   const auto policy_of = [](size_t bytes) {
-    return absl::StrCat("{\"a\":\"", std::string(bytes - 8, 'x'), "\"}");
+    return absl::StrCat("{\"Id\":\"", std::string(bytes - 9, 'x'), "\"}");
   };
   EXPECT_OK(Put(policy_of(kPolicyBytesMax)));
   const absl::Status status = Put(policy_of(kPolicyBytesMax + 1));
@@ -127,8 +129,8 @@ TEST_F(PolicyOperationsTest, AConsumerHasAPolicyOfItsOwn) {
       absl::StrCat(kArnOfStream, "/consumer/app:", consumer->created_s);
   EXPECT_EQ(*Get(arn), "{}");
   EXPECT_EQ(ReasonOf(Delete(arn)), ErrorReason::kResourceNotFound);
-  ASSERT_OK(Put("{\"a\": 1}", arn));
-  EXPECT_EQ(*Get(arn), "{\"a\": 1}");
+  ASSERT_OK(Put("{\"Statement\": []}", arn));
+  EXPECT_EQ(*Get(arn), "{\"Statement\": []}");
   EXPECT_EQ(*Get(), "{}");
   EXPECT_EQ(ReasonOf(Put("[]", arn)), ErrorReason::kInvalidArgument);
   ASSERT_OK(node_.replica.state().Flush());
@@ -138,7 +140,7 @@ TEST_F(PolicyOperationsTest, AConsumerHasAPolicyOfItsOwn) {
                 .Find(absl::string_view("s"))
                 ->consumers.by_name.at("app")
                 .policy,
-            "{\"a\": 1}");
+            "{\"Statement\": []}");
 }
 
 }  // namespace

@@ -38,18 +38,34 @@ TEST(TableAccessTest, IsWhatAwsAsksFor) {
                        {"ConditionCheck": {"TableName": "ccc"}}]})",
        {"dynamodb:PutItem table/aaa", "dynamodb:DeleteItem table/bbb",
         "dynamodb:ConditionCheckItem table/ccc"}},
-      {"ListTables", "{}", {"dynamodb:ListTables *"}},
-      {"GetItem", R"({"TableName": 7})", {"dynamodb:GetItem *"}},
+      {"Query",
+       R"({"TableName": "ttt", "IndexName": "owners"})",
+       {"dynamodb:Query table/ttt/index/owners"}},
+      // Fields that the operation does not read count for nothing.
+      {"Scan",
+       R"({"TableName": "theirs", "RequestItems": {"mine": []}})",
+       {"dynamodb:Scan table/theirs"}},
+      {"DeleteTable",
+       R"({"TableName": "theirs", "IndexName": "mine"})",
+       {"dynamodb:DeleteTable table/theirs"}},
+      {"TagResource",
+       R"({"TableName": "mine", "ResourceArn": "theirs"})",
+       {"dynamodb:TagResource table/theirs"}},
+      {"ListTables",
+       R"({"TableName": "mine"})",
+       {"dynamodb:ListTables table/*"}},
+      {"GetItem", R"({"TableName": 7})", {"dynamodb:GetItem table/*"}},
       {"TransactWriteItems",
        R"({"TransactItems": [7, {"Put": 7}]})",
-       {"dynamodb:TransactWriteItems *"}}};
-  const Account account{"000000000000", "us-east-1"};
+       {"dynamodb:TransactWriteItems table/*"}}};
   for (const AccessCase& asked : cases) {
     std::vector<std::string> found;
     for (const TableAccess& access : TableAccessesOf(
-             asked.operation, Json::parse(asked.request), account)) {
-      found.push_back(absl::StrCat(
-          access.action, " ", access.arn.substr(access.arn.rfind(':') + 1)));
+             DeclaredOperation(absl::StrCat("dynamodb:", asked.operation)),
+             Json::parse(asked.request))) {
+      found.push_back(
+          absl::StrCat(access.operation->action, " table/", access.table,
+                       access.index.empty() ? "" : "/index/", access.index));
     }
     EXPECT_EQ(found, asked.accesses) << asked.operation << asked.request;
   }

@@ -36,7 +36,11 @@ const HttpRequest kCbor =
 std::shared_ptr<FakeExchange> Serve(const HttpRequest& request,
                                     std::optional<AwsError> refused = {}) {
   EXPECT_TRUE(MetricsSink::Takes(request));
-  MetricsSink sink([&](const HttpRequest&) { return refused; });
+  MetricsSink sink(
+      {[&](const HttpRequest&) {
+         return refused ? AwsOr<Caller>(*refused) : Caller();
+       },
+       [](const Caller&, const std::string&) { return std::string("ann"); }});
   auto exchange = std::make_shared<FakeExchange>(request);
   sink.Serve(exchange);
   EXPECT_TRUE(exchange->answered());

@@ -19,6 +19,7 @@
 #include "server/api/resource_names.h"
 #include "tests/unit/server/grpc/grpc_server_fixture.h"
 #include "tests/unit/server/grpc/raw_call.h"
+#include "trireme/v1/command.pb.h"
 
 namespace trireme {
 namespace {
@@ -82,7 +83,10 @@ class GrpcAccessTest : public GrpcServerTest {
     set("stream_name", "s");
     set("resource_arn", kArn);
     set("consumer_name", "c");
-    if (set("shard_iterator", "")) set("stream_arn", kArn);
+    set("queue", "q");
+    set("channel", "c");
+    set("shard_iterator", *Root()->GetShardIterator("s", "shardId-000000000000",
+                                                    client::FromLatest()));
     if (const auto* const worker = type->FindFieldByName("worker")) {
       auto* const handle =
           message->GetReflection()->MutableMessage(message.get(), worker);
@@ -172,8 +176,14 @@ TEST_F(GrpcAccessTest, TheStreamsPolicyAllowsAndDeniesToo) {
            {"AWS": "arn:aws:iam::000000000000:user/ann"}}]})"));
   EXPECT_TRUE(absl::IsPermissionDenied(ann->PutRecord(put).status()));
   EXPECT_OK(ann->ListShards("s"));
-  // One that cannot be read lets nobody in, until it is replaced.
-  ASSERT_OK(root->PutResourcePolicy(kArn, R"({"a": 1})"));
+  // Release 0.2 stored policies that cannot be evaluated. They deny every call.
+  v1::Command command;
+  command.mutable_set_policy()->set_stream_id(
+      node_.replica.state().catalog().Find("s")->id.value());
+  command.mutable_set_policy()->set_policy(R"({"Statements": []})");
+  node_.replicas.Propose(ProposalOfCommand(
+      kMetaGroup, command.SerializeAsString(), TestNode::kTimeout,
+      [](const ProposalOutcome& outcome) { EXPECT_OK(outcome.status); }));
   EXPECT_TRUE(absl::IsPermissionDenied(ann->PutRecord(put).status()));
   ASSERT_OK(root->DeleteResourcePolicy(kArn));
   EXPECT_OK(ann->PutRecord(put));

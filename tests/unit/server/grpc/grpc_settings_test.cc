@@ -20,7 +20,7 @@ TEST_F(GrpcServerTest, SettingsAreChangedAndDescribed) {
     grpc::ClientContext context;
     v1::PutResourcePolicyRequest request;
     request.set_resource_arn(arn);
-    request.set_policy("{\"a\": 1}");
+    request.set_policy("{\"Statement\": []}");
     v1::PutResourcePolicyResponse response;
     ASSERT_TRUE(streams_->PutResourcePolicy(&context, request, &response).ok());
   }
@@ -30,7 +30,7 @@ TEST_F(GrpcServerTest, SettingsAreChangedAndDescribed) {
     request.set_resource_arn(arn);
     v1::GetResourcePolicyResponse response;
     ASSERT_TRUE(streams_->GetResourcePolicy(&context, request, &response).ok());
-    EXPECT_EQ(response.policy(), "{\"a\": 1}");
+    EXPECT_EQ(response.policy(), "{\"Statement\": []}");
   }
   {
     grpc::ClientContext context;

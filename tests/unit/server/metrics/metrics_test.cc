@@ -83,13 +83,35 @@ TEST(RecentMostTest, IsForgottenAfterAWhile) {
   EXPECT_EQ(most.At(begin + absl::Minutes(10)), absl::ZeroDuration());
 }
 
+TEST(ClientMetricsTest, OneUsersLongLabelsLeaveRoomForOthersAndExpire) {
+  ClientMetrics clients;
+  const auto page = [&clients] {
+    MetricText text;
+    clients.WriteTo(&text);
+    return text.Take();
+  };
+  const absl::Time now = absl::UnixEpoch();
+  for (int i = 0; i < 1000; ++i) {
+    clients.Add("ann", {std::string(30'000, 'x'), std::to_string(i)}, now);
+  }
+  clients.Add("bob", {"app", "early"}, now);
+  EXPECT_THAT(page(), HasSubstr("early"));
+  EXPECT_LT(page().size(), 3 * ClientMetrics::kLabelBytesMax);
+  clients.Add("ann", {"app", "late"}, now + 2 * ClientMetrics::kIdleMax);
+  EXPECT_THAT(page(), HasSubstr("late"));
+  EXPECT_LT(page().size(), 1000u);
+}
+
 TEST(ClientMetricsTest, KeepsSumsOfABoundedNumberOfSeries) {
   ClientMetrics clients;
   for (const double sum : {2.0, 3.0}) {
-    clients.Add({"app", "Time", "Milliseconds", {{"Shard-Id", "s"}}, sum, 1});
+    clients.Add("ann",
+                {"app", "Time", "Milliseconds", {{"Shard-Id", "s"}}, sum, 1},
+                absl::UnixEpoch());
   }
   for (size_t i = 0; i < ClientMetrics::kSeriesMax; ++i) {
-    clients.Add({"app", std::to_string(i), "", {}, 1, 1});
+    clients.Add("ann", {"app", std::to_string(i), "", {}, 1, 1},
+                absl::UnixEpoch());
   }
   MetricText text;
   clients.WriteTo(&text);

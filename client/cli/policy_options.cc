@@ -1,0 +1,30 @@
+#include "client/cli/policy_options.h"
+
+#include "client/cli/role_policy.h"
+#include "client/cli/text_option.h"
+
+namespace trireme::cli {
+
+void AddPolicyOptions(CLI::App* command, PolicyOptions& options) {
+  CLI::Option* const policy =
+      command
+          ->add_option("--policy", options.policy,
+                       "an IAM policy in JSON, or file://PATH")
+          ->type_name("JSON");
+  command
+      ->add_option(
+          "--role", options.roles,
+          "a built-in policy: admin, view, schemas[:REGISTRY], produce:STREAM, "
+          "consume:STREAM, receive:QUEUE or kcl:APPLICATION; names "
+          "may have wildcards; may be repeated")
+      ->excludes(policy)
+      ->allow_extra_args(false);
+}
+
+absl::StatusOr<std::string> PolicyOf(const PolicyOptions& options) {
+  if (!options.policy.empty()) return ReadTextOption(options.policy);
+  if (options.roles.empty()) return std::string();
+  return PolicyOfRoles(options.roles);
+}
+
+}  // namespace trireme::cli

@@ -1,0 +1,91 @@
+#include "server/schemas/schema_access.h"
+
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "server/schemas/schema_registry.h"
+#include "storage/base/errors.h"
+
+namespace trireme {
+namespace {
+
+std::string GlueArnPrefix(const Account& account) {
+  return absl::StrCat("arn:aws:glue:", account.region, ":", account.id, ":");
+}
+
+std::optional<SchemaId> SchemaOfVersion(const SchemaTable& table,
+                                        absl::string_view version_id) {
+  const auto version = table.FindVersion(version_id);
+  if (!version.ok()) return std::nullopt;
+  return PlaceOfVersion(version->key).id;
+}
+
+}  // namespace
+
+std::string SchemaArn(const Account& account, const SchemaId& id) {
+  return absl::StrCat(GlueArnPrefix(account),
+                      id.name.empty() ? "registry/" : "schema/", id.registry,
+                      id.name.empty() ? "" : "/", id.name);
+}
+
+absl::StatusOr<SchemaId> ParseSchemaArn(const Account& account,
+                                        absl::string_view arn) {
+  const std::string prefix = GlueArnPrefix(account);
+  absl::string_view rest = arn;
+  if (absl::ConsumePrefix(&rest, prefix)) {
+    const std::vector<std::string> parts = absl::StrSplit(rest, '/');
+    if (parts.size() == 2 && parts[0] == "registry")
+      return SchemaId{parts[1], ""};
+    if (parts.size() == 3 && parts[0] == "schema")
+      return SchemaId{parts[1], parts[2]};
+  }
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat("'", arn, "' is no ARN of this registry; they begin with ",
+                   prefix));
+}
+
+AccessedResource SchemaResource(Broker& broker, const SchemaId& id) {
+  if (id.registry.empty()) return {"*"};
+  const SchemaTable table = SchemaRegistry(&broker.tables()).Known();
+  AccessedResource registry{SchemaArn(broker.account(), {id.registry, ""})};
+  const auto registry_row =
+      table.Get<v1::SchemaRegistryRow>(RegistryKey(id.registry)).row;
+  registry.SetTags({registry_row.tags().begin(), registry_row.tags().end()});
+  if (id.name.empty()) return registry;
+  AccessedResource schema{SchemaArn(broker.account(), id)};
+  const auto schema_row = table.Get<v1::SchemaRow>(SchemaKey(id)).row;
+  schema.SetTags({schema_row.tags().begin(), schema_row.tags().end()});
+  schema.parent = std::make_shared<AccessedResource>(std::move(registry));
+  return schema;
+}
+
+void CheckSchemaAccess(Broker& broker, const Caller& caller,
+                       const ApiOperation& operation,
+                       const SchemaTarget& target, absl::Duration timeout,
+                       absl::AnyInvocable<void(absl::Status)> done) {
+  if (broker.authorizer().IsOpenToAll()) return done(absl::OkStatus());
+  auto check = [&broker, &operation, caller,
+                values = target.values](const SchemaId& id) {
+    return broker.authorizer().Check(caller, operation,
+                                     SchemaResource(broker, id), values);
+  };
+  if (target.version_id.empty()) return done(check(target.id));
+  const SchemaRegistry registry(&broker.tables());
+  if (const auto id = SchemaOfVersion(registry.Known(), target.version_id))
+    return done(check(*id));
+  registry.Read(
+      timeout, [check = std::move(check), version_id = target.version_id,
+                done = std::move(done)](
+                   const absl::StatusOr<SchemaTable>& table) mutable {
+        if (!table.ok()) return done(table.status());
+        done(check(SchemaOfVersion(*table, version_id).value_or(SchemaId())));
+      });
+}
+
+}  // namespace trireme

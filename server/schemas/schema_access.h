@@ -1,0 +1,42 @@
+// Authorization of operations on schemas, for Glue and for gRPC.
+#ifndef TRIREME_SERVER_SCHEMAS_SCHEMA_ACCESS_H_
+#define TRIREME_SERVER_SCHEMAS_SCHEMA_ACCESS_H_
+
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "server/access/authorizer.h"
+#include "server/broker/broker.h"
+#include "server/schemas/schema_table.h"
+
+namespace trireme {
+
+struct SchemaTarget {
+  // Without a name it is a registry, and without a registry it is all of them.
+  SchemaId id;
+  std::string version_id;  // If it is set, `id` is ignored.
+  RequestValues values;
+};
+
+// The ARN of a registry or a schema.
+std::string SchemaArn(const Account& account, const SchemaId& id);
+// kInvalidArgument for one that is not of this account's registry.
+absl::StatusOr<SchemaId> ParseSchemaArn(const Account& account,
+                                        absl::string_view arn);
+
+AccessedResource SchemaResource(Broker& broker, const SchemaId& id);
+
+// Calls `done` on this thread, unless this node has to catch up to find the
+// schema of a version ID. Errors: those of Authorizer::Check.
+void CheckSchemaAccess(Broker& broker, const Caller& caller,
+                       const ApiOperation& operation,
+                       const SchemaTarget& target, absl::Duration timeout,
+                       absl::AnyInvocable<void(absl::Status)> done);
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_SCHEMAS_SCHEMA_ACCESS_H_

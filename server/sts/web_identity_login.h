@@ -1,0 +1,43 @@
+// The steps of AssumeRoleWithWebIdentity, apart from its transport.
+#ifndef TRIREME_SERVER_STS_WEB_IDENTITY_LOGIN_H_
+#define TRIREME_SERVER_STS_WEB_IDENTITY_LOGIN_H_
+
+#include <map>
+#include <string>
+
+#include "absl/time/time.h"
+#include "server/access/access_directory.h"
+#include "server/access/role_session.h"
+#include "server/api/resource_names.h"
+#include "server/aws/aws_error.h"
+#include "server/sts/identity_token.h"
+#include "server/sts/token_issuers.h"
+
+namespace trireme {
+
+using FormFields = std::map<std::string, std::string>;
+
+struct LoginRequest {
+  std::string role;
+  std::string session_name;
+  std::string token;
+  absl::Duration duration;
+};
+
+// ValidationError.
+AwsOr<LoginRequest> ParseLogin(FormFields form, const Account& account);
+
+// InvalidIdentityToken, ExpiredTokenException, IDPCommunicationError. It may
+// block.
+AwsOr<IdentityToken> VerifyToken(const std::string& text, TokenIssuers& issuers,
+                                 absl::Time now);
+
+// For a verified token. AccessDenied; InvalidIdentityToken if only its audience
+// is wrong.
+AwsOr<RoleSession> AssumeRole(const LoginRequest& request,
+                              const IdentityToken& token,
+                              const AccessDirectory& known, absl::Time now);
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_STS_WEB_IDENTITY_LOGIN_H_
