@@ -61,6 +61,7 @@ add_library(trireme_grpc_transport STATIC
   grpc_listener.cc
   grpc_transport.cc
   link_tls.cc
+  peer_addresses.cc
   peer_connection.cc
   peer_gate.cc
   peer_link.cc

@@ -133,8 +133,8 @@ class ServedPull : public grpc::ServerWriteReactor<v1::PullStateChunk> {
 class ExchangeReceiver : public v1::Replication::CallbackService {
  public:
   ExchangeReceiver(const Formation* formation,
-                   std::shared_ptr<const PeerAddresses> addresses,
-                   LinkKind link_kind, std::function<bool(NodeId)> is_connected)
+                   std::shared_ptr<PeerAddresses> addresses, LinkKind link_kind,
+                   std::function<bool(NodeId)> is_connected)
       : formation_(formation),
         peers_(std::move(addresses)),
         link_kind_(link_kind),
@@ -278,12 +278,19 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
   absl::Status Deliver(v1::Envelope& message) {
     ASSIGN_OR_RETURN(Envelope envelope, DecodeEnvelope(message));
     RETURN_IF_ERROR(gate_.Check(envelope.from));
+    if (envelope.report != nullptr) LearnAddresses(*envelope.report);
     absl::ReaderMutexLock lock(&mu_);
     if (receiver_ == nullptr) {
       return absl::UnavailableError("the node is starting or stopping");
     }
     receiver_->Receive(std::move(envelope));
     return absl::OkStatus();
+  }
+
+  void LearnAddresses(const NodeReport& report) {
+    for (const MovedNode& moved : report.moved_nodes) {
+      if (!peers_->Of(moved.node).empty()) peers_->Move(moved);
+    }
   }
 
   // What is in the way of a machine that wants to come, as a new node or in the
@@ -351,7 +358,7 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
 
   // Set at construction.
   const Formation* const formation_;
-  const std::shared_ptr<const PeerAddresses> peers_;
+  const std::shared_ptr<PeerAddresses> peers_;
   const LinkKind link_kind_;
   const std::function<bool(NodeId)> is_connected_;  // From here to that node.
   PeerGate gate_;

@@ -86,6 +86,7 @@ class GrpcTransport : public Transport {
            QuestionReceiver::Done done) override;
   void AnswerBy(QuestionReceiver* receiver) override;
   std::vector<WaitingNode> WaitingNodes() override;
+  std::vector<MovedNode> MovedNodes() const override { return peers().Moves(); }
 
  private:
   explicit GrpcTransport(const GrpcTransportOptions& options);

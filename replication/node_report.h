@@ -53,6 +53,13 @@ struct WaitingNode {
   friend bool operator==(const WaitingNode&, const WaitingNode&) = default;
 };
 
+// The address that `cluster replace` gave a node.
+struct MovedNode {
+  NodeId node;
+  std::string address;
+  LogIndex version = 0;  // The meta group's entry that last changed its row.
+};
+
 struct CertificateReport {
   std::string name;  // Its key in the configuration, such as "peer_tls.ca".
   absl::Time expires;
@@ -83,6 +90,9 @@ struct NodeReport {
   std::vector<WaitingNode> waiting_nodes;  // That asked it lately.
   uint32_t format_level = 0;  // That it reads; 0 up to release 0.2.
   KeyReport keys;
+  // A node that lacks these addresses may be unable to reach the meta group's
+  // leader, so it cannot wait to read them in the meta group.
+  std::vector<MovedNode> moved_nodes;
 };
 
 // A node that was not heard of for longer counts as gone: three reports in a

@@ -8,9 +8,11 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "replication/node_report.h"
 #include "storage/base/ids.h"
 
 namespace trireme {
@@ -27,19 +29,21 @@ class PeerAddresses {
     absl::MutexLock lock(&mu_);
     return addresses_.erase(peer) > 0;
   }
-  std::string Of(NodeId peer) const {
-    absl::ReaderMutexLock lock(&mu_);
-    const auto found = addresses_.find(peer);
-    return found == addresses_.end() ? "" : found->second;
-  }
-  std::map<NodeId, std::string> All() const {
-    absl::ReaderMutexLock lock(&mu_);
-    return addresses_;
-  }
+  // Overrides the address of Set, unless a later move is known. The node may be
+  // this one, or one that is Set later.
+  void Move(const MovedNode& moved);
+
+  // Empty if the node is not a peer.
+  std::string Of(NodeId peer) const;
+  std::map<NodeId, std::string> All() const;
+  std::vector<MovedNode> Moves() const;
 
  private:
+  std::string AddressOf(NodeId peer) const ABSL_SHARED_LOCKS_REQUIRED(mu_);
+
   mutable absl::Mutex mu_;
   std::map<NodeId, std::string> addresses_ ABSL_GUARDED_BY(mu_);
+  std::map<NodeId, MovedNode> moves_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace trireme

@@ -121,6 +121,8 @@ class Transport {
   virtual void AnswerBy(QuestionReceiver* /*receiver*/) {}
   // Nodes that asked to be taken into the cluster lately.
   virtual std::vector<WaitingNode> WaitingNodes() { return {}; }
+  // The newest addresses that this node knows, including its own.
+  virtual std::vector<MovedNode> MovedNodes() const { return {}; }
 
   // What a peer's ReplicatedState says to the same call. Block. Unimplemented:
   // the peer runs an earlier version, or this transport cannot ask.

@@ -344,6 +344,12 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
     encoded->set_address(waiting.peer_address);
     encoded->set_incarnation(waiting.incarnation);
   }
+  for (const MovedNode& moved : report.moved_nodes) {
+    v1::MovedNode* const encoded = wire->add_moved_nodes();
+    encoded->set_node(moved.node.value());
+    encoded->set_address(moved.address);
+    encoded->set_version(moved.version);
+  }
 }
 
 NodeReport DecodeReport(const v1::NodeReport& wire) {
@@ -391,6 +397,10 @@ NodeReport DecodeReport(const v1::NodeReport& wire) {
   for (const v1::WaitingNode& waiting : wire.waiting_nodes()) {
     report.waiting_nodes.push_back({NodeId(waiting.node()), waiting.zone(),
                                     waiting.address(), waiting.incarnation()});
+  }
+  for (const v1::MovedNode& moved : wire.moved_nodes()) {
+    report.moved_nodes.push_back(
+        {NodeId(moved.node()), moved.address(), moved.version()});
   }
   return report;
 }

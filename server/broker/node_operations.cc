@@ -22,7 +22,7 @@ std::map<NodeId, KeptNode> ReadKeptNodes(const ItemTableSet& tables,
       uint32_t node = 0;
       if (absl::SimpleAtoi(key, &node) && row.ParseFromString(*item.bytes) &&
           row.cluster_id() == cluster_id) {
-        nodes[NodeId(node)] = {row.peer_address(), row.drained()};
+        nodes[NodeId(node)] = {row.peer_address(), row.drained(), item.version};
       }
     }
   });

@@ -32,6 +32,7 @@ inline constexpr absl::string_view kNodeTable = "trireme.nodes";
 struct KeptNode {
   std::string peer_address;  // Empty: where the configurations say.
   bool is_drained = false;   // It is to lead nothing.
+  LogIndex version = 0;      // The entry that last changed it.
 };
 // As this node has applied it.
 std::map<NodeId, KeptNode> ReadKeptNodes(const ItemTableSet& tables,

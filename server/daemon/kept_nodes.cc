@@ -75,18 +75,8 @@ void KeptNodes::Look() {
   if (std::exchange(seen_, changes) == changes) return;
   bool is_drained = false;
   for (const auto& [id, kept] : ReadKeptNodes(tables, node_->cluster_id())) {
-    if (id == self_) {
-      is_drained = kept.is_drained;
-      continue;
-    }
-    const std::string before = peers_->Of(id);
-    if (before.empty() || kept.peer_address.empty() ||
-        kept.peer_address == before) {
-      continue;
-    }
-    peers_->Set(id, kept.peer_address);
-    LogInfo(absl::StrCat("node ", id.value(), " is at ", kept.peer_address,
-                         " now, not at ", before));
+    if (id == self_) is_drained = kept.is_drained;
+    peers_->Move({id, kept.peer_address, kept.version});
   }
   if (std::exchange(is_drained_, is_drained) == is_drained) return;
   node_->loop().SetDrained(is_drained);

@@ -437,6 +437,7 @@ void Node::DescribeDisk() {
   report.reads_encrypted = true;
   report.format_level = kFormatLevel;
   report.waiting_nodes = transport_->WaitingNodes();
+  report.moved_nodes = transport_->MovedNodes();
   const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();
   // 0 means "not known"; a full disk has 1. The file system does not know of
   // every limit, a quota for example.

@@ -90,6 +90,27 @@ TEST_F(ReplaceTest, TheOthersFindItWithoutARestart) {
   CheckAll(&load);
 }
 
+TEST_F(ReplaceTest, ANodeThatLacksTheNewAddressLearnsItFromItsPeers) {
+  Load load(cluster_, options_, &history_);
+  ExpectProgress("the start");
+  const std::string address = absl::StrCat("127.0.0.1:", FreePort());
+  cluster_.Kill(1);
+  Move(1, address);
+  cluster_.Start(1);
+  const absl::Time deadline = absl::Now() + kLiveness;
+  while (Replace("2", address) != 0 && absl::Now() < deadline) {
+  }
+  ASSERT_OK(cluster_.WaitReady(kLiveness));
+
+  // Only the moved node can send the meta group to the node with the new disk.
+  for (const char* node : {"1", "3"}) ASSERT_EQ(Drain({node}), 0) << told_;
+  cluster_.Kill(0);
+  cluster_.Wipe(0);
+  cluster_.Start(0);
+  ASSERT_OK(cluster_.WaitReady(kLiveness));
+  CheckAll(&load);
+}
+
 TEST_F(ReplaceTest, AMachineIsToldOfOneNodeOnly) {
   Load load(cluster_, options_, &history_);
   ExpectProgress("the start");

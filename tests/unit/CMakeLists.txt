@@ -278,6 +278,7 @@ trireme_test(grpc_transport_test SOURCES
   replication/digest_calls_test.cc
   replication/grpc_transport_test.cc
   replication/link_tls_test.cc
+  replication/peer_addresses_test.cc
   replication/peer_link_test.cc
   LIBRARIES trireme_grpc_transport trireme_cluster_sim
             trireme_replication_proto trireme_free_ports OpenSSL::SSL)
