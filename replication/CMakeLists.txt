@@ -47,6 +47,7 @@ add_library(trireme_replication STATIC
   raft_group.cc
   rate_ledger.cc
   read_barriers.cc
+  report_wire.cc
   shard_rates.cc
   wire.cc
 )
@@ -65,6 +66,7 @@ add_library(trireme_grpc_transport STATIC
   peer_connection.cc
   peer_gate.cc
   peer_link.cc
+  pull_calls.cc
   pulls.cc
 )
 target_link_libraries(trireme_grpc_transport

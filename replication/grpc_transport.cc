@@ -16,8 +16,8 @@
 #include "replication/grpc_listener.h"
 #include "replication/peer_connection.h"
 #include "replication/peer_link.h"
+#include "replication/pull_calls.h"
 #include "replication/pulls.h"
-#include "replication/raft/membership.h"
 #include "replication/wire.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -30,102 +30,10 @@ namespace {
 // Whoever comes under ever new names takes no more room.
 constexpr size_t kWaitingMax = 64;
 constexpr absl::Duration kDistrustTimeout = absl::Seconds(5);
-// A whole shard's pull may take long; a silent peer must not hold it for ever.
-constexpr absl::Duration kPullTimeout = absl::Hours(6);
 
 absl::Status UnknownPeer(NodeId node) {
   return absl::NotFoundError(absl::StrCat("no peer ", node.value()));
 }
-
-// A pull seen from the replica that lags.
-class PulledSource : public StateSource {
- public:
-  PulledSource(Pulls* pulls, std::shared_ptr<v1::Replication::Stub> stub,
-               const PeerCaller& self, GroupId group, absl::string_view held)
-      : pulls_(pulls), stub_(std::move(stub)) {
-    pulls_->Add(&context_);
-    self.AddTo(&context_);
-    context_.set_deadline(absl::ToChronoTime(absl::Now() + kPullTimeout));
-    v1::PullStateRequest request;
-    request.set_group(group.value());
-    request.set_held(std::string(held));
-    reader_ = stub_->PullState(&context_, request);
-  }
-  ~PulledSource() override {
-    pulls_->Remove(&context_);
-    context_.TryCancel();
-  }
-
-  absl::Status ReadPosition() {
-    v1::PullStateChunk first;
-    if (!reader_->Read(&first)) {
-      const grpc::Status status = reader_->Finish();
-      return status.ok() ? absl::DataLossError("the peer sent no position")
-                         : FromGrpc(status);
-    }
-    position_ = {first.index(), first.term(), first.stamp_ms()};
-    if (first.has_membership()) {
-      if (!raft::DecodeMembership(first.membership()).ok()) {
-        return absl::DataLossError("the peer sent a malformed membership");
-      }
-      position_.membership = MakePayload(first.membership());
-    }
-    return absl::OkStatus();
-  }
-
-  AppliedPosition position() const override { return position_; }
-
-  absl::StatusOr<std::string> Next() override {
-    v1::PullStateChunk chunk;
-    if (reader_->Read(&chunk)) return std::move(*chunk.mutable_chunk());
-    const grpc::Status status = reader_->Finish();
-    if (!status.ok()) return FromGrpc(status);
-    return "";
-  }
-
- private:
-  Pulls* const pulls_;
-  const std::shared_ptr<v1::Replication::Stub> stub_;
-  grpc::ClientContext context_;
-  std::unique_ptr<grpc::ClientReader<v1::PullStateChunk>> reader_;
-  AppliedPosition position_;
-};
-
-// A pull seen from the replica that serves it: one chunk at a time, as the
-// connection takes them.
-class ServedPull : public grpc::ServerWriteReactor<v1::PullStateChunk> {
- public:
-  explicit ServedPull(absl::StatusOr<std::unique_ptr<StateSource>> source) {
-    if (!source.ok()) {
-      Finish(ToGrpc(source.status()));
-      return;
-    }
-    source_ = *std::move(source);
-    const AppliedPosition position = source_->position();
-    chunk_.set_index(position.index);
-    chunk_.set_term(position.term);
-    chunk_.set_stamp_ms(position.stamp_ms);
-    if (position.membership != nullptr) {
-      chunk_.set_membership(*position.membership);
-    }
-    StartWrite(&chunk_);
-  }
-
-  void OnWriteDone(bool ok) override {
-    if (!ok) return Finish(grpc::Status::CANCELLED);
-    absl::StatusOr<std::string> next = source_->Next();
-    if (!next.ok()) return Finish(ToGrpc(next.status()));
-    if (next->empty()) return Finish(grpc::Status::OK);
-    chunk_.Clear();
-    chunk_.set_chunk(*std::move(next));
-    StartWrite(&chunk_);
-  }
-  void OnDone() override { delete this; }
-
- private:
-  std::unique_ptr<StateSource> source_;
-  v1::PullStateChunk chunk_;
-};
 
 }  // namespace
 
@@ -179,11 +87,11 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
       grpc::CallbackServerContext* context,
       const v1::PullStateRequest* request) override {
     if (const absl::Status status = gate_.Check(*context); !status.ok()) {
-      return new ServedPull(status);
+      return ServePull(status);
     }
     const absl::StatusOr<ReplicatedState*> state = ServedState();
-    if (!state.ok()) return new ServedPull(state.status());
-    return new ServedPull(
+    if (!state.ok()) return ServePull(state.status());
+    return ServePull(
         (*state)->OpenSource(GroupId(request->group()), request->held()));
   }
 
@@ -541,10 +449,7 @@ absl::StatusOr<std::unique_ptr<StateSource>> GrpcTransport::PullState(
     NodeId from, GroupId group, absl::string_view held) {
   PeerConnection* const connection = ConnectionWith(from);
   if (connection == nullptr) return UnknownPeer(from);
-  auto source = std::make_unique<PulledSource>(pulls_.get(), connection->stub(),
-                                               self(), group, held);
-  RETURN_IF_ERROR(source->ReadPosition());
-  return source;
+  return OpenPeerState(pulls_.get(), connection->stub(), self(), group, held);
 }
 
 absl::StatusOr<std::unique_ptr<DigestSource>> GrpcTransport::OpenDigest(

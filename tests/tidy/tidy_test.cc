@@ -91,6 +91,7 @@ const std::map<std::string, std::vector<std::string>>& Forbidden() {
           {"replication/grpc_transport.", {"server/", "client/", "tests/"}},
           {"replication/peer_connection.", {"server/", "client/", "tests/"}},
           {"replication/peer_gate.", {"server/", "client/", "tests/"}},
+          {"replication/pull_calls.", {"server/", "client/", "tests/"}},
           {"replication/pulls.", {"server/", "client/", "tests/"}},
           {"server/",
            {"client/", "tests/", "rocksdb/", "grpc", "boost/", "nghttp2/"}},
