@@ -129,6 +129,7 @@ target_compile_definitions(trireme_cli
   PRIVATE TRIREME_VERSION="${PROJECT_VERSION}")
 
 add_executable(trireme cli/main.cc)
-target_link_libraries(trireme PRIVATE trireme_cli trireme_warnings)
+target_link_libraries(trireme PRIVATE trireme_cli trireme_warnings
+                      OpenSSL::Crypto)
 
 add_subdirectory(examples)

@@ -574,7 +574,7 @@ add_executable(triremed
   daemon/secret_sources.cc
 )
 target_link_libraries(triremed PRIVATE trireme_warnings trireme_backup
-                      trireme_front_end spdlog::spdlog)
+                      trireme_front_end spdlog::spdlog OpenSSL::Crypto)
 
 # Seldom called: -O1 is quicker to build.
 foreach(target trireme_config trireme_dynamodb trireme_endpoint trireme_leader

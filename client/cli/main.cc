@@ -1,4 +1,5 @@
 // The program `trireme`.
+#include <openssl/crypto.h>
 #include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
@@ -70,6 +71,8 @@ class SignalThread {
 };
 
 int Main(int argc, char** argv) {
+  // gRPC's threads may still use OpenSSL after main has returned.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   // Debian's Abseil would look for cycles at each lock (docs/producers.md).
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   client::Cancellation interrupt;

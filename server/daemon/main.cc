@@ -1,5 +1,6 @@
 // triremed: one node of a Trireme cluster, or a whole one in this process.
 #include <malloc.h>
+#include <openssl/crypto.h>
 
 #include <cstdio>
 #include <string>
@@ -74,6 +75,8 @@ absl::Status Run(const DaemonFlags& flags) {
 }
 
 int Main(int argc, char** argv) {
+  // gRPC's threads may still use OpenSSL after main has returned.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   const std::variant<DaemonFlags, int> parsed =
       ParseFlags(argc, argv, std::string(Version()));
   if (const int* exit_code = std::get_if<int>(&parsed)) return *exit_code;
