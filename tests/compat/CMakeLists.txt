@@ -73,6 +73,6 @@ trireme_compat_test(kcl3 BUSY SERVERS --production COMMAND
   ${python} ${here}/kcl/takes_over.py ${compat_build}/java/kcl3)
 trireme_compat_test(flink BUSY SERVERS --cells COMMAND
   ${python} ${here}/flink/reads_on.py ${compat_build}/java/flink)
-trireme_compat_test(flink_windows BUSY COMMAND
+trireme_compat_test(flink_windows BUSY SERVERS --production COMMAND
   ${python} ${here}/flink/windows.py ${compat_build}/java/flink
     ${PROJECT_SOURCE_DIR}/docs/integrations/flink.md)

@@ -221,8 +221,10 @@ class Production:
 
     processes = ()  # The cluster stops its own.
     POLICY = (
-        allow("kinesis:*", on="arn:aws:kinesis:*:*:stream/compat-*"),
-        allow("kinesis:*", on="arn:aws:kinesis:*:*:stream/absent"),
+        *(
+            allow("kinesis:*", on=f"arn:aws:kinesis:*:*:stream/{name}")
+            for name in ("compat-*", "absent", "orders", "totals")
+        ),
         allow("dynamodb:*", on="arn:aws:dynamodb:*:*:table/*"),
         allow("ListStreams", "DescribeLimits", "cloudwatch:PutMetricData", "glue:*"),
         # Tests of applications move shards.
