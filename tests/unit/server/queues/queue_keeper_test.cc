@@ -2,9 +2,11 @@
 
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/synchronization/notification.h"
+#include "absl/time/clock.h"
 #include "gmock/gmock.h"
 #include "server/broker/outlet_table.h"
 #include "server/broker/queue_steps.h"
@@ -155,6 +157,10 @@ TEST_F(QueueKeeperTest, NothingIsReadForNobody) {
   EXPECT_EQ(subscriptions_.count(), 2u);
   node_.clock.Advance(absl::Seconds(11));
   keeper_->Tend(queues_.Find("id")->row.settings());
+  // The thread that replied may still have the turn, and then runs Tend.
+  const absl::Time deadline = absl::Now() + kTimeout;
+  while (subscriptions_.count() > 0 && absl::Now() < deadline)
+    std::this_thread::yield();
   EXPECT_EQ(subscriptions_.count(), 0u);
   EXPECT_THAT(DataIn(ReceiveFirst()), ElementsAre("two"));
 }
