@@ -12,7 +12,9 @@ foreach(file ${files})
   cmake_path(GET file STEM name)
   string(REGEX REPLACE "_test$" "" name ${name})
   add_test(NAME production_${name} COMMAND /usr/bin/python3 -B ${file} -v)
+  # Python also exits with 0 when it has run no test, or has skipped one.
   set_tests_properties(production_${name} PROPERTIES LABELS production COST 40
+    PASS_REGULAR_EXPRESSION "\nRan [1-9][0-9]* tests? in [0-9.]+s\n\nOK\n"
     ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 endforeach()
 # It makes thousands of calls, so it starts first.

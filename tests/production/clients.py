@@ -87,8 +87,9 @@ class CallError(AssertionError):
 class Stream:
     """A gRPC call in progress."""
 
-    def __init__(self, process):
+    def __init__(self, process, on_response):
         self.process = process
+        self.on_response = on_response
 
     def send(self, **request):
         print(json.dumps(request), file=self.process.stdin, flush=True)
@@ -101,6 +102,7 @@ class Stream:
 
     def __next__(self):
         if line := self.process.stdout.readline().strip():
+            self.on_response()
             return json.loads(line)
         self.end_requests()
         message = self.process.stdout.read()
@@ -123,7 +125,7 @@ class Client:
         self.node = None
         self.token = None  # For gRPC, in place of the key.
         self.calls = 0
-        # The commands and RPCs that it has run. Its copies share the set.
+        # The commands and RPCs that have succeeded. Its copies share the set.
         self.used = set()
 
     def through(self, node):
@@ -160,8 +162,7 @@ class Client:
         ]
 
     @contextlib.contextmanager
-    def _spawn(self, name, words, **options):
-        self.used.add(name)
+    def _spawn(self, words, **options):
         with subprocess.Popen(
             [str(word) for word in words],
             env=self.environment(),
@@ -178,8 +179,10 @@ class Client:
 
     def _run(self, flags, command, arguments, stdin):
         words = [self.program, *flags, *command.split(), *arguments]
-        with self._spawn(command, words, stderr=subprocess.PIPE) as process:
+        with self._spawn(words, stderr=subprocess.PIPE) as process:
             output = process.communicate(stdin, COMMAND_SECONDS)
+            if process.returncode == 0 and "--help" not in arguments:
+                self.used.add(command)
             return subprocess.CompletedProcess(command, process.returncode, *output)
 
     @staticmethod
@@ -213,9 +216,8 @@ class Client:
     def background(self, command, *arguments):
         """A context manager for a command that runs until it is stopped."""
         flags = self.connection_flags("30s")
-        return self._spawn(
-            command, [self.program, *flags, *command.split(), *arguments]
-        )
+        self.used.add(command)
+        return self._spawn([self.program, *flags, *command.split(), *arguments])
 
     @contextlib.contextmanager
     def stream(self, method, **first_request):
@@ -225,8 +227,8 @@ class Client:
             *(surface.PROTO_DIRECTORY, file),
             *(self.next_node().address, self.cluster.authority, full_name),
         ]
-        with self._spawn(method, words) as process:
-            stream = Stream(process)
+        with self._spawn(words) as process:
+            stream = Stream(process, on_response=lambda: self.used.add(method))
             stream.send(**first_request)
             yield stream
 

@@ -43,7 +43,7 @@ def events(count, first=0):
 def covers(*names):
     """Declares the commands and RPCs whose results a test checks.
 
-    The test fails unless one of its own users has run each of them.
+    The test fails unless each of them has succeeded for one of its own users.
     """
 
     def decorate(test):
@@ -51,7 +51,9 @@ def covers(*names):
         def run(self):
             test(self)
             used = set().union(*(user.used for user in self.users))
-            self.assertEqual(set(names) - used, set(), "declared, but never run")
+            self.assertEqual(
+                set(names) - used, set(), "it never succeeded for a user of self.user()"
+            )
 
         run.covers = getattr(test, "covers", ()) + names
         return run
@@ -65,7 +67,8 @@ def known_failure(fault, symptom):
     def decorate(test):
         @functools.wraps(test)
         def run(self):
-            with self.assertRaisesRegex(AssertionError, symptom, msg=fault):
+            advice = f"if this is fixed, remove @known_failure: {fault}"
+            with self.assertRaisesRegex(AssertionError, symptom, msg=advice):
                 test(self)
             print(f"known failure: {fault}", flush=True)
 
