@@ -268,6 +268,16 @@ class PoliciesTest(ProductionTest):
             ).returncode,
             1,
         )
+        decided = admin.rpc(
+            "Access/SimulateAccess",
+            user_name=name,
+            action="kinesis:GetRecords",
+            resource="simulated",
+        )
+        self.assertEqual(
+            (decided["decision"], decided["statement_index"], decided["resource"]),
+            ("EXPLICIT_DENY", 1, arn("simulated")),
+        )
         with self.assertRaisesRegex(CallError, "did you mean kinesis:PutRecord"):
             admin.rpc(
                 "Access/SimulateAccess",
