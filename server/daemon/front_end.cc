@@ -155,7 +155,8 @@ void FrontEnd::ReportCertificates(std::vector<CertificateReport> certificates) {
   });
 }
 
-// Other nodes tell of it, because the key of a scraper may be locked as well.
+// The other nodes export this count too, because this node may be unable to
+// verify the key of its own scraper.
 void FrontEnd::ReportLockedSecrets(const AccessDirectory& known) {
   ChangeKeyReport([&](KeyReport& report) {
     report.locked_secrets = known.secret_counts().locked;

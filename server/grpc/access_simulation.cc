@@ -30,7 +30,7 @@ absl::StatusOr<ApiOperation> OperationNamed(absl::string_view action) {
   }
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat("'", action, "' is no action of Trireme; did you mean ",
+      absl::StrCat("'", action, "' is not an action of Trireme; did you mean ",
                    FindNearestWord(action, actions).word, "?"));
 }
 
@@ -125,7 +125,7 @@ absl::StatusOr<v1::SimulateAccessResponse> SimulateAccess(
   if (!address.empty() &&
       (absl::StrContains(address, '/') || !AddressRange::IsRange(address))) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("'", address, "' is no IP address."));
+                     absl::StrCat("'", address, "' is not an IP address."));
   }
   ASSIGN_OR_RETURN(const ApiOperation operation,
                    OperationNamed(request.action()));

@@ -79,7 +79,7 @@ struct AddedGroups {
   friend bool operator==(const AddedGroups&, const AddedGroups&) = default;
 };
 
-// What is written since version 0.2; version 0.1 reads level 1.
+// The newest format that this build reads. Release 0.1 has level 1; 0.2 has 2.
 inline constexpr uint32_t kFormatLevel = 3;
 
 struct AccountSettings {
