@@ -50,23 +50,28 @@ class Worker:
                 stdin=subprocess.DEVNULL, stdout=out, stderr=log,
                 env=worker_environment())
 
+    def lines(self):
+        with open(self.events_path, encoding="utf-8") as lines:
+            return [line.split() for line in lines if line.endswith("\n")]
+
     def events(self):
         """(ms, event, shard, data) of each complete line."""
-        with open(self.events_path, encoding="utf-8") as lines:
-            for line in lines:
-                if line.endswith("\n"):
-                    ms, event, shard, *data = line.split()
-                    yield int(ms), event, shard, " ".join(data)
+        for ms, event, shard, _, *data in self.lines():
+            yield int(ms), event, shard, " ".join(data)
 
     def shards(self):
-        """Those it works on, as far as it knows."""
-        shards = set()
-        for _, event, shard, _ in self.events():
+        """Those it works on, as far as it knows.
+
+        A worker that regains an expired lease may start the shard's new record
+        processor before it tells the old one that the lease was lost.
+        """
+        running = {}
+        for _, event, shard, processor, *_ in self.lines():
             if event == "START":
-                shards.add(shard)
+                running[processor] = shard
             elif event in ("LOST", "END"):
-                shards.discard(shard)
-        return shards
+                running.pop(processor, None)
+        return set(running.values())
 
     def check_running(self):
         if self.process.poll() is not None:
@@ -212,6 +217,9 @@ def main():
             for worker in application.workers:
                 print("worker %s has %s" % (worker.name,
                                             sorted(worker.shards())))
+                for line in worker.lines():
+                    if line[1] != "RECORD":
+                        print(" ", *line)
                 worker.print_log()
         raise
     finally:

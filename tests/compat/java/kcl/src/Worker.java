@@ -1,6 +1,7 @@
 import java.io.PrintStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicInteger;
 import software.amazon.awssdk.http.Protocol;
 import software.amazon.awssdk.http.SdkHttpConfigurationOption;
 import software.amazon.awssdk.http.async.SdkAsyncHttpClient;
@@ -32,7 +33,7 @@ import software.amazon.kinesis.retrieval.polling.PollingConfig;
 /**
  * One worker of a KCL application, compiled against KCL 2 and KCL 3. Prints
  * what happens to it, one event a line: the time in ms, the event, the shard,
- * and for a record its data.
+ * the number of its record processor, and for a record its data.
  *
  *     Worker STREAM WORKER polling|fan-out
  */
@@ -41,6 +42,9 @@ public final class Worker implements ShardRecordProcessor {
   private static final PrintStream events =
       new PrintStream(System.out, true, StandardCharsets.UTF_8);
 
+  private static final AtomicInteger processors = new AtomicInteger();
+
+  private final int processor = processors.incrementAndGet();
   private String shard;
 
   public static void main(String[] arguments) {
@@ -148,7 +152,7 @@ public final class Worker implements ShardRecordProcessor {
 
   private void print(String event, String more) {
     events.println(System.currentTimeMillis() + " " + event + " " + shard
-                   + more);
+                   + " " + processor + more);
   }
 
   @Override
