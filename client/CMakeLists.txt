@@ -68,6 +68,8 @@ add_library(trireme_cli STATIC
   cli/account_commands.cc
   cli/app.cc
   cli/backup_command.cc
+  cli/backup_run_commands.cc
+  cli/backup_verify_command.cc
   cli/balance_command.cc
   cli/cell_commands.cc
   cli/restore_command.cc

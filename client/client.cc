@@ -136,6 +136,7 @@ absl::Status Client::CallUntil(absl::Time deadline, absl::string_view name,
   Backoff to_next(absl::Milliseconds(10), absl::Milliseconds(100));
   Backoff backoff;
   bool all_refuse = true;
+  size_t retired_in_a_row = 0;
   for (size_t attempts = 1;; ++attempts) {
     if (cancellation_.cancelled()) return Cancelled(name);
     const Endpoint& endpoint = endpoints_->LeaderOf(group);
@@ -154,6 +155,9 @@ absl::Status Client::CallUntil(absl::Time deadline, absl::string_view name,
                                            : options_.connect_timeout)) {
       return status;
     }
+    retired_in_a_row =
+        Reason(status) == kNodeRetired ? retired_in_a_row + 1 : 0;
+    if (retired_in_a_row >= endpoints_->size()) return status;
     // One whose store is damaged says INTERNAL; the others have the records.
     if (IsUnreachable(status) || absl::IsInternal(status)) {
       endpoints_->Leave(endpoint);

@@ -217,6 +217,14 @@ absl::StatusOr<v1::GroupPosition> Client::BackupGroup(
   return *end;
 }
 
+absl::Status Client::RecordBackup(absl::string_view run_name) {
+  v1::RecordBackupRequest request;
+  request.set_run_name(std::string(run_name));
+  v1::RecordBackupResponse response;
+  return Call("RecordBackup", Repeat::kFreely, &v1::Cluster::Stub::RecordBackup,
+              request, &response);
+}
+
 absl::StatusOr<v1::RestoredStream> Client::RestoreStream(
     const v1::RestoreStreamRequest& request, BackupSource send) {
   std::optional<v1::RestoredStream> restored;

@@ -312,6 +312,8 @@ class Client {
   absl::StatusOr<v1::GroupPosition> BackupGroup(
       uint32_t group, absl::string_view held,
       absl::FunctionRef<bool(absl::string_view chunk)> take);
+  // Notes a successful backup, for the status and the metrics.
+  absl::Status RecordBackup(absl::string_view run_name);
   // Makes a stream anew as a backup has it. `send` is asked for the chunks of a
   // group, and gives them to `take` until that says false.
   using ChunkTaker = absl::FunctionRef<bool(absl::string_view chunk)>;

@@ -24,6 +24,8 @@ inline constexpr char kCancelled[] = "Cancelled";  // By Client::Cancel.
 inline constexpr char kExpired[] = "Expired";
 // TryPut found no room; nothing was taken.
 inline constexpr char kProducerFull[] = "ProducerFull";
+// The server's, of a node that has left its cluster for good.
+inline constexpr char kNodeRetired[] = "NodeRetired";
 
 // `call` is the operation's name, e.g. "PutRecord".
 absl::Status FromGrpc(const grpc::Status& status, absl::string_view call);

@@ -208,7 +208,7 @@ void ProducerLane::RunCall(const Endpoint& endpoint) {
     gathering_ = Gathering();
   }
   const auto call = endpoint.records->PutRecordsStream(&context);
-  std::thread reader([&] { ReadAnswers(*call); });
+  std::thread reader([&] { ReadAnswers(endpoint, *call); });
   SendUntilBroken(endpoint, *call);
   {
     absl::MutexLock lock(&mu_);

@@ -136,9 +136,9 @@ class ProducerLane {
   void PlaceAll();
 
   // The reading thread.
-  void ReadAnswers(Call& call);
+  void ReadAnswers(const Endpoint& endpoint, Call& call);
   void LearnBatching();
-  bool OnAnswer(const v1::PutRecordsResponse& answer);
+  bool OnAnswer(const Endpoint& endpoint, const v1::PutRecordsResponse& answer);
   // Of a request of packs, all of which were written.
   void TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
                  Outcomes& outcomes);

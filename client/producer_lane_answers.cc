@@ -14,6 +14,9 @@ namespace {
 
 // Records that every stream takes.
 constexpr uint64_t kStreamRecordBytesMin = 1 << 20;
+// A node throttles at once. One that takes this long to fail a record has
+// waited for a leader, and may be cut off from its peers.
+constexpr absl::Duration kSlowFailure = absl::Seconds(2);
 
 // An aggregate that may be over the stream's limit of a record, which only the
 // service knows.
@@ -42,7 +45,8 @@ void ProducerLane::OnBroken(const absl::Status& status) {
         absl::IsResourceExhausted(error) && Reason(error).empty();
     failure = is_untyped ? Failure::kUnknown : Classify(error);
     // The node took the call itself for none, and read nothing of it.
-    const bool refused_all = Reason(error) == "NodeStarting";
+    const bool refused_all =
+        Reason(error) == "NodeStarting" || Reason(error) == kNodeRetired;
     bool is_next_first = true;
     for (Sent& sent : unanswered) {
       sent.Unpack(/*attempts=*/1);
@@ -125,11 +129,11 @@ void ProducerLane::Repeat(Strand& strand, Container&& container) {
 
 // --- the reading thread ---
 
-void ProducerLane::ReadAnswers(Call& call) {
+void ProducerLane::ReadAnswers(const Endpoint& endpoint, Call& call) {
   v1::PutRecordsResponse answer;
   for (bool is_first = true; call.Read(&answer); is_first = false) {
     if (is_first) LearnBatching();
-    if (OnAnswer(answer)) continue;
+    if (OnAnswer(endpoint, answer)) continue;
     // Answers no longer match requests: nothing on this call can be trusted.
     absl::MutexLock lock(&mu_);
     context_->TryCancel();
@@ -151,9 +155,11 @@ void ProducerLane::LearnBatching() {
 }
 
 // False when it answers no request of ours, or not as the service does.
-bool ProducerLane::OnAnswer(const v1::PutRecordsResponse& answer) {
+bool ProducerLane::OnAnswer(const Endpoint& endpoint,
+                            const v1::PutRecordsResponse& answer) {
   Outcomes outcomes;
   Sent sent;
+  bool has_failed_slowly = false;
   {
     absl::MutexLock lock(&mu_);
     if (sent_.empty() || !sent_.front().records.AreAnsweredBy(answer)) {
@@ -168,6 +174,8 @@ bool ProducerLane::OnAnswer(const v1::PutRecordsResponse& answer) {
     outcomes.Reserve(sent.containers.size());
     const auto settle = [&](uint32_t at, const v1::PutRecordsResult& result)
                             ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+                              has_failed_slowly |= took >= kSlowFailure &&
+                                                   !result.error_code().empty();
                               SettleOne(*sent.strands[at], sent.containers[at],
                                         result, outcomes);
                             };
@@ -178,6 +186,7 @@ bool ProducerLane::OnAnswer(const v1::PutRecordsResponse& answer) {
     SealHeldUp();
     Stir();
   }
+  if (has_failed_slowly) client_.endpoints().Leave(endpoint);
   if (!sent.packs.empty()) TellPacks(sent, answer, outcomes);
   Tell(outcomes);
   return true;

@@ -53,6 +53,11 @@ Identity Formation::Describe() const {
   return identity_;
 }
 
+void Formation::SetIncarnation(uint64_t incarnation) {
+  absl::MutexLock lock(&mu_);
+  identity_.incarnation = incarnation;
+}
+
 void Formation::Know(NodeId node, KnownPeer peer) {
   absl::MutexLock lock(&mu_);
   if (node != identity_.node) identity_.peers[node] = std::move(peer);
@@ -95,6 +100,7 @@ absl::StatusOr<bool> Formation::Round(
   const auto founder = identity_.founders.find(ours.node);
   identity_.rejoined = founder == identity_.founders.end() ||
                        founder->second != ours.incarnation;
+  if (formed_peer.has_value()) AdoptCluster(*formed_peer, &identity_);
   identity_.formed = true;
   return true;
 }

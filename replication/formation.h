@@ -27,6 +27,8 @@ class Formation {
 
   // What a peer that asks is told.
   Identity Describe() const;
+  // The node has found its disk damaged, and begins a new life.
+  void SetIncarnation(uint64_t incarnation);
   // Of a cluster that has grown: who else is in it.
   void Know(NodeId node, KnownPeer peer);
   // Who is not any more, and whose id is not used again.

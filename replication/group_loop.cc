@@ -88,14 +88,22 @@ GroupLoop::~GroupLoop() = default;
 void GroupLoop::AddGroups(const std::vector<AddedGroups>& added,
                           const Replay& replay) {
   cells_ = Cells(options_.nodes, options_.group_count, added);
+  {
+    absl::MutexLock lock(&mu_);
+    other_nodes_ = OtherNodes();
+  }
   uint32_t next = options_.group_count;
   for (const AddedGroups& groups : added) {
     const auto founder = groups.founders.find(options_.self);
-    const bool must_recover = founder == groups.founders.end() ||
-                              founder->second != options_.incarnation;
+    bool must_recover = founder == groups.founders.end() ||
+                        founder->second != options_.incarnation;
     std::vector<NodeId> founders;
     for (const auto& [node, incarnation] : groups.founders)
       founders.push_back(node);
+    if (founders.empty()) {  // They came from a backup.
+      founders = options_.nodes;
+      must_recover = options_.recovering;
+    }
     for (; next < groups.until; ++next) {
       const GroupId id(next);
       const std::vector<NodeId>& nodes = cells_.NodesOf(id);

@@ -365,6 +365,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
 
   mutable absl::Mutex mu_;
   NodeReport self_ ABSL_GUARDED_BY(mu_);
+  std::set<NodeId> other_nodes_ ABSL_GUARDED_BY(mu_);  // Of all cells.
   struct Heard {
     std::shared_ptr<const NodeReport> report;
     absl::Duration at;

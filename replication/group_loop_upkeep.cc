@@ -196,8 +196,12 @@ void GroupLoop::RefreshReport(absl::Duration now) {
 
 std::vector<LostPeer> GroupLoop::LostPeers() const {
   std::vector<LostPeer> lost;
-  for (const NodeId node : OwnCell()) {
-    if (node == options_.self) continue;
+  std::set<NodeId> others;
+  {
+    absl::MutexLock lock(&mu_);
+    others = other_nodes_;
+  }
+  for (const NodeId node : others) {
     const absl::Status connection = transport_->ConnectionTo(node);
     if (connection.ok()) continue;
     lost.push_back({node, std::string(connection.message())});

@@ -42,12 +42,13 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
  public:
   ExchangeReceiver(const Formation* formation,
                    std::shared_ptr<PeerAddresses> addresses, LinkKind link_kind,
+                   CertifiedFor is_certified,
                    std::function<bool(NodeId)> is_connected)
       : formation_(formation),
         peers_(std::move(addresses)),
         link_kind_(link_kind),
         is_connected_(std::move(is_connected)),
-        gate_(formation, peers_) {}
+        gate_(formation, peers_, std::move(is_certified)) {}
 
   void Connect(EnvelopeReceiver* receiver, ReplicatedState* state, Crew* crew) {
     absl::MutexLock lock(&mu_);
@@ -63,7 +64,10 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
                                       const v1::NodeIdentity* asker,
                                       v1::NodeIdentity* response) override {
     Identity identity = formation_->Describe();
-    for (auto& [node, peer] : identity.peers) peer.address = peers_->Of(node);
+    for (auto& [node, peer] : identity.peers) {
+      peer.address = peers_->Of(node);
+      peer.newest_incarnation = gate_.NewestIncarnationOf(node);
+    }
     const Identity asking = DecodeIdentity(*asker);
     const bool asks_to_come = asking.cluster == identity.cluster &&
                               identity.formed && !asking.formed &&
@@ -73,6 +77,11 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
       identity.why_not = WhyNot(asking, identity);
       const bool is_new =
           peers_->Of(asking.node).empty() && !asking.zone.empty();
+      if (is_new && identity.why_not.empty()) {
+        identity.why_not = std::string(
+            gate_.CheckApplicant(*context, asking.node, asking.address)
+                .message());
+      }
       if (is_new && identity.why_not.empty()) NoteWaiting(asking);
     }
     *response = EncodeIdentity(identity);
@@ -185,7 +194,7 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
  private:
   absl::Status Deliver(v1::Envelope& message) {
     ASSIGN_OR_RETURN(Envelope envelope, DecodeEnvelope(message));
-    RETURN_IF_ERROR(gate_.Check(envelope.from));
+    RETURN_IF_ERROR(gate_.CheckSender(envelope.from, envelope.incarnation));
     if (envelope.report != nullptr) LearnAddresses(*envelope.report);
     absl::ReaderMutexLock lock(&mu_);
     if (receiver_ == nullptr) {
@@ -341,17 +350,21 @@ ExchangeReceiver::Exchange(grpc::CallbackServerContext* context) {
   return new ServedExchange(this, context);
 }
 
-GrpcTransport::GrpcTransport(const GrpcTransportOptions& options)
-    : options_(options), pulls_(std::make_unique<Pulls>()) {}
+GrpcTransport::GrpcTransport(const GrpcTransportOptions& options,
+                             const Formation* formation)
+    : options_(options),
+      formation_(formation),
+      pulls_(std::make_unique<Pulls>()) {}
 
 absl::StatusOr<std::unique_ptr<GrpcTransport>> GrpcTransport::Start(
     const GrpcTransportOptions& options, const Formation* formation) {
   ASSIGN_OR_RETURN(std::unique_ptr<GrpcListener> listener,
                    GrpcListener::Bind(options.listen, options.descriptors_max));
-  std::unique_ptr<GrpcTransport> transport(new GrpcTransport(options));
+  std::unique_ptr<GrpcTransport> transport(
+      new GrpcTransport(options, formation));
   transport->listener_ = std::move(listener);
   transport->service_ = std::make_unique<ExchangeReceiver>(
-      formation, options.peers, options.links,
+      formation, options.peers, options.links, options.is_certified,
       [transport = transport.get()](NodeId node) {
         return transport->ConnectionTo(node).ok();
       });
@@ -399,7 +412,7 @@ PeerConnection* GrpcTransport::ConnectionWith(NodeId peer) const {
   if (stopped_ || options_.peers->Of(peer).empty()) return nullptr;
   auto made = std::make_unique<PeerConnection>(
       self(), peer, options_.peers, options_.channel_credentials,
-      options_.links, options_.queued_bytes_max);
+      options_.links, options_.queued_bytes_max, options_.on_retired);
   if (receiver_ != nullptr) made->Start(receiver_);
   return connections_.emplace(peer, std::move(made)).first->second.get();
 }

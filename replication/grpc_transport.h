@@ -9,6 +9,7 @@
 
 #include <climits>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -44,6 +45,10 @@ struct GrpcTransportOptions {
   LinkKind links = LinkKind::kNone;
   std::shared_ptr<grpc::ServerCredentials> server_credentials;
   std::shared_ptr<grpc::ChannelCredentials> channel_credentials;
+  CertifiedFor is_certified;  // Null without TLS.
+  // Called, on any thread, when a peer says that this node must never serve
+  // again. It may be null.
+  std::function<void(const std::string& why)> on_retired;
 };
 
 class Crew;
@@ -89,13 +94,17 @@ class GrpcTransport : public Transport {
   std::vector<MovedNode> MovedNodes() const override { return peers().Moves(); }
 
  private:
-  explicit GrpcTransport(const GrpcTransportOptions& options);
+  GrpcTransport(const GrpcTransportOptions& options,
+                const Formation* formation);
 
-  PeerCaller self() const { return {options_.cluster, options_.self}; }
+  PeerCaller self() const {
+    return {options_.cluster, options_.self, formation_};
+  }
   // Made when it is first asked for. Null: nobody has said where the node is.
   PeerConnection* ConnectionWith(NodeId peer) const;
 
   const GrpcTransportOptions options_;
+  const Formation* const formation_;
   const std::unique_ptr<Pulls> pulls_;
   std::unique_ptr<ExchangeReceiver> service_;
   std::unique_ptr<GrpcListener> listener_;

@@ -54,19 +54,21 @@ std::string ClusterIdOf(const Identity& identity) {
                        });
 }
 
-absl::StatusOr<Identity> LoadIdentity(FileSystem* file_system,
-                                      const std::string& directory,
-                                      const Identity& expected,
-                                      uint64_t new_incarnation) {
-  RETURN_IF_ERROR(file_system->CreateDirectory(directory));
+void AdoptCluster(const Identity& member, Identity* identity) {
+  identity->replaced_cluster_id = member.replaced_cluster_id;
+  const auto known = member.peers.find(identity->node);
+  if (!identity->rejoined || known == member.peers.end()) return;
+  identity->incarnation =
+      std::max(identity->incarnation, known->second.newest_incarnation + 1);
+}
+
+absl::StatusOr<Identity> ReadIdentity(FileSystem* file_system,
+                                      const std::string& directory) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names,
                    file_system->ListDirectory(directory));
-  if (std::find(names.begin(), names.end(), kFileName) == names.end()) {
-    Identity fresh = expected;
-    fresh.incarnation = new_incarnation;
-    RETURN_IF_ERROR(SaveIdentity(file_system, directory, fresh));
-    return fresh;
-  }
+  if (std::find(names.begin(), names.end(), kFileName) == names.end())
+    return absl::NotFoundError(directory +
+                               " is not the data directory of a node");
   const std::string path = absl::StrCat(directory, "/", kFileName);
   ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
                    file_system->OpenFile(path));
@@ -79,12 +81,23 @@ absl::StatusOr<Identity> LoadIdentity(FileSystem* file_system,
         " cannot be understood. Move the data directory away: the node "
         "then rejoins and catches up from its peers"));
   }
-  Identity identity = DecodeIdentity(proto);
-  const absl::Status fits = CheckExpected(path, identity, expected);
-  if (fits.ok()) return identity;
-  // One that was never part of anything may have been told wrongly.
-  if (identity.formed || identity.started || !identity.backup.empty()) {
-    return fits;
+  return DecodeIdentity(proto);
+}
+
+absl::StatusOr<Identity> LoadIdentity(FileSystem* file_system,
+                                      const std::string& directory,
+                                      const Identity& expected,
+                                      uint64_t new_incarnation) {
+  RETURN_IF_ERROR(file_system->CreateDirectory(directory));
+  absl::StatusOr<Identity> identity = ReadIdentity(file_system, directory);
+  if (!absl::IsNotFound(identity.status())) {
+    RETURN_IF_ERROR(identity.status());
+    const absl::Status fits = CheckExpected(
+        absl::StrCat(directory, "/", kFileName), *identity, expected);
+    if (fits.ok()) return identity;
+    // One that was never part of anything may have been told wrongly.
+    if (identity->formed || identity->started || !identity->backup.empty())
+      return fits;
   }
   Identity fresh = expected;
   fresh.incarnation = new_incarnation;

@@ -22,6 +22,8 @@ struct KnownPeer {
   std::string address;  // HOST:PORT for other nodes.
   uint32_t cell = 0;    // The first; later ones came to it.
   uint64_t incarnation = 0;  // Of the disk with which it came to a later one.
+  // Of an answer: the highest that the answering node has heard from it.
+  uint64_t newest_incarnation = 0;
 };
 
 struct Identity {
@@ -49,6 +51,11 @@ struct Identity {
   std::string backup;
   // Once formed: the founding members and the incarnations of their disks.
   std::map<NodeId, uint64_t> founders;
+  // Why this disk never serves again; empty: it serves.
+  std::string retired;
+  // The cluster that this one was salvaged from. Its nodes retire when they
+  // call.
+  std::string replaced_cluster_id;
 };
 
 // This node's cell, itself included, ascending.
@@ -62,6 +69,10 @@ inline uint32_t GroupsSinceFormed(const Identity& identity) {
 // Another one of each cluster that was formed; the same on all of its nodes.
 std::string ClusterIdOf(const Identity& identity);
 
+// Takes over what a new disk learns from a node of the cluster that it rejoins.
+// Its incarnation exceeds that of the lost disk, even if its clock is behind.
+void AdoptCluster(const Identity& member, Identity* identity);
+
 // Reads `directory`/NODE, or makes a new, unformed identity there.
 // `new_incarnation` is the time in Unix microseconds. FailedPrecondition when
 // the file belongs to another cluster or node, or was made for another number
@@ -70,6 +81,9 @@ absl::StatusOr<Identity> LoadIdentity(FileSystem* file_system,
                                       const std::string& directory,
                                       const Identity& expected,
                                       uint64_t new_incarnation);
+// The same without a change. NotFound if there is no such file.
+absl::StatusOr<Identity> ReadIdentity(FileSystem* file_system,
+                                      const std::string& directory);
 // Atomic and durable on return.
 absl::Status SaveIdentity(FileSystem* file_system, const std::string& directory,
                           const Identity& identity);

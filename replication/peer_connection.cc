@@ -197,13 +197,15 @@ PeerConnection::PeerConnection(
     PeerCaller self, NodeId peer,
     std::shared_ptr<const PeerAddresses> addresses,
     std::shared_ptr<grpc::ChannelCredentials> credentials, LinkKind links,
-    uint64_t queued_bytes_max)
+    uint64_t queued_bytes_max,
+    std::function<void(const std::string&)> on_retired)
     : self_(std::move(self)),
       peer_(peer),
       addresses_(std::move(addresses)),
       credentials_(std::move(credentials)),
       links_(links),
       queued_bytes_max_(queued_bytes_max),
+      on_retired_(std::move(on_retired)),
       tell_at_(absl::Now() + kTellAfter) {}
 
 PeerConnection::~PeerConnection() { Stop(); }
@@ -279,6 +281,8 @@ void PeerConnection::Run() {
                            " lost: ", status.error_message()));
       receiver_->ConnectionLost(peer_);
     }
+    const std::optional<std::string> retired = RetirementIn(FromGrpc(status));
+    if (retired.has_value() && on_retired_ != nullptr) on_retired_(*retired);
     OnFailure(status.ok() ? "the peer has ended the connection"
                           : status.error_message());
     if (stop_.WaitFor(kReconnectAfter)) return;

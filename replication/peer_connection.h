@@ -7,6 +7,7 @@
 #define TRIREME_REPLICATION_PEER_CONNECTION_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -28,10 +29,12 @@ namespace trireme {
 
 class PeerConnection {
  public:
+  // See GrpcTransportOptions for `on_retired`.
   PeerConnection(PeerCaller self, NodeId peer,
                  std::shared_ptr<const PeerAddresses> addresses,
                  std::shared_ptr<grpc::ChannelCredentials> credentials,
-                 LinkKind links, uint64_t queued_bytes_max);
+                 LinkKind links, uint64_t queued_bytes_max,
+                 std::function<void(const std::string&)> on_retired = nullptr);
   ~PeerConnection();
 
   // Opens the stream, and again whenever it breaks, until Stop.
@@ -74,6 +77,7 @@ class PeerConnection {
   const std::shared_ptr<grpc::ChannelCredentials> credentials_;
   const LinkKind links_;
   const uint64_t queued_bytes_max_;
+  const std::function<void(const std::string&)> on_retired_;
 
   EnvelopeReceiver* receiver_ = nullptr;  // Set by Start.
   std::thread thread_;

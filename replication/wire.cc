@@ -403,6 +403,8 @@ v1::NodeIdentity EncodeIdentity(const Identity& identity) {
   wire.set_zone(identity.zone);
   wire.set_address(identity.address);
   wire.set_why_not(identity.why_not);
+  wire.set_retired(identity.retired);
+  wire.set_replaced_cluster_id(identity.replaced_cluster_id);
   wire.set_cell(identity.cell);
   for (const auto& [node, peer] : identity.peers) {
     v1::KnownPeer* const known = wire.add_peers();
@@ -411,6 +413,7 @@ v1::NodeIdentity EncodeIdentity(const Identity& identity) {
     known->set_address(peer.address);
     known->set_cell(peer.cell);
     known->set_incarnation(peer.incarnation);
+    known->set_newest_incarnation(peer.newest_incarnation);
   }
   for (const auto& [node, incarnation] : identity.founders) {
     v1::FirstMember* const member = wire.add_founders();
@@ -433,10 +436,13 @@ Identity DecodeIdentity(const v1::NodeIdentity& wire) {
   identity.zone = wire.zone();
   identity.address = wire.address();
   identity.why_not = wire.why_not();
+  identity.retired = wire.retired();
+  identity.replaced_cluster_id = wire.replaced_cluster_id();
   identity.cell = wire.cell();
   for (const v1::KnownPeer& peer : wire.peers()) {
     identity.peers[NodeId(peer.node())] = {peer.zone(), peer.address(),
-                                           peer.cell(), peer.incarnation()};
+                                           peer.cell(), peer.incarnation(),
+                                           peer.newest_incarnation()};
   }
   for (const v1::FirstMember& member : wire.founders()) {
     identity.founders[NodeId(member.node())] = member.incarnation();

@@ -140,7 +140,6 @@ add_library(trireme_queues STATIC
   queues/queue_keeper.cc
   queues/queue_lookup.cc
   queues/queue_source.cc
-  queues/queue_state.cc
   queues/queue_takeover.cc
 )
 target_link_libraries(trireme_queues
@@ -182,6 +181,8 @@ add_library(trireme_broker STATIC
   broker/group_backups.cc
   broker/group_growth.cc
   broker/stream_restore.cc
+  broker/reader_restore.cc
+  broker/restored_layout.cc
   broker/group_verification.cc
   broker/heartbeats.cc
   broker/kept_channels.cc
@@ -318,7 +319,7 @@ add_library(trireme_config STATIC
 )
 target_link_libraries(trireme_config
   PUBLIC trireme_api
-  PRIVATE trireme_warnings trireme_objects yaml-cpp OpenSSL::Crypto
+  PRIVATE trireme_warnings trireme_objects trireme_text yaml-cpp OpenSSL::Crypto
           PkgConfig::CLI11)
 
 # The gRPC front end: the only part of the server that includes gRPC.
@@ -571,6 +572,9 @@ add_executable(triremed
   daemon/memory_watch.cc
   daemon/open_files.cc
   daemon/restore_backup.cc
+  daemon/restore_drill.cc
+  daemon/retirement.cc
+  daemon/salvage.cc
   daemon/secret_sources.cc
 )
 target_link_libraries(triremed PRIVATE trireme_warnings trireme_backup

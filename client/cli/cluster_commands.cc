@@ -196,6 +196,11 @@ void PrintJson(const v1::GetClusterStatusResponse& status,
   json["StreamCount"] = status.stream_count();
   json["OpenShardCount"] = status.open_shard_count();
   json["LetsStrangersIn"] = status.lets_strangers_in();
+  if (status.has_last_backup()) {
+    json["LastBackup"] = {
+        {"Run", status.last_backup().run_name()},
+        {"FinishedMillis", status.last_backup().finished_ms()}};
+  }
   console.out << Dump(json, true) << "\n";
 }
 
@@ -234,6 +239,12 @@ int Status(Session& session, const StatusOptions& options) {
     console.out << "\n"
                 << Counted(status->stream_count(), "stream") << ", "
                 << Counted(status->open_shard_count(), "open shard") << "\n";
+    if (status->has_last_backup()) {
+      console.out << "last backup: "
+                  << TimeText(absl::FromUnixMillis(
+                         status->last_backup().finished_ms()))
+                  << "\n";
+    }
     if (status->lets_strangers_in()) {
       console.out << "ANYBODY who reaches node " << status->answered_by()
                   << " may read, write and delete everything; `trireme access "

@@ -46,6 +46,8 @@ void AddCertCommands(CLI::App& app, Session& session);
 void AddBackupCommands(CLI::App& app, Session& session);
 // Below `backup`.
 void AddRestoreCommand(CLI::App& backup, Session& session);
+void AddBackupVerifyCommand(CLI::App& backup, Session& session);
+void AddBackupRunCommands(CLI::App& backup, Session& session);
 void AddDebugCommand(CLI::App& app, Session& session);
 void AddDemoCommand(CLI::App& app, Session& session);
 

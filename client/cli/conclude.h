@@ -20,13 +20,17 @@ inline int Conclude(Session& session, const absl::Status& status,
   return kExitOk;
 }
 
+inline void Warn(Session& session, absl::string_view warning) {
+  session.console().err << "warning: " << warning << "\n";
+}
+
 // Prints the warnings of a response about a policy, and returns its status.
 template <typename Response>
 absl::Status ShowWarnings(Session& session,
                           const absl::StatusOr<Response>& response) {
   if (!response.ok()) return response.status();
   for (const std::string& warning : response->warnings())
-    session.console().err << "warning: " << warning << "\n";
+    Warn(session, warning);
   return absl::OkStatus();
 }
 

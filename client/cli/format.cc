@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "client/client_class.h"
 #include "client/utf8.h"
+#include "storage/text/time_text.h"
 
 namespace trireme::cli {
 namespace {
@@ -34,27 +35,6 @@ bool IsPrintable(absl::string_view text) {
     i += bytes;
   }
   return true;
-}
-
-bool ParseTime(const std::string& text, absl::Time& time) {
-  std::string error;
-  for (const char* format :
-       {absl::RFC3339_full, "%Y-%m-%d %H:%M:%E*S", "%Y-%m-%d %H:%M",
-        "%Y-%m-%dT%H:%M:%E*S", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
-    if (absl::ParseTime(format, text, &time, &error)) return true;
-  }
-  double unix_seconds = 0;
-  if (absl::StartsWith(text, "@") &&
-      absl::SimpleAtod(text.substr(1), &unix_seconds)) {
-    time = absl::UnixEpoch() + absl::Seconds(unix_seconds);
-    return true;
-  }
-  absl::Duration ago;
-  if (absl::ParseDuration(text, &ago)) {
-    time = absl::Now() - (ago < absl::ZeroDuration() ? -ago : ago);
-    return true;
-  }
-  return false;
 }
 
 }  // namespace
@@ -182,7 +162,9 @@ absl::StatusOr<absl::Duration> ParseDuration(const std::string& text) {
   double seconds = 0;
   if (absl::SimpleAtod(text, &seconds)) {
     duration = absl::Seconds(seconds);
-  } else if (!absl::ParseDuration(text, &duration)) {
+  } else if (const auto parsed = ParseDurationText(text)) {
+    duration = *parsed;
+  } else {
     return absl::InvalidArgumentError(absl::StrCat(
         "'", text, "' is not a duration, for example 500ms, 10s or 2m"));
   }
@@ -203,8 +185,8 @@ absl::StatusOr<v1::StartingPosition> ParseFrom(const std::string& text) {
   if (absl::StartsWith(text, "after:") && AllDigits(text.substr(6))) {
     return client::AfterSequenceNumber(text.substr(6));
   }
-  absl::Time time;
-  if (ParseTime(text, time)) return client::FromTime(time);
+  if (const auto time = ParseTimeText(text, absl::Now()))
+    return client::FromTime(*time);
   return absl::InvalidArgumentError(absl::StrCat(
       "'", text, "' is none of trim-horizon, latest, a time (", kTimeExamples,
       "), a sequence number, after:SEQUENCE_NUMBER"));

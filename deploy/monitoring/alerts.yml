@@ -103,6 +103,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} cannot load the public keys of {{ $labels.issuer }}; its log says why'
+      - alert: TriremeBackupTooOld
+        expr: time() - (max(trireme_last_backup_timestamp_seconds) > 0) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last successful backup is more than 26 hours old'
+      - alert: TriremeNoBackup
+        expr: max(trireme_last_backup_timestamp_seconds) == 0 and max(trireme_streams) > 0
+        for: 26h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The cluster has streams, and has never been backed up'
       - alert: TriremeGroupBehind
         expr: max by (stream, group) (trireme_consumer_group_behind_seconds) > 600
         for: 10m

@@ -20,11 +20,11 @@
 #include "server/access/stored_secret.h"
 #include "server/access/trust_rule.h"
 #include "storage/tables/item_tables.h"
+#include "storage/tables/system_tables.h"
 
 namespace trireme {
 
 // The table, and keys of its items.
-inline constexpr absl::string_view kAccessTable = "trireme.access";
 inline constexpr absl::string_view kAccessSettingsKey = "settings";
 inline constexpr absl::string_view kUserPrefix = "user/";
 inline constexpr absl::string_view kAccessKeyPrefix = "key/";

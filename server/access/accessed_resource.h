@@ -20,6 +20,10 @@ struct AccessedResource {
   // of a schema. A Deny on the parent covers this resource, too.
   std::shared_ptr<const AccessedResource> parent;
 
+  // This node does not know it. It may exist elsewhere with tags, a policy or a
+  // parent, if this node lags.
+  bool is_unknown = false;
+
   // The rest is empty unless the resource exists.
   absl::string_view name;  // Of a queue or a channel.
   const Tags* tags = nullptr;

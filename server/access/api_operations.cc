@@ -179,6 +179,8 @@ absl::Span<const ApiOperation> ApiOperations() {
       {"trireme:GetMetrics", kCluster},
       {"trireme:VerifyGroups", kCluster},
       {"trireme:BackupGroup", kCluster},
+      // Release 0.2 needed only BackupGroup to make a backup.
+      {"trireme:RecordBackup", kCluster, "trireme:BackupGroup"},
       {"trireme:ReplaceNode", kCluster},
       {"trireme:DrainNode", kCluster},
       {"trireme:BalanceGroups", kCluster},

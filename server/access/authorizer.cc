@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "server/access/audit_log.h"
 #include "server/access/policy_warnings.h"
@@ -151,6 +152,18 @@ absl::Status Authorizer::CheckKnown(const Caller& caller,
 absl::Status Authorizer::Check(const Caller& caller,
                                const ApiOperation& operation,
                                const AccessTarget& target) {
+  return *CheckTarget(caller, operation, target, /*may_wait=*/false);
+}
+
+std::optional<absl::Status> Authorizer::TryCheck(const Caller& caller,
+                                                 const ApiOperation& operation,
+                                                 const AccessTarget& target) {
+  return CheckTarget(caller, operation, target, /*may_wait=*/true);
+}
+
+std::optional<absl::Status> Authorizer::CheckTarget(
+    const Caller& caller, const ApiOperation& operation,
+    const AccessTarget& target, bool may_wait) {
   if (IsOpenToAll()) return absl::OkStatus();
   const bool is_current = access_->is_current();
   const std::shared_ptr<const AccessUser> user = UserOf(caller);
@@ -158,6 +171,10 @@ absl::Status Authorizer::Check(const Caller& caller,
   ASSIGN_OR_RETURN(
       const AccessedResources found,
       resources_.Find(operation.acts_on, target, clock_->WallNow()));
+  if (may_wait && absl::c_any_of(found, [](const AccessedResource& resource) {
+        return resource.is_unknown;
+      }))
+    return std::nullopt;
   for (const AccessedResource& resource : found)
     RETURN_IF_ERROR(CheckUser(*user, caller, operation, resource, target.values,
                               is_current));

@@ -7,6 +7,7 @@
 #define TRIREME_SERVER_ACCESS_AUTHORIZER_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -52,6 +53,12 @@ class Authorizer {
   // The same, and kAccessDenied, and the errors of ResourceFinder::Find.
   absl::Status Check(const Caller& caller, const ApiOperation& operation,
                      const AccessTarget& target);
+  // The same, but it does not decide on a resource that this node does not
+  // know. The front end then waits for a read barrier and calls Check: the
+  // operation would catch up and find a resource whose Deny was never seen.
+  std::optional<absl::Status> TryCheck(const Caller& caller,
+                                       const ApiOperation& operation,
+                                       const AccessTarget& target);
   // The same for a resource that the front end has resolved.
   absl::Status Check(const Caller& caller, const ApiOperation& operation,
                      const AccessedResource& resource,
@@ -75,6 +82,10 @@ class Authorizer {
                   const absl::Status& outcome);
 
  private:
+  std::optional<absl::Status> CheckTarget(const Caller& caller,
+                                          const ApiOperation& operation,
+                                          const AccessTarget& target,
+                                          bool may_wait);
   absl::Status CheckAnonymous(const Caller& caller, absl::string_view action);
   absl::Status CheckUser(const AccessUser& user, const Caller& caller,
                          const ApiOperation& operation,

@@ -93,7 +93,8 @@ absl::StatusOr<AccessedResource> ResourceFinder::FindOne(
 AccessedResource ResourceFinder::OfStream(absl::string_view name,
                                           StreamPtr stream) const {
   AccessedResource found{StreamArn(account_, name)};
-  if (stream == nullptr) return found;
+  found.is_unknown = stream == nullptr;
+  if (found.is_unknown) return found;
   found.tags = &stream->tags;
   found.policy = stream->policy;
   found.owner = std::move(stream);
@@ -138,7 +139,8 @@ absl::StatusOr<AccessedResource> ResourceFinder::OfConsumer(
       row == nullptr ? name.created_s.value_or(0) : row->second.created_s)};
   found.parent =
       std::make_shared<AccessedResource>(OfStream(name.stream, stream));
-  if (row == nullptr) return found;
+  found.is_unknown = row == nullptr;
+  if (found.is_unknown) return found;
   found.tags = &row->second.tags;
   found.policy = row->second.policy;
   found.owner = stream;
@@ -152,8 +154,10 @@ absl::StatusOr<AccessedResource> ResourceFinder::OfOutlet(
     ASSIGN_OR_RETURN(id_or_name, ResolveOutlet(kind, name, account_));
   }
   std::optional<OutletLabels> stored = outlets_(kind, name);
-  if (!stored.has_value())
-    return AccessedResource{OutletArn(kind, account_, id_or_name)};
+  if (!stored.has_value()) {
+    return AccessedResource{.arn = OutletArn(kind, account_, id_or_name),
+                            .is_unknown = true};
+  }
   const auto labels = std::make_shared<const OutletLabels>(*std::move(stored));
   AccessedResource found{labels->arn};
   if (!LooksLikeOutletId(labels->name))
@@ -174,6 +178,7 @@ absl::StatusOr<AccessedResource> ResourceFinder::OfNewQueue(
   AccessedResource found{OutletArn(kQueueKind, account_, "*")};
   if (!LooksLikeOutletId(target.outlet))
     found.aliases.push_back(OutletArn(kQueueKind, account_, target.outlet));
+  found.is_unknown = stream.is_unknown;
   found.parent = std::make_shared<AccessedResource>(std::move(stream));
   return found;
 }
@@ -199,6 +204,7 @@ AccessedResource ResourceFinder::OfTable(absl::string_view name,
   }
   tables_->Read([&](const ItemTables& tables) {
     const auto* const table = tables.Find(name);
+    found.is_unknown = table == nullptr && name != "*";
     v1::TableDefinition definition;
     if (table != nullptr &&
         definition.ParseFromString(table->second.head.definition))

@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "server/api/resource_names.h"
+#include "storage/tables/system_tables.h"
 
 namespace trireme {
 
@@ -24,10 +25,10 @@ struct OutletKind {
   const char* pattern;         // Of ARNs.
 };
 inline constexpr OutletKind kQueueKind{
-    "trireme.queues", "queue/", "Queue", "queueARN",
+    kQueueTable, kQueueRowPrefix, "Queue", "queueARN",
     R"(arn:aws.*:kinesis:.*:\d{12}:queue/\S+)"};
 inline constexpr OutletKind kChannelKind{
-    "trireme.channels", "channel/", "Channel", "channelARN",
+    kChannelTable, kChannelRowPrefix, "Channel", "channelARN",
     R"(arn:aws.*:kinesis:.*:\d{12}:channel/\S+)"};
 
 // Written to disk; never renumber.

@@ -20,6 +20,7 @@ AwsError ToAwsError(const absl::Status& status, absl::string_view request_id) {
     case ErrorReason::kDiskFull:
     case ErrorReason::kShardSealed:
     case ErrorReason::kNodeStarting:
+    case ErrorReason::kNodeRetired:
       return {503, "ServiceUnavailableException", std::move(error.message)};
     case ErrorReason::kNone:
       if (error.code == absl::StatusCode::kUnavailable) {

@@ -40,6 +40,9 @@ ConsumerGroupOperations& Broker::consumer_groups() {
 }
 TableOperations& Broker::tables() { return operations_->tables; }
 Authorizer& Broker::authorizer() const { return operations_->authorizer; }
+void Broker::CatchUp(absl::Duration timeout, StatusDone done) {
+  operations_->router.Refresh(timeout, std::move(done));
+}
 AccessOperations& Broker::access() { return operations_->access; }
 TrafficMetrics& Broker::traffic() { return operations_->traffic; }
 DataKeyOperations& Broker::data_keys() { return operations_->data_keys; }
@@ -53,9 +56,11 @@ KeptChannels& Broker::kept_channels() { return operations_->kept_channels; }
 GroupGrowth& Broker::group_growth() { return operations_->group_growth; }
 
 std::unique_ptr<StreamRestore> Broker::NewRestore() {
-  return std::make_unique<StreamRestore>(replicas_, catalog_,
-                                         &operations_->upgrade,
-                                         &operations_->data_keys, clock_);
+  return std::make_unique<StreamRestore>(
+      replicas_, catalog_, &operations_->upgrade, &operations_->data_keys,
+      ReaderRestore(&operations_->tables, &operations_->queue_table,
+                    &operations_->channel_table, &operations_->channels),
+      clock_);
 }
 
 // What names no stream is refused for that by the operation itself.
@@ -422,6 +427,7 @@ ClusterStatus Broker::DescribeCluster() const {
       replicas_->self(), operations_->members.All(), replicas_->KnownNodes());
   status.name = options_.cluster;
   status.id = options_.cluster_id;
+  status.last_backup = operations_->nodes.LastBackup();
   const std::map<NodeId, KeptNode> kept = operations_->nodes.Kept();
   for (NodeStatus& node : status.nodes) {
     const auto found = kept.find(node.report.node);

@@ -163,6 +163,9 @@ class Broker {
   TableOperations& tables();
   // Who may call, and do what. Front ends ask before each call.
   Authorizer& authorizer() const;
+  // Calls `done` once this node has applied all of the meta group's changes
+  // that were acknowledged before.
+  void CatchUp(absl::Duration timeout, StatusDone done);
   AccessOperations& access();
   DataKeyOperations& data_keys();
   NodeOperations& nodes();

@@ -40,10 +40,10 @@ class ChannelOperations : public OutletOperations<Channel> {
   size_t Count() const { return outlets_->List().size(); }
   // Why records of it wait; empty: they do not, or not for long.
   std::string ProblemOf(const Channel& channel) const;
-
- private:
   // What it cannot be, whatever its stream is.
   absl::Status Check(const CreateChannelRequest& request) const;
+
+ private:
   bool IsLimited(StreamId stream) const;
 
   // Set at construction.

@@ -18,7 +18,8 @@ constexpr size_t kProblemBytesMax = 1'000;
 constexpr size_t kShardsMax = 100'000;
 
 std::string KeyOf(const Channel& channel, ShardIndex shard) {
-  return absl::StrFormat("position/%s/%010u", channel.id, shard.value());
+  return absl::StrFormat("%s%010u", ChannelPositionPrefix(channel.id),
+                         shard.value());
 }
 
 v1::ChannelPositionRow RowOf(const std::optional<StoredItem>& item) {

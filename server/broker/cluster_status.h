@@ -4,6 +4,7 @@
 #define TRIREME_SERVER_BROKER_CLUSTER_STATUS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -54,6 +55,11 @@ struct PlacementStatus {
   std::vector<RecentMove> moves;  // The newest.
 };
 
+struct RecordedBackup {
+  std::string run_name;
+  absl::Time finished;
+};
+
 struct ClusterStatus {
   std::string name;
   std::string id;  // Another one of each cluster that was formed.
@@ -65,6 +71,7 @@ struct ClusterStatus {
   size_t stream_count = 0;
   uint64_t open_shard_count = 0;
   bool lets_strangers_in = false;  // The asked node, from other machines.
+  std::optional<RecordedBackup> last_backup;
 };
 
 // Those that any node was asked by; by node id.

@@ -34,6 +34,15 @@ absl::Status JournalDiskFull(GroupId group) {
                    group.value(), " are full. Free some space and retry."));
 }
 
+// The rows with the state that a restore has given the queue.
+std::vector<std::string> RestoredStateKeys(const QueueTable& queues,
+                                           const Queue& queue) {
+  std::vector<std::string> keys;
+  for (FoundItem& row : queues.ItemsBelow(QueueStatePrefix(queue.id)))
+    keys.push_back(std::move(row.key));
+  return keys;
+}
+
 // Its journal goes to another group when that one's cell is drained.
 bool IsToBeTakenOver(const std::shared_ptr<QueueKeeper>& keeper, GroupId home) {
   return keeper == nullptr || keeper->has_ended() || keeper->is_old() ||
@@ -208,6 +217,13 @@ void KeptQueues::TakeOver(const Queue& queue, GroupId home) {
                                            *std::move(kept));
     Put(queue.id, keeper);
     if (former != nullptr) former->Stop();
+    // The journal has it now. If this fails, the next takeover removes it.
+    if (auto keys = RestoredStateKeys(*parts_.queues, queue); !keys.empty()) {
+      (void)Await<absl::Status>([&](auto done) {
+        parts_.queues->RemoveItems(std::move(keys), QueueSteps::kTimeout,
+                                   std::move(done));
+      });
+    }
   }
   NoteTakeover(queue, absl::OkStatus());
   keeper->Tend(queue.row.settings());
@@ -235,7 +251,8 @@ void KeptQueues::Delete(const Queue& queue) {
       DropJournals(&steps, queue.row, queue.row.journals_size());
   if (!dropped.ok()) return;  // Tried again.
   (void)Await<absl::Status>([&](auto done) {
-    parts_.queues->Remove(queue, {}, QueueSteps::kTimeout, std::move(done));
+    parts_.queues->Remove(queue, RestoredStateKeys(*parts_.queues, queue),
+                          QueueSteps::kTimeout, std::move(done));
   });
 }
 
@@ -264,8 +281,17 @@ absl::StatusOr<QueueState> KeptQueues::Begin(const Queue& queue) const {
   const StreamPtr stream =
       parts_.keeper.catalog->Find(StreamId(queue.row.stream_id()));
   QueueState state;
-  // One that began before, and has lost its journals in a restored cluster,
-  // gives its records again.
+  const std::vector<FoundItem> restored =
+      parts_.queues->ItemsBelow(QueueStatePrefix(queue.id));
+  for (const FoundItem& row : restored) {
+    v1::QueueSnapshot part;
+    if (!part.ParseFromString(*row.item.bytes))
+      return absl::DataLossError("the restored state of the queue is corrupt");
+    state.Restore(part);
+  }
+  if (!restored.empty()) return state;
+  // One that began before, and whose journals were not in the backup, gives its
+  // records again.
   const auto kind = queue.status() == OutletStatus::kCreating
                         ? static_cast<QueueStartKind>(queue.row.start().kind())
                         : QueueStartKind::kAtTimestamp;

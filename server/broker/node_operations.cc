@@ -7,9 +7,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "storage/base/errors.h"
+#include "storage/base/validation.h"
 #include "trireme/v1/node_rows.pb.h"
 
 namespace trireme {
+namespace {
+
+constexpr char kLastBackupKey[] = "last-backup";
+
+}  // namespace
 
 std::map<NodeId, KeptNode> ReadKeptNodes(const ItemTableSet& tables,
                                          absl::string_view cluster_id) {
@@ -112,6 +118,36 @@ void NodeOperations::SetDrained(NodeId node, bool is_drained,
   if (!known.ok()) return done(std::move(known));
   Change(
       node, [is_drained](v1::NodeRow* row) { row->set_drained(is_drained); },
+      timeout, std::move(done));
+}
+
+std::optional<RecordedBackup> NodeOperations::LastBackup() const {
+  const std::optional<FoundTable> table = tables_->Find(kNodeTable);
+  if (!table.has_value()) return std::nullopt;
+  const std::optional<StoredItem> item =
+      tables_->Get(table->number, kLastBackupKey);
+  v1::LastBackupRow row;
+  if (!item.has_value() || !row.ParseFromString(*item->bytes) ||
+      row.cluster_id() != cluster_id_)
+    return std::nullopt;
+  return RecordedBackup{row.run_name(),
+                        absl::FromUnixMillis(row.finished_ms())};
+}
+
+void NodeOperations::RecordBackup(const std::string& run_name,
+                                  absl::Duration timeout, StatusDone done) {
+  absl::Status named = CheckResourceName("runName", run_name);
+  if (!named.ok()) return done(std::move(named));
+  v1::LastBackupRow row;
+  row.set_cluster_id(cluster_id_);
+  row.set_run_name(run_name);
+  row.set_finished_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
+  tables_->ChangeOwn(
+      kNodeTable,
+      [bytes = row.SerializeAsString()](const FoundTable&) {
+        return std::vector<TableWrite>{
+            {0, kLastBackupKey, std::nullopt, WriteAction::kPut, bytes}};
+      },
       timeout, std::move(done));
 }
 

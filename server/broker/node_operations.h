@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,6 +69,12 @@ class NodeOperations {
   // Errors: kResourceNotFound.
   void SetDrained(NodeId node, bool is_drained, absl::Duration timeout,
                   StatusDone done);
+
+  // Of this cluster, not of one that it was restored from.
+  std::optional<RecordedBackup> LastBackup() const;
+  // Errors: kValidation for a name that no run can have.
+  void RecordBackup(const std::string& run_name, absl::Duration timeout,
+                    StatusDone done);
 
  private:
   absl::Status CheckKnown(NodeId node) const;

@@ -25,17 +25,30 @@ std::string NameKeyOf(absl::string_view name) {
   return absl::StrCat(kNamePrefix, name);
 }
 
-template <typename Outlet>
-std::vector<Outlet> ListOf(const TableOperations& tables, TableNumber table) {
-  const absl::string_view prefix = Outlet::kKind.resource;
+FoundItems ItemsOf(const TableOperations& tables, TableNumber table,
+                   absl::string_view prefix) {
   ItemRange range;
   range.table = table;
   range.from = std::string(prefix);
   range.to = absl::StrCat(absl::StripSuffix(prefix, "/"), "0");  // Follows '/'.
   range.items_max = kOutletsMax;
   range.bytes_max = UINT64_MAX;
+  return tables.List(range);
+}
+
+std::vector<TableWrite> RemovalsOf(const std::vector<std::string>& keys) {
+  std::vector<TableWrite> writes;
+  writes.reserve(keys.size() + 1);
+  for (const std::string& key : keys)
+    writes.push_back({0, key, std::nullopt, WriteAction::kRemove, ""});
+  return writes;
+}
+
+template <typename Outlet>
+std::vector<Outlet> ListOf(const TableOperations& tables, TableNumber table) {
+  const absl::string_view prefix = Outlet::kKind.resource;
   std::vector<Outlet> outlets;
-  for (const FoundItem& item : tables.List(range).items) {
+  for (const FoundItem& item : ItemsOf(tables, table, prefix).items) {
     Outlet& outlet = outlets.emplace_back();
     outlet.id = std::string(absl::StripPrefix(item.key, prefix));
     outlet.row.ParseFromString(*item.item.bytes);
@@ -148,10 +161,7 @@ void OutletTable<Outlet>::Remove(const Outlet& outlet,
   const auto plan = [tables = tables_, keys = std::move(keys), id = outlet.id,
                      name_key = NameKeyOf(outlet.row.name())](
                         const FoundTable& table) {
-    std::vector<TableWrite> writes;
-    writes.reserve(keys.size() + 1);
-    for (const std::string& key : keys)
-      writes.push_back({0, key, std::nullopt, WriteAction::kRemove, ""});
+    std::vector<TableWrite> writes = RemovalsOf(keys);
     // A removal may come late, when the name belongs to another one.
     const std::optional<StoredItem> name = tables->Get(table.number, name_key);
     if (name && *name->bytes == id)
@@ -159,6 +169,24 @@ void OutletTable<Outlet>::Remove(const Outlet& outlet,
     return writes;
   };
   tables_->ChangeOwn(Outlet::kKind.table, plan, timeout, std::move(done));
+}
+
+template <typename Outlet>
+std::vector<FoundItem> OutletTable<Outlet>::ItemsBelow(
+    absl::string_view prefix) const {
+  const std::optional<FoundTable> table = tables_->Find(Outlet::kKind.table);
+  if (!table) return {};
+  return ItemsOf(*tables_, table->number, prefix).items;
+}
+
+template <typename Outlet>
+void OutletTable<Outlet>::RemoveItems(std::vector<std::string> keys,
+                                      absl::Duration timeout,
+                                      StatusDone done) const {
+  tables_->ChangeOwn(
+      Outlet::kKind.table,
+      [keys = std::move(keys)](const FoundTable&) { return RemovalsOf(keys); },
+      timeout, std::move(done));
 }
 
 template class OutletTable<Queue>;

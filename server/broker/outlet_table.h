@@ -34,6 +34,8 @@ class OutletTable {
   std::optional<Outlet> Find(absl::string_view id) const;
   std::optional<Outlet> FindNamed(absl::string_view name) const;
   std::vector<Outlet> List() const;  // By id.
+  // Other rows of the table. `prefix` ends with a slash.
+  std::vector<FoundItem> ItemsBelow(absl::string_view prefix) const;
 
   // Errors: kResourceInUse when the name is taken, those of `check`, which is
   // asked with all there are.
@@ -46,6 +48,8 @@ class OutletTable {
   // With what it has besides, at these keys. OK when there is none.
   void Remove(const Outlet& outlet, std::vector<std::string> keys,
               absl::Duration timeout, StatusDone done) const;
+  void RemoveItems(std::vector<std::string> keys, absl::Duration timeout,
+                   StatusDone done) const;
 
  private:
   TableOperations* const tables_;

@@ -6,8 +6,10 @@
 #define TRIREME_SERVER_BROKER_SERVED_BROKER_H_
 
 #include <atomic>
+#include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
 #include "server/broker/broker.h"
 #include "server/metrics/call_metrics.h"
 #include "storage/base/errors.h"
@@ -18,12 +20,16 @@ class ServedBroker {
  public:
   // `broker` must outlive all calls.
   void Set(Broker* broker) { broker_.store(broker); }
-  // Errors: kNodeStarting.
+  // Instead of Set: there will never be one.
+  void Retire(const std::string& why) {
+    absl::MutexLock lock(&mu_);
+    why_none_ = MakeError(ErrorReason::kNodeRetired, why);
+  }
+  // Errors: kNodeStarting, kNodeRetired.
   absl::StatusOr<Broker*> Get() const {
     if (Broker* const broker = broker_.load()) return broker;
-    return MakeError(ErrorReason::kNodeStarting,
-                     "the node is starting: it waits for its peers, or reads "
-                     "its log; nothing was done");
+    absl::MutexLock lock(&mu_);
+    return why_none_;
   }
 
   // How the calls went.
@@ -32,6 +38,12 @@ class ServedBroker {
  private:
   std::atomic<Broker*> broker_{nullptr};
   mutable CallMetrics calls_;  // Thread-safe.
+
+  mutable absl::Mutex mu_;
+  absl::Status why_none_ ABSL_GUARDED_BY(mu_) =
+      MakeError(ErrorReason::kNodeStarting,
+                "the node is starting: it waits for its peers, or reads its "
+                "log; nothing was done");
 };
 
 }  // namespace trireme

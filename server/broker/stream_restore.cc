@@ -24,6 +24,7 @@ constexpr absl::Duration kStepTimeout = absl::Seconds(30);
 constexpr absl::Duration kAttemptTimeout = absl::Seconds(10);
 constexpr absl::Duration kRetryPause = absl::Milliseconds(100);
 constexpr size_t kCommandBytes = 1u << 20;
+constexpr size_t kFeedsBytesMax = 32u << 20;
 constexpr size_t kNamesTold = 10;
 
 absl::Status NoSuchStream(const GroupInstall& backup, absl::string_view name) {
@@ -52,6 +53,9 @@ struct StreamRestore::ShardFeed {
   GroupId group;
   v1::Command command;
   size_t bytes = 0;
+  std::optional<ShardIndex> open_shard;  // Whose newest log it is.
+  std::optional<Counter> end;            // Of a log that is closed.
+  RestoredLayout::Imported imported;
 
   v1::RestoreShardCommand& shard() { return *command.mutable_restore_shard(); }
 };
@@ -60,20 +64,28 @@ absl::StatusOr<RestoredStream> StreamRestore::Run(const RestoreRequest& request,
                                                   NextChunk next_chunk) {
   RETURN_IF_ERROR(upgrade_->Check("restore a stream"));
   RETURN_IF_ERROR(ReadCatalog(request, next_chunk));
+  if (upgrade_->Check("import logs", /*level=*/3).ok())
+    layout_.emplace(*kept_, *catalog_);
   RETURN_IF_ERROR(Create(request));
   absl::Status restored = RestoreRecords(next_chunk);
   if (restored.ok()) {
     v1::Command activate;
     activate.mutable_activate_stream()->set_stream_id(id_.value());
-    restored = Propose(kMetaGroup, activate);
+    if (layout_.has_value())
+      activate.mutable_activate_stream()->set_restored_shards(
+          EncodeStream(layout_->stream()));
+    restored = Propose(kMetaGroup, activate).status;
   }
-  if (restored.ok()) return restored_;
+  if (restored.ok()) {
+    RestoreReaders(request);
+    return restored_;
+  }
   v1::Command give_up;
   v1::DeleteStreamCommand& removal = *give_up.mutable_delete_stream();
   removal.set_name(request.name);
   removal.set_stream_id(id_.value());
   removal.set_enforce_consumer_deletion(true);
-  const absl::Status removed = Propose(kMetaGroup, give_up);
+  const absl::Status removed = Propose(kMetaGroup, give_up).status;
   if (removed.ok()) return restored;
   return absl::Status(
       restored.code(),
@@ -103,7 +115,9 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
   ForConsumerGroupsOf(
       kept_->id, backup.groups(),
       [this](const ConsumerGroupId& id, const ConsumerGroup& group) {
-        kept_groups_.emplace(id, group);
+        // Its old number may be one that this cluster has yet to give out.
+        kept_groups_.emplace(
+            ConsumerGroupId{id.stream, kept_groups_.size() + 1}, group);
       });
   kept_tables_.Replace(backup.tables());
   kept_keys_.Attach(&kept_tables_, clock_);
@@ -114,7 +128,8 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
   v1::Command command;
   v1::RestoreStreamCommand& restore = *command.mutable_restore_stream();
   restore.set_name(request.name);
-  restore.set_stream(EncodeStream(*kept_));
+  restore.set_stream(
+      EncodeStream(layout_.has_value() ? layout_->stream() : *kept_));
   restore.set_retention_hours(request.retention_hours);
   restore.set_shards_open_max(ShardsMax(*catalog_));
   for (ConsumerGroupRowChange& row : RowsOf(kept_groups_)) {
@@ -156,27 +171,36 @@ absl::Status StreamRestore::RestoreRecords(NextChunk next_chunk) {
   return absl::OkStatus();
 }
 
-absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
-  std::map<ShardIndex, ShardFeed> feeds;
+absl::StatusOr<StreamRestore::ShardFeeds> StreamRestore::OpenFeeds(
+    GroupId group) {
+  ShardFeeds feeds;
   for (const Shard& shard : kept_->shards) {
     for (const Extent& extent : shard.Extents()) {
       if (extent.group != group) continue;
       const bool is_newest = extent == shard.NewestExtent();
       const std::optional<Counter> end = is_newest ? shard.end : extent.end;
       ShardFeed& feed = feeds[extent.log];
-      feed.group = group;
+      feed.group = layout_.has_value() ? layout_->GroupOf(extent.log) : group;
+      if (end.has_value()) {
+        feed.end = extent.InLog(*end);
+      } else {
+        feed.open_shard = shard.index;
+      }
       feed.shard().set_stream_id(id_.value());
       feed.shard().set_shard(extent.log.value());
       feed.shard().set_created_s(shard.created_s);
       feed.shard().set_retention_hours(retention_hours_);
       feed.shard().set_retention_change(kept_->retention_change);
+      feed.shard().set_imported(layout_.has_value());
       // Opens it, even if there is no record.
-      RETURN_IF_ERROR(Send(&feed));
-      // Only now, or the log would be sealed before it has its records, and a
-      // lagging replica would show its readers an end without them.
-      if (end) feed.shard().set_end_counter(extent.InLog(*end));
+      if (!layout_.has_value()) RETURN_IF_ERROR(Send(&feed));
     }
   }
+  return feeds;
+}
+
+absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
+  ASSIGN_OR_RETURN(ShardFeeds feeds, OpenFeeds(group));
   GroupInstall backup;
   while (true) {
     ASSIGN_OR_RETURN(const std::string chunk, next_chunk(group));
@@ -188,22 +212,106 @@ absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
       if (block.id.shard.stream != kept_->id || feed == feeds.end()) continue;
       RETURN_IF_ERROR(TakeBlock(block, &feed->second));
     }
+    RETURN_IF_ERROR(BoundFeeds(&feeds));
   }
   if (!backup.complete()) {
     return absl::DataLossError(
         absl::StrCat("group ", group.value(), " of the backup is not whole"));
   }
+  // Only now, or a lagging replica would show its readers the end of a log
+  // without its records.
+  return layout_.has_value() ? SealImported(backup.position().index, &feeds)
+                             : SealInPlace(group, &feeds);
+}
+
+// A group may have thousands of logs, each with less than a command's worth.
+absl::Status StreamRestore::BoundFeeds(ShardFeeds* feeds) {
+  size_t bytes = 0;
+  for (const auto& [log, feed] : *feeds) bytes += feed.bytes;
+  if (bytes < kFeedsBytesMax) return absl::OkStatus();
+  for (auto& [log, feed] : *feeds) {
+    if (feed.bytes > 0) RETURN_IF_ERROR(Send(&feed));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status StreamRestore::SealInPlace(GroupId group, ShardFeeds* feeds) {
   v1::Command command;
   v1::SealShardsCommand& seal = *command.mutable_seal_shards();
   seal.set_stream_id(id_.value());
-  for (auto& [shard, feed] : feeds) {
+  for (auto& [log, feed] : *feeds) {
     if (feed.bytes > 0) RETURN_IF_ERROR(Send(&feed));
-    if (feed.shard().has_end_counter()) seal.add_shards(shard.value());
+    if (feed.end.has_value()) seal.add_shards(log.value());
   }
-  return seal.shards().empty() ? absl::OkStatus() : Propose(group, command);
+  return seal.shards().empty() ? absl::OkStatus()
+                               : Propose(group, command).status;
+}
+
+absl::Status StreamRestore::SealImported(LogIndex source_index,
+                                         ShardFeeds* feeds) {
+  ASSIGN_OR_RETURN(const auto opened, OpenNewLogs(*feeds));
+  for (auto& [log, feed] : *feeds) {
+    if (feed.open_shard.has_value()) {
+      feed.imported.source_index = source_index;
+      RETURN_IF_ERROR(layout_->Continue(*feed.open_shard, feed.imported,
+                                        opened.at(feed.group)));
+      const Extent& ended =
+          layout_->stream().FindShard(*feed.open_shard)->earlier.back();
+      feed.end = ended.InLog(ended.end);
+    }
+    feed.shard().set_end_counter(*feed.end);
+    RETURN_IF_ERROR(Send(&feed));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<GroupId, LogIndex>> StreamRestore::OpenNewLogs(
+    const ShardFeeds& feeds) {
+  std::map<GroupId, v1::Command> commands;
+  for (const auto& [log, feed] : feeds) {
+    if (!feed.open_shard.has_value()) continue;
+    const Shard& shard = *layout_->stream().FindShard(*feed.open_shard);
+    v1::OpenShardsCommand& open = *commands[shard.group].mutable_open_shards();
+    open.set_stream_id(id_.value());
+    open.set_retention_hours(retention_hours_);
+    open.set_retention_change(kept_->retention_change);
+    v1::ShardToOpen& added = *open.add_shards();
+    added.set_shard(shard.moved_log.value());
+    added.set_created_s(shard.created_s);
+  }
+  std::map<GroupId, LogIndex> opened;
+  for (const auto& [group, command] : commands) {
+    const ProposalOutcome outcome = Propose(group, command);
+    RETURN_IF_ERROR(outcome.status);
+    v1::OpenShardsReply reply;
+    if (!reply.ParseFromString(outcome.reply))
+      return absl::InternalError("the reply to an opening is malformed");
+    opened[group] = reply.index();
+  }
+  return opened;
+}
+
+void StreamRestore::RestoreReaders(const RestoreRequest& request) {
+  const absl::Status upgraded =
+      upgrade_->Check("restore queues and channels", /*level=*/3);
+  const ItemTables& backup = kept_tables_.tables();
+  const ReaderRestore::Request readers{
+      &backup, kept_->id, id_,
+      [&](const OutletKind& kind, const std::string& name) {
+        // A copy must not deliver to the original's bucket, or take the names.
+        if (request.name != request.kept_name) {
+          return MakeError(ErrorReason::kInvalidArgument,
+                           "The stream was restored under another name.");
+        }
+        return upgraded.ok() ? request.may_create(kind, name) : upgraded;
+      }};
+  restored_.queues = readers_.RestoreQueues(readers);
+  restored_.channels = readers_.RestoreChannels(readers);
 }
 
 absl::Status StreamRestore::TakeBlock(const BlockView& block, ShardFeed* feed) {
+  if (block.id.first < feed->imported.next) return absl::OkStatus();
+  feed->imported.next = block.last() + 1;
   if (block.arrival_ms < horizon_ms_) {
     restored_.expired_count += block.record_count;
     return absl::OkStatus();
@@ -214,12 +322,13 @@ absl::Status StreamRestore::TakeBlock(const BlockView& block, ShardFeed* feed) {
   added.set_arrival_ms(block.arrival_ms);
   ASSIGN_OR_RETURN(*added.mutable_batch(), Renew(block.batch));
   restored_.record_count += block.record_count;
+  feed->imported.last_arrival_ms = block.arrival_ms;
   feed->bytes += added.batch().size();
   return feed->bytes < kCommandBytes ? absl::OkStatus() : Send(feed);
 }
 
 absl::Status StreamRestore::Send(ShardFeed* feed) {
-  RETURN_IF_ERROR(Propose(feed->group, feed->command));
+  RETURN_IF_ERROR(Propose(feed->group, feed->command).status);
   feed->shard().clear_blocks();
   feed->bytes = 0;
   return absl::OkStatus();
@@ -245,13 +354,14 @@ absl::StatusOr<std::string> StreamRestore::Renew(
   return renewed;
 }
 
-absl::Status StreamRestore::Propose(GroupId group, const v1::Command& command) {
+ProposalOutcome StreamRestore::Propose(GroupId group,
+                                       const v1::Command& command) {
   const absl::Duration deadline = clock_->MonotonicNow() + kStepTimeout;
   while (true) {
-    absl::Status status = ProposeOnce(group, command, kAttemptTimeout).status;
-    if (status.ok() || !MayPass(status) || clock_->MonotonicNow() >= deadline) {
-      return status;
-    }
+    ProposalOutcome outcome = ProposeOnce(group, command, kAttemptTimeout);
+    if (outcome.status.ok() || !MayPass(outcome.status) ||
+        clock_->MonotonicNow() >= deadline)
+      return outcome;
     MonotonicEvent().WaitFor(kRetryPause);
   }
 }

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <ctime>
@@ -101,6 +102,15 @@ absl::StatusOr<TlsValidity> CheckReplacement(const TlsValidity& in_use,
     RETURN_IF_ERROR(
         CheckStaysValid("authority", *in_use.authority, *next.authority, now));
   return next;
+}
+
+bool IsServerCertificate(const std::string& pem) {
+  const std::unique_ptr<X509, FreeX509> certificate(
+      PEM_read_bio_X509(ReaderOf(pem).get(), nullptr, nullptr, nullptr));
+  // Without the extension, OpenSSL reports every usage.
+  return certificate != nullptr &&
+         (X509_get_extension_flags(certificate.get()) & EXFLAG_XKUSAGE) != 0 &&
+         (X509_get_extended_key_usage(certificate.get()) & XKU_SSL_SERVER) != 0;
 }
 
 }  // namespace trireme

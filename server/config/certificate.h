@@ -3,6 +3,7 @@
 #define TRIREME_SERVER_CONFIG_CERTIFICATE_H_
 
 #include <optional>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -34,6 +35,10 @@ absl::StatusOr<TlsValidity> CheckCertificate(const TlsContents& contents);
 absl::StatusOr<TlsValidity> CheckReplacement(const TlsValidity& in_use,
                                              const TlsContents& contents,
                                              absl::Time now);
+
+// Whether the certificate, in PEM, explicitly allows its use by a TLS server.
+// Those of nodes do, and those of clients do not.
+bool IsServerCertificate(const std::string& pem);
 
 }  // namespace trireme
 

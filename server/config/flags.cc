@@ -2,9 +2,60 @@
 
 #include <CLI/CLI.hpp>
 
+#include "absl/time/clock.h"
 #include "server/api/resource_names.h"
+#include "storage/text/time_text.h"
 
 namespace trireme {
+namespace {
+
+void AddRecoveryOptions(CLI::App& app, CLI::Option* config,
+                        DaemonFlags* flags) {
+  const auto not_empty = [](const std::string& text) {
+    return text.empty() ? "must not be empty" : "";
+  };
+  CLI::Option* const restore =
+      app.add_option("--restore", flags->restore,
+                     "Fill the empty data directory from this backup (a "
+                     "directory or s3://BUCKET/PREFIX) before the node starts. "
+                     "Use it on all three nodes of a new cluster")
+          ->needs(config);
+  CLI::Option* const run =
+      app.add_option("--run", flags->restore_run,
+                     "Restore this run of the backup instead of the newest")
+          ->check(not_empty)
+          ->needs(restore);
+  app.add_option_function<std::string>(
+         "--at",
+         [flags](const std::string& text) {
+           flags->restore_at = ParseTimeText(text, absl::Now());
+           if (flags->restore_at.has_value()) return;
+           throw CLI::ValidationError(
+               "--at",
+               "'" + text + "' is not a time, such as 2026-11-23T17:00:00Z");
+         },
+         "Restore the newest run that had begun by this time")
+      ->needs(restore)
+      ->excludes(run);
+  app.add_option("--drill", flags->drill,
+                 "Restore into this scratch directory, read every record, and "
+                 "exit. It uses neither the data directory nor any port")
+      ->check(CLI::ExistingDirectory)
+      ->needs(restore);
+  CLI::Option* const salvage =
+      app.add_option(
+             "--salvage", flags->salvage,
+             "After the loss of two zones: write this stopped node's data "
+             "to this place as a backup, retire the node, and exit")
+          ->check(not_empty)
+          ->needs(config)
+          ->excludes(restore);
+  app.add_option("--confirm", flags->confirm,
+                 "The cluster's name, so that --salvage does not ask for it")
+      ->needs(salvage);
+}
+
+}  // namespace
 
 std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
                                           const std::string& version) {
@@ -75,11 +126,7 @@ std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
       ->capture_default_str()
       ->check(CLI::IsMember({"none", "kinesis"}))
       ->needs(dev);
-  app.add_option("--restore", flags.restore,
-                 "Fill the empty data directory from this folder, or "
-                 "s3://BUCKET/PREFIX, of `trireme backup create` before the "
-                 "node starts; on all nodes")
-      ->needs(config);
+  AddRecoveryOptions(app, config, &flags);
   app.add_flag("--insecure", flags.insecure,
                "Allow plaintext on an address other machines can reach");
   app.add_option("--log-level", flags.log_level,

@@ -2,8 +2,11 @@
 #ifndef TRIREME_SERVER_CONFIG_FLAGS_H_
 #define TRIREME_SERVER_CONFIG_FLAGS_H_
 
+#include <optional>
 #include <string>
 #include <variant>
+
+#include "absl/time/time.h"
 
 namespace trireme {
 
@@ -26,6 +29,11 @@ struct DaemonFlags {
   std::string limits = "none";  // With --dev; or kinesis.
   bool insecure = false;        // Plaintext beyond this machine.
   std::string restore;          // Where a backup is; empty: none.
+  std::string restore_run;      // Empty: chosen by time.
+  std::optional<absl::Time> restore_at;
+  std::string drill;  // The scratch directory of a restore drill; empty: none.
+  std::string salvage;  // Where to write this node's data; empty: it serves.
+  std::string confirm;  // The cluster's name, in place of typing it.
   std::string log_level;        // Empty: the configuration's, or info.
 };
 

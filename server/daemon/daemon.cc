@@ -26,6 +26,7 @@
 #include "server/daemon/node.h"
 #include "server/daemon/open_files.h"
 #include "server/daemon/restore_backup.h"
+#include "server/daemon/retirement.h"
 #include "server/daemon/secret_sources.h"
 #include "server/grpc/peer_transport.h"
 #include "server/limits/memory_shares.h"
@@ -39,6 +40,7 @@ namespace {
 // that run.
 constexpr absl::Duration kDrainTimeout = absl::Seconds(5);
 constexpr absl::Duration kCallGrace = absl::Seconds(2);
+constexpr absl::Duration kRetirementGrace = absl::Milliseconds(200);
 constexpr absl::Duration kFormationPeriod = absl::Milliseconds(300);
 constexpr absl::Duration kLookPeriod = absl::Seconds(5);
 
@@ -59,14 +61,6 @@ bool WaitForStop(absl::Duration timeout) {
   return signal > 0;
 }
 
-// Whether one has come that nobody has waited for yet.
-bool StopIsPending() {
-  sigset_t pending;
-  sigpending(&pending);
-  return sigismember(&pending, SIGINT) == 1 ||
-         sigismember(&pending, SIGTERM) == 1;
-}
-
 // What `status` means for a start during which a stop may have been asked for:
 // one that waited for space on a full disk was broken off by it.
 absl::Status OutcomeOfStart(const absl::Status& status) {
@@ -76,19 +70,23 @@ absl::Status OutcomeOfStart(const absl::Status& status) {
 }
 
 // Calls `look` every few seconds, and `reload` before when SIGHUP asks for it.
-void WaitForStop(absl::FunctionRef<void()> look,
+// It also returns once the node retires.
+void WaitForStop(const Retirement& retirement, absl::FunctionRef<void()> look,
                  absl::FunctionRef<void()> reload) {
   sigset_t signals = StopSignals();
   sigaddset(&signals, SIGHUP);
+  sigaddset(&signals, kRetirementSignal);
   const timespec period = absl::ToTimespec(kLookPeriod);
-  while (true) {
+  while (retirement.why().empty()) {
     const int signal = sigtimedwait(&signals, nullptr, &period);
-    if (signal == SIGHUP) reload();
-    if (signal <= 0 || signal == SIGHUP) {
-      look();
-    } else {
-      return LogInfo(absl::StrCat(strsignal(signal), ": stopping"));
+    if (signal == SIGINT || signal == SIGTERM) {
+      LogInfo(absl::StrCat(strsignal(signal), ": stopping"));
+      // For a node that retires at the same moment.
+      if (!retirement.why().empty()) raise(signal);
+      return;
     }
+    if (signal == SIGHUP) reload();
+    look();
   }
 }
 
@@ -286,28 +284,39 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
   return options;
 }
 
-}  // namespace
-
-void BlockSignals() {
-  sigset_t signals = StopSignals();
-  sigaddset(&signals, SIGHUP);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+// So that the node finds its peers when nobody answers at `join`. A member that
+// has saved them before must be able to start on a full disk.
+absl::Status RememberPeers(const NodeConfig& config, const Identity& identity) {
+  ASSIGN_OR_RETURN(const Identity saved,
+                   ReadIdentity(PosixFileSystem::Get(), config.data_dir));
+  absl::Status written =
+      SaveIdentity(PosixFileSystem::Get(), config.data_dir, identity);
+  if (!absl::IsResourceExhausted(written) || !saved.started) return written;
+  LogWarning(
+      absl::StrCat("Cannot update the identity file: ", written.message()));
+  return absl::OkStatus();
 }
 
-absl::Status RunNode(NodeConfig config, const std::string& backup) {
-  std::optional<MemoryWatch> memory;
-  if (config.memory > 0) memory.emplace(config.memory);
-  MakeDataPrivate(config.data_dir, config.channels.buckets);
-  ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
-                   DirectoryLock::Acquire(config.data_dir));
-  Identity expected;
-  expected.cluster = config.cluster;
-  expected.node = config.node;
-  expected.group_count = config.groups == 0 ? 0 : config.groups + 1;
+absl::Status RejectCalls(const NodeConfig& config, const std::string& why) {
   ASSIGN_OR_RETURN(
-      Identity found,
-      LoadIdentity(PosixFileSystem::Get(), config.data_dir, expected,
-                   static_cast<uint64_t>(absl::GetCurrentTimeNanos()) / 1000));
+      FrontEndOptions options,
+      FrontEndFor(config, ShareOutOpenFiles(/*stores=*/1).clients_max));
+  options.access = {};
+  ASSIGN_OR_RETURN(const std::unique_ptr<AuditLog> audit,
+                   AuditLog::Open(config.audit_log));
+  FrontEnd front_end(options, audit.get());
+  RETURN_IF_ERROR(front_end.Listen());
+  front_end.Retire(RetirementMessage(why));
+  LogError(RetirementMessage(why));
+  WaitForStop(
+      Retirement(), [] {}, [] {});
+  LogInfo("stopped");
+  return absl::OkStatus();
+}
+
+// Returns once the node has stopped, on request or because it retires.
+absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
+                       Identity found, Retirement* retirement) {
   const OpenFiles open_files = ShareOutOpenFiles(/*stores=*/1);
   const absl::StatusOr<FrontEndOptions> front_options =
       FrontEndFor(config, open_files.clients_max);
@@ -326,25 +335,25 @@ absl::Status RunNode(NodeConfig config, const std::string& backup) {
     if (!are_found) return absl::OkStatus();
   }
   TellPeers(config, &found);
-  if (!config.join.empty()) {
-    // Found here when nobody answers there.
-    RETURN_IF_ERROR(
-        SaveIdentity(PosixFileSystem::Get(), config.data_dir, found));
-  }
+  if (!config.join.empty()) RETURN_IF_ERROR(RememberPeers(config, found));
   const absl::Status restored =
-      RestoreBackup(backup, config.data_dir, StopIsPending, &found);
+      RestoreBackup(flags, config.data_dir, front_options->master_keys,
+                    StopIsPending, &found);
   if (!restored.ok()) return OutcomeOfStart(restored);
   front_end.MeetFounders(FirstMembers(found), found.group_count);
   Formation formation(found, config.NodeIds());
-  ASSIGN_OR_RETURN(
-      const std::unique_ptr<PeerTransport> transport,
-      StartPeerTransport(config, open_files.peers_max, &formation));
+  ASSIGN_OR_RETURN(const std::unique_ptr<PeerTransport> transport,
+                   StartPeerTransport(config, open_files.peers_max, &formation,
+                                      [retirement](const std::string& why) {
+                                        retirement->Begin(why);
+                                      }));
   ASSIGN_OR_RETURN(const std::optional<Identity> identity,
                    FormIdentity(config, &formation, transport.get()));
   if (!identity.has_value()) return absl::OkStatus();
 
   LifecycleDriver lifecycle;
-  KeptNodes kept_nodes(config.node, &transport->peers(), &formation);
+  KeptNodes kept_nodes(config.node, &transport->peers(), &formation,
+                       retirement);
   AppliedFanout observers;
   observers.Add(front_end.observer());
   observers.Add(lifecycle.observer());
@@ -364,6 +373,7 @@ absl::Status RunNode(NodeConfig config, const std::string& backup) {
       Node::Open(options, *identity, transport.get(), &observers);
   if (!opened.ok()) return OutcomeOfStart(opened.status());
   Node* const node = opened->get();
+  formation.SetIncarnation(node->incarnation());
   front_end.Attach(node);
   lifecycle.Attach(node, front_end.data_keys(), front_end.remote_logs());
   kept_nodes.Attach(node);
@@ -388,6 +398,7 @@ absl::Status RunNode(NodeConfig config, const std::string& backup) {
   CertificateWatch certificates(config, &front_end);
   front_end.RefreshIssuers();
   WaitForStop(
+      *retirement,
       [&] {
         certificates.Look();
         front_end.RefreshIssuers();
@@ -398,13 +409,54 @@ absl::Status RunNode(NodeConfig config, const std::string& backup) {
         ReloadMasterKeys(config.master_keys, &front_end);
       });
   front_end.StartDraining();
-  node->Drain(kDrainTimeout);
-  front_end.Stop(kCallGrace);
+  const bool retires = !retirement->why().empty();
+  if (!retires) node->Drain(kDrainTimeout);
+  front_end.Stop(retires ? kRetirementGrace : kCallGrace);
   lifecycle.Stop();
   transport->Stop();
   node->Stop();
-  LogInfo("stopped");
+  if (!retires) LogInfo("stopped");
   return absl::OkStatus();
+}
+
+}  // namespace
+
+bool StopIsPending() {
+  sigset_t pending;
+  sigpending(&pending);
+  return sigismember(&pending, SIGINT) == 1 ||
+         sigismember(&pending, SIGTERM) == 1;
+}
+
+void BlockSignals() {
+  sigset_t signals = StopSignals();
+  sigaddset(&signals, kRetirementSignal);
+  sigaddset(&signals, SIGHUP);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+}
+
+absl::Status RunNode(NodeConfig config, const DaemonFlags& flags) {
+  std::optional<MemoryWatch> memory;
+  if (config.memory > 0) memory.emplace(config.memory);
+  MakeDataPrivate(config.data_dir, config.channels.buckets);
+  ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
+                   DirectoryLock::Acquire(config.data_dir));
+  Identity expected;
+  expected.cluster = config.cluster;
+  expected.node = config.node;
+  expected.group_count = config.groups == 0 ? 0 : config.groups + 1;
+  ASSIGN_OR_RETURN(
+      Identity found,
+      LoadIdentity(PosixFileSystem::Get(), config.data_dir, expected,
+                   static_cast<uint64_t>(absl::GetCurrentTimeNanos()) / 1000));
+  if (!found.retired.empty()) return RejectCalls(config, found.retired);
+  Retirement retirement;
+  RETURN_IF_ERROR(ServeNode(config, flags, std::move(found), &retirement));
+  if (retirement.why().empty()) return absl::OkStatus();
+  // Its peers tell it again after a restart.
+  const absl::Status saved = SaveRetirement(config.data_dir, retirement.why());
+  if (!saved.ok()) LogWarning(saved.message());
+  return RejectCalls(config, retirement.why());
 }
 
 absl::Status RunDevCluster(const DaemonFlags& flags) {
@@ -478,7 +530,9 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
         "AWS clients: ", front_options.kinesis->plaintext ? "http:// or " : "",
         "https://", flags.kinesis_listen));
   }
-  WaitForStop([] {}, [&] { ReloadAccessKeys(flags.access_keys, &front_end); });
+  WaitForStop(
+      Retirement(), [] {},
+      [&] { ReloadAccessKeys(flags.access_keys, &front_end); });
   front_end.Stop(kCallGrace);
   for (LifecycleDriver& lifecycle : lifecycles) lifecycle.Stop();
   cluster->Stop();

@@ -11,13 +11,15 @@
 
 namespace trireme {
 
-// Blocks SIGINT, SIGTERM and SIGHUP in the calling thread and all that are
-// started after it, so that only the daemon's own sees them. Call first.
+// Blocks the signals that the daemon waits for, in the calling thread and all
+// that are started after it, so that only its own thread sees them. Call first.
 void BlockSignals();
+// Whether SIGINT or SIGTERM has come, and nobody has waited for it yet.
+bool StopIsPending();
 
 // Both return when the process was asked to stop and has stopped cleanly, or
 // with the error that kept it from starting.
-absl::Status RunNode(NodeConfig config, const std::string& backup);
+absl::Status RunNode(NodeConfig config, const DaemonFlags& flags);
 absl::Status RunDevCluster(const DaemonFlags& flags);
 
 }  // namespace trireme

@@ -292,6 +292,14 @@ void FrontEnd::Serve(Node* node) {
   operations_->Serve(sources);
 }
 
+void FrontEnd::Retire(const std::string& why) {
+  // Callers get the reason whatever their keys are.
+  access_.SetCurrent(true);
+  server_->Retire(why);
+  if (kinesis_ != nullptr) kinesis_->Retire(why);
+  if (operations_ != nullptr) operations_->Retire(why);
+}
+
 void FrontEnd::MeasureReaders(Node* node) {
   const absl::Duration now = Machine::Current().clock()->MonotonicNow();
   node->loop().DescribeReaders(broker_->DescribeReaders());
@@ -333,11 +341,14 @@ void FrontEnd::Stop(absl::Duration grace) {
   if (verifier_ != nullptr) verifier_->Stop();
   if (log_answers_ != nullptr) log_answers_->Stop();
   const absl::Time end = absl::Now() + grace;
-  if (server_ != nullptr) server_->Stop(grace);
+  const auto left = [end] {
+    return std::max(end - absl::Now(), absl::ZeroDuration());
+  };
+  // First, because its JSON API and its metrics use the other two servers.
+  if (operations_ != nullptr) operations_->Stop(grace / 4);
+  if (server_ != nullptr) server_->Stop(left());
   server_.reset();
-  if (kinesis_ != nullptr) {
-    kinesis_->Stop(std::max(end - absl::Now(), absl::ZeroDuration()));
-  }
+  if (kinesis_ != nullptr) kinesis_->Stop(left());
   kinesis_.reset();
   timers_.Stop();
   // Their jobs use the broker, which is destroyed before them.

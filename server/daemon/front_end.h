@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -103,6 +104,8 @@ class FrontEnd {
   // Serves `node`, which is running. Once, after Attach. Without Listen, calls
   // arrive only through broker().
   void Serve(Node* node);
+  // Instead of Attach and Serve: every port rejects calls with this reason.
+  void Retire(const std::string& why);
   // After Serve.
   Broker& broker() { return *broker_; }
   // Those of the daemon's file.

@@ -48,7 +48,7 @@ absl::StatusOr<bool> TakePlace(Identity answer, const NodeConfig& config,
   }
   if (config.node == answer.node)
     return refuse(" is node ", config.node.value(), " itself");
-  std::map<NodeId, KnownPeer> nodes = std::move(answer.peers);
+  std::map<NodeId, KnownPeer> nodes = answer.peers;
   nodes[answer.node] = {answer.zone, config.join, answer.cell,
                         answer.incarnation};
   const auto place = nodes.find(config.node);
@@ -72,10 +72,12 @@ absl::StatusOr<bool> TakePlace(Identity answer, const NodeConfig& config,
   identity->zone = self.zone;
   nodes.erase(place);
   identity->peers = std::move(nodes);
+  for (auto& [node, peer] : identity->peers) peer.newest_incarnation = 0;
   if (self.cell == 0) return true;
   identity->cell = self.cell;
   identity->founders = std::move(answer.founders);
   identity->rejoined = self.incarnation != identity->incarnation;
+  AdoptCluster(answer, identity);
   identity->formed = true;
   return true;
 }

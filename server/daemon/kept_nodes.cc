@@ -56,12 +56,7 @@ void KeptNodes::MeetJoined() {
 
 void KeptNodes::Part(const AddedGroups& removed, uint32_t cell) {
   for (const auto& [id, joined] : removed.joined) {
-    if (id == self_ && !std::exchange(is_gone_, true)) {
-      LogWarning(absl::StrCat("cell ", cell + 1,
-                              ", which this node is of, was "
-                              "removed: the node has nothing any more, and can "
-                              "be stopped"));
-    }
+    if (id == self_) retirement_->Begin("its cell was removed");
     if (id != self_) formation_->Forget(id);
     if (!peers_->Remove(id)) continue;
     LogInfo(absl::StrCat("node ", id.value(), " has gone with cell ", cell + 1,

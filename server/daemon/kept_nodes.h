@@ -11,15 +11,20 @@
 #include "replication/formation.h"
 #include "replication/peer_addresses.h"
 #include "server/daemon/node.h"
+#include "server/daemon/retirement.h"
 #include "storage/base/ids.h"
 
 namespace trireme {
 
 class KeptNodes : public AppliedObserver {
  public:
-  // `peers` and `formation` must outlive it.
-  KeptNodes(NodeId self, PeerAddresses* peers, Formation* formation)
-      : self_(self), peers_(peers), formation_(formation) {}
+  // All pointers must outlive it.
+  KeptNodes(NodeId self, PeerAddresses* peers, Formation* formation,
+            Retirement* retirement)
+      : self_(self),
+        peers_(peers),
+        formation_(formation),
+        retirement_(retirement) {}
 
   // Before the node starts, which must outlive it.
   void Attach(Node* node);
@@ -38,12 +43,12 @@ class KeptNodes : public AppliedObserver {
   const NodeId self_;
   PeerAddresses* const peers_;
   Formation* const formation_;
+  Retirement* const retirement_;
   Node* node_ = nullptr;  // Set by Attach.
 
   // The applier's.
   uint64_t seen_ = 0;  // Changes of the tables.
   bool is_drained_ = false;
-  bool is_gone_ = false;  // With its cell.
 };
 
 }  // namespace trireme

@@ -12,6 +12,8 @@
 #include "server/daemon/daemon.h"
 #include "server/daemon/json_log.h"
 #include "server/daemon/node.h"
+#include "server/daemon/restore_drill.h"
+#include "server/daemon/salvage.h"
 #include "server/grpc/grpc_log.h"
 #include "spdlog/spdlog.h"
 
@@ -71,7 +73,10 @@ absl::Status Run(const DaemonFlags& flags) {
     spdlog::set_level(spdlog::level::from_str(config->log_level));
   }
   if (config->logs_json) LogInJson();
-  return RunNode(*config, flags.restore);
+  if (!flags.salvage.empty()) return Salvage(*config, flags);
+  if (!flags.drill.empty())
+    return RunRestoreDrill(*config, flags, StopIsPending);
+  return RunNode(*config, flags);
 }
 
 int Main(int argc, char** argv) {
@@ -87,7 +92,8 @@ int Main(int argc, char** argv) {
   KeepFreedMemory();
   SkipDeadlockDetection();
   TakeGrpcLog();
-  BlockSignals();
+  // A salvage may be interrupted at any point, and resumes.
+  if (flags.salvage.empty()) BlockSignals();
   const absl::Status status = Run(flags);
   if (status.ok()) return 0;
   std::fprintf(stderr, "triremed: %s\n", std::string(status.message()).c_str());

@@ -67,7 +67,11 @@ absl::Status MarkStarted(const std::string& directory,
   // Who only follows a group has promised it nothing.
   const bool must_recover =
       (identity->rejoined && identity->cell == 0) || !replay->damage.ok();
-  for (uint32_t i = 0; i < GroupsSinceFormed(*identity); ++i) {
+  // A backup may have more groups than the cluster is formed with.
+  const uint32_t count = identity->backup.empty()
+                             ? GroupsSinceFormed(*identity)
+                             : state.catalog().group_count();
+  for (uint32_t i = 0; i < count; ++i) {
     ReplayedGroup& group = replay->groups[GroupId(i)];
     if (group.hard_state.term != 0 || !group.entries.empty()) continue;
     // What came from a backup has entries of its term.
@@ -158,6 +162,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   loop_options.nodes = options.nodes;
   loop_options.cell = options.cell;
   loop_options.incarnation = identity.incarnation;
+  node->incarnation_ = identity.incarnation;
   loop_options.group_count = identity.group_count;
   loop_options.added_groups = node->state_->catalog().account().added_groups;
   loop_options.seed = node->machine_.RandomBits();

@@ -81,6 +81,8 @@ class Node : private AppliedObserver {
 
   // As ClusterIdOf says.
   const std::string& cluster_id() const { return cluster_id_; }
+  // Greater than that of Open's identity if the disk was damaged.
+  uint64_t incarnation() const { return incarnation_; }
   const LogWriter::Metrics& log_metrics() const { return writer_->metrics(); }
   GroupLoop& loop() { return *loop_; }
   StateMachine& state() { return *state_; }
@@ -132,6 +134,7 @@ class Node : private AppliedObserver {
   const NodeId self_;
   const std::string cluster_id_;
   Transport* const transport_;
+  uint64_t incarnation_ = 0;
   Machine& machine_ = Machine::Current();
   AppliedObserver* observer_ = nullptr;        // Null: there is none.
   std::shared_ptr<FolderLimit> folder_limit_;  // Null: none.

@@ -1,61 +1,34 @@
 #include "server/daemon/restore_backup.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "storage/backup/backup_chunks.h"
-#include "storage/backup/backup_index.h"
+#include "absl/strings/str_join.h"
+#include "storage/backup/run_choice.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "storage/objects/object_store.h"
+#include "storage/objects/sha256_sum.h"
 #include "storage/state/state_machine.h"
 
 namespace trireme {
 namespace {
 
 constexpr char kHalfFilled[] = "half of one";
+constexpr size_t kDigestCharacters = 8;
 
-// What one run has of a group.
-absl::Status InstallObject(ObjectStore& store, const std::string& name,
-                           GroupId group, bool (*stops)(),
-                           StateMachine* state) {
-  return ReadChunks(store, name, [&](absl::string_view chunk) {
-    if (stops()) return absl::CancelledError("the backup is not restored yet");
-    absl::Status installed = state->InstallChunk(group, chunk);
-    if (!absl::IsInvalidArgument(installed)) return installed;
-    return absl::DataLossError(absl::StrCat(store.PathOf(name), " is damaged (",
-                                            installed.message(),
-                                            "): see `trireme backup verify`"));
-  });
-}
-
-AppliedPosition PositionOf(const BackupPart& part) {
-  AppliedPosition position;
-  position.index = part.index;
-  position.term = part.term;
-  position.stamp_ms = part.stamp_ms;
-  if (!part.membership.empty()) {
-    position.membership = MakePayload(part.membership);
-  }
-  return position;
-}
-
-// Later runs go on from what those before have brought.
-absl::Status InstallGroup(ObjectStore& store,
-                          const std::vector<BackupRun>& runs, GroupId group,
-                          bool (*stops)(), StateMachine* state) {
-  for (const BackupRun& run : runs) {
-    if (group.value() >= run.groups.size()) continue;  // Added later.
-    RETURN_IF_ERROR(InstallObject(store, run.NameOf(run.groups[group.value()]),
-                                  group, stops, state));
-  }
-  const AppliedPosition position =
-      PositionOf(runs.back().groups[group.value()]);
-  // A group that nothing was ever written to is as it is made.
-  if (position.index == 0) return absl::OkStatus();
-  return state->FinishInstall(group, position);
+// All founders must have the same state. It differs between releases, and when
+// a later run brings other wrappings of the keys.
+absl::StatusOr<std::string> NameOfState(RestorePoint* point) {
+  Sha256Sum sum;
+  RETURN_IF_ERROR(point->Send(kMetaGroup, [&sum](absl::string_view chunk) {
+    sum.Add(chunk);
+    return absl::OkStatus();
+  }));
+  return absl::StrCat(point->run().name, "/",
+                      sum.Finish().substr(0, kDigestCharacters));
 }
 
 absl::Status CheckDiskIsNew(const std::string& place,
@@ -69,54 +42,105 @@ absl::Status CheckDiskIsNew(const std::string& place,
 
 }  // namespace
 
-absl::Status RestoreBackup(const std::string& place,
-                           const std::string& data_directory, bool (*stops)(),
+absl::StatusOr<RestorePoint> LoadRestorePoint(const OpenedBackup* backup,
+                                              const DaemonFlags& flags,
+                                              uint32_t formed_groups) {
+  ASSIGN_OR_RETURN(
+      const size_t run,
+      ChooseRun(backup->index, {flags.restore_run, flags.restore_at}));
+  LogInfo(absl::StrCat("restoring run ", backup->index.runs[run].name, " of ",
+                       flags.restore, ", a backup of cluster '",
+                       backup->index.cluster, "'"));
+  ASSIGN_OR_RETURN(const KeyWrappings wrappings,
+                   KeyWrappings::Read(*backup, run));
+  ASSIGN_OR_RETURN(RestorePoint point,
+                   RestorePoint::Load(backup, run, wrappings));
+  RETURN_IF_ERROR(point.PrepareCluster(formed_groups));
+  for (const std::string& warning : point.warnings()) LogWarning(warning);
+  return point;
+}
+
+absl::Status CheckMasterKeys(const RestorePoint& point,
+                             const MasterKeys& keys) {
+  const NeededMasterKeys needed = NeededMasterKeys::Of(point.catalog().tables);
+  for (const std::string& id : needed.for_access) {
+    if (keys.Has(id)) continue;
+    LogWarning(
+        absl::StrCat("Some restored access keys or roles need the master key ",
+                     id, ", which this node lacks."));
+  }
+  std::vector<std::string> missing;
+  for (const std::string& id : needed.for_records) {
+    if (!keys.Has(id)) missing.push_back(id);
+  }
+  if (missing.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "The encrypted records of run ", point.run().name,
+      " cannot be read without the master key ",
+      absl::StrJoin(missing, " and "), ". Add it to `master_keys`."));
+}
+
+absl::Status FillStore(RestorePoint* point, const std::string& directory,
+                       uint32_t formed_groups, bool (*stops)()) {
+  std::error_code ignored;  // Opening the store reports what is in the way.
+  std::filesystem::remove_all(directory, ignored);
+  StateMachineOptions options;
+  options.group_count = formed_groups;
+  options.stop_opening = stops;
+  ASSIGN_OR_RETURN(const std::unique_ptr<StateMachine> state,
+                   StateMachine::Open(directory, options));
+  const uint32_t count = std::max(formed_groups, point->group_count());
+  for (uint32_t number = 0; number < count; ++number) {
+    const GroupId group(number);
+    RETURN_IF_ERROR(point->Send(group, [&](absl::string_view chunk) {
+      if (stops())
+        return absl::CancelledError("the backup is not restored yet");
+      return state->InstallChunk(group, chunk);
+    }));
+    RETURN_IF_ERROR(state->FinishInstall(group, point->PositionOf(group)));
+    LogInfo(absl::StrCat("restored ", number + 1, " of ", count,
+                         " groups, with ", point->records_sent(),
+                         " records so far"));
+  }
+  for (const std::string& loss : point->losses())
+    LogWarning(absl::StrCat("The backup is incomplete: ", loss));
+  return absl::OkStatus();
+}
+
+absl::Status RestoreBackup(const DaemonFlags& flags,
+                           const std::string& data_directory,
+                           const MasterKeys& keys, bool (*stops)(),
                            Identity* identity) {
-  if (place.empty()) {
+  if (flags.restore.empty()) {
     if (identity->backup != kHalfFilled) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(
         "a backup was being restored to ", data_directory,
         " and is not whole: start with --restore again, or empty the folder"));
   }
-  // It was filled, from whichever run was the newest then.
   if (!identity->backup.empty() && identity->backup != kHalfFilled) {
+    LogInfo(absl::StrCat("--restore has no effect: ", data_directory,
+                         " was already filled from ", identity->backup));
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(const OpenedBackup backup, OpenBackup(place));
-  const BackupIndex& index = backup.index;
-  const std::string& name = index.runs.back().name;
-  if (index.cluster != identity->cluster) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the backup is of the cluster '", index.cluster,
-        "'; the configuration says `cluster: ", identity->cluster, "`"));
+  if (identity->cell > 0) {
+    LogInfo("--restore has no effect: only the first cell is restored");
+    return absl::OkStatus();
   }
-  RETURN_IF_ERROR(CheckDiskIsNew(place, data_directory, *identity));
-  const size_t groups = index.runs.back().groups.size();
-  if (groups != identity->group_count) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the backup is of a cluster with `groups: ", groups - 1,
-                     "`; the configuration says ", identity->group_count - 1));
-  }
-  LogInfo(absl::StrCat("restoring the backup ", name, " of ", place));
+  RETURN_IF_ERROR(CheckDiskIsNew(flags.restore, data_directory, *identity));
+  ASSIGN_OR_RETURN(const OpenedBackup backup, OpenBackup(flags.restore));
+  ASSIGN_OR_RETURN(RestorePoint point,
+                   LoadRestorePoint(&backup, flags, identity->group_count));
+  // The other streams are still worth restoring if that key is lost.
+  if (const absl::Status keyed = CheckMasterKeys(point, keys); !keyed.ok())
+    LogError(keyed.message());
   identity->backup = kHalfFilled;
   RETURN_IF_ERROR(
       SaveIdentity(PosixFileSystem::Get(), data_directory, *identity));
-  const std::string state_folder = data_directory + "/store";
-  std::error_code ignored;
-  std::filesystem::remove_all(state_folder, ignored);
-  {
-    StateMachineOptions options;
-    options.group_count = identity->group_count;
-    ASSIGN_OR_RETURN(const std::unique_ptr<StateMachine> state,
-                     StateMachine::Open(state_folder, options));
-    for (uint32_t group = 0; group < identity->group_count; ++group) {
-      RETURN_IF_ERROR(InstallGroup(*backup.store, index.runs, GroupId(group),
-                                   stops, state.get()));
-      LogInfo(absl::StrCat("group ", group, " of ", groups, " is restored"));
-    }
-    RETURN_IF_ERROR(state->Flush());
-  }
-  identity->backup = name;
+  RETURN_IF_ERROR(FillStore(&point, data_directory + "/store",
+                            identity->group_count, stops));
+  ASSIGN_OR_RETURN(identity->backup, NameOfState(&point));
+  identity->replaced_cluster_id =
+      point.run().is_salvaged ? backup.index.cluster_id : "";
   return SaveIdentity(PosixFileSystem::Get(), data_directory, *identity);
 }
 

@@ -1,22 +1,42 @@
-// Fills a new node's disk from a place of `trireme backup create`
-// (docs/storage-format.md#backups): the node begins as if it had caught up with
-// peers that stood there.
+// Fills a new node's disk from a backup (docs/storage-format.md#backups). The
+// node begins as if it had caught up with peers that had the restored state.
 #ifndef TRIREME_SERVER_DAEMON_RESTORE_BACKUP_H_
 #define TRIREME_SERVER_DAEMON_RESTORE_BACKUP_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "replication/identity.h"
+#include "server/config/flags.h"
+#include "server/encryption/master_keys.h"
+#include "storage/backup/backup_index.h"
+#include "storage/backup/restore_point.h"
 
 namespace trireme {
 
-// Does nothing without a `place`, or when `identity`, the disk's, says that it
+// The run that the flags choose, for a cluster that is formed with so many
+// groups. `backup` must outlive the result.
+absl::StatusOr<RestorePoint> LoadRestorePoint(const OpenedBackup* backup,
+                                              const DaemonFlags& flags,
+                                              uint32_t formed_groups);
+
+// FailedPrecondition names the master keys that the records need and `keys`
+// lacks.
+absl::Status CheckMasterKeys(const RestorePoint& point, const MasterKeys& keys);
+
+// Replaces `directory` with a store that has the restored state. Cancelled soon
+// after `stops` says so.
+absl::Status FillStore(RestorePoint* point, const std::string& directory,
+                       uint32_t formed_groups, bool (*stops)());
+
+// Does nothing without --restore, or when `identity`, the disk's, says that it
 // was done before. FailedPrecondition when the disk is a member's already, or
 // was left half filled.
-// Cancelled soon after `stops` says so.
-absl::Status RestoreBackup(const std::string& place,
-                           const std::string& data_directory, bool (*stops)(),
+absl::Status RestoreBackup(const DaemonFlags& flags,
+                           const std::string& data_directory,
+                           const MasterKeys& keys, bool (*stops)(),
                            Identity* identity);
 
 }  // namespace trireme

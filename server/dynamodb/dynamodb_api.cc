@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
 #include "server/aws/crc32.h"
@@ -11,6 +12,8 @@
 
 namespace trireme {
 namespace {
+
+constexpr absl::Duration kCatchUpTimeout = absl::Seconds(5);
 
 // Whether who calls may do all that the request asks for.
 absl::Status CheckAccess(Broker& broker, AwsCall& call,
@@ -28,6 +31,40 @@ absl::Status CheckAccess(Broker& broker, AwsCall& call,
   return absl::OkStatus();
 }
 
+// See Authorizer::TryCheck.
+bool NamesUnknownTable(Broker& broker, AwsCall& call,
+                       const ApiOperation& operation) {
+  if (broker.authorizer().IsOpenToAll()) return false;
+  const ResourceFinder& resources = broker.authorizer().resources();
+  return absl::c_any_of(dynamodb::TableAccessesOf(operation, call.message()),
+                        [&](const dynamodb::TableAccess& access) {
+                          return resources.OfTable(access.table, "").is_unknown;
+                        });
+}
+
+void Serve(Broker* broker, std::shared_ptr<AwsCall> call) {
+  AwsCall& served = *call;
+  dynamodb::DynamoDb(&broker->tables())
+      .Serve(
+          served.operation(), std::move(served.message()),
+          [call = std::move(call)](dynamodb::Answer answer) {
+            // SDKs compare it with what they received.
+            call->AddHeader({"x-amz-crc32", absl::StrCat(Crc32(answer.body))});
+            if (answer.status == 200) {
+              return call->Respond(absl::Cord(std::move(answer.body)));
+            }
+            // Its body names the error.
+            call->Fail({answer.status}, std::move(answer.body));
+          });
+}
+
+void ServeIfAllowed(Broker* broker, std::shared_ptr<AwsCall> call,
+                    const ApiOperation& operation) {
+  const absl::Status allowed = CheckAccess(*broker, *call, operation);
+  if (!allowed.ok()) return call->Fail(ToAwsError(allowed));
+  Serve(broker, std::move(call));
+}
+
 }  // namespace
 
 void DynamoDbApi::Run(std::shared_ptr<AwsCall> call) {
@@ -41,24 +78,18 @@ void DynamoDbApi::Run(std::shared_ptr<AwsCall> call) {
   }
   const absl::StatusOr<Broker*> broker = served_->Get();
   if (!broker.ok()) return call->Fail(ToAwsError(broker.status()));
-  if (is_served) {
-    const absl::Status allowed = CheckAccess(
-        **broker, *call, DeclaredOperation("dynamodb:" + call->operation()));
-    if (!allowed.ok()) return call->Fail(ToAwsError(allowed));
-  }
-  AwsCall& served = *call;
-  dynamodb::DynamoDb(&(*broker)->tables())
-      .Serve(
-          served.operation(), std::move(served.message()),
-          [call = std::move(call)](dynamodb::Answer answer) {
-            // SDKs compare it with what they received.
-            call->AddHeader({"x-amz-crc32", absl::StrCat(Crc32(answer.body))});
-            if (answer.status == 200) {
-              return call->Respond(absl::Cord(std::move(answer.body)));
-            }
-            // Its body names the error.
-            call->Fail({answer.status}, std::move(answer.body));
-          });
+  if (!is_served) return Serve(*broker, std::move(call));
+  const ApiOperation& operation =
+      DeclaredOperation("dynamodb:" + call->operation());
+  if (!NamesUnknownTable(**broker, *call, operation))
+    return ServeIfAllowed(*broker, std::move(call), operation);
+  (*broker)->CatchUp(kCatchUpTimeout, [call, broker = *broker,
+                                       &operation](const absl::Status& fresh) {
+    if (!fresh.ok()) return call->Fail(ToAwsError(fresh));
+    call->exchange().Post([call, broker, &operation] {
+      ServeIfAllowed(broker, call, operation);
+    });
+  });
 }
 
 }  // namespace trireme

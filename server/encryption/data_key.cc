@@ -53,11 +53,4 @@ std::optional<RecordView> DataKey::Open(const RecordView& sealed,
   return record;
 }
 
-std::optional<DataKeyNumber> KeyNumberOf(const RecordView& sealed) {
-  ByteCursor cursor(sealed.data);
-  DataKeyNumber number = 0;
-  if (!sealed.is_sealed || !cursor.TakeLittle(&number)) return std::nullopt;
-  return number;
-}
-
 }  // namespace trireme

@@ -37,9 +37,6 @@ class DataKey {
   const AesGcm cipher_;
 };
 
-// Which key opens it; nothing: it is damaged.
-std::optional<DataKeyNumber> KeyNumberOf(const RecordView& sealed);
-
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_ENCRYPTION_DATA_KEY_H_

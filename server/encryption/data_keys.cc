@@ -3,7 +3,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -14,15 +13,7 @@ namespace {
 constexpr absl::Duration kRemember = absl::Seconds(1);
 constexpr absl::Duration kRetryAfter = absl::Milliseconds(100);
 
-std::string RowPrefix(StreamId stream) {
-  return absl::StrFormat("%010u/", stream.value());
-}
-
 }  // namespace
-
-std::string DataKeyRowName(StreamId stream, DataKeyNumber number) {
-  return absl::StrFormat("%s%010u", RowPrefix(stream), number);
-}
 
 void DataKeys::Attach(const ItemTableSet* tables, Clock* clock) {
   absl::MutexLock lock(&mu_);
@@ -104,7 +95,7 @@ absl::StatusOr<DataKeys::Current> DataKeys::CurrentOf(StreamId stream) const {
 std::optional<DataKeys::Row> DataKeys::NewestRow(const ItemTableSet& tables,
                                                  StreamId stream,
                                                  absl::Time now, bool* is_due) {
-  const std::string prefix = RowPrefix(stream);
+  const std::string prefix = DataKeyRowPrefix(stream);
   const std::string end = DataKeyRowName(StreamId(stream.value() + 1), 0);
   std::optional<Row> newest;
   *is_due = true;

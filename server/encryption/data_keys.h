@@ -22,13 +22,10 @@
 #include "server/encryption/master_keys.h"
 #include "storage/base/clock.h"
 #include "storage/tables/item_table_set.h"
+#include "storage/tables/system_tables.h"
 #include "trireme/v1/data_key_rows.pb.h"
 
 namespace trireme {
-
-inline constexpr absl::string_view kDataKeyTable = "trireme.data-keys";
-// The rows of a stream's keys stand together, by number.
-std::string DataKeyRowName(StreamId stream, DataKeyNumber number);
 
 using DataKeyPtr = std::shared_ptr<const DataKey>;
 

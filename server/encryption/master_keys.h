@@ -27,6 +27,14 @@ class MasterKeys {
   // Of the one that wraps: the beginning of its SHA-256. Empty: there is none.
   std::string current_id() const { return keys_.empty() ? "" : keys_[0].id; }
 
+  // The current one comes first.
+  std::vector<std::string> Ids() const {
+    std::vector<std::string> ids;
+    ids.reserve(keys_.size());
+    for (const Key& key : keys_) ids.push_back(key.id);
+    return ids;
+  }
+
   // True for the empty id, of what is not wrapped.
   bool Has(absl::string_view id) const {
     return id.empty() || Find(id) != nullptr;

@@ -51,6 +51,8 @@ class AwsServer : public HttpService {
   StsService& sts() { return sts_; }
   // `broker` must outlive the server.
   void Serve(Broker* broker) { served_.Set(broker); }
+  // Instead of Serve: rejects every call with this reason.
+  void Retire(const std::string& why) { served_.Retire(why); }
   // For new connections. InvalidArgument changes nothing.
   absl::Status ReplaceTls(const TlsContents& tls) {
     return http_->ReplaceTls(tls);

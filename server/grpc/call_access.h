@@ -6,6 +6,7 @@
 
 #include <grpcpp/server_context.h>
 
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -41,11 +42,24 @@ class CallAccess {
     return authorizer_->Check(caller_, *operation_,
                               AccessTargetOf(request, operation_->acts_on));
   }
+  // See Authorizer::TryCheck.
+  template <typename Message>
+  std::optional<absl::Status> TryCheck(const Message& request) const {
+    if (authorizer_->IsOpenToAll()) return absl::OkStatus();
+    return authorizer_->TryCheck(caller_, *operation_,
+                                 AccessTargetOf(request, operation_->acts_on));
+  }
   // The same of a call that has begun some time ago. Unavailable when the
   // cluster asks who calls since then: who calls anew can say so.
   template <typename Message>
   absl::Status CheckAgain(const Message& request) const {
     return RetryIfNewlyClosed(Check(request));
+  }
+  template <typename Message>
+  std::optional<absl::Status> TryCheckAgain(const Message& request) const {
+    const std::optional<absl::Status> checked = TryCheck(request);
+    if (!checked.has_value()) return std::nullopt;
+    return RetryIfNewlyClosed(*checked);
   }
 
   const ApiOperation& operation() const { return *operation_; }

@@ -90,6 +90,10 @@ void ToMessage(const ClusterStatus& status,
   message->set_stream_count(static_cast<int32_t>(status.stream_count));
   message->set_open_shard_count(static_cast<int64_t>(status.open_shard_count));
   message->set_lets_strangers_in(status.lets_strangers_in);
+  if (!status.last_backup.has_value()) return;
+  v1::LastBackup& backup = *message->mutable_last_backup();
+  backup.set_run_name(status.last_backup->run_name);
+  backup.set_finished_ms(absl::ToUnixMillis(status.last_backup->finished));
 }
 
 void ToMessage(const PlacementStatus& placement,
@@ -119,11 +123,25 @@ void OnGetClusterStatus(
         call,
     absl::Duration /*timeout*/) {
   v1::GetClusterStatusResponse status;
-  const Broker& broker = call->broker();
+  Broker& broker = call->broker();
   ToMessage(broker.DescribeCluster(), &status);
+  v1::MasterKeyIds& keys = *status.mutable_master_keys();
+  for (const std::string& id : broker.data_keys().master_keys().Ids())
+    keys.add_ids(id);
   if (!call->request().without_placement())
     ToMessage(DescribePlacement(broker.catalog()), &status);
   call->Reply(std::move(status));
+}
+
+void OnRecordBackup(
+    UnaryCallPtr<v1::RecordBackupRequest, v1::RecordBackupResponse> call,
+    absl::Duration timeout) {
+  const std::string name = call->request().run_name();
+  NodeOperations& nodes = call->broker().nodes();
+  nodes.RecordBackup(name, timeout,
+                     [call = std::move(call)](const absl::Status& recorded) {
+                       call->Acknowledge(recorded);
+                     });
 }
 
 void OnRewrapDataKeys(
@@ -297,6 +315,7 @@ ClusterService::ClusterService(const ServedBroker* served)
   Serve("RemoveCell", OnRemoveCell);
   Serve("FinalizeUpgrade", OnFinalizeUpgrade);
   Serve("RewrapDataKeys", OnRewrapDataKeys);
+  Serve("RecordBackup", OnRecordBackup);
   ServeStream<VerifyCall>("VerifyGroups");
   ServeStream<BackupCall>("BackupGroup");
   ServeExchange<RestoreCall>("RestoreStream");

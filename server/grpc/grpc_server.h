@@ -49,6 +49,8 @@ class GrpcServer {
   JsonCalls* json_calls() { return json_calls_.get(); }
   // `broker` must outlive the server.
   void Serve(Broker* broker);
+  // Instead of Serve: rejects every call with this reason.
+  void Retire(const std::string& why) { served_.Retire(why); }
   // Tells health checks to go elsewhere; new and running calls go on.
   void StartDraining();
   // Ends subscriptions, lets other calls finish for up to `grace`, then

@@ -24,12 +24,14 @@ absl::StatusOr<std::shared_ptr<grpc::ChannelCredentials>> CredentialsFor(
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<PeerTransport>> StartPeerTransport(
-    const NodeConfig& config, int descriptors_max, const Formation* formation) {
+    const NodeConfig& config, int descriptors_max, const Formation* formation,
+    std::function<void(const std::string&)> on_retired) {
   GrpcTransportOptions options;
   options.cluster = config.cluster;
   options.self = config.node;
   options.listen = config.peer_listen;
   options.descriptors_max = descriptors_max;
+  options.on_retired = std::move(on_retired);
   for (const auto& [node, peer] : formation->Describe().peers)
     options.peers->Set(node, peer.address);
   if (config.memory > 0) {
@@ -42,6 +44,7 @@ absl::StatusOr<std::unique_ptr<PeerTransport>> StartPeerTransport(
   if (config.peer_tls.has_value()) {
     ASSIGN_OR_RETURN(options.server_credentials,
                      PeerPortCredentials(*config.peer_tls, options.peers));
+    options.is_certified = IsCertifiedFor;
   }
   return GrpcTransport::Start(options, formation);
 }

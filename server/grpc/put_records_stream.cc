@@ -67,8 +67,18 @@ void PutRecordsStream::OnReadDone(bool ok) {
 
 // See Broker::PutRecords for the answer.
 bool PutRecordsStream::Begin(Put* put) {
-  absl::Status allowed = ParseMessage(put->buffer, &put->request);
-  if (allowed.ok()) allowed = access_.CheckAgain(put->request);
+  absl::Status parsed = ParseMessage(put->buffer, &put->request);
+  if (!parsed.ok()) return PutIfAllowed(put, std::move(parsed));
+  if (auto allowed = access_.TryCheckAgain(put->request))
+    return PutIfAllowed(put, *std::move(allowed));
+  broker_->CatchUp(TimeLeft(*context_), [this, put](absl::Status status) {
+    if (status.ok()) status = access_.CheckAgain(put->request);
+    PutIfAllowed(put, std::move(status));
+  });
+  return false;
+}
+
+bool PutRecordsStream::PutIfAllowed(Put* put, absl::Status allowed) {
   if (!allowed.ok()) {
     OnPut(put, std::move(allowed));
     return true;

@@ -56,6 +56,7 @@ class PutRecordsStream
   };
 
   bool Begin(Put* put);
+  bool PutIfAllowed(Put* put, absl::Status allowed);
   void OnPut(Put* put, absl::StatusOr<PutRecordsResponse> response);
 
   // Something happened: true when the caller must now call Turn, without the

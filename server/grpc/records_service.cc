@@ -27,6 +27,42 @@ const RecordOperations& Declared() {
   return operations;
 }
 
+using PutRecordCall = UnaryCall<v1::PutRecordRequest, v1::PutRecordResponse>;
+using PutRecordsCall = UnaryCall<v1::PutRecordsRequest, v1::PutRecordsResponse>;
+using IteratorCall =
+    UnaryCall<v1::GetShardIteratorRequest, v1::GetShardIteratorResponse>;
+
+void OnPutRecord(std::unique_ptr<PutRecordCall> call, absl::Duration timeout) {
+  const v1::PutRecordRequest& message = call->request();
+  call->broker().puts().PutRecord(
+      FromMessage(message), timeout,
+      [call = std::move(call)](absl::StatusOr<PutResult> put) {
+        call->Answer(put);
+      });
+}
+
+void OnPutRecords(std::unique_ptr<PutRecordsCall> call,
+                  absl::Duration timeout) {
+  const absl::StatusOr<PutRecordsRequest> puts = FromMessage(call->request());
+  if (!puts.ok()) return call->Reply(puts.status());
+  call->broker().puts().PutRecords(
+      *puts, timeout,
+      [call = std::move(call)](absl::StatusOr<PutRecordsResponse> put) {
+        if (!put.ok()) return call->Reply(put.status());
+        call->Reply(ToMessage(*put, call->request()));
+      });
+}
+
+void OnGetShardIterator(std::unique_ptr<IteratorCall> call,
+                        absl::Duration timeout) {
+  const v1::GetShardIteratorRequest& message = call->request();
+  call->broker().reads().GetShardIterator(
+      FromMessage(message), timeout,
+      [call = std::move(call)](absl::StatusOr<GetShardIteratorResponse> found) {
+        call->Answer(found);
+      });
+}
+
 // A GetRecords call: holds its place among the reads until it is sent.
 class GetRecordsCall : public grpc::ServerUnaryReactor {
  public:
@@ -82,40 +118,15 @@ using EventsReactor = grpc::ServerWriteReactor<grpc::ByteBuffer>;
 grpc::ServerUnaryReactor* RecordsService::PutRecord(
     grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
     grpc::ByteBuffer* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  auto call = UnaryCall<v1::PutRecordRequest, v1::PutRecordResponse>::Begin(
-      served_, *context, reactor, Declared().put_record, put_record_, *request,
-      response);
-  if (call == nullptr) return reactor;
-  const v1::PutRecordRequest& message = call->request();
-  call->broker().puts().PutRecord(
-      FromMessage(message), TimeLeft(*context),
-      [call = std::move(call)](absl::StatusOr<PutResult> put) {
-        call->Answer(put);
-      });
-  return reactor;
+  return PutRecordCall::Start(served_, *context, Declared().put_record,
+                              put_record_, *request, response, OnPutRecord);
 }
 
 grpc::ServerUnaryReactor* RecordsService::PutRecords(
     grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
     grpc::ByteBuffer* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  auto call = UnaryCall<v1::PutRecordsRequest, v1::PutRecordsResponse>::Begin(
-      served_, *context, reactor, Declared().put_records, put_records_,
-      *request, response);
-  if (call == nullptr) return reactor;
-  const absl::StatusOr<PutRecordsRequest> puts = FromMessage(call->request());
-  if (!puts.ok()) {
-    call->Reply(puts.status());
-    return reactor;
-  }
-  call->broker().puts().PutRecords(
-      *puts, TimeLeft(*context),
-      [call = std::move(call)](absl::StatusOr<PutRecordsResponse> put) {
-        if (!put.ok()) return call->Reply(put.status());
-        call->Reply(ToMessage(*put, call->request()));
-      });
-  return reactor;
+  return PutRecordsCall::Start(served_, *context, Declared().put_records,
+                               put_records_, *request, response, OnPutRecords);
 }
 
 PutsReactor* RecordsService::PutRecordsStream(
@@ -132,19 +143,9 @@ PutsReactor* RecordsService::PutRecordsStream(
 grpc::ServerUnaryReactor* RecordsService::GetShardIterator(
     grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
     grpc::ByteBuffer* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  auto call =
-      UnaryCall<v1::GetShardIteratorRequest, v1::GetShardIteratorResponse>::
-          Begin(served_, *context, reactor, Declared().get_shard_iterator,
-                get_shard_iterator_, *request, response);
-  if (call == nullptr) return reactor;
-  const v1::GetShardIteratorRequest& message = call->request();
-  call->broker().reads().GetShardIterator(
-      FromMessage(message), TimeLeft(*context),
-      [call = std::move(call)](absl::StatusOr<GetShardIteratorResponse> found) {
-        call->Answer(found);
-      });
-  return reactor;
+  return IteratorCall::Start(served_, *context, Declared().get_shard_iterator,
+                             get_shard_iterator_, *request, response,
+                             OnGetShardIterator);
 }
 
 grpc::ServerUnaryReactor* RecordsService::GetRecords(

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "server/api/error_map.h"
 #include "server/broker/broker.h"
 #include "server/broker/retention_operations.h"
 #include "server/broker/stream_restore.h"
@@ -23,6 +24,12 @@ absl::StatusOr<RestoreRequest> ToRequest(
                             ? message.stream_name()
                             : message.backup_stream_name(),
                         static_cast<uint32_t>(hours)};
+}
+
+void ToMessage(const RestoredReader& reader, v1::RestoredReader* message) {
+  message->set_name(reader.name);
+  if (!reader.outcome.ok())
+    message->set_error(DescribeError(reader.outcome).message);
 }
 
 }  // namespace
@@ -52,7 +59,15 @@ absl::Status RestoreCall::Restore(Broker* broker, const CallAccess& access) {
   v1::RestoreStreamRequest message;
   if (Take(&bytes)) RETURN_IF_ERROR(ParseMessage(bytes, &message));
   RETURN_IF_ERROR(access.Check(message));
-  ASSIGN_OR_RETURN(const RestoreRequest request, ToRequest(message));
+  ASSIGN_OR_RETURN(RestoreRequest request, ToRequest(message));
+  request.may_create = [&](const OutletKind& kind, const std::string& name) {
+    AccessTarget target;
+    target.stream = {request.name, ""};
+    target.outlet = name;
+    return broker->authorizer().Check(
+        access.caller(),
+        DeclaredOperation(absl::StrCat("kinesis:Create", kind.title)), target);
+  };
   const std::unique_ptr<StreamRestore> restore = broker->NewRestore();
   const absl::StatusOr<RestoredStream> restored =
       restore->Run(request, [this](GroupId group) { return NextChunk(group); });
@@ -67,6 +82,10 @@ absl::Status RestoreCall::Restore(Broker* broker, const CallAccess& access) {
   v1::RestoreStreamResponse done;
   done.mutable_restored()->set_record_count(restored->record_count);
   done.mutable_restored()->set_expired_record_count(restored->expired_count);
+  for (const RestoredReader& queue : restored->queues)
+    ToMessage(queue, done.mutable_restored()->add_queues());
+  for (const RestoredReader& channel : restored->channels)
+    ToMessage(channel, done.mutable_restored()->add_channels());
   Tell(done);
   return absl::OkStatus();
 }

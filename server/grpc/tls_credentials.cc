@@ -6,13 +6,17 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <atomic>
+#include <bit>
 #include <functional>
 #include <memory>
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -21,6 +25,7 @@
 #include "server/config/address.h"
 #include "server/config/certificate.h"
 #include "storage/base/check.h"
+#include "storage/base/logging.h"
 #include "storage/base/monotonic_event.h"
 #include "storage/base/named_thread.h"
 #include "storage/base/status_macros.h"
@@ -138,6 +143,15 @@ std::shared_ptr<Credentials> Keep(
   return std::shared_ptr<Credentials>(std::move(both), credentials);
 }
 
+bool NamesHostOf(const std::vector<grpc::string_ref>& names,
+                 const std::string& address) {
+  const absl::StatusOr<Address> parsed = Address::Parse(address);
+  return parsed.ok() &&
+         absl::c_any_of(names, [&](const grpc::string_ref& name) {
+           return NamesHost({name.data(), name.size()}, parsed->host);
+         });
+}
+
 class NodeVerifier : public tls::ExternalCertificateVerifier {
  public:
   explicit NodeVerifier(std::shared_ptr<const PeerAddresses> peers)
@@ -148,24 +162,32 @@ class NodeVerifier : public tls::ExternalCertificateVerifier {
               grpc::Status* status) override {
     std::vector<grpc::string_ref> names = request->dns_names();
     for (const grpc::string_ref& ip : request->ip_names()) names.push_back(ip);
-    const std::map<NodeId, std::string> peers = peers_->All();
+    const grpc::string_ref pem = request->peer_cert();
     const bool is_node =
-        absl::c_any_of(names, [&peers](const grpc::string_ref& name) {
-          return absl::c_any_of(peers, [name](const auto& peer) {
-            const absl::StatusOr<Address> address = Address::Parse(peer.second);
-            return address.ok() &&
-                   NamesHost({name.data(), name.size()}, address->host);
-          });
-        });
+        absl::c_any_of(peers_->All(),
+                       [&](const auto& peer) {
+                         return NamesHostOf(names, peer.second);
+                       }) ||
+        (!names.empty() && IsServerCertificate({pem.data(), pem.size()}));
     *status = is_node ? grpc::Status::OK
                       : grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
-                                     "the certificate names no node");
+                                     "the certificate is not a node's");
+    // Callers retry, so the log gets the 1st, 2nd, 4th, 8th... of these.
+    if (!is_node && std::has_single_bit(++rejections_)) {
+      const grpc::string_ref subject = request->common_name();
+      LogWarning(absl::StrCat(
+          "The port for peers has rejected the certificate of '",
+          absl::CHexEscape({subject.data(), subject.size()}),
+          "'. A new node needs one that names its host and has the extended "
+          "key usage serverAuth, as `trireme cert node` makes it."));
+    }
     return true;  // At once.
   }
   void Cancel(tls::TlsCustomVerificationCheckRequest*) override {}
 
  private:
   const std::shared_ptr<const PeerAddresses> peers_;
+  std::atomic<uint64_t> rejections_ = 0;
 };
 
 }  // namespace
@@ -204,6 +226,13 @@ PeerChannelCredentials(const TlsFiles& files) {
   options.watch_identity_key_cert_pairs();
   options.watch_root_certs();
   return Keep(tls::TlsCredentials(options), std::move(certificates));
+}
+
+bool IsCertifiedFor(const grpc::ServerContextBase& context,
+                    const std::string& address) {
+  const auto proof = context.auth_context();
+  return NamesHostOf(proof->FindPropertyValues("x509_subject_alternative_name"),
+                     address);
 }
 
 bool NamesHost(absl::string_view name, absl::string_view host) {

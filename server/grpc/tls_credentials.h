@@ -5,6 +5,7 @@
 
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/security/server_credentials.h>
+#include <grpcpp/server_context.h>
 
 #include <memory>
 #include <string>
@@ -24,13 +25,17 @@ namespace trireme {
 absl::StatusOr<std::shared_ptr<grpc::ServerCredentials>> ClientPortCredentials(
     const TlsFiles& files);
 
-// Both sides show a certificate of `files`.ca. Who calls must be one of the
-// nodes: his certificate names the host of one of `peers`, as it must when he
-// is called. A client's of the same authority does not.
+// Both sides show a certificate of `files`.ca. The caller's must name the host
+// of one of `peers`, or be a server's certificate, as that of a new node is.
+// The PeerGate lets a new node do no more than ask to join.
 absl::StatusOr<std::shared_ptr<grpc::ServerCredentials>> PeerPortCredentials(
     const TlsFiles& files, std::shared_ptr<const PeerAddresses> peers);
 absl::StatusOr<std::shared_ptr<grpc::ChannelCredentials>>
 PeerChannelCredentials(const TlsFiles& files);
+
+// Whether the caller's certificate names the host of HOST:PORT.
+bool IsCertifiedFor(const grpc::ServerContextBase& context,
+                    const std::string& address);
 
 // Whether a name in a certificate is the host's: `*` stands for one label, the
 // first.

@@ -23,6 +23,7 @@
 #include "server/grpc/call_id.h"
 #include "server/grpc/grpc_status.h"
 #include "server/grpc/record_messages.h"
+#include "server/grpc/schema_call_access.h"
 #include "server/metrics/call_metrics.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -41,10 +42,10 @@ concept SchemaRequest = requires(Message message) {
   message.registry_name();
 };
 
-// What every call begins with: there is a broker, who calls is known, the bytes
-// are a message, and he may do that.
+// What every call begins with: there is a broker, the caller is authenticated,
+// and the bytes are a message.
 template <typename Message>
-absl::StatusOr<BegunCall> BeginCall(const ServedBroker& served,
+absl::StatusOr<BegunCall> ParseCall(const ServedBroker& served,
                                     const grpc::ServerContextBase& context,
                                     const RequestId& id,
                                     const ApiOperation& operation,
@@ -55,35 +56,55 @@ absl::StatusOr<BegunCall> BeginCall(const ServedBroker& served,
       CallAccess access,
       CallAccess::Begin(&broker->authorizer(), context, id, operation));
   RETURN_IF_ERROR(ParseMessage(request, message));
-  if constexpr (!SchemaRequest<Message>)
-    RETURN_IF_ERROR(access.Check(*message));
   return BegunCall{broker, std::move(access)};
+}
+
+// The same with authorization, for calls that name no resource by its name, or
+// that are authorized again once they have found it.
+template <typename Message>
+absl::StatusOr<BegunCall> BeginCall(const ServedBroker& served,
+                                    const grpc::ServerContextBase& context,
+                                    const RequestId& id,
+                                    const ApiOperation& operation,
+                                    const grpc::ByteBuffer& request,
+                                    Message* message) {
+  ASSIGN_OR_RETURN(BegunCall begun,
+                   ParseCall(served, context, id, operation, request, message));
+  RETURN_IF_ERROR(begun.access.Check(*message));
+  return begun;
 }
 
 template <typename Request, typename Response>
 class UnaryCall {
  public:
-  // `reactor` is the context's, which makes it anew each time it is asked.
-  // Null: the call cannot begin, and has ended with the error.
-  static std::unique_ptr<UnaryCall> Begin(const ServedBroker& served,
-                                          grpc::CallbackServerContext& context,
-                                          grpc::ServerUnaryReactor* reactor,
-                                          const ApiOperation& operation,
-                                          OperationMetrics* metrics,
-                                          const grpc::ByteBuffer& request,
-                                          grpc::ByteBuffer* response) {
-    std::unique_ptr<UnaryCall> call(
-        new UnaryCall(AnswerWithId(context), &context, reactor, metrics,
-                      response));
-    absl::StatusOr<BegunCall> begun = BeginCall(
+  // Gets the call and the time that it has, and ends the call.
+  using Run = void (*)(std::unique_ptr<UnaryCall>, absl::Duration);
+
+  // Passes the call to `run` if it is valid and allowed, and ends it otherwise.
+  static grpc::ServerUnaryReactor* Start(const ServedBroker& served,
+                                         grpc::CallbackServerContext& context,
+                                         const ApiOperation& operation,
+                                         OperationMetrics* metrics,
+                                         const grpc::ByteBuffer& request,
+                                         grpc::ByteBuffer* response, Run run) {
+    // The context makes a new reactor each time it is asked.
+    grpc::ServerUnaryReactor* const reactor = context.DefaultReactor();
+    std::unique_ptr<UnaryCall> call(new UnaryCall(
+        AnswerWithId(context), &context, reactor, metrics, response));
+    const absl::StatusOr<BegunCall> begun = ParseCall(
         served, context, call->id_, operation, request, &call->request_);
     if (!begun.ok()) {
       call->Finish(begun.status());
-      return nullptr;
+      return reactor;
     }
     call->broker_ = begun->broker;
     call->caller_ = begun->access.caller();
-    return call;
+    if constexpr (SchemaRequest<Request>) {
+      AuthorizeSchemaCall(std::move(call), operation, TimeLeft(context), run);
+    } else {
+      Authorize(std::move(call), begun->access, run);
+    }
+    return reactor;
   }
 
   Broker& broker() const { return *broker_; }
@@ -114,6 +135,23 @@ class UnaryCall {
   }
 
  private:
+  static void Authorize(std::unique_ptr<UnaryCall> call,
+                        const CallAccess& access, Run run) {
+    const absl::Duration timeout = TimeLeft(*call->context_);
+    if (const auto allowed = access.TryCheck(call->request_)) {
+      if (!allowed->ok()) return call->Finish(*allowed);
+      return run(std::move(call), timeout);
+    }
+    Broker& broker = call->broker();
+    broker.CatchUp(timeout, [call = std::move(call), access,
+                             run](absl::Status status) mutable {
+      if (status.ok()) status = access.Check(call->request_);
+      if (!status.ok()) return call->Finish(status);
+      const absl::Duration left = TimeLeft(*call->context_);
+      run(std::move(call), left);
+    });
+  }
+
   UnaryCall(const RequestId& id, const grpc::CallbackServerContext* context,
             grpc::ServerUnaryReactor* reactor, OperationMetrics* metrics,
             grpc::ByteBuffer* response)

@@ -21,7 +21,6 @@
 #include "absl/time/time.h"
 #include "server/broker/served_broker.h"
 #include "server/grpc/grpc_status.h"
-#include "server/grpc/schema_call_access.h"
 #include "server/grpc/unary_call.h"
 #include "storage/base/check.h"
 
@@ -50,18 +49,8 @@ class UnaryService : public Generated::Service {
                         grpc::CallbackServerContext* context,
                         const grpc::ByteBuffer* request,
                         grpc::ByteBuffer* response) {
-          grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-          auto call = UnaryCall<Request, Response>::Begin(
-              served_, *context, reactor, *operation, metrics, *request,
-              response);
-          if (call == nullptr) return reactor;
-          if constexpr (SchemaRequest<Request>) {
-            AuthorizeSchemaCall(std::move(call), *operation, TimeLeft(*context),
-                                run);
-          } else {
-            run(std::move(call), TimeLeft(*context));
-          }
-          return reactor;
+          return UnaryCall<Request, Response>::Start(
+              served_, *context, *operation, metrics, *request, response, run);
         }));
   }
 

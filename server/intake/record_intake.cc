@@ -1,6 +1,7 @@
 #include "server/intake/record_intake.h"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "server/intake/intake_body.h"
 #include "server/intake/intake_keys.h"
 #include "server/intake/intake_put.h"
+#include "server/kinesis/call_timeout.h"
 
 namespace trireme {
 namespace {
@@ -36,6 +38,34 @@ void AnswerPreflight(HttpExchange& exchange) {
         {"access-control-allow-headers",
          std::string(request.Header("access-control-request-headers"))}},
        absl::Cord()});
+}
+
+const ApiOperation& PutOperation() {
+  static const ApiOperation& operation =
+      DeclaredOperation("kinesis:PutRecords");
+  return operation;
+}
+
+AccessTarget TargetOf(const std::string& stream) {
+  AccessTarget target;
+  target.stream = {stream, ""};
+  return target;
+}
+
+void PutIfAllowed(std::shared_ptr<HttpExchange> exchange, Broker* broker,
+                  std::string stream, const absl::Status& allowed) {
+  if (!allowed.ok()) return RefuseIntake(*exchange, ToAwsError(allowed));
+  auto body = std::make_unique<IntakeBody>(*exchange);
+  if (const std::optional<AwsError> refused = body->Split()) {
+    return RefuseIntake(*exchange, *refused);
+  }
+  absl::StatusOr<IntakeKeys> keys =
+      ReadIntakeKeys(exchange->request(), body->records());
+  if (!keys.ok()) return RefuseIntake(*exchange, ToAwsError(keys.status()));
+  std::make_shared<IntakePut>(
+      std::move(exchange), broker,
+      IntakeRecords{std::move(stream), std::move(body), *std::move(keys)})
+      ->Start();
 }
 
 }  // namespace
@@ -64,23 +94,21 @@ void RecordIntake::Serve(std::shared_ptr<HttpExchange> exchange) {
   if (!stream_name.ok()) {
     return RefuseIntake(*exchange, ToAwsError(stream_name.status()));
   }
-  AccessTarget target;
-  target.stream = {*stream_name, ""};
-  static const ApiOperation& operation =
-      DeclaredOperation("kinesis:PutRecords");
-  const absl::Status allowed =
-      (*broker)->authorizer().Check(*caller, operation, target);
-  if (!allowed.ok()) return RefuseIntake(*exchange, ToAwsError(allowed));
-  auto body = std::make_unique<IntakeBody>(*exchange);
-  if (const std::optional<AwsError> refused = body->Split()) {
-    return RefuseIntake(*exchange, *refused);
-  }
-  absl::StatusOr<IntakeKeys> keys = ReadIntakeKeys(request, body->records());
-  if (!keys.ok()) return RefuseIntake(*exchange, ToAwsError(keys.status()));
-  std::make_shared<IntakePut>(
-      std::move(exchange), *broker,
-      IntakeRecords{*std::move(stream_name), std::move(body), *std::move(keys)})
-      ->Start();
+  const std::optional<absl::Status> allowed = (*broker)->authorizer().TryCheck(
+      *caller, PutOperation(), TargetOf(*stream_name));
+  if (allowed.has_value())
+    return PutIfAllowed(std::move(exchange), *broker, *std::move(stream_name),
+                        *allowed);
+  (*broker)->CatchUp(kKinesisCallTimeout,
+                     [exchange, broker = *broker, caller = *caller,
+                      stream = *stream_name](absl::Status status) {
+                       if (status.ok())
+                         status = broker->authorizer().Check(
+                             caller, PutOperation(), TargetOf(stream));
+                       exchange->Post([exchange, broker, stream, status] {
+                         PutIfAllowed(exchange, broker, stream, status);
+                       });
+                     });
 }
 
 }  // namespace trireme

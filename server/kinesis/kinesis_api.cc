@@ -9,6 +9,34 @@
 #include "storage/base/validation.h"
 
 namespace trireme {
+namespace {
+
+// An operation that reads what its shape does not say is our fault; it must
+// not end the process and every other call with it.
+template <typename Step>
+void CatchErrors(const KinesisOperation& operation, AwsCall& call, Step step) {
+  try {
+    step();
+  } catch (const nlohmann::json::exception& exception) {
+    LogError(absl::StrCat(operation.name, " failed: ", exception.what()));
+    call.Fail({500, "InternalFailureException",
+               "this node failed to read the request; its log says more"});
+  }
+}
+
+void RunWhenCaughtUp(const KinesisOperation& operation,
+                     const KinesisCallPtr& call) {
+  call->broker().CatchUp(
+      kKinesisCallTimeout, [&operation, call](absl::Status status) {
+        if (status.ok()) status = call->CheckAccess();
+        if (!status.ok()) return call->Fail(status);
+        call->aws().exchange().Post([&operation, call] {
+          CatchErrors(operation, call->aws(), [&] { operation.run(call); });
+        });
+      });
+}
+
+}  // namespace
 
 KinesisApi::KinesisApi(const ServedBroker* served) : served_(served) {
   for (KinesisOperation& operation : AllKinesisOperations()) {
@@ -35,19 +63,15 @@ void KinesisApi::Run(std::shared_ptr<AwsCall> call) {
   }
   const absl::StatusOr<Broker*> broker = served_->Get();
   if (!broker.ok()) return call->Fail(ToAwsError(broker.status()));
-  // An operation that reads what its shape does not say is our fault; it must
-  // not end the process and every other call with it.
-  try {
+  CatchErrors(operation, *call, [&] {
     auto served =
         std::make_shared<KinesisCall>(call, *broker, operation.declared);
-    absl::Status allowed = served->CheckAccess();
-    if (!allowed.ok()) return call->Fail(ToAwsError(allowed));
-    operation.run(std::move(served));
-  } catch (const nlohmann::json::exception& exception) {
-    LogError(absl::StrCat(operation.name, " failed: ", exception.what()));
-    call->Fail({500, "InternalFailureException",
-                "this node failed to read the request; its log says more"});
-  }
+    if (const std::optional<absl::Status> allowed = served->TryCheckAccess()) {
+      if (!allowed->ok()) return call->Fail(ToAwsError(*allowed));
+      return operation.run(std::move(served));
+    }
+    RunWhenCaughtUp(operation, served);
+  });
 }
 
 }  // namespace trireme

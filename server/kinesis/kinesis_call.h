@@ -7,6 +7,7 @@
 #define TRIREME_SERVER_KINESIS_KINESIS_CALL_H_
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -45,6 +46,10 @@ class KinesisCall {
   // Whether who calls may do that: before it is done, and while it lasts.
   absl::Status CheckAccess() const {
     return broker_->authorizer().Check(aws_->caller(), *operation_, target_);
+  }
+  // See Authorizer::TryCheck.
+  std::optional<absl::Status> TryCheckAccess() const {
+    return broker_->authorizer().TryCheck(aws_->caller(), *operation_, target_);
   }
 
   void Fail(const absl::Status& status) {

@@ -201,6 +201,16 @@ absl::Status StreamLifecycle::Round::TakeEnds(
 void StreamLifecycle::Begin(StreamPtr stream) {
   auto round = std::make_shared<Round>();
   round->steps = StepsOf(*stream);
+  // Release 0.2 could restore a stream into a removed cell. It has no logs
+  // there.
+  const Cells cells = catalog_->cells();
+  for (StreamStep& step : round->steps) {
+    std::erase_if(step, [&cells](const auto& command) {
+      return command.second.has_drop_shards() && cells.IsRemoved(command.first);
+    });
+  }
+  std::erase_if(round->steps,
+                [](const StreamStep& step) { return step.empty(); });
   round->stream = std::move(stream);
   // What the parents know is read here once they are sealed: a node that cannot
   // must not seal them.

@@ -336,6 +336,12 @@ void AddNode(const MetricSources& sources, const ClusterStatus& status,
                double(status.stream_count));
   text->Single("trireme_open_shards", Kind::kGauge,
                "Open shards of the cluster.", double(status.open_shard_count));
+  text->Single("trireme_last_backup_timestamp_seconds", Kind::kGauge,
+               "When the last successful backup of this cluster finished, in "
+               "Unix time; 0 if there is none.",
+               status.last_backup.has_value()
+                   ? double(absl::ToUnixSeconds(status.last_backup->finished))
+                   : 0);
   const BrokerLoad load = sources.broker->load();
   text->Begin("trireme_waiting_calls", Kind::kGauge,
               "Calls that this node holds, and is not done with.");

@@ -39,6 +39,8 @@ class OperationsServer : public HttpService {
 
   int port() const { return http_->port(); }
   void Serve(const MetricSources& sources);
+  // Instead of Serve: rejects every call with this reason.
+  void Retire(const std::string& why) { served_.Retire(why); }
   absl::Status ReplaceTls(const TlsContents& tls) {
     return http_->ReplaceTls(tls);
   }

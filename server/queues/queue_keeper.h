@@ -29,10 +29,10 @@
 #include "server/queues/queue_journal.h"
 #include "server/queues/queue_lookup.h"
 #include "server/queues/queue_source.h"
-#include "server/queues/queue_state.h"
 #include "server/queues/queue_takeover.h"
 #include "server/reading/shard_reader.h"
 #include "storage/base/clock.h"
+#include "storage/queues/queue_state.h"
 #include "trireme/v1/queue_calls.pb.h"
 
 namespace trireme {

@@ -13,9 +13,9 @@
 #include "replication/replicas.h"
 #include "server/api/record_encoding.h"
 #include "server/api/work_pool.h"
-#include "server/queues/queue_state.h"
 #include "server/reading/shard_reader.h"
 #include "storage/catalog/catalog.h"
+#include "storage/queues/queue_state.h"
 #include "trireme/v1/queue_calls.pb.h"
 
 namespace trireme {

@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "server/queues/queue_state.h"
 #include "server/reading/subscription.h"
 #include "server/reading/subscriptions.h"
 #include "storage/catalog/catalog.h"
+#include "storage/queues/queue_state.h"
 
 namespace trireme {
 

@@ -8,21 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
-#include "storage/base/record.h"
 #include "storage/base/status_macros.h"
+#include "storage/queues/journal_replay.h"
 #include "trireme/v1/command.pb.h"
 
 namespace trireme {
 namespace {
-
-constexpr size_t kSnapshotRecords = 20'000;  // An entry's; some 500 KB.
-
-// What a journal says.
-struct ToldState {
-  QueueState state;
-  bool begins = false;       // All that came before is in it.
-  int64_t clock_lag_ms = 0;  // The most of any change.
-};
 
 absl::Status ProposeCommand(TakeoverSteps* steps, GroupId group,
                             const v1::Command& command) {
@@ -66,26 +57,9 @@ absl::StatusOr<bool> SealJournal(TakeoverSteps* steps, const LogPlace& place) {
   return false;
 }
 
-absl::Status Apply(absl::string_view batch, ToldState* told) {
-  RecordBatchReader records(batch);
-  for (RecordView record; records.Next(&record);) {
-    v1::QueueJournalEntry entry;
-    if (!entry.ParseFromArray(record.data.data(),
-                              static_cast<int>(record.data.size())))
-      return absl::DataLossError("an entry of a queue's journal is malformed");
-    told->state.Restore(entry.snapshot());
-    for (const v1::QueueChange& change : entry.changes()) {
-      told->state.Apply(change);
-      told->clock_lag_ms = std::max(told->clock_lag_ms, change.clock_lag_ms());
-    }
-    told->begins |= entry.begins();
-  }
-  return records.status();
-}
-
 absl::Status WriteSnapshot(TakeoverSteps* steps, const LogPlace& place,
                            const QueueState& state) {
-  std::vector<v1::QueueSnapshot> parts = state.Snapshot(kSnapshotRecords);
+  std::vector<v1::QueueSnapshot> parts = state.Snapshot(kQueueSnapshotRecords);
   for (size_t i = 0; i < parts.size(); ++i) {
     v1::QueueJournalEntry entry;
     *entry.mutable_snapshot() = std::move(parts[i]);
@@ -121,10 +95,9 @@ absl::StatusOr<std::optional<QueueState>> SealAndRead(TakeoverSteps* steps,
     const LogPlace place = PlaceOfJournal(row.number(), row.journals(i));
     ASSIGN_OR_RETURN(const bool was_open, SealJournal(steps, place));
     if (!was_open) continue;
-    ToldState told;
-    RETURN_IF_ERROR(steps->Read(place, [&told](absl::string_view batch) {
-      return Apply(batch, &told);
-    }));
+    JournalReplay told;
+    RETURN_IF_ERROR(steps->Read(
+        place, [&told](absl::string_view batch) { return told.Add(batch); }));
     told.state.ExtendTimeouts(told.clock_lag_ms);
     if (told.begins) return std::optional<QueueState>(std::move(told.state));
   }

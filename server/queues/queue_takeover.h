@@ -17,7 +17,7 @@
 #include "replication/proposal.h"
 #include "replication/replicas.h"
 #include "server/queues/queue_journal.h"
-#include "server/queues/queue_state.h"
+#include "storage/queues/queue_state.h"
 #include "trireme/v1/queue_rows.pb.h"
 
 namespace trireme {

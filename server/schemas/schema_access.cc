@@ -54,13 +54,16 @@ AccessedResource SchemaResource(Broker& broker, const SchemaId& id) {
   if (id.registry.empty()) return {"*"};
   const SchemaTable table = SchemaRegistry(&broker.tables()).Known();
   AccessedResource registry{SchemaArn(broker.account(), {id.registry, ""})};
-  const auto registry_row =
-      table.Get<v1::SchemaRegistryRow>(RegistryKey(id.registry)).row;
-  registry.SetTags({registry_row.tags().begin(), registry_row.tags().end()});
+  const auto of_registry =
+      table.Get<v1::SchemaRegistryRow>(RegistryKey(id.registry));
+  registry.is_unknown = of_registry.version == 0;
+  registry.SetTags(
+      {of_registry.row.tags().begin(), of_registry.row.tags().end()});
   if (id.name.empty()) return registry;
   AccessedResource schema{SchemaArn(broker.account(), id)};
-  const auto schema_row = table.Get<v1::SchemaRow>(SchemaKey(id)).row;
-  schema.SetTags({schema_row.tags().begin(), schema_row.tags().end()});
+  const auto of_schema = table.Get<v1::SchemaRow>(SchemaKey(id));
+  schema.is_unknown = of_schema.version == 0;
+  schema.SetTags({of_schema.row.tags().begin(), of_schema.row.tags().end()});
   schema.parent = std::make_shared<AccessedResource>(std::move(registry));
   return schema;
 }
@@ -75,7 +78,15 @@ void CheckSchemaAccess(Broker& broker, const Caller& caller,
     return broker.authorizer().Check(caller, operation,
                                      SchemaResource(broker, id), values);
   };
-  if (target.version_id.empty()) return done(check(target.id));
+  if (target.version_id.empty()) {
+    if (!SchemaResource(broker, target.id).is_unknown)
+      return done(check(target.id));
+    return broker.CatchUp(
+        timeout, [check = std::move(check), id = target.id,
+                  done = std::move(done)](const absl::Status& fresh) mutable {
+          done(fresh.ok() ? check(id) : fresh);
+        });
+  }
   const SchemaRegistry registry(&broker.tables());
   if (const auto id = SchemaOfVersion(registry.Known(), target.version_id))
     return done(check(*id));

@@ -18,12 +18,6 @@ size_t LoadSize(absl::string_view bytes) {
   return size;
 }
 
-absl::Status DamagedError(const ObjectStore& store, const std::string& name) {
-  return absl::DataLossError(
-      absl::StrCat(store.PathOf(name),
-                   " is damaged, or not there: see `trireme backup verify`"));
-}
-
 }  // namespace
 
 absl::Status ChunkWriter::Add(absl::string_view chunk) {
@@ -47,47 +41,47 @@ absl::Status ChunkWriter::Finish(BackupPart* part) {
   return object_->Finish();
 }
 
-absl::Status ReadChunks(
-    ObjectStore& store, const std::string& name,
-    absl::FunctionRef<absl::Status(absl::string_view)> take) {
+absl::Status DamagedObjectError(const ObjectStore& store,
+                                const std::string& name,
+                                absl::string_view how) {
+  return absl::DataLossError(
+      absl::StrCat("the backup is damaged: ", store.PathOf(name),
+                   " is not as it was written: ", how));
+}
+
+absl::Status ReadChunks(ObjectStore& store, const std::string& name,
+                        const BackupPart& part, TakeChunk take) {
+  Sha256Sum sum;
+  uint64_t total = 0;
   std::string waiting;
+  absl::Status taken;
   absl::Status read = store.Read(name, [&](absl::string_view bytes) {
+    sum.Add(bytes);
+    total += bytes.size();
     waiting.append(bytes.data(), bytes.size());
     absl::string_view rest = waiting;
     while (rest.size() >= kSizeBytes) {
       const size_t size = LoadSize(rest);
-      if (size > kChunkBytesMax) return DamagedError(store, name);
+      if (size > kChunkBytesMax)
+        return DamagedObjectError(store, name, "a chunk is too large");
       if (rest.size() - kSizeBytes < size) break;
-      absl::Status taken = take(rest.substr(kSizeBytes, size));
+      taken = take(rest.substr(kSizeBytes, size));
       if (!taken.ok()) return taken;
       rest.remove_prefix(kSizeBytes + size);
     }
     waiting.erase(0, waiting.size() - rest.size());
     return absl::OkStatus();
   });
-  if (absl::IsNotFound(read)) return DamagedError(store, name);
+  if (!taken.ok()) return taken;
+  if (absl::IsNotFound(read))
+    return DamagedObjectError(store, name, "it is missing");
   if (!read.ok()) return read;
-  return waiting.empty() ? absl::OkStatus() : DamagedError(store, name);
-}
-
-absl::Status VerifyPart(ObjectStore& store, const std::string& name,
-                        const BackupPart& part,
-                        absl::FunctionRef<void(uint64_t)> progress) {
-  Sha256Sum sum;
-  uint64_t bytes = 0;
-  absl::Status read = store.Read(name, [&](absl::string_view piece) {
-    sum.Add(piece);
-    bytes += piece.size();
-    progress(piece.size());
-    return absl::OkStatus();
-  });
-  if (!read.ok() && !absl::IsNotFound(read)) return read;
-  if (read.ok() && bytes == part.bytes && sum.Finish() == part.sha256) {
-    return absl::OkStatus();
+  if (total != part.bytes) {
+    return DamagedObjectError(
+        store, name, absl::StrCat("it has ", total, " bytes of ", part.bytes));
   }
-  return absl::DataLossError(absl::StrCat(store.PathOf(name),
-                                          " is not as it was written: ", bytes,
-                                          " bytes of ", part.bytes));
+  if (waiting.empty() && sum.Finish() == part.sha256) return absl::OkStatus();
+  return DamagedObjectError(store, name, "its checksum differs");
 }
 
 }  // namespace trireme

@@ -4,7 +4,6 @@
 #define TRIREME_STORAGE_BACKUP_BACKUP_CHUNKS_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -36,17 +35,15 @@ class ChunkWriter {
   uint64_t bytes_ = 0;
 };
 
-// Gives the chunks of an object to `take`, whose errors end it. DataLoss, which
-// names the object, for one that ends in the middle of a chunk or is not there.
-absl::Status ReadChunks(
-    ObjectStore& store, const std::string& name,
-    absl::FunctionRef<absl::Status(absl::string_view)> take);
+using TakeChunk = absl::FunctionRef<absl::Status(absl::string_view chunk)>;
 
-// DataLoss when an object is not there, or not as it was written. `progress` is
-// told the bytes that are read.
-absl::Status VerifyPart(ObjectStore& store, const std::string& name,
-                        const BackupPart& part,
-                        absl::FunctionRef<void(uint64_t)> progress);
+// Gives the chunks of the object `name` to `take`, whose errors end it.
+// DataLoss, which names the object, when it is missing or differs from `part`.
+absl::Status ReadChunks(ObjectStore& store, const std::string& name,
+                        const BackupPart& part, TakeChunk take);
+
+absl::Status DamagedObjectError(const ObjectStore& store,
+                                const std::string& name, absl::string_view how);
 
 }  // namespace trireme
 

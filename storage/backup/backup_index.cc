@@ -1,15 +1,23 @@
 #include "storage/backup/backup_index.h"
 
+#include <algorithm>
+
+#include "absl/random/random.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "nlohmann/json.hpp"
+#include "storage/base/ids.h"
 
 namespace trireme {
 namespace {
 
 using Json = nlohmann::json;
 
-constexpr int kFormat = 1;
+constexpr int kOldestFormat = 1;  // Of release 0.2.
+constexpr int kFormat = 2;
+constexpr char kTimeFormat[] = "%Y%m%dT%H%M%E3SZ";
+constexpr size_t kRandomDigits = 8;
 constexpr char kName[] = "backup.json";
 
 // Reads members of an object; what is not there, or is of another type, makes
@@ -42,9 +50,10 @@ class Members {
     return value;
   }
 
+  bool Has(const char* name) const { return !Find(name).is_null(); }
+
   bool ok() const { return ok_; }
 
- private:
   const Json& Find(const char* name) const {
     static const Json* const kNone = new Json();
     if (!object_.is_object()) return *kNone;
@@ -52,6 +61,7 @@ class Members {
     return found == object_.end() ? *kNone : *found;
   }
 
+ private:
   const Json& object_;
   bool ok_ = true;
 };
@@ -71,43 +81,148 @@ bool ReadPart(const Json& json, BackupPart* part) {
   part->index = members.Count<uint64_t>("index");
   part->term = members.Count<uint64_t>("term");
   part->stamp_ms = members.Count<int64_t>("stamp_ms");
-  part->membership = members.Bytes("membership");
   part->held = members.Bytes("held");
-  part->fingerprint = members.Text("fingerprint");
-  return members.ok() && IsPlainName(part->file);
+  if (members.Has("group")) part->group = members.Count<uint32_t>("group");
+  if (members.Has("directory")) part->directory = members.Text("directory");
+  return members.ok() && IsPlainName(part->file) &&
+         (part->directory.empty() || IsPlainName(part->directory)) &&
+         part->group < kGroupCountMax;
+}
+
+bool ReadParts(Members& members, const char* name,
+               std::vector<BackupPart>* parts) {
+  if (!members.Has(name)) return true;
+  for (const Json& part : members.List(name)) {
+    if (!ReadPart(part, &parts->emplace_back())) return false;
+  }
+  return members.ok();
 }
 
 bool ReadRun(const Json& json, BackupRun* run) {
   Members members(json);
   run->name = members.Text("name");
-  for (const Json& group : members.List("groups")) {
-    if (!ReadPart(group, &run->groups.emplace_back())) return false;
-  }
-  return members.ok() && IsPlainName(run->name) && !run->groups.empty();
+  run->is_salvaged = members.Find("salvaged") == true;
+  if (!ReadParts(members, "groups", &run->groups) ||
+      !ReadParts(members, "resumed", &run->resumed) ||
+      !ReadParts(members, "journals", &run->journals) ||
+      (members.Has("meta_after") &&
+       !ReadPart(members.Find("meta_after"), &run->meta_after.emplace())))
+    return false;
+  for (size_t i = 0; i < run->groups.size(); ++i)
+    run->groups[i].group = static_cast<uint32_t>(i);
+  return members.ok() && IsPlainName(run->name) && !run->groups.empty() &&
+         run->groups.size() <= kGroupCountMax;
 }
 
 Json JsonOf(const BackupPart& part) {
-  return {{"file", part.file},
-          {"bytes", part.bytes},
-          {"sha256", part.sha256},
-          {"index", part.index},
-          {"term", part.term},
-          {"stamp_ms", part.stamp_ms},
-          {"membership", absl::Base64Escape(part.membership)},
-          {"held", absl::Base64Escape(part.held)},
-          {"fingerprint", part.fingerprint}};
+  Json json = {
+      {"file", part.file},         {"group", part.group},
+      {"bytes", part.bytes},       {"sha256", part.sha256},
+      {"index", part.index},       {"term", part.term},
+      {"stamp_ms", part.stamp_ms}, {"held", absl::Base64Escape(part.held)}};
+  if (!part.directory.empty()) json["directory"] = part.directory;
+  return json;
+}
+
+Json JsonOf(const std::vector<BackupPart>& parts) {
+  Json json = Json::array();
+  for (const BackupPart& part : parts) json.push_back(JsonOf(part));
+  return json;
+}
+
+Json JsonOf(const BackupRun& run) {
+  Json json = {{"name", run.name},
+               {"groups", JsonOf(run.groups)},
+               {"resumed", JsonOf(run.resumed)},
+               {"journals", JsonOf(run.journals)},
+               {"salvaged", run.is_salvaged}};
+  if (run.meta_after.has_value()) json["meta_after"] = JsonOf(*run.meta_after);
+  return json;
+}
+
+std::string TextOf(const Json& json) {
+  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace
 
+std::string BackupRun::NewName(absl::Time now) {
+  return absl::StrCat(
+      absl::FormatTime(kTimeFormat, now, absl::UTCTimeZone()), "-",
+      absl::Hex(absl::Uniform<uint32_t>(absl::BitGen()), absl::kZeroPad8));
+}
+
+std::optional<absl::Time> BackupRun::StartOf(absl::string_view name) {
+  // "20261123T170000.000Z-0123abcd". ParseTime would read too many digits as
+  // the year.
+  constexpr size_t kTimeCharacters = 20;
+  if (name.size() != kTimeCharacters + 1 + kRandomDigits ||
+      name[kTimeCharacters] != '-' ||
+      !std::all_of(name.end() - kRandomDigits, name.end(),
+                   absl::ascii_isxdigit))
+    return std::nullopt;
+  absl::Time time;
+  std::string error;
+  if (!absl::ParseTime("%Y %m%dT%H%M%E3SZ",
+                       absl::StrCat(name.substr(0, 4), " ",
+                                    name.substr(4, kTimeCharacters - 4)),
+                       &time, &error))
+    return std::nullopt;
+  return time;
+}
+
 std::string BackupRun::NameOf(const BackupPart& part) const {
-  return absl::StrCat(name, "/", part.file);
+  return absl::StrCat(part.directory.empty() ? name : part.directory, "/",
+                      part.file);
 }
 
 uint64_t BackupRun::bytes() const {
   uint64_t sum = 0;
-  for (const BackupPart& part : groups) sum += part.bytes;
+  for (const BackupPart* part : AllParts()) sum += part->bytes;
   return sum;
+}
+
+absl::Time BackupRun::started() const {
+  return StartOf(name).value_or(newest_stamp());
+}
+
+absl::Time BackupRun::newest_stamp() const {
+  int64_t newest_ms = 0;
+  for (const BackupPart* part : AllParts())
+    newest_ms = std::max(newest_ms, part->stamp_ms);
+  return absl::FromUnixMillis(newest_ms);
+}
+
+std::vector<const BackupPart*> BackupRun::AllParts() const {
+  std::vector<const BackupPart*> all;
+  for (const std::vector<BackupPart>* parts : {&journals, &resumed, &groups}) {
+    for (const BackupPart& part : *parts) all.push_back(&part);
+  }
+  if (meta_after.has_value()) all.push_back(&*meta_after);
+  return all;
+}
+
+std::vector<const BackupPart*> BackupRun::PartsOf(uint32_t group) const {
+  std::vector<const BackupPart*> parts;
+  for (const BackupPart& part : resumed) {
+    if (part.group == group) parts.push_back(&part);
+  }
+  if (group < groups.size()) parts.push_back(&groups[group]);
+  return parts;
+}
+
+absl::StatusOr<BackupProgress> BackupProgress::Parse(absl::string_view text) {
+  const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  Members members(json);
+  BackupProgress progress;
+  progress.basis = members.Text("basis");
+  if (!ReadParts(members, "parts", &progress.parts) || !members.ok())
+    return absl::DataLossError("the progress of a backup is corrupt");
+  return progress;
+}
+
+std::string BackupProgress::Text() const {
+  return TextOf({{"basis", basis}, {"parts", JsonOf(parts)}});
 }
 
 absl::StatusOr<BackupIndex> BackupIndex::Read(ObjectStore& store) {
@@ -126,7 +241,8 @@ absl::StatusOr<BackupIndex> BackupIndex::Read(ObjectStore& store) {
 
 absl::StatusOr<BackupIndex> BackupIndex::Parse(absl::string_view text) {
   const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (Members(json).Count<int>("format") != kFormat) {
+  const int format = Members(json).Count<int>("format");
+  if (format < kOldestFormat || format > kFormat) {
     return absl::InvalidArgumentError(
         "is no index of a backup that this version can read");
   }
@@ -138,6 +254,7 @@ absl::StatusOr<BackupIndex> BackupIndex::Parse(absl::string_view text) {
   if (is_whole && !runs.empty()) {
     index.cluster = members.Text("cluster");
     index.cluster_id = members.Text("cluster_id");
+    if (members.Has("prune_id")) index.prune_id = members.Text("prune_id");
     is_whole = members.ok();
     for (const Json& run : runs) {
       const size_t groups =
@@ -155,12 +272,9 @@ std::string BackupIndex::Text() const {
                {"cluster", cluster},
                {"cluster_id", cluster_id},
                {"runs", Json::array()}};
-  for (const BackupRun& run : runs) {
-    Json groups = Json::array();
-    for (const BackupPart& part : run.groups) groups.push_back(JsonOf(part));
-    json["runs"].push_back({{"name", run.name}, {"groups", std::move(groups)}});
-  }
-  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  if (!prune_id.empty()) json["prune_id"] = prune_id;
+  for (const BackupRun& run : runs) json["runs"].push_back(JsonOf(run));
+  return TextOf(json);
 }
 
 absl::Status BackupIndex::Write(ObjectStore& store) const {

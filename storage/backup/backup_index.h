@@ -4,13 +4,16 @@
 #define TRIREME_STORAGE_BACKUP_BACKUP_INDEX_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "storage/objects/object_store.h"
 
 namespace trireme {
@@ -24,18 +27,51 @@ struct BackupPart {
   uint64_t index = 0;
   uint64_t term = 0;
   int64_t stamp_ms = 0;
-  std::string membership;
   // What the next run begins from.
   std::string held;
-  std::string fingerprint;
+  uint32_t group = 0;
+  std::string directory;  // Empty: the run's own.
 };
 
 struct BackupRun {
+  // A name that no other run has. Names sort by the time of the run's start.
+  static std::string NewName(absl::Time now);
+  // Nothing for what is not such a name.
+  static std::optional<absl::Time> StartOf(absl::string_view name);
+
   std::string NameOf(const BackupPart& part) const;  // Of its object.
   uint64_t bytes() const;
+  absl::Time started() const;
+  // The cluster's time when the run ended, as far as its logs show.
+  absl::Time newest_stamp() const;
+  std::vector<const BackupPart*> AllParts() const;
+  // Those with a data group's records, oldest first.
+  std::vector<const BackupPart*> PartsOf(uint32_t group) const;
+  const BackupPart& last_meta() const {
+    return meta_after.has_value() ? *meta_after : groups.front();
+  }
 
   std::string name;
-  std::vector<BackupPart> groups;  // By their number.
+  // By their number. The meta group was read before all others.
+  std::vector<BackupPart> groups;
+
+  // Runs of release 0.2 have none of the rest.
+  // What interrupted attempts had copied. `groups` continue from there.
+  std::vector<BackupPart> resumed;
+  // The journals of queues, which were read before the meta group.
+  std::vector<BackupPart> journals;
+  std::optional<BackupPart> meta_after;  // Read after all others.
+  // It was made from the disks of a cluster that had lost its quorum.
+  bool is_salvaged = false;
+};
+
+// What an attempt to add a run has stored so far, for the next attempt.
+struct BackupProgress {
+  static absl::StatusOr<BackupProgress> Parse(absl::string_view text);
+  std::string Text() const;
+
+  std::string basis;  // It identifies the index that the parts continue.
+  std::vector<BackupPart> parts;
 };
 
 struct BackupIndex {
@@ -53,12 +89,17 @@ struct BackupIndex {
   std::string cluster;
   std::string cluster_id;
   std::vector<BackupRun> runs;  // The oldest first; groups are only added.
-  std::string version;          // Of the object that it was read from.
+  // The last prune. It tells a concurrent run that its objects may be gone.
+  std::string prune_id;
+  std::string version;  // Of the object that it was read from.
 };
 
 struct OpenedBackup {
   std::unique_ptr<ObjectStore> store;
   BackupIndex index;  // With a run at least.
+  // If set, it is told the size of each chunk that is read. Its error ends the
+  // reading.
+  std::function<absl::Status(uint64_t bytes)> on_read;
 };
 // NotFound when there is none.
 absl::StatusOr<OpenedBackup> OpenBackup(const std::string& place);

@@ -71,6 +71,7 @@ constexpr ReasonRow kReasons[] = {
      "KMSNotFoundException"},
     {ErrorReason::kExpiredToken, absl::StatusCode::kUnauthenticated,
      "ExpiredTokenException"},
+    {ErrorReason::kNodeRetired, absl::StatusCode::kUnavailable, "NodeRetired"},
 };
 
 const ReasonRow& RowOf(ErrorReason reason) {

@@ -59,6 +59,8 @@ enum class ErrorReason : uint8_t {
   kKmsNotFound = 24,
   // Temporary credentials have expired.
   kExpiredToken = 25,
+  // Ours: the node has left its cluster for good; nothing was done.
+  kNodeRetired = 26,
 };
 
 // Whether a number from outside is one of the above.

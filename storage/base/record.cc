@@ -33,6 +33,13 @@ size_t ContentBytes(absl::string_view batch, uint32_t record_count) {
   return batch.size() - std::min(batch.size(), overhead * record_count);
 }
 
+std::optional<uint32_t> KeyNumberOf(const RecordView& sealed) {
+  ByteCursor cursor(sealed.data);
+  uint32_t number = 0;
+  if (!sealed.is_sealed || !cursor.TakeLittle(&number)) return std::nullopt;
+  return number;
+}
+
 void AppendRecord(const RecordView& record, std::string* batch) {
   AppendHeader(record.partition_key.size(), record.is_sealed ? kSealedFlag : 0,
                record.data.size(), batch);

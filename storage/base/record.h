@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -46,6 +47,10 @@ inline size_t ContentBytes(const RecordView& record) {
 
 // The same of a whole batch, whose records are all sealed, or none is.
 size_t ContentBytes(absl::string_view batch, uint32_t record_count);
+
+// The number of the data key that opens a sealed record; nothing: it is
+// corrupt.
+std::optional<uint32_t> KeyNumberOf(const RecordView& sealed);
 
 // Appends one record to `batch`. CHECKs that the key fits its length field.
 void AppendRecord(const RecordView& record, std::string* batch);

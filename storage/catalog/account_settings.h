@@ -70,7 +70,8 @@ inline bool HasNodes(CellState state) {
 struct AddedGroups {
   uint32_t until = 0;  // One beyond the last of them.
   // The nodes that found them, by the incarnations of their disks. Whoever has
-  // another disk by now recovers them from its peers before it votes.
+  // another disk by now recovers them from its peers before it votes. None: the
+  // groups came from a backup, and belong to the cluster's founders.
   std::map<NodeId, uint64_t> founders;
   // All founders, if they came with the groups: a new cell (cells.h).
   std::map<NodeId, JoinedNode> joined = {};

@@ -111,6 +111,13 @@ CatalogDecision Activate(const CatalogState& state,
   CatalogDecision decision;
   if (stream->status != StreamStatus::kCreating) return decision;
   auto active = std::make_shared<Stream>(*stream);
+  if (stream->restoring && !command.restored_shards().empty()) {
+    const auto restored = DecodeStream(command.restored_shards());
+    if (!restored.ok())
+      return Refuse(ErrorReason::kInvalidArgument, restored.status().message());
+    active->shards = (*restored)->shards;
+    ListOpenShards(active.get());
+  }
   MakeActive(active.get());
   decision.put = std::move(active);
   return decision;

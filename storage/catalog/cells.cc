@@ -68,6 +68,11 @@ bool Cells::IsDrained(GroupId group) const {
   return state == CellState::kDrained || state == CellState::kRemoved;
 }
 
+bool Cells::IsRemoved(GroupId group) const {
+  return group.value() < cell_of_group_.size() &&
+         states_[CellOf(group)] == CellState::kRemoved;
+}
+
 size_t Cells::ServingCount() const {
   return static_cast<size_t>(
       std::count(states_.begin(), states_.end(), CellState::kServes));

@@ -40,6 +40,8 @@ class Cells {
   bool IsLeaving(GroupId group) const;
   // No shards are placed there: its cell is drained, or was removed.
   bool IsDrained(GroupId group) const;
+  // Its cell was removed without a hand-over: nobody has it.
+  bool IsRemoved(GroupId group) const;
   size_t ServingCount() const;  // Of cells that get shards.
   // All nodes but the first cell's, by cell.
   std::vector<NodeId> Joined() const;

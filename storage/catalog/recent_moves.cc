@@ -12,9 +12,11 @@ std::vector<RecentMove> RecentMoves(const Catalog& catalog, size_t count) {
         const Extent& left = shard.earlier[i];
         if (left.closed_s == 0) continue;  // Without a record, nor a time.
         const bool was_last = i + 1 == shard.earlier.size();
+        const GroupId next =
+            was_last ? shard.group : shard.earlier[i + 1].group;
+        if (next == left.group) continue;  // It was restored, not moved.
         moves.push_back(
-            {stream->name, shard.index, left.group,
-             was_last ? shard.group : shard.earlier[i + 1].group,
+            {stream->name, shard.index, left.group, next,
              absl::FromUnixSeconds(static_cast<int64_t>(left.closed_s))});
       }
     }

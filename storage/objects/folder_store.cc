@@ -194,6 +194,24 @@ absl::Status FolderStore::Remove(const std::string& name) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::vector<std::string>> FolderStore::List(
+    const std::string& directory) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator entry(PathOf(directory), error);
+       !error && entry != fs::directory_iterator(); entry.increment(error)) {
+    std::error_code ignored;  // It has just been removed.
+    const bool is_directory = fs::is_directory(entry->symlink_status(ignored));
+    names.push_back(absl::StrCat(directory, entry->path().filename().string(),
+                                 is_directory ? "/" : ""));
+  }
+  if (error && error != std::errc::no_such_file_or_directory)
+    return absl::ErrnoToStatus(error.value(),
+                               "cannot list " + PathOf(directory));
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
 std::string FolderStore::PathOf(const std::string& name) const {
   return absl::StrCat(folder_, "/", name);
 }

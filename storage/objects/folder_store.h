@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "storage/objects/object_store.h"
 
@@ -25,6 +26,8 @@ class FolderStore : public ObjectStore {
   absl::StatusOr<uint64_t> SizeOf(const std::string& name) override;
   // The folder that a name has of its own goes with its last object.
   absl::Status Remove(const std::string& name) override;
+  absl::StatusOr<std::vector<std::string>> List(
+      const std::string& directory) override;
   std::string PathOf(const std::string& name) const override;
 
  private:

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -74,6 +75,11 @@ class ObjectStore {
   virtual absl::StatusOr<uint64_t> SizeOf(const std::string& name) = 0;
   // One that is not there is removed already.
   virtual absl::Status Remove(const std::string& name) = 0;
+  // The names directly below `directory`, which is empty or ends with a slash.
+  // Those of directories end with a slash. It includes what a killed writer has
+  // left in a file, but not unfinished uploads to S3.
+  virtual absl::StatusOr<std::vector<std::string>> List(
+      const std::string& directory) = 0;
 
   // What people find it by.
   virtual std::string PathOf(const std::string& name) const = 0;

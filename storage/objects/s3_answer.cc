@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 
 namespace trireme {
 namespace {
@@ -39,6 +40,17 @@ std::string XmlText(absl::string_view xml, absl::string_view element) {
       [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7F; },
       ' ');
   return text;
+}
+
+std::vector<std::string> XmlTexts(absl::string_view xml,
+                                  absl::string_view parent,
+                                  absl::string_view element) {
+  const std::vector<absl::string_view> parts =
+      absl::StrSplit(xml, absl::StrCat("<", parent, ">"));
+  std::vector<std::string> texts;
+  for (size_t i = 1; i < parts.size(); ++i)
+    texts.push_back(XmlText(parts[i], element));
+  return texts;
 }
 
 absl::Status StatusOf(const S3Answer& answer) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -19,6 +20,10 @@ struct S3Answer {
 
 // The text of the first element of this name; empty without it.
 std::string XmlText(absl::string_view xml, absl::string_view element);
+// The same for the `element` in each `parent`.
+std::vector<std::string> XmlTexts(absl::string_view xml,
+                                  absl::string_view parent,
+                                  absl::string_view element);
 
 // OK for what was done. Unavailable: ask again. NotFound: no such object.
 // OutOfRange: the object ends before the range begins. Aborted: the condition

@@ -108,7 +108,8 @@ absl::StatusOr<S3Answer> S3Client::AskOnce(const S3Request& request) {
   if (curl == nullptr) return absl::InternalError("libcurl cannot start");
   curl_easy_reset(curl);  // The connection stays.
   const std::string url = absl::StrCat(
-      place_.url, "/", UrlEncode(place_.prefix + request.name, "/"),
+      place_.url, "/",
+      request.is_for_bucket ? "" : UrlEncode(place_.prefix + request.name, "/"),
       request.query.empty() ? "" : "?", request.query);
   Sha256Sum sum;
   sum.Add(request.body);

@@ -22,7 +22,8 @@ struct S3Request {
   std::string query;  // Its parts in order, each with its '='.
   std::string range;  // Of bytes, as "0-99"; empty: all.
   absl::string_view body;
-  std::string condition;  // A header of its own; empty: none.
+  std::string condition;       // A header of its own; empty: none.
+  bool is_for_bucket = false;  // `name` then only appears in errors.
 };
 
 class S3Client {

@@ -1,7 +1,9 @@
 #include "storage/objects/s3_store.h"
 
+#include <algorithm>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace trireme {
@@ -162,6 +164,32 @@ absl::Status S3Store::Remove(const std::string& name) {
   const absl::Status removed =
       client_.Ask({"DELETE", name, "", "", ""}).status();
   return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+}
+
+absl::StatusOr<std::vector<std::string>> S3Store::List(
+    const std::string& directory) {
+  const std::string& prefix = client_.place().prefix;
+  std::vector<std::string> names;
+  std::string token;
+  do {
+    const std::string query = absl::StrCat(
+        token.empty() ? "" : "continuation-token=" + UrlEncode(token) + "&",
+        "delimiter=%2F&list-type=2&prefix=", UrlEncode(prefix + directory));
+    const absl::StatusOr<S3Answer> page =
+        client_.Ask({.name = directory, .query = query, .is_for_bucket = true});
+    if (!page.ok()) return page.status();
+    for (const auto& [parent, element] :
+         {std::pair("Contents", "Key"),
+          std::pair("CommonPrefixes", "Prefix")}) {
+      for (const std::string& key : XmlTexts(page->body, parent, element)) {
+        if (absl::StartsWith(key, prefix + directory))
+          names.push_back(key.substr(prefix.size()));
+      }
+    }
+    token = XmlText(page->body, "NextContinuationToken");
+  } while (!token.empty());
+  std::sort(names.begin(), names.end());
+  return names;
 }
 
 std::string S3Store::PathOf(const std::string& name) const {

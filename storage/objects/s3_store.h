@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "storage/objects/object_store.h"
 #include "storage/objects/s3_client.h"
@@ -29,6 +30,8 @@ class S3Store : public ObjectStore {
   absl::Status Read(const std::string& name, TakeBytes take) override;
   absl::StatusOr<uint64_t> SizeOf(const std::string& name) override;
   absl::Status Remove(const std::string& name) override;
+  absl::StatusOr<std::vector<std::string>> List(
+      const std::string& directory) override;
   std::string PathOf(const std::string& name) const override;
 
  private:

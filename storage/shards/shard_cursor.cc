@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "storage/base/clock.h"
 #include "storage/base/fixed_ints.h"
+#include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
 #include "storage/store/keys.h"
 
@@ -13,7 +14,7 @@ namespace trireme {
 
 absl::Status ShardCursor::Seek(Counter from) {
   from_ = from;
-  Open(partitions_->FirstFrom(group_, CounterIndex(from)));
+  Open(partitions_->FirstFrom(group_, imported_ ? 0 : CounterIndex(from)));
   if (partition_) RETURN_IF_ERROR(SeekIndex(CounterIndex(from)));
   return Settle();
 }
@@ -80,6 +81,7 @@ absl::Status ShardCursor::Settle() {
 
 absl::StatusOr<std::optional<ShardCursor::IndexRange>> ShardCursor::FindSecond(
     int64_t time_ms) const {
+  if (imported_) return IndexRange{0, CounterIndex(kCounterMax)};
   if (restored_) return IndexRange{0, partition_->last_index + 1};
   const uint64_t second = UnixSecondOf(time_ms);
   const auto rows = store_->NewIterator(partition_->family,

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "storage/base/ids.h"
 #include "storage/shards/block.h"
+#include "storage/shards/shard_table.h"
 #include "storage/shards/time_partitions.h"
 #include "storage/store/store.h"
 
@@ -20,15 +21,17 @@ namespace trireme {
 
 class ShardCursor {
  public:
-  // Blocks that arrived before `horizon_ms` are skipped. `restored`: as its
-  // ShardRecord says. What is pointed to must outlive the cursor.
+  // Blocks that arrived before `horizon_ms` are skipped. What is pointed to
+  // must outlive the cursor.
   ShardCursor(const Store* store, const TimePartitions* partitions,
-              GroupId group, ShardKey shard, bool restored, int64_t horizon_ms)
+              GroupId group, ShardKey shard, const ShardRecord& record,
+              int64_t horizon_ms)
       : store_(store),
         partitions_(partitions),
         group_(group),
         shard_(shard),
-        restored_(restored),
+        restored_(record.restored),
+        imported_(record.imported),
         horizon_ms_(horizon_ms) {}
 
   // To the first block with records at or beyond `from`. Errors of this and
@@ -68,6 +71,7 @@ class ShardCursor {
   const GroupId group_;
   const ShardKey shard_;
   const bool restored_;
+  const bool imported_;
   const int64_t horizon_ms_;
 
   Counter from_ = 0;

@@ -70,7 +70,7 @@ absl::Status ShardLog::ReadOnce(Reading& reading) const {
   for (const RetentionClass retention : kRetentionClasses) {
     if (record->PlaceIn(retention).until <= reading.from) continue;
     cursors.emplace_back(store_, &partitions_->of(retention), reading.group,
-                         reading.shard, record->restored, reading.horizon_ms);
+                         reading.shard, *record, reading.horizon_ms);
     RETURN_IF_ERROR(cursors.back().Seek(reading.from));
   }
   while (!reading.full) {
@@ -110,7 +110,7 @@ absl::StatusOr<Counter> ShardLog::FindTimeOnce(GroupId group, ShardKey shard,
     const ShardPlace place = record.PlaceIn(retention);
     if (place.until == 0 || place.last_ms < time_ms) continue;
     ShardCursor cursor(store_, &partitions_->of(retention), group, shard,
-                       record.restored, 0);
+                       record, 0);
     ASSIGN_OR_RETURN(const std::optional<Counter> found,
                      cursor.FindTime(time_ms));
     if (found) lowest = std::min(lowest, *found);

@@ -45,6 +45,7 @@ std::string EncodeShardRecord(const ShardRecord& record) {
   row.set_retention_hours(record.retention_hours);
   row.set_retention_change(record.retention_change);
   row.set_restored(record.restored);
+  row.set_imported(record.imported);
   row.set_not_opened(!record.opened);
   row.set_newest_in(static_cast<uint32_t>(record.newest_in));
   for (const ShardPlace& place : record.elsewhere) {
@@ -69,6 +70,7 @@ absl::StatusOr<ShardRecord> DecodeShardRecord(absl::string_view bytes) {
   record.retention_hours = row.retention_hours();
   record.retention_change = row.retention_change();
   record.restored = row.restored();
+  record.imported = row.imported();
   record.opened = !row.not_opened();
   // Written by a version that knew one class only: 0.
   const auto newest_in = ToRetentionClass(

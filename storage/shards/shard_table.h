@@ -47,6 +47,9 @@ struct ShardRecord {
   // From a backup, with counters and times of its own: the time rows of its
   // group (time_partitions.h) say nothing of it.
   bool restored = false;
+  // Restored with counters that may be beyond its group's log. It takes no
+  // puts, and the log indexes of time partitions say nothing about it.
+  bool imported = false;
   // Where this node's blocks of it are: the newest, and others if its retention
   // was changed. Not the same on other nodes.
   RetentionClass newest_in = RetentionClass::kDay;

@@ -135,7 +135,7 @@ absl::Status DigestReader::AddShard(absl::string_view key,
   const std::optional<ShardStateId> id = DecodeShardStateKey(key);
   if (!id) return Malformed("key of a shard");
   ASSIGN_OR_RETURN(ShardRecord record, DecodeShardRecord(row));
-  if (record.next > MakeCounter(range_.index + 1, 0)) {
+  if (!record.imported && record.next > MakeCounter(range_.index + 1, 0)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "group ", group_.value(), " is at entry ", range_.index,
         " and has records of entry ", CounterIndex(record.next - 1),

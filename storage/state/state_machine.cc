@@ -65,7 +65,8 @@ absl::StatusOr<ShardRecord> StateMachine::Admit(GroupId group,
                                                 LogIndex index) const {
   std::optional<ShardRecord> record = shards_.Find(group, shard);
   if (!record || !record->exists()) return ShardNotOpen(shard);
-  if (record->end && MakeCounter(index, 0) >= *record->end) {
+  if (record->imported ||
+      (record->end && MakeCounter(index, 0) >= *record->end)) {
     return MakeError(ErrorReason::kShardSealed,
                      absl::StrCat("shard ", shard.shard.value(), " of stream ",
                                   shard.stream.value(), " is sealed"));

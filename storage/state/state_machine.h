@@ -251,7 +251,7 @@ class StateMachine : public ReplicatedState {
   absl::Status PutBlocks(GroupId group, RetentionClass retention,
                          std::span<const BlockView* const> blocks)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  bool IsRestored(GroupId group, const ShardKey& shard) const
+  ShardRecord RecordOnceWritten(GroupId group, const ShardKey& shard) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   std::vector<TimePartitions::Expired> TakeExpired(int64_t now_ms)
       ABSL_LOCKS_EXCLUDED(write_mu_);

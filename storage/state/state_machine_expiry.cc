@@ -59,22 +59,25 @@ absl::Status StateMachine::PutBlocks(GroupId group, RetentionClass retention,
   if (blocks.empty()) return absl::OkStatus();
   Arrival arrival;
   arrival.group = group;
-  arrival.first_index = CounterIndex(blocks.front()->id.first);
+  std::optional<LogIndex> first_index;
   arrival.first_ms = blocks.front()->arrival_ms;
   arrival.last_ms = blocks.front()->arrival_ms;
   std::map<uint64_t, LogIndex> moments;
   for (const BlockView* block : blocks) {
-    const LogIndex index = CounterIndex(block->id.first);
-    arrival.first_index = std::min(arrival.first_index, index);
-    arrival.last_index = std::max(arrival.last_index, index);
     arrival.first_ms = std::min(arrival.first_ms, block->arrival_ms);
     arrival.last_ms = std::max(arrival.last_ms, block->arrival_ms);
     arrival.bytes += block->value.size();
-    if (IsRestored(group, block->id.shard)) continue;
+    const ShardRecord record = RecordOnceWritten(group, block->id.shard);
+    if (record.imported) continue;
+    const LogIndex index = CounterIndex(block->id.first);
+    first_index = std::min(first_index.value_or(index), index);
+    arrival.last_index = std::max(arrival.last_index, index);
+    if (record.restored) continue;
     const uint64_t second = UnixSecondOf(block->arrival_ms);
     LogIndex& lowest = moments.try_emplace(second, index).first->second;
     lowest = std::min(lowest, index);
   }
+  arrival.first_index = first_index.value_or(0);
   std::vector<Moment> moment_list;
   for (const auto& [second, index] : moments)
     moment_list.push_back({second, index});
@@ -86,15 +89,17 @@ absl::Status StateMachine::PutBlocks(GroupId group, RetentionClass retention,
   return absl::OkStatus();
 }
 
-// Or will be, when this batch is written or the catch-up that brings it ends.
-bool StateMachine::IsRestored(GroupId group, const ShardKey& shard) const {
+// As it will be when this batch is written, or the catch-up that brings it
+// ends.
+ShardRecord StateMachine::RecordOnceWritten(GroupId group,
+                                            const ShardKey& shard) const {
   for (const ShardChange& change : shard_changes_) {
-    if (change.shard == shard) return change.record.restored;
+    if (change.shard == shard) return change.record;
   }
-  const std::optional<ShardRecord> record = shards_.Find(group, shard);
-  if (record && record->opened) return record->restored;
+  ShardRecord record = shards_.Find(group, shard).value_or(ShardRecord());
   const auto install = installs_.find(group);
-  return install != installs_.end() && install->second.RecordOf(shard).restored;
+  if (record.opened || install == installs_.end()) return record;
+  return install->second.RecordOf(shard);
 }
 
 // --- dropping ---

@@ -230,7 +230,8 @@ absl::Status StateMachine::ResumePartitions() {
     int64_t last_stamp_ms = Applied(group).stamp_ms;
     // An interrupted catch-up leaves blocks beyond the applied index.
     for (const ShardChange& shard : shards_.List(group)) {
-      last_index = std::max(last_index, CounterIndex(shard.record.next));
+      if (!shard.record.imported)
+        last_index = std::max(last_index, CounterIndex(shard.record.next));
       last_stamp_ms = std::max(last_stamp_ms, shard.record.last_arrival_ms);
     }
     RETURN_IF_ERROR(partitions_->Resume(group, last_index, last_stamp_ms));

@@ -29,8 +29,9 @@ absl::Status CountedFurther() {
 // entry's.
 absl::Status CheckBlocks(const v1::RestoreShardCommand& command, LogIndex index,
                          int64_t stamp_ms) {
-  const Counter end =
-      command.has_end_counter() ? command.end_counter() : MakeCounter(index, 0);
+  const Counter limit =
+      command.imported() ? kCounterMax : MakeCounter(index, 0);
+  const Counter end = command.has_end_counter() ? command.end_counter() : limit;
   Counter next = 0;
   int64_t arrival_ms = 0;
   for (const v1::RestoredBlock& block : command.blocks()) {
@@ -41,8 +42,7 @@ absl::Status CheckBlocks(const v1::RestoreShardCommand& command, LogIndex index,
                        absl::StrCat("records to restore are out of order at ",
                                     block.first_counter()));
     }
-    if (after > end || after > MakeCounter(index, 0) ||
-        block.arrival_ms() > stamp_ms) {
+    if (after > end || after > limit || block.arrival_ms() > stamp_ms) {
       return CountedFurther();
     }
     next = after;
@@ -105,11 +105,14 @@ absl::StatusOr<ApplyResult> StateMachine::RestoreShard(
   if (!record.opened) {
     record.opened = true;
     record.restored = true;
+    record.imported = command.imported();
     record.created_s = command.created_s();
     if (command.has_end_counter()) record.end = command.end_counter();
     record.retention_hours = command.retention_hours();
     record.retention_change = command.retention_change();
   }
+  if (record.imported && command.has_end_counter())
+    record.end = command.end_counter();
   const RetentionClass retention = ClassOfRetention(record.retention_hours);
   record.GoOnIn(retention);
   std::deque<std::string> values;  // That the blocks are views of.

@@ -24,6 +24,7 @@ void HideBlocksBeyond(LogIndex index, std::vector<ShardChange>* shards) {
     return !shard.record.opened && !shard.record.dropped;
   });
   for (ShardChange& shard : *shards) {
+    if (shard.record.imported) continue;
     shard.record.next = std::min(shard.record.next, MakeCounter(index + 1, 0));
   }
 }
@@ -107,8 +108,9 @@ absl::Status StateMachine::InstallBlocks(GroupId group,
     }
     ShardRecord& record = at->second;
     if (block.id.first < record.next || record.dropped) continue;
-    const RetentionClass retention =
-        ClassOfRetention(install.RecordOf(block.id.shard).retention_hours);
+    const ShardRecord source = install.RecordOf(block.id.shard);
+    const RetentionClass retention = ClassOfRetention(source.retention_hours);
+    record.imported = source.imported;
     record.GoOnIn(retention);
     record.next = block.last() + 1;
     record.last_arrival_ms = std::max(record.last_arrival_ms, block.arrival_ms);

@@ -1,7 +1,6 @@
-// What a replica that is too far behind pulls from another: the bytes of
-// chunks, both ways, and the source that makes them from one moment's view of
-// the store (docs/replication.md#catch-up; docs/storage-format.md, "Catch-up
-// chunks").
+// What a replica that is too far behind pulls from another: the source that
+// makes chunks from one moment's view of the store
+// (docs/replication.md#catch-up). group_install.h reads them.
 #ifndef TRIREME_STORAGE_STATE_STATE_TRANSFER_H_
 #define TRIREME_STORAGE_STATE_STATE_TRANSFER_H_
 
@@ -26,16 +25,12 @@
 #include "storage/shards/shard_log.h"
 #include "storage/shards/shard_table.h"
 #include "storage/shards/time_partitions.h"
+#include "storage/state/group_install.h"
 #include "storage/state/replicated_state.h"
 #include "storage/store/store.h"
 #include "storage/tables/item_tables.h"
 
 namespace trireme {
-
-// What a replica holds of a data group: each shard's next counter.
-using HeldShards = absl::flat_hash_map<ShardKey, Counter>;
-std::string EncodeHeld(std::span<const ShardChange> shards);
-absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held);
 
 // A data group: its claims, its shards, their producers, then their blocks from
 // what the other side holds.
@@ -64,59 +59,6 @@ struct CatalogSourceParts {
 std::unique_ptr<StateSource> MakeCatalogSource(GroupId group,
                                                const AppliedPosition& position,
                                                CatalogSourceParts parts);
-
-// The receiving side of one pull: keeps what becomes the group's state only at
-// the end, hands out what can be stored at once. Lost in a crash; the next
-// pull sends it again.
-class GroupInstall {
- public:
-  // Takes a chunk in. `blocks` get the verified blocks in it, views into
-  // `chunk`. The first chunk of a source begins anew.
-  absl::Status Add(GroupId group, absl::string_view chunk,
-                   std::vector<BlockView>* blocks);
-
-  // The source's last chunk has come.
-  bool complete() const { return complete_; }
-  const AppliedPosition& position() const { return position_; }
-  std::span<const ShardChange> shards() const { return shards_; }
-  // What the source said of the shard; as new: nothing.
-  ShardRecord RecordOf(ShardKey shard) const;
-  std::span<const std::shared_ptr<const Stream>> streams() const {
-    return streams_;
-  }
-  uint32_t next_stream_id() const { return next_stream_id_; }
-  const Claims& claims() const { return claims_; }
-  std::span<const PlacedProducerRow> producers() const { return producers_; }
-  const AccountSettings& account() const { return account_; }
-  const ConsumerGroups& groups() const { return groups_; }
-  const ItemTables& tables() const { return tables_; }
-
- private:
-  absl::Status AddItem(GroupId group, bool is_first, ByteCursor* chunk,
-                       std::vector<BlockView>* blocks);
-  absl::Status Begin(ByteCursor* chunk);
-  absl::Status AddShard(ByteCursor* chunk);
-  absl::Status AddBlock(GroupId group, ByteCursor* chunk,
-                        std::vector<BlockView>* blocks);
-  absl::Status AddStream(ByteCursor* chunk);
-  absl::Status AddClaims(ByteCursor* chunk);
-  absl::Status AddProducer(ByteCursor* chunk);
-  absl::Status AddAccount(ByteCursor* chunk);
-  absl::Status AddConsumerGroup(ByteCursor* chunk);
-  absl::Status AddItemTable(ByteCursor* chunk);
-
-  bool begun_ = false;
-  bool complete_ = false;
-  AppliedPosition position_;
-  std::vector<ShardChange> shards_;
-  std::vector<std::shared_ptr<const Stream>> streams_;
-  uint32_t next_stream_id_ = 1;
-  Claims claims_;
-  std::vector<PlacedProducerRow> producers_;
-  AccountSettings account_;
-  ConsumerGroups groups_;
-  ItemTables tables_;
-};
 
 }  // namespace trireme
 

@@ -1,10 +1,24 @@
 #include "storage/tables/item_tables.h"
 
+#include "absl/strings/match.h"
+
 namespace trireme {
 
 const StoredItem* FindItem(const ItemTable& table, absl::string_view key) {
   const auto found = table.items.find(key);
   return found == table.items.end() ? nullptr : &found->second;
+}
+
+KeyedItems ItemsWithPrefix(const ItemTables& tables, absl::string_view table,
+                           absl::string_view prefix) {
+  KeyedItems found;
+  const auto* const named = tables.Find(table);
+  if (named == nullptr) return found;
+  const auto& items = named->second.items;
+  for (auto item = items.lower_bound(prefix);
+       item != items.end() && absl::StartsWith(item->first, prefix); ++item)
+    found.emplace_back(*item);
+  return found;
 }
 
 uint64_t BytesOf(absl::string_view key, const StoredItem& item) {

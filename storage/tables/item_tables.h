@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -87,6 +88,10 @@ class ItemTables {
 
 // Null when there is none.
 const StoredItem* FindItem(const ItemTable& table, absl::string_view key);
+// The items whose keys begin with `prefix`, in order. The table may be missing.
+using KeyedItems = std::vector<std::pair<std::string, StoredItem>>;
+KeyedItems ItemsWithPrefix(const ItemTables& tables, absl::string_view table,
+                           absl::string_view prefix);
 uint64_t BytesOf(absl::string_view key, const StoredItem& item);
 
 }  // namespace trireme

@@ -4,7 +4,8 @@ add_library(trireme_text STATIC
   packed_format.cc
   text_decoder.cc
   text_place.cc
+  time_text.cc
 )
 target_link_libraries(trireme_text
-  PUBLIC absl::any_invocable absl::status absl::strings
+  PUBLIC absl::any_invocable absl::status absl::strings absl::time
   PRIVATE trireme_warnings absl::str_format)

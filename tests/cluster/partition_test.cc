@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "client/producer.h"
 #include "client/shard_reader.h"
 #include "tests/cluster/cluster_test.h"
 
@@ -84,6 +85,28 @@ TEST_F(PartitionTest, CutOffLeaderAcknowledgesAndServesNothing) {
   ASSERT_OK(cluster_.WaitReady());
   ExpectProgress("the network was mended");
   CheckAll(&load);
+}
+
+TEST_F(PartitionTest, AProducerLeavesANodeThatIsCutOff) {
+  const std::unique_ptr<client::Client> client = cluster_.ClientOfAll(0);
+  client::ProducerOptions options;
+  options.stream_name = options_.stream;
+  client::Producer producer(*client, std::move(options));
+  const auto put = [&producer] {
+    absl::Status outcome;
+    const absl::Status taken =
+        producer.Put({.partition_key = "key", .data = "data"},
+                     [&](const absl::StatusOr<client::PutOutcome>& result) {
+                       outcome = result.status();
+                     });
+    producer.Flush();
+    return taken.ok() ? outcome : taken;
+  };
+  ASSERT_OK(put());
+  networks_->Isolate(0);
+  const absl::Status outcome = put();
+  networks_->Heal();
+  ASSERT_OK(outcome);
 }
 
 // The leader is heard but hears nobody: it must give up, not lead in name.

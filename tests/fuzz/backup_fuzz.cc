@@ -13,6 +13,18 @@
 namespace trireme {
 namespace {
 
+void CheckStaysInside(const BackupRun& run, const BackupPart& part) {
+  CHECK(!absl::StrContains("/" + run.NameOf(part) + "/", "/../"));
+}
+
+void CheckProgress(const std::string& text) {
+  const absl::StatusOr<BackupProgress> progress = BackupProgress::Parse(text);
+  if (!progress.ok()) return;
+  for (const BackupPart& part : progress->parts)
+    CheckStaysInside({"run"}, part);
+  CHECK(BackupProgress::Parse(progress->Text()).ok());
+}
+
 void CheckIndex(const std::string& text) {
   const absl::StatusOr<BackupIndex> index = BackupIndex::Parse(text);
   if (!index.ok()) {
@@ -20,10 +32,7 @@ void CheckIndex(const std::string& text) {
     return;
   }
   for (const BackupRun& run : index->runs) {
-    for (const BackupPart& part : run.groups) {
-      const std::string name = "/" + run.NameOf(part) + "/";
-      CHECK(!absl::StrContains(name, "/../"));
-    }
+    for (const BackupPart* part : run.AllParts()) CheckStaysInside(run, *part);
   }
   const std::string written = index->Text();
   const absl::StatusOr<BackupIndex> again = BackupIndex::Parse(written);
@@ -48,6 +57,8 @@ void CheckAnswer(const std::string& text) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(reinterpret_cast<const char*>(data), size);
   trireme::CheckIndex(text);
+  trireme::CheckProgress(text);
+  trireme::XmlTexts(text, "Contents", "Key");
   trireme::CheckAnswer(text);
   trireme::ReadAwsProfile(text, "default");
   return 0;

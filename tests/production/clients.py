@@ -125,6 +125,7 @@ class Client:
         self.node = None
         self.token = None  # For gRPC, in place of the key.
         self.calls = 0
+        self.http_seconds = 30
         # The commands and RPCs that have succeeded. Its copies share the set.
         self.used = set()
 
@@ -134,9 +135,11 @@ class Client:
         return client
 
     def next_node(self):
+        if self.node:
+            return self.node
         self.calls += 1
         nodes = [node for node in self.cluster.running() if node.number <= 3]
-        return self.node or nodes[self.calls % len(nodes)]
+        return nodes[self.calls % len(nodes)]
 
     def environment(self):
         environment = {
@@ -253,7 +256,9 @@ class Client:
 
     def _request(self, address, method, path, body, headers):
         context = tls_context(self.cluster.authority)
-        connection = http.client.HTTPSConnection(address, context=context, timeout=30)
+        connection = http.client.HTTPSConnection(
+            address, context=context, timeout=self.http_seconds
+        )
         with contextlib.closing(connection):
             connection.request(method, path, body, headers)
             response = connection.getresponse()

@@ -1,11 +1,24 @@
 """Operating the cluster: status, nodes, groups and master keys."""
 
+import concurrent.futures
+import contextlib
+import http.client
 import signal
+import ssl
 import unittest
 
+from clients import CallError
 from deployment import allow, new_master_key
 from processes import wait_for
 from production import SHARDS, ProductionTest, covers, events, shard_id
+
+ERRORS_OF_A_STOP = (
+    CallError,
+    http.client.HTTPException,
+    BrokenPipeError,
+    ConnectionResetError,
+    ssl.SSLError,
+)
 
 
 class ClusterTest(ProductionTest):
@@ -123,6 +136,24 @@ class ClusterTest(ProductionTest):
             node.start()
             self.cluster.wait_until_healthy()
             self.assert_nothing_is_lost(node)
+
+    def test_a_node_stops_cleanly_while_its_json_api_is_called(self):
+        node = self.cluster.nodes[0]
+        client = self.root.through(node)
+
+        def call_until_gone():
+            with contextlib.suppress(ConnectionRefusedError):
+                while True:
+                    with contextlib.suppress(*ERRORS_OF_A_STOP):
+                        client.api("Cluster/GetClusterStatus")
+
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            callers = [threads.submit(call_until_gone) for _ in range(4)]
+            node.stop()
+        for caller in callers:
+            caller.result()
+        node.start()
+        self.cluster.wait_until_healthy()
 
     @covers("cluster rewrap-keys", "Cluster/RewrapDataKeys")
     def test_records_outlive_the_master_key_that_they_were_put_under(self):

@@ -1,6 +1,6 @@
-"""Forwards TCP ports on loopback and delays the bytes in both directions.
+"""Forwards TCP connections to loopback, with a delay in both directions.
 
-Usage: delay_proxy.py ROUND_TRIP_MS LISTEN_PORT:TARGET_PORT...
+Usage: delay_proxy.py ROUND_TRIP_MS LISTEN_HOST:LISTEN_PORT:TARGET_PORT...
 
 It prints "ready" once it listens. A new connection waits for one more round
 trip, as the TCP handshake would.
@@ -38,7 +38,7 @@ async def forward(source, target, delay):
     target.close()
 
 
-async def listen(port, target_port, round_trip):
+async def listen(host, port, target_port, round_trip):
     async def serve(caller_reader, caller_writer):
         await asyncio.sleep(round_trip)
         try:
@@ -51,13 +51,12 @@ async def listen(port, target_port, round_trip):
             forward(reader, caller_writer, round_trip / 2),
         )
 
-    return await asyncio.start_server(serve, "127.0.0.1", port)
+    return await asyncio.start_server(serve, host, port)
 
 
 async def main(round_trip_ms, *routes):
     servers = [
-        await listen(*map(int, route.split(":")), float(round_trip_ms) / 1000)
-        for route in routes
+        await listen(*route.split(":"), float(round_trip_ms) / 1000) for route in routes
     ]
     print("ready", flush=True)
     await asyncio.gather(*(server.serve_forever() for server in servers))

@@ -46,9 +46,12 @@ def new_master_key():
 
 
 class Node:
+    host = "127.0.0.1"  # For clients.
+
     def __init__(self, cluster, number):
         self.cluster = cluster
         self.number = number
+        self.name = f"node-{number}"
         self.zone = "zone-" + "abc"[(number - 1) % 3]
         self.program = cluster.bin / "triremed"
         self.data = cluster.directory / f"node-{number}"
@@ -63,15 +66,20 @@ class Node:
     def move(self):
         """Takes a new address for peers, from the next start on."""
         self.peer_port = free_port()
-        self.peer_address = self.cluster.delayed(self.peer_port)
+        # Each certificate names another host, as on real machines.
+        host = f"127.0.1.{self.number}"
+        self.peer_address = self.cluster.delayed(self.peer_port, host)
+        self.proxy = self.cluster.proxies[-1]
 
     def configuration(self):
         cluster = self.cluster
         tls = {
-            "certificate": str(cluster.certificates / f"node-{self.number}.crt"),
-            "key": str(cluster.certificates / f"node-{self.number}.key"),
+            "certificate": str(cluster.certificates / f"{self.name}.crt"),
+            "key": str(cluster.certificates / f"{self.name}.key"),
         }
-        peers = [node for node in cluster.nodes[:FOUNDERS] if node is not self]
+        peers = [
+            node for node in cluster.nodes[:FOUNDERS] if node.number != self.number
+        ]
         configuration = {
             "cluster": "production",
             "node": self.number,
@@ -167,30 +175,34 @@ class Cluster:
 
     def add_node(self):
         node = Node(self, len(self.nodes) + 1)
-        self.root.local(
-            "cert node", f"node-{node.number}", "127.0.0.1", "--dir", self.certificates
-        )
+        self.certify(node)
         self.nodes.append(node)
         return node
 
-    def delayed(self, port):
+    def certify(self, node):
+        hosts = {node.host, node.peer_address.split(":")[0]}
+        self.root.local("cert node", node.name, *hosts, "--dir", self.certificates)
+
+    def delayed(self, port, host="127.0.0.1", front=None, launcher=()):
         """An address that leads to `port` with the delay between zones."""
-        front = free_port()
+        front = f"{host}:{front or free_port()}"
         proxy = subprocess.Popen(
             [
+                *launcher,
                 sys.executable,
                 pathlib.Path(__file__).with_name("delay_proxy.py"),
                 str(self.round_trip_ms),
                 f"{front}:{port}",
             ],
             stdout=subprocess.PIPE,
-            preexec_fn=die_with_parent,
+            # The signal would come when the calling thread ends.
+            preexec_fn=None if launcher else die_with_parent,
         )
         self.proxies.append(proxy)
         with proxy.stdout:
             if not proxy.stdout.readline():
                 raise RuntimeError("the delay proxy did not start")
-        return f"127.0.0.1:{front}"
+        return front
 
     def running(self):
         return [node for node in self.nodes if node.process]

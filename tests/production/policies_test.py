@@ -1,7 +1,9 @@
 """Policies as people write them, and the limits between tenants."""
 
+import concurrent.futures
 import contextlib
 import json
+import signal
 import time
 import unittest
 
@@ -75,6 +77,32 @@ class PoliciesTest(ProductionTest):
             "Queues/ReceiveQueueRecords", queue="secret", wait_time_seconds=20
         )
         self.assertTrue(0 < len(received["records"]) <= len(lines))
+
+    def test_a_deny_by_tag_holds_at_a_node_that_does_not_know_the_stream_yet(self):
+        secret = {"StringEquals": {"aws:ResourceTag/level": "secret"}}
+        lagging = self.cluster.nodes[2]
+        user = self.user(allow("*"), deny("*", Condition=secret)).through(lagging)
+        record = {"StreamName": "hidden", "PartitionKey": "k", "Data": "eA=="}
+        calls = (
+            lambda: user.rpc("Streams/DescribeStreamSummary", stream_name="hidden"),
+            lambda: user.aws("kinesis:PutRecord", **record),
+        )
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            lagging.proxy.send_signal(signal.SIGSTOP)
+            try:
+                self.root.text(
+                    "stream create", "hidden", "--tags", "level=secret", "--wait"
+                )
+                waiting = [threads.submit(call) for call in calls]
+                # By the time this has failed, the other calls wait at the node.
+                probe = user.attempt("stream describe", "hidden", timeout="1s")
+                self.assertNotEqual(probe.returncode, 0)
+            finally:
+                lagging.proxy.send_signal(signal.SIGCONT)
+            for call in waiting:
+                with self.denied():
+                    call.result()
+        self.cluster.wait_until_healthy()
 
     def test_the_role_receive_takes_a_name_or_a_pattern(self):
         lines = self.new_queue("work")

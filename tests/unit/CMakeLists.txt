@@ -78,7 +78,8 @@ trireme_test(state_machine_test SOURCES
   storage/state/state_machine_test.cc
   storage/state/state_transfer_test.cc
   storage/tables/table_commands_test.cc
-  LIBRARIES trireme_storage)
+  storage/backup/backup_runs_test.cc
+  LIBRARIES trireme_storage trireme_backup)
 trireme_test(node_test SOURCES
   server/daemon/dev_cluster_test.cc
   server/daemon/directory_lock_test.cc
@@ -162,7 +163,7 @@ trireme_test(dynamodb_test SOURCES
   LIBRARIES trireme_dynamodb trireme_leader trireme_api_proto)
 trireme_test(queues_test SOURCES
   server/queues/queue_keeper_test.cc
-  server/queues/queue_state_test.cc
+  storage/queues/queue_state_test.cc
   server/broker/outlet_test.cc
   server/reading/lagging_replica_test.cc
   LIBRARIES trireme_queues trireme_leader trireme_api_proto)

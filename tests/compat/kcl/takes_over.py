@@ -67,10 +67,10 @@ class Worker:
         """
         running = {}
         for _, event, shard, processor, *_ in self.lines():
-            if event == "START":
-                running[processor] = shard
-            elif event in ("LOST", "END"):
+            if event in ("LOST", "END"):
                 running.pop(processor, None)
+            else:
+                running[processor] = shard
         return set(running.values())
 
     def check_running(self):

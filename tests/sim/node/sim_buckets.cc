@@ -59,6 +59,9 @@ class SimBuckets::Bucket : public ObjectStore {
     return WriteOnly();
   }
   absl::Status Remove(const std::string&) override { return WriteOnly(); }
+  absl::StatusOr<std::vector<std::string>> List(const std::string&) override {
+    return WriteOnly();
+  }
   std::string PathOf(const std::string& name) const override {
     return absl::StrCat(arn_, "/", name);
   }

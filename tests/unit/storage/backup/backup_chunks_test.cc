@@ -51,40 +51,32 @@ class BackupChunksTest : public ::testing::Test {
 TEST_F(BackupChunksTest, AreReadAsTheyWereWritten) {
   std::vector<std::string> read;
   const absl::Status status =
-      ReadChunks(*store_, "whole", [&](absl::string_view chunk) {
+      ReadChunks(*store_, "whole", part_, [&](absl::string_view chunk) {
         read.emplace_back(chunk);
         return absl::OkStatus();
       });
   EXPECT_TRUE(status.ok()) << status;
   EXPECT_EQ(read, chunks_);
   EXPECT_EQ(part_.bytes, Bytes().size());
-  uint64_t seen = 0;
-  EXPECT_TRUE(VerifyPart(*store_, "whole", part_, [&](uint64_t bytes) {
-                seen += bytes;
-              }).ok());
-  EXPECT_EQ(seen, part_.bytes);
 }
 
 TEST_F(BackupChunksTest, DamageIsToldByName) {
   const std::string bytes = Bytes();
   std::string huge = bytes;
   huge[3] = '\x7F';  // A chunk of 2 GB.
+  std::string flipped = bytes;
+  flipped[bytes.size() / 2] ^= 1;
+  const auto ignore = [](absl::string_view) { return absl::OkStatus(); };
   for (const std::string& damaged :
-       {bytes.substr(0, bytes.size() - 1), bytes.substr(0, 2), huge}) {
+       {bytes.substr(0, bytes.size() - 1), bytes.substr(0, 2), huge, flipped}) {
     ASSERT_TRUE(store_->Remove("damaged").ok());
     ASSERT_TRUE(store_->Replace("damaged", "", damaged).ok());
-    const absl::Status status = ReadChunks(
-        *store_, "damaged", [](absl::string_view) { return absl::OkStatus(); });
+    const absl::Status status = ReadChunks(*store_, "damaged", part_, ignore);
     EXPECT_TRUE(absl::IsDataLoss(status)) << status;
     EXPECT_THAT(std::string(status.message()),
                 HasSubstr(store_->PathOf("damaged")));
-    EXPECT_TRUE(absl::IsDataLoss(
-        VerifyPart(*store_, "damaged", part_, [](uint64_t) {})));
   }
-  EXPECT_TRUE(absl::IsDataLoss(ReadChunks(
-      *store_, "none", [](absl::string_view) { return absl::OkStatus(); })));
-  EXPECT_TRUE(
-      absl::IsDataLoss(VerifyPart(*store_, "none", part_, [](uint64_t) {})));
+  EXPECT_TRUE(absl::IsDataLoss(ReadChunks(*store_, "none", part_, ignore)));
 }
 
 }  // namespace

@@ -129,6 +129,23 @@ TEST_F(S3StoreTest, TellsTheSizeWithoutTheBytes) {
   EXPECT_TRUE(absl::IsNotFound(store_->SizeOf("one").status()));
 }
 
+TEST_F(S3StoreTest, ListsEveryPage) {
+  service_.answers = {
+      {200,
+       "<ListBucketResult><Prefix>p/</Prefix>"
+       "<NextContinuationToken>a+b=</NextContinuationToken>"
+       "<Contents><Key>p/x&amp;y</Key></Contents></ListBucketResult>"},
+      {200,
+       "<ListBucketResult><Prefix>p/</Prefix><CommonPrefixes>"
+       "<Prefix>p/run/</Prefix></CommonPrefixes></ListBucketResult>"}};
+  const auto names = store_->List("");
+  ASSERT_TRUE(names.ok()) << names.status();
+  EXPECT_THAT(*names, ElementsAre("run/", "x&y"));
+  EXPECT_THAT(service_.asked,
+              ElementsAre("GET /b/?delimiter=%2F&list-type=2&prefix=p%2F 0",
+                          StartsWith("GET /b/?continuation-token=a%2Bb%3D&")));
+}
+
 TEST_F(S3StoreTest, ReadsInRanges) {
   service_.answers = {{206, std::string(16u << 20, 'x')}, {206, "rest"}};
   size_t bytes = 0;

@@ -107,7 +107,7 @@ public final class Worker implements ShardRecordProcessor {
 
   /** Everything that waits by default for 10 s and more, shorter. */
   private static LeaseManagementConfig quick(LeaseManagementConfig leases) {
-    leases.failoverTimeMillis(3000)
+    leases.failoverTimeMillis(5000)
         .shardSyncIntervalMillis(1000)
         .maxLeasesToStealAtOneTime(4)
         .listShardsCacheAllowedAgeInSeconds(1)

@@ -1,4 +1,4 @@
-#include "server/queues/queue_state.h"
+#include "storage/queues/queue_state.h"
 
 #include <initializer_list>
 #include <random>

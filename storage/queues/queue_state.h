@@ -5,8 +5,8 @@
 //
 // A value: the same changes make the same state, wherever they are applied.
 // Time comes with them. Not thread-safe.
-#ifndef TRIREME_SERVER_QUEUES_QUEUE_STATE_H_
-#define TRIREME_SERVER_QUEUES_QUEUE_STATE_H_
+#ifndef TRIREME_STORAGE_QUEUES_QUEUE_STATE_H_
+#define TRIREME_STORAGE_QUEUES_QUEUE_STATE_H_
 
 #include <array>
 #include <compare>
@@ -109,4 +109,4 @@ class QueueState {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_QUEUES_QUEUE_STATE_H_
+#endif  // TRIREME_STORAGE_QUEUES_QUEUE_STATE_H_

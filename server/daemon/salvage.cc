@@ -1,0 +1,265 @@
+#include "server/daemon/salvage.h"
+
+#include <algorithm>
+#include <iostream>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "replication/restore.h"
+#include "server/broker/node_operations.h"
+#include "server/daemon/directory_lock.h"
+#include "server/daemon/file_modes.h"
+#include "server/daemon/retirement.h"
+#include "server/grpc/peer_transport.h"
+#include "storage/backup/backup_check.h"
+#include "storage/backup/run_writer.h"
+#include "storage/base/entry_payload.h"
+#include "storage/base/status_macros.h"
+#include "storage/log/segment_log.h"
+#include "storage/state/state_machine.h"
+
+namespace trireme {
+namespace {
+
+// The disk of a stopped node.
+class Survivor {
+ public:
+  absl::Status Open(const NodeConfig& config) {
+    ASSIGN_OR_RETURN(identity_,
+                     ReadIdentity(PosixFileSystem::Get(), config.data_dir));
+    if (!identity_.started || identity_.cluster != config.cluster) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          config.data_dir, " has no data of cluster '", config.cluster, "'"));
+    }
+    ASSIGN_OR_RETURN(lock_, DirectoryLock::Acquire(config.data_dir));
+    StateMachineOptions options;
+    options.group_count = identity_.group_count;
+    for (const auto& [founder, incarnation] : identity_.founders)
+      options.nodes.push_back(founder);
+    ASSIGN_OR_RETURN(state_,
+                     StateMachine::Open(config.data_dir + "/store", options));
+    ASSIGN_OR_RETURN(
+        log_, SegmentLog::Open(PosixFileSystem::Get(), config.data_dir + "/log",
+                               {}, &replay_));
+    return absl::OkStatus();
+  }
+
+  const Identity& identity() const { return identity_; }
+  StateMachine& state() { return *state_; }
+
+  // The first cell's nodes also speak for the empty groups of a removed cell.
+  bool Has(GroupId group) const {
+    const Cells cells = state_->catalog().cells();
+    const std::vector<NodeId>& nodes = cells.NodesOf(group);
+    return nodes.empty() ? identity_.cell == 0
+                         : absl::c_linear_search(nodes, identity_.node);
+  }
+
+  // Where the other nodes of its cell are.
+  std::map<NodeId, std::string> PeerAddresses(const NodeConfig& config) const {
+    std::map<NodeId, std::string> addresses;
+    for (const auto& [node, peer] : identity_.peers) {
+      if (peer.cell == identity_.cell) addresses[node] = peer.address;
+    }
+    for (const PeerConfig& peer : config.peers)
+      addresses[peer.node] = peer.address;
+    for (const auto& [node, kept] :
+         ReadKeptNodes(state_->tables(), ClusterIdOf(identity_))) {
+      if (addresses.contains(node) && !kept.peer_address.empty())
+        addresses[node] = kept.peer_address;
+    }
+    return addresses;
+  }
+
+  absl::StatusOr<absl::Time> NewestStamp() const {
+    int64_t newest_ms = 0;
+    for (const auto& [group, replayed] : replay_.groups) {
+      newest_ms = std::max(newest_ms, state_->Applied(group).stamp_ms);
+      const std::vector<raft::Entry> tail = TailOf(group);
+      const auto last = std::find_if(tail.rbegin(), tail.rend(), HasPayload);
+      if (last == tail.rend()) continue;
+      ASSIGN_OR_RETURN(const Payload payload, log_->Read(group, last->index));
+      ASSIGN_OR_RETURN(const DecodedPayload decoded, DecodePayload(*payload));
+      newest_ms = std::max(newest_ms, decoded.stamp_ms);
+    }
+    return absl::FromUnixMillis(newest_ms);
+  }
+
+  // The groups in which this replica knows that it is incomplete.
+  std::vector<uint32_t> IncompleteGroups() const {
+    std::vector<uint32_t> groups;
+    for (const auto& [group, replayed] : replay_.groups) {
+      if (!replay_.damage.ok() || replayed.hard_state.recovering ||
+          RestoreGroup(replayed, state_->Applied(group)).damaged)
+        groups.push_back(group.value());
+    }
+    absl::c_sort(groups);
+    return groups;
+  }
+
+  // Any entry may have been acknowledged with this node's vote, so all count.
+  absl::Status ApplyTails() {
+    for (const auto& [group, replayed] : replay_.groups) {
+      for (const raft::Entry& entry : TailOf(group)) {
+        CommittedEntry committed{group, entry.index, entry.term,
+                                 HasPayload(entry), nullptr};
+        if (committed.has_payload) {
+          ASSIGN_OR_RETURN(committed.payload, log_->Read(group, entry.index));
+        }
+        RETURN_IF_ERROR(state_->Apply(committed).status());
+        if (state_->FlushDue()) RETURN_IF_ERROR(state_->Flush());
+      }
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  static bool HasPayload(const raft::Entry& entry) {
+    return entry.type == raft::EntryType::kData;
+  }
+
+  // The entries of the log that follow the store's state.
+  std::vector<raft::Entry> TailOf(GroupId group) const {
+    const AppliedPosition applied = state_->Applied(group);
+    std::vector<raft::Entry> tail =
+        RestoreGroup(replay_.groups.at(group), applied).core.entries;
+    std::erase_if(tail, [&](const raft::Entry& entry) {
+      return entry.index <= applied.index;
+    });
+    return tail;
+  }
+
+  Identity identity_;
+  std::unique_ptr<DirectoryLock> lock_;
+  std::unique_ptr<StateMachine> state_;
+  std::unique_ptr<SegmentLog> log_;
+  Replay replay_;
+};
+
+// A peer with a new, empty disk does not restore the quorum.
+absl::Status CheckPeersAreGone(NodeConfig config, const Survivor& survivor) {
+  for (const auto& [node, address] : survivor.PeerAddresses(config)) {
+    config.join = address;
+    const absl::StatusOr<Identity> peer =
+        AskWhoIsThere(config, survivor.identity());
+    if (!peer.ok() || ClusterIdOf(*peer) != ClusterIdOf(survivor.identity()))
+      continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "Node ", node.value(), " still answers at ", address,
+        ". If it has its data, start this node: two nodes are a quorum, and "
+        "nothing is lost. If its disk is new, stop it and run this again."));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DescribeRisk(const Survivor& survivor, const std::string& place) {
+  ASSIGN_OR_RETURN(const absl::Time newest, survivor.NewestStamp());
+  const Identity& self = survivor.identity();
+  std::cout
+      << "This writes the data of node " << self.node.value() << " of cluster '"
+      << self.cluster << "' to " << place
+      << ", for a new cluster.\n\nThe newest write that this node has is from "
+      << absl::FormatTime("%Y-%m-%d %H:%M:%E3S UTC", newest,
+                          absl::UTCTimeZone())
+      << R"(.
+- Every later write is lost, even if it was acknowledged.
+- If this node was lagging, some earlier writes are lost too.
+- Some writes that were never acknowledged may appear.
+- This node retires, and can never rejoin the old cluster.
+)";
+  const std::vector<uint32_t> incomplete = survivor.IncompleteGroups();
+  if (!incomplete.empty()) {
+    std::cout << "- This node was damaged or still catching up in the groups "
+              << absl::StrJoin(incomplete, ", ")
+              << ". Any of their records may be missing.\n";
+  }
+  if (!self.retired.empty())
+    std::cout << "- This node has already retired, because " << self.retired
+              << ".\n";
+  std::cout << "\nIf the disk of one of the other two nodes can be brought "
+               "back, do that instead.\n";
+  return absl::OkStatus();
+}
+
+absl::Status Confirm(const std::string& cluster, std::string answer) {
+  if (answer.empty()) {
+    std::cout << "Type the cluster's name to continue: " << std::flush;
+    std::getline(std::cin, answer);
+    std::cout << "\n";
+  }
+  if (absl::StripAsciiWhitespace(answer) == cluster) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("Nothing was changed. To confirm, type '", cluster,
+                   "' or pass --confirm ", cluster, "."));
+}
+
+BackupSource SourceOf(Survivor* survivor) {
+  return {
+      .cluster = survivor->identity().cluster,
+      .cluster_id = ClusterIdOf(survivor->identity()),
+      .group_count = survivor->state().catalog().group_count(),
+      .read = [survivor](GroupId group, absl::string_view held,
+                         TakeChunk take) -> absl::Status {
+        std::cout << "Copying group " << group.value() << "\n" << std::flush;
+        ASSIGN_OR_RETURN(const std::unique_ptr<StateSource> source,
+                         survivor->state().OpenSource(group, held));
+        while (true) {
+          ASSIGN_OR_RETURN(const std::string chunk, source->Next());
+          if (chunk.empty()) return absl::OkStatus();
+          RETURN_IF_ERROR(take(chunk));
+        }
+      },
+      .salvages = [survivor](GroupId group) { return survivor->Has(group); }};
+}
+
+absl::Status DescribeResult(const std::string& place, const AddedRun& added) {
+  if (!added.missing_groups.empty()) {
+    std::cout
+        << "This cell's groups are saved, but " << added.missing_groups.size()
+        << " groups of other cells are still missing. Salvage one node of "
+           "each cell to the same place, and that of the first cell last.\n";
+    return added.missing_groups.front() == kMetaGroup
+               ? absl::OkStatus()
+               : absl::FailedPreconditionError(
+                     "Salvage the other cells, and then this node again.");
+  }
+  std::cout << "Checking the backup\n" << std::flush;
+  ASSIGN_OR_RETURN(const OpenedBackup backup, OpenBackup(place));
+  ASSIGN_OR_RETURN(const std::vector<RunCheck> checks, CheckBackup(backup));
+  for (const std::string& loss : checks.back().losses)
+    std::cout << "Lost: " << loss << "\n";
+  for (const std::string& warning : checks.back().warnings)
+    std::cout << warning << "\n";
+  std::cout << "Run " << added.run.name
+            << " is complete. Start three nodes with empty "
+            << "data directories and `--restore " << place << "`.\n";
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status Salvage(const NodeConfig& config, const DaemonFlags& flags) {
+  MakeDataPrivate(config.data_dir, config.channels.buckets);
+  ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
+                   ObjectStore::Open(flags.salvage));
+  Survivor survivor;
+  RETURN_IF_ERROR(survivor.Open(config));
+  RETURN_IF_ERROR(CheckPeersAreGone(config, survivor));
+  RETURN_IF_ERROR(DescribeRisk(survivor, flags.salvage));
+  RETURN_IF_ERROR(Confirm(config.cluster, flags.confirm));
+  RETURN_IF_ERROR(SaveRetirement(config.data_dir,
+                                 "its data was salvaged for a new cluster"));
+  RETURN_IF_ERROR(survivor.ApplyTails());
+  ASSIGN_OR_RETURN(const AddedRun added,
+                   AddRun(*store, SourceOf(&survivor), absl::Now()));
+  return DescribeResult(flags.salvage, added);
+}
+
+}  // namespace trireme

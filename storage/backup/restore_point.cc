@@ -1,0 +1,245 @@
+#include "storage/backup/restore_point.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "storage/backup/queue_progress.h"
+#include "storage/base/record.h"
+#include "storage/base/sequence_number.h"
+#include "storage/base/shard_id.h"
+#include "storage/base/status_macros.h"
+#include "storage/shards/retention.h"
+#include "storage/tables/system_tables.h"
+
+namespace trireme {
+namespace {
+
+// The records of a block are all encrypted with one key, or none is.
+std::optional<uint32_t> DataKeyOf(const BlockView& block) {
+  RecordView first;
+  if (!RecordBatchReader(block.batch).Next(&first)) return std::nullopt;
+  return KeyNumberOf(first);
+}
+
+}  // namespace
+
+void LogContents::Add(const BlockView& block) {
+  if (block.id.first < next) return;
+  next = block.last() + 1;
+  record_count += block.record_count;
+  if (const std::optional<uint32_t> key = DataKeyOf(block))
+    newest_ms_by_data_key[*key] = block.arrival_ms;
+}
+
+absl::StatusOr<RestorePoint> RestorePoint::Load(const OpenedBackup* backup,
+                                                size_t run,
+                                                const KeyWrappings& wrappings) {
+  const BackupRun& chosen = backup->index.runs[run];
+  ASSIGN_OR_RETURN(const GroupInstall before,
+                   ReadPartHeader(*backup, chosen, chosen.groups.front()));
+  std::optional<GroupInstall> after;
+  if (chosen.meta_after.has_value()) {
+    ASSIGN_OR_RETURN(after,
+                     ReadPartHeader(*backup, chosen, *chosen.meta_after));
+  }
+  RestorePoint point(backup, run,
+                     RestoredCatalog::Of(before, after ? *after : before));
+  wrappings.ApplyTo(&point.catalog_.tables);
+  point.time_ = chosen.newest_stamp();
+  // A shard may have moved to any group since, so all continue from the
+  // highest. An earlier run may be ahead of a salvaged one.
+  for (size_t i = 0; i <= run; ++i) {
+    for (const BackupPart* part : backup->index.runs[i].AllParts())
+      point.index_ = std::max(point.index_, part->index);
+  }
+  if (point.index_ > CounterIndex(kCounterMax) / 2) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("Cannot restore run ", chosen.name, ": its log index ",
+                     point.index_, " leaves too few sequence numbers."));
+  }
+  point.index_ += kRestoreIndexGap;
+  RETURN_IF_ERROR(point.ListLogs());
+  return point;
+}
+
+absl::Status RestorePoint::ListLogs() {
+  logs_.clear();
+  for (const auto& [id, stream] : catalog_.streams) {
+    for (const Shard& shard : stream->shards) {
+      for (const Extent& extent : shard.Extents()) {
+        if (extent.group == kMetaGroup ||
+            extent.group.value() >= group_count()) {
+          return absl::DataLossError(
+              absl::StrCat("the backup is damaged: stream ", stream->name,
+                           " has records in group ", extent.group.value(),
+                           ", which run ", run().name, " lacks"));
+        }
+        std::optional<Counter> end =
+            extent == shard.NewestExtent() ? shard.end : extent.end;
+        if (end.has_value()) end = extent.InLog(*end);
+        logs_[extent.group][{id, extent.log}] = {stream.get(), &shard, extent,
+                                                 end};
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+AppliedPosition RestorePoint::PositionOf(GroupId group) const {
+  AppliedPosition position{.index = index_, .term = 1};
+  if (group.value() >= group_count()) return position;
+  const BackupPart& part = run().groups[group.value()];
+  position.term = std::max(position.term, part.term);
+  position.stamp_ms = part.stamp_ms;
+  return position;
+}
+
+absl::Status RestorePoint::PrepareCluster(uint32_t formed_groups) {
+  skips_expired_ = true;
+  catalog_.account.format_level = kFormatLevel;
+  catalog_.account.added_groups.clear();
+  if (group_count() > formed_groups)
+    catalog_.account.added_groups.push_back({.until = group_count()});
+  return LoadQueues();
+}
+
+absl::Status RestorePoint::PrepareStream(StreamId stream) {
+  catalog_.KeepOnly(stream);
+  RETURN_IF_ERROR(ListLogs());
+  return LoadQueues();
+}
+
+absl::Status RestorePoint::LoadQueues() {
+  ASSIGN_OR_RETURN(const std::vector<std::string> without_journal,
+                   RestoreQueueProgress(*backup_, run_, &catalog_));
+  for (const std::string& queue : without_journal) {
+    warnings_.push_back(
+        absl::StrCat("Run ", run().name, " has no journal of queue ", queue,
+                     ", so the queue may deliver acknowledged records again."));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RestorePoint::Send(GroupId group, TakeChunk take) {
+  ChunkStream chunks(group, PositionOf(group), take);
+  if (group == kMetaGroup) {
+    catalog_.WriteTo(&chunks);
+  } else if (group.value() < group_count()) {
+    RETURN_IF_ERROR(SendRecords(group, &chunks));
+  }
+  return chunks.Finish();
+}
+
+absl::Status RestorePoint::SendRecords(GroupId group, ChunkStream* chunks) {
+  const Logs& logs = logs_[group];
+  if (logs.empty() && !run().is_salvaged) return absl::OkStatus();
+  ASSIGN_OR_RETURN(
+      const GroupInstall header,
+      ReadPartHeader(*backup_, run(), run().groups[group.value()]));
+  for (const auto& [key, log] : logs) {
+    const ShardRecord found = header.RecordOf(key);
+    // The receiver learns from the blocks where the log ends.
+    chunks->Next().AddShard(
+        {key,
+         {.created_s = log.shard->created_s,
+          .end = log.end,
+          .opened = true,
+          .retention_hours = std::max(log.stream->retention_hours,
+                                      log.stream->retention_hours_next),
+          .retention_change = log.stream->retention_change,
+          .restored = found.restored,
+          .imported = found.imported}});
+  }
+  for (const PlacedProducerRow& producer : header.producers()) {
+    if (!logs.contains(producer.shard)) continue;
+    chunks->Next().AddProducer({group, producer.shard, producer.id},
+                               EncodeProducerRow(producer.row));
+  }
+  GroupContents contents;
+  RETURN_IF_ERROR(
+      ReadBlocksUpTo(*backup_, run_, group, [&](const BlockView& block) {
+        contents[block.id.shard].Add(block);
+        const auto log = logs.find(block.id.shard);
+        if (log == logs.end()) return absl::OkStatus();
+        const Stream& stream = *log->second.stream;
+        if (skips_expired_ && block.arrival_ms < stream.TrimHorizonMs(time_))
+          return absl::OkStatus();
+        // Readers would wait for that key forever. CheckGroup reports the loss.
+        const std::optional<uint32_t> key = DataKeyOf(block);
+        if (key.has_value() && !HasDataKey(stream.id, *key))
+          return absl::OkStatus();
+        chunks->Next().AddBlock(block);
+        records_sent_ += block.record_count;
+        return chunks->status();
+      }));
+  CheckGroup(group, header, contents);
+  return absl::OkStatus();
+}
+
+bool RestorePoint::HasDataKey(StreamId stream, uint32_t number) const {
+  const auto* const keys = catalog_.tables.Find(kDataKeyTable);
+  return keys != nullptr &&
+         FindItem(keys->second, DataKeyRowName(stream, number)) != nullptr;
+}
+
+void RestorePoint::CheckGroup(GroupId group, const GroupInstall& header,
+                              const GroupContents& contents) {
+  const Logs& logs = logs_[group];
+  for (const auto& [key, log] : logs) {
+    const auto found = contents.find(key);
+    const std::string loss =
+        LossOf(log, header.RecordOf(key),
+               found == contents.end() ? LogContents() : found->second);
+    if (loss.empty()) continue;
+    losses_.push_back(absl::StrCat(ShardIdToString(log.shard->index),
+                                   " of stream ", log.stream->name,
+                                   " in group ", group.value(), ": ", loss));
+  }
+  // In other runs, such records were put after the run began.
+  if (!run().is_salvaged) return;
+  for (const ShardChange& log : header.shards()) {
+    const auto found = contents.find(log.shard);
+    const bool is_newer_stream =
+        log.shard.stream < kFirstJournalStream &&
+        log.shard.stream.value() >= catalog_.next_stream_id;
+    const auto stream = catalog_.streams.find(log.shard.stream);
+    if (!log.record.exists() || logs.contains(log.shard) ||
+        found == contents.end() ||
+        (!is_newer_stream && stream == catalog_.streams.end()))
+      continue;
+    losses_.push_back(absl::StrCat(
+        found->second.record_count, " records of ",
+        is_newer_stream ? "a new stream" : "stream " + stream->second->name,
+        " in group ", group.value(),
+        " are left out, because the catalog does not know their shard"));
+  }
+}
+
+std::string RestorePoint::LossOf(const Log& log, const ShardRecord& record,
+                                 const LogContents& contents) const {
+  const Stream& stream = *log.stream;
+  const bool has_expired = log.extent == log.shard->NewestExtent()
+                               ? stream.IsExpired(*log.shard, time_)
+                               : stream.IsExpired(log.extent, time_);
+  // A log of a stream that still exists is dropped only once it has expired.
+  if (has_expired || record.dropped || stream.status == StreamStatus::kCreating)
+    return "";
+  if (!record.opened) return "its log is missing";
+  if (log.end.has_value() && !record.end.has_value())
+    return "its log ends before the shard was closed or moved";
+  const int64_t horizon_ms =
+      std::max(stream.TrimHorizonMs(time_),
+               absl::ToUnixMillis(time_) - HoursToMs(record.retention_hours)) +
+      kExpirySlackMs;
+  // An interrupted catch-up may leave `next` at the start of an entry.
+  if (record.next > contents.next && CounterPosition(record.next) != 0 &&
+      record.last_arrival_ms >= horizon_ms)
+    return "its newest records are missing";
+  for (const auto& [key, newest_ms] : contents.newest_ms_by_data_key) {
+    if (newest_ms >= horizon_ms && !HasDataKey(stream.id, key))
+      return absl::StrCat("the data key ", key, " of some records is missing");
+  }
+  return "";
+}
+
+}  // namespace trireme

@@ -1,0 +1,314 @@
+#include "storage/backup/run_writer.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "storage/backup/backup_leftovers.h"
+#include "storage/base/sequence_number.h"
+#include "storage/base/status_macros.h"
+#include "storage/objects/sha256_sum.h"
+#include "storage/state/group_install.h"
+#include "storage/tables/system_tables.h"
+#include "trireme/v1/queue_rows.pb.h"
+
+namespace trireme {
+namespace {
+
+constexpr int kReadAttempts = 3;
+constexpr absl::string_view kProgressSuffix = ".json";
+
+absl::Status CheckPresent(ObjectStore& store, const std::string& name,
+                          const BackupPart& part) {
+  const absl::StatusOr<uint64_t> size = store.SizeOf(name);
+  if (!size.ok() && !absl::IsNotFound(size.status())) return size.status();
+  if (size.ok() && *size == part.bytes) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(store.PathOf(name),
+                   size.ok() ? " is not as it was written" : " is missing",
+                   ", so this backup cannot be restored. Start a new one in "
+                   "another place."));
+}
+
+std::set<GroupId> GroupsWithJournals(const GroupInstall& meta) {
+  std::set<GroupId> groups;
+  for (const auto& [key, item] :
+       ItemsWithPrefix(meta.tables(), kQueueTable, kQueueRowPrefix)) {
+    v1::QueueRow queue;
+    if (!queue.ParseFromString(*item.bytes)) continue;
+    for (const v1::QueueJournalPlace& journal : queue.journals())
+      groups.emplace(journal.group());
+  }
+  return groups;
+}
+
+// Claims to hold every record of a group's streams, so that only the journals
+// are sent.
+std::string HoldingAllRecords(const GroupInstall& meta, GroupId group) {
+  std::vector<ShardChange> logs;
+  for (const auto& stream : meta.streams()) {
+    for (const Shard& shard : stream->shards) {
+      for (const Extent& extent : shard.Extents()) {
+        if (extent.group == group)
+          logs.push_back({{stream->id, extent.log}, {.next = kCounterMax}});
+      }
+    }
+  }
+  return EncodeHeld(logs);
+}
+
+class RunWriter {
+ public:
+  RunWriter(ObjectStore& store, const BackupSource& source, BackupIndex index,
+            absl::Time now)
+      : store_(store), source_(source), index_(std::move(index)) {
+    run_.name = BackupRun::NewName(now);
+    run_.is_salvaged = source.salvages != nullptr;
+    Sha256Sum basis;
+    basis.Add(absl::StrCat(index_.Text(), run_.is_salvaged));
+    basis_ = basis.Finish();
+  }
+
+  absl::StatusOr<AddedRun> Write() {
+    AddedRun added{.is_incremental = !index_.runs.empty()};
+    absl::Status written = Resume();
+    for (const BackupPart& part : run_.resumed)
+      added.resumed_bytes += part.bytes;
+    if (written.ok()) written = CopyGroups(&added.missing_groups);
+    if (written.ok() && !added.missing_groups.empty()) return added;
+    std::vector<RunDirectory> attempts;
+    if (written.ok()) written = Commit(&attempts);
+    if (!written.ok()) RETURN_IF_ERROR(Explain(written));
+    added.run = run_;
+    added.cleanup = RemoveUnnamed(store_, index_, attempts);
+    return added;
+  }
+
+ private:
+  bool Has(GroupId group) const {
+    return source_.salvages == nullptr || source_.salvages(group);
+  }
+
+  // The directories of attempts that did not become runs, oldest first.
+  absl::StatusOr<std::vector<RunDirectory>> ListAttempts() const {
+    ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                     ListRunDirectories(store_));
+    std::set<std::string> runs;
+    for (const BackupRun& run : index_.runs) runs.insert(run.name);
+    std::vector<RunDirectory> attempts;
+    for (const std::string& name : names) {
+      if (runs.contains(name)) continue;
+      ASSIGN_OR_RETURN(RunDirectory directory, ListRunDirectory(store_, name));
+      if (directory.HasMarker()) attempts.push_back(std::move(directory));
+    }
+    return attempts;
+  }
+
+  // Nothing if the attempt continues another index, or is not whole.
+  absl::StatusOr<std::vector<BackupPart>> PartsOf(
+      const RunDirectory& attempt) const {
+    std::vector<BackupPart> parts;
+    // The marker sorts first, and has what the attempt itself had resumed.
+    for (const std::string& name : attempt.objects) {
+      if (!absl::EndsWith(name, kProgressSuffix)) continue;
+      ASSIGN_OR_RETURN(const SmallObject object, store_.Get(name));
+      const auto progress = BackupProgress::Parse(object.bytes);
+      if (!progress.ok() || progress->basis != basis_)
+        return std::vector<BackupPart>();
+      parts.insert(parts.end(), progress->parts.begin(), progress->parts.end());
+    }
+    for (const BackupPart& part : parts) {
+      const absl::Status present =
+          CheckPresent(store_, run_.NameOf(part), part);
+      if (absl::IsFailedPrecondition(present)) return std::vector<BackupPart>();
+      RETURN_IF_ERROR(present);
+    }
+    return parts;
+  }
+
+  absl::Status Resume() {
+    ASSIGN_OR_RETURN(const std::vector<RunDirectory> attempts, ListAttempts());
+    for (const RunDirectory& attempt : attempts) {
+      ASSIGN_OR_RETURN(std::vector<BackupPart> parts, PartsOf(attempt));
+      if (parts.size() >= run_.resumed.size()) run_.resumed = std::move(parts);
+    }
+    return WriteProgress(kAttemptMarker, run_.resumed);
+  }
+
+  absl::Status WriteProgress(absl::string_view file,
+                             std::vector<BackupPart> parts) {
+    for (BackupPart& part : parts) {
+      if (part.directory.empty()) part.directory = run_.name;
+    }
+    ASSIGN_OR_RETURN(const std::unique_ptr<ObjectWriter> object,
+                     store_.Create(absl::StrCat(run_.name, "/", file)));
+    RETURN_IF_ERROR(
+        object->Write(BackupProgress{basis_, std::move(parts)}.Text()));
+    return object->Finish();
+  }
+
+  // The order matters. Whatever a queue or a consumer has acknowledged is read
+  // before the records, so that its results are in the run too.
+  absl::Status CopyGroups(std::vector<GroupId>* missing) {
+    uint32_t count = source_.group_count;
+    if (!index_.runs.empty())
+      count = std::max<uint32_t>(count, index_.runs.back().groups.size());
+    if (!run_.is_salvaged) RETURN_IF_ERROR(CopyJournals());
+    GroupInstall meta;
+    if (Has(kMetaGroup)) {
+      RETURN_IF_ERROR(
+          Copy(kMetaGroup, "group-0", "", &run_.groups.emplace_back(), &meta));
+    } else {
+      run_.groups.emplace_back();
+      missing->push_back(kMetaGroup);
+    }
+    for (const AddedGroups& added : meta.account().added_groups)
+      count = std::max(count, added.until);
+    for (uint32_t group = 1; group < count; ++group)
+      RETURN_IF_ERROR(CopyRecords(GroupId(group), missing));
+    if (run_.is_salvaged) return absl::OkStatus();
+    return Copy(kMetaGroup, "group-0-after", "", &run_.meta_after.emplace(),
+                &meta);
+  }
+
+  absl::Status CopyJournals() {
+    GroupInstall meta;
+    RETURN_IF_ERROR(Copy(kMetaGroup, "", "", nullptr, &meta));
+    for (const GroupId group : GroupsWithJournals(meta)) {
+      GroupInstall state;
+      BackupPart& part = run_.journals.emplace_back();
+      RETURN_IF_ERROR(Copy(group, absl::StrCat("journals-", group.value()),
+                           HoldingAllRecords(meta, group), &part, &state));
+      part.held.clear();
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CopyRecords(GroupId group, std::vector<GroupId>* missing) {
+    const auto resumed = std::find_if(
+        run_.resumed.rbegin(), run_.resumed.rend(),
+        [&](const BackupPart& part) { return part.group == group.value(); });
+    const bool is_resumed = resumed != run_.resumed.rend();
+    BackupPart& part = run_.groups.emplace_back();
+    if (!Has(group)) {
+      if (!is_resumed) {
+        missing->push_back(group);
+        return absl::OkStatus();
+      }
+      part = *resumed;
+      run_.resumed.erase(std::next(resumed).base());
+      return absl::OkStatus();
+    }
+    std::string held;
+    if (is_resumed) {
+      held = resumed->held;
+    } else if (!index_.runs.empty() &&
+               group.value() < index_.runs.back().groups.size()) {
+      held = index_.runs.back().groups[group.value()].held;
+    }
+    GroupInstall state;
+    RETURN_IF_ERROR(Copy(group, absl::StrCat("group-", group.value()), held,
+                         &part, &state));
+    return WriteProgress(absl::StrCat(part.file, kProgressSuffix), {part});
+  }
+
+  // Without a `part`, the state is only read.
+  absl::Status Copy(GroupId group, const std::string& file,
+                    absl::string_view held, BackupPart* part,
+                    GroupInstall* state) {
+    for (int attempt = 1;; ++attempt) {
+      absl::Status copied = CopyOnce(group, file, held, part, state);
+      const bool may_pass =
+          absl::IsUnavailable(copied) || absl::IsDeadlineExceeded(copied);
+      if (!may_pass || attempt == kReadAttempts) return copied;
+    }
+  }
+
+  absl::Status CopyOnce(GroupId group, const std::string& file,
+                        absl::string_view held, BackupPart* part,
+                        GroupInstall* state) {
+    std::optional<ChunkWriter> chunks;
+    if (part != nullptr) {
+      ASSIGN_OR_RETURN(std::unique_ptr<ObjectWriter> object,
+                       store_.Create(absl::StrCat(run_.name, "/", file)));
+      chunks.emplace(std::move(object));
+    }
+    *state = GroupInstall();
+    RETURN_IF_ERROR(source_.read(group, held, [&](absl::string_view chunk) {
+      std::vector<BlockView> blocks;
+      RETURN_IF_ERROR(state->Add(group, chunk, &blocks));
+      return chunks.has_value() ? chunks->Add(chunk) : absl::OkStatus();
+    }));
+    if (!state->complete()) {
+      return absl::DataLossError(absl::StrCat(
+          "the state of group ", group.value(), " ended before it was whole"));
+    }
+    if (part == nullptr) return absl::OkStatus();
+    *part = {.file = file,
+             .index = state->position().index,
+             .term = state->position().term,
+             .stamp_ms = state->position().stamp_ms,
+             .held = EncodeHeld(state->shards()),
+             .group = group.value()};
+    return chunks->Finish(part);
+  }
+
+  absl::Status Commit(std::vector<RunDirectory>* attempts) {
+    ASSIGN_OR_RETURN(*attempts, ListAttempts());
+    index_.runs.push_back(run_);
+    return index_.Write(store_);
+  }
+
+  // OK if the index has the run after all, because only a response was lost.
+  absl::Status Explain(const absl::Status& failure) {
+    if (absl::IsCancelled(failure)) return failure;
+    const absl::StatusOr<BackupIndex> now = BackupIndex::Read(store_);
+    if (!now.ok() || now->version == index_.version) return failure;
+    if (absl::c_any_of(now->runs, [&](const BackupRun& run) {
+          return run.name == run_.name;
+        }))
+      return absl::OkStatus();
+    // The next run removes what is left if this fails.
+    if (const auto own = ListRunDirectory(store_, run_.name); own.ok())
+      RemoveUnnamed(store_, *now, {*own}).IgnoreError();
+    return absl::AbortedError(
+        "Another run or a prune has changed the backup meanwhile. The backup "
+        "is "
+        "whole; run this command again.");
+  }
+
+  ObjectStore& store_;
+  const BackupSource& source_;
+  BackupIndex index_;
+  BackupRun run_;
+  std::string basis_;
+};
+
+}  // namespace
+
+absl::StatusOr<AddedRun> AddRun(ObjectStore& store, const BackupSource& source,
+                                absl::Time now) {
+  ASSIGN_OR_RETURN(BackupIndex index, BackupIndex::Read(store));
+  if (index.runs.empty()) {
+    index.cluster = source.cluster;
+    index.cluster_id = source.cluster_id;
+  } else if (index.cluster_id != source.cluster_id) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        store.PathOf(""),
+        " has backups of another cluster, or of this one before it was "
+        "restored. Choose another place."));
+  }
+  // A run is worth nothing without those before it.
+  for (const BackupRun& run : index.runs) {
+    for (const BackupPart* part : run.AllParts())
+      RETURN_IF_ERROR(CheckPresent(store, run.NameOf(*part), *part));
+  }
+  return RunWriter(store, source, std::move(index), now).Write();
+}
+
+}  // namespace trireme

@@ -1,0 +1,141 @@
+"""Two zones are lost, and machines that no longer belong to the cluster return."""
+
+import subprocess
+import unittest
+
+from clients import CallError
+from processes import wait_for
+from production import ProductionTest, decoded, events
+
+
+def counter_of(record):
+    """The part of a sequence number that counts (docs/contract.md)."""
+    return int(record["SequenceNumber"]) >> 80 & (2**64 - 1)
+
+
+class RetirementTestCase(ProductionTest):
+    def assert_is_retired(self, node, why):
+        """Every port rejects calls with the reason, instead of timing out."""
+        client = self.root.through(node)
+
+        def has_retired():
+            done = client.attempt("stream list", timeout="2s")
+            return "NodeRetired" in done.stderr
+
+        wait_for(f"node {node.number} to retire", has_retired)
+        calls = (
+            lambda: client.text("put", "orders", "--key", "k", "--data", "x"),
+            lambda: client.rpc("Streams/ListStreams"),
+            lambda: client.aws("kinesis:ListStreams"),
+        )
+        for call in calls:
+            with self.assertRaisesRegex(CallError, f"retired, because .*{why}"):
+                call()
+
+    def twin_of(self, node):
+        """Another machine with the same node id, and an empty disk."""
+        twin = self.cluster.add_node()
+        self.cluster.nodes.pop()
+        twin.number, twin.zone = node.number, node.zone
+        twin.data = twin.data.with_name(f"twin-of-{node.name}")
+        self.cluster.nodes[node.number - 1] = twin
+        return twin
+
+
+class TwoZonesTest(RetirementTestCase):
+    def salvage(self, node, answer):
+        return subprocess.run(
+            [node.program, "--config", node.data.with_suffix(".yaml")]
+            + ["--salvage", self.cluster.directory / "salvage"],
+            input=answer,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
+
+    def test_the_survivor_becomes_a_new_cluster_that_fences_the_old_nodes(self):
+        stream = self.new_stream("orders")
+        user = self.user(roles=[f"produce:{stream}", f"consume:{stream}"])
+        survivor, second, third = self.cluster.nodes
+        third.kill()
+        lines = self.put(stream, events(500), user)
+        survivor.kill()
+        self.assertIn(
+            "Node 2 still answers", self.salvage(survivor, "production").stdout
+        )
+        # These puts are acknowledged by the two nodes that will be lost.
+        third.start()
+        self.put(stream, events(500, 500), user)
+        newest_counter = max(map(counter_of, user.lines("get", stream)))
+        second.kill()
+        third.kill()
+
+        declined = self.salvage(survivor, "yes")
+        self.assertNotEqual(declined.returncode, 0)
+        self.assertIn("Every later write is lost", declined.stdout)
+        self.assertFalse((self.cluster.directory / "salvage/backup.json").exists())
+        done = self.salvage(survivor, "production")
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+        # The survivor's machine keeps its addresses, and gets an empty disk.
+        survivor.data = survivor.data.with_name("after-the-salvage")
+        old_settings = {node: node.configuration() for node in (second, third)}
+        for node in (second, third):
+            self.twin_of(node).joins = False
+        self.cluster.start("--restore", self.cluster.directory / "salvage")
+        self.assertCountEqual(self.stored(stream, user), lines)
+        more = self.put(stream, events(500, 1000), user)
+        new = [one for one in user.lines("get", stream) if decoded(one["Data"]) in more]
+        self.assertGreater(min(map(counter_of, new)), newest_counter)
+
+        for node, settings in old_settings.items():
+            node.configuration = settings.copy
+            node.start()
+            self.addCleanup(node.stop)
+        for node in (second, third):
+            self.assert_is_retired(node, "salvaged")
+        self.assertCountEqual(self.stored(stream, user), lines + more)
+
+
+class FormerNodesTest(RetirementTestCase):
+    def test_a_replaced_machine_rejects_calls(self):
+        lines = self.put(self.new_stream("orders"), events(500))
+        old, away = self.cluster.nodes[2], self.cluster.nodes[1]
+        old.kill()
+        new = self.twin_of(old)
+        self.cluster.wait_until_unreachable(new)
+        self.root.text("cluster replace", 3, "--address", new.peer_address)
+        new.start()
+        self.cluster.wait_until_healthy()
+        # A node that has just started has not heard from the new machine yet.
+        away.stop()
+        away.start()
+        old.start()
+        self.addCleanup(old.stop)
+        self.assert_is_retired(old, "another machine has replaced it")
+        self.cluster.wait_until_healthy()
+        self.assertCountEqual(self.stored("orders", self.root.through(new)), lines)
+
+    def test_the_nodes_of_a_removed_cell_reject_calls(self):
+        nodes = [self.cluster.add_node() for _ in range(3)]
+        for node in nodes:
+            node.start()
+        wait_for(
+            "a second cell",
+            lambda: not self.root.attempt("cluster add-cell", "--groups", 2).returncode,
+        )
+        self.cluster.wait_until_healthy()
+        nodes[0].kill()  # It misses the removal.
+        self.root.text("cluster remove-cell", 2, "--move-data", timeout="2m")
+        nodes[0].start()
+        nodes[1].stop()
+        nodes[1].start()
+        for node in nodes:
+            self.assert_is_retired(node, "its cell was removed")
+            node.stop()
+        del self.cluster.nodes[3:]
+
+
+if __name__ == "__main__":
+    unittest.main()
