@@ -1,0 +1,66 @@
+"""The history: what clients sent and saw, as one JSON object a line.
+
+A record that was read is [sequence number, id, checksum]. Times are of the
+monotonic clock, which no fault changes for the clients.
+"""
+
+import base64
+import json
+import os
+import zlib
+
+STREAM = "orders"
+QUEUE = "work"
+GROUP = "billing"
+BUCKET = "lake"
+
+
+def data_of(record_id):
+    # As a line of `trireme consume`, each fits into one write of 4,096 bytes.
+    number = zlib.crc32(record_id.encode())
+    size = 2000 if number % 20 == 0 else number % 300
+    note = (f"{number:x}" * size)[:size]
+    return json.dumps({"id": record_id, "note": note}, separators=(",", ":")).encode()
+
+
+def is_poison(record_id):
+    """Receivers never acknowledge such a record until it is a dead letter."""
+    return zlib.crc32(record_id.encode()) % 1000 == 1
+
+
+def checksum(key, data):
+    return zlib.crc32(key.encode() + b"\0" + data)
+
+
+def seen(sequence_number, key, data):
+    try:
+        record_id = json.loads(data)["id"]
+    except (ValueError, KeyError, TypeError):
+        record_id = "(unreadable)"
+    return [int(sequence_number), record_id, checksum(key, data)]
+
+
+def seen_in_json(record):
+    """The same for a record from the command line or from the AWS endpoint."""
+    data = base64.b64decode(record["Data"])
+    return seen(record["SequenceNumber"], record["PartitionKey"], data)
+
+
+class History:
+    def __init__(self, path):
+        self.path = path
+        self.file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+
+    def add(self, kind, **fields):
+        os.write(self.file, json.dumps({"kind": kind, **fields}).encode() + b"\n")
+
+    def events(self):
+        with open(self.path) as lines:
+            return [json.loads(line) for line in lines]
+
+
+def publish(path, value):
+    """Replaces a JSON file that another process reads."""
+    draft = path.with_suffix(".draft")
+    draft.write_text(json.dumps(value))
+    draft.replace(path)

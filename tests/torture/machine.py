@@ -1,0 +1,213 @@
+"""A node on a machine of its own: a network namespace, a disk and clocks."""
+
+import ctypes
+import fcntl
+import json
+import mmap
+import os
+import pathlib
+import shutil
+import signal
+import struct
+import subprocess
+import threading
+
+from deployment import Node
+
+BRIDGE = "zones"
+SUBNET = "10.77.0"
+PEER_PORT = 7425
+DISK_BYTES = 2 << 30
+EXT4_IOC_SHUTDOWN = 0x8004587D
+EXT4_GOING_FLAGS_NOLOGFLUSH = 2
+
+
+def system(*words):
+    subprocess.run([str(word) for word in words], check=True)
+
+
+def ip(command):
+    system("ip", *command.split())
+
+
+def create_network():
+    ip("link set lo up")
+    ip(f"link add {BRIDGE} type bridge")
+    ip(f"address add {SUBNET}.254/24 dev {BRIDGE}")
+    ip(f"link set {BRIDGE} up")
+
+
+class Controls(ctypes.Structure):
+    """What fault_shim.cc does to the processes that share this file."""
+
+    _fields_ = [
+        (name, ctypes.c_int64)
+        for name in ("jump_ns", "drift_ns", "sync_delay_ns", "syncs_to_fail")
+    ]
+
+    @classmethod
+    def open(cls, path):
+        with open(path, "a+b") as file:
+            file.truncate(ctypes.sizeof(cls))
+            return cls.from_buffer(mmap.mmap(file.fileno(), 0))
+
+
+class Disk:
+    """An ext4 file system on a loop device."""
+
+    def __init__(self, path):
+        self.path = path
+        self.image = path.with_suffix(".image")
+        path.mkdir()
+        with self.image.open("wb") as image:
+            image.truncate(DISK_BYTES)
+        system("mkfs.ext4", "-q", "-m", 0, "-b", 4096, self.image)
+        self.mount()
+
+    def mount(self):
+        # Its journal commits only on request, so more is lost with the power.
+        system("mount", "-o", "loop,commit=600", self.image, self.path)
+
+    def cut_power(self):
+        """Nothing that is not synced yet will reach the disk."""
+        directory = os.open(self.path, os.O_RDONLY)
+        flags = struct.pack("I", EXT4_GOING_FLAGS_NOLOGFLUSH)
+        fcntl.ioctl(directory, EXT4_IOC_SHUTDOWN, flags)
+        os.close(directory)
+
+    def remount(self):
+        system("umount", self.path)
+        self.mount()
+
+    def fill(self):
+        with (self.path / "filler").open("ab") as filler:
+            step = DISK_BYTES
+            while step >= 4096:
+                try:
+                    os.posix_fallocate(filler.fileno(), filler.seek(0, 2), step)
+                except OSError:
+                    step //= 2
+
+    def free(self):
+        (self.path / "filler").unlink()
+
+    def discard(self):
+        system("umount", self.path)
+        self.image.unlink()
+
+
+class Machine(Node):
+    """Methods that start or end the process do nothing once it is discarded."""
+
+    def __init__(self, cluster, number, serial):
+        self.namespace = f"machine-{serial}"
+        self.host = f"{SUBNET}.{serial}"
+        self.launcher = ["nsenter", f"--net=/run/netns/{self.namespace}"]
+        self.connect()
+        super().__init__(cluster, number)
+        self.name = f"node-{number}-{self.namespace}"
+        self.disk = Disk(cluster.directory / self.namespace)
+        self.data = self.disk.path / "data"
+        self.log = cluster.directory / f"{self.name}.log"
+        self.address = f"{self.host}:7420"
+        self.kinesis_address = f"{self.host}:7421"
+        self.operations_address = f"{self.host}:7422"
+        self.controls_file = cluster.directory / f"{self.namespace}.controls"
+        self.controls = Controls.open(self.controls_file)
+        self.controls.jump_ns = cluster.clients_controls.jump_ns
+        self.lock = threading.RLock()
+        self.flags = ()
+        self.may_exit = False  # Its disk may be corrupt.
+        self.exits = 0
+        self.is_discarded = False
+
+    def connect(self):
+        name = self.namespace
+        ip(f"netns add {name}")
+        ip(f"link add {name} type veth peer name eth0 netns {name}")
+        ip(f"link set {name} master {BRIDGE} up")
+        ip(f"-n {name} address add {self.host}/24 dev eth0")
+        ip(f"-n {name} link set eth0 up")
+        ip(f"-n {name} link set lo up")
+
+    def move(self):
+        # The proxy is on this machine, so that its firewall sees the real source.
+        self.peer_port = PEER_PORT + 1
+        self.peer_address = self.cluster.delayed(
+            self.peer_port, self.host, PEER_PORT, self.launcher
+        )
+        self.proxy = self.cluster.proxies[-1]
+
+    def start(self):
+        with self.lock:
+            if self.is_discarded or self.process:
+                return
+            path = self.cluster.directory / f"{self.name}.yaml"
+            path.write_text(json.dumps(self.configuration()))
+            with self.log.open("ab") as log:
+                self.process = subprocess.Popen(
+                    self.command(*self.flags),
+                    env=self.environment(),
+                    stdin=subprocess.DEVNULL,
+                    stdout=log,
+                    stderr=log,
+                )
+
+    def command(self, *flags):
+        path = self.cluster.directory / f"{self.name}.yaml"
+        return [*self.launcher, self.program, "--config", path, *flags]
+
+    def environment(self):
+        return {**os.environ, "FAULT_CONTROLS": str(self.controls_file)}
+
+    def signal(self, number):
+        with self.lock:
+            if self.process:
+                super().signal(number)
+
+    def kill(self):
+        with self.lock:
+            if self.process:
+                super().kill()
+
+    def stop(self):
+        with self.lock:
+            if self.process:
+                super().stop()
+
+    def lose_power(self):
+        with self.lock:
+            if self.is_discarded:
+                return
+            self.signal(signal.SIGSTOP)
+            self.disk.cut_power()
+            self.kill()
+            self.disk.remount()
+
+    def stop_for_damage(self):
+        self.stop()
+        self.may_exit, self.exits = True, 0
+
+    def wipe(self):
+        shutil.rmtree(self.data, ignore_errors=True)
+        self.may_exit = False
+
+    def discard(self):
+        with self.lock:
+            self.kill()
+            self.is_discarded = True
+            self.proxy.kill()
+            self.disk.discard()
+
+    def block(self, other, only_connections=False):
+        """Drops the packets from `other`, or only those of connections it made."""
+        port = ["-p", "tcp", "--dport", PEER_PORT] if only_connections else []
+        rule = ["-A", "INPUT", "-s", other.host, *port, "-j", "DROP"]
+        system(*self.launcher, "iptables", *rule)
+
+    def unblock(self):
+        system(*self.launcher, "iptables", "-F", "INPUT")
+
+    def peak_memory_bytes(self):
+        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(status.split("VmHWM:")[1].split()[0]) << 10

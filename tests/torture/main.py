@@ -1,0 +1,163 @@
+"""Runs one seed of the torture test (docs/testing.md#the-torture-test).
+
+tests/cluster/torture starts it in namespaces of its own. The seed decides the
+order of the scenarios and their choices, but not the timing.
+"""
+
+import argparse
+import contextlib
+import itertools
+import json
+import pathlib
+import random
+import shutil
+import sys
+import threading
+import time
+import traceback
+
+from checker import Checker, describe
+from ending import finish_history, use_restored_cluster
+from operations import OPERATIONS, create_backup
+from scenarios import SCENARIOS, rolling_upgrade
+from trial import Broken, Trial
+
+KEPT = ("*.log", "*.yaml", "history.jsonl", "processed")
+
+
+def scenario_names(text):
+    names = text.split(",")
+    if unknown := set(names) - SCENARIOS.keys():
+        raise argparse.ArgumentTypeError(f"no scenario {', '.join(sorted(unknown))}")
+    return names
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(
+        prog="tests/cluster/torture",
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+        epilog="scenarios:\n"
+        + "\n".join(f"  {name}: {s.__doc__}" for name, s in SCENARIOS.items()),
+    )
+    add = parser.add_argument
+    add("--seed", type=int, required=True)
+    add("--minutes", type=float, default=5, help="of faults; 0: each scenario once")
+    add("--only", type=scenario_names, default=list(SCENARIOS), metavar="NAME,...")
+    add("--upgrade", type=pathlib.Path, help="begin on the release in this directory")
+    add("--bin", type=pathlib.Path, required=True, help="the directory of triremed")
+    add("--keep", type=pathlib.Path, required=True, help="where results are saved")
+    return parser.parse_args()
+
+
+def shuffled_forever(choices, dice):
+    while True:
+        yield from dice.sample(choices, len(choices))
+
+
+@contextlib.contextmanager
+def reporting(trial, what):
+    try:
+        yield
+    except Broken as broken:
+        trial.report(f"{what}: {broken}")
+    except Exception:
+        trial.report(f"{what}: {traceback.format_exc()}")
+
+
+def operate(trial, dice, stop):
+    for operation in shuffled_forever(OPERATIONS, dice):
+        if stop.wait(dice.uniform(1, 3)) or trial.violations:
+            return
+        with trial.exclusive, reporting(trial, operation.__name__):
+            trial.say(f"  meanwhile: {operation.__name__}")
+            operation(trial, dice)
+
+
+def run_scenario(trial, scenario, dice):
+    trial.say(scenario.__name__)
+    began_at = time.monotonic()
+    with reporting(trial, scenario.__name__):
+        scenario(trial, dice)
+        trial.wait_until_healthy()
+        trial.expect_writes()
+    trial.history.add(
+        "scenario", name=scenario.__name__, began_at=began_at, ended_at=time.monotonic()
+    )
+
+
+def torture(trial, arguments):
+    dice = random.Random(arguments.seed)
+    if arguments.upgrade:
+        for machine in trial.cluster.nodes:
+            machine.program = arguments.upgrade / "triremed"
+    trial.start()
+    end = time.monotonic() + 60 * arguments.minutes
+    if arguments.upgrade:
+        run_scenario(trial, rolling_upgrade, dice)
+    stop = threading.Event()
+    operator = threading.Thread(
+        target=operate, args=(trial, random.Random(dice.random()), stop), daemon=True
+    )
+    operator.start()
+    for count, name in enumerate(shuffled_forever(arguments.only, dice)):
+        is_over = time.monotonic() > end
+        if trial.violations or (
+            is_over if arguments.minutes else count == len(arguments.only)
+        ):
+            break
+        run_scenario(trial, SCENARIOS[name], dice)
+    stop.set()
+    if trial.violations:
+        return
+    operator.join()
+    if trial.backup is None:
+        create_backup(trial)
+    finish_history(trial)
+    use_restored_cluster(trial, trial.backup)
+
+
+def scenario_summaries(events):
+    """Each scenario, with the longest time in which no put was acknowledged."""
+    acks = [event["at"] for event in events if event["kind"] == "acked"]
+    for event in events:
+        if event["kind"] == "scenario":
+            began, ended = event["began_at"], event["ended_at"]
+            times = [began, *(at for at in acks if began < at < ended), ended]
+            gap = max(after - before for before, after in itertools.pairwise(times))
+            yield {"name": event["name"], "write_gap_seconds": round(gap, 1)}
+
+
+def main():
+    arguments = parse_arguments()
+    trial = Trial(arguments.bin, arguments.seed)
+    with reporting(trial, "the run"):
+        torture(trial, arguments)
+    if trial.workload:
+        trial.stop_workload()
+    events = trial.history.events()
+    if any(event["kind"] == "stored" for event in events):
+        for line in describe(Checker(events).violations()):
+            trial.report(line)
+    kept = arguments.keep / f"seed-{arguments.seed}"
+    shutil.rmtree(kept, ignore_errors=True)
+    kept.mkdir(parents=True)
+    summary = {
+        "seed": arguments.seed,
+        "violations": trial.violations,
+        "counts": trial.counts,
+        "scenarios": list(scenario_summaries(events)),
+    }
+    (kept / "summary.json").write_text(json.dumps(summary, indent=2) + "\n")
+    if trial.violations:
+        for pattern in KEPT:
+            for path in trial.directory.glob(pattern):
+                shutil.copy(path, kept)
+        trial.say(f"FAILED; the logs and the history are in {kept}")
+        return 1
+    counts = ", ".join(f"{count} {name}" for name, count in trial.counts.items())
+    trial.say(f"passed: {len(summary['scenarios'])} scenarios, {counts}")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
