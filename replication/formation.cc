@@ -21,7 +21,8 @@ absl::Status CheckBackups(const Identity& ours, const Identity& theirs) {
   return absl::FailedPreconditionError(
       absl::StrCat("node ", theirs.node.value(), " was filled from the backup ",
                    name(theirs), ", this one from ", name(ours),
-                   ": restore all three from the same one"));
+                   ": restore all three from the same one. To restore a node "
+                   "again, empty its data directory first"));
 }
 
 absl::Status CheckFits(const Identity& ours, const Identity& theirs) {

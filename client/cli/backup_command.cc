@@ -21,20 +21,27 @@ int CreateBackup(Session& session, client::Client& client,
   if (!status.ok()) return session.Fail(status.status());
   Progress progress(session.console(), "copying", 0);
   uint64_t copied = 0;
+  absl::Time progress_at = absl::Now();
+  absl::Status failure;
   const BackupSource source{
       .cluster = status->cluster_name(),
       .cluster_id = status->cluster_id(),
       .group_count = static_cast<uint32_t>(status->groups_size()),
       .read = [&](GroupId group, absl::string_view held, TakeChunk take) {
+        // The writer retries, but not beyond --timeout without progress.
+        if (!failure.ok() && absl::Now() - progress_at > session.timeout)
+          return failure;
         absl::Status taken;
         const auto end = client.BackupGroup(
             group.value(), held, [&](absl::string_view chunk) {
               taken.Update(take(chunk));
+              progress_at = absl::Now();
               copied += chunk.size();
               progress.Update(copied, FormatBytes(copied));
               return taken.ok();
             });
-        return taken.ok() ? end.status() : taken;
+        failure = taken.ok() ? end.status() : taken;
+        return failure;
       }};
   const absl::StatusOr<AddedRun> added = AddRun(**store, source, absl::Now());
   progress.Finish();
@@ -58,7 +65,8 @@ int CreateBackup(Session& session, client::Client& client,
        {"ResumedBytes", added->resumed_bytes}},
       absl::StrCat(
           (*store)->PathOf(run.name), " has ", FormatBytes(run.bytes()),
-          added->is_incremental ? ", what has come since the run before" : "",
+          added->is_incremental ? ", what has come since the run before"
+                                : ", as the first run of a new backup",
           added->resumed_bytes == 0
               ? ""
               : absl::StrCat("; an interrupted run had already copied ",
@@ -73,17 +81,15 @@ void AddBackupCommands(CLI::App& app, Session& session) {
       "back up the cluster to a directory or to S3, and restore streams");
   backup->require_subcommand(1);
   backup->footer(
-      "\nPLACE is a directory, or s3://BUCKET/PREFIX with the access key that "
-      "the "
-      "AWS command line uses. TRIREME_S3_ACCESS_KEY_ID and "
+      "\nPLACE is a directory, or s3://BUCKET/PREFIX with the access key "
+      "that the AWS command line uses. TRIREME_S3_ACCESS_KEY_ID and "
       "TRIREME_S3_SECRET_ACCESS_KEY take precedence, and AWS_ENDPOINT_URL_S3 "
-      "names "
-      "another service.\n"
+      "names another service.\n"
       "\nTo restore a whole cluster, start three new nodes with `triremed "
-      "--config FILE "
-      "--restore PLACE`. Add `--drill DIRECTORY` to rehearse that in scratch "
-      "space.\n"
-      "\nExamples:\n  trireme backup create /mnt/backup\n"
+      "--config FILE --restore PLACE`. Add `--drill DIRECTORY` to rehearse "
+      "that in scratch space.\n"
+      "\nExamples:\n"
+      "  trireme backup create /mnt/backup\n"
       "  trireme backup create s3://backups/trireme\n");
   const auto place = std::make_shared<std::string>();
   CLI::App* const create = backup->add_subcommand(

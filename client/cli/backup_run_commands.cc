@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
@@ -77,6 +78,8 @@ int ListRuns(Session& session, const ListRunsOptions& options) {
     table.AddRow(std::move(row));
     runs.push_back(std::move(json));
   }
+  if (runs.empty())
+    Warn(session, "No run has a stream " + options.stream + ".");
   Console& console = session.console();
   if (session.json()) {
     console.out << Dump({{"Cluster", backup->index.cluster}, {"Runs", runs}},
@@ -123,7 +126,8 @@ int PruneRuns(Session& session, const PruneOptions& options) {
        {"DryRun", options.is_dry_run}},
       absl::StrCat(
           options.is_dry_run ? "would remove " : "removed ",
-          Counted(count, "run"), "; the oldest that stays is ", oldest,
+          Counted(count, "run"), " from before ", TimeText(now - options.keep),
+          "; the oldest that stays is ", oldest,
           options.is_dry_run
               ? ""
               : absl::StrCat("; the backup had ", FormatBytes(before),
@@ -151,15 +155,19 @@ void AddBackupRunCommands(CLI::App& backup, Session& session) {
   CLI::App* const prune = backup.add_subcommand("prune", "remove old runs");
   prune->footer(
       "\nThe newest run always stays. The oldest run that stays is rewritten "
-      "with "
-      "the records that it still needs, which takes free space for them. A "
-      "concurrent `backup create` fails.\n"
+      "with the records that it still needs, which takes free space for "
+      "them. A concurrent `backup create` fails.\n"
       "\nExamples:\n  trireme backup prune /mnt/backup --keep 30d\n");
   const auto pruned = std::make_shared<PruneOptions>();
   prune->add_option("PLACE", pruned->place, "the backup's location")
       ->required();
   AddDurationOption(*prune, "--keep", pruned->keep,
                     "keep the runs of this period, such as 30d or 12h")
+      ->check([](const std::string& text) {
+        const bool has_unit = !text.empty() && absl::ascii_isalpha(text.back());
+        return has_unit ? ""
+                        : "'" + text + "' needs a unit, such as 30d or 12h";
+      })
       ->required();
   prune->add_flag("--dry-run", pruned->is_dry_run,
                   "only say which runs would be removed");

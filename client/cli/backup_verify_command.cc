@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "client/cli/backup_meter.h"
@@ -22,8 +23,9 @@ constexpr size_t kProblemsPrinted = 20;
 
 using KeyIds = std::set<std::string>;
 
-absl::StatusOr<KeyIds> MasterKeysOfCluster(Session& session,
-                                           const std::string& cluster) {
+// The current one is first.
+absl::StatusOr<std::vector<std::string>> MasterKeysOfCluster(
+    Session& session, const std::string& cluster) {
   session.timeout = std::min(session.timeout, kAskKeysTimeout);
   CLIENT_ASSIGN_OR_RETURN(client::Client* const client, session.client());
   CLIENT_ASSIGN_OR_RETURN(const v1::GetClusterStatusResponse status,
@@ -35,14 +37,14 @@ absl::StatusOr<KeyIds> MasterKeysOfCluster(Session& session,
   }
   if (!status.has_master_keys())
     return absl::UnimplementedError("the node runs an earlier release");
-  return KeyIds(status.master_keys().ids().begin(),
-                status.master_keys().ids().end());
+  return std::vector<std::string>(status.master_keys().ids().begin(),
+                                  status.master_keys().ids().end());
 }
 
 struct BackupFindings {
   // `available` is null if the cluster's keys are not known.
   void Add(const BackupRun& run, const RunCheck& check, bool is_newest,
-           const KeyIds* available) {
+           const std::vector<std::string>* available) {
     const std::string name = absl::StrCat("Run ", run.name);
     // A salvage has reported its losses, and nothing can repair them.
     for (const std::string& loss : check.losses)
@@ -52,7 +54,7 @@ struct BackupFindings {
                     check.warnings.end());
     if (available == nullptr) return;
     for (const std::string& id : check.master_keys.for_records) {
-      if (available->contains(id)) continue;
+      if (absl::c_linear_search(*available, id)) continue;
       problems.push_back(absl::StrCat(
           name, " needs the master key ", id,
           ", which the cluster no longer has. ",
@@ -61,7 +63,8 @@ struct BackupFindings {
                     : "Add the key to `master_keys`, or prune this run."));
     }
     for (const std::string& id : check.master_keys.for_access) {
-      if (available->contains(id) || check.master_keys.for_records.contains(id))
+      if (absl::c_linear_search(*available, id) ||
+          check.master_keys.for_records.contains(id))
         continue;
       // In an older run, these have been deleted since.
       (is_newest ? problems : warnings)
@@ -104,13 +107,19 @@ int VerifyBackup(Session& session, const std::string& place) {
          {&check.master_keys.for_records, &check.master_keys.for_access})
       needed.insert(ids->begin(), ids->end());
   }
-  const absl::StatusOr<KeyIds> available =
-      needed.empty() ? KeyIds()
+  const absl::StatusOr<std::vector<std::string>> available =
+      needed.empty() ? std::vector<std::string>()
                      : MasterKeysOfCluster(session, backup->index.cluster);
   BackupFindings findings;
   for (size_t i = 0; i < runs.size(); ++i)
     findings.Add(runs[i], (*checks)[i], i + 1 == runs.size(),
                  available.ok() ? &*available : nullptr);
+  for (size_t i = 1; available.ok() && i < available->size(); ++i) {
+    if (!needed.contains((*available)[i])) continue;
+    findings.warnings.push_back(
+        absl::StrCat("The backup still needs the master key ", (*available)[i],
+                     ", which is not the current one. Do not destroy it."));
+  }
   if (!available.ok()) {
     findings.warnings.push_back(
         absl::StrCat("Cannot check that the cluster has the master keys: ",
@@ -139,11 +148,10 @@ void AddBackupVerifyCommand(CLI::App& backup, Session& session) {
   CLI::App* const verify =
       backup.add_subcommand("verify", "check that every run can be restored");
   verify->footer(
-      "\nIt reads every object, and compares each run's streams with its logs "
-      "and "
-      "data keys. If the backup needs master keys, it asks the cluster whether "
-      "it "
-      "still has them.\n\nExamples:\n  trireme backup verify /mnt/backup\n");
+      "\nIt reads every object, and compares each run's streams with its "
+      "logs and data keys. If the backup needs master keys, it asks the "
+      "cluster whether it still has them.\n"
+      "\nExamples:\n  trireme backup verify /mnt/backup\n");
   const auto place = std::make_shared<std::string>();
   verify->add_option("PLACE", *place, "the backup's location")->required();
   verify->callback([&session, place] {

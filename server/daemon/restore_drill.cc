@@ -141,11 +141,12 @@ absl::Status RunRestoreDrill(const NodeConfig& config, const DaemonFlags& flags,
         "The drill has failed: the backup is incomplete, as the log says.");
   }
   LogInfo(absl::StrCat(
-      "The drill has passed. Run ", point.run().name, " has ",
-      catalog.stream_count(), " streams and ", total,
-      " records. The restore took ",
+      "The drill has passed. Run ", point.run().name, " has ", total,
+      " records in ", catalog.stream_count(),
+      catalog.stream_count() == 1 ? " stream" : " streams",
+      ". The restore took ",
       absl::FormatDuration(absl::Ceil(restoring, absl::Milliseconds(100))),
-      " and needs ", state->bytes_on_disk(), " bytes on each node."));
+      " and needs ", (state->bytes_on_disk() >> 20) + 1, " MiB on each node."));
   return absl::OkStatus();
 }
 

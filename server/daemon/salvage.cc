@@ -32,6 +32,7 @@ namespace {
 class Survivor {
  public:
   absl::Status Open(const NodeConfig& config) {
+    directory_ = config.data_dir;
     ASSIGN_OR_RETURN(identity_,
                      ReadIdentity(PosixFileSystem::Get(), config.data_dir));
     if (!identity_.started || identity_.cluster != config.cluster) {
@@ -104,8 +105,16 @@ class Survivor {
     return groups;
   }
 
-  // Any entry may have been acknowledged with this node's vote, so all count.
-  absl::Status ApplyTails() {
+  bool has_retired() const { return has_retired_; }
+
+  // Then it applies the tails of its log. Any entry may have been acknowledged
+  // with this node's vote, so all count.
+  absl::Status Retire() {
+    if (has_retired_) return absl::OkStatus();
+    RETURN_IF_ERROR(SaveRetirement(
+        directory_,
+        "it was salvaged (keep its data until the new cluster serves)"));
+    has_retired_ = true;
     for (const auto& [group, replayed] : replay_.groups) {
       for (const raft::Entry& entry : TailOf(group)) {
         CommittedEntry committed{group, entry.index, entry.term,
@@ -136,6 +145,8 @@ class Survivor {
     return tail;
   }
 
+  std::string directory_;
+  bool has_retired_ = false;
   Identity identity_;
   std::unique_ptr<DirectoryLock> lock_;
   std::unique_ptr<StateMachine> state_;
@@ -200,6 +211,7 @@ absl::Status Confirm(const std::string& cluster, std::string answer) {
                    "' or pass --confirm ", cluster, "."));
 }
 
+// The node retires at the first read, when the place has proved to be usable.
 BackupSource SourceOf(Survivor* survivor) {
   return {
       .cluster = survivor->identity().cluster,
@@ -207,6 +219,7 @@ BackupSource SourceOf(Survivor* survivor) {
       .group_count = survivor->state().catalog().group_count(),
       .read = [survivor](GroupId group, absl::string_view held,
                          TakeChunk take) -> absl::Status {
+        RETURN_IF_ERROR(survivor->Retire());
         std::cout << "Copying group " << group.value() << "\n" << std::flush;
         ASSIGN_OR_RETURN(const std::unique_ptr<StateSource> source,
                          survivor->state().OpenSource(group, held));
@@ -254,12 +267,15 @@ absl::Status Salvage(const NodeConfig& config, const DaemonFlags& flags) {
   RETURN_IF_ERROR(CheckPeersAreGone(config, survivor));
   RETURN_IF_ERROR(DescribeRisk(survivor, flags.salvage));
   RETURN_IF_ERROR(Confirm(config.cluster, flags.confirm));
-  RETURN_IF_ERROR(SaveRetirement(config.data_dir,
-                                 "its data was salvaged for a new cluster"));
-  RETURN_IF_ERROR(survivor.ApplyTails());
-  ASSIGN_OR_RETURN(const AddedRun added,
-                   AddRun(*store, SourceOf(&survivor), absl::Now()));
-  return DescribeResult(flags.salvage, added);
+  const absl::StatusOr<AddedRun> added =
+      AddRun(*store, SourceOf(&survivor), absl::Now());
+  if (added.ok()) return DescribeResult(flags.salvage, *added);
+  return absl::Status(added.status().code(),
+                      absl::StrCat(added.status().message(), "\n",
+                                   survivor.has_retired()
+                                       ? "The node has retired, but its data "
+                                         "is intact. Run the salvage again."
+                                       : "The node is unchanged."));
 }
 
 }  // namespace trireme

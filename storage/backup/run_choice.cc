@@ -1,5 +1,6 @@
 #include "storage/backup/run_choice.h"
 
+#include <cstdint>
 #include <set>
 #include <utility>
 
@@ -14,6 +15,8 @@ namespace trireme {
 namespace {
 
 constexpr size_t kNamesListed = 10;
+// The search only gives a warning, and a backup may have thousands of runs.
+constexpr size_t kPredecessorRuns = 100;
 
 std::string UtcText(absl::Time time) {
   return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", time, absl::UTCTimeZone());
@@ -37,9 +40,9 @@ class StreamSearch {
 
   // The newest stream of the name in the runs before `run`, other than
   // `except`.
-  absl::StatusOr<std::optional<StreamInRun>> Before(size_t run,
-                                                    StreamId except) {
-    while (run-- > 0) {
+  absl::StatusOr<std::optional<StreamInRun>> Before(
+      size_t run, StreamId except, size_t runs_max = SIZE_MAX) {
+    while (run-- > 0 && runs_max-- > 0) {
       ASSIGN_OR_RETURN(std::optional<StreamInRun> found, In(run));
       if (found.has_value() && found->id != except) return found;
     }
@@ -60,15 +63,12 @@ class StreamSearch {
   std::set<std::string> others_;
 };
 
-// The stream that had the name in the last run before `stream` was created.
-// Older runs are not read, because a backup may have thousands.
+// The stream that had the name before `stream` was created.
 absl::StatusOr<std::optional<StreamInRun>> Predecessor(
     const BackupIndex& index, const StreamInRun& stream, StreamSearch& search) {
-  size_t run = stream.run;
-  while (run > 0 && index.runs[run].started() > stream.created) --run;
-  ASSIGN_OR_RETURN(std::optional<StreamInRun> found, search.In(run));
-  if (!found.has_value() || found->id == stream.id) return std::nullopt;
-  return *std::move(found);
+  size_t end = stream.run;
+  while (end > 0 && index.runs[end - 1].started() > stream.created) --end;
+  return search.Before(end, stream.id, kPredecessorRuns);
 }
 
 }  // namespace

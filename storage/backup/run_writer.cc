@@ -278,8 +278,7 @@ class RunWriter {
       RemoveUnnamed(store_, *now, {*own}).IgnoreError();
     return absl::AbortedError(
         "Another run or a prune has changed the backup meanwhile. The backup "
-        "is "
-        "whole; run this command again.");
+        "is whole; run this command again.");
   }
 
   ObjectStore& store_;

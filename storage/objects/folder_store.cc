@@ -97,15 +97,18 @@ class FileWriter : public ObjectWriter {
   bool is_finished_ = false;
 };
 
-// A node's umask shuts the group out, so its access is added explicitly. Errors
-// show when the file is opened.
-void CreateDirectories(const fs::path& path, bool for_group) {
+// A node's umask shuts the group out, so its access is added explicitly.
+absl::Status CreateDirectories(const fs::path& path, bool for_group) {
   std::error_code error;
-  if (path.empty() || fs::exists(path, error)) return;
-  CreateDirectories(path.parent_path(), for_group);
-  if (!fs::create_directory(path, error) || !for_group) return;
-  fs::permissions(path, fs::perms::group_read | fs::perms::group_exec,
-                  fs::perm_options::add, error);
+  if (path.empty() || fs::exists(path, error)) return absl::OkStatus();
+  absl::Status parent = CreateDirectories(path.parent_path(), for_group);
+  if (!parent.ok()) return parent;
+  if (fs::create_directory(path, error) && for_group) {
+    fs::permissions(path, fs::perms::group_read | fs::perms::group_exec,
+                    fs::perm_options::add, error);
+  }
+  if (!error) return absl::OkStatus();
+  return absl::ErrnoToStatus(error.value(), "cannot create " + path.string());
 }
 
 }  // namespace
@@ -114,7 +117,9 @@ absl::StatusOr<std::unique_ptr<ObjectWriter>> FolderStore::Create(
     const std::string& name) {
   std::string path = PathOf(name);
   std::error_code error;
-  CreateDirectories(fs::path(path).parent_path(), for_group_);
+  absl::Status created =
+      CreateDirectories(fs::path(path).parent_path(), for_group_);
+  if (!created.ok()) return created;
   if (fs::exists(path, error)) {
     errno = EEXIST;
     return ErrorOf("write", path);

@@ -12,6 +12,10 @@ namespace trireme {
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
     const std::string& place, ObjectStoreOptions options) {
+  if (place.empty()) {
+    return absl::InvalidArgumentError(
+        "the place is empty; name a directory or s3://BUCKET/PREFIX");
+  }
   if (!S3Place::IsMeantBy(place)) {
     if (!absl::StrContains(place, "://")) {
       std::error_code error;

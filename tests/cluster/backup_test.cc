@@ -92,6 +92,8 @@ TEST_F(BackupTest, BecomesAClusterThatGoesOn) {
   ASSERT_EQ(Backup("create"), 0) << told_;
   EXPECT_THAT(told_, HasSubstr("what has come since the run before"));
   ASSERT_EQ(Backup("verify"), 0) << told_;
+  ASSERT_EQ(Backup("prune", {"--keep", "1ms"}), 0) << told_;
+  EXPECT_THAT(told_, HasSubstr("removed 1 run"));
   ExpectEverythingIsRead();
 
   // The stream alone, while the cluster serves: the same records, numbers and

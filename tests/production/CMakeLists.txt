@@ -19,3 +19,5 @@ foreach(file ${files})
 endforeach()
 # It makes thousands of calls, so it starts first.
 set_tests_properties(production_authorization PROPERTIES COST 200 TIMEOUT 900)
+set_tests_properties(production_backups production_busy_backup
+  production_disasters PROPERTIES COST 60 TIMEOUT 900)

@@ -1,57 +1,17 @@
-"""Backups restore to a point in time, whatever ran while they were made."""
+"""Backups restore to a point in time, and say which master keys they need."""
 
-import concurrent.futures
 import signal
-import subprocess
-import threading
 import time
 import unittest
 
+from backup_case import BackupTestCase
 from clients import CallError
 from deployment import allow, new_master_key
 from processes import wait_for
-from production import SHARDS, ProductionTest, covers, decoded, events
+from production import covers, events
 
 BACKING_UP = allow("trireme:BackupGroup", "trireme:GetClusterStatus")
 RESTORING = allow("trireme:RestoreStream", "trireme:GetClusterStatus")
-
-
-class BackupTestCase(ProductionTest):
-    def setUp(self):
-        super().setUp()
-        self.place = self.cluster.directory / self.id()
-
-    def back_up(self, client=None):
-        return (client or self.root).cli("backup create", self.place)["Backup"]
-
-    def delete(self, stream):
-        self.root.text("stream delete", stream)
-        for node in self.cluster.running():
-            describe = self.root.through(node).attempt
-            wait_for(
-                f"{stream} to be gone",
-                lambda call=describe: call("stream describe", stream).returncode == 3,
-            )
-
-    def acknowledge_some(self, queue):
-        records = self.root.lines("queue receive", queue, "--acknowledge")
-        self.assertTrue(records)
-        return [decoded(one["Data"]) for one in records]
-
-    def drill(self):
-        node = self.cluster.nodes[0]
-        scratch = self.cluster.directory / "scratch"
-        scratch.mkdir(exist_ok=True)
-        done = subprocess.run(
-            [node.program, "--config", node.data.with_suffix(".yaml")]
-            + ["--restore", self.place, "--drill", scratch],
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            check=False,
-        )
-        self.assertEqual(list(scratch.iterdir()), [])
-        return done
 
 
 class PointInTimeTest(BackupTestCase):
@@ -83,7 +43,16 @@ class PointInTimeTest(BackupTestCase):
         with self.assertRaisesRegex(CallError, "no run at or before 2020"):
             operator.text("backup restore", self.place, stream, "--at", "2020-01-01")
 
+        self.put(stream, ["the new stream is in use"])
         self.back_up(operator)
+        done = operator.attempt("backup restore", self.place, stream, "--as", "newest")
+        self.assertRegex(done.stderr, f"an older stream.*--run {second}")
+        for command, why in (
+            (("backup prune", self.place, "--keep", 30), "needs a unit"),
+            (("backup create", ""), "the place is empty"),
+        ):
+            with self.assertRaisesRegex(CallError, why):
+                operator.text(*command)
         pruned = operator.cli("backup prune", self.place, "--keep", "1ms")
         self.assertEqual(len(pruned["RemovedRuns"]), 4)
         self.assertEqual(operator.cli("backup verify", self.place)["Runs"], 1)
@@ -166,11 +135,13 @@ class MasterKeyTest(BackupTestCase):
         stream = self.new_stream("orders")
         lines = self.put(stream, events(500))
         first = self.back_up()
-        self.assertRegex(self.drill().stdout, "passed.* 1 streams and 500 records")
+        self.assertRegex(self.drill().stdout, "passed.* 500 records in 1 stream")
 
         old, new = self.cluster.master_keys.read_text(), new_master_key()
         (old_id,) = self.load(new, old)
         self.root.text("cluster rewrap-keys")
+        verified = self.root.attempt("backup verify", self.place)
+        self.assertIn(f"still needs the master key {old_id}", verified.stderr)
         self.load(new)
         with self.assertRaisesRegex(CallError, f"needs the master key {old_id}"):
             self.root.text("backup verify", self.place)
@@ -186,74 +157,6 @@ class MasterKeyTest(BackupTestCase):
             "backup restore", self.place, stream, "--run", first, "--as", "a"
         )
         self.assertCountEqual(self.stored("a"), lines)
-
-
-class BusyClusterTest(BackupTestCase):
-    def add_cell(self):
-        for node in [self.cluster.add_node() for _ in range(3)]:
-            node.start()
-        wait_for(
-            "a second cell",
-            lambda: not self.root.attempt("cluster add-cell", "--groups", 2).returncode,
-        )
-        self.cluster.wait_until_healthy()
-
-    def restore_cluster(self, *flags):
-        for node in self.cluster.running():
-            node.kill()
-            node.wipe()
-        del self.cluster.nodes[3:]
-        self.cluster.settings["cluster"] = "another"
-        self.cluster.start("--restore", self.place, *flags)
-
-    def test_two_busy_cells_restore_to_three_nodes(self):
-        stream = self.new_stream("orders")
-        self.root.text("queue create", "work", "--stream", stream)
-        self.add_cell()
-        for shard in range(8):
-            self.move_shard(stream, shard, 9 + shard % 2)
-        lines = self.put(stream, events(500))
-        acknowledged = self.acknowledge_some("work")
-        is_done = threading.Event()
-
-        def keep_changing():
-            for shard in range(8, SHARDS):
-                self.move_shard(stream, shard)
-                self.root.text("shard split", stream, shard, "--wait")
-                self.root.text(
-                    "queue receive", "work", "--visibility-timeout", 0, "--limit", 1
-                )
-                if is_done.is_set():
-                    return
-
-        self.root.text("queue update", "work", "--max-receives", 0)
-        with concurrent.futures.ThreadPoolExecutor() as threads:
-            changing = threads.submit(keep_changing)
-            runs = [self.back_up() for _ in range(4)]
-            is_done.set()
-            changing.result()
-        self.put(stream, ["later than the chosen run"])
-        self.back_up()
-        self.root.text("backup verify", self.place)
-
-        # The groups of the second cell are gone by the time of this restore.
-        self.root.text("cluster remove-cell", 2, "--move-data", timeout="2m")
-        for node in self.cluster.nodes[3:]:
-            node.stop()
-        self.root.text(
-            "backup restore", self.place, stream, "--run", runs[1], "--as", "a"
-        )
-        self.assertCountEqual(self.stored("a"), lines)
-
-        self.restore_cluster("--run", runs[2])
-        self.assertEqual(len(self.root.rpc("Cluster/GetClusterStatus")["nodes"]), 3)
-        self.assertCountEqual(self.stored(stream), lines)
-        lines += self.put(stream, events(1000, 500))
-        self.assertCountEqual(self.stored(stream), lines)
-        open_lines = set(lines) - set(acknowledged)
-        self.assertCountEqual(
-            self.drain_queue(self.root, "work", open_lines), open_lines
-        )
 
 
 if __name__ == "__main__":

@@ -7,51 +7,94 @@ trip, as the TCP handshake would.
 """
 
 import asyncio
-import contextlib
+import collections
 import sys
 
 # A direction holds at most this many chunks before it stops reading.
 CHUNKS_MAX = 64
 CHUNK_BYTES = 256 * 1024
+# All connections read into it, one at a time.
+BUFFER = memoryview(bytearray(CHUNK_BYTES))
 
 
-async def forward(source, target, delay):
-    loop = asyncio.get_running_loop()
-    chunks = asyncio.Queue(CHUNKS_MAX)
+class End(asyncio.BufferedProtocol):
+    """One socket of a connection. What it receives goes to `other` later."""
 
-    async def receive():
-        with contextlib.suppress(OSError):
-            while chunk := await source.read(CHUNK_BYTES):
-                await chunks.put((loop.time() + delay, chunk))
-        await chunks.put((loop.time() + delay, b""))
+    def __init__(self, delay, on_connected):
+        self.loop = asyncio.get_running_loop()
+        self.delay = delay
+        self.on_connected = on_connected
+        self.other = None
+        self.chunks = collections.deque()
+        self.is_other_full = False
 
-    receiver = asyncio.create_task(receive())
-    with contextlib.suppress(OSError):
-        while True:
-            due, chunk = await chunks.get()
-            await asyncio.sleep(due - loop.time())
-            if not chunk:
-                break
-            target.write(chunk)
-            await target.drain()
-    receiver.cancel()
-    target.close()
+    def connection_made(self, transport):
+        self.transport = transport
+        self.on_connected(self)
+
+    def pair(self, other):
+        self.other, other.other = other, self
+        for _ in self.chunks:
+            self.loop.call_later(self.delay, self.forward_oldest)
+
+    def get_buffer(self, size_hint):
+        return BUFFER
+
+    def buffer_updated(self, count):
+        self.delay_chunk(bytes(BUFFER[:count]))
+
+    def connection_lost(self, error):
+        self.delay_chunk(b"")
+
+    def pause_writing(self):
+        self.other.is_other_full = True
+        self.other.regulate()
+
+    def resume_writing(self):
+        self.other.is_other_full = False
+        self.other.regulate()
+
+    def delay_chunk(self, chunk):
+        self.chunks.append(chunk)
+        if self.other:
+            self.loop.call_later(self.delay, self.forward_oldest)
+        self.regulate()
+
+    def forward_oldest(self):
+        chunk = self.chunks.popleft()
+        if not self.other.transport.is_closing():
+            if chunk:
+                self.other.transport.write(chunk)
+            else:
+                self.other.transport.close()
+        self.regulate()
+
+    def regulate(self):
+        if self.is_other_full or len(self.chunks) >= CHUNKS_MAX:
+            self.transport.pause_reading()
+        else:
+            self.transport.resume_reading()
 
 
 async def listen(host, port, target_port, round_trip):
-    async def serve(caller_reader, caller_writer):
+    loop = asyncio.get_running_loop()
+    connecting = set()
+
+    async def connect(caller):
         await asyncio.sleep(round_trip)
         try:
-            reader, writer = await asyncio.open_connection("127.0.0.1", target_port)
+            await loop.create_connection(
+                lambda: End(round_trip / 2, caller.pair), "127.0.0.1", target_port
+            )
         except OSError:
-            caller_writer.close()
-            return
-        await asyncio.gather(
-            forward(caller_reader, writer, round_trip / 2),
-            forward(reader, caller_writer, round_trip / 2),
-        )
+            caller.transport.close()
 
-    return await asyncio.start_server(serve, host, port)
+    def accept(caller):
+        task = asyncio.create_task(connect(caller))
+        connecting.add(task)
+        task.add_done_callback(connecting.discard)
+
+    return await loop.create_server(lambda: End(round_trip / 2, accept), host, port)
 
 
 async def main(round_trip_ms, *routes):

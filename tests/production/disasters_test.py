@@ -43,10 +43,10 @@ class RetirementTestCase(ProductionTest):
 
 
 class TwoZonesTest(RetirementTestCase):
-    def salvage(self, node, answer):
+    def salvage(self, node, answer, place="salvage"):
         return subprocess.run(
             [node.program, "--config", node.data.with_suffix(".yaml")]
-            + ["--salvage", self.cluster.directory / "salvage"],
+            + ["--salvage", self.cluster.directory / place],
             input=answer,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -75,7 +75,10 @@ class TwoZonesTest(RetirementTestCase):
         self.assertNotEqual(declined.returncode, 0)
         self.assertIn("Every later write is lost", declined.stdout)
         self.assertFalse((self.cluster.directory / "salvage/backup.json").exists())
+        mistaken = self.salvage(survivor, "production", place="master-keys")
+        self.assertIn("The node is unchanged", mistaken.stdout)
         done = self.salvage(survivor, "production")
+        self.assertNotIn("already retired", done.stdout)
         self.assertEqual(done.returncode, 0, done.stdout)
 
         # The survivor's machine keeps its addresses, and gets an empty disk.

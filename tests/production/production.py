@@ -184,12 +184,13 @@ class ProductionTest(unittest.TestCase):
         """Receives and acknowledges until all of `expected` have come."""
         received = []
 
-        def has_all():
+        def has_more():
             records = receiver.lines("queue receive", queue, "--acknowledge")
             received.extend(decoded(one["Data"]) for one in records)
-            return set(received) >= set(expected)
+            return records
 
-        wait_for(f"all records of the queue {queue}", has_all)
+        while not set(received) >= set(expected):
+            wait_for(f"more records of the queue {queue}", has_more)
         return received
 
     def new_bucket(self, name):

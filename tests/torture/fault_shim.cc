@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <bit>
 #include <cerrno>
 #include <cstdarg>
 #include <cstdint>
@@ -170,7 +171,8 @@ int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
       deadline);
 }
 
-// Abseil and libstdc++ wait on futexes through this function.
+// Abseil and libstdc++ wait on futexes through this function, and gRPC for
+// Python reads the clock with it.
 long syscall(long number, ...) noexcept {
   static auto* const real = Real<long(long, ...)>("syscall");
   long arguments[6];
@@ -179,14 +181,17 @@ long syscall(long number, ...) noexcept {
   for (long& argument : arguments) argument = va_arg(list, long);
   va_end(list);
   const auto [address, operation, value, timeout, other, bits] = arguments;
+  if (number == SYS_clock_gettime) {
+    return clock_gettime(static_cast<clockid_t>(address),
+                         std::bit_cast<timespec*>(operation));
+  }
   if (number != SYS_futex || timeout == 0 ||
       (static_cast<int>(operation) & FUTEX_CMD_MASK) != FUTEX_WAIT_BITSET)
     return real(number, address, operation, value, timeout, other, bits);
   const clockid_t clock = (operation & FUTEX_CLOCK_REALTIME) != 0
                               ? CLOCK_REALTIME
                               : CLOCK_MONOTONIC;
-  // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel's calling convention.
-  const timespec& deadline = *reinterpret_cast<const timespec*>(timeout);
+  const timespec& deadline = *std::bit_cast<const timespec*>(timeout);
   const timespec end = EndOfSlice(clock, deadline);
   const long result =
       real(number, address, operation, value, &end, other, bits);

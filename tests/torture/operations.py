@@ -113,6 +113,10 @@ def rotate_master_key(trial, dice):
     trial.do("cluster rewrap-keys")
     create_backup(trial)
     load_master_keys(trial, [new])
+    # A run that has a stream which was deleted since still needs the old key.
+    verified = trial.client().attempt("backup verify", trial.backup_place)
+    if "prune this run" in verified.stderr:
+        trial.do("backup prune", trial.backup_place, "--keep", "1ms")
     verify_backup(trial)
     trial.counts["key rotations"] += 1
 

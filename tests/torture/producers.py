@@ -12,7 +12,7 @@ from history import STREAM, checksum, data_of
 from trireme.v1 import records_pb2
 
 KEYS = 2000
-PAUSE_SECONDS = 0.2
+PAUSE_SECONDS = 0.35
 # These errors promise that nothing was written.
 REJECTIONS = {
     "DiskFull",
@@ -154,7 +154,7 @@ class LibraryProducer(Producer):
     async def put(self, batch):
         batch.update(dict.fromkeys(batch, next(iter(batch.values()))))
         await self.attempt(batch)
-        await asyncio.sleep(1)
+        await asyncio.sleep(1.5)
 
     async def send(self, batch):
         process = await self.calls.command(

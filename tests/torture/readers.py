@@ -9,7 +9,7 @@ from calls import Failed
 from history import GROUP, QUEUE, STREAM, is_poison, seen, seen_in_json
 from trireme.v1 import queues_pb2, records_pb2
 
-POLL_SECONDS = 3
+POLL_SECONDS = 5
 # A subscription has an event at least every 5 seconds.
 SILENCE_SECONDS = 12
 ABANDONED_SHARE = 0.02
@@ -135,7 +135,7 @@ class Subscriber(Follower):
 async def reread(calls, poller):
     """Reads again from old positions, through the AWS endpoint."""
     while True:
-        await asyncio.sleep(0.5)
+        await asyncio.sleep(1)
         if not poller.landmarks:
             continue
         shard, record = random.choice(poller.landmarks)
@@ -202,7 +202,7 @@ class Receivers:
         if numbers:
             await self.acknowledge(kind, numbers)
         if len(records) < 10:
-            await asyncio.sleep(0.3)
+            await asyncio.sleep(1)
 
     async def acknowledge(self, kind, numbers):
         confirmed = []

@@ -142,7 +142,7 @@ class Trial:
                     return value
             except (CallError, subprocess.TimeoutExpired) as failure:
                 error = f"; the last error: {failure}"
-            time.sleep(0.5)
+            time.sleep(0.7)
         raise Broken(f"waited {PATIENCE_SECONDS} s for {what}{error}")
 
     def client(self, node=None):
