@@ -139,6 +139,7 @@ class Node:
             code = process.wait(STOP_SECONDS)
         finally:
             process.kill()
+            process.wait()
         if code != 0:
             raise RuntimeError(f"node {self.number} exited with {code}")
 

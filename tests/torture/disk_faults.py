@@ -99,42 +99,37 @@ def corrupt_minority(trial, dice):
 def corrupt_majority(trial, dice):
     """Two logs are corrupt. The cluster stops, and is salvaged from the third node."""
     cluster = trial.cluster
-    with trial.exclusive:
-        survivor, *corrupt = dice.sample(cluster.nodes, 3)
-        # Everything that is acknowledged from here on has the survivor's vote.
-        corrupt[0].kill()
-        trial.expect_writes()
-        for machine in corrupt:
-            machine.kill()
-            flip_in_log(machine, dice)
-        for machine in corrupt:
-            machine.start()
-        time.sleep(5)
-        for machine in cluster.nodes:
-            if (
-                not trial.client(machine)
-                .attempt("get", STREAM, timeout="3s")
-                .returncode
-            ):
-                raise Broken("a cluster with two corrupt logs serves reads")
-        for machine in cluster.nodes:
-            machine.kill()
-        place = trial.directory / trial.unique("salvage")
-        done = subprocess.run(
-            survivor.command("--salvage", place, "--confirm", "production"),
-            env=survivor.environment(),
-            capture_output=True,
-            text=True,
-            check=False,
-        )
-        if done.returncode or "Lost" in done.stdout:
-            raise Broken(f"the salvage is not whole: {done.stdout}{done.stderr}")
-        cluster.restore(place)
-        trial.wait_until_healthy()
-        for machine in cluster.nodes:
-            machine.flags = ()
-        trial.backup_place = trial.directory / trial.unique("backup")
-        trial.backup = None
+    survivor, *corrupt = dice.sample(cluster.nodes, 3)
+    # Everything that is acknowledged from here on has the survivor's vote.
+    corrupt[0].kill()
+    trial.expect_writes()
+    for machine in corrupt:
+        machine.kill()
+        flip_in_log(machine, dice)
+    for machine in corrupt:
+        machine.start()
+    time.sleep(5)
+    for machine in cluster.nodes:
+        if not trial.client(machine).attempt("get", STREAM, timeout="3s").returncode:
+            raise Broken("a cluster with two corrupt logs serves reads")
+    for machine in cluster.nodes:
+        machine.kill()
+    place = trial.directory / trial.unique("salvage")
+    done = subprocess.run(
+        survivor.command("--salvage", place, "--confirm", "production"),
+        env=survivor.environment(),
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    if done.returncode or "Lost" in done.stdout:
+        raise Broken(f"the salvage is not whole: {done.stdout}{done.stderr}")
+    cluster.restore(place)
+    trial.wait_until_healthy()
+    for machine in cluster.nodes:
+        machine.flags = ()
+    trial.backup_place = trial.directory / trial.unique("backup")
+    trial.backup = None
 
 
 def failed_sync(trial, dice):

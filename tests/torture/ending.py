@@ -5,6 +5,7 @@ import time
 
 from history import BUCKET, QUEUE, STREAM, seen, seen_in_json
 from operations import expect_puts_on_every_shard
+from production import decoded
 from trial import PATIENCE_SECONDS, Broken
 
 
@@ -80,10 +81,19 @@ def use_restored_cluster(trial, backup):
     missing = set(names)
 
     def queue_has_delivered():
-        while records := trial.client().lines(
-            "queue receive", QUEUE, "--acknowledge", "--wait", 1
+        queue = {"queue": QUEUE}
+        while missing and (
+            records := trial.call(
+                "Queues/ReceiveQueueRecords", **queue, wait_time_seconds=2
+            )["records"]
         ):
-            missing.difference_update(seen_in_json(one)[1] for one in records)
+            missing.difference_update(
+                json.loads(decoded(one["data"]))["id"] for one in records
+            )
+            handles = [one["receipt_handle"] for one in records]
+            trial.call(
+                "Queues/AcknowledgeQueueRecords", **queue, receipt_handles=handles
+            )
         return not missing
 
     def channel_has_delivered():

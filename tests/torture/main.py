@@ -19,7 +19,7 @@ import traceback
 from checker import Checker, describe
 from ending import finish_history, use_restored_cluster
 from operations import OPERATIONS, create_backup
-from scenarios import SCENARIOS, rolling_upgrade
+from scenarios import EXCLUSIVE, SCENARIOS, rolling_upgrade
 from trial import Broken, Trial
 
 KEPT = ("*.log", "*.yaml", "history.jsonl", "processed")
@@ -64,9 +64,12 @@ def reporting(trial, what):
         trial.report(f"{what}: {traceback.format_exc()}")
 
 
-def operate(trial, dice, stop):
+def operate(trial, dice, postponed):
     for operation in shuffled_forever(OPERATIONS, dice):
-        if stop.wait(dice.uniform(1, 3)) or trial.violations:
+        time.sleep(dice.uniform(1, 3))
+        while postponed and not trial.is_ending.is_set():
+            time.sleep(0.5)
+        if trial.is_ending.is_set() or trial.violations:
             return
         with trial.exclusive, reporting(trial, operation.__name__):
             trial.say(f"  meanwhile: {operation.__name__}")
@@ -85,6 +88,27 @@ def run_scenario(trial, scenario, dice):
     )
 
 
+def run_scenarios(trial, names, dice, postponed):
+    """An exclusive scenario waits for the current operation, while others run."""
+
+    def run_postponed(blocking):
+        while postponed and not trial.violations and trial.exclusive.acquire(blocking):
+            run_scenario(trial, SCENARIOS[postponed.pop()], dice)
+            trial.exclusive.release()
+
+    for name in names:
+        if name not in EXCLUSIVE:
+            run_scenario(trial, SCENARIOS[name], dice)
+        is_repeated = name in postponed
+        if name in EXCLUSIVE and not is_repeated:
+            postponed.append(name)
+        run_postponed(blocking=is_repeated)
+        if trial.violations:
+            return
+    trial.is_ending.set()
+    run_postponed(blocking=True)
+
+
 def torture(trial, arguments):
     dice = random.Random(arguments.seed)
     if arguments.upgrade:
@@ -94,19 +118,19 @@ def torture(trial, arguments):
     end = time.monotonic() + 60 * arguments.minutes
     if arguments.upgrade:
         run_scenario(trial, rolling_upgrade, dice)
-    stop = threading.Event()
+    postponed = []
     operator = threading.Thread(
-        target=operate, args=(trial, random.Random(dice.random()), stop), daemon=True
+        target=operate,
+        args=(trial, random.Random(dice.random()), postponed),
+        daemon=True,
     )
     operator.start()
-    for count, name in enumerate(shuffled_forever(arguments.only, dice)):
-        is_over = time.monotonic() > end
-        if trial.violations or (
-            is_over if arguments.minutes else count == len(arguments.only)
-        ):
-            break
-        run_scenario(trial, SCENARIOS[name], dice)
-    stop.set()
+    names = shuffled_forever(arguments.only, dice)
+    if arguments.minutes:
+        names = itertools.takewhile(lambda _: time.monotonic() < end, names)
+    else:
+        names = itertools.islice(names, len(arguments.only))
+    run_scenarios(trial, names, dice, postponed)
     if trial.violations:
         return
     operator.join()

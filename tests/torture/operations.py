@@ -1,12 +1,14 @@
 """What an operator does while the faults happen. Each takes a trial and dice."""
 
+import base64
+import hashlib
 import json
 import signal
 import time
 
 from deployment import new_master_key
 from history import STREAM
-from production import SHARDS
+from production import SHARDS, encoded
 from trial import Backup, Broken
 
 CELL_GROUPS = 2
@@ -71,38 +73,30 @@ def use_second_cell(trial, dice):
     """A cell joins, takes shards, and leaves again."""
     add_cell(trial, dice)
     for operation in dice.sample([reshard, move_shards, back_up_and_restore], 2):
-        time.sleep(dice.uniform(1, 3))
-        operation(trial, dice)
+        if not trial.is_ending.wait(dice.uniform(1, 3)):
+            operation(trial, dice)
     remove_cell(trial)
 
 
 def load_master_keys(trial, lines):
     """Changes the file, and waits until every node has read it."""
     cluster = trial.cluster
-
-    def ids_at(machine):
-        status = trial.call("Cluster/GetClusterStatus", machine)
-        return status["master_keys"]["ids"]
-
-    before = {
-        machine: trial.wait_for("its master keys", lambda m=machine: ids_at(m))
-        for machine in cluster.nodes
-    }
     draft = cluster.master_keys.with_suffix(".draft")
     draft.write_text("".join(lines))
     draft.replace(cluster.master_keys)
+    ids = [hashlib.sha256(base64.b64decode(line)).hexdigest()[:16] for line in lines]
+    loaded = set()
 
-    def has_reloaded(machine):
-        if ids_at(machine) != before[machine]:
-            return True
-        machine.signal(signal.SIGHUP)
-        return False
+    def all_have_loaded():
+        for machine in set(cluster.nodes) - loaded:
+            status = trial.call("Cluster/GetClusterStatus", machine)
+            if status["master_keys"]["ids"] == ids:
+                loaded.add(machine)
+            else:
+                machine.signal(signal.SIGHUP)
+        return loaded.issuperset(cluster.nodes)
 
-    for machine in before:
-        trial.wait_for(
-            f"{machine.name} to load the master keys",
-            lambda m=machine: m not in cluster.nodes or has_reloaded(m),
-        )
+    trial.wait_for("all nodes to load the master keys", all_have_loaded)
 
 
 def rotate_master_key(trial, dice):
@@ -143,10 +137,12 @@ def expect_puts_on_every_shard(trial, stream):
     names = {}
     for shard, about in trial.open_shards(stream).items():
         names[shard] = trial.unique("probe")
-        trial.do(
-            "put",
-            *(stream, "--key", "probe", "--hash-key", about["range"][0]),
-            *("--data", json.dumps({"id": names[shard]})),
+        trial.ask(
+            "Records/PutRecord",
+            stream_name=stream,
+            partition_key="probe",
+            explicit_hash_key=str(about["range"][0]),
+            data=encoded(json.dumps({"id": names[shard]})),
         )
     after = trial.read(stream)
     for shard, name in names.items():

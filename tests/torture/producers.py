@@ -154,7 +154,6 @@ class LibraryProducer(Producer):
     async def put(self, batch):
         batch.update(dict.fromkeys(batch, next(iter(batch.values()))))
         await self.attempt(batch)
-        await asyncio.sleep(1.5)
 
     async def send(self, batch):
         process = await self.calls.command(
@@ -165,7 +164,12 @@ class LibraryProducer(Producer):
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
         )
-        await process.communicate(b"\n".join(map(data_of, batch)))
+        for record_id in batch:
+            if not process.stdin.is_closing():
+                process.stdin.write(data_of(record_id) + b"\n")
+                await asyncio.sleep(0.1)
+        process.stdin.close()
+        await process.wait()
         return [(None, process.returncode and "Unknown")] * len(batch)
 
 

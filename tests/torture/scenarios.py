@@ -9,6 +9,7 @@ import contextlib
 import json
 import signal
 import socket
+import subprocess
 import time
 
 import disk_faults
@@ -128,7 +129,9 @@ def rolling_upgrade(trial, dice):
     """The nodes go from the last release to this build, with faults in between."""
     cluster = trial.cluster
     for machine in dice.sample(cluster.nodes, 3):
-        machine.stop()
+        # Release 0.2 sometimes crashes or hangs at SIGTERM, and is then killed.
+        with contextlib.suppress(RuntimeError, subprocess.TimeoutExpired):
+            machine.stop()
         machine.program = cluster.bin / "triremed"
         machine.start()
         trial.wait_until_healthy()
@@ -159,7 +162,7 @@ def replace_machine(trial, dice):
 
 def partition_during_membership_change(trial, dice):
     """A cell hands its groups over, while a node is cut off."""
-    with trial.exclusive, concurrent.futures.ThreadPoolExecutor() as threads:
+    with concurrent.futures.ThreadPoolExecutor() as threads:
         add_cell(trial, dice)
         trial.wait_until_healthy()
         machine = dice.choice(trial.cluster.nodes)
@@ -240,27 +243,25 @@ def connection_storm(trial, dice):
 def zone_away_for_a_day(trial, dice):
     """A node misses 280 MB and 25 hours, in which a stream's records expire."""
     machine = dice.choice(trial.cluster.first_cell())
-    # Operators act within minutes, and exactly-once producers within a day.
-    with trial.exclusive:
-        stream = trial.create_stream(trial.unique("daily"), 4)
-        trial.put(stream, [f"old-{n}" for n in range(100)])
-        machine.kill()
-        trial.pause_producers()
-        trial.cluster.advance_all_clocks(25 * 3600)
-        trial.update_plan(produces=True)
-        trial.expect_writes()
-        names = trial.put(stream, [f"new-{n}" for n in range(100)])
-        bulk = trial.create_stream(trial.unique("bulk"), 8)
-        lines = trial.directory / "bulk"
-        lines.write_bytes(
-            b"".join(b"%d %s\n" % (n, BULK_DATA) for n in range(BULK_RECORDS))
-        )
-        trial.do("put", bulk, "--lines", lines, "--key-field", 1, timeout="120s")
-        lines.unlink()
-        machine.start()
-        trial.wait_until_healthy()
-        trial.do("cluster verify", timeout="90s")
-        trial.delete_stream(bulk)
+    stream = trial.create_stream(trial.unique("daily"), 4)
+    trial.put(stream, [f"old-{n}" for n in range(100)])
+    machine.kill()
+    trial.pause_producers()  # A shard may forget a producer after a day.
+    trial.cluster.advance_all_clocks(25 * 3600)
+    trial.update_plan(produces=True)
+    trial.expect_writes()
+    names = trial.put(stream, [f"new-{n}" for n in range(100)])
+    bulk = trial.create_stream(trial.unique("bulk"), 8)
+    lines = trial.directory / "bulk"
+    lines.write_bytes(
+        b"".join(b"%d %s\n" % (n, BULK_DATA) for n in range(BULK_RECORDS))
+    )
+    trial.do("put", bulk, "--lines", lines, "--key-field", 1, timeout="120s")
+    lines.unlink()
+    machine.start()
+    trial.wait_until_healthy()
+    trial.do("cluster verify", timeout="90s")
+    trial.delete_stream(bulk)
     for node in trial.cluster.first_cell():
         if (found := trial.ids_in(stream, node)) != names:
             raise Broken(f"after a day, {node.name} differs in {found ^ names}")
@@ -296,4 +297,10 @@ SCENARIOS = {
         disk_faults.missing_files,
         zone_away_for_a_day,
     )
+}
+# These change the cluster or all clocks, so no other operation runs meanwhile.
+EXCLUSIVE = {
+    "corrupt_majority",
+    "partition_during_membership_change",
+    "zone_away_for_a_day",
 }

@@ -43,6 +43,7 @@ class Trial:
         self.counts = collections.Counter()
         # It is held during an operation, and by scenarios that allow none.
         self.exclusive = threading.RLock()
+        self.is_ending = threading.Event()
         self.plan_lock = threading.Lock()
         self.cluster = Machines(binaries, self.report)
         self.directory = self.cluster.directory
@@ -83,7 +84,7 @@ class Trial:
         )
         users = {
             "producer": cluster.user(roles=[f"produce:{STREAM}"]),
-            "reader": cluster.user(roles=[f"consume:{STREAM}", f"receive:{QUEUE}"]),
+            "reader": cluster.user(roles=[f"consume:{STREAM}", "receive:*"]),
         }
         self.operator = cluster.user(allow("kinesis:*", "trireme:*"))
         self.update_plan(
@@ -183,15 +184,15 @@ class Trial:
 
     def wait_until_healthy(self):
         for node in self.cluster.first_cell():
-            self.do("cluster status", "--check", node=node, timeout="3s")
+            self.do("cluster status", "--wait", node=node, timeout="10s")
 
     def expect_writes(self):
-        """Every producer gets new batches acknowledged."""
+        """Each producer finishes a new batch, or the library its current one."""
         before = self.progress()["batches"]
         self.wait_for(
             "all producers to make progress",
             lambda: all(
-                count >= before[name] + 2
+                count > before[name] + (name != "library")
                 for name, count in self.progress()["batches"].items()
             ),
         )
