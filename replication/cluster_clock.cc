@@ -11,6 +11,12 @@ void ClusterClock::OnPeerTime(NodeId peer, absl::Time time) {
   peer_epochs_[peer] = epoch;
 }
 
+void ClusterClock::KeepOnly(const std::set<NodeId>& peers) {
+  absl::MutexLock lock(&mu_);
+  absl::erase_if(peer_epochs_,
+                 [&](const auto& peer) { return !peers.contains(peer.first); });
+}
+
 absl::Time ClusterClock::WallNow() const {
   const absl::Duration now = own_->MonotonicNow();
   std::vector<absl::Time> clocks = {own_->WallNow()};

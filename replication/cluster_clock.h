@@ -9,6 +9,8 @@
 #ifndef TRIREME_REPLICATION_CLUSTER_CLOCK_H_
 #define TRIREME_REPLICATION_CLUSTER_CLOCK_H_
 
+#include <set>
+
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/synchronization/mutex.h"
@@ -25,6 +27,10 @@ class ClusterClock final : public Clock {
 
   // A peer's own clock showed `time` a moment ago.
   void OnPeerTime(NodeId peer, absl::Time time);
+
+  // Only these peers count from now on. Those of a removed cell would otherwise
+  // outvote every later correction of the clocks.
+  void KeepOnly(const std::set<NodeId>& peers);
 
   // The median of the clocks heard of and our own; of two the earlier one,
   // which keeps records longer. Before a peer has spoken it is our own: a

@@ -47,6 +47,7 @@ void GroupLoop::OnTick(absl::Duration now) {
     Balance();
   }
   RefreshReport(now);
+  cluster_clock_.KeepOnly(OtherNodes());
 }
 
 void GroupLoop::Expire(absl::Duration now) {

@@ -23,6 +23,9 @@ namespace {
 
 constexpr absl::Duration kIntroduceTimeout = absl::Seconds(2);
 constexpr absl::Duration kReconnectAfter = absl::Milliseconds(200);
+// gRPC's timers stand still for as long as the wall clock was set back, and
+// then its channel never retries. A new channel connects without a timer.
+constexpr int kFailuresOfAChannel = 25;
 // What keeps a peer away may pass, as while all nodes start.
 constexpr absl::Duration kTellAfter = absl::Seconds(2);
 constexpr absl::Duration kFailurePeriod = absl::Minutes(1);
@@ -231,8 +234,8 @@ std::shared_ptr<v1::Replication::Stub> PeerConnection::stub() {
   absl::MutexLock lock(&mu_);
   if (stub_ == nullptr || address != address_) {
     stub_ = v1::Replication::NewStub(MakeChannel(address, credentials_));
+    if (address != address_) told_.clear();
     address_ = std::move(address);
-    told_.clear();
   }
   return stub_;
 }
@@ -249,6 +252,7 @@ absl::StatusOr<Identity> PeerConnection::Introduce(const Identity& self) {
 }
 
 void PeerConnection::Run() {
+  int failures = 0;
   while (true) {
     if (addresses_->Of(peer_).empty()) {  // It is of the cluster no more.
       if (stop_.WaitFor(kReconnectAfter)) return;
@@ -275,6 +279,8 @@ void PeerConnection::Run() {
       if (was_connected) tell_at_ = absl::Now() + kTellAfter;
       queue_.clear();
       queued_bytes_ = 0;
+      failures = was_connected ? 0 : failures + 1;
+      if (failures > 0 && failures % kFailuresOfAChannel == 0) stub_ = nullptr;
     }
     if (was_connected) {
       LogInfo(absl::StrCat("connection to node ", peer_.value(),

@@ -68,11 +68,12 @@ void Raft::RejectAppend(const Message& message) {
 // A heartbeat's answer vouches for no entry (scenario raft/01).
 void Raft::HandleHeartbeat(const Message& message) {
   FollowLeader(message.from);
-  if (message.commit > commit_ && message.log_term != 0 &&
-      log_.TermAt(message.commit) == message.log_term) {
-    AdvanceCommit(message.commit);
-  }
   Message reply = MakeMessage(MessageType::kHeartbeatReply, message.from);
+  if (message.commit > commit_ && message.log_term != 0) {
+    // The leader names only entries that this replica has acknowledged.
+    reply.reject = log_.TermAt(message.commit) != message.log_term;
+    if (!reply.reject) AdvanceCommit(message.commit);
+  }
   reply.read_round = message.read_round;
   reply.commit_may_wait = commit_may_wait_;
   Send(std::move(reply));

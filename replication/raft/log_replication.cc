@@ -258,6 +258,13 @@ void Raft::HandleHeartbeatReply(const Message& message) {
   Progress* progress = FindProgress(message.from);
   if (progress == nullptr || !TrackIncarnation(message, *progress)) return;
   HearFrom(message, *progress);
+  // Its last batch was corrupted after the sync, and was cut off as if it were
+  // torn. Its rejections would all look stale while the old match stands.
+  if (message.reject && !message.recovering && progress->match > 0 &&
+      progress->state != Progress::State::kSnapshot) {
+    progress->BecomeProbe();
+    progress->match = 0;
+  }
   if (progress->state == Progress::State::kProbe) {
     progress->probe_sent = false;  // The probe may have been lost.
     send_pending_ = true;

@@ -2,6 +2,7 @@
 
 import asyncio
 import base64
+import contextlib
 import itertools
 import random
 import subprocess
@@ -169,6 +170,8 @@ class LibraryProducer(Producer):
                 process.stdin.write(data_of(record_id) + b"\n")
                 await asyncio.sleep(0.1)
         process.stdin.close()
+        with contextlib.suppress(ConnectionError):
+            await process.stdin.wait_closed()
         await process.wait()
         return [(None, process.returncode and "Unknown")] * len(batch)
 

@@ -88,12 +88,17 @@ def bridge(trial, dice):
 
 def clock_faults(trial, dice):
     """One node's clock jumps an hour each way, and then runs 5% fast."""
-    controls = dice.choice(trial.cluster.nodes).controls
+    machine = dice.choice(trial.cluster.nodes)
+    controls = machine.controls
     for jump in dice.sample([HOUR_NS, -HOUR_NS], 2):
         controls.jump_ns += jump
         time.sleep(4)
         trial.expect_writes()
         controls.jump_ns -= jump
+    # It must still be able to reconnect.
+    trial.cluster.isolate(machine)
+    time.sleep(8)
+    trial.cluster.heal()
     for _ in range(400):
         time.sleep(0.02)
         controls.drift_ns += 1_000_000

@@ -37,6 +37,15 @@ class ClusterClockTest : public ::testing::Test {
   ClusterClock clock_{&own_};
 };
 
+TEST_F(ClusterClockTest, TheClocksOfARemovedCellDoNotCount) {
+  for (const uint32_t node : {4, 5, 6}) clock_.OnPeerTime(NodeId(node), start_);
+  own_.Jump(absl::Hours(25));
+  HearBoth();
+  ASSERT_EQ(clock_.WallNow(), start_);
+  clock_.KeepOnly({kPeer, kOtherPeer});
+  EXPECT_EQ(clock_.WallNow(), start_ + absl::Hours(25));
+}
+
 TEST_F(ClusterClockTest, IsTheOwnClockUntilAPeerHasSpoken) {
   own_.Advance(absl::Seconds(1));
   EXPECT_EQ(clock_.WallNow(), start_ + absl::Seconds(1));

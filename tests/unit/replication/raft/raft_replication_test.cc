@@ -194,6 +194,25 @@ TEST(RaftLeaderTest, CommitsWhatAMajorityHasAndTellsTheOthersAtOnce) {
   EXPECT_EQ(Find(sent, MessageType::kAppend, 3).commit, 2u);
 }
 
+TEST(RaftLeaderTest, SendsAnEntryAgainThatAFollowerHasAcknowledgedAndLost) {
+  TestNode leader;
+  leader.Lead();
+  leader.Step(MakeAccept(2, 1, 1, 1));
+  leader.Propose();
+  leader.Step(MakeAccept(2, 1, 2, 1));
+  Config config = ThreeNodes();
+  config.self = NodeId(2);
+  TestNode follower(config, LogOf({1}, 1));
+  std::vector<Message> sent = leader.Tick(config.heartbeat_ticks);
+  for (size_t i = 0; i < sent.size(); ++i) {
+    if (sent[i].to == NodeId(3)) continue;
+    TestNode& receiver = sent[i].to == config.self ? follower : leader;
+    for (Message& next : receiver.Step(sent[i]))
+      sent.push_back(std::move(next));
+  }
+  EXPECT_EQ(follower.core.commit_index(), 2u);
+}
+
 TEST(RaftFollowerTest, SaysWhetherSomebodyWaitsForWhatIsCommitted) {
   TestNode node(ThreeNodes(), LogOf({1, 1}, 1));
   EXPECT_FALSE(Reply(node.Step(MakeAppend(2, 1, 2, 1, {1}))).commit_may_wait);
