@@ -110,7 +110,6 @@ class Survivor {
   // Then it applies the tails of its log. Any entry may have been acknowledged
   // with this node's vote, so all count.
   absl::Status Retire() {
-    if (has_retired_) return absl::OkStatus();
     RETURN_IF_ERROR(SaveRetirement(
         directory_,
         "it was salvaged (keep its data until the new cluster serves)"));
@@ -211,15 +210,18 @@ absl::Status Confirm(const std::string& cluster, std::string answer) {
                    "' or pass --confirm ", cluster, "."));
 }
 
-// The node retires at the first read, when the place has proved to be usable.
+// The node retires only when the place has proved to be usable. Until then its
+// catalog is as of the last flush, and may lack groups and cells.
 BackupSource SourceOf(Survivor* survivor) {
   return {
       .cluster = survivor->identity().cluster,
       .cluster_id = ClusterIdOf(survivor->identity()),
-      .group_count = survivor->state().catalog().group_count(),
+      .open = [survivor]() -> absl::StatusOr<uint32_t> {
+        RETURN_IF_ERROR(survivor->Retire());
+        return survivor->state().catalog().group_count();
+      },
       .read = [survivor](GroupId group, absl::string_view held,
                          TakeChunk take) -> absl::Status {
-        RETURN_IF_ERROR(survivor->Retire());
         std::cout << "Copying group " << group.value() << "\n" << std::flush;
         ASSIGN_OR_RETURN(const std::unique_ptr<StateSource> source,
                          survivor->state().OpenSource(group, held));

@@ -156,6 +156,9 @@ class RunWriter {
   // before the records, so that its results are in the run too.
   absl::Status CopyGroups(std::vector<GroupId>* missing) {
     uint32_t count = source_.group_count;
+    if (source_.open != nullptr) {
+      ASSIGN_OR_RETURN(count, source_.open());
+    }
     if (!index_.runs.empty())
       count = std::max<uint32_t>(count, index_.runs.back().groups.size());
     if (!run_.is_salvaged) RETURN_IF_ERROR(CopyJournals());

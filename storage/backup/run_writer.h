@@ -25,6 +25,9 @@ struct BackupSource {
   std::string cluster_id;
   // At least so many, the meta group included. The catalog may name more.
   uint32_t group_count = 0;
+  // If set, it is called before anything is read, once the place has proved to
+  // be writable. It returns the number to use for `group_count`.
+  std::function<absl::StatusOr<uint32_t>()> open;
   // Gives the chunks of a group's state beyond `held` to `take`. After
   // Unavailable or DeadlineExceeded it is called again, a few times.
   std::function<absl::Status(GroupId group, absl::string_view held,

@@ -5,20 +5,10 @@ import threading
 import unittest
 
 from backup_case import BackupTestCase
-from processes import wait_for
 from production import SHARDS, events
 
 
 class BusyClusterTest(BackupTestCase):
-    def add_cell(self):
-        for node in [self.cluster.add_node() for _ in range(3)]:
-            node.start()
-        wait_for(
-            "a second cell",
-            lambda: not self.root.attempt("cluster add-cell", "--groups", 2).returncode,
-        )
-        self.cluster.wait_until_healthy()
-
     def restore_cluster(self, *flags):
         for node in self.cluster.running():
             node.kill()

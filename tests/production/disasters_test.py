@@ -42,7 +42,7 @@ class RetirementTestCase(ProductionTest):
         return twin
 
 
-class TwoZonesTest(RetirementTestCase):
+class SalvageTestCase(RetirementTestCase):
     def salvage(self, node, answer, place="salvage"):
         return subprocess.run(
             [node.program, "--config", node.data.with_suffix(".yaml")]
@@ -54,6 +54,8 @@ class TwoZonesTest(RetirementTestCase):
             check=False,
         )
 
+
+class TwoZonesTest(SalvageTestCase):
     def test_the_survivor_becomes_a_new_cluster_that_fences_the_old_nodes(self):
         stream = self.new_stream("orders")
         user = self.user(roles=[f"produce:{stream}", f"consume:{stream}"])
@@ -101,6 +103,39 @@ class TwoZonesTest(RetirementTestCase):
         self.assertCountEqual(self.stored(stream, user), lines + more)
 
 
+class TwoZonesOfTwoCellsTest(SalvageTestCase):
+    def test_one_survivor_of_each_cell_becomes_a_new_cluster(self):
+        stream = self.new_stream("orders")
+        self.root.text("queue create", "work", "--stream", stream)
+        second_cell = self.add_cell()
+        for shard in range(4):
+            self.move_shard(stream, shard, 9 + shard % 2)
+        lines = self.put(stream, events(1000))
+        first, second = self.cluster.nodes[0], second_cell[0]
+        for node in (first, second):
+            self.assertCountEqual(self.stored(stream, self.root.through(node)), lines)
+        self.cluster.wait_until_healthy()
+        for node in self.cluster.running():
+            node.kill()
+
+        too_early = self.salvage(first, "production")
+        self.assertNotEqual(too_early.returncode, 0)
+        self.assertIn("Salvage the other cells", too_early.stdout)
+        for node in (second, first):
+            done = self.salvage(node, "production")
+            self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertNotIn("Lost:", done.stdout)
+
+        del self.cluster.nodes[3:]
+        for node in self.cluster.nodes:
+            node.wipe()
+        self.cluster.start("--restore", self.cluster.directory / "salvage")
+        self.assertCountEqual(self.stored(stream), lines)
+        lines += self.put(stream, events(1000, 1000))
+        self.assertCountEqual(self.stored(stream), lines)
+        self.assertCountEqual(self.drain_queue(self.root, "work", set(lines)), lines)
+
+
 class FormerNodesTest(RetirementTestCase):
     def test_a_replaced_machine_rejects_calls(self):
         lines = self.put(self.new_stream("orders"), events(500))
@@ -121,14 +156,7 @@ class FormerNodesTest(RetirementTestCase):
         self.assertCountEqual(self.stored("orders", self.root.through(new)), lines)
 
     def test_the_nodes_of_a_removed_cell_reject_calls(self):
-        nodes = [self.cluster.add_node() for _ in range(3)]
-        for node in nodes:
-            node.start()
-        wait_for(
-            "a second cell",
-            lambda: not self.root.attempt("cluster add-cell", "--groups", 2).returncode,
-        )
-        self.cluster.wait_until_healthy()
+        nodes = self.add_cell()
         nodes[0].kill()  # It misses the removal.
         self.root.text("cluster remove-cell", 2, "--move-data", timeout="2m")
         nodes[0].start()
