@@ -133,7 +133,7 @@ def corrupt_majority(trial, dice):
 
 
 def failed_sync(trial, dice):
-    """One sync fails. The node must exit, and not try it again."""
+    """One sync of the log fails. The node must exit, and not try it again."""
     machine = dice.choice(trial.cluster.first_cell())
     with machine.lock:
         machine.controls.syncs_to_fail = 1

@@ -19,6 +19,9 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <filesystem>
+#include <string>
+#include <system_error>
 
 namespace {
 
@@ -92,13 +95,25 @@ bool HasPassed(clockid_t clock, const timespec& deadline) {
   return ShiftedNow(clock) >= Nanoseconds(deadline);
 }
 
+bool IsLogSegment(int file) {
+  std::error_code error;
+  return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file),
+                                       error)
+      .filename()
+      .string()
+      .starts_with("segment-");
+}
+
 int Sync(int (*real)(int), int file) {
   Controls& controls = TheControls();
   if (const int64_t delay = controls.sync_delay_ns; delay > 0) {
     const timespec pause = Timespec(delay);
     nanosleep(&pause, nullptr);
   }
-  if (controls.syncs_to_fail.exchange(0) == 0) return real(file);
+  // A node may try another file again, such as an object of a channel.
+  if (controls.syncs_to_fail == 0 || !IsLogSegment(file) ||
+      controls.syncs_to_fail.exchange(0) == 0)
+    return real(file);
   errno = EIO;
   return -1;
 }
