@@ -32,24 +32,25 @@ add_library(trireme_replication STATIC
   formation.cc
   fair_room.cc
   forwarding.cc
-  frame_writer.cc
   group_loop.cc
   group_loop_cells.cc
   group_loop_limits.cc
   group_loop_routing.cc
   group_loop_upkeep.cc
   identity.cc
+  identity_message.cc
   inbox.cc
-  local_transport.cc
   log_writer.cc
   proposal.cc
   proposal_queue.cc
   raft_group.cc
   rate_ledger.cc
   read_barriers.cc
-  report_wire.cc
   shard_rates.cc
-  wire.cc
+  transport/frame_writer.cc
+  transport/local_transport.cc
+  transport/report_wire.cc
+  transport/wire.cc
 )
 target_link_libraries(trireme_replication
   PUBLIC trireme_restore absl::any_invocable absl::function_ref
@@ -58,16 +59,16 @@ target_link_libraries(trireme_replication
 
 # Between processes: the only part that knows gRPC.
 add_library(trireme_grpc_transport STATIC
-  digest_calls.cc
-  grpc_listener.cc
-  grpc_transport.cc
-  link_tls.cc
-  peer_addresses.cc
-  peer_connection.cc
-  peer_gate.cc
-  peer_link.cc
-  pull_calls.cc
-  pulls.cc
+  transport/digest_calls.cc
+  transport/grpc_listener.cc
+  transport/grpc_transport.cc
+  transport/link_tls.cc
+  transport/peer_addresses.cc
+  transport/peer_connection.cc
+  transport/peer_gate.cc
+  transport/peer_link.cc
+  transport/pull_calls.cc
+  transport/pulls.cc
 )
 target_link_libraries(trireme_grpc_transport
   PUBLIC trireme_replication

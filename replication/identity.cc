@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "google/protobuf/text_format.h"
-#include "replication/wire.h"
+#include "replication/identity_message.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {

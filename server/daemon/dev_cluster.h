@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "replication/local_transport.h"
+#include "replication/transport/local_transport.h"
 #include "server/daemon/node.h"
 
 namespace trireme {

@@ -9,7 +9,7 @@
 
 #include "replication/applier.h"
 #include "replication/formation.h"
-#include "replication/peer_addresses.h"
+#include "replication/transport/peer_addresses.h"
 #include "server/daemon/node.h"
 #include "server/daemon/retirement.h"
 #include "storage/base/ids.h"

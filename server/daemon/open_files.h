@@ -7,7 +7,8 @@ namespace trireme {
 
 struct OpenFiles {
   // A connection whose descriptor is this or above is refused
-  // (replication/grpc_listener.h). Peers find room when clients do not.
+  // (replication/transport/grpc_listener.h). Peers find room when clients do
+  // not.
   int clients_max = 0;
   int peers_max = 0;
 };

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "grpc/health/v1/health.pb.h"
-#include "replication/grpc_listener.h"
+#include "replication/transport/grpc_listener.h"
 #include "server/grpc/access_service.h"
 #include "server/grpc/callback_waker.h"
 #include "server/grpc/channels_service.h"

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "replication/peer_connection.h"
+#include "replication/transport/peer_connection.h"
 #include "server/grpc/tls_credentials.h"
 #include "server/limits/memory_shares.h"
 #include "storage/base/status_macros.h"

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "replication/formation.h"
-#include "replication/grpc_transport.h"
+#include "replication/transport/grpc_transport.h"
 #include "server/config/config.h"
 
 namespace trireme {

@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "replication/peer_addresses.h"
+#include "replication/transport/peer_addresses.h"
 #include "server/config/tls_files.h"
 
 namespace trireme {

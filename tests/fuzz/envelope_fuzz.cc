@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "replication/frame_reader.h"
-#include "replication/frame_writer.h"
-#include "replication/wire.h"
+#include "replication/transport/frame_reader.h"
+#include "replication/transport/frame_writer.h"
+#include "replication/transport/wire.h"
 #include "storage/base/check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/entry_payload.h"

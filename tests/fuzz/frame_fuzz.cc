@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "replication/frame_reader.h"
+#include "replication/transport/frame_reader.h"
 #include "storage/base/check.h"
 #include "tests/fuzz/input.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "replication/wire.h"
+#include "replication/transport/wire.h"
 #include "storage/base/check.h"
 
 namespace trireme::sim {

@@ -262,7 +262,7 @@ trireme_test(replication_test SOURCES
   replication/crew_test.cc
   replication/fair_room_test.cc
   replication/fair_share_test.cc
-  replication/frame_reader_test.cc
+  replication/transport/frame_reader_test.cc
   replication/formation_test.cc
   replication/forwarding_test.cc
   replication/inbox_test.cc
@@ -273,14 +273,14 @@ trireme_test(replication_test SOURCES
   replication/read_barriers_test.cc
   replication/restore_test.cc
   replication/shard_rates_test.cc
-  replication/wire_test.cc
+  replication/transport/wire_test.cc
   LIBRARIES trireme_cluster_sim trireme_replication_proto)
 trireme_test(grpc_transport_test SOURCES
-  replication/digest_calls_test.cc
-  replication/grpc_transport_test.cc
-  replication/link_tls_test.cc
-  replication/peer_addresses_test.cc
-  replication/peer_link_test.cc
+  replication/transport/digest_calls_test.cc
+  replication/transport/grpc_transport_test.cc
+  replication/transport/link_tls_test.cc
+  replication/transport/peer_addresses_test.cc
+  replication/transport/peer_link_test.cc
   LIBRARIES trireme_grpc_transport trireme_cluster_sim
             trireme_replication_proto trireme_free_ports OpenSSL::SSL)
 trireme_test(kinesis_test SOURCES

@@ -8,7 +8,7 @@
 #include "absl/synchronization/notification.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "replication/local_transport.h"
+#include "replication/transport/local_transport.h"
 #include "server/reading/applied_fanout.h"
 #include "storage/base/errors.h"
 #include "tests/unit/server/broker/broker_fixture.h"

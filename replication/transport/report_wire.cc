@@ -1,0 +1,121 @@
+#include "replication/transport/report_wire.h"
+
+namespace trireme {
+
+void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
+  wire->set_node(report.node.value());
+  wire->set_zone(report.zone);
+  wire->set_client_address(report.client_address);
+  wire->set_version(report.version);
+  wire->set_reads_encrypted(report.reads_encrypted);
+  wire->set_incarnation(report.incarnation);
+  wire->set_uptime_ms(absl::ToInt64Milliseconds(report.uptime));
+  wire->set_disk_free_bytes(report.disk_free_bytes);
+  wire->set_disk_used_bytes(report.disk_used_bytes);
+  wire->set_log_write_us(absl::ToInt64Microseconds(report.log_write_time));
+  wire->set_draining(report.draining);
+  wire->set_format_level(report.format_level);
+  wire->set_master_key_id(report.keys.master_key_id);
+  wire->set_locked_secrets(report.keys.locked_secrets);
+  for (const CertificateReport& certificate : report.keys.certificates) {
+    v1::CertificateReport* const encoded = wire->add_certificates();
+    encoded->set_name(certificate.name);
+    encoded->set_expires_s(absl::ToUnixSeconds(certificate.expires));
+  }
+  for (const GroupReport& group : report.groups) {
+    v1::GroupReport* const encoded = wire->add_groups();
+    encoded->set_group(group.group.value());
+    encoded->set_leader(group.leader.value());
+    encoded->set_term(group.term);
+    encoded->set_commit_index(group.commit_index);
+    encoded->set_applied_index(group.applied_index);
+    encoded->set_recovering(group.recovering);
+    encoded->set_leads(group.leads);
+    encoded->set_handed_over(group.is_handed_over);
+    for (const GroupReport::Peer& peer : group.peers) {
+      v1::PeerProgress* const progress = encoded->add_peers();
+      progress->set_node(peer.node.value());
+      progress->set_match(peer.match);
+      progress->set_recovering(peer.recovering);
+    }
+  }
+  for (const LostPeer& lost : report.lost_peers) {
+    v1::LostPeer* const encoded = wire->add_lost_peers();
+    encoded->set_node(lost.node.value());
+    encoded->set_why(lost.why);
+  }
+  for (const ReaderReport& reader : report.readers) {
+    v1::ReaderReport* const encoded = wire->add_readers();
+    encoded->set_stream(reader.stream.value());
+    encoded->set_consumer(reader.consumer);
+    encoded->set_millis_behind(reader.millis_behind);
+  }
+  for (const WaitingNode& waiting : report.waiting_nodes) {
+    v1::WaitingNode* const encoded = wire->add_waiting_nodes();
+    encoded->set_node(waiting.node.value());
+    encoded->set_zone(waiting.zone);
+    encoded->set_address(waiting.peer_address);
+    encoded->set_incarnation(waiting.incarnation);
+  }
+  for (const MovedNode& moved : report.moved_nodes) {
+    v1::MovedNode* const encoded = wire->add_moved_nodes();
+    encoded->set_node(moved.node.value());
+    encoded->set_address(moved.address);
+    encoded->set_version(moved.version);
+  }
+}
+
+NodeReport DecodeReport(const v1::NodeReport& wire) {
+  NodeReport report;
+  report.node = NodeId(wire.node());
+  report.zone = wire.zone();
+  report.client_address = wire.client_address();
+  report.version = wire.version();
+  report.reads_encrypted = wire.reads_encrypted();
+  report.incarnation = wire.incarnation();
+  report.uptime = absl::Milliseconds(wire.uptime_ms());
+  report.disk_free_bytes = wire.disk_free_bytes();
+  report.disk_used_bytes = wire.disk_used_bytes();
+  report.log_write_time = absl::Microseconds(wire.log_write_us());
+  report.draining = wire.draining();
+  report.format_level = wire.format_level();
+  report.keys.master_key_id = wire.master_key_id();
+  report.keys.locked_secrets = wire.locked_secrets();
+  for (const v1::CertificateReport& certificate : wire.certificates()) {
+    report.keys.certificates.push_back(
+        {certificate.name(), absl::FromUnixSeconds(certificate.expires_s())});
+  }
+  for (const v1::GroupReport& encoded : wire.groups()) {
+    GroupReport& group = report.groups.emplace_back();
+    group.group = GroupId(encoded.group());
+    group.leader = NodeId(encoded.leader());
+    group.term = encoded.term();
+    group.commit_index = encoded.commit_index();
+    group.applied_index = encoded.applied_index();
+    group.recovering = encoded.recovering();
+    group.leads = encoded.leads();
+    group.is_handed_over = encoded.handed_over();
+    for (const v1::PeerProgress& peer : encoded.peers()) {
+      group.peers.push_back(
+          {NodeId(peer.node()), peer.match(), peer.recovering()});
+    }
+  }
+  for (const v1::LostPeer& lost : wire.lost_peers()) {
+    report.lost_peers.push_back({NodeId(lost.node()), lost.why()});
+  }
+  for (const v1::ReaderReport& reader : wire.readers()) {
+    report.readers.push_back(
+        {StreamId(reader.stream()), reader.consumer(), reader.millis_behind()});
+  }
+  for (const v1::WaitingNode& waiting : wire.waiting_nodes()) {
+    report.waiting_nodes.push_back({NodeId(waiting.node()), waiting.zone(),
+                                    waiting.address(), waiting.incarnation()});
+  }
+  for (const v1::MovedNode& moved : wire.moved_nodes()) {
+    report.moved_nodes.push_back(
+        {NodeId(moved.node()), moved.address(), moved.version()});
+  }
+  return report;
+}
+
+}  // namespace trireme
