@@ -71,27 +71,27 @@ endif()
 
 # What entries hold; all that storage needs.
 trireme_protos(trireme_command_proto FILES
-  trireme/v1/command.proto
-  trireme/v1/cluster_commands.proto
-  trireme/v1/group_commands.proto
-  trireme/v1/log_questions.proto
-  trireme/v1/producers.proto
-  trireme/v1/table_commands.proto
-  trireme/v1/access_rows.proto
-  trireme/v1/schema_rows.proto
-  trireme/v1/channel_rows.proto
-  trireme/v1/queue_calls.proto
-  trireme/v1/queue_rows.proto
-  trireme/v1/data_key_rows.proto
-  trireme/v1/node_rows.proto)
+  trireme/internal/command.proto
+  trireme/internal/cluster_commands.proto
+  trireme/internal/group_commands.proto
+  trireme/internal/log_questions.proto
+  trireme/internal/producers.proto
+  trireme/internal/table_commands.proto
+  trireme/internal/access_rows.proto
+  trireme/internal/schema_rows.proto
+  trireme/internal/channel_rows.proto
+  trireme/internal/queue_calls.proto
+  trireme/internal/queue_rows.proto
+  trireme/internal/data_key_rows.proto
+  trireme/internal/node_rows.proto)
 # Compiled while the common headers are.
 set_target_properties(trireme_command_proto PROPERTIES
                       DISABLE_PRECOMPILE_HEADERS ON)
 # What nodes say to each other.
 trireme_protos(trireme_replication_proto GRPC FILES
-  trireme/v1/replication.proto)
+  trireme/internal/replication.proto)
 target_link_libraries(trireme_replication_proto PUBLIC trireme_command_proto)
 
 set_source_files_properties(
-  ${PROTO_GENERATED}/trireme/v1/replication.pb.cc
+  ${PROTO_GENERATED}/trireme/internal/replication.pb.cc
   PROPERTIES COMPILE_OPTIONS "${hot_options}")

@@ -3,7 +3,7 @@
 #define TRIREME_REPLICATION_IDENTITY_MESSAGE_H_
 
 #include "replication/identity.h"
-#include "trireme/v1/replication.pb.h"
+#include "trireme/internal/replication.pb.h"
 
 namespace trireme {
 

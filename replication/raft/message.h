@@ -1,6 +1,6 @@
 // What goes in and out of the consensus core: entries, hard state, messages.
 // Plain values; the wire form of a message is
-// proto/trireme/v1/replication.proto.
+// proto/trireme/internal/replication.proto.
 #ifndef TRIREME_REPLICATION_RAFT_MESSAGE_H_
 #define TRIREME_REPLICATION_RAFT_MESSAGE_H_
 

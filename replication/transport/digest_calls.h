@@ -1,6 +1,7 @@
-// Both ends of Replication.DigestState (proto/trireme/v1/replication.proto):
-// the digest of a peer's state as a DigestSource, and the call that serves one
-// to a peer, which does as much as it is asked for and keeps no thread.
+// Both ends of Replication.DigestState
+// (proto/trireme/internal/replication.proto): the digest of a peer's state as a
+// DigestSource, and the call that serves one to a peer, which does as much as
+// it is asked for and keeps no thread.
 #ifndef TRIREME_REPLICATION_TRANSPORT_DIGEST_CALLS_H_
 #define TRIREME_REPLICATION_TRANSPORT_DIGEST_CALLS_H_
 
@@ -14,7 +15,7 @@
 #include "storage/base/ids.h"
 #include "storage/state/replicated_state.h"
 #include "storage/state/state_digest.h"
-#include "trireme/v1/replication.grpc.pb.h"
+#include "trireme/internal/replication.grpc.pb.h"
 
 namespace trireme {
 

@@ -15,7 +15,7 @@
 
 #include "absl/strings/string_view.h"
 #include "replication/transport.h"
-#include "trireme/v1/replication.pb.h"
+#include "trireme/internal/replication.pb.h"
 
 namespace trireme {
 

@@ -22,7 +22,7 @@
 #include "replication/transport/wire.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/replication.grpc.pb.h"
+#include "trireme/internal/replication.grpc.pb.h"
 
 namespace trireme {
 

@@ -1,6 +1,6 @@
 // GrpcTransport connects the nodes of a cluster over gRPC: one Exchange stream
 // to each peer, on which whatever waits while a write is under way rides on
-// the next one together (proto/trireme/v1/replication.proto).
+// the next one together (proto/trireme/internal/replication.proto).
 //
 // Owned by who runs the Node. Thread-safe. What was sent may be lost with the
 // connection; the receiver is told.

@@ -23,7 +23,7 @@
 #include "replication/transport/peer_addresses.h"
 #include "replication/transport/peer_gate.h"
 #include "storage/base/monotonic_event.h"
-#include "trireme/v1/replication.grpc.pb.h"
+#include "trireme/internal/replication.grpc.pb.h"
 
 namespace trireme {
 

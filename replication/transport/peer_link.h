@@ -25,7 +25,7 @@
 #include "replication/transport/frame_writer.h"
 #include "replication/transport/link_kind.h"
 #include "replication/transport/link_tls.h"
-#include "trireme/v1/replication.pb.h"
+#include "trireme/internal/replication.pb.h"
 
 namespace trireme {
 

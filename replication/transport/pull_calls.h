@@ -1,5 +1,6 @@
-// Both ends of Replication.PullState (proto/trireme/v1/replication.proto),
-// which transfers a snapshot of one group between nodes.
+// Both ends of Replication.PullState
+// (proto/trireme/internal/replication.proto), which transfers a snapshot of one
+// group between nodes.
 #ifndef TRIREME_REPLICATION_TRANSPORT_PULL_CALLS_H_
 #define TRIREME_REPLICATION_TRANSPORT_PULL_CALLS_H_
 
@@ -12,7 +13,7 @@
 #include "replication/transport/pulls.h"
 #include "storage/base/ids.h"
 #include "storage/state/replicated_state.h"
-#include "trireme/v1/replication.grpc.pb.h"
+#include "trireme/internal/replication.grpc.pb.h"
 
 namespace trireme {
 

@@ -3,7 +3,7 @@
 #define TRIREME_REPLICATION_TRANSPORT_REPORT_WIRE_H_
 
 #include "replication/node_report.h"
-#include "trireme/v1/replication.pb.h"
+#include "trireme/internal/replication.pb.h"
 
 namespace trireme {
 

@@ -1,11 +1,12 @@
-// Between the transport's C++ values and proto/trireme/v1/replication.proto.
+// Between the transport's C++ values and
+// proto/trireme/internal/replication.proto.
 #ifndef TRIREME_REPLICATION_TRANSPORT_WIRE_H_
 #define TRIREME_REPLICATION_TRANSPORT_WIRE_H_
 
 #include "absl/status/statusor.h"
 #include "replication/transport.h"
 #include "storage/state/state_digest.h"
-#include "trireme/v1/replication.pb.h"
+#include "trireme/internal/replication.pb.h"
 
 namespace trireme {
 

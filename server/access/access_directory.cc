@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/access_rows.pb.h"
+#include "trireme/internal/access_rows.pb.h"
 
 namespace trireme {
 namespace {

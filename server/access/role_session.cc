@@ -14,7 +14,7 @@
 #include "server/access/sha256.h"
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
-#include "trireme/v1/access_rows.pb.h"
+#include "trireme/internal/access_rows.pb.h"
 
 namespace trireme {
 namespace {

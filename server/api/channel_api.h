@@ -9,7 +9,7 @@
 #include "server/api/outlets.h"
 #include "server/api/resource_names.h"
 #include "storage/catalog/catalog.h"
-#include "trireme/v1/channel_rows.pb.h"
+#include "trireme/internal/channel_rows.pb.h"
 
 namespace trireme {
 

@@ -13,8 +13,8 @@
 #include "server/api/outlets.h"
 #include "server/api/resource_names.h"
 #include "storage/catalog/catalog.h"
-#include "trireme/v1/queue_calls.pb.h"
-#include "trireme/v1/queue_rows.pb.h"
+#include "trireme/internal/queue_calls.pb.h"
+#include "trireme/internal/queue_rows.pb.h"
 
 namespace trireme {
 

@@ -16,7 +16,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/access_rows.pb.h"
+#include "trireme/internal/access_rows.pb.h"
 
 namespace trireme {
 namespace {

@@ -5,7 +5,7 @@
 #include "server/reading/other_cells.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -6,7 +6,7 @@
 #include "server/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -14,7 +14,7 @@
 #include "server/api/channel_api.h"
 #include "server/broker/table_operations.h"
 #include "storage/base/ids.h"
-#include "trireme/v1/channel_rows.pb.h"
+#include "trireme/internal/channel_rows.pb.h"
 
 namespace trireme {
 

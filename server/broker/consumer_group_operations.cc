@@ -15,7 +15,7 @@
 #include "storage/base/validation.h"
 #include "storage/consumer_groups/consumer_group_commands.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -13,7 +13,7 @@
 #include "storage/base/validation.h"
 #include "storage/catalog/account_settings.h"
 #include "storage/catalog/tag_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

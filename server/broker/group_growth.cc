@@ -14,7 +14,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

@@ -9,7 +9,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

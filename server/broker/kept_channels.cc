@@ -11,7 +11,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/channel_rows.pb.h"
+#include "trireme/internal/channel_rows.pb.h"
 
 namespace trireme {
 namespace {

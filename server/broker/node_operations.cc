@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "storage/base/errors.h"
 #include "storage/base/validation.h"
-#include "trireme/v1/node_rows.pb.h"
+#include "trireme/internal/node_rows.pb.h"
 
 namespace trireme {
 namespace {

@@ -14,7 +14,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 #include "storage/catalog/resharding.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -15,7 +15,7 @@
 #include "storage/base/validation.h"
 #include "storage/catalog/shard_metrics.h"
 #include "storage/catalog/tag_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

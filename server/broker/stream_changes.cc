@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "storage/base/errors.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -28,7 +28,7 @@
 #include "storage/shards/block.h"
 #include "storage/state/group_install.h"
 #include "storage/tables/item_table_set.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/limits/limits.h"
 #include "storage/base/errors.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

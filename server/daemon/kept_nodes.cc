@@ -8,7 +8,7 @@
 #include "storage/base/logging.h"
 #include "storage/catalog/account_settings.h"
 #include "storage/catalog/cell_commands.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

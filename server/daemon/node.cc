@@ -13,7 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/catalog/cell_commands.h"
 #include "storage/shards/retention.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

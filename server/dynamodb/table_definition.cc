@@ -1,6 +1,6 @@
 #include "server/dynamodb/table_definition.h"
 
-#include "trireme/v1/table_commands.pb.h"
+#include "trireme/internal/table_commands.pb.h"
 
 namespace trireme::dynamodb {
 namespace {

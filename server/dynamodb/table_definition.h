@@ -1,5 +1,5 @@
 // TableDefinition is what a table of DynamoDB is, beside its name and its
-// items: kept as bytes with it (proto/trireme/v1/table_commands.proto).
+// items: kept as bytes with it (proto/trireme/internal/table_commands.proto).
 #ifndef TRIREME_SERVER_DYNAMODB_TABLE_DEFINITION_H_
 #define TRIREME_SERVER_DYNAMODB_TABLE_DEFINITION_H_
 

@@ -23,7 +23,7 @@
 #include "storage/base/clock.h"
 #include "storage/tables/item_table_set.h"
 #include "storage/tables/system_tables.h"
-#include "trireme/v1/data_key_rows.pb.h"
+#include "trireme/internal/data_key_rows.pb.h"
 
 namespace trireme {
 

@@ -11,7 +11,7 @@
 #include "server/api/shard_limit.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/logging.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

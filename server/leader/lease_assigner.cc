@@ -10,7 +10,7 @@
 #include "server/leader/lease_plan.h"
 #include "storage/base/logging.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

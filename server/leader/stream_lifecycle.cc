@@ -12,7 +12,7 @@
 #include "server/leader/stream_steps.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -12,7 +12,7 @@
 #include "absl/time/time.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

@@ -20,7 +20,7 @@
 #include "replication/replicas.h"
 #include "server/reading/remote_logs.h"
 #include "storage/base/ids.h"
-#include "trireme/v1/queue_rows.pb.h"
+#include "trireme/internal/queue_rows.pb.h"
 
 namespace trireme {
 

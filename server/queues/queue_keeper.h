@@ -33,7 +33,7 @@
 #include "server/reading/shard_reader.h"
 #include "storage/base/clock.h"
 #include "storage/queues/queue_state.h"
-#include "trireme/v1/queue_calls.pb.h"
+#include "trireme/internal/queue_calls.pb.h"
 
 namespace trireme {
 

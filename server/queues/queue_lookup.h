@@ -16,7 +16,7 @@
 #include "server/reading/shard_reader.h"
 #include "storage/catalog/catalog.h"
 #include "storage/queues/queue_state.h"
-#include "trireme/v1/queue_calls.pb.h"
+#include "trireme/internal/queue_calls.pb.h"
 
 namespace trireme {
 

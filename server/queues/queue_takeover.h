@@ -18,7 +18,7 @@
 #include "replication/replicas.h"
 #include "server/queues/queue_journal.h"
 #include "storage/queues/queue_state.h"
-#include "trireme/v1/queue_rows.pb.h"
+#include "trireme/internal/queue_rows.pb.h"
 
 namespace trireme {
 

@@ -11,7 +11,7 @@
 #include "storage/base/hash_key.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/producer_row.h"
-#include "trireme/v1/log_questions.pb.h"
+#include "trireme/internal/log_questions.pb.h"
 
 namespace trireme {
 namespace {

@@ -32,7 +32,7 @@
 #include "storage/catalog/catalog.h"
 #include "storage/shards/producer_row.h"
 #include "storage/shards/shard_log.h"
-#include "trireme/v1/log_questions.pb.h"
+#include "trireme/internal/log_questions.pb.h"
 
 namespace trireme {
 

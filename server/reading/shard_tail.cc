@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -11,7 +11,7 @@
 #include "server/reading/shard_logs.h"
 #include "server/reading/shard_reader.h"
 #include "storage/catalog/catalog.h"
-#include "trireme/v1/queue_rows.pb.h"
+#include "trireme/internal/queue_rows.pb.h"
 
 namespace trireme {
 

@@ -4,7 +4,7 @@
 
 #include "server/reading/other_cells.h"
 #include "storage/base/hash_key.h"
-#include "trireme/v1/log_questions.pb.h"
+#include "trireme/internal/log_questions.pb.h"
 
 namespace trireme {
 namespace {

@@ -1,7 +1,7 @@
 #include "server/reading/written_elsewhere.h"
 
 #include "server/reading/other_cells.h"
-#include "trireme/v1/log_questions.pb.h"
+#include "trireme/internal/log_questions.pb.h"
 
 namespace trireme {
 namespace {

@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "server/broker/table_operations.h"
-#include "trireme/v1/schema_rows.pb.h"
+#include "trireme/internal/schema_rows.pb.h"
 
 namespace trireme {
 

@@ -6,8 +6,8 @@
 #include "storage/backup/backup_parts.h"
 #include "storage/base/status_macros.h"
 #include "storage/tables/system_tables.h"
-#include "trireme/v1/access_rows.pb.h"
-#include "trireme/v1/data_key_rows.pb.h"
+#include "trireme/internal/access_rows.pb.h"
+#include "trireme/internal/data_key_rows.pb.h"
 
 namespace trireme {
 namespace {

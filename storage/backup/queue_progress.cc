@@ -12,7 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/queues/journal_replay.h"
 #include "storage/tables/system_tables.h"
-#include "trireme/v1/queue_rows.pb.h"
+#include "trireme/internal/queue_rows.pb.h"
 
 namespace trireme {
 namespace {

@@ -9,8 +9,8 @@
 #include "absl/strings/strip.h"
 #include "storage/tables/system_tables.h"
 #include "storage/tables/table_rows.h"
-#include "trireme/v1/channel_rows.pb.h"
-#include "trireme/v1/queue_rows.pb.h"
+#include "trireme/internal/channel_rows.pb.h"
+#include "trireme/internal/queue_rows.pb.h"
 
 namespace trireme {
 namespace {

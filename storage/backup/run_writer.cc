@@ -15,7 +15,7 @@
 #include "storage/objects/sha256_sum.h"
 #include "storage/state/group_install.h"
 #include "storage/tables/system_tables.h"
-#include "trireme/v1/queue_rows.pb.h"
+#include "trireme/internal/queue_rows.pb.h"
 
 namespace trireme {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

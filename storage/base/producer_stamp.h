@@ -34,7 +34,7 @@ struct StampedRecords {
   std::shared_ptr<const ProducerStamp> stamp;
 };
 
-// To and from what is sent and stored (proto/trireme/v1/command.proto).
+// To and from what is sent and stored (proto/trireme/internal/command.proto).
 void EncodeStamp(const ProducerStamp& stamp, v1::ProducerStamp* message);
 ProducerStamp DecodeStamp(v1::ProducerStamp* message);
 

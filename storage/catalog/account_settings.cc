@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

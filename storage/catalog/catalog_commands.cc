@@ -18,7 +18,7 @@
 #include "storage/catalog/settings_commands.h"
 #include "storage/catalog/shard_places.h"
 #include "storage/catalog/tag_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

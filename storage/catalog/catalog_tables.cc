@@ -8,7 +8,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/catalog/resharding.h"
 #include "storage/catalog/tag_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

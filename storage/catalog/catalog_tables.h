@@ -1,5 +1,5 @@
 // A stream of the catalogue as a row of the store, and back
-// (proto/trireme/v1/command.proto, StreamRow).
+// (proto/trireme/internal/command.proto, StreamRow).
 #ifndef TRIREME_STORAGE_CATALOG_CATALOG_TABLES_H_
 #define TRIREME_STORAGE_CATALOG_CATALOG_TABLES_H_
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/catalog/cell_use.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

@@ -13,7 +13,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/catalog/catalog_tables.h"
 #include "storage/catalog/resharding.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/catalog/tag_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -1,10 +1,10 @@
 // Tags as rows of commands and of the catalogue, and back
-// (proto/trireme/v1/command.proto, TagRow).
+// (proto/trireme/internal/command.proto, TagRow).
 #ifndef TRIREME_STORAGE_CATALOG_TAG_ROWS_H_
 #define TRIREME_STORAGE_CATALOG_TAG_ROWS_H_
 
 #include "storage/catalog/catalog.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

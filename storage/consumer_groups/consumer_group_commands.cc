@@ -13,7 +13,7 @@
 #include "storage/base/validation.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/shards/retention.h"
-#include "trireme/v1/group_commands.pb.h"
+#include "trireme/internal/group_commands.pb.h"
 
 namespace trireme {
 namespace {

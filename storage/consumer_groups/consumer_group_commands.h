@@ -1,5 +1,6 @@
-// What commands about consumer groups (proto/trireme/v1/group_commands.proto)
-// make of them: pure functions, alike on every replica.
+// What commands about consumer groups
+// (proto/trireme/internal/group_commands.proto) make of them: pure functions,
+// alike on every replica.
 #ifndef TRIREME_STORAGE_CONSUMER_GROUPS_CONSUMER_GROUP_COMMANDS_H_
 #define TRIREME_STORAGE_CONSUMER_GROUPS_CONSUMER_GROUP_COMMANDS_H_
 

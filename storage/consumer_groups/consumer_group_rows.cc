@@ -5,7 +5,7 @@
 #include "absl/status/statusor.h"
 #include "storage/base/status_macros.h"
 #include "storage/store/keys.h"
-#include "trireme/v1/group_commands.pb.h"
+#include "trireme/internal/group_commands.pb.h"
 
 namespace trireme {
 namespace {

@@ -19,7 +19,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "storage/base/ids.h"
-#include "trireme/v1/queue_rows.pb.h"
+#include "trireme/internal/queue_rows.pb.h"
 
 namespace trireme {
 

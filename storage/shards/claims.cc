@@ -1,6 +1,6 @@
 #include "storage/shards/claims.h"
 
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

@@ -46,7 +46,7 @@ ClaimsDecision DecideClaims(const Claims& held,
                             const v1::ClaimShardsCommand& command,
                             int64_t stamp_ms);
 
-// A ClaimsRow (proto/trireme/v1/command.proto). Errors: DataLoss.
+// A ClaimsRow (proto/trireme/internal/command.proto). Errors: DataLoss.
 std::string EncodeClaims(const Claims& claims);
 absl::StatusOr<Claims> DecodeClaims(absl::string_view row);
 

@@ -6,7 +6,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "storage/base/producer_stamp.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

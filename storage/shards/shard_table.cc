@@ -4,7 +4,7 @@
 #include <map>
 
 #include "storage/shards/retention.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

@@ -9,7 +9,7 @@
 #include "storage/base/fixed_ints.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

@@ -12,7 +12,7 @@
 #include "storage/shards/producer_row.h"
 #include "storage/shards/retention.h"
 #include "storage/tables/table_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -16,7 +16,7 @@
 #include "storage/consumer_groups/consumer_group_commands.h"
 #include "storage/shards/retention.h"
 #include "storage/shards/shard_commands.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

@@ -6,7 +6,7 @@
 #include "storage/consumer_groups/consumer_group_commands.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/state/state_machine.h"
-#include "trireme/v1/group_commands.pb.h"
+#include "trireme/internal/group_commands.pb.h"
 
 namespace trireme {
 

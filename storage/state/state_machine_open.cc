@@ -11,7 +11,7 @@
 #include "storage/state/state_machine.h"
 #include "storage/store/keys.h"
 #include "storage/tables/table_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -13,7 +13,7 @@
 #include "storage/shards/retention.h"
 #include "storage/shards/shard_commands.h"
 #include "storage/state/state_machine.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -5,7 +5,7 @@
 #include "storage/state/state_machine.h"
 #include "storage/tables/table_commands.h"
 #include "storage/tables/table_rows.h"
-#include "trireme/v1/table_commands.pb.h"
+#include "trireme/internal/table_commands.pb.h"
 
 namespace trireme {
 

@@ -1,5 +1,6 @@
-// What commands about tables of items (proto/trireme/v1/table_commands.proto)
-// make of them: pure functions, alike on every replica.
+// What commands about tables of items
+// (proto/trireme/internal/table_commands.proto) make of them: pure functions,
+// alike on every replica.
 #ifndef TRIREME_STORAGE_TABLES_TABLE_COMMANDS_H_
 #define TRIREME_STORAGE_TABLES_TABLE_COMMANDS_H_
 

@@ -5,7 +5,7 @@
 
 #include "storage/base/fixed_ints.h"
 #include "storage/store/keys.h"
-#include "trireme/v1/table_commands.pb.h"
+#include "trireme/internal/table_commands.pb.h"
 
 namespace trireme {
 namespace {

@@ -19,7 +19,7 @@
 #include "storage/base/record.h"
 #include "storage/base/sequence_number.h"
 #include "storage/state/state_machine.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

@@ -13,7 +13,7 @@
 #include "storage/base/record.h"
 #include "storage/shards/block.h"
 #include "tests/fuzz/input.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

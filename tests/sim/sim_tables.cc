@@ -15,7 +15,7 @@
 #include "storage/shards/shard_commands.h"
 #include "storage/tables/table_commands.h"
 #include "storage/tables/table_rows.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme::sim {
 namespace {

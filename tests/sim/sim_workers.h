@@ -18,7 +18,7 @@
 
 #include "storage/consumer_groups/consumer_group.h"
 #include "tests/sim/sim_cluster.h"
-#include "trireme/v1/group_commands.pb.h"
+#include "trireme/internal/group_commands.pb.h"
 
 namespace trireme::sim {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "storage/catalog/catalog.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme::sim {
 

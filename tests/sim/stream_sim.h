@@ -20,7 +20,7 @@
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_producers.h"
 #include "tests/sim/sim_workers.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme::sim {
 

@@ -18,7 +18,7 @@
 #include "tests/sim/sim_faults.h"
 #include "tests/sim/stream_sim.h"
 #include "tests/unit/storage/tables/table_commands_fixture.h"
-#include "trireme/v1/table_commands.pb.h"
+#include "trireme/internal/table_commands.pb.h"
 
 namespace trireme::sim {
 namespace {

@@ -19,7 +19,7 @@
 #include "replication/transport/grpc_transport.h"
 #include "tests/free_ports.h"
 #include "tests/unit/replication/envelope_recorder.h"
-#include "trireme/v1/replication.grpc.pb.h"
+#include "trireme/internal/replication.grpc.pb.h"
 
 namespace trireme {
 

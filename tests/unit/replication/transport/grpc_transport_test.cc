@@ -18,7 +18,7 @@
 #include "tests/free_ports.h"
 #include "tests/sim/sim_state.h"
 #include "tests/unit/replication/transport/grpc_transport_fixture.h"
-#include "trireme/v1/replication.grpc.pb.h"
+#include "trireme/internal/replication.grpc.pb.h"
 
 namespace trireme {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "gtest/gtest.h"
 #include "storage/base/errors.h"
-#include "trireme/v1/access_rows.pb.h"
+#include "trireme/internal/access_rows.pb.h"
 
 namespace trireme {
 namespace {

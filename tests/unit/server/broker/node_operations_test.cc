@@ -1,7 +1,7 @@
 #include "server/broker/node_operations.h"
 
 #include "gmock/gmock.h"
-#include "trireme/v1/node_rows.pb.h"
+#include "trireme/internal/node_rows.pb.h"
 
 namespace trireme {
 namespace {

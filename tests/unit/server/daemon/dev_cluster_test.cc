@@ -11,7 +11,7 @@
 #include "storage/base/entry_payload.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

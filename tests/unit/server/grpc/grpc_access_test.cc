@@ -19,7 +19,7 @@
 #include "server/api/resource_names.h"
 #include "tests/unit/server/grpc/grpc_server_fixture.h"
 #include "tests/unit/server/grpc/raw_call.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {

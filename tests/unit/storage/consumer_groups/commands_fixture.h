@@ -14,7 +14,7 @@
 #include "storage/catalog/catalog_tables.h"
 #include "storage/consumer_groups/consumer_group_commands.h"
 #include "tests/unit/storage/state/state_fixture.h"
-#include "trireme/v1/group_commands.pb.h"
+#include "trireme/internal/group_commands.pb.h"
 
 namespace trireme {
 

@@ -10,7 +10,7 @@
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/state/test_time.h"
-#include "trireme/v1/group_commands.pb.h"
+#include "trireme/internal/group_commands.pb.h"
 
 namespace trireme {
 namespace {

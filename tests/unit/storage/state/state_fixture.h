@@ -15,7 +15,7 @@
 #include "storage/base/entry_payload.h"
 #include "storage/base/record.h"
 #include "storage/state/state_machine.h"
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 

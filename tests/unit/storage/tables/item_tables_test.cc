@@ -13,7 +13,7 @@
 #include "storage/tables/table_rows.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/tables/table_commands_fixture.h"
-#include "trireme/v1/table_commands.pb.h"
+#include "trireme/internal/table_commands.pb.h"
 
 namespace trireme {
 namespace {

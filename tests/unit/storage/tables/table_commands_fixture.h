@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "trireme/v1/command.pb.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 
