@@ -1,48 +1,48 @@
 # The client library: sees proto/ only, as any client outside would.
 add_library(trireme_client STATIC
-  access_key.cc
-  aggregation.cc
-  batch_lane.cc
-  batch_options.cc
-  batch_processor.cc
-  cancellation.cc
-  client.cc
-  client_access.cc
-  client_channels.cc
-  client_consumer_groups.cc
-  client_consumers.cc
-  client_queues.cc
-  client_schemas.cc
-  client_settings.cc
-  compression.cc
-  consumer.cc
-  container.cc
-  endpoints.cc
-  error.cc
-  event_filter.cc
-  event_pattern.cc
-  failure_destination.cc
-  hash_key.cc
-  open_containers.cc
-  outcomes.cc
-  pack.cc
-  producer.cc
-  producer_lane.cc
-  producer_lane_answers.cc
-  record_source.cc
-  regroup.cc
-  request_records.cc
-  shard_batches.cc
-  shard_consumer.cc
-  shard_map.cc
-  shard_reader.cc
-  strand.cc
-  subscriber.cc
-  tls.cc
-  topology.cc
-  unpack.cc
-  utf8.cc
-  value_test.cc
+  internal/batch/batch_lane.cc
+  internal/batch/batch_options.cc
+  internal/batch/batch_processor.cc
+  internal/batch/event_filter.cc
+  internal/batch/event_pattern.cc
+  internal/batch/failure_destination.cc
+  internal/batch/shard_batches.cc
+  internal/batch/value_test.cc
+  internal/consumer/consumer.cc
+  internal/consumer/record_source.cc
+  internal/consumer/shard_consumer.cc
+  internal/consumer/shard_reader.cc
+  internal/consumer/subscriber.cc
+  internal/format/aggregation.cc
+  internal/format/compression.cc
+  internal/format/error.cc
+  internal/format/hash_key.cc
+  internal/format/unpack.cc
+  internal/format/utf8.cc
+  internal/producer/container.cc
+  internal/producer/open_containers.cc
+  internal/producer/outcomes.cc
+  internal/producer/pack.cc
+  internal/producer/producer.cc
+  internal/producer/producer_lane.cc
+  internal/producer/producer_lane_answers.cc
+  internal/producer/regroup.cc
+  internal/producer/request_records.cc
+  internal/producer/strand.cc
+  internal/rpc/access_key.cc
+  internal/rpc/cancellation.cc
+  internal/rpc/client.cc
+  internal/rpc/client_access.cc
+  internal/rpc/client_channels.cc
+  internal/rpc/client_consumer_groups.cc
+  internal/rpc/client_consumers.cc
+  internal/rpc/client_queues.cc
+  internal/rpc/client_schemas.cc
+  internal/rpc/client_settings.cc
+  internal/rpc/endpoints.cc
+  internal/rpc/shard_map.cc
+  internal/rpc/tls.cc
+  internal/rpc/topology.cc
 )
 target_link_libraries(trireme_client
   PUBLIC absl::span absl::status absl::statusor absl::strings absl::time
@@ -57,6 +57,25 @@ target_include_directories(trireme_client PUBLIC
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/trireme>)
 set_target_properties(trireme_client PROPERTIES EXPORT_NAME client)
 add_library(Trireme::client ALIAS trireme_client)
+
+# Release 0.2 installed these headers directly in client/. A generated header
+# forwards from each old path.
+set(moved_headers
+  batch/batch_lane batch/done_positions batch/event_filter batch/event_pattern
+  batch/shard_batches batch/tumbling_window batch/value_test
+  consumer/lease_clock consumer/record_source consumer/shard_consumer
+  format/aggregation format/compression format/utf8 producer/byte_budget
+  producer/container producer/gathering producer/number_window
+  producer/open_containers producer/outcomes producer/pack
+  producer/producer_counters producer/producer_lane producer/producer_shared
+  producer/regroup producer/request_records producer/spare_packs
+  producer/strand rpc/backoff rpc/client_calls rpc/endpoints rpc/shard_map
+  rpc/topology)
+foreach(header ${moved_headers})
+  cmake_path(GET header FILENAME name)
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/client/${name}.h
+       CONTENT "#include \"client/internal/${header}.h\"\n")
+endforeach()
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()

@@ -4,6 +4,6 @@
 #define TRIREME_CLIENT_CLIENT_H_
 
 #include "client/client_class.h"  // IWYU pragma: export
-#include "client/endpoints.h"     // IWYU pragma: export
+#include "client/internal/rpc/endpoints.h"     // IWYU pragma: export
 
 #endif  // TRIREME_CLIENT_CLIENT_H_

@@ -11,9 +11,9 @@
 // set: then it is repeated, and a record may be there twice.
 //
 // Puts go straight to the node that leads the record's shard, from the second
-// put of a stream on (client/topology.h), and so do subscribers. Any node takes
-// any call: a leader that is not known, or cannot be reached from here, costs a
-// forward.
+// put of a stream on (client/internal/rpc/topology.h), and so do subscribers.
+// Any node takes any call: a leader that is not known, or cannot be reached
+// from here, costs a forward.
 //
 // Any thread. Producers, subscribers and readers made from a client must be
 // destroyed before it.
@@ -37,8 +37,8 @@
 #include "absl/time/time.h"
 #include "client/access_key.h"
 #include "client/cancellation.h"
+#include "client/internal/rpc/topology.h"
 #include "client/tls.h"
-#include "client/topology.h"
 #include "trireme/v1/access.pb.h"
 #include "trireme/v1/channels.pb.h"
 #include "trireme/v1/cluster.pb.h"

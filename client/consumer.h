@@ -32,8 +32,8 @@
 #include "absl/time/time.h"
 #include "client/cancellation.h"
 #include "client/client_class.h"
+#include "client/internal/consumer/shard_consumer.h"
 #include "client/record_processor.h"
-#include "client/shard_consumer.h"
 
 namespace trireme::client {
 

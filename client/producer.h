@@ -7,10 +7,10 @@
 // is put that several requests are under way all the time, each node that leads
 // groups gets lanes of its own. Calls move with the leader once everything sent
 // to the old one is answered. Which group a record belongs to is learned when
-// none is under way (client/topology.h); when it is due, Put waits for that
-// moment, and all others who call it too: a second at most, or after a reshard
-// until what is under way is answered. As long as nobody tells, the lanes go to
-// any node.
+// none is under way (client/internal/rpc/topology.h); when it is due, Put waits
+// for that moment, and all others who call it too: a second at most, or after a
+// reshard until what is under way is answered. As long as nobody tells, the
+// lanes go to any node.
 //
 // Order. All records of a partition key take the same lane, and a lane sends
 // in the order of Put. So the records of a key are stored in that order as
@@ -52,11 +52,11 @@
 #include "absl/time/time.h"
 #include "client/cancellation.h"
 #include "client/client_class.h"
+#include "client/internal/producer/producer_shared.h"
+#include "client/internal/rpc/shard_map.h"
 #include "client/producer_metrics.h"
 #include "client/producer_options.h"
 #include "client/producer_record.h"
-#include "client/producer_shared.h"
-#include "client/shard_map.h"
 
 namespace trireme::client {
 

@@ -33,8 +33,9 @@ struct ProducerIdentity {
 };
 
 // User records of one shard travel and are stored as one record, an aggregate
-// (client/aggregation.h). Not with an identity, whose numbers mean one user
-// record each; not to streams whose record distribution strategy is AUTO.
+// (client/internal/format/aggregation.h). Not with an identity, whose numbers
+// mean one user record each; not to streams whose record distribution strategy
+// is AUTO.
 struct AggregationOptions {
   // How large an aggregate gets, 64..10,485,759; a user record that is larger
   // goes alone. A stream takes records of 1 MiB unless told otherwise.
@@ -45,8 +46,8 @@ struct AggregationOptions {
 };
 
 // Compresses the data of records, or whole aggregates, when that makes them
-// smaller (client/compression.h). Readers must ask for it: `trireme get
-// --deaggregate`, client/unpack.h; others see zstd's bytes.
+// smaller (client/internal/format/compression.h). Readers must ask for it:
+// `trireme get --deaggregate`, client/unpack.h; others see zstd's bytes.
 struct CompressionOptions {
   int level = 3;  // 1..19.
 };

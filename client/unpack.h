@@ -12,9 +12,9 @@
 namespace trireme::client {
 
 // Appends them in order; `range` is of the shard that `record` was read from,
-// or null (client/aggregation.h). A few bytes may become many: unpack one
-// record after the other, not a page at once. Errors: ResourceExhausted
-// (DecompressedTooLarge), and nothing is appended.
+// or null (client/internal/format/aggregation.h). A few bytes may become many:
+// unpack one record after the other, not a page at once. Errors:
+// ResourceExhausted (DecompressedTooLarge), and nothing is appended.
 absl::Status Unpack(v1::Record record, const HashKeyRange* range,
                     std::vector<UserRecord>* to);
 

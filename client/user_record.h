@@ -1,5 +1,5 @@
 // One record as its producer put it: a record of the stream, or one of those
-// that an aggregated record holds (client/aggregation.h).
+// that an aggregated record holds (client/internal/format/aggregation.h).
 #ifndef TRIREME_CLIENT_USER_RECORD_H_
 #define TRIREME_CLIENT_USER_RECORD_H_
 

@@ -11,7 +11,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "client/client_class.h"
-#include "client/utf8.h"
+#include "client/internal/format/utf8.h"
 #include "storage/text/time_text.h"
 
 namespace trireme::cli {

@@ -20,8 +20,8 @@
 #include "client/cli/progress.h"
 #include "client/cli/table.h"
 #include "client/error.h"
+#include "client/internal/format/utf8.h"
 #include "client/producer.h"
-#include "client/utf8.h"
 #include "storage/text/line_reader.h"
 
 namespace trireme::cli {

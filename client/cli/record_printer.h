@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "client/cli/format.h"
 #include "client/cli/session.h"
+#include "client/internal/format/utf8.h"
 #include "client/user_record.h"
-#include "client/utf8.h"
 
 namespace trireme::cli {
 

@@ -20,8 +20,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "client/backoff.h"
 #include "client/cancellation.h"
+#include "client/internal/rpc/backoff.h"
 #include "client/record_processor.h"
 #include "storage/processes/child_process.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/utf8.h"
+#include "client/internal/format/utf8.h"
 
 namespace trireme::cli {
 namespace {

@@ -1,6 +1,6 @@
 #include "client/cli/user_records.h"
 
-#include "client/aggregation.h"
+#include "client/internal/format/aggregation.h"
 #include "client/unpack.h"
 
 namespace trireme::cli {

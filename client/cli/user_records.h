@@ -22,8 +22,8 @@ class UserRecords {
   explicit UserRecords(Console& console) : console_(console) {}
 
   // `shards` of `stream`: aggregates that are not their shard's alone are left
-  // out (client/aggregation.h), unless the stream puts records anywhere: then
-  // hash keys tell nothing.
+  // out (client/internal/format/aggregation.h), unless the stream puts records
+  // anywhere: then hash keys tell nothing.
   absl::Status Learn(client::Client& client, const std::string& stream,
                      const std::vector<v1::Shard>& shards);
   // Another shard of it.

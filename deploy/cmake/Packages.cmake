@@ -19,7 +19,9 @@ install(TARGETS trireme RUNTIME COMPONENT command)
 install(TARGETS trireme_client trireme_api_proto EXPORT TriremeClient
         ARCHIVE COMPONENT client)
 set(client_headers ${CMAKE_INSTALL_INCLUDEDIR}/trireme)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/client DESTINATION ${client_headers}
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/client
+                  ${PROJECT_BINARY_DIR}/generated/client
+        DESTINATION ${client_headers}
         COMPONENT client FILES_MATCHING PATTERN "*.h"
         PATTERN cli EXCLUDE PATTERN examples EXCLUDE)
 get_target_property(api_sources trireme_api_proto SOURCES)

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "client/utf8.h"
+#include "client/internal/format/utf8.h"
 #include "rapidjson/memorystream.h"
 #include "rapidjson/reader.h"
 

@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_format.h"
-#include "client/aggregation.h"
+#include "client/internal/format/aggregation.h"
 #include "client/unpack.h"
 #include "storage/base/check.h"
 #include "storage/base/machine.h"

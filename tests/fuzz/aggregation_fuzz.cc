@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "client/aggregation.h"
-#include "client/compression.h"
+#include "client/internal/format/aggregation.h"
+#include "client/internal/format/compression.h"
 #include "client/unpack.h"
 #include "storage/base/check.h"
 #include "tests/fuzz/input.h"

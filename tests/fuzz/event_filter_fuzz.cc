@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
-#include "client/event_filter.h"
+#include "client/internal/batch/event_filter.h"
 #include "storage/base/check.h"
 #include "tests/fuzz/input.h"
 

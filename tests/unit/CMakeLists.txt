@@ -251,6 +251,7 @@ trireme_test(client_batch_test SOURCES
   client/client_request_records_test.cc
   client/client_shard_consumer_test.cc
   client/client_tumbling_window_test.cc
+  ../package/outside/released_headers.cc
   client/fake_groups.cc
   client/fake_records.cc
   client/fake_streams.cc

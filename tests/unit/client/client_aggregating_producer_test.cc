@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "client/compression.h"
 #include "client/error.h"
+#include "client/internal/format/compression.h"
 #include "client/producer.h"
 #include "client/unpack.h"
 #include "tests/unit/client/fake_client_test.h"

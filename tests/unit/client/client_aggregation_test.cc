@@ -2,7 +2,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "client/aggregation.h"
+#include "client/internal/format/aggregation.h"
 
 namespace trireme::client {
 namespace {

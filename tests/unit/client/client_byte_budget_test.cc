@@ -3,7 +3,7 @@
 #include <atomic>
 #include <thread>
 
-#include "client/byte_budget.h"
+#include "client/internal/producer/byte_budget.h"
 
 namespace trireme::client {
 namespace {

@@ -4,9 +4,9 @@
 #include "absl/random/random.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "client/aggregation.h"
-#include "client/compression.h"
 #include "client/error.h"
+#include "client/internal/format/aggregation.h"
+#include "client/internal/format/compression.h"
 #include "client/unpack.h"
 
 namespace trireme::client {

@@ -1,4 +1,4 @@
-#include "client/done_positions.h"
+#include "client/internal/batch/done_positions.h"
 #include "gtest/gtest.h"
 #include "tests/unit/client/batch_fixture.h"
 

@@ -3,7 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
-#include "client/event_filter.h"
+#include "client/internal/batch/event_filter.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

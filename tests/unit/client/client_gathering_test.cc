@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "client/gathering.h"
+#include "client/internal/producer/gathering.h"
 
 namespace trireme::client {
 namespace {

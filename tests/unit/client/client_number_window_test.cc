@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "client/number_window.h"
+#include "client/internal/producer/number_window.h"
 
 namespace trireme::client {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "client/backoff.h"
 #include "client/error.h"
+#include "client/internal/rpc/backoff.h"
 #include "client/producer.h"
 #include "tests/unit/client/fake_client_test.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "client/error.h"
-#include "client/pack.h"
+#include "client/internal/producer/pack.h"
 #include "client/producer.h"
 #include "tests/unit/client/fake_client_test.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "client/record_source.h"
+#include "client/internal/consumer/record_source.h"
 #include "client/subscriber.h"
 #include "tests/unit/client/fake_trireme.h"
 

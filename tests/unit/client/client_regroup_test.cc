@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "client/regroup.h"
+#include "client/internal/producer/regroup.h"
 
 namespace trireme::client {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "client/request_records.h"
+#include "client/internal/producer/request_records.h"
 
 namespace trireme::client {
 namespace {

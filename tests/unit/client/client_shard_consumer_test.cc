@@ -8,8 +8,8 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "client/batch_processor.h"
-#include "client/lease_clock.h"
-#include "client/shard_consumer.h"
+#include "client/internal/consumer/lease_clock.h"
+#include "client/internal/consumer/shard_consumer.h"
 #include "tests/unit/client/fake_client_test.h"
 
 namespace trireme::client {

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "client/shard_map.h"
+#include "client/internal/rpc/shard_map.h"
 
 namespace trireme::client {
 namespace {

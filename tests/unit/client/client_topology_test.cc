@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "client/topology.h"
+#include "client/internal/rpc/topology.h"
 
 namespace trireme::client {
 namespace {

@@ -1,7 +1,7 @@
 #include <string>
 #include <vector>
 
-#include "client/tumbling_window.h"
+#include "client/internal/batch/tumbling_window.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/unit/client/batch_fixture.h"

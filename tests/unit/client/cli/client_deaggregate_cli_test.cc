@@ -5,10 +5,10 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
-#include "client/aggregation.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
-#include "client/compression.h"
+#include "client/internal/format/aggregation.h"
+#include "client/internal/format/compression.h"
 #include "tests/unit/client/cli/cli_fixture.h"
 
 namespace trireme::cli {

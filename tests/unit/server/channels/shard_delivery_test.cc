@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "client/aggregation.h"
+#include "client/internal/format/aggregation.h"
 #include "gmock/gmock.h"
 #include "server/channels/piped_object.h"
 #include "server/http/content_encoding.h"

@@ -1,0 +1,250 @@
+#include "client/internal/format/aggregation.h"
+
+#include <cstdlib>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+
+namespace trireme::client {
+namespace {
+
+constexpr absl::string_view kMagic = "\xF3\x89\x9A\xC2";
+constexpr size_t kPartitionKeyBytesMax = 4 * 256;  // Characters of UTF-8.
+
+uint64_t VarintBytes(uint64_t value) {
+  uint64_t bytes = 1;
+  for (; value >= 0x80; value >>= 7) ++bytes;
+  return bytes;
+}
+
+// What a field numbered up to 15 takes: its tag, length and bytes.
+uint64_t FieldBytes(uint64_t bytes) { return 1 + VarintBytes(bytes) + bytes; }
+
+enum class WireType : uint8_t { kVarint = 0, kBytes = 2 };
+
+// A field's tag, and its number or its length.
+void BeginField(int field, WireType type, uint64_t value, std::string& to) {
+  to.push_back(static_cast<char>(field << 3 | static_cast<int>(type)));
+  for (; value >= 0x80; value >>= 7) {
+    to.push_back(static_cast<char>(value | 0x80));
+  }
+  to.push_back(static_cast<char>(value));
+}
+
+// The record's message; none if it is not one of ours.
+std::optional<v1::AggregatedRecord> Parse(absl::string_view data) {
+  if (data.size() <= kAggregateOverheadBytes ||
+      !absl::StartsWith(data, kMagic)) {
+    return std::nullopt;
+  }
+  const absl::string_view digest = data.substr(data.size() - sizeof(Md5Digest));
+  data.remove_prefix(kMagic.size());
+  data.remove_suffix(digest.size());
+  const std::optional<Md5Digest> md5 = Md5(data);
+  if (!md5.has_value() ||
+      absl::string_view(md5->data(), md5->size()) != digest) {
+    return std::nullopt;
+  }
+  v1::AggregatedRecord message;
+  if (!message.ParseFromArray(data.data(), static_cast<int>(data.size()))) {
+    return std::nullopt;
+  }
+  return message;
+}
+
+// What all keys of the members come to; none when they cannot be.
+std::optional<uint64_t> KeyBytes(const v1::AggregatedRecord& message) {
+  const auto& keys = message.partition_key_table();
+  const auto& hash_keys = message.explicit_hash_key_table();
+  for (const std::string& key : keys) {
+    if (key.size() > kPartitionKeyBytesMax) return std::nullopt;
+  }
+  for (const std::string& key : hash_keys) {
+    if (!ParseHashKey(key).has_value()) return std::nullopt;
+  }
+  uint64_t bytes = 0;
+  for (const auto& member : message.records()) {
+    const uint64_t key = member.partition_key_index();
+    if (key >= static_cast<uint64_t>(keys.size())) return std::nullopt;
+    bytes += keys[static_cast<int>(key)].size();
+    if (!member.has_explicit_hash_key_index()) continue;
+    const uint64_t hash_key = member.explicit_hash_key_index();
+    if (hash_key >= static_cast<uint64_t>(hash_keys.size())) {
+      return std::nullopt;
+    }
+    bytes += hash_keys[static_cast<int>(hash_key)].size();
+  }
+  return bytes;
+}
+
+bool IsSound(const v1::AggregatedRecord& message) {
+  if (message.records_size() > kAggregateRecordsMax) return false;
+  const auto bytes = KeyBytes(message);
+  return bytes.has_value() && *bytes <= kAggregateKeyBytesMax;
+}
+
+absl::Time TimeOf(const v1::Record& record) {
+  const auto& time = record.approximate_arrival_timestamp();
+  return absl::FromUnixSeconds(time.seconds()) +
+         absl::Nanoseconds(time.nanos());
+}
+
+}  // namespace
+
+uint64_t Aggregate::Table::IndexOf(const std::string& key) const {
+  const auto found = indices.find(key);
+  return found == indices.end() ? indices.size() : found->second;
+}
+
+uint64_t Aggregate::Table::BytesOf(const std::string& key,
+                                   uint64_t index) const {
+  return index < indices.size() ? 0 : FieldBytes(key.size());
+}
+
+void Aggregate::Table::Add(int field, const std::string& key, uint64_t index) {
+  if (index < indices.size()) return;
+  indices.emplace(key, index);
+  BeginField(field, WireType::kBytes, key.size(), fields);
+  fields.append(key);
+}
+
+Aggregate::Place Aggregate::PlaceOf(const ProducerRecord& record) const {
+  Place place{.key = partition_keys_.IndexOf(record.partition_key)};
+  place.record_bytes =
+      1 + VarintBytes(place.key) + FieldBytes(record.data.size());
+  place.bytes = partition_keys_.BytesOf(record.partition_key, place.key);
+  if (const std::string& key = record.explicit_hash_key; !key.empty()) {
+    place.hash_key = explicit_hash_keys_.IndexOf(key);
+    place.record_bytes += 1 + VarintBytes(place.hash_key);
+    place.bytes += explicit_hash_keys_.BytesOf(key, place.hash_key);
+  }
+  place.bytes += FieldBytes(place.record_bytes);
+  return place;
+}
+
+void Aggregate::Add(ProducerRecord record) {
+  if (count_ > 0) {
+    AddWithin(record, UINT64_MAX);
+    return;
+  }
+  AddUpToData(record, PlaceOf(record), before_first_data_);
+  first_ = {std::move(record.partition_key), std::move(record.data),
+            std::move(record.explicit_hash_key)};
+}
+
+bool Aggregate::AddWithin(const ProducerRecord& record, uint64_t bytes_max) {
+  const Place place = PlaceOf(record);
+  if (bytes() + place.bytes > bytes_max) return false;
+  AddUpToData(record, place, others_);
+  others_.append(record.data);
+  return true;
+}
+
+void Aggregate::AddUpToData(const ProducerRecord& record, const Place& place,
+                            std::string& to) {
+  using Message = v1::AggregatedRecord;
+  ++count_;
+  BeginField(Message::kRecordsFieldNumber, WireType::kBytes, place.record_bytes,
+             to);
+  partition_keys_.Add(Message::kPartitionKeyTableFieldNumber,
+                      record.partition_key, place.key);
+  BeginField(Message::Record::kPartitionKeyIndexFieldNumber, WireType::kVarint,
+             place.key, to);
+  if (!record.explicit_hash_key.empty()) {
+    explicit_hash_keys_.Add(Message::kExplicitHashKeyTableFieldNumber,
+                            record.explicit_hash_key, place.hash_key);
+    BeginField(Message::Record::kExplicitHashKeyIndexFieldNumber,
+               WireType::kVarint, place.hash_key, to);
+  }
+  BeginField(Message::Record::kDataFieldNumber, WireType::kBytes,
+             record.data.size(), to);
+}
+
+void Aggregate::AppendMessage(std::string& to) const {
+  absl::StrAppend(&to, partition_keys_.fields, explicit_hash_keys_.fields,
+                  before_first_data_, first_.data, others_);
+}
+
+HashKey Aggregate::FirstHashKey() const {
+  return HashKeyOf(first_.partition_key, first_.explicit_hash_key).value();
+}
+
+std::string Aggregate::Encode() const {
+  std::string encoded(kMagic);
+  encoded.reserve(bytes());
+  AppendMessage(encoded);
+  // Whoever aggregates has hashed keys before.
+  const Md5Digest digest =
+      Md5(absl::string_view(encoded).substr(kMagic.size())).value();
+  encoded.append(digest.data(), digest.size());
+  return encoded;
+}
+
+std::vector<ProducerRecord> Aggregate::TakeRecords() {
+  Aggregate taken = std::exchange(*this, {});
+  std::vector<ProducerRecord> records;
+  records.reserve(taken.count());
+  if (taken.count() == 1) {
+    records.push_back(std::move(taken.first_));
+    return records;
+  }
+  std::string bytes;
+  taken.AppendMessage(bytes);
+  v1::AggregatedRecord message;
+  if (!message.ParseFromString(bytes)) std::abort();  // They are our own.
+  for (auto& member : *message.mutable_records()) {
+    ProducerRecord& record = records.emplace_back();
+    record.partition_key = message.partition_key_table(
+        static_cast<int>(member.partition_key_index()));
+    if (member.has_explicit_hash_key_index()) {
+      record.explicit_hash_key = message.explicit_hash_key_table(
+          static_cast<int>(member.explicit_hash_key_index()));
+    }
+    record.data = std::move(*member.mutable_data());
+  }
+  return records;
+}
+
+UserRecord AsItIs(const v1::Record& record) {
+  UserRecord plain;
+  plain.position.sequence_number = record.sequence_number();
+  plain.approximate_arrival_timestamp = TimeOf(record);
+  plain.partition_key = record.partition_key();
+  plain.data = record.data();
+  return plain;
+}
+
+void Deaggregate(const v1::Record& record, const HashKeyRange* range,
+                 std::vector<UserRecord>* to) {
+  std::optional<v1::AggregatedRecord> message = Parse(record.data());
+  if (!message.has_value() || !IsSound(*message)) {
+    to->push_back(AsItIs(record));
+    return;
+  }
+  const size_t before = to->size();
+  uint64_t next = 0;
+  for (auto& member : *message->mutable_records()) {
+    UserRecord user;
+    user.position = {record.sequence_number(), next++};
+    user.aggregated = true;
+    user.partition_key = message->partition_key_table(
+        static_cast<int>(member.partition_key_index()));
+    if (member.has_explicit_hash_key_index()) {
+      user.explicit_hash_key = message->explicit_hash_key_table(
+          static_cast<int>(member.explicit_hash_key_index()));
+    }
+    if (range != nullptr) {
+      const auto key = HashKeyOf(user.partition_key, user.explicit_hash_key);
+      if (key.has_value() && !range->Contains(*key)) {
+        return to->resize(before);
+      }
+    }
+    user.approximate_arrival_timestamp = TimeOf(record);
+    user.data = std::move(*member.mutable_data());
+    to->push_back(std::move(user));
+  }
+}
+
+}  // namespace trireme::client

@@ -1,0 +1,306 @@
+// What becomes of the records that a lane has sent.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
+#include "client/error.h"
+#include "client/internal/producer/producer_lane.h"
+
+namespace trireme::client {
+namespace {
+
+// Records that every stream takes.
+constexpr uint64_t kStreamRecordBytesMin = 1 << 20;
+// A node throttles at once. One that takes this long to fail a record has
+// waited for a leader, and may be cut off from its peers.
+constexpr absl::Duration kSlowFailure = absl::Seconds(2);
+
+// An aggregate that may be over the stream's limit of a record, which only the
+// service knows.
+bool MayBeTooLarge(const Container& container) {
+  return container.is_aggregate() && !container.may_be_written &&
+         container.EntryBytes() > kStreamRecordBytesMin;
+}
+
+}  // namespace
+
+// The call ended with `status`: what becomes of the requests it has not
+// answered. An error answers the first of them; the ones behind it were not
+// read when it was refused, and are unknown in every other case.
+void ProducerLane::OnBroken(const absl::Status& status) {
+  Outcomes outcomes;
+  Failure failure = Failure::kUnknown;
+  {
+    absl::MutexLock lock(&mu_);
+    std::deque<Sent> unanswered = std::exchange(sent_, {});
+    const absl::Status error =
+        status.ok() ? MakeError(absl::StatusCode::kUnavailable, "",
+                                kPutStreamCall, "the server ended the call")
+                    : status;
+    // gRPC's own limit on sizes: which request it was is not known.
+    const bool is_untyped =
+        absl::IsResourceExhausted(error) && Reason(error).empty();
+    failure = is_untyped ? Failure::kUnknown : Classify(error);
+    // The node took the call itself for none, and read nothing of it.
+    const bool refused_all =
+        Reason(error) == "NodeStarting" || Reason(error) == kNodeRetired;
+    bool is_next_first = true;
+    for (Sent& sent : unanswered) {
+      sent.Unpack(/*attempts=*/1);
+      const bool first = std::exchange(is_next_first, false);
+      if (first && failure == Failure::kRefused) {
+        OnRefused(std::move(sent), error, outcomes);
+        continue;
+      }
+      const bool not_done = failure == Failure::kRefused || refused_all ||
+                            (first && failure == Failure::kNotDone);
+      for (size_t i = 0; i < sent.containers.size(); ++i) {
+        Container& container = sent.containers[i];
+        if (!not_done) {
+          OnUnknown(*sent.strands[i], container, error, outcomes);
+          continue;
+        }
+        if (first) {
+          container.KeepError(error);
+          outcomes.AddError(error);
+        }
+        Repeat(*sent.strands[i], std::move(container));
+      }
+      OnAnswered(sent);
+    }
+    for (auto& [group, strand] : strands_) strand.Requeue();
+    SealHeldUp();
+  }
+  Tell(outcomes);
+  // A refusal was of one request, not of what expires.
+  SettleExpired(failure == Failure::kNotDone ? status : absl::OkStatus());
+}
+
+void ProducerLane::OnRefused(Sent sent, const absl::Status& status,
+                             Outcomes& outcomes) {
+  // One bad record fails its whole request: send them one by one to find it.
+  const bool find_it =
+      absl::IsInvalidArgument(status) && sent.containers.size() > 1;
+  for (size_t i = 0; i < sent.containers.size(); ++i) {
+    Container& container = sent.containers[i];
+    if (find_it) {
+      container.alone = true;
+      Repeat(*sent.strands[i], std::move(container));
+    } else if (absl::IsInvalidArgument(status) && MayBeTooLarge(container)) {
+      outcomes.AddError(status);
+      for (Container& half : Container::Halve(std::move(container))) {
+        Repeat(*sent.strands[i], std::move(half));
+      }
+    } else {
+      outcomes.AddError(status);
+      Container::Fail(std::move(container), status, outcomes);
+    }
+  }
+  OnAnswered(sent);
+}
+
+void ProducerLane::OnAnswered(const Sent& sent) {
+  for (Strand* const strand : sent.strands) strand->OnAnswered();
+  for (size_t i = 0; i < sent.packs.size(); ++i) {
+    sent.pack_strands[i]->OnAnswered(sent.packs[i].size().records);
+  }
+}
+
+void ProducerLane::OnUnknown(Strand& strand, Container& container,
+                             const absl::Status& status, Outcomes& outcomes) {
+  container.last_error = AsOutcomeUnknown(status);
+  container.may_be_written = true;
+  outcomes.AddError(container.last_error);
+  if (options_.delivery == Delivery::kAtMostOnce) {
+    const absl::Status why = container.last_error;
+    Container::Fail(std::move(container), why, outcomes);
+    return;
+  }
+  Repeat(strand, std::move(container));
+}
+
+void ProducerLane::Repeat(Strand& strand, Container&& container) {
+  expire_at_ = std::min(expire_at_, container.expires());
+  strand.Repeat(std::move(container));
+}
+
+// --- the reading thread ---
+
+void ProducerLane::ReadAnswers(const Endpoint& endpoint, Call& call) {
+  v1::PutRecordsResponse answer;
+  for (bool is_first = true; call.Read(&answer); is_first = false) {
+    if (is_first) LearnBatching();
+    if (OnAnswer(endpoint, answer)) continue;
+    // Answers no longer match requests: nothing on this call can be trusted.
+    absl::MutexLock lock(&mu_);
+    context_->TryCancel();
+    break;
+  }
+  absl::MutexLock lock(&mu_);
+  broken_ = true;
+  Stir();
+}
+
+// The server has told it by now.
+void ProducerLane::LearnBatching() {
+  absl::MutexLock lock(&mu_);
+  const auto& told = context_->GetServerInitialMetadata();
+  const auto found = told.find("trireme-batched-records");
+  if (found == told.end()) return;
+  const absl::string_view count(found->second.data(), found->second.size());
+  if (!absl::SimpleAtoi(count, &batched_records_max_)) batched_records_max_ = 0;
+}
+
+// False when it answers no request of ours, or not as the service does.
+bool ProducerLane::OnAnswer(const Endpoint& endpoint,
+                            const v1::PutRecordsResponse& answer) {
+  Outcomes outcomes;
+  Sent sent;
+  bool has_failed_slowly = false;
+  {
+    absl::MutexLock lock(&mu_);
+    if (sent_.empty() || !sent_.front().records.AreAnsweredBy(answer)) {
+      return false;
+    }
+    sent = std::move(sent_.front());
+    sent_.pop_front();
+    const absl::Time now = absl::Now();
+    const absl::Duration took = now - sent.sent_at;
+    outcomes.AddRequestTime(took);
+    if (!RequestRecords::AreBatchesWritten(answer)) sent.Unpack(/*attempts=*/1);
+    outcomes.Reserve(sent.containers.size());
+    const auto settle = [&](uint32_t at, const v1::PutRecordsResult& result)
+                            ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+                              has_failed_slowly |= took >= kSlowFailure &&
+                                                   !result.error_code().empty();
+                              SettleOne(*sent.strands[at], sent.containers[at],
+                                        result, outcomes);
+                            };
+    if (sent.packs.empty()) sent.records.ForEach(answer, settle);
+    OnAnswered(sent);
+    gathering_.OnAnswer(now, took, sent.count, Sendable().records);
+    is_answered_ = true;
+    SealHeldUp();
+    Stir();
+  }
+  if (has_failed_slowly) client_.endpoints().Leave(endpoint);
+  if (!sent.packs.empty()) TellPacks(sent, answer, outcomes);
+  Tell(outcomes);
+  return true;
+}
+
+void ProducerLane::TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
+                             Outcomes& outcomes) {
+  std::vector<PutCallback*> callbacks;
+  callbacks.reserve(sent.count);
+  for (Pack& pack : sent.packs) {
+    for (Pack::Record& record : pack.records()) {
+      outcomes.CountPut(record.member);
+      outcomes.AddContainer();
+      outcomes.Release(record.member);
+      outcomes.Settle(record.number);
+      callbacks.push_back(&record.member.done);
+    }
+  }
+  outcomes.Report(shared_.counters);
+  sent.records.ForEach(
+      answer, [&](uint32_t at, const v1::PutRecordsResult& result) {
+        PutCallback& done = *callbacks[at];
+        if (done) done(PutOutcome{result.shard_id(), result.sequence_number()});
+      });
+  // What callbacks hold is let go of before Flush returns.
+  for (size_t i = 0; i < sent.packs.size(); ++i) {
+    sent.pack_strands[i]->spare_packs().GiveBack(std::move(sent.packs[i]));
+  }
+}
+
+void ProducerLane::SettleOne(Strand& strand, Container& container,
+                             const v1::PutRecordsResult& result,
+                             Outcomes& outcomes) {
+  if (result.error_code().empty()) {
+    OnWritten(strand, container,
+              {result.shard_id(), result.sequence_number(), result.duplicate()},
+              outcomes);
+    return;
+  }
+  if (result.error_code() == "ProvisionedThroughputExceededException" ||
+      result.error_code() == "LimitExceededException") {
+    const absl::Status error =
+        MakeError(absl::StatusCode::kResourceExhausted, result.error_code(),
+                  kPutStreamCall, result.error_message());
+    container.KeepError(error);
+    outcomes.AddError(error);
+    Repeat(strand, std::move(container));
+    return;
+  }
+  if (result.error_code() == "ProducerFencedException" ||
+      result.error_code() == "StaleProducerNumberException") {
+    const absl::Status error =
+        MakeError(absl::StatusCode::kFailedPrecondition, result.error_code(),
+                  kPutStreamCall, result.error_message());
+    outcomes.AddError(error);
+    Container::Fail(std::move(container), error, outcomes);
+    return;
+  }
+  const absl::Status error =
+      MakeError(absl::StatusCode::kInternal, result.error_code(),
+                kPutStreamCall, result.error_message());
+  OnUnknown(strand, container, error, outcomes);
+}
+
+void ProducerLane::OnWritten(Strand& strand, Container& container,
+                             PutOutcome outcome, Outcomes& outcomes) {
+  if (!container.is_aggregate() || container.shard_id() == outcome.shard_id) {
+    Container::Succeed(std::move(container), std::move(outcome), outcomes);
+    return;
+  }
+  container.misplaced = std::make_unique<PutOutcome>(outcome);
+  container.may_be_written = true;
+  container.last_error = AsOutcomeUnknown(
+      MakeError(absl::StatusCode::kUnavailable, "", kPutStreamCall,
+                absl::StrCat("its aggregate was written to ", outcome.shard_id,
+                             ", and it is not known which hash keys belong "
+                             "there")));
+  Repeat(strand, std::move(container));
+}
+
+void ProducerLane::Tell(Outcomes& outcomes) {
+  outcomes.Tell(shared_.numbers, shared_.budget, shared_.counters);
+}
+
+// --- what needs a place or a number, on the lane's thread ---
+
+// When there are aggregates that were written to other shards than they were
+// made for (client/internal/producer/regroup.h), learns the shards: what
+// readers leave out is queued again, and new aggregates of a shard that is
+// closed are made anew. What cannot be placed yet is asked for after a pause.
+void ProducerLane::PlaceAll() {
+  bool has_misplaced = false;
+  {
+    absl::MutexLock lock(&mu_);
+    for (const auto& [group, strand] : strands_) {
+      has_misplaced |= strand.HasMisplaced();
+    }
+  }
+  std::shared_ptr<const ShardMap> shards;
+  if (has_misplaced) {
+    shared_.shards_changed = true;
+    const absl::Time now = absl::Now();
+    shards = client_.topology().LearnShards(options_.stream_name, now,
+                                            now + options_.delivery_timeout);
+  }
+  Outcomes outcomes;
+  {
+    absl::MutexLock lock(&mu_);
+    for (auto& [group, strand] : strands_) {
+      strand.PlaceAll(shards.get(), outcomes);
+    }
+    SealHeldUp();
+  }
+  Tell(outcomes);
+}
+
+}  // namespace trireme::client

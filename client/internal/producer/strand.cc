@@ -1,0 +1,191 @@
+#include "client/internal/producer/strand.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "client/internal/producer/regroup.h"
+
+namespace trireme::client {
+
+Strand::Strand(ProducerShared& shared)
+    : shared_(shared),
+      open_(shared.options.aggregation.value_or(AggregationOptions()),
+            shared.is_numbered()) {}
+
+bool Strand::Add(UserPut& put, const ShardMap::Shard* shard, uint64_t& number) {
+  if (shared_.options.aggregation.has_value() && shard != nullptr) {
+    return open_.Add(put, *shard, number, queue_);
+  }
+  if (shared_.is_numbered() && number == 0) return false;
+  if (Pack::Takes(put.record, shard)) {
+    AddToPack(put, *shard, std::exchange(number, 0));
+    return true;
+  }
+  Unpack();
+  queue_.emplace_back(std::move(put), shard).number = std::exchange(number, 0);
+  return true;
+}
+
+void Strand::AddToPack(UserPut& put, const ShardMap::Shard& shard,
+                       uint64_t number) {
+  if (packs_.empty() ||
+      !packs_.back().HasRoomFor(put.record, shared_.options)) {
+    packs_.push_back(spare_packs_.Take(newest_pack_));
+  }
+  packs_.back().Add(put, shard, number);
+  newest_pack_ = packs_.back().size();
+  ++packed_.records;
+  packed_.bytes += put.record.bytes();
+}
+
+void Strand::Unpack() {
+  for (; !packs_.empty(); packs_.pop_front()) {
+    for (Container& container : std::move(packs_.front()).ToContainers()) {
+      queue_.push_back(std::move(container));
+    }
+  }
+  packed_ = {};
+}
+
+void Strand::AddTo(Backlog& backlog) const {
+  if (!MaySend()) return;
+  const Member& oldest = queue_.empty()
+                             ? packs_.front().records().front().member
+                             : queue_.front().members().front();
+  backlog.put_at = std::min(backlog.put_at, oldest.put_at);
+  backlog.records += queue_.size() + packed_.records;
+  backlog.bytes += packed_.records * kEntryFieldBytes + packed_.bytes;
+  if (queue_.empty()) return;
+  backlog.bytes += queue_.size() * queue_.back().EntryBytes();
+  backlog.has_aggregate |= queue_.back().is_aggregate();
+}
+
+void Strand::MoveTo(std::vector<Container>& sent) {
+  sent.push_back(std::move(queue_.front()));
+  queue_.pop_front();
+  ++unanswered_;
+}
+
+void Strand::MoveTo(std::vector<Pack>& sent) {
+  const Pack::Size size = packs_.front().size();
+  sent.push_back(std::move(packs_.front()));
+  packs_.pop_front();
+  packed_.records -= size.records;
+  packed_.bytes -= size.bytes;
+  unanswered_ += size.records;
+}
+
+void Strand::OnAnswered(size_t records) {
+  unanswered_ -= records;
+  if (failed_.empty()) backoff_.Reset();
+}
+
+void Strand::Requeue() {
+  queue_.insert(queue_.begin(), std::make_move_iterator(failed_.begin()),
+                std::make_move_iterator(failed_.end()));
+  failed_.clear();
+  pauses_ = false;
+  resumes_at_ = absl::InfinitePast();
+}
+
+absl::Time Strand::resumes_at() const {
+  const bool is_held_up = !is_empty() && !MaySend();
+  return is_held_up && unanswered_ == 0 ? resumes_at_ : absl::InfiniteFuture();
+}
+
+bool Strand::Resume(absl::Time now) {
+  if (now < resumes_at()) return false;
+  if (!pauses_) {
+    pauses_ = true;
+    resumes_at_ = now + backoff_.Next();
+    return false;
+  }
+  Requeue();
+  return true;
+}
+
+bool Strand::HasMisplaced() const {
+  return MayPlace() &&
+         std::any_of(queue_.begin(), queue_.end(), [](const Container& one) {
+           return one.misplaced != nullptr;
+         });
+}
+
+void Strand::PlaceAll(const ShardMap* shards, Outcomes& outcomes) {
+  const bool is_any_to_be_placed =
+      std::any_of(queue_.begin(), queue_.end(),
+                  [this](const Container& one) { return IsToBePlaced(one); });
+  if (!is_any_to_be_placed || !MayPlace()) return;
+  if (shards != nullptr) {
+    std::deque<Container> placed;
+    for (Container& container : queue_) {
+      for (Container& part : Place(std::move(container), *shards, outcomes)) {
+        placed.push_back(std::move(part));
+      }
+    }
+    queue_ = std::move(placed);
+  }
+  if (shared_.is_numbered()) GiveNumbers(queue_, shared_.numbers);
+}
+
+// What of it is to be sent.
+std::deque<Container> Strand::Place(Container container, const ShardMap& shards,
+                                    Outcomes& outcomes) const {
+  const AggregationOptions limits =
+      shared_.options.aggregation.value_or(AggregationOptions());
+  const bool is_of_another_stream = container.stream_id() != shards.stream_id();
+  std::deque<Container> parts;
+  if (container.misplaced != nullptr) {
+    const auto range = shards.RangeOf(container.misplaced->shard_id);
+    if (is_of_another_stream) {
+      // What became of it is not to be found out any more.
+      const absl::Status why = container.last_error;
+      Container::Fail(std::move(container), why, outcomes);
+    } else if (range.has_value()) {
+      parts = SplitMisplaced(std::move(container), *range, shards, limits,
+                             outcomes);
+    } else {
+      parts.push_back(std::move(container));
+    }
+  } else if (container.is_aggregate() && !container.may_be_written &&
+             !is_of_another_stream && !container.BelongsAsBefore(shards)) {
+    parts = Regroup(std::move(container), shards, limits);
+  } else {
+    parts.push_back(std::move(container));
+  }
+  return parts;
+}
+
+absl::Time Strand::GiveUpExpired(absl::Time now, const absl::Status& why,
+                                 Outcomes& outcomes) {
+  if (std::any_of(packs_.begin(), packs_.end(),
+                  [now](const Pack& pack) { return pack.expires() <= now; })) {
+    Unpack();
+  }
+  absl::Time next = open_.GiveUpExpired(now, outcomes);
+  for (const Pack& pack : packs_) next = std::min(next, pack.expires());
+  const auto give_up = [&](auto& containers) {
+    std::erase_if(containers, [&](Container& container) {
+      return !container.GiveUpExpired(now, why, outcomes);
+    });
+    for (const Container& container : containers) {
+      next = std::min(next, container.expires());
+    }
+  };
+  give_up(queue_);
+  give_up(failed_);
+  return next;
+}
+
+void Strand::FailAll(const absl::Status& why, Outcomes& outcomes) {
+  open_.SealAll(queue_);
+  Unpack();
+  Requeue();
+  for (Container& container : queue_) {
+    Container::Fail(std::move(container), why, outcomes);
+  }
+  queue_.clear();
+}
+
+}  // namespace trireme::client

@@ -1,0 +1,131 @@
+// Strand is the records of one replication group in a producer's lane, from Put
+// until they are answered. What fails of them is sent again before anything
+// that was put later, once all that was sent is answered; the other groups'
+// records go on meanwhile.
+//
+// Owned by a lane, under its lock.
+#ifndef TRIREME_CLIENT_INTERNAL_PRODUCER_STRAND_H_
+#define TRIREME_CLIENT_INTERNAL_PRODUCER_STRAND_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "client/internal/producer/container.h"
+#include "client/internal/producer/open_containers.h"
+#include "client/internal/producer/outcomes.h"
+#include "client/internal/producer/pack.h"
+#include "client/internal/producer/producer_shared.h"
+#include "client/internal/producer/spare_packs.h"
+#include "client/internal/rpc/backoff.h"
+#include "client/internal/rpc/shard_map.h"
+
+namespace trireme::client {
+
+// What waits to be sent.
+struct Backlog {
+  size_t records = 0;
+  uint64_t bytes = 0;                          // Of their entries, about.
+  absl::Time put_at = absl::InfiniteFuture();  // The oldest one.
+  bool has_aggregate = false;
+};
+
+class Strand {
+ public:
+  explicit Strand(ProducerShared& shared);
+
+  // See ProducerLane::Add.
+  bool Add(UserPut& put, const ShardMap::Shard* shard, uint64_t& number);
+  // What others could join, and has waited long enough for them.
+  void SealDue(absl::Time now) { open_.SealDue(now, queue_); }
+  absl::Time seal_at() const { return open_.seal_at(); }
+
+  // Nothing waits to be sent, for the first time or again.
+  bool is_empty() const {
+    return queue_.empty() && packs_.empty() && failed_.empty();
+  }
+  // Something waits, and nothing has to come before it.
+  bool MaySend() const {
+    return next_container() != nullptr || next_pack() != nullptr;
+  }
+  // Adds what waits, if it may be sent.
+  void AddTo(Backlog& backlog) const;
+  // What may be sent next is one of these; null: it is not.
+  const Container* next_container() const {
+    if (queue_.empty() || !failed_.empty()) return nullptr;
+    return IsToBePlaced(queue_.front()) ? nullptr : &queue_.front();
+  }
+  const Pack* next_pack() const {
+    if (!queue_.empty() || !failed_.empty()) return nullptr;
+    return packs_.empty() ? nullptr : &packs_.front();
+  }
+  // The next one, which is sent, goes to the back of `sent`.
+  void MoveTo(std::vector<Container>& sent);
+  void MoveTo(std::vector<Pack>& sent);
+  // What waits in packs goes on in containers.
+  void Unpack();
+
+  // So many that were sent are answered, or lost; what failed of their request
+  // came back by Repeat before.
+  void OnAnswered(size_t records = 1);
+  // In the order of sending.
+  void Repeat(Container container) { failed_.push_back(std::move(container)); }
+  // What failed is in front of the queue again.
+  void Requeue();
+
+  // When Resume has something to do.
+  absl::Time resumes_at() const;
+  // Begins the pause before what failed is sent again, or ends it: then true,
+  // and PlaceAll comes next.
+  bool Resume(absl::Time now);
+
+  // PlaceAll needs to know the shards.
+  bool HasMisplaced() const;
+  // For what Resume has put in the queue: finds what is sent in the place of
+  // aggregates that were made for other shards than there are now, if `shards`
+  // is not null, and gives numbers to those that have none. What cannot be
+  // placed yet stays so.
+  void PlaceAll(const ShardMap* shards, Outcomes& outcomes);
+
+  // Gives up what has expired, for `why` unless an attempt has failed. Returns
+  // when others will.
+  absl::Time GiveUpExpired(absl::Time now, const absl::Status& why,
+                           Outcomes& outcomes);
+  void FailAll(const absl::Status& why, Outcomes& outcomes);
+
+  // These alone need no lock of the lane.
+  SparePacks& spare_packs() { return spare_packs_; }
+
+ private:
+  void AddToPack(UserPut& put, const ShardMap::Shard& shard, uint64_t number);
+  // All that was sent is answered, and what failed is in the queue.
+  bool MayPlace() const { return unanswered_ == 0 && failed_.empty(); }
+  // By PlaceAll, before it is sent.
+  bool IsToBePlaced(const Container& container) const {
+    return container.misplaced != nullptr ||
+           (shared_.is_numbered() && container.number == 0);
+  }
+  std::deque<Container> Place(Container container, const ShardMap& shards,
+                              Outcomes& outcomes) const;
+
+  ProducerShared& shared_;
+  OpenContainers open_;
+  std::deque<Container> queue_;
+  std::deque<Pack> packs_;  // They come after the queue.
+  Pack::Size packed_;       // All of them.
+  Pack::Size newest_pack_;  // The next one is likely to be as large.
+  SparePacks spare_packs_;
+  // To be sent again, oldest first. While there are any, nothing new is sent.
+  std::vector<Container> failed_;
+  size_t unanswered_ = 0;
+  Backoff backoff_;
+  bool pauses_ = false;
+  absl::Time resumes_at_ = absl::InfinitePast();
+};
+
+}  // namespace trireme::client
+
+#endif  // TRIREME_CLIENT_INTERNAL_PRODUCER_STRAND_H_

@@ -1,0 +1,262 @@
+// Client: who may call and do what, keys to what is encrypted, backups.
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "client/internal/rpc/client_calls.h"
+#include "client/status_macros.h"
+
+namespace trireme::client {
+
+absl::StatusOr<bool> Client::PutUser(absl::string_view name,
+                                     absl::string_view policy) {
+  v1::PutUserRequest request;
+  request.set_user_name(std::string(name));
+  request.set_policy(std::string(policy));
+  CLIENT_ASSIGN_OR_RETURN(const v1::PutUserResponse response, PutUser(request));
+  return response.created();
+}
+
+absl::StatusOr<v1::PutUserResponse> Client::PutUser(
+    const v1::PutUserRequest& request) {
+  v1::PutUserResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("PutUser", Repeat::kWhenNotDone,
+                              &v1::Access::Stub::PutUser, request, &response));
+  return response;
+}
+
+absl::StatusOr<v1::PutRoleResponse> Client::PutRole(
+    const v1::PutRoleRequest& request) {
+  v1::PutRoleResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("PutRole", Repeat::kFreely,
+                              &v1::Access::Stub::PutRole, request, &response));
+  return response;
+}
+
+absl::Status Client::DeleteUser(absl::string_view name) {
+  v1::DeleteUserRequest request;
+  request.set_user_name(std::string(name));
+  v1::DeleteUserResponse response;
+  return Call("DeleteUser", Repeat::kWhenNotDone, &v1::Access::Stub::DeleteUser,
+              request, &response);
+}
+
+absl::StatusOr<v1::ListUsersResponse> Client::ListUsers() {
+  v1::ListUsersResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("ListUsers", Repeat::kFreely,
+                              &v1::Access::Stub::ListUsers,
+                              v1::ListUsersRequest(), &response));
+  return response;
+}
+
+absl::StatusOr<AccessKey> Client::CreateAccessKey(absl::string_view user_name) {
+  v1::CreateAccessKeyRequest request;
+  request.set_user_name(std::string(user_name));
+  v1::CreateAccessKeyResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("CreateAccessKey", Repeat::kWhenNotDone,
+                              &v1::Access::Stub::CreateAccessKey, request,
+                              &response));
+  return AccessKey{response.access_key_id(), response.secret_access_key()};
+}
+
+absl::Status Client::UpdateAccessKey(absl::string_view key_id, bool disabled) {
+  v1::UpdateAccessKeyRequest request;
+  request.set_access_key_id(std::string(key_id));
+  request.set_disabled(disabled);
+  v1::UpdateAccessKeyResponse response;
+  return Call("UpdateAccessKey", Repeat::kWhenNotDone,
+              &v1::Access::Stub::UpdateAccessKey, request, &response);
+}
+
+absl::Status Client::DeleteAccessKey(absl::string_view key_id) {
+  v1::DeleteAccessKeyRequest request;
+  request.set_access_key_id(std::string(key_id));
+  v1::DeleteAccessKeyResponse response;
+  return Call("DeleteAccessKey", Repeat::kWhenNotDone,
+              &v1::Access::Stub::DeleteAccessKey, request, &response);
+}
+
+absl::Status Client::UpdateAccessMode(v1::AccessMode mode) {
+  v1::UpdateAccessModeRequest request;
+  request.set_mode(mode);
+  v1::UpdateAccessModeResponse response;
+  return Call("UpdateAccessMode", Repeat::kWhenNotDone,
+              &v1::Access::Stub::UpdateAccessMode, request, &response);
+}
+
+absl::StatusOr<v1::GetCallerIdentityResponse> Client::GetCallerIdentity() {
+  v1::GetCallerIdentityResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("GetCallerIdentity", Repeat::kFreely,
+                              &v1::Access::Stub::GetCallerIdentity,
+                              v1::GetCallerIdentityRequest(), &response));
+  return response;
+}
+
+absl::StatusOr<v1::SimulateAccessResponse> Client::SimulateAccess(
+    const v1::SimulateAccessRequest& request) {
+  v1::SimulateAccessResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("SimulateAccess", Repeat::kFreely,
+                              &v1::Access::Stub::SimulateAccess, request,
+                              &response));
+  return response;
+}
+
+absl::Status Client::ReplaceNode(uint32_t node_id,
+                                 absl::string_view peer_address) {
+  v1::ReplaceNodeRequest request;
+  request.set_node_id(node_id);
+  request.set_peer_address(std::string(peer_address));
+  v1::ReplaceNodeResponse response;
+  return Call("ReplaceNode", Repeat::kFreely, &v1::Cluster::Stub::ReplaceNode,
+              request, &response);
+}
+
+absl::Status Client::DrainNode(uint32_t node_id, bool undo) {
+  v1::DrainNodeRequest request;
+  request.set_node_id(node_id);
+  request.set_undo(undo);
+  v1::DrainNodeResponse response;
+  return Call("DrainNode", Repeat::kFreely, &v1::Cluster::Stub::DrainNode,
+              request, &response);
+}
+
+absl::StatusOr<v1::BalanceGroupsResponse> Client::BalanceGroups(
+    const v1::BalanceGroupsRequest& request) {
+  v1::BalanceGroupsResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("BalanceGroups", Repeat::kWhenNotDone,
+                              &v1::Cluster::Stub::BalanceGroups, request,
+                              &response));
+  return response;
+}
+
+absl::StatusOr<uint32_t> Client::AddGroups(uint32_t count) {
+  v1::AddGroupsRequest request;
+  request.set_count(count);
+  v1::AddGroupsResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("AddGroups", Repeat::kWhenNotDone,
+                              &v1::Cluster::Stub::AddGroups, request,
+                              &response));
+  return response.group_count();
+}
+
+absl::StatusOr<uint32_t> Client::AddCell(uint32_t groups) {
+  v1::AddCellRequest request;
+  request.set_group_count(groups);
+  v1::AddCellResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("AddCell", Repeat::kWhenNotDone,
+                              &v1::Cluster::Stub::AddCell, request, &response));
+  return response.group_count();
+}
+
+absl::Status Client::DrainCell(uint32_t cell, bool undo) {
+  v1::DrainCellRequest request;
+  request.set_cell(cell);
+  request.set_undo(undo);
+  v1::DrainCellResponse response;
+  return Call("DrainCell", Repeat::kFreely, &v1::Cluster::Stub::DrainCell,
+              request, &response);
+}
+
+absl::Status Client::RemoveCell(uint32_t cell) {
+  v1::RemoveCellRequest request;
+  request.set_cell(cell);
+  v1::RemoveCellResponse response;
+  return Call("RemoveCell", Repeat::kFreely, &v1::Cluster::Stub::RemoveCell,
+              request, &response);
+}
+
+absl::StatusOr<uint32_t> Client::HandOverCell(uint32_t cell) {
+  v1::RemoveCellRequest request;
+  request.set_cell(cell);
+  request.set_move_data(true);
+  v1::RemoveCellResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("RemoveCell", Repeat::kFreely,
+                              &v1::Cluster::Stub::RemoveCell, request,
+                              &response));
+  return response.groups_left();
+}
+
+absl::Status Client::FinalizeUpgrade() {
+  v1::FinalizeUpgradeResponse response;
+  return Call("FinalizeUpgrade", Repeat::kFreely,
+              &v1::Cluster::Stub::FinalizeUpgrade, v1::FinalizeUpgradeRequest(),
+              &response);
+}
+
+absl::StatusOr<v1::RewrapDataKeysResponse> Client::RewrapDataKeys() {
+  v1::RewrapDataKeysResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("RewrapDataKeys", Repeat::kFreely,
+                              &v1::Cluster::Stub::RewrapDataKeys,
+                              v1::RewrapDataKeysRequest(), &response));
+  return response;
+}
+
+absl::StatusOr<v1::GroupPosition> Client::BackupGroup(
+    uint32_t group, absl::string_view held,
+    absl::FunctionRef<bool(absl::string_view chunk)> take) {
+  v1::BackupGroupRequest request;
+  request.set_group_id(group);
+  request.set_held(std::string(held));
+  std::optional<v1::GroupPosition> end;
+  // Chunks of two tries would not belong together.
+  const absl::Status status = Call(
+      "BackupGroup", Repeat::kWhenNotDone,
+      [&](const Endpoint& endpoint, grpc::ClientContext* context) {
+        context->set_deadline(absl::ToChronoTime(absl::InfiniteFuture()));
+        const auto reader = endpoint.cluster->BackupGroup(context, request);
+        for (v1::BackupGroupResponse news; reader->Read(&news);) {
+          if (news.has_end()) end = news.end();
+          if (!news.chunk().empty() && !take(news.chunk())) {
+            context->TryCancel();
+          }
+        }
+        return reader->Finish();
+      });
+  CLIENT_RETURN_IF_ERROR(status);
+  if (!end.has_value()) return absl::DataLossError("the backup has no end");
+  return *end;
+}
+
+absl::Status Client::RecordBackup(absl::string_view run_name) {
+  v1::RecordBackupRequest request;
+  request.set_run_name(std::string(run_name));
+  v1::RecordBackupResponse response;
+  return Call("RecordBackup", Repeat::kFreely, &v1::Cluster::Stub::RecordBackup,
+              request, &response);
+}
+
+absl::StatusOr<v1::RestoredStream> Client::RestoreStream(
+    const v1::RestoreStreamRequest& request, BackupSource send) {
+  std::optional<v1::RestoredStream> restored;
+  absl::Status source;
+  const absl::Status status = Call(
+      "RestoreStream", Repeat::kWhenNotDone,
+      [&](const Endpoint& endpoint, grpc::ClientContext* context) {
+        context->set_deadline(absl::ToChronoTime(absl::InfiniteFuture()));
+        const auto exchange = endpoint.cluster->RestoreStream(context);
+        bool goes_on = exchange->Write(request);
+        for (v1::RestoreStreamResponse news;
+             goes_on && exchange->Read(&news);) {
+          if (news.has_restored()) restored = news.restored();
+          if (!news.has_wanted_group_id()) continue;
+          v1::RestoreStreamRequest piece;
+          source = send(news.wanted_group_id(), [&](absl::string_view chunk) {
+            piece.set_chunk(std::string(chunk));
+            return exchange->Write(piece);
+          });
+          if (!source.ok()) context->TryCancel();
+          piece.clear_chunk();  // That was all of the group.
+          goes_on = source.ok() && exchange->Write(piece);
+        }
+        exchange->WritesDone();
+        return exchange->Finish();
+      });
+  CLIENT_RETURN_IF_ERROR(source);
+  CLIENT_RETURN_IF_ERROR(status);
+  if (!restored.has_value()) {
+    return absl::DataLossError("the restore has no end");
+  }
+  return *restored;
+}
+
+}  // namespace trireme::client

@@ -1,0 +1,66 @@
+// Client: channels from streams into buckets.
+#include <string>
+#include <utility>
+
+#include "client/internal/rpc/client_calls.h"
+#include "client/status_macros.h"
+
+namespace trireme::client {
+
+absl::StatusOr<v1::Channel> Client::CreateChannel(
+    const v1::CreateChannelRequest& request) {
+  v1::CreateChannelResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("CreateChannel", Repeat::kWhenNotDone,
+                              &v1::Channels::Stub::CreateChannel, request,
+                              &response));
+  return std::move(*response.mutable_channel());
+}
+
+absl::StatusOr<v1::Channel> Client::UpdateChannel(absl::string_view channel,
+                                                  uint32_t freshness_seconds) {
+  v1::UpdateChannelRequest request;
+  request.set_channel(std::string(channel));
+  request.set_freshness_seconds(freshness_seconds);
+  v1::UpdateChannelResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("UpdateChannel", Repeat::kFreely,
+                              &v1::Channels::Stub::UpdateChannel, request,
+                              &response));
+  return std::move(*response.mutable_channel());
+}
+
+absl::Status Client::DeleteChannel(absl::string_view channel) {
+  v1::DeleteChannelRequest request;
+  request.set_channel(std::string(channel));
+  v1::DeleteChannelResponse response;
+  return Call("DeleteChannel", Repeat::kFreely,
+              &v1::Channels::Stub::DeleteChannel, request, &response);
+}
+
+absl::StatusOr<v1::Channel> Client::DescribeChannel(absl::string_view channel) {
+  v1::DescribeChannelRequest request;
+  request.set_channel(std::string(channel));
+  v1::DescribeChannelResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("DescribeChannel", Repeat::kFreely,
+                              &v1::Channels::Stub::DescribeChannel, request,
+                              &response));
+  return std::move(*response.mutable_channel());
+}
+
+absl::StatusOr<std::vector<v1::Channel>> Client::ListChannels(
+    absl::string_view stream_name) {
+  v1::ListChannelsRequest request;
+  request.set_stream_name(std::string(stream_name));
+  std::vector<v1::Channel> channels;
+  do {
+    v1::ListChannelsResponse page;
+    CLIENT_RETURN_IF_ERROR(Call("ListChannels", Repeat::kFreely,
+                                &v1::Channels::Stub::ListChannels, request,
+                                &page));
+    channels.insert(channels.end(), page.channels().begin(),
+                    page.channels().end());
+    request.set_next_token(page.next_token());
+  } while (!request.next_token().empty());
+  return channels;
+}
+
+}  // namespace trireme::client
