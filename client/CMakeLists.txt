@@ -100,7 +100,7 @@ add_library(trireme_cli STATIC
   cli/consumer_commands.cc
   cli/context_commands.cc
   cli/debug_command.cc
-  cli/demo.cc
+  cli/demo/demo.cc
   cli/get_command.cc
   cli/group_commands.cc
   cli/key_commands.cc
@@ -120,10 +120,10 @@ add_library(trireme_cli STATIC
   cli/certificates.cc
   cli/cluster_health.cc
   cli/contexts.cc
-  cli/demo_check.cc
-  cli/demo_input.cc
-  cli/demo_readers.cc
-  cli/demo_report.cc
+  cli/demo/demo_check.cc
+  cli/demo/demo_input.cc
+  cli/demo/demo_readers.cc
+  cli/demo/demo_report.cc
   cli/format.cc
   cli/group_text.cc
   cli/latency.cc

@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/cli/app.h"
-#include "client/cli/demo_check.h"
-#include "client/cli/demo_input.h"
+#include "client/cli/demo/demo_check.h"
+#include "client/cli/demo/demo_input.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
 #include "client/cli/latency.h"

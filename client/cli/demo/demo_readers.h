@@ -1,6 +1,6 @@
 // The two ways the demo gets its records back.
-#ifndef TRIREME_CLIENT_CLI_DEMO_READERS_H_
-#define TRIREME_CLIENT_CLI_DEMO_READERS_H_
+#ifndef TRIREME_CLIENT_CLI_DEMO_DEMO_READERS_H_
+#define TRIREME_CLIENT_CLI_DEMO_DEMO_READERS_H_
 
 #include <atomic>
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "client/cli/demo_check.h"
+#include "client/cli/demo/demo_check.h"
 #include "client/cli/latency.h"
 #include "client/client_class.h"
 #include "client/subscriber.h"
@@ -91,4 +91,4 @@ absl::Status ReadAgain(client::Client& client, const std::string& stream,
 
 }  // namespace trireme::cli
 
-#endif  // TRIREME_CLIENT_CLI_DEMO_READERS_H_
+#endif  // TRIREME_CLIENT_CLI_DEMO_DEMO_READERS_H_

@@ -1,7 +1,7 @@
 // Compares what came back with what was written: per partition key every line
 // exactly once and in order, on one shard.
-#ifndef TRIREME_CLIENT_CLI_DEMO_CHECK_H_
-#define TRIREME_CLIENT_CLI_DEMO_CHECK_H_
+#ifndef TRIREME_CLIENT_CLI_DEMO_DEMO_CHECK_H_
+#define TRIREME_CLIENT_CLI_DEMO_DEMO_CHECK_H_
 
 #include <cstdint>
 #include <map>
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "client/cli/demo_input.h"
+#include "client/cli/demo/demo_input.h"
 
 namespace trireme::cli {
 
@@ -54,4 +54,4 @@ Verdict Compare(const std::vector<const DemoInput*>& written,
 
 }  // namespace trireme::cli
 
-#endif  // TRIREME_CLIENT_CLI_DEMO_CHECK_H_
+#endif  // TRIREME_CLIENT_CLI_DEMO_DEMO_CHECK_H_

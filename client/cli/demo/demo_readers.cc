@@ -1,4 +1,4 @@
-#include "client/cli/demo_readers.h"
+#include "client/cli/demo/demo_readers.h"
 
 #include <chrono>
 #include <thread>

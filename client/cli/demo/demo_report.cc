@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/cli/cluster_health.h"
-#include "client/cli/demo.h"
+#include "client/cli/demo/demo.h"
 #include "client/cli/format.h"
 #include "client/cli/table.h"
 

@@ -1,4 +1,4 @@
-#include "client/cli/demo_input.h"
+#include "client/cli/demo/demo_input.h"
 
 #include <glob.h>
 

@@ -1,4 +1,4 @@
-#include "client/cli/demo.h"
+#include "client/cli/demo/demo.h"
 
 #include <memory>
 #include <utility>
@@ -9,7 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "client/cli/commands.h"
-#include "client/cli/demo_readers.h"
+#include "client/cli/demo/demo_readers.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
 #include "client/cli/progress.h"

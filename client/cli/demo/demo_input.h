@@ -1,6 +1,6 @@
 // What the demo streams: the lines of files, grouped under a partition key.
-#ifndef TRIREME_CLIENT_CLI_DEMO_INPUT_H_
-#define TRIREME_CLIENT_CLI_DEMO_INPUT_H_
+#ifndef TRIREME_CLIENT_CLI_DEMO_DEMO_INPUT_H_
+#define TRIREME_CLIENT_CLI_DEMO_DEMO_INPUT_H_
 
 #include <cstdint>
 #include <string>
@@ -34,4 +34,4 @@ DemoInput MakePacedInput(const DemoInput& input, uint64_t records,
 
 }  // namespace trireme::cli
 
-#endif  // TRIREME_CLIENT_CLI_DEMO_INPUT_H_
+#endif  // TRIREME_CLIENT_CLI_DEMO_DEMO_INPUT_H_

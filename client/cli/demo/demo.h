@@ -1,15 +1,15 @@
 // The demo: real files through a stream and back, pushed and re-read, compared
 // line by line. Works on any cluster; makes a stream of its own and deletes
 // it.
-#ifndef TRIREME_CLIENT_CLI_DEMO_H_
-#define TRIREME_CLIENT_CLI_DEMO_H_
+#ifndef TRIREME_CLIENT_CLI_DEMO_DEMO_H_
+#define TRIREME_CLIENT_CLI_DEMO_DEMO_H_
 
 #include <cstdint>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "client/cli/demo_check.h"
+#include "client/cli/demo/demo_check.h"
 #include "client/cli/latency.h"
 #include "client/cli/session.h"
 
@@ -64,4 +64,4 @@ void PrintDemoResult(const DemoResult& result,
 
 }  // namespace trireme::cli
 
-#endif  // TRIREME_CLIENT_CLI_DEMO_H_
+#endif  // TRIREME_CLIENT_CLI_DEMO_DEMO_H_

@@ -1,4 +1,4 @@
-#include "client/cli/demo_check.h"
+#include "client/cli/demo/demo_check.h"
 
 #include <algorithm>
 #include <set>
