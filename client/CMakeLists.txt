@@ -1,3 +1,16 @@
+# Aggregated and compressed records, which the daemon's channels also read.
+add_library(trireme_record_formats STATIC
+  internal/format/aggregation.cc
+  internal/format/compression.cc
+  internal/format/error.cc
+  internal/format/hash_key.cc
+  internal/format/unpack.cc
+)
+target_link_libraries(trireme_record_formats
+  PUBLIC absl::cord absl::flat_hash_map absl::int128 absl::statusor
+         absl::strings absl::time trireme_api_proto
+  PRIVATE trireme_warnings OpenSSL::Crypto PkgConfig::ZSTD)
+
 # The client library: sees proto/ only, as any client outside would.
 add_library(trireme_client STATIC
   internal/batch/batch_lane.cc
@@ -13,12 +26,6 @@ add_library(trireme_client STATIC
   internal/consumer/shard_consumer.cc
   internal/consumer/shard_reader.cc
   internal/consumer/subscriber.cc
-  internal/format/aggregation.cc
-  internal/format/compression.cc
-  internal/format/error.cc
-  internal/format/hash_key.cc
-  internal/format/unpack.cc
-  internal/format/utf8.cc
   internal/producer/container.cc
   internal/producer/open_containers.cc
   internal/producer/outcomes.cc
@@ -44,6 +51,8 @@ add_library(trireme_client STATIC
   internal/rpc/tls.cc
   internal/rpc/topology.cc
 )
+# One archive has it all, so that programs link as before.
+target_sources(trireme_client PRIVATE $<TARGET_OBJECTS:trireme_record_formats>)
 target_link_libraries(trireme_client
   PUBLIC absl::span absl::status absl::statusor absl::strings absl::time
          absl::cord absl::synchronization absl::any_invocable

@@ -157,8 +157,8 @@ add_library(trireme_channels STATIC
   channels/shard_delivery.cc
 )
 target_link_libraries(trireme_channels
-  PUBLIC trireme_client trireme_reading trireme_command_proto trireme_objects
-         trireme_processes
+  PUBLIC trireme_record_formats trireme_reading trireme_command_proto
+         trireme_objects trireme_processes
   PRIVATE trireme_warnings nlohmann_json::nlohmann_json PkgConfig::ZSTD
           ZLIB::ZLIB)
 
@@ -421,7 +421,6 @@ add_library(trireme_aws STATIC
   aws/request_content.cc
   aws/request_id.cc
   aws/shape.cc
-  aws/utf8.cc
   aws/web_origin.cc
 )
 # RapidJSON then scans strings by 16 bytes; it reads some behind the end, within

@@ -24,6 +24,8 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/client
         DESTINATION ${client_headers}
         COMPONENT client FILES_MATCHING PATTERN "*.h"
         PATTERN cli EXCLUDE PATTERN examples EXCLUDE)
+install(FILES ${PROJECT_SOURCE_DIR}/storage/text/utf8.h
+        DESTINATION ${client_headers}/storage/text COMPONENT client)
 get_target_property(api_sources trireme_api_proto SOURCES)
 foreach(source ${api_sources})
   string(REPLACE .cc .h header ${source})

@@ -8,6 +8,7 @@
 #include "server/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "server/api/error_map.h"
 #include "server/aws/message_writer.h"
-#include "server/aws/utf8.h"
 #include "storage/base/errors.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "nlohmann/json.hpp"
-#include "server/aws/utf8.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/aws/base64.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

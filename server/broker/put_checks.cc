@@ -11,6 +11,7 @@
 #include "storage/base/producer_stamp.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -15,6 +15,7 @@
 #include "storage/base/validation.h"
 #include "storage/catalog/shard_metrics.h"
 #include "storage/catalog/tag_rows.h"
+#include "storage/text/utf8.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {

@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "client/internal/format/utf8.h"
 #include "rapidjson/memorystream.h"
 #include "rapidjson/reader.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -69,7 +69,7 @@ absl::StatusOr<std::string> ValueOf(absl::string_view data,
   if (format == RecordFormat::kJson) return JsonIn(data);
   if (format == RecordFormat::kByteArray)
     return absl::StrCat("\"", absl::Base64Escape(data), "\"");
-  if (!client::IsUtf8(data))
+  if (!IsUtf8(data))
     return absl::InvalidArgumentError("The record is no text in UTF-8.");
   return Quote(data);
 }

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "server/aws/query_protocol.h"
-#include "server/aws/utf8.h"
 #include "storage/base/validation.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -13,6 +13,7 @@
 #include "google/rpc/error_details.pb.h"
 #include "server/api/error_map.h"
 #include "storage/base/validation.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -10,11 +10,11 @@
 #include "absl/strings/str_split.h"
 #include "server/aws/identity/canonical_request.h"
 #include "server/aws/message_reader.h"
-#include "server/aws/utf8.h"
 #include "server/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

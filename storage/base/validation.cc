@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "storage/base/errors.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -20,11 +21,6 @@ constexpr size_t kValueBytesShownMax = 300;
 
 constexpr size_t kHashKeyDigitsMax = 39;
 constexpr size_t kSequenceNumberDigitsMax = 129;
-
-// Every code point has exactly one byte that does not continue another.
-bool BeginsCharacter(char c) {
-  return (static_cast<unsigned char>(c) & 0xc0) != 0x80;
-}
 
 }  // namespace
 
@@ -135,17 +131,6 @@ std::vector<FieldViolation> ViolationsOf(const absl::Status& status) {
     if (parts.size() == 2) result.push_back({parts[0], parts[1]});
   }
   return result;
-}
-
-absl::string_view Utf8Prefix(absl::string_view text, size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  while (bytes_max > 0 && !BeginsCharacter(text[bytes_max])) --bytes_max;
-  return text.substr(0, bytes_max);
-}
-
-size_t Utf8Characters(absl::string_view text) {
-  return static_cast<size_t>(
-      std::count_if(text.begin(), text.end(), BeginsCharacter));
 }
 
 bool IsDecimal(absl::string_view text, size_t digits_max) {

@@ -18,10 +18,6 @@ namespace trireme {
 
 inline constexpr size_t kNameCharactersMax = 128;
 
-// As much of well-formed UTF-8 as whole characters of it fit.
-absl::string_view Utf8Prefix(absl::string_view text, size_t bytes_max);
-// Characters (code points) of well-formed UTF-8.
-size_t Utf8Characters(absl::string_view text);
 // `0` or digits without a leading zero, at most `digits_max` of them.
 bool IsDecimal(absl::string_view text, size_t digits_max);
 

@@ -26,6 +26,7 @@ trireme_test(text_test SOURCES
   storage/text/packed_format_test.cc
   storage/text/text_decoder_test.cc
   storage/text/text_place_test.cc
+  storage/text/utf8_test.cc
   LIBRARIES trireme_text)
 trireme_test(processes_test SOURCES
   storage/processes/child_process_test.cc

@@ -1,19 +1,14 @@
-// Text as the API wants it: its strings are UTF-8, and limits on them count
-// characters.
+// The UTF-8 functions under the names that release 0.2 installed.
 #ifndef TRIREME_CLIENT_INTERNAL_FORMAT_UTF8_H_
 #define TRIREME_CLIENT_INTERNAL_FORMAT_UTF8_H_
 
-#include <cstddef>
-
-#include "absl/strings/string_view.h"
+#include "storage/text/utf8.h"
 
 namespace trireme::client {
 
-// Bytes of the character that starts at `i`; 0 when none does.
-size_t Utf8CharacterBytes(absl::string_view text, size_t i);
-bool IsUtf8(absl::string_view text);
-// How many characters well-formed text has.
-size_t Utf8Characters(absl::string_view text);
+using trireme::IsUtf8;
+using trireme::Utf8CharacterBytes;
+using trireme::Utf8Characters;
 
 }  // namespace trireme::client
 

@@ -5,21 +5,15 @@
 
 #include "absl/strings/match.h"
 #include "server/dynamodb/expressions/document.h"
+#include "storage/text/utf8.h"
 
 namespace trireme::dynamodb {
 namespace {
 
-// Characters, not bytes.
-size_t LengthOf(absl::string_view utf8) {
-  return static_cast<size_t>(std::count_if(
-      utf8.begin(), utf8.end(),
-      [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
-}
-
 std::optional<size_t> SizeOf(const AttributeValue& value) {
   switch (value.type) {
     case AttributeType::kString:
-      return LengthOf(value.text);
+      return Utf8Characters(value.text);
     case AttributeType::kBinary:
       return value.text.size();
     case AttributeType::kMap:

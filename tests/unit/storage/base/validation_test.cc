@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "storage/base/errors.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
