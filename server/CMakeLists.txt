@@ -58,8 +58,9 @@ add_library(trireme_api STATIC
   api/barriers.cc
   api/consumer_names.cc
   api/error_map.cc
-  api/put_sequence.cc
+  api/feature_gate.cc
   api/outlets.cc
+  api/put_sequence.cc
   api/rate_limits.cc
   api/record_encoding.cc
   api/request_id.cc
@@ -100,6 +101,7 @@ add_library(trireme_access STATIC
   access/policy_values.cc
   access/policy_warnings.cc
   access/resource_finder.cc
+  access/resource_policy.cc
   access/role_session.cc
   access/sha256.cc
   access/stored_secret.cc

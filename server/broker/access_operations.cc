@@ -290,7 +290,7 @@ void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
   if (checked.ok()) checked = CheckUserPolicy(policy);
   if (checked.ok()) checked = CheckTrustRules(trust_rules);
   if (checked.ok())
-    checked = upgrade_->Check("verify temporary credentials", /*level=*/3);
+    checked = gate_->Check("verify temporary credentials", /*level=*/3);
   if (!checked.ok()) return done(std::move(checked));
   Change(
       [this, name = std::string(name), policy = std::string(policy),
@@ -409,7 +409,7 @@ std::string AccessOperations::MasterKeyForSecrets(
   const std::set<std::string>& in_use = known.secret_counts().master_keys;
   std::string current = known.master_keys().current_id();
   if (current.empty() || in_use.contains(current) ||
-      upgrade_->AllUseMasterKey(current))
+      gate_->AllUseMasterKey(current))
     return current;
   for (const std::string& id : in_use) {
     if (known.master_keys().Has(id)) return id;
@@ -435,8 +435,7 @@ void AccessOperations::RewrapSome(uint64_t count, absl::Duration deadline,
       RewrappedRows(*access_->directory());
   if (!due.ok()) return done(due.status());
   if (due->empty()) return done(count);
-  absl::Status may =
-      upgrade_->Check("read wrapped access secrets", /*level=*/3);
+  absl::Status may = gate_->Check("read wrapped access secrets", /*level=*/3);
   if (!may.ok()) return done(std::move(may));
   const auto changed = std::make_shared<uint64_t>(0);
   Change(
@@ -459,7 +458,7 @@ void AccessOperations::MaybeWrapPlainSecrets() {
   const SecretCounts& secrets = known->secret_counts();
   const std::string current = known->master_keys().current_id();
   if (secrets.plain == 0 || secrets.locked > 0 || current.empty() ||
-      !upgrade_->AllUseMasterKey(current) || is_wrapping_.exchange(true))
+      !gate_->AllUseMasterKey(current) || is_wrapping_.exchange(true))
     return;
   Rewrap(kWrapTimeout, [this](const absl::StatusOr<uint64_t>& count) {
     is_wrapping_ = false;

@@ -20,8 +20,8 @@
 #include "absl/time/time.h"
 #include "server/access/access.h"
 #include "server/api/api.h"
+#include "server/api/feature_gate.h"
 #include "server/broker/table_operations.h"
-#include "server/broker/upgrade.h"
 
 namespace trireme {
 
@@ -35,8 +35,8 @@ class AccessOperations {
 
   // All must outlive it.
   AccessOperations(const Access* access, TableOperations* tables,
-                   const Upgrade* upgrade)
-      : access_(access), tables_(tables), upgrade_(upgrade) {}
+                   const FeatureGate* gate)
+      : access_(access), tables_(tables), gate_(gate) {}
 
   // With all that was acknowledged anywhere before.
   void Read(absl::Duration timeout, Done<DirectoryPtr> done);
@@ -84,7 +84,7 @@ class AccessOperations {
   // Set at construction.
   const Access* const access_;
   TableOperations* const tables_;
-  const Upgrade* const upgrade_;
+  const FeatureGate* const gate_;
 
   std::atomic<bool> is_wrapping_ = false;
 };

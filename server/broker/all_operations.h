@@ -59,6 +59,7 @@ struct Broker::Operations {
   Admission reads_admission;
   Router router;
   const ClusterMembers members;
+  const FeatureGate gate;
   Upgrade upgrade;
   FreshShards fresh_shards;
   Authorizer authorizer;

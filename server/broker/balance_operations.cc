@@ -37,7 +37,7 @@ struct BalanceOperations::Call {
 
 void BalanceOperations::Balance(BalanceRequest request, absl::Duration timeout,
                                 Done<BalancedGroups> done) {
-  absl::Status may = upgrade_->Check("follow shards that move");
+  absl::Status may = gate_->Check("follow shards that move");
   if (!may.ok()) return done(std::move(may));
   auto call = std::make_shared<Call>();
   call->request = std::move(request);

@@ -16,10 +16,10 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/feature_gate.h"
 #include "server/api/router.h"
 #include "server/api/timers.h"
 #include "server/broker/balance_plan.h"
-#include "server/broker/upgrade.h"
 #include "server/limits/write_meter.h"
 #include "server/reading/remote_logs.h"
 #include "storage/base/clock.h"
@@ -47,12 +47,12 @@ class BalanceOperations {
  public:
   // All pointers must outlive it.
   // `remote`: null where all groups are here.
-  BalanceOperations(Router* router, Replicas* replicas, const Upgrade* upgrade,
+  BalanceOperations(Router* router, Replicas* replicas, const FeatureGate* gate,
                     const WriteMeter* meter, RemoteLogs* remote, Timers* timers,
                     Clock* clock)
       : router_(router),
         replicas_(replicas),
-        upgrade_(upgrade),
+        gate_(gate),
         meter_(meter),
         remote_(remote),
         timers_(timers),
@@ -83,7 +83,7 @@ class BalanceOperations {
   // Set at construction.
   Router* const router_;
   Replicas* const replicas_;
-  const Upgrade* const upgrade_;
+  const FeatureGate* const gate_;
   const WriteMeter* const meter_;
   RemoteLogs* const remote_;
   Timers* const timers_;

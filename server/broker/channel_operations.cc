@@ -85,7 +85,7 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
                                absl::Duration timeout,
                                Done<FoundChannel> done) {
   absl::Status checked = Check(request);
-  if (checked.ok()) checked = upgrade_->Check("have channels");
+  if (checked.ok()) checked = gate_->Check("have channels");
   if (!checked.ok()) return done(std::move(checked));
 
   Channel channel{NewOutletId(), request.settings};

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "server/api/channel_places.h"
+#include "server/api/feature_gate.h"
 #include "server/broker/channel_positions.h"
 #include "server/broker/outlet_operations.h"
-#include "server/broker/upgrade.h"
 #include "server/limits/limits_profile.h"
 
 namespace trireme {
@@ -23,10 +23,10 @@ class ChannelOperations : public OutletOperations<Channel> {
   // All pointers must outlive it.
   ChannelOperations(const ChannelTable* channels, TableOperations* tables,
                     Router* router, const ShardLogs* logs,
-                    const Upgrade* upgrade, Clock* clock, LimitsOptions limits,
+                    const FeatureGate* gate, Clock* clock, LimitsOptions limits,
                     ChannelPlaces places)
       : OutletOperations(channels, router, logs, clock),
-        upgrade_(upgrade),
+        gate_(gate),
         limits_(std::move(limits)),
         places_(std::move(places)),
         positions_(tables) {}
@@ -47,7 +47,7 @@ class ChannelOperations : public OutletOperations<Channel> {
   bool IsLimited(StreamId stream) const;
 
   // Set at construction.
-  const Upgrade* const upgrade_;
+  const FeatureGate* const gate_;
   const LimitsOptions limits_;
   const ChannelPlaces places_;
   const ChannelPositions positions_;

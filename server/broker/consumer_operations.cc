@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/access/resource_policy.h"
 #include "server/api/page_size.h"
 #include "server/api/tags.h"
-#include "server/broker/policy_operations.h"
 #include "server/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/validation.h"

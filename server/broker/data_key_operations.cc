@@ -78,7 +78,7 @@ absl::StatusOr<DataKeyPtr> DataKeyOperations::KeyFor(StreamId stream) {
 
 void DataKeyOperations::Ensure(StreamId stream, absl::Duration timeout,
                                StatusDone done) {
-  absl::Status may = upgrade_->Check("read encrypted records");
+  absl::Status may = gate_->Check("read encrypted records");
   if (!may.ok()) return done(std::move(may));
   const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
   tables_->OpenOwn(kDataKeyTable, timeout,

@@ -18,8 +18,8 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "server/api/feature_gate.h"
 #include "server/broker/table_operations.h"
-#include "server/broker/upgrade.h"
 #include "server/encryption/data_keys.h"
 #include "storage/catalog/catalog.h"
 
@@ -31,8 +31,8 @@ class DataKeyOperations {
 
   // All pointers must outlive it.
   DataKeyOperations(const DataKeys* keys, const Catalog* catalog,
-                    TableOperations* tables, const Upgrade* upgrade)
-      : keys_(keys), catalog_(catalog), tables_(tables), upgrade_(upgrade) {}
+                    TableOperations* tables, const FeatureGate* gate)
+      : keys_(keys), catalog_(catalog), tables_(tables), gate_(gate) {}
 
   // What records are put with now; one that is old is replaced meanwhile. Null:
   // version 0.1 only noted that the stream is encrypted, and no key is made
@@ -61,7 +61,7 @@ class DataKeyOperations {
   const DataKeys* const keys_;
   const Catalog* const catalog_;
   TableOperations* const tables_;
-  const Upgrade* const upgrade_;
+  const FeatureGate* const gate_;
 
   absl::Mutex mu_;
   // When a new key was last begun, because it was time. Monotonic.

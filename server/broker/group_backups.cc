@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/access/sha256.h"
-#include "server/broker/await.h"
+#include "server/api/await.h"
 #include "server/encryption/data_keys.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

@@ -45,7 +45,7 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
         absl::StrCat("cannot add ", count, " replication groups; from 1 to ",
                      kGroupCountMax - 1, " can be")));
   }
-  absl::Status may = upgrade_->Check("take part in added groups");
+  absl::Status may = gate_->Check("take part in added groups");
   if (!may.ok()) return done(std::move(may));
   Clock* const clock = Machine::Current().clock();
   const absl::Duration deadline = clock->MonotonicNow() + timeout;
@@ -72,7 +72,7 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
 void GroupGrowth::SetCellState(uint32_t cell, CellState state,
                                absl::Duration timeout,
                                absl::AnyInvocable<void(absl::Status)> done) {
-  absl::Status may = upgrade_->Check("know that cells can go");
+  absl::Status may = gate_->Check("know that cells can go");
   if (may.ok() && state == CellState::kRemoved) may = CheckHasNoQueue(cell);
   if (!may.ok()) return done(std::move(may));
   v1::Command command;

@@ -15,10 +15,10 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/feature_gate.h"
 #include "server/api/router.h"
 #include "server/broker/cluster_status.h"
 #include "server/broker/outlet_table.h"
-#include "server/broker/upgrade.h"
 
 namespace trireme {
 
@@ -32,11 +32,11 @@ class GroupGrowth {
 
   // All pointers must outlive it.
   GroupGrowth(const ClusterMembers* members, Router* router, Replicas* replicas,
-              const Upgrade* upgrade, const QueueTable* queues)
+              const FeatureGate* gate, const QueueTable* queues)
       : members_(members),
         router_(router),
         replicas_(replicas),
-        upgrade_(upgrade),
+        gate_(gate),
         queues_(queues) {}
 
   // Answers with how many groups there are for shards then. Errors:
@@ -73,7 +73,7 @@ class GroupGrowth {
   const ClusterMembers* const members_;
   Router* const router_;
   Replicas* const replicas_;
-  const Upgrade* const upgrade_;
+  const FeatureGate* const gate_;
   const QueueTable* const queues_;
 };
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/await.h"
+#include "server/api/await.h"
 #include "server/channels/piped_object.h"
 #include "server/reading/start_positions.h"
 #include "storage/base/errors.h"

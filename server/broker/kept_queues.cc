@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/await.h"
+#include "server/api/await.h"
 #include "server/broker/queue_steps.h"
 #include "server/reading/shard_extents.h"
 #include "server/reading/start_positions.h"

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "server/access/resource_policy.h"
 #include "server/api/tags.h"
-#include "server/broker/policy_operations.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {

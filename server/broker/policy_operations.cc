@@ -2,18 +2,13 @@
 
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "server/access/policy.h"
-#include "server/limits/limits.h"
+#include "server/access/resource_policy.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "storage/base/validation.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {
-
-constexpr char kNoPolicy[] = "{}";
 
 v1::Command SetPolicy(const Stream& stream, const std::string& policy) {
   v1::Command command;
@@ -24,32 +19,6 @@ v1::Command SetPolicy(const Stream& stream, const std::string& policy) {
 }
 
 }  // namespace
-
-absl::Status CheckPolicy(const PutPolicyRequest& request) {
-  const absl::string_view policy = request.policy;
-  Violations violations;
-  violations.CheckLength("policy", policy, policy.size(), 1, policy.size());
-  RETURN_IF_ERROR(violations.ToStatus());
-  if (policy.size() > kPolicyBytesMax) {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the policy is ", policy.size(),
-                                  " bytes; the limit is ", kPolicyBytesMax));
-  }
-  const absl::StatusOr<Policy> parsed =
-      Policy::Parse(policy, Policy::Kind::kOfResource);
-  if (parsed.ok()) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidArgument, parsed.status().message());
-}
-
-std::string PolicyOrNone(const std::string& policy) {
-  return policy.empty() ? std::string(kNoPolicy) : policy;
-}
-
-absl::Status NoPolicy(absl::string_view arn) {
-  return MakeError(
-      ErrorReason::kResourceNotFound,
-      absl::StrCat("No resource policy found for resource ARN ", arn));
-}
 
 void PolicyOperations::Put(const PutPolicyRequest& request,
                            absl::Duration timeout, StatusDone done) {

@@ -69,7 +69,7 @@ void QueueOperations::Create(const CreateQueueRequest& request,
                         "Timestamp is for the type AT_TIMESTAMP, and only for "
                         "that.");
   }
-  if (checked.ok()) checked = parts_.upgrade->Check("keep queues");
+  if (checked.ok()) checked = parts_.gate->Check("keep queues");
   if (!checked.ok()) return done(std::move(checked));
 
   Queue queue{NewOutletId(), {}};

@@ -14,13 +14,13 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "server/api/api.h"
+#include "server/api/feature_gate.h"
 #include "server/api/queue_api.h"
 #include "server/api/router.h"
 #include "server/api/signed_token.h"
 #include "server/api/timers.h"
 #include "server/broker/kept_queues.h"
 #include "server/broker/outlet_operations.h"
-#include "server/broker/upgrade.h"
 #include "server/limits/limits_profile.h"
 #include "server/reading/remote_logs.h"
 #include "storage/base/clock.h"
@@ -34,7 +34,7 @@ struct QueueOperationsParts {
   Router* router = nullptr;
   const ShardLogs* logs = nullptr;
   RemoteLogs* remote = nullptr;  // Null: there are no other nodes.
-  const Upgrade* upgrade = nullptr;
+  const FeatureGate* gate = nullptr;
   const TokenSigner* signer = nullptr;
   Timers* timers = nullptr;
   Clock* clock = nullptr;

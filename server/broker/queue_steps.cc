@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/broker/await.h"
+#include "server/api/await.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 

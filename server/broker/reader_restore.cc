@@ -5,7 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "server/broker/await.h"
+#include "server/api/await.h"
 #include "server/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

@@ -103,7 +103,7 @@ void StreamOperations::CreateStream(const CreateStreamRequest& request,
           status = CheckCommitment(router_->catalog(), clock_->WallNow());
         }
         if (!status.ok()) return done(std::move(status));
-        if (upgrade_->Check("place shards together").ok()) {
+        if (gate_->Check("place shards together").ok()) {
           command.mutable_create_stream()->set_shards_together(
               shards_together_);
         }

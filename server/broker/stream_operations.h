@@ -13,10 +13,10 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/feature_gate.h"
 #include "server/api/router.h"
 #include "server/api/shard_iterator.h"
 #include "server/broker/settled_streams.h"
-#include "server/broker/upgrade.h"
 #include "storage/base/clock.h"
 
 namespace trireme {
@@ -28,13 +28,13 @@ class StreamOperations {
   // All pointers must outlive this. `shards_together` as in BrokerOptions.
   StreamOperations(Router* router, SettledStreams* settled, Replicas* replicas,
                    const TokenSigner* signer, Clock* clock,
-                   const Upgrade* upgrade, uint32_t shards_together)
+                   const FeatureGate* gate, uint32_t shards_together)
       : router_(router),
         settled_(settled),
         replicas_(replicas),
         signer_(signer),
         clock_(clock),
-        upgrade_(upgrade),
+        gate_(gate),
         shards_together_(shards_together) {}
 
   void CreateStream(const CreateStreamRequest& request, absl::Duration timeout,
@@ -75,7 +75,7 @@ class StreamOperations {
   Replicas* const replicas_;
   const TokenSigner* const signer_;
   Clock* const clock_;
-  const Upgrade* const upgrade_;
+  const FeatureGate* const gate_;
   const uint32_t shards_together_;
 };
 

@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "server/api/await.h"
 #include "server/api/shard_limit.h"
-#include "server/broker/await.h"
 #include "storage/base/errors.h"
 #include "storage/base/monotonic_event.h"
 #include "storage/base/record.h"
@@ -62,9 +62,9 @@ struct StreamRestore::ShardFeed {
 
 absl::StatusOr<RestoredStream> StreamRestore::Run(const RestoreRequest& request,
                                                   NextChunk next_chunk) {
-  RETURN_IF_ERROR(upgrade_->Check("restore a stream"));
+  RETURN_IF_ERROR(gate_->Check("restore a stream"));
   RETURN_IF_ERROR(ReadCatalog(request, next_chunk));
-  if (upgrade_->Check("import logs", /*level=*/3).ok())
+  if (gate_->Check("import logs", /*level=*/3).ok())
     layout_.emplace(*kept_, *catalog_);
   RETURN_IF_ERROR(Create(request));
   absl::Status restored = RestoreRecords(next_chunk);
@@ -293,7 +293,7 @@ absl::StatusOr<std::map<GroupId, LogIndex>> StreamRestore::OpenNewLogs(
 
 void StreamRestore::RestoreReaders(const RestoreRequest& request) {
   const absl::Status upgraded =
-      upgrade_->Check("restore queues and channels", /*level=*/3);
+      gate_->Check("restore queues and channels", /*level=*/3);
   const ItemTables& backup = kept_tables_.tables();
   const ReaderRestore::Request readers{
       &backup, kept_->id, id_,

@@ -18,10 +18,10 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/api/feature_gate.h"
 #include "server/broker/data_key_operations.h"
 #include "server/broker/reader_restore.h"
 #include "server/broker/restored_layout.h"
-#include "server/broker/upgrade.h"
 #include "server/encryption/data_keys.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
@@ -55,11 +55,11 @@ class StreamRestore {
 
   // All pointers must outlive it.
   StreamRestore(Replicas* replicas, const Catalog* catalog,
-                const Upgrade* upgrade, DataKeyOperations* keys,
+                const FeatureGate* gate, DataKeyOperations* keys,
                 ReaderRestore readers, Clock* clock)
       : replicas_(replicas),
         catalog_(catalog),
-        upgrade_(upgrade),
+        gate_(gate),
         keys_(keys),
         readers_(readers),
         clock_(clock),
@@ -101,7 +101,7 @@ class StreamRestore {
   // Set at construction.
   Replicas* const replicas_;
   const Catalog* const catalog_;
-  const Upgrade* const upgrade_;
+  const FeatureGate* const gate_;
   DataKeyOperations* const keys_;
   const ReaderRestore readers_;
   Clock* const clock_;

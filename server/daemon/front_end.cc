@@ -8,6 +8,7 @@
 #include "server/broker/access_operations.h"
 #include "server/broker/kept_channels.h"
 #include "server/broker/kept_queues.h"
+#include "server/broker/upgrade.h"
 #include "server/dynamodb/item_expiry.h"
 #include "server/reading/written_elsewhere.h"
 #include "storage/base/clock.h"

@@ -8,6 +8,7 @@
 #include "server/broker/data_key_operations.h"
 #include "server/broker/group_growth.h"
 #include "server/broker/node_operations.h"
+#include "server/broker/upgrade.h"
 #include "server/config/address.h"
 #include "server/grpc/backup_call.h"
 #include "server/grpc/restore_call.h"

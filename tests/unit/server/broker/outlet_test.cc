@@ -2,7 +2,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
-#include "server/broker/await.h"
+#include "server/api/await.h"
 #include "server/broker/kept_queues.h"
 #include "server/broker/queue_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"

@@ -19,6 +19,12 @@ class UpgradeTest : public ::testing::Test {
   uint32_t level() {
     return node_.replica.state().catalog().account().format_level;
   }
+  absl::Status Check(absl::string_view do_what) {
+    const Catalog* const catalog = &node_.broker.catalog();
+    const ClusterMembers members({{NodeId(1)}, {NodeId(2)}, {NodeId(3)}},
+                                 catalog);
+    return FeatureGate(&members, catalog, &node_.replicas).Check(do_what);
+  }
   Upgrade& upgrade() { return node_.broker.upgrade(); }
 
   TestNode node_;
@@ -45,13 +51,13 @@ TEST_F(UpgradeTest, ANodeThatIsAwayMayBeOldUntilItIsOver) {
   const KnownNode away = node_.replicas.known.back();
   node_.replicas.known.pop_back();
   EXPECT_THAT(
-      upgrade().Check("do this").message(),
+      Check("do this").message(),
       HasSubstr("node 3 has not answered yet: it may run a version that "
                 "cannot do this"));
   node_.replicas.known.push_back(away);
   ASSERT_OK(Finish());
   node_.replicas.known.pop_back();
-  EXPECT_OK(upgrade().Check("do this"));
+  EXPECT_OK(Check("do this"));
 }
 
 TEST_F(UpgradeTest, TheLeaderEndsItByItself) {

@@ -1,7 +1,7 @@
 // The nodes that there are at any moment: those that formed the cluster, and
 // those that have come since. Owned by the Broker; thread-safe.
-#ifndef TRIREME_SERVER_BROKER_CLUSTER_MEMBERS_H_
-#define TRIREME_SERVER_BROKER_CLUSTER_MEMBERS_H_
+#ifndef TRIREME_SERVER_API_CLUSTER_MEMBERS_H_
+#define TRIREME_SERVER_API_CLUSTER_MEMBERS_H_
 
 #include <cstdint>
 #include <string>
@@ -46,4 +46,4 @@ class ClusterMembers {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_CLUSTER_MEMBERS_H_
+#endif  // TRIREME_SERVER_API_CLUSTER_MEMBERS_H_

@@ -1,6 +1,6 @@
 // For threads that may block: waits for what answers later.
-#ifndef TRIREME_SERVER_BROKER_AWAIT_H_
-#define TRIREME_SERVER_BROKER_AWAIT_H_
+#ifndef TRIREME_SERVER_API_AWAIT_H_
+#define TRIREME_SERVER_API_AWAIT_H_
 
 #include <memory>
 #include <type_traits>
@@ -39,4 +39,4 @@ Result Await(absl::FunctionRef<void(absl::AnyInvocable<void(Result)>)> begin) {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_AWAIT_H_
+#endif  // TRIREME_SERVER_API_AWAIT_H_

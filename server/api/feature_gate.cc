@@ -1,0 +1,56 @@
+#include "server/api/feature_gate.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "storage/base/errors.h"
+
+namespace trireme {
+namespace {
+
+uint32_t FormatLevelOf(const NodeReport& report) {
+  return report.reads_encrypted ? std::max(report.format_level, 2u) : 1;
+}
+
+}  // namespace
+
+absl::Status FeatureGate::Check(absl::string_view do_what,
+                                uint32_t level) const {
+  if (HasReached(level)) return absl::OkStatus();
+  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
+  for (const ClusterMember& member : members_->All()) {
+    const auto node =
+        std::find_if(nodes.begin(), nodes.end(), [&](const KnownNode& known) {
+          return known.report.node == member.node;
+        });
+    if (node == nodes.end()) {
+      return MakeError(
+          ErrorReason::kResourceInUse,
+          absl::StrCat("node ", member.node.value(),
+                       " has not answered yet: it may run a version that "
+                       "cannot ",
+                       do_what));
+    }
+    if (FormatLevelOf(node->report) >= level) continue;
+    return MakeError(
+        ErrorReason::kResourceInUse,
+        absl::StrCat("node ", member.node.value(), " runs version ",
+                     node->report.version, ", which cannot ", do_what,
+                     ": upgrade it first"));
+  }
+  return absl::OkStatus();
+}
+
+bool FeatureGate::AllUseMasterKey(absl::string_view id) const {
+  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
+  return absl::c_all_of(members_->All(), [&](const ClusterMember& member) {
+    return absl::c_any_of(nodes, [&](const KnownNode& known) {
+      return known.report.node == member.node &&
+             known.report.keys.master_key_id == id;
+    });
+  });
+}
+
+}  // namespace trireme
