@@ -136,6 +136,20 @@ target_link_libraries(trireme_reading
   PUBLIC trireme_api trireme_command_proto
   PRIVATE trireme_warnings)
 
+# The item tables, and the system tables that are built on them.
+add_library(trireme_tables STATIC
+  tables/access_operations.cc
+  tables/data_key_operations.cc
+  tables/outlet_labels.cc
+  tables/outlet_operations.cc
+  tables/outlet_table.cc
+  tables/table_budgets.cc
+  tables/table_operations.cc
+)
+target_link_libraries(trireme_tables
+  PUBLIC trireme_access trireme_reading
+  PRIVATE trireme_warnings nlohmann_json::nlohmann_json OpenSSL::Crypto)
+
 # Who has which record of a queue.
 add_library(trireme_queues STATIC
   queues/queue_journal.cc
@@ -166,7 +180,6 @@ target_link_libraries(trireme_channels
 
 # The API once, in C++ terms; knows no transport.
 add_library(trireme_broker STATIC
-  broker/access_operations.cc
   broker/account_operations.cc
   broker/all_operations.cc
   broker/balance_operations.cc
@@ -179,40 +192,33 @@ add_library(trireme_broker STATIC
   broker/consumer_group_description.cc
   broker/consumer_group_operations.cc
   broker/consumer_operations.cc
-  broker/data_key_operations.cc
   broker/group_backups.cc
   broker/group_growth.cc
-  broker/stream_restore.cc
-  broker/reader_restore.cc
-  broker/restored_layout.cc
   broker/group_verification.cc
   broker/heartbeats.cc
   broker/kept_channels.cc
   broker/kept_queues.cc
   broker/node_operations.cc
-  broker/outlet_labels.cc
-  broker/outlet_operations.cc
-  broker/outlet_table.cc
   broker/policy_operations.cc
   broker/put_checks.cc
   broker/put_operations.cc
   broker/queue_operations.cc
   broker/queue_steps.cc
+  broker/reader_restore.cc
   broker/replica_verifier.cc
   broker/reshard_operations.cc
+  broker/restored_layout.cc
   broker/retention_operations.cc
   broker/settings_operations.cc
   broker/settled_streams.cc
   broker/stream_changes.cc
   broker/stream_operations.cc
+  broker/stream_restore.cc
   broker/subscribe_operations.cc
-  broker/table_budgets.cc
-  broker/table_operations.cc
   broker/upgrade.cc
 )
 target_link_libraries(trireme_broker
-  PUBLIC trireme_access trireme_api trireme_channels trireme_queues
-         trireme_reading
+  PUBLIC trireme_channels trireme_queues trireme_tables
   PRIVATE trireme_warnings trireme_command_proto nlohmann_json::nlohmann_json
           OpenSSL::Crypto)
 

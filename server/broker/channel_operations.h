@@ -11,8 +11,8 @@
 #include "server/api/channel_places.h"
 #include "server/api/feature_gate.h"
 #include "server/broker/channel_positions.h"
-#include "server/broker/outlet_operations.h"
 #include "server/limits/limits_profile.h"
+#include "server/tables/outlet_operations.h"
 
 namespace trireme {
 

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
-#include "server/broker/table_operations.h"
+#include "server/tables/table_operations.h"
 #include "storage/base/ids.h"
 #include "trireme/internal/channel_rows.pb.h"
 

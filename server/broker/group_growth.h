@@ -18,7 +18,7 @@
 #include "server/api/feature_gate.h"
 #include "server/api/router.h"
 #include "server/broker/cluster_status.h"
-#include "server/broker/outlet_table.h"
+#include "server/tables/outlet_table.h"
 
 namespace trireme {
 

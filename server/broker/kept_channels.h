@@ -25,10 +25,10 @@
 #include "server/api/timers.h"
 #include "server/api/work_pool.h"
 #include "server/broker/channel_positions.h"
-#include "server/broker/outlet_table.h"
-#include "server/broker/table_operations.h"
 #include "server/channels/shard_delivery.h"
 #include "server/reading/shard_reader.h"
+#include "server/tables/outlet_table.h"
+#include "server/tables/table_operations.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
 

@@ -19,10 +19,10 @@
 #include "replication/transport.h"
 #include "server/api/timers.h"
 #include "server/api/work_pool.h"
-#include "server/broker/outlet_table.h"
 #include "server/broker/queue_steps.h"
 #include "server/queues/queue_keeper.h"
 #include "server/reading/shard_logs.h"
+#include "server/tables/outlet_table.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
 

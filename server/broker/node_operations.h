@@ -18,7 +18,7 @@
 #include "replication/replicas.h"
 #include "replication/transport.h"
 #include "server/broker/cluster_status.h"
-#include "server/broker/table_operations.h"
+#include "server/tables/table_operations.h"
 #include "storage/base/ids.h"
 #include "storage/tables/item_table_set.h"
 

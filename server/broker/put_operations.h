@@ -17,10 +17,10 @@
 #include "server/api/api.h"
 #include "server/api/router.h"
 #include "server/api/timers.h"
-#include "server/broker/data_key_operations.h"
 #include "server/limits/admission.h"
 #include "server/metrics/traffic_metrics.h"
 #include "server/reading/shard_extents.h"
+#include "server/tables/data_key_operations.h"
 #include "storage/base/clock.h"
 
 namespace trireme {

@@ -20,9 +20,9 @@
 #include "server/api/signed_token.h"
 #include "server/api/timers.h"
 #include "server/broker/kept_queues.h"
-#include "server/broker/outlet_operations.h"
 #include "server/limits/limits_profile.h"
 #include "server/reading/remote_logs.h"
+#include "server/tables/outlet_operations.h"
 #include "storage/base/clock.h"
 
 namespace trireme {

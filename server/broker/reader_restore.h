@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "server/api/outlets.h"
 #include "server/broker/channel_operations.h"
-#include "server/broker/outlet_table.h"
-#include "server/broker/table_operations.h"
+#include "server/tables/outlet_table.h"
+#include "server/tables/table_operations.h"
 #include "storage/tables/item_tables.h"
 
 namespace trireme {

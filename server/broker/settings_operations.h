@@ -18,8 +18,8 @@
 #include "server/api/rate_limits.h"
 #include "server/api/router.h"
 #include "server/api/settings_api.h"
-#include "server/broker/data_key_operations.h"
 #include "server/broker/stream_changes.h"
+#include "server/tables/data_key_operations.h"
 #include "storage/base/clock.h"
 
 namespace trireme {

@@ -5,12 +5,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "server/broker/access_operations.h"
 #include "server/broker/kept_channels.h"
 #include "server/broker/kept_queues.h"
 #include "server/broker/upgrade.h"
 #include "server/dynamodb/item_expiry.h"
 #include "server/reading/written_elsewhere.h"
+#include "server/tables/access_operations.h"
 #include "storage/base/clock.h"
 #include "storage/base/logging.h"
 #include "storage/base/machine.h"

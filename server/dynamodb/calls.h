@@ -9,9 +9,9 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/broker/table_operations.h"
 #include "server/dynamodb/expressions/dynamodb_error.h"
 #include "server/dynamodb/table_reader.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme::dynamodb {
 

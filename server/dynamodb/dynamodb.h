@@ -11,8 +11,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
-#include "server/broker/table_operations.h"
 #include "server/dynamodb/expressions/dynamodb_error.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme::dynamodb {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "server/broker/table_operations.h"
 #include "server/dynamodb/table_definition.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme::dynamodb {
 

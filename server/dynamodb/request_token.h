@@ -14,8 +14,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "server/broker/table_operations.h"
 #include "server/dynamodb/expressions/dynamodb_error.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme::dynamodb {
 

@@ -9,8 +9,8 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/broker/table_operations.h"
 #include "server/dynamodb/table_definition.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme::dynamodb {
 

@@ -1,5 +1,5 @@
 // TableReader finds the tables and items that requests name, as this node knows
-// them (server/broker/table_operations.h).
+// them (server/tables/table_operations.h).
 #ifndef TRIREME_SERVER_DYNAMODB_TABLE_READER_H_
 #define TRIREME_SERVER_DYNAMODB_TABLE_READER_H_
 
@@ -8,10 +8,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "server/broker/table_operations.h"
 #include "server/dynamodb/expressions/attribute_value.h"
 #include "server/dynamodb/expressions/dynamodb_error.h"
 #include "server/dynamodb/table_definition.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme::dynamodb {
 

@@ -11,9 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "server/access/access_facts.h"
 #include "server/access/policy_warnings.h"
-#include "server/broker/access_operations.h"
 #include "server/grpc/access_simulation.h"
 #include "server/grpc/stream_messages.h"
+#include "server/tables/access_operations.h"
 #include "storage/base/validation.h"
 
 namespace trireme {

@@ -2,10 +2,8 @@
 
 #include <utility>
 
-#include "server/broker/access_operations.h"
 #include "server/broker/balance_operations.h"
 #include "server/broker/cluster_status.h"
-#include "server/broker/data_key_operations.h"
 #include "server/broker/group_growth.h"
 #include "server/broker/node_operations.h"
 #include "server/broker/upgrade.h"
@@ -13,6 +11,8 @@
 #include "server/grpc/backup_call.h"
 #include "server/grpc/restore_call.h"
 #include "server/grpc/verify_call.h"
+#include "server/tables/access_operations.h"
+#include "server/tables/data_key_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 

@@ -11,9 +11,9 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/api/api.h"
-#include "server/broker/table_operations.h"
 #include "server/schemas/schema_changes.h"
 #include "server/schemas/schema_table.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme {
 

@@ -7,8 +7,8 @@
 #include "server/access/authorizer.h"
 #include "server/aws/query_protocol.h"
 #include "server/aws/request_id.h"
-#include "server/broker/access_operations.h"
 #include "server/broker/broker.h"
+#include "server/tables/access_operations.h"
 #include "storage/base/errors.h"
 
 namespace trireme {

@@ -160,12 +160,12 @@ trireme_test(dynamodb_test SOURCES
   server/dynamodb/dynamodb_request_token_test.cc
   server/dynamodb/expressions/dynamodb_value_test.cc
   server/dynamodb/table_access_test.cc
-  server/broker/table_operations_test.cc
+  server/tables/table_operations_test.cc
   LIBRARIES trireme_dynamodb trireme_leader trireme_api_proto)
 trireme_test(queues_test SOURCES
   server/queues/queue_keeper_test.cc
   storage/queues/queue_state_test.cc
-  server/broker/outlet_test.cc
+  server/tables/outlet_test.cc
   server/reading/lagging_replica_test.cc
   LIBRARIES trireme_queues trireme_leader trireme_api_proto)
 trireme_test(channels_test SOURCES

@@ -6,7 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "server/broker/data_key_operations.h"
+#include "server/tables/data_key_operations.h"
 #include "storage/base/record.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 

@@ -13,8 +13,8 @@
 #include "nlohmann/json.hpp"
 #include "server/aws/aws_endpoint.h"
 #include "server/aws/message_reader.h"
-#include "server/broker/access_operations.h"
 #include "server/kinesis/kinesis_api.h"
+#include "server/tables/access_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/kinesis/fake_exchange.h"
 

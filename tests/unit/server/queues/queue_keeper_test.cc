@@ -8,8 +8,8 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "gmock/gmock.h"
-#include "server/broker/outlet_table.h"
 #include "server/broker/queue_steps.h"
+#include "server/tables/outlet_table.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {

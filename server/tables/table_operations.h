@@ -5,8 +5,8 @@
 //
 // Owned by the Broker; thread-safe; nothing blocks. Callbacks come on the
 // broker's pool.
-#ifndef TRIREME_SERVER_BROKER_TABLE_OPERATIONS_H_
-#define TRIREME_SERVER_BROKER_TABLE_OPERATIONS_H_
+#ifndef TRIREME_SERVER_TABLES_TABLE_OPERATIONS_H_
+#define TRIREME_SERVER_TABLES_TABLE_OPERATIONS_H_
 
 #include <functional>
 #include <memory>
@@ -23,8 +23,8 @@
 #include "server/api/router.h"
 #include "server/api/table_api.h"
 #include "server/api/work_pool.h"
-#include "server/broker/table_budgets.h"
 #include "server/limits/limits_profile.h"
+#include "server/tables/table_budgets.h"
 #include "storage/base/clock.h"
 #include "storage/tables/item_table_set.h"
 
@@ -120,4 +120,4 @@ class TableOperations {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_TABLE_OPERATIONS_H_
+#endif  // TRIREME_SERVER_TABLES_TABLE_OPERATIONS_H_

@@ -1,4 +1,4 @@
-#include "server/broker/outlet_operations.h"
+#include "server/tables/outlet_operations.h"
 
 #include <map>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "server/broker/table_budgets.h"
+#include "server/tables/table_budgets.h"
 
 #include <array>
 

@@ -4,8 +4,8 @@
 // puts.
 //
 // Owned by the Broker; thread-safe; nothing blocks.
-#ifndef TRIREME_SERVER_BROKER_DATA_KEY_OPERATIONS_H_
-#define TRIREME_SERVER_BROKER_DATA_KEY_OPERATIONS_H_
+#ifndef TRIREME_SERVER_TABLES_DATA_KEY_OPERATIONS_H_
+#define TRIREME_SERVER_TABLES_DATA_KEY_OPERATIONS_H_
 
 #include <memory>
 #include <string>
@@ -19,8 +19,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/api/feature_gate.h"
-#include "server/broker/table_operations.h"
 #include "server/encryption/data_keys.h"
+#include "server/tables/table_operations.h"
 #include "storage/catalog/catalog.h"
 
 namespace trireme {
@@ -70,4 +70,4 @@ class DataKeyOperations {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_DATA_KEY_OPERATIONS_H_
+#endif  // TRIREME_SERVER_TABLES_DATA_KEY_OPERATIONS_H_

@@ -1,4 +1,4 @@
-#include "server/broker/table_operations.h"
+#include "server/tables/table_operations.h"
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"

@@ -2,8 +2,8 @@
 // channels: they are in a table of the meta group.
 //
 // The Broker's queues and channels are such. Thread-safe; nothing blocks.
-#ifndef TRIREME_SERVER_BROKER_OUTLET_OPERATIONS_H_
-#define TRIREME_SERVER_BROKER_OUTLET_OPERATIONS_H_
+#ifndef TRIREME_SERVER_TABLES_OUTLET_OPERATIONS_H_
+#define TRIREME_SERVER_TABLES_OUTLET_OPERATIONS_H_
 
 #include <functional>
 #include <string>
@@ -17,8 +17,8 @@
 #include "server/api/api.h"
 #include "server/api/outlets.h"
 #include "server/api/router.h"
-#include "server/broker/outlet_table.h"
 #include "server/reading/shard_logs.h"
+#include "server/tables/outlet_table.h"
 #include "storage/base/clock.h"
 
 namespace trireme {
@@ -88,4 +88,4 @@ absl::Status CheckIsNotRead(const Stream& stream,
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_OUTLET_OPERATIONS_H_
+#endif  // TRIREME_SERVER_TABLES_OUTLET_OPERATIONS_H_

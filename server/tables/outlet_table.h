@@ -3,8 +3,8 @@
 // applied it; and changes a row of it.
 //
 // Holds nothing; the tables must outlive it. Thread-safe; nothing blocks.
-#ifndef TRIREME_SERVER_BROKER_OUTLET_TABLE_H_
-#define TRIREME_SERVER_BROKER_OUTLET_TABLE_H_
+#ifndef TRIREME_SERVER_TABLES_OUTLET_TABLE_H_
+#define TRIREME_SERVER_TABLES_OUTLET_TABLE_H_
 
 #include <functional>
 #include <optional>
@@ -16,7 +16,7 @@
 #include "absl/time/time.h"
 #include "server/api/channel_api.h"
 #include "server/api/queue_api.h"
-#include "server/broker/table_operations.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme {
 
@@ -60,4 +60,4 @@ using ChannelTable = OutletTable<Channel>;
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_OUTLET_TABLE_H_
+#endif  // TRIREME_SERVER_TABLES_OUTLET_TABLE_H_

@@ -1,4 +1,4 @@
-#include "server/broker/outlet_labels.h"
+#include "server/tables/outlet_labels.h"
 
 #include <utility>
 #include <vector>

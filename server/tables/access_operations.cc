@@ -1,4 +1,4 @@
-#include "server/broker/access_operations.h"
+#include "server/tables/access_operations.h"
 
 #include <openssl/rand.h>
 

@@ -4,8 +4,8 @@
 // still so.
 //
 // Owned by the Broker; thread-safe; nothing blocks.
-#ifndef TRIREME_SERVER_BROKER_ACCESS_OPERATIONS_H_
-#define TRIREME_SERVER_BROKER_ACCESS_OPERATIONS_H_
+#ifndef TRIREME_SERVER_TABLES_ACCESS_OPERATIONS_H_
+#define TRIREME_SERVER_TABLES_ACCESS_OPERATIONS_H_
 
 #include <atomic>
 #include <functional>
@@ -21,7 +21,7 @@
 #include "server/access/access.h"
 #include "server/api/api.h"
 #include "server/api/feature_gate.h"
-#include "server/broker/table_operations.h"
+#include "server/tables/table_operations.h"
 
 namespace trireme {
 
@@ -91,4 +91,4 @@ class AccessOperations {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_ACCESS_OPERATIONS_H_
+#endif  // TRIREME_SERVER_TABLES_ACCESS_OPERATIONS_H_

@@ -1,4 +1,4 @@
-#include "server/broker/data_key_operations.h"
+#include "server/tables/data_key_operations.h"
 
 #include <openssl/rand.h>
 

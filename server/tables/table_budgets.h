@@ -1,8 +1,8 @@
 // Which budget each table of the meta group counts against
 // (docs/operations.md#limits). The cluster's own tables never share a budget
 // with the tables of applications.
-#ifndef TRIREME_SERVER_BROKER_TABLE_BUDGETS_H_
-#define TRIREME_SERVER_BROKER_TABLE_BUDGETS_H_
+#ifndef TRIREME_SERVER_TABLES_TABLE_BUDGETS_H_
+#define TRIREME_SERVER_TABLES_TABLE_BUDGETS_H_
 
 #include <cstdint>
 
@@ -29,4 +29,4 @@ TableUsage UsageOf(const ItemTables& tables, TableBudget budget);
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_TABLE_BUDGETS_H_
+#endif  // TRIREME_SERVER_TABLES_TABLE_BUDGETS_H_

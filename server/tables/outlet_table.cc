@@ -1,4 +1,4 @@
-#include "server/broker/outlet_table.h"
+#include "server/tables/outlet_table.h"
 
 #include <utility>
 

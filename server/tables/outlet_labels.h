@@ -3,8 +3,8 @@
 // who may do what; so the Authorizer looks here too.
 //
 // Owned by the Broker; thread-safe; nothing blocks.
-#ifndef TRIREME_SERVER_BROKER_OUTLET_LABELS_H_
-#define TRIREME_SERVER_BROKER_OUTLET_LABELS_H_
+#ifndef TRIREME_SERVER_TABLES_OUTLET_LABELS_H_
+#define TRIREME_SERVER_TABLES_OUTLET_LABELS_H_
 
 #include <optional>
 #include <string>
@@ -16,7 +16,7 @@
 #include "server/api/api.h"
 #include "server/api/router.h"
 #include "server/api/settings_api.h"
-#include "server/broker/outlet_table.h"
+#include "server/tables/outlet_table.h"
 
 namespace trireme {
 
@@ -81,4 +81,4 @@ class OutletLabelOperations : public LabelOperations {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_OUTLET_LABELS_H_
+#endif  // TRIREME_SERVER_TABLES_OUTLET_LABELS_H_
