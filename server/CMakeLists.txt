@@ -152,14 +152,17 @@ target_link_libraries(trireme_tables
 
 # Who has which record of a queue.
 add_library(trireme_queues STATIC
+  queues/kept_queues.cc
   queues/queue_journal.cc
   queues/queue_keeper.cc
   queues/queue_lookup.cc
+  queues/queue_operations.cc
   queues/queue_source.cc
+  queues/queue_steps.cc
   queues/queue_takeover.cc
 )
 target_link_libraries(trireme_queues
-  PUBLIC trireme_reading trireme_command_proto
+  PUBLIC trireme_tables
   PRIVATE trireme_warnings)
 
 # Objects of a stream's records.
@@ -197,13 +200,10 @@ add_library(trireme_broker STATIC
   broker/group_verification.cc
   broker/heartbeats.cc
   broker/kept_channels.cc
-  broker/kept_queues.cc
   broker/node_operations.cc
   broker/policy_operations.cc
   broker/put_checks.cc
   broker/put_operations.cc
-  broker/queue_operations.cc
-  broker/queue_steps.cc
   broker/reader_restore.cc
   broker/replica_verifier.cc
   broker/reshard_operations.cc

@@ -1,8 +1,8 @@
 #include "server/broker/channel_operations.h"
-#include "server/broker/queue_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
+#include "server/queues/queue_operations.h"
 
 namespace trireme {
 namespace {

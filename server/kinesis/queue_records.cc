@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
-#include "server/broker/queue_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
+#include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 
 namespace trireme {

@@ -2,11 +2,11 @@
 #include <optional>
 #include <utility>
 
-#include "server/broker/queue_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/outlet_shapes.h"
 #include "server/kinesis/shapes.h"
+#include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 
 namespace trireme {

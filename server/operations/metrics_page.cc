@@ -10,11 +10,11 @@
 #include "server/access/authorizer.h"
 #include "server/broker/channel_operations.h"
 #include "server/broker/kept_channels.h"
-#include "server/broker/kept_queues.h"
-#include "server/broker/queue_operations.h"
 #include "server/metrics/metric_text.h"
 #include "server/metrics/process_metrics.h"
 #include "server/metrics/traffic_metrics.h"
+#include "server/queues/kept_queues.h"
+#include "server/queues/queue_operations.h"
 #include "storage/base/shard_id.h"
 #include "storage/catalog/catalog.h"
 

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/broker/channel_operations.h"
-#include "server/broker/queue_operations.h"
+#include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "tests/sim/node/actors.h"

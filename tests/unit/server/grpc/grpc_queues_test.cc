@@ -6,7 +6,7 @@
 
 #include "client/client.h"
 #include "gmock/gmock.h"
-#include "server/broker/kept_queues.h"
+#include "server/queues/kept_queues.h"
 #include "tests/unit/server/grpc/grpc_command_fixture.h"
 #include "trireme/v1/queues.grpc.pb.h"
 

@@ -8,7 +8,7 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "gmock/gmock.h"
-#include "server/broker/queue_steps.h"
+#include "server/queues/queue_steps.h"
 #include "server/tables/outlet_table.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 

@@ -3,8 +3,8 @@
 
 #include "gtest/gtest.h"
 #include "server/api/await.h"
-#include "server/broker/kept_queues.h"
-#include "server/broker/queue_operations.h"
+#include "server/queues/kept_queues.h"
+#include "server/queues/queue_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {

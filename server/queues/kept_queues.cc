@@ -1,4 +1,4 @@
-#include "server/broker/kept_queues.h"
+#include "server/queues/kept_queues.h"
 
 #include <algorithm>
 #include <bit>
@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/api/await.h"
-#include "server/broker/queue_steps.h"
+#include "server/queues/queue_steps.h"
 #include "server/reading/shard_extents.h"
 #include "server/reading/start_positions.h"
 #include "storage/base/errors.h"

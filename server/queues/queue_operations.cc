@@ -1,4 +1,4 @@
-#include "server/broker/queue_operations.h"
+#include "server/queues/queue_operations.h"
 
 #include <algorithm>
 #include <utility>

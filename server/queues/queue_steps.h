@@ -1,7 +1,7 @@
 // QueueSteps is the cluster for who takes a queue over (queue_takeover.h): its
 // row in the meta group's table, the groups that have journals, and their logs.
-#ifndef TRIREME_SERVER_BROKER_QUEUE_STEPS_H_
-#define TRIREME_SERVER_BROKER_QUEUE_STEPS_H_
+#ifndef TRIREME_SERVER_QUEUES_QUEUE_STEPS_H_
+#define TRIREME_SERVER_QUEUES_QUEUE_STEPS_H_
 
 #include <memory>
 #include <string>
@@ -43,4 +43,4 @@ class QueueSteps : public TakeoverSteps {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_QUEUE_STEPS_H_
+#endif  // TRIREME_SERVER_QUEUES_QUEUE_STEPS_H_

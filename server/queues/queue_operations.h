@@ -2,8 +2,8 @@
 // calls about records go to the node that keeps the queue.
 //
 // Owned by the Broker; thread-safe; nothing blocks.
-#ifndef TRIREME_SERVER_BROKER_QUEUE_OPERATIONS_H_
-#define TRIREME_SERVER_BROKER_QUEUE_OPERATIONS_H_
+#ifndef TRIREME_SERVER_QUEUES_QUEUE_OPERATIONS_H_
+#define TRIREME_SERVER_QUEUES_QUEUE_OPERATIONS_H_
 
 #include <memory>
 #include <string>
@@ -19,8 +19,8 @@
 #include "server/api/router.h"
 #include "server/api/signed_token.h"
 #include "server/api/timers.h"
-#include "server/broker/kept_queues.h"
 #include "server/limits/limits_profile.h"
+#include "server/queues/kept_queues.h"
 #include "server/reading/remote_logs.h"
 #include "server/tables/outlet_operations.h"
 #include "storage/base/clock.h"
@@ -80,4 +80,4 @@ class QueueOperations : public OutletOperations<Queue> {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_QUEUE_OPERATIONS_H_
+#endif  // TRIREME_SERVER_QUEUES_QUEUE_OPERATIONS_H_

@@ -3,8 +3,8 @@
 // ones to life, and ends those that are deleted.
 //
 // Owned by the Broker. Thread-safe; nothing survives a crash.
-#ifndef TRIREME_SERVER_BROKER_KEPT_QUEUES_H_
-#define TRIREME_SERVER_BROKER_KEPT_QUEUES_H_
+#ifndef TRIREME_SERVER_QUEUES_KEPT_QUEUES_H_
+#define TRIREME_SERVER_QUEUES_KEPT_QUEUES_H_
 
 #include <map>
 #include <memory>
@@ -19,8 +19,8 @@
 #include "replication/transport.h"
 #include "server/api/timers.h"
 #include "server/api/work_pool.h"
-#include "server/broker/queue_steps.h"
 #include "server/queues/queue_keeper.h"
+#include "server/queues/queue_steps.h"
 #include "server/reading/shard_logs.h"
 #include "server/tables/outlet_table.h"
 #include "storage/base/clock.h"
@@ -99,4 +99,4 @@ class KeptQueues : public QuestionReceiver {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_KEPT_QUEUES_H_
+#endif  // TRIREME_SERVER_QUEUES_KEPT_QUEUES_H_

@@ -1,4 +1,4 @@
-#include "server/broker/queue_steps.h"
+#include "server/queues/queue_steps.h"
 
 #include <utility>
 
