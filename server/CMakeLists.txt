@@ -167,7 +167,10 @@ target_link_libraries(trireme_queues
 
 # Objects of a stream's records.
 add_library(trireme_channels STATIC
+  channels/channel_operations.cc
+  channels/channel_positions.cc
   channels/delivered_objects.cc
+  channels/kept_channels.cc
   channels/object_key.cc
   channels/object_programs.cc
   channels/packed_object.cc
@@ -176,8 +179,7 @@ add_library(trireme_channels STATIC
   channels/shard_delivery.cc
 )
 target_link_libraries(trireme_channels
-  PUBLIC trireme_record_formats trireme_reading trireme_command_proto
-         trireme_objects trireme_processes
+  PUBLIC trireme_objects trireme_processes trireme_record_formats trireme_tables
   PRIVATE trireme_warnings nlohmann_json::nlohmann_json PkgConfig::ZSTD
           ZLIB::ZLIB)
 
@@ -189,8 +191,6 @@ add_library(trireme_broker STATIC
   broker/balance_plan.cc
   broker/broker.cc
   broker/capacity_operations.cc
-  broker/channel_operations.cc
-  broker/channel_positions.cc
   broker/cluster_status.cc
   broker/consumer_group_description.cc
   broker/consumer_group_operations.cc
@@ -199,7 +199,6 @@ add_library(trireme_broker STATIC
   broker/group_growth.cc
   broker/group_verification.cc
   broker/heartbeats.cc
-  broker/kept_channels.cc
   broker/node_operations.cc
   broker/policy_operations.cc
   broker/put_checks.cc

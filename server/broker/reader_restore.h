@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "server/api/outlets.h"
-#include "server/broker/channel_operations.h"
+#include "server/channels/channel_operations.h"
 #include "server/tables/outlet_table.h"
 #include "server/tables/table_operations.h"
 #include "storage/tables/item_tables.h"

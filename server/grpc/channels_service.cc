@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/channel_operations.h"
+#include "server/channels/channel_operations.h"
 #include "server/channels/object_key.h"
 #include "server/grpc/outlet_calls.h"
 #include "server/grpc/stream_messages.h"

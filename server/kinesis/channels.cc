@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "server/broker/channel_operations.h"
+#include "server/channels/channel_operations.h"
 #include "server/channels/characters.h"
 #include "server/channels/object_key.h"
 #include "server/kinesis/descriptions.h"

@@ -1,4 +1,4 @@
-#include "server/broker/channel_operations.h"
+#include "server/channels/channel_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "server/broker/channel_operations.h"
+#include "server/channels/channel_operations.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

@@ -7,8 +7,8 @@
 // program fails on again and again: that goes to the refused records.
 //
 // Owned by the Broker. Thread-safe; nothing survives a crash.
-#ifndef TRIREME_SERVER_BROKER_KEPT_CHANNELS_H_
-#define TRIREME_SERVER_BROKER_KEPT_CHANNELS_H_
+#ifndef TRIREME_SERVER_CHANNELS_KEPT_CHANNELS_H_
+#define TRIREME_SERVER_CHANNELS_KEPT_CHANNELS_H_
 
 #include <atomic>
 #include <cstdint>
@@ -24,7 +24,7 @@
 #include "server/api/channel_places.h"
 #include "server/api/timers.h"
 #include "server/api/work_pool.h"
-#include "server/broker/channel_positions.h"
+#include "server/channels/channel_positions.h"
 #include "server/channels/shard_delivery.h"
 #include "server/reading/shard_reader.h"
 #include "server/tables/outlet_table.h"
@@ -130,4 +130,4 @@ class KeptChannels {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_KEPT_CHANNELS_H_
+#endif  // TRIREME_SERVER_CHANNELS_KEPT_CHANNELS_H_

@@ -1,4 +1,4 @@
-#include "server/broker/channel_positions.h"
+#include "server/channels/channel_positions.h"
 
 #include <optional>
 #include <utility>

@@ -2,15 +2,15 @@
 // (docs/contract.md#channels).
 //
 // Owned by the Broker; thread-safe; nothing blocks.
-#ifndef TRIREME_SERVER_BROKER_CHANNEL_OPERATIONS_H_
-#define TRIREME_SERVER_BROKER_CHANNEL_OPERATIONS_H_
+#ifndef TRIREME_SERVER_CHANNELS_CHANNEL_OPERATIONS_H_
+#define TRIREME_SERVER_CHANNELS_CHANNEL_OPERATIONS_H_
 
 #include <string>
 #include <utility>
 
 #include "server/api/channel_places.h"
 #include "server/api/feature_gate.h"
-#include "server/broker/channel_positions.h"
+#include "server/channels/channel_positions.h"
 #include "server/limits/limits_profile.h"
 #include "server/tables/outlet_operations.h"
 
@@ -55,4 +55,4 @@ class ChannelOperations : public OutletOperations<Channel> {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_CHANNEL_OPERATIONS_H_
+#endif  // TRIREME_SERVER_CHANNELS_CHANNEL_OPERATIONS_H_

@@ -1,4 +1,4 @@
-#include "server/broker/channel_operations.h"
+#include "server/channels/channel_operations.h"
 
 #include "absl/strings/str_cat.h"
 #include "server/api/tags.h"

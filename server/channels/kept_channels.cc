@@ -1,4 +1,4 @@
-#include "server/broker/kept_channels.h"
+#include "server/channels/kept_channels.h"
 
 #include <algorithm>
 #include <set>

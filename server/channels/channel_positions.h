@@ -2,8 +2,8 @@
 // node has applied it (docs/storage-format.md#channels), and changes that.
 //
 // Holds nothing; the tables must outlive it. Thread-safe.
-#ifndef TRIREME_SERVER_BROKER_CHANNEL_POSITIONS_H_
-#define TRIREME_SERVER_BROKER_CHANNEL_POSITIONS_H_
+#ifndef TRIREME_SERVER_CHANNELS_CHANNEL_POSITIONS_H_
+#define TRIREME_SERVER_CHANNELS_CHANNEL_POSITIONS_H_
 
 #include <functional>
 #include <string>
@@ -45,4 +45,4 @@ class ChannelPositions {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_BROKER_CHANNEL_POSITIONS_H_
+#endif  // TRIREME_SERVER_CHANNELS_CHANNEL_POSITIONS_H_
