@@ -183,49 +183,56 @@ target_link_libraries(trireme_channels
   PRIVATE trireme_warnings nlohmann_json::nlohmann_json PkgConfig::ZSTD
           ZLIB::ZLIB)
 
+# Balancing, cells, nodes, upgrades, verification, backup and restore.
+add_library(trireme_cluster STATIC
+  cluster/balance_operations.cc
+  cluster/balance_plan.cc
+  cluster/balancer.cc
+  cluster/cell_former.cc
+  cluster/cluster_status.cc
+  cluster/group_backups.cc
+  cluster/group_growth.cc
+  cluster/group_verification.cc
+  cluster/node_operations.cc
+  cluster/reader_restore.cc
+  cluster/replica_verifier.cc
+  cluster/restored_layout.cc
+  cluster/stream_restore.cc
+  cluster/upgrade.cc
+)
+target_link_libraries(trireme_cluster
+  PUBLIC trireme_channels trireme_tables
+  PRIVATE trireme_warnings nlohmann_json::nlohmann_json OpenSSL::Crypto)
+
 # The API once, in C++ terms; knows no transport.
 add_library(trireme_broker STATIC
   broker/account_operations.cc
   broker/all_operations.cc
-  broker/balance_operations.cc
-  broker/balance_plan.cc
   broker/broker.cc
   broker/capacity_operations.cc
-  broker/cluster_status.cc
   broker/consumer_group_description.cc
   broker/consumer_group_operations.cc
   broker/consumer_operations.cc
-  broker/group_backups.cc
-  broker/group_growth.cc
-  broker/group_verification.cc
   broker/heartbeats.cc
-  broker/node_operations.cc
   broker/policy_operations.cc
   broker/put_checks.cc
   broker/put_operations.cc
-  broker/reader_restore.cc
-  broker/replica_verifier.cc
   broker/reshard_operations.cc
-  broker/restored_layout.cc
   broker/retention_operations.cc
   broker/settings_operations.cc
   broker/settled_streams.cc
   broker/stream_changes.cc
   broker/stream_operations.cc
-  broker/stream_restore.cc
   broker/subscribe_operations.cc
-  broker/upgrade.cc
 )
 target_link_libraries(trireme_broker
-  PUBLIC trireme_channels trireme_queues trireme_tables
+  PUBLIC trireme_cluster trireme_queues
   PRIVATE trireme_warnings trireme_command_proto nlohmann_json::nlohmann_json
           OpenSSL::Crypto)
 
 # What the meta group's leader sees to by itself.
 add_library(trireme_leader STATIC
   leader/autoscaler.cc
-  leader/balancer.cc
-  leader/cell_former.cc
   leader/lease_assigner.cc
   leader/lease_plan.cc
   leader/producer_handover.cc

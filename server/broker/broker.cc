@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/broker/all_operations.h"
-#include "server/broker/stream_restore.h"
+#include "server/cluster/stream_restore.h"
 #include "storage/base/errors.h"
 #include "storage/state/state_machine.h"
 

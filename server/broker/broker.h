@@ -23,7 +23,7 @@
 #include "server/api/consumer_api.h"
 #include "server/api/read_from.h"
 #include "server/api/settings_api.h"
-#include "server/broker/cluster_status.h"
+#include "server/cluster/cluster_status.h"
 #include "server/limits/limits_profile.h"
 
 namespace trireme {

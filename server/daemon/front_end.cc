@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "server/broker/upgrade.h"
 #include "server/channels/kept_channels.h"
+#include "server/cluster/upgrade.h"
 #include "server/dynamodb/item_expiry.h"
 #include "server/queues/kept_queues.h"
 #include "server/reading/written_elsewhere.h"

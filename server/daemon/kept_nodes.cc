@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/node_operations.h"
+#include "server/cluster/node_operations.h"
 #include "storage/base/logging.h"
 #include "storage/catalog/account_settings.h"
 #include "storage/catalog/cell_commands.h"

@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "replication/restore.h"
-#include "server/broker/node_operations.h"
+#include "server/cluster/node_operations.h"
 #include "server/daemon/directory_lock.h"
 #include "server/daemon/file_modes.h"
 #include "server/daemon/retirement.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/broker/broker.h"
-#include "server/broker/group_backups.h"
+#include "server/cluster/group_backups.h"
 #include "server/grpc/unary_call.h"
 #include "storage/base/status_macros.h"
 #include "trireme/v1/cluster.pb.h"

@@ -2,11 +2,11 @@
 
 #include <utility>
 
-#include "server/broker/balance_operations.h"
-#include "server/broker/cluster_status.h"
-#include "server/broker/group_growth.h"
-#include "server/broker/node_operations.h"
-#include "server/broker/upgrade.h"
+#include "server/cluster/balance_operations.h"
+#include "server/cluster/cluster_status.h"
+#include "server/cluster/group_growth.h"
+#include "server/cluster/node_operations.h"
+#include "server/cluster/upgrade.h"
 #include "server/config/address.h"
 #include "server/grpc/backup_call.h"
 #include "server/grpc/restore_call.h"

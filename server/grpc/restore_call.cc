@@ -6,7 +6,7 @@
 #include "server/api/error_map.h"
 #include "server/broker/broker.h"
 #include "server/broker/retention_operations.h"
-#include "server/broker/stream_restore.h"
+#include "server/cluster/stream_restore.h"
 #include "server/grpc/record_messages.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "server/broker/broker.h"
-#include "server/broker/replica_verifier.h"
+#include "server/cluster/replica_verifier.h"
 #include "server/grpc/unary_call.h"
 #include "storage/base/shard_id.h"
 #include "trireme/v1/cluster.pb.h"

@@ -89,14 +89,14 @@ trireme_test(server_test SOURCES
   server/broker/account_operations_test.cc
   server/broker/capacity_operations_test.cc
   server/leader/autoscaler_test.cc
-  server/leader/balancer_test.cc
-  server/leader/cell_former_test.cc
-  server/broker/cluster_status_test.cc
-  server/broker/balance_plan_test.cc
-  server/broker/group_growth_test.cc
-  server/broker/upgrade_test.cc
+  server/cluster/balancer_test.cc
+  server/cluster/cell_former_test.cc
+  server/cluster/cluster_status_test.cc
+  server/cluster/balance_plan_test.cc
+  server/cluster/group_growth_test.cc
+  server/cluster/upgrade_test.cc
   server/broker/moved_shards_test.cc
-  server/broker/node_operations_test.cc
+  server/cluster/node_operations_test.cc
   server/config/byte_size_test.cc
   server/config/config_test.cc
   server/broker/consumer_operations_test.cc
@@ -120,7 +120,7 @@ trireme_test(server_test SOURCES
   server/api/rate_limits_test.cc
   server/reading/read_operations_test.cc
   server/api/record_encoding_test.cc
-  server/broker/replica_verifier_test.cc
+  server/cluster/replica_verifier_test.cc
   server/api/request_id_test.cc
   server/broker/reshard_operations_test.cc
   server/broker/retention_operations_test.cc

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/balance_operations.h"
-#include "server/broker/group_backups.h"
-#include "server/broker/group_growth.h"
-#include "server/broker/stream_restore.h"
+#include "server/cluster/balance_operations.h"
+#include "server/cluster/group_backups.h"
+#include "server/cluster/group_growth.h"
+#include "server/cluster/stream_restore.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"

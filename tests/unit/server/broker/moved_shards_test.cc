@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "gmock/gmock.h"
-#include "server/broker/balance_operations.h"
+#include "server/cluster/balance_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/reading/subscription_sink.h"
 

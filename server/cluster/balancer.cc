@@ -1,0 +1,63 @@
+#include "server/cluster/balancer.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/logging.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kTimeout = absl::Seconds(30);
+// Of WriteMeter, a second. Below it a cell has room, whatever the others take.
+constexpr double kBusyCell = 8 << 20;
+// The groups of a cell share its disks, so a move between them relieves the
+// leader alone. From here on its two copies come near to a gigabit a second.
+constexpr double kBusyGroup = 48 << 20;
+
+// A move is a short pause of its shard: not for small differences.
+BalanceRules Rules() {
+  BalanceRules rules;
+  rules.busy = 1.5;
+  rules.cell_load_min = kBusyCell;
+  rules.group_load_min = kBusyGroup;
+  rules.gain_min = 0.1;
+  rules.moves_max = 10;
+  return rules;
+}
+
+}  // namespace
+
+void Balancer::Start() {
+  timers_->After(kPeriod, [this] {
+    Look();
+    Start();
+  });
+}
+
+void Balancer::Look() {
+  if (replicas_->LeaderOf(kMetaGroup) != replicas_->self()) return;
+  BalanceRequest request;
+  request.rules = Rules();
+  balance_->Balance(
+      std::move(request), kTimeout,
+      [](const absl::StatusOr<BalancedGroups>& balanced) {
+        if (!balanced.ok()) {
+          // It is tried again, and matters to nobody meanwhile.
+          LogDebug(absl::StrCat("the groups cannot be balanced now: ",
+                                balanced.status().ToString()));
+          return;
+        }
+        for (const PlannedMove& move : balanced->plan.moves) {
+          LogInfo(absl::StrCat("shard ", move.shard.shard.value(),
+                               " of stream ",
+                               balanced->stream_names.at(move.shard.stream),
+                               " has gone from group ", move.from.value(),
+                               ", which was busy, "
+                               "to group ",
+                               move.to.value()));
+        }
+      });
+}
+
+}  // namespace trireme

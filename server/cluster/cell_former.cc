@@ -1,0 +1,46 @@
+#include "server/cluster/cell_former.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/logging.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kAnswerTimeout = absl::Seconds(10);
+
+}  // namespace
+
+void CellFormer::Start() {
+  timers_->After(kPeriod, [this] {
+    Look();
+    Start();
+  });
+}
+
+void CellFormer::Look() {
+  const bool leads = replicas_->LeaderOf(kMetaGroup) == replicas_->self();
+  std::vector<NodeId> waiting;
+  if (leads) waiting = growth_->FindNewCell();
+  const bool are_known = !waiting.empty() && waiting == waiting_;
+  looks_ = waiting.empty() ? 0 : are_known ? looks_ + 1 : 1;
+  waiting_ = std::move(waiting);
+  if (looks_ < kLooks) return;
+  looks_ = 0;
+  growth_->AddCell(
+      GroupGrowth::kGroupsOfCell, kAnswerTimeout,
+      [](const absl::StatusOr<uint32_t>& groups) {
+        if (!groups.ok()) {
+          return LogWarning(
+              absl::StrCat("three nodes wait, and cannot be taken into the "
+                           "cluster now: ",
+                           groups.status().message()));
+        }
+        LogInfo(absl::StrCat(
+            "three nodes that waited are taken into the cluster; there are ",
+            *groups, " replication groups for shards now"));
+      });
+}
+
+}  // namespace trireme

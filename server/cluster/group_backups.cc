@@ -1,0 +1,92 @@
+#include "server/cluster/group_backups.h"
+
+#include <memory>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "server/access/sha256.h"
+#include "server/api/await.h"
+#include "server/encryption/data_keys.h"
+#include "storage/base/errors.h"
+#include "storage/base/status_macros.h"
+#include "storage/state/state_transfer.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kFreshTimeout = absl::Seconds(30);
+
+std::string FingerprintOf(const GroupInstall& read) {
+  std::string all = absl::StrCat(read.next_stream_id(), "\n");
+  for (const auto& stream : read.streams()) {
+    absl::StrAppend(&all, stream->id.value(), ":",
+                    static_cast<int>(stream->status));
+    for (const Shard& shard : stream->shards) {
+      absl::StrAppend(&all, ",", shard.index.value(),
+                      shard.end.has_value() ? "." : "");
+    }
+    all += '\n';
+  }
+  if (const auto* const keys = read.tables().Find(kDataKeyTable)) {
+    for (const auto& [name, item] : keys->second.items) {
+      absl::StrAppend(&all, name, ":", item.version, "\n");
+    }
+  }
+  return ToHex(Sha256(all));
+}
+
+}  // namespace
+
+absl::Status GroupBackups::WaitUntilFresh(GroupId group) const {
+  return Await<absl::Status>([&](auto done) {
+    replicas_->ReadBarrier({group, kFreshTimeout, std::move(done)});
+  });
+}
+
+absl::StatusOr<std::unique_ptr<StateSource>> GroupBackups::Open(
+    GroupId group, absl::string_view held) const {
+  // A cell that was removed had nothing any more; so has this node of it.
+  if (catalog_->cells().NodesOf(group).empty())
+    return state_->OpenSource(group, held);
+  // The barrier says nothing about a replica that is taken over meanwhile.
+  const bool is_here = transport_ == nullptr || replicas_->HasGroup(group);
+  RETURN_IF_ERROR(WaitUntilFresh(group));
+  if (is_here) return state_->OpenSource(group, held);
+  // Of another cell's group its leader has all that was acknowledged.
+  const NodeId leader = replicas_->LeaderOf(group);
+  if (leader == NodeId() || leader == replicas_->self()) {
+    return MakeError(ErrorReason::kNoLeader,
+                     absl::StrCat("group ", group.value(), " has no leader"));
+  }
+  return transport_->PullState(leader, group, held);
+}
+
+absl::StatusOr<BackupPosition> GroupBackups::Read(
+    GroupId group, absl::string_view held,
+    absl::FunctionRef<bool(const std::string& chunk)> take) {
+  const uint32_t group_count = catalog_->group_count();
+  if (group.value() >= group_count) {
+    return MakeError(ErrorReason::kResourceNotFound,
+                     absl::StrCat("there is no group ", group.value(),
+                                  "; the last one is ", group_count - 1));
+  }
+  ASSIGN_OR_RETURN(const std::unique_ptr<StateSource> source,
+                   Open(group, held));
+  // What goes out is read as its receiver will read it.
+  GroupInstall read;
+  while (true) {
+    ASSIGN_OR_RETURN(const std::string chunk, source->Next());
+    if (chunk.empty()) break;
+    std::vector<BlockView> blocks;
+    RETURN_IF_ERROR(read.Add(group, chunk, &blocks));
+    if (!take(chunk)) return absl::CancelledError("nobody takes the backup");
+  }
+  if (!read.complete()) {
+    return absl::InternalError(
+        absl::StrCat("group ", group.value(), " ended before it was whole"));
+  }
+  return BackupPosition{source->position(), EncodeHeld(read.shards()),
+                        group == kMetaGroup ? FingerprintOf(read) : ""};
+}
+
+}  // namespace trireme

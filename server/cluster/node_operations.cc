@@ -1,0 +1,182 @@
+#include "server/cluster/node_operations.h"
+
+#include <cstdint>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "storage/base/errors.h"
+#include "storage/base/validation.h"
+#include "trireme/internal/node_rows.pb.h"
+
+namespace trireme {
+namespace {
+
+constexpr char kLastBackupKey[] = "last-backup";
+
+}  // namespace
+
+std::map<NodeId, KeptNode> ReadKeptNodes(const ItemTableSet& tables,
+                                         absl::string_view cluster_id) {
+  std::map<NodeId, KeptNode> nodes;
+  tables.Read([&](const ItemTables& all) {
+    const auto* const table = all.Find(kNodeTable);
+    if (table == nullptr) return;
+    for (const auto& [key, item] : table->second.items) {
+      v1::NodeRow row;
+      uint32_t node = 0;
+      if (absl::SimpleAtoi(key, &node) && row.ParseFromString(*item.bytes) &&
+          row.cluster_id() == cluster_id) {
+        nodes[NodeId(node)] = {row.peer_address(), row.drained(), item.version};
+      }
+    }
+  });
+  return nodes;
+}
+
+bool HasLost(NodeId self, const std::vector<KnownNode>& nodes, NodeId node) {
+  return absl::c_any_of(nodes, [&](const KnownNode& known) {
+    return known.report.node == self &&
+           absl::c_any_of(
+               known.report.lost_peers,
+               [node](const LostPeer& lost) { return lost.node == node; });
+  });
+}
+
+absl::Status NodeOperations::CheckKnown(NodeId node) const {
+  const std::vector<ClusterMember> members = members_->All();
+  if (absl::c_any_of(members, [node](const ClusterMember& member) {
+        return member.node == node;
+      })) {
+    return absl::OkStatus();
+  }
+  const auto id = [](std::string* out, const ClusterMember& member) {
+    absl::StrAppend(out, member.node.value());
+  };
+  return MakeError(
+      ErrorReason::kResourceNotFound,
+      absl::StrCat("there is no node ", node.value(), "; the nodes are ",
+                   absl::StrJoin(members, ", ", id)));
+}
+
+// By what the nodes see that talk to it all the time, those of its cell: a new
+// machine reports to them before it can be called there.
+absl::Status NodeOperations::CheckGone(NodeId node) const {
+  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
+  bool is_heard = false;
+  for (const KnownNode& known : nodes) {
+    if (known.age > kSilenceMax) continue;
+    is_heard = is_heard || known.report.node == node;
+    if (HasLost(known.report.node, nodes, node)) return absl::OkStatus();
+  }
+  if (!is_heard) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kResourceInUse,
+      absl::StrCat("node ", node.value(),
+                   " answers where it is: stop it there before another machine "
+                   "takes its place"));
+}
+
+absl::Status NodeOperations::CheckFree(absl::string_view peer_address,
+                                       NodeId node) const {
+  for (const ClusterMember& member : members_->All()) {
+    if (transport_ == nullptr || member.node == node ||
+        transport_->AddressOf(member.node) != peer_address)
+      continue;
+    return MakeError(ErrorReason::kResourceInUse,
+                     absl::StrCat(peer_address, " is the address of node ",
+                                  member.node.value()));
+  }
+  return absl::OkStatus();
+}
+
+void NodeOperations::Replace(NodeId node, absl::string_view peer_address,
+                             absl::Duration timeout, StatusDone done) {
+  absl::Status checked = CheckKnown(node);
+  // Said before, perhaps by a call whose answer got lost.
+  const std::map<NodeId, KeptNode> kept = Kept();
+  const auto known = kept.find(node);
+  if (known != kept.end() && known->second.peer_address == peer_address) {
+    return done(absl::OkStatus());
+  }
+  if (checked.ok()) checked = CheckFree(peer_address, node);
+  if (checked.ok()) checked = CheckGone(node);
+  if (!checked.ok()) return done(std::move(checked));
+  Change(
+      node,
+      [address = std::string(peer_address)](v1::NodeRow* row) {
+        row->set_peer_address(address);
+        row->clear_drained();
+      },
+      timeout, std::move(done));
+}
+
+void NodeOperations::SetDrained(NodeId node, bool is_drained,
+                                absl::Duration timeout, StatusDone done) {
+  absl::Status known = CheckKnown(node);
+  if (!known.ok()) return done(std::move(known));
+  Change(
+      node, [is_drained](v1::NodeRow* row) { row->set_drained(is_drained); },
+      timeout, std::move(done));
+}
+
+std::optional<RecordedBackup> NodeOperations::LastBackup() const {
+  const std::optional<FoundTable> table = tables_->Find(kNodeTable);
+  if (!table.has_value()) return std::nullopt;
+  const std::optional<StoredItem> item =
+      tables_->Get(table->number, kLastBackupKey);
+  v1::LastBackupRow row;
+  if (!item.has_value() || !row.ParseFromString(*item->bytes) ||
+      row.cluster_id() != cluster_id_)
+    return std::nullopt;
+  return RecordedBackup{row.run_name(),
+                        absl::FromUnixMillis(row.finished_ms())};
+}
+
+void NodeOperations::RecordBackup(const std::string& run_name,
+                                  absl::Duration timeout, StatusDone done) {
+  absl::Status named = CheckResourceName("runName", run_name);
+  if (!named.ok()) return done(std::move(named));
+  v1::LastBackupRow row;
+  row.set_cluster_id(cluster_id_);
+  row.set_run_name(run_name);
+  row.set_finished_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
+  tables_->ChangeOwn(
+      kNodeTable,
+      [bytes = row.SerializeAsString()](const FoundTable&) {
+        return std::vector<TableWrite>{
+            {0, kLastBackupKey, std::nullopt, WriteAction::kPut, bytes}};
+      },
+      timeout, std::move(done));
+}
+
+void NodeOperations::Change(NodeId node,
+                            std::function<void(v1::NodeRow*)> change,
+                            absl::Duration timeout, StatusDone done) {
+  tables_->ChangeOwn(
+      kNodeTable,
+      [this, node, change = std::move(change)](
+          const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
+        TableWrite write;
+        write.key = absl::StrCat(node.value());
+        write.version = 0;
+        v1::NodeRow row;
+        if (const auto item = tables_->Get(table.number, write.key)) {
+          write.version = item->version;
+          // What an earlier cluster said, before a backup, is void.
+          if (!row.ParseFromString(*item->bytes) ||
+              row.cluster_id() != cluster_id_) {
+            row.Clear();
+          }
+        }
+        row.set_cluster_id(cluster_id_);
+        change(&row);
+        write.action = WriteAction::kPut;
+        write.item = row.SerializeAsString();
+        return std::vector<TableWrite>{std::move(write)};
+      },
+      timeout, std::move(done));
+}
+
+}  // namespace trireme

@@ -1,0 +1,59 @@
+#include "server/cluster/restored_layout.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/clock.h"
+#include "storage/base/errors.h"
+#include "storage/base/sequence_number.h"
+#include "storage/catalog/catalog_decision.h"
+
+namespace trireme {
+
+RestoredLayout::RestoredLayout(const Stream& backed_up, const Catalog& catalog)
+    : stream_(backed_up) {
+  const Cells cells = catalog.cells();
+  ShardPlaces places = PlacesOf({catalog, 0, cells.group_count()});
+  const auto place = [&](GroupId group, ShardIndex log) {
+    const bool takes_shards =
+        group != kMetaGroup && !cells.NodesOf(group).empty() &&
+        !cells.IsDrained(group) && !cells.IsLeaving(group);
+    return groups_[log] = takes_shards ? group : places.Take();
+  };
+  for (Shard& shard : stream_.shards) {
+    for (Extent& extent : shard.earlier)
+      extent.group = place(extent.group, extent.log);
+    shard.group = place(shard.group, shard.NewestExtent().log);
+    if (shard.end.has_value()) continue;
+    Extent imported = shard.NewestExtent();
+    imported.end =
+        std::max(imported.InShard(MakeCounter(1, 0)),
+                 shard.earlier.empty() ? 0 : shard.earlier.back().end);
+    shard.earlier.push_back(imported);
+    shard.moved_log = LogOfMove(stream_.moves_begun++);
+  }
+}
+
+absl::Status RestoredLayout::Continue(ShardIndex index,
+                                      const Imported& imported,
+                                      LogIndex opened_index) {
+  Shard& shard = stream_.shards[static_cast<size_t>(stream_.FindShard(index) -
+                                                    stream_.shards.data())];
+  Extent& ended = shard.earlier.back();
+  constexpr LogIndex kIndexMax = CounterIndex(kCounterMax) / 2;
+  const LogIndex last =
+      std::max(CounterIndex(imported.next), imported.source_index);
+  if (last >= kIndexMax || ended.shift >= kIndexMax - last) {
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("Shard ", index.value(),
+                     " of the backup has too few sequence numbers left."));
+  }
+  ended.end = std::max(ended.end, ended.InShard(MakeCounter(last + 1, 0)));
+  ended.closed_s = UnixSecondOf(imported.last_arrival_ms);
+  const LogIndex next = CounterIndex(ended.end + kEntryPositionsMax - 1);
+  shard.shift = next > opened_index ? next - opened_index : 0;
+  return absl::OkStatus();
+}
+
+}  // namespace trireme

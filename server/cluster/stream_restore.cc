@@ -1,0 +1,378 @@
+#include "server/cluster/stream_restore.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "server/api/await.h"
+#include "server/api/shard_limit.h"
+#include "storage/base/errors.h"
+#include "storage/base/monotonic_event.h"
+#include "storage/base/record.h"
+#include "storage/base/status_macros.h"
+#include "storage/catalog/catalog_tables.h"
+#include "storage/consumer_groups/consumer_group_rows.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kStepTimeout = absl::Seconds(30);
+constexpr absl::Duration kAttemptTimeout = absl::Seconds(10);
+constexpr absl::Duration kRetryPause = absl::Milliseconds(100);
+constexpr size_t kCommandBytes = 1u << 20;
+constexpr size_t kFeedsBytesMax = 32u << 20;
+constexpr size_t kNamesTold = 10;
+
+absl::Status NoSuchStream(const GroupInstall& backup, absl::string_view name) {
+  std::vector<std::string> names;
+  for (const auto& stream : backup.streams()) {
+    if (names.size() < kNamesTold) names.push_back(stream->name);
+  }
+  return MakeError(
+      ErrorReason::kResourceNotFound,
+      absl::StrCat("the backup has no stream ", name,
+                   names.empty() ? "" : "; it has ", absl::StrJoin(names, ", "),
+                   backup.streams().size() > kNamesTold ? ", ..." : ""));
+}
+
+// The rest is this command's own affair, and will not change by itself.
+bool MayPass(const absl::Status& status) {
+  return status.code() == absl::StatusCode::kUnavailable ||
+         status.code() == absl::StatusCode::kResourceExhausted ||
+         ReasonOf(status) == ErrorReason::kOutcomeUnknown;
+}
+
+}  // namespace
+
+// What is about to be sent to the group of a shard.
+struct StreamRestore::ShardFeed {
+  GroupId group;
+  v1::Command command;
+  size_t bytes = 0;
+  std::optional<ShardIndex> open_shard;  // Whose newest log it is.
+  std::optional<Counter> end;            // Of a log that is closed.
+  RestoredLayout::Imported imported;
+
+  v1::RestoreShardCommand& shard() { return *command.mutable_restore_shard(); }
+};
+
+absl::StatusOr<RestoredStream> StreamRestore::Run(const RestoreRequest& request,
+                                                  NextChunk next_chunk) {
+  RETURN_IF_ERROR(gate_->Check("restore a stream"));
+  RETURN_IF_ERROR(ReadCatalog(request, next_chunk));
+  if (gate_->Check("import logs", /*level=*/3).ok())
+    layout_.emplace(*kept_, *catalog_);
+  RETURN_IF_ERROR(Create(request));
+  absl::Status restored = RestoreRecords(next_chunk);
+  if (restored.ok()) {
+    v1::Command activate;
+    activate.mutable_activate_stream()->set_stream_id(id_.value());
+    if (layout_.has_value())
+      activate.mutable_activate_stream()->set_restored_shards(
+          EncodeStream(layout_->stream()));
+    restored = Propose(kMetaGroup, activate).status;
+  }
+  if (restored.ok()) {
+    RestoreReaders(request);
+    return restored_;
+  }
+  v1::Command give_up;
+  v1::DeleteStreamCommand& removal = *give_up.mutable_delete_stream();
+  removal.set_name(request.name);
+  removal.set_stream_id(id_.value());
+  removal.set_enforce_consumer_deletion(true);
+  const absl::Status removed = Propose(kMetaGroup, give_up).status;
+  if (removed.ok()) return restored;
+  return absl::Status(
+      restored.code(),
+      absl::StrCat(restored.message(), "; stream ", request.name,
+                   " stays CREATING, delete it: ", removed.message()));
+}
+
+absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
+                                        NextChunk next_chunk) {
+  GroupInstall backup;
+  while (true) {
+    ASSIGN_OR_RETURN(const std::string chunk, next_chunk(kMetaGroup));
+    if (chunk.empty()) break;
+    std::vector<BlockView> none;
+    RETURN_IF_ERROR(backup.Add(kMetaGroup, chunk, &none));
+  }
+  if (!backup.complete()) {
+    return absl::DataLossError("the backup's meta group is not whole");
+  }
+  for (const auto& stream : backup.streams()) {
+    if (stream->name == request.kept_name &&
+        stream->status != StreamStatus::kDeleting) {
+      kept_ = stream;
+    }
+  }
+  if (kept_ == nullptr) return NoSuchStream(backup, request.kept_name);
+  ForConsumerGroupsOf(
+      kept_->id, backup.groups(),
+      [this](const ConsumerGroupId& id, const ConsumerGroup& group) {
+        // Its old number may be one that this cluster has yet to give out.
+        kept_groups_.emplace(
+            ConsumerGroupId{id.stream, kept_groups_.size() + 1}, group);
+      });
+  kept_tables_.Replace(backup.tables());
+  kept_keys_.Attach(&kept_tables_, clock_);
+  return absl::OkStatus();
+}
+
+absl::Status StreamRestore::Create(const RestoreRequest& request) {
+  v1::Command command;
+  v1::RestoreStreamCommand& restore = *command.mutable_restore_stream();
+  restore.set_name(request.name);
+  restore.set_stream(
+      EncodeStream(layout_.has_value() ? layout_->stream() : *kept_));
+  restore.set_retention_hours(request.retention_hours);
+  restore.set_shards_open_max(ShardsMax(*catalog_));
+  for (ConsumerGroupRowChange& row : RowsOf(kept_groups_)) {
+    v1::RestoredRow& added = *restore.add_consumer_groups();
+    added.set_key(std::move(row.key));
+    added.set_row(*std::move(row.row));
+  }
+  const ProposalOutcome outcome =
+      ProposeOnce(kMetaGroup, command, kStepTimeout);
+  RETURN_IF_ERROR(outcome.status);
+  v1::CreateStreamReply reply;
+  if (!reply.ParseFromString(outcome.reply)) {
+    return absl::DataLossError("the reply to a restore is malformed");
+  }
+  id_ = StreamId(reply.stream_id());
+  Stream renewed = *kept_;
+  if (request.retention_hours != 0) {
+    renewed.retention_hours = request.retention_hours;
+    renewed.trimmed_until_ms = 0;
+  }
+  retention_hours_ = renewed.retention_hours;
+  horizon_ms_ = renewed.TrimHorizonMs(clock_->WallNow());
+  return absl::OkStatus();
+}
+
+absl::Status StreamRestore::RestoreRecords(NextChunk next_chunk) {
+  if (!kept_->kms_key_id.empty()) {
+    RETURN_IF_ERROR(Await<absl::Status>(
+        [&](auto done) { keys_->Ensure(id_, kStepTimeout, std::move(done)); }));
+    ASSIGN_OR_RETURN(key_, keys_->KeyFor(id_));
+  }
+  std::set<GroupId> groups;
+  for (const Shard& shard : kept_->shards) {
+    for (const Extent& extent : shard.Extents()) groups.insert(extent.group);
+  }
+  for (const GroupId group : groups) {
+    RETURN_IF_ERROR(RestoreGroup(group, next_chunk));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<StreamRestore::ShardFeeds> StreamRestore::OpenFeeds(
+    GroupId group) {
+  ShardFeeds feeds;
+  for (const Shard& shard : kept_->shards) {
+    for (const Extent& extent : shard.Extents()) {
+      if (extent.group != group) continue;
+      const bool is_newest = extent == shard.NewestExtent();
+      const std::optional<Counter> end = is_newest ? shard.end : extent.end;
+      ShardFeed& feed = feeds[extent.log];
+      feed.group = layout_.has_value() ? layout_->GroupOf(extent.log) : group;
+      if (end.has_value()) {
+        feed.end = extent.InLog(*end);
+      } else {
+        feed.open_shard = shard.index;
+      }
+      feed.shard().set_stream_id(id_.value());
+      feed.shard().set_shard(extent.log.value());
+      feed.shard().set_created_s(shard.created_s);
+      feed.shard().set_retention_hours(retention_hours_);
+      feed.shard().set_retention_change(kept_->retention_change);
+      feed.shard().set_imported(layout_.has_value());
+      // Opens it, even if there is no record.
+      if (!layout_.has_value()) RETURN_IF_ERROR(Send(&feed));
+    }
+  }
+  return feeds;
+}
+
+absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
+  ASSIGN_OR_RETURN(ShardFeeds feeds, OpenFeeds(group));
+  GroupInstall backup;
+  while (true) {
+    ASSIGN_OR_RETURN(const std::string chunk, next_chunk(group));
+    if (chunk.empty()) break;
+    std::vector<BlockView> blocks;
+    RETURN_IF_ERROR(backup.Add(group, chunk, &blocks));
+    for (const BlockView& block : blocks) {
+      const auto feed = feeds.find(block.id.shard.shard);
+      if (block.id.shard.stream != kept_->id || feed == feeds.end()) continue;
+      RETURN_IF_ERROR(TakeBlock(block, &feed->second));
+    }
+    RETURN_IF_ERROR(BoundFeeds(&feeds));
+  }
+  if (!backup.complete()) {
+    return absl::DataLossError(
+        absl::StrCat("group ", group.value(), " of the backup is not whole"));
+  }
+  // Only now, or a lagging replica would show its readers the end of a log
+  // without its records.
+  return layout_.has_value() ? SealImported(backup.position().index, &feeds)
+                             : SealInPlace(group, &feeds);
+}
+
+// A group may have thousands of logs, each with less than a command's worth.
+absl::Status StreamRestore::BoundFeeds(ShardFeeds* feeds) {
+  size_t bytes = 0;
+  for (const auto& [log, feed] : *feeds) bytes += feed.bytes;
+  if (bytes < kFeedsBytesMax) return absl::OkStatus();
+  for (auto& [log, feed] : *feeds) {
+    if (feed.bytes > 0) RETURN_IF_ERROR(Send(&feed));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status StreamRestore::SealInPlace(GroupId group, ShardFeeds* feeds) {
+  v1::Command command;
+  v1::SealShardsCommand& seal = *command.mutable_seal_shards();
+  seal.set_stream_id(id_.value());
+  for (auto& [log, feed] : *feeds) {
+    if (feed.bytes > 0) RETURN_IF_ERROR(Send(&feed));
+    if (feed.end.has_value()) seal.add_shards(log.value());
+  }
+  return seal.shards().empty() ? absl::OkStatus()
+                               : Propose(group, command).status;
+}
+
+absl::Status StreamRestore::SealImported(LogIndex source_index,
+                                         ShardFeeds* feeds) {
+  ASSIGN_OR_RETURN(const auto opened, OpenNewLogs(*feeds));
+  for (auto& [log, feed] : *feeds) {
+    if (feed.open_shard.has_value()) {
+      feed.imported.source_index = source_index;
+      RETURN_IF_ERROR(layout_->Continue(*feed.open_shard, feed.imported,
+                                        opened.at(feed.group)));
+      const Extent& ended =
+          layout_->stream().FindShard(*feed.open_shard)->earlier.back();
+      feed.end = ended.InLog(ended.end);
+    }
+    feed.shard().set_end_counter(*feed.end);
+    RETURN_IF_ERROR(Send(&feed));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<GroupId, LogIndex>> StreamRestore::OpenNewLogs(
+    const ShardFeeds& feeds) {
+  std::map<GroupId, v1::Command> commands;
+  for (const auto& [log, feed] : feeds) {
+    if (!feed.open_shard.has_value()) continue;
+    const Shard& shard = *layout_->stream().FindShard(*feed.open_shard);
+    v1::OpenShardsCommand& open = *commands[shard.group].mutable_open_shards();
+    open.set_stream_id(id_.value());
+    open.set_retention_hours(retention_hours_);
+    open.set_retention_change(kept_->retention_change);
+    v1::ShardToOpen& added = *open.add_shards();
+    added.set_shard(shard.moved_log.value());
+    added.set_created_s(shard.created_s);
+  }
+  std::map<GroupId, LogIndex> opened;
+  for (const auto& [group, command] : commands) {
+    const ProposalOutcome outcome = Propose(group, command);
+    RETURN_IF_ERROR(outcome.status);
+    v1::OpenShardsReply reply;
+    if (!reply.ParseFromString(outcome.reply))
+      return absl::InternalError("the reply to an opening is malformed");
+    opened[group] = reply.index();
+  }
+  return opened;
+}
+
+void StreamRestore::RestoreReaders(const RestoreRequest& request) {
+  const absl::Status upgraded =
+      gate_->Check("restore queues and channels", /*level=*/3);
+  const ItemTables& backup = kept_tables_.tables();
+  const ReaderRestore::Request readers{
+      &backup, kept_->id, id_,
+      [&](const OutletKind& kind, const std::string& name) {
+        // A copy must not deliver to the original's bucket, or take the names.
+        if (request.name != request.kept_name) {
+          return MakeError(ErrorReason::kInvalidArgument,
+                           "The stream was restored under another name.");
+        }
+        return upgraded.ok() ? request.may_create(kind, name) : upgraded;
+      }};
+  restored_.queues = readers_.RestoreQueues(readers);
+  restored_.channels = readers_.RestoreChannels(readers);
+}
+
+absl::Status StreamRestore::TakeBlock(const BlockView& block, ShardFeed* feed) {
+  if (block.id.first < feed->imported.next) return absl::OkStatus();
+  feed->imported.next = block.last() + 1;
+  if (block.arrival_ms < horizon_ms_) {
+    restored_.expired_count += block.record_count;
+    return absl::OkStatus();
+  }
+  v1::RestoredBlock& added = *feed->shard().add_blocks();
+  added.set_first_counter(block.id.first);
+  added.set_record_count(block.record_count);
+  added.set_arrival_ms(block.arrival_ms);
+  ASSIGN_OR_RETURN(*added.mutable_batch(), Renew(block.batch));
+  restored_.record_count += block.record_count;
+  feed->imported.last_arrival_ms = block.arrival_ms;
+  feed->bytes += added.batch().size();
+  return feed->bytes < kCommandBytes ? absl::OkStatus() : Send(feed);
+}
+
+absl::Status StreamRestore::Send(ShardFeed* feed) {
+  RETURN_IF_ERROR(Propose(feed->group, feed->command).status);
+  feed->shard().clear_blocks();
+  feed->bytes = 0;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> StreamRestore::Renew(
+    absl::string_view batch) const {
+  std::string renewed;
+  std::string text;
+  Nonce nonce = Nonce::Random();
+  RecordBatchReader records(batch);
+  for (RecordView record; records.Next(&record);) {
+    if (record.is_sealed) {
+      ASSIGN_OR_RETURN(record, kept_keys_.Open(kept_->id, record, &text));
+    }
+    if (key_ == nullptr) {
+      AppendRecord(record, &renewed);
+    } else {
+      key_->AppendSealed(record, nonce.Next(), &renewed);
+    }
+  }
+  RETURN_IF_ERROR(records.status());
+  return renewed;
+}
+
+ProposalOutcome StreamRestore::Propose(GroupId group,
+                                       const v1::Command& command) {
+  const absl::Duration deadline = clock_->MonotonicNow() + kStepTimeout;
+  while (true) {
+    ProposalOutcome outcome = ProposeOnce(group, command, kAttemptTimeout);
+    if (outcome.status.ok() || !MayPass(outcome.status) ||
+        clock_->MonotonicNow() >= deadline)
+      return outcome;
+    MonotonicEvent().WaitFor(kRetryPause);
+  }
+}
+
+ProposalOutcome StreamRestore::ProposeOnce(GroupId group,
+                                           const v1::Command& command,
+                                           absl::Duration timeout) {
+  return Await<ProposalOutcome>([&](auto done) {
+    replicas_->Propose(ProposalOfCommand(group, command.SerializeAsString(),
+                                         timeout, std::move(done)));
+  });
+}
+
+}  // namespace trireme

@@ -1,0 +1,87 @@
+#include "server/cluster/upgrade.h"
+
+#include "gmock/gmock.h"
+#include "tests/unit/server/broker/broker_fixture.h"
+
+namespace trireme {
+namespace {
+
+using ::testing::HasSubstr;
+
+class UpgradeTest : public ::testing::Test {
+ protected:
+  absl::Status Finish() {
+    absl::Status finished = absl::InternalError("not answered");
+    upgrade().Finish(TestNode::kTimeout,
+                     [&](const absl::Status& got) { finished = got; });
+    return finished;
+  }
+  uint32_t level() {
+    return node_.replica.state().catalog().account().format_level;
+  }
+  absl::Status Check(absl::string_view do_what) {
+    const Catalog* const catalog = &node_.broker.catalog();
+    const ClusterMembers members({{NodeId(1)}, {NodeId(2)}, {NodeId(3)}},
+                                 catalog);
+    return FeatureGate(&members, catalog, &node_.replicas).Check(do_what);
+  }
+  Upgrade& upgrade() { return node_.broker.upgrade(); }
+
+  TestNode node_;
+};
+
+TEST_F(UpgradeTest, IsOverOnceAllNodesRunTheRelease) {
+  std::vector<KnownNode>& known = node_.replicas.known;
+  known[1].report.reads_encrypted = false;
+  known[1].report.version = "0.1.0";
+  const absl::Status refused = Finish();
+  EXPECT_EQ(ReasonOf(refused), ErrorReason::kResourceInUse);
+  EXPECT_THAT(refused.message(), HasSubstr("node 2 runs version 0.1.0"));
+  EXPECT_EQ(level(), 1u);
+  known[1].report.reads_encrypted = true;
+  ASSERT_OK(Finish());
+  EXPECT_EQ(level(), kFormatLevel);
+
+  ASSERT_OK(node_.replica.state().Flush());
+  node_.replica.Crash();
+  EXPECT_EQ(level(), kFormatLevel);
+}
+
+TEST_F(UpgradeTest, ANodeThatIsAwayMayBeOldUntilItIsOver) {
+  const KnownNode away = node_.replicas.known.back();
+  node_.replicas.known.pop_back();
+  EXPECT_THAT(
+      Check("do this").message(),
+      HasSubstr("node 3 has not answered yet: it may run a version that "
+                "cannot do this"));
+  node_.replicas.known.push_back(away);
+  ASSERT_OK(Finish());
+  node_.replicas.known.pop_back();
+  EXPECT_OK(Check("do this"));
+}
+
+TEST_F(UpgradeTest, TheLeaderEndsItByItself) {
+  upgrade().FinishSoon(&node_.timers);
+  node_.replicas.leader = NodeId(2);
+  node_.Advance(absl::Seconds(2));
+  EXPECT_EQ(level(), 1u);
+  node_.replicas.leader = NodeId(1);
+  node_.Advance(absl::Seconds(2));
+  EXPECT_EQ(level(), kFormatLevel);
+}
+
+// An older replica of the meta group would choose other groups for them.
+TEST(UpgradePlacementTest, ShardsBeginTogetherOnceNoOlderNodeRuns) {
+  BrokerOptions options = TestNode::Options();
+  options.shards_together = 2;
+  TestNode node(/*threads=*/0, /*tail_bytes=*/1 << 20, options);
+  node.replicas.known[1].report.reads_encrypted = false;
+  const StreamPtr during = node.CreateActive("during", 2);
+  EXPECT_NE(during->shards[0].group, during->shards[1].group);
+  node.replicas.known[1].report.reads_encrypted = true;
+  const StreamPtr after = node.CreateActive("after", 2);
+  EXPECT_EQ(after->shards[0].group, after->shards[1].group);
+}
+
+}  // namespace
+}  // namespace trireme
