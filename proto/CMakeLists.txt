@@ -74,7 +74,7 @@ trireme_protos(trireme_command_proto FILES
   trireme/internal/command.proto
   trireme/internal/cluster_commands.proto
   trireme/internal/group_commands.proto
-  trireme/internal/log_questions.proto
+  trireme/internal/node_calls.proto
   trireme/internal/producers.proto
   trireme/internal/table_commands.proto
   trireme/internal/access_rows.proto

@@ -79,7 +79,7 @@ class EnvelopeReceiver {
   virtual void ConnectionLost(NodeId peer) = 0;
 };
 
-// Answers what nodes of other cells ask; what is said is between the two ends.
+// Receives the calls of other nodes as bytes; server/peers/ gives them meaning.
 class QuestionReceiver {
  public:
   // Called once, on any thread.

@@ -112,6 +112,15 @@ target_link_libraries(trireme_access
   PRIVATE trireme_warnings trireme_command_proto trireme_text OpenSSL::Crypto
           spdlog::spdlog)
 
+# Calls from one node to another.
+add_library(trireme_peers STATIC
+  peers/node_call_receiver.cc
+  peers/node_calls.cc
+)
+target_link_libraries(trireme_peers
+  PUBLIC trireme_api trireme_command_proto
+  PRIVATE trireme_warnings)
+
 # Reads, and pushes to subscribers.
 add_library(trireme_reading STATIC
   reading/claim_requests.cc
@@ -133,7 +142,7 @@ add_library(trireme_reading STATIC
   reading/written_elsewhere.cc
 )
 target_link_libraries(trireme_reading
-  PUBLIC trireme_api trireme_command_proto
+  PUBLIC trireme_peers
   PRIVATE trireme_warnings)
 
 # The item tables, and the system tables that are built on them.

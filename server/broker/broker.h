@@ -40,6 +40,7 @@ class ChannelOperations;
 class ConsumerGroupOperations;
 class GroupBackups;
 class GroupGrowth;
+class NodeCalls;
 class NodeOperations;
 class KeptChannels;
 class KeptQueues;
@@ -119,6 +120,7 @@ struct BrokerParts {
   // Null, both: all groups are here.
   RemoteLogs* remote_logs = nullptr;
   WorkPool* far_pool = nullptr;  // Waits for other cells.
+  const NodeCalls* node_calls = nullptr;  // Null: there are no peers.
 };
 
 // What a node holds for its callers.

@@ -56,12 +56,12 @@ void BalanceOperations::Balance(BalanceRequest request, absl::Duration timeout,
 
 void BalanceOperations::GatherLoads(const CallPtr& call) {
   if (call->elsewhere.empty()) return Begin(call);
-  v1::LogQuestion question;
+  v1::NodeCall question;
   question.set_group(call->elsewhere.back().value());
   call->elsewhere.pop_back();
   question.set_loads(true);
   remote_->Ask(question, call->deadline - clock_->MonotonicNow(),
-               [this, call](const absl::StatusOr<v1::LogAnswer>& answer) {
+               [this, call](const absl::StatusOr<v1::NodeReply>& answer) {
                  if (!answer.ok()) return call->done(answer.status());
                  for (const v1::LogLoad& load : answer->loads()) {
                    call->loads[{StreamId(load.log().stream()),

@@ -136,9 +136,11 @@ void FrontEnd::Attach(Node* node) {
   Clock* const clock = &node->loop().cluster_clock();
   access_.Attach(&node->state().tables(), clock);
   data_keys_.Attach(&node->state().tables(), clock);
-  remote_logs_ = std::make_unique<RemoteLogs>(
-      &node->state().catalog(), &node->loop(), &node->transport(), &tails_,
-      &claims_, &timers_, clock);
+  node_calls_ =
+      std::make_unique<NodeCalls>(&node->state().catalog(), &node->loop(),
+                                  &node->transport(), &timers_, clock);
+  remote_logs_ = std::make_unique<RemoteLogs>(node_calls_.get(), &tails_,
+                                              &claims_, &timers_, clock);
   loads_ = std::make_unique<StreamLoads>(
       &meter_, remote_logs_.get(), &node->loop(), &node->state().catalog());
 }
@@ -256,12 +258,13 @@ void FrontEnd::Serve(Node* node) {
       BrokerParts{&node->loop(), &node->state(), &tails_, &claims_, &read_pool_,
                   &timers_, clock, verifier_.get(), &access_, audit_,
                   &data_keys_, backups_.get(), &written_, &node->transport(),
-                  remote_logs_.get(), &far_pool_});
-  log_answers_ = std::make_unique<LogAnswers>(
-      LogAnswersParts{&node->state(), &node->loop(), &tails_, &claims_,
-                      &written_, &meter_, &history_.written(), &read_pool_,
-                      &timers_, clock, &broker_->kept_queues()});
-  node->transport().AnswerBy(log_answers_.get());
+                  remote_logs_.get(), &far_pool_, node_calls_.get()});
+  log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
+      &node->state(), &node->loop(), &tails_, &claims_, &written_, &meter_,
+      &history_.written(), &read_pool_, &timers_, clock});
+  node_call_receiver_ = std::make_unique<NodeCallReceiver>(
+      log_answers_.get(), &broker_->kept_queues());
+  node->transport().AnswerBy(node_call_receiver_.get());
   broker_->kept_queues().Start();
   broker_->kept_channels().Start();
   broker_->upgrade().FinishSoon(&timers_);

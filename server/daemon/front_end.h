@@ -35,6 +35,8 @@
 #include "server/limits/load_meter.h"
 #include "server/limits/write_meter.h"
 #include "server/operations/operations_server.h"
+#include "server/peers/node_call_receiver.h"
+#include "server/peers/node_calls.h"
 #include "server/reading/applied_fanout.h"
 #include "server/reading/log_answers.h"
 #include "server/reading/remote_logs.h"
@@ -163,8 +165,10 @@ class FrontEnd {
   WriteMeter written_;
   StreamHistory history_;
   AppliedFanout observers_;
+  std::unique_ptr<NodeCalls> node_calls_;
   std::unique_ptr<RemoteLogs> remote_logs_;
   std::unique_ptr<LogAnswers> log_answers_;
+  std::unique_ptr<NodeCallReceiver> node_call_receiver_;
   std::unique_ptr<StreamLoads> loads_;
   std::unique_ptr<ReplicaVerifier> verifier_;
   std::unique_ptr<GroupBackups> backups_;

@@ -333,13 +333,13 @@ std::map<std::string, QueueCounts> KeptQueues::Counts() const {
   return counts;
 }
 
-void KeptQueues::Answer(std::string question, Done done) {
-  v1::QueueCall call;
-  if (!call.ParseFromString(question))
-    return done(absl::InvalidArgumentError("no call to a queue"));
-  Call(call, [done = std::move(done)](const v1::QueueReply& reply) mutable {
-    done(reply.SerializeAsString());
-  });
+void KeptQueues::Serve(v1::NodeCall call, Replied done) {
+  Call(call.queue_call(),
+       [done = std::move(done)](v1::QueueReply reply) mutable {
+         v1::NodeReply wrapped;
+         *wrapped.mutable_queue_reply() = std::move(reply);
+         done(std::move(wrapped));
+       });
 }
 
 std::shared_ptr<QueueKeeper> KeptQueues::KeeperOf(const std::string& id) const {

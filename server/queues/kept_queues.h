@@ -16,9 +16,9 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "replication/replicas.h"
-#include "replication/transport.h"
 #include "server/api/timers.h"
 #include "server/api/work_pool.h"
+#include "server/peers/node_call_receiver.h"
 #include "server/queues/queue_keeper.h"
 #include "server/queues/queue_steps.h"
 #include "server/reading/shard_logs.h"
@@ -39,7 +39,7 @@ struct KeptQueuesParts {
   bool is_alone = false;
 };
 
-class KeptQueues : public QuestionReceiver {
+class KeptQueues : public NodeCallService {
  public:
   explicit KeptQueues(const KeptQueuesParts& parts) : parts_(parts) {}
 
@@ -58,8 +58,9 @@ class KeptQueues : public QuestionReceiver {
 
   // The ids of the queues that this node has failed to take over.
   std::vector<std::string> Unserved() const;
-  // QuestionReceiver: a serialized QueueCall, answered by a QueueReply.
-  void Answer(std::string question, Done done) override;
+
+  // Call, for another node.
+  void Serve(v1::NodeCall call, Replied done) override;
 
  private:
   // Why the last attempts to take a queue over have failed.

@@ -238,36 +238,27 @@ void QueueOperations::Send(const std::shared_ptr<Call>& call) {
         std::max(call->until - now, absl::ZeroDuration())));
   }
   const GroupId home = parts_.kept->HomeOf(queue->row);
-  if (parts_.kept->IsKeptHere(home) || parts_.remote == nullptr) {
+  if (parts_.kept->IsKeptHere(home) || parts_.nodes == nullptr) {
     return parts_.kept->Call(call->message, [this, call](v1::QueueReply reply) {
-      if (reply.error().reason() ==
-          static_cast<uint32_t>(ErrorReason::kNoLeader))
-        return SendLater(call, reply);
-      call->done(std::move(reply));
+      OnReply(call, std::move(reply));
     });
   }
-  v1::LogQuestion question;
-  question.set_group(home.value());
-  question.set_queue_call(call->message.SerializeAsString());
-  parts_.remote->Ask(
-      question, call->deadline - now,
-      [this, call](const absl::StatusOr<v1::LogAnswer>& answer) {
-        v1::QueueReply reply;
-        if (!answer.ok() || !reply.ParseFromString(answer->queue_reply()))
-          return call->done(QueueErrorReply(
-              answer.ok() ? absl::DataLossError("a keeper's reply is malformed")
-                          : answer.status()));
-        if (reply.error().reason() ==
-            static_cast<uint32_t>(ErrorReason::kNoLeader))
-          return SendLater(call, reply);
-        call->done(std::move(reply));
-      });
+  v1::NodeCall forwarded;
+  forwarded.set_group(home.value());
+  *forwarded.mutable_queue_call() = call->message;
+  parts_.nodes->Send(forwarded, call->deadline - now,
+                     [this, call](absl::StatusOr<v1::NodeReply> reply) {
+                       if (!reply.ok())
+                         return call->done(QueueErrorReply(reply.status()));
+                       OnReply(call, std::move(*reply->mutable_queue_reply()));
+                     });
 }
 
-void QueueOperations::SendLater(const std::shared_ptr<Call>& call,
-                                const v1::QueueReply& why) {
-  if (parts_.clock->MonotonicNow() + kKeeperPause >= call->deadline)
-    return call->done(why);
+void QueueOperations::OnReply(const std::shared_ptr<Call>& call,
+                              v1::QueueReply reply) {
+  if (reply.error().reason() != static_cast<uint32_t>(ErrorReason::kNoLeader) ||
+      parts_.clock->MonotonicNow() + kKeeperPause >= call->deadline)
+    return call->done(std::move(reply));
   parts_.timers->After(kKeeperPause, [this, call] { Send(call); });
 }
 

@@ -20,8 +20,8 @@
 #include "server/api/signed_token.h"
 #include "server/api/timers.h"
 #include "server/limits/limits_profile.h"
+#include "server/peers/node_calls.h"
 #include "server/queues/kept_queues.h"
-#include "server/reading/remote_logs.h"
 #include "server/tables/outlet_operations.h"
 #include "storage/base/clock.h"
 
@@ -33,7 +33,7 @@ struct QueueOperationsParts {
   KeptQueues* kept = nullptr;
   Router* router = nullptr;
   const ShardLogs* logs = nullptr;
-  RemoteLogs* remote = nullptr;  // Null: there are no other nodes.
+  const NodeCalls* nodes = nullptr;  // Null: there are no other nodes.
   const FeatureGate* gate = nullptr;
   const TokenSigner* signer = nullptr;
   Timers* timers = nullptr;
@@ -69,7 +69,8 @@ class QueueOperations : public OutletOperations<Queue> {
   struct Call;
 
   void Send(const std::shared_ptr<Call>& call);
-  void SendLater(const std::shared_ptr<Call>& call, const v1::QueueReply& why);
+  // Sends the call again while the queue has no owner and time is left.
+  void OnReply(const std::shared_ptr<Call>& call, v1::QueueReply reply);
   std::string HandleOf(const std::string& queue, bool dead,
                        const v1::Delivery& delivery) const;
   absl::StatusOr<v1::Delivery> ReadHandle(const std::string& queue, bool dead,

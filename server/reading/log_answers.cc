@@ -11,7 +11,7 @@
 #include "storage/base/hash_key.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/producer_row.h"
-#include "trireme/internal/log_questions.pb.h"
+#include "trireme/internal/node_calls.pb.h"
 
 namespace trireme {
 namespace {
@@ -41,7 +41,7 @@ void ToMessage(const ShardState& state, v1::LogState* message) {
 class LogAnswers::Call : public TailWaiter,
                          public std::enable_shared_from_this<Call> {
  public:
-  Call(const LogAnswersParts& parts, v1::LogQuestion question, Done done)
+  Call(const LogAnswersParts& parts, v1::NodeCall question, Replied done)
       : parts_(parts),
         question_(std::move(question)),
         group_(question_.group()),
@@ -70,7 +70,7 @@ class LogAnswers::Call : public TailWaiter,
   }
 
   // The first answer counts.
-  void End(absl::StatusOr<std::string> answer) {
+  void End(absl::StatusOr<v1::NodeReply> answer) {
     if (!ended_.exchange(true)) done_(std::move(answer));
   }
 
@@ -96,7 +96,7 @@ class LogAnswers::Call : public TailWaiter,
   }
 
   void Read() {
-    v1::LogAnswer answer;
+    v1::NodeReply answer;
     // Before the records: what has come since is asked for next.
     for (const v1::LogName& log : question_.logs()) {
       ToMessage(parts_.state->GetShardState(group_, KeyOf(log)),
@@ -109,14 +109,14 @@ class LogAnswers::Call : public TailWaiter,
     if (MustWait(answer))
       return Wait(std::max(question_.read().from(), answer.states(0).next()));
     AddClaims(&answer);
-    End(answer.SerializeAsString());
+    End(std::move(answer));
   }
 
-  absl::Status AddMore(v1::LogAnswer* answer) {
+  absl::Status AddMore(v1::NodeReply* answer) {
     switch (question_.more_case()) {
-      case v1::LogQuestion::kRead:
+      case v1::NodeCall::kRead:
         return AddBlocks(answer);
-      case v1::LogQuestion::kFirstSinceMs: {
+      case v1::NodeCall::kFirstSinceMs: {
         ASSIGN_OR_RETURN(
             const Counter found,
             parts_.state->shard_log().FindTime(group_, KeyOf(question_.logs(0)),
@@ -124,7 +124,7 @@ class LogAnswers::Call : public TailWaiter,
         answer->set_found(found);
         return absl::OkStatus();
       }
-      case v1::LogQuestion::kProducers: {
+      case v1::NodeCall::kProducers: {
         ASSIGN_OR_RETURN(
             const std::vector<ProducerRow> rows,
             parts_.state->ProducersOf(group_, KeyOf(question_.logs(0))));
@@ -132,7 +132,7 @@ class LogAnswers::Call : public TailWaiter,
           answer->add_producers(EncodeProducerRow(row));
         return absl::OkStatus();
       }
-      case v1::LogQuestion::kLoads:
+      case v1::NodeCall::kLoads:
         for (const auto& [log, load] : parts_.written->Loads(
                  absl::ToUnixMillis(parts_.clock->WallNow()))) {
           v1::LogLoad& added = *answer->add_loads();
@@ -141,7 +141,7 @@ class LogAnswers::Call : public TailWaiter,
           added.set_load(load);
         }
         return absl::OkStatus();
-      case v1::LogQuestion::kWritten:
+      case v1::NodeCall::kWritten:
         for (const auto& [stream, rate] : parts_.streams->rates()) {
           v1::WrittenStream& added = *answer->add_written();
           added.set_stream(stream.value());
@@ -149,17 +149,17 @@ class LogAnswers::Call : public TailWaiter,
           added.set_records_per_second(rate.records);
         }
         return absl::OkStatus();
-      case v1::LogQuestion::kMeasure:
+      case v1::NodeCall::kMeasure:
         AddMeasured(answer);
         return absl::OkStatus();
-      case v1::LogQuestion::kQueueCall:  // Answered elsewhere.
-      case v1::LogQuestion::MORE_NOT_SET:
+      case v1::NodeCall::kQueueCall:  // Answered elsewhere.
+      case v1::NodeCall::MORE_NOT_SET:
         return absl::OkStatus();
     }
     return absl::OkStatus();
   }
 
-  void AddMeasured(v1::LogAnswer* answer) {
+  void AddMeasured(v1::NodeReply* answer) {
     const int64_t now_ms = absl::ToUnixMillis(parts_.clock->WallNow());
     std::vector<StreamId> streams;
     for (const uint32_t stream : question_.measure().streams())
@@ -191,7 +191,7 @@ class LogAnswers::Call : public TailWaiter,
       added.add_samples(HashKeyToBytes(load.samples[i]));
   }
 
-  absl::Status AddBlocks(v1::LogAnswer* answer) {
+  absl::Status AddBlocks(v1::NodeReply* answer) {
     const v1::ReadLog& read = question_.read();
     const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
       v1::LogBlock& added = *answer->add_blocks();
@@ -212,7 +212,7 @@ class LogAnswers::Call : public TailWaiter,
     return absl::OkStatus();
   }
 
-  void AddClaims(v1::LogAnswer* answer) const {
+  void AddClaims(v1::NodeReply* answer) const {
     if (!question_.has_shard()) return;
     const ShardKey shard{StreamId(question_.logs(0).stream()),
                          ShardIndex(question_.shard())};
@@ -224,7 +224,7 @@ class LogAnswers::Call : public TailWaiter,
     }
   }
 
-  bool MustWait(const v1::LogAnswer& answer) const {
+  bool MustWait(const v1::NodeReply& answer) const {
     return question_.has_read() && answer.blocks_size() == 0 &&
            answer.states(0).exists() && !answer.states(0).has_end() &&
            parts_.clock->MonotonicNow() < waits_until_;
@@ -260,29 +260,16 @@ class LogAnswers::Call : public TailWaiter,
   }
 
   const LogAnswersParts parts_;
-  const v1::LogQuestion question_;
+  const v1::NodeCall question_;
   const GroupId group_;
-  Done done_;
+  Replied done_;
   std::atomic<bool> ended_ = false;
   absl::Duration waits_until_;  // Monotonic.
   std::optional<Following> following_;
   std::atomic<bool> waits_ = false;
 };
 
-void LogAnswers::Answer(std::string question, Done done) {
-  v1::LogQuestion message;
-  if (!message.ParseFromString(question))
-    return done(absl::InvalidArgumentError("no question about logs"));
-  if (message.has_queue_call()) {
-    return parts_.queues->Answer(
-        std::move(*message.mutable_queue_call()),
-        [done = std::move(done)](absl::StatusOr<std::string> reply) mutable {
-          if (!reply.ok()) return done(std::move(reply));
-          v1::LogAnswer answer;
-          answer.set_queue_reply(*std::move(reply));
-          done(answer.SerializeAsString());
-        });
-  }
+void LogAnswers::Serve(v1::NodeCall message, Replied done) {
   const auto call =
       std::make_shared<Call>(parts_, std::move(message), std::move(done));
   {

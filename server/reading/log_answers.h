@@ -1,5 +1,5 @@
 // LogAnswers answers what nodes of other cells ask about logs that are here
-// (log_questions.proto), from this node's replica.
+// (node_calls.proto), from this node's replica.
 //
 // Owned by a FrontEnd; thread-safe. Nothing survives a crash.
 #ifndef TRIREME_SERVER_READING_LOG_ANSWERS_H_
@@ -7,18 +7,17 @@
 
 #include <cstddef>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "replication/replicas.h"
-#include "replication/transport.h"
 #include "server/api/timers.h"
 #include "server/api/work_pool.h"
 #include "server/limits/load_meter.h"
 #include "server/limits/write_meter.h"
 #include "server/limits/written_streams.h"
+#include "server/peers/node_call_receiver.h"
 #include "server/reading/shard_claims.h"
 #include "server/reading/shard_tail.h"
 #include "storage/base/clock.h"
@@ -38,14 +37,13 @@ struct LogAnswersParts {
   WorkPool* pool = nullptr;  // Reads the disk.
   Timers* timers = nullptr;
   Clock* clock = nullptr;
-  QuestionReceiver* queues = nullptr;  // Answers calls to queues.
 };
 
-class LogAnswers : public QuestionReceiver {
+class LogAnswers : public NodeCallService {
  public:
   explicit LogAnswers(const LogAnswersParts& parts) : parts_(parts) {}
 
-  void Answer(std::string question, Done done) override;
+  void Serve(v1::NodeCall message, Replied done) override;
   // Nobody waits for records any more: all are told that the node stops.
   void Stop();
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "server/reading/shard_claims.h"
 #include "storage/base/errors.h"
 #include "storage/base/monotonic_event.h"
@@ -12,8 +11,6 @@
 namespace trireme {
 namespace {
 
-// Before a node is asked again, or the next one.
-constexpr absl::Duration kAskAgain = absl::Milliseconds(50);
 // How long a poll waits for records at the other end, and for its answer here.
 constexpr absl::Duration kPollWait = absl::Seconds(2);
 constexpr absl::Duration kPollTimeout = absl::Seconds(5);
@@ -23,10 +20,6 @@ constexpr absl::Duration kPollPause = absl::Milliseconds(200);
 constexpr absl::Duration kKnownLife = absl::Minutes(1);
 constexpr uint64_t kPollBytes = 1u << 20;
 
-bool IsWorthAskingAgain(const absl::Status& status) {
-  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
-}
-
 ShardState FromMessage(const v1::LogState& message) {
   ShardState state{message.exists(), message.next(), message.last_arrival_ms(),
                    std::nullopt};
@@ -35,7 +28,7 @@ ShardState FromMessage(const v1::LogState& message) {
 }
 
 std::vector<ShardTails::Arrived> TakeBlocks(ShardKey log,
-                                            v1::LogAnswer& answer) {
+                                            v1::NodeReply& answer) {
   std::vector<ShardTails::Arrived> blocks;
   for (v1::LogBlock& block : *answer.mutable_blocks()) {
     const Payload batch = MakePayload(std::move(*block.mutable_batch()));
@@ -49,16 +42,8 @@ std::vector<ShardTails::Arrived> TakeBlocks(ShardKey log,
 
 }  // namespace
 
-struct RemoteLogs::Attempt {
-  GroupId group;
-  std::string question;
-  absl::Duration deadline;  // Monotonic.
-  int tries = 0;
-  Done done;
-};
-
-v1::LogQuestion AboutLog(const LogPlace& place, bool fresh) {
-  v1::LogQuestion question;
+v1::NodeCall AboutLog(const LogPlace& place, bool fresh) {
+  v1::NodeCall question;
   question.set_group(place.group.value());
   question.set_fresh(fresh);
   v1::LogName& log = *question.add_logs();
@@ -67,7 +52,7 @@ v1::LogQuestion AboutLog(const LogPlace& place, bool fresh) {
   return question;
 }
 
-ShardState StateIn(const v1::LogAnswer& answer) {
+ShardState StateIn(const v1::NodeReply& answer) {
   return answer.states().empty() ? ShardState() : FromMessage(answer.states(0));
 }
 
@@ -78,28 +63,24 @@ std::optional<ShardState> RemoteLogs::StateOf(ShardKey log) const {
   return known->second.state;
 }
 
-void RemoteLogs::Ask(const v1::LogQuestion& question, absl::Duration timeout,
+void RemoteLogs::Ask(const v1::NodeCall& question, absl::Duration timeout,
                      Done done) {
-  auto attempt = std::make_shared<Attempt>();
-  attempt->group = GroupId(question.group());
-  attempt->question = question.SerializeAsString();
-  attempt->deadline = clock_->MonotonicNow() + timeout;
-  attempt->done = [this, question, done = std::move(done)](
-                      absl::StatusOr<v1::LogAnswer> answer) mutable {
-    if (answer.ok()) Learn(question, *answer);
-    done(std::move(answer));
-  };
-  Try(attempt);
+  calls_->Send(question, timeout,
+               [this, question, done = std::move(done)](
+                   absl::StatusOr<v1::NodeReply> answer) mutable {
+                 if (answer.ok()) Learn(question, *answer);
+                 done(std::move(answer));
+               });
 }
 
-absl::StatusOr<v1::LogAnswer> RemoteLogs::Ask(const v1::LogQuestion& question,
+absl::StatusOr<v1::NodeReply> RemoteLogs::Ask(const v1::NodeCall& question,
                                               absl::Duration timeout) {
   struct Answered {
     MonotonicEvent event;
-    absl::StatusOr<v1::LogAnswer> answer = absl::UnavailableError("stopping");
+    absl::StatusOr<v1::NodeReply> answer = absl::UnavailableError("stopping");
   };
   const auto answered = std::make_shared<Answered>();
-  Ask(question, timeout, [answered](absl::StatusOr<v1::LogAnswer> answer) {
+  Ask(question, timeout, [answered](absl::StatusOr<v1::NodeReply> answer) {
     answered->answer = std::move(answer);
     answered->event.Set();
   });
@@ -112,9 +93,9 @@ absl::StatusOr<v1::LogAnswer> RemoteLogs::Ask(const v1::LogQuestion& question,
 
 absl::StatusOr<std::vector<ProducerRow>> RemoteLogs::ProducersOf(
     const LogPlace& place) {
-  v1::LogQuestion question = AboutLog(place, /*fresh=*/true);
+  v1::NodeCall question = AboutLog(place, /*fresh=*/true);
   question.set_producers(true);
-  ASSIGN_OR_RETURN(const v1::LogAnswer answer, Ask(question, kPollTimeout));
+  ASSIGN_OR_RETURN(const v1::NodeReply answer, Ask(question, kPollTimeout));
   std::vector<ProducerRow> rows;
   for (const std::string& encoded : answer.producers()) {
     ASSIGN_OR_RETURN(ProducerRow row, DecodeProducerRow(encoded));
@@ -123,50 +104,8 @@ absl::StatusOr<std::vector<ProducerRow>> RemoteLogs::ProducersOf(
   return rows;
 }
 
-void RemoteLogs::Try(const std::shared_ptr<Attempt>& attempt) {
-  const absl::Duration left = attempt->deadline - clock_->MonotonicNow();
-  const NodeId node = WhoHas(attempt->group, attempt->tries++);
-  const auto answer = [this, attempt](absl::StatusOr<std::string> told) {
-    if (told.ok()) {
-      v1::LogAnswer message;
-      if (message.ParseFromString(*told))
-        return attempt->done(std::move(message));
-      told =
-          absl::DataLossError("a node of another cell answers something else");
-    }
-    const bool has_time =
-        attempt->deadline - clock_->MonotonicNow() > kAskAgain;
-    if (IsWorthAskingAgain(told.status()) && has_time) {
-      return timers_->After(kAskAgain, [this, attempt] { Try(attempt); });
-    }
-    // Nothing is written by what is asked here.
-    attempt->done(
-        IsWorthAskingAgain(told.status())
-            ? MakeError(ErrorReason::kNoLeader,
-                        absl::StrCat("group ", attempt->group.value(),
-                                     " of another cell does not answer: ",
-                                     told.status().message()))
-            : told.status());
-  };
-  if (node == NodeId())
-    return answer(absl::UnavailableError("no node of it is known"));
-  transport_->Ask(node, attempt->question, left, answer);
-}
-
-// Its leader, who has the newest; when that does not answer, all in turn. Not
-// this node, which may have begun to lead it since the question was put.
-NodeId RemoteLogs::WhoHas(GroupId group, int tries) const {
-  const NodeId self = replicas_->self();
-  const NodeId leader = replicas_->LeaderOf(group);
-  if (leader != NodeId() && leader != self && tries % 2 == 0) return leader;
-  std::vector<NodeId> nodes = catalog_->cells().NodesOf(group);
-  std::erase(nodes, self);
-  if (nodes.empty()) return NodeId();
-  return nodes[static_cast<size_t>(tries / 2) % nodes.size()];
-}
-
-void RemoteLogs::Learn(const v1::LogQuestion& question,
-                       const v1::LogAnswer& answer) {
+void RemoteLogs::Learn(const v1::NodeCall& question,
+                       const v1::NodeReply& answer) {
   if (answer.states_size() != question.logs_size()) return;
   const absl::Duration now = clock_->MonotonicNow();
   absl::MutexLock lock(&mu_);
@@ -219,7 +158,7 @@ void RemoteLogs::Unfollow(ShardKey log) {
 }
 
 void RemoteLogs::Poll(const LogPlace& place) {
-  v1::LogQuestion question = AboutLog(place, /*fresh=*/false);
+  v1::NodeCall question = AboutLog(place, /*fresh=*/false);
   v1::ReadLog& read = *question.mutable_read();
   read.set_bytes_max(kPollBytes);
   read.set_wait_ms(absl::ToInt64Milliseconds(kPollWait));
@@ -230,13 +169,13 @@ void RemoteLogs::Poll(const LogPlace& place) {
     question.set_shard(known.shard.value());
   }
   Ask(question, kPollTimeout,
-      [this, place, from = read.from()](absl::StatusOr<v1::LogAnswer> answer) {
+      [this, place, from = read.from()](absl::StatusOr<v1::NodeReply> answer) {
         OnPolled(place, from, std::move(answer));
       });
 }
 
 void RemoteLogs::OnPolled(const LogPlace& place, Counter from,
-                          absl::StatusOr<v1::LogAnswer> answer) {
+                          absl::StatusOr<v1::NodeReply> answer) {
   const bool is_answer = answer.ok() && answer->states_size() == 1;
   const bool has_ended =
       !is_answer || !answer->states(0).exists() || answer->states(0).has_end();

@@ -24,15 +24,15 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
-#include "replication/transport.h"
 #include "server/api/timers.h"
+#include "server/peers/node_calls.h"
 #include "server/reading/shard_tail.h"
 #include "storage/base/clock.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
 #include "storage/shards/producer_row.h"
 #include "storage/shards/shard_log.h"
-#include "trireme/internal/log_questions.pb.h"
+#include "trireme/internal/node_calls.pb.h"
 
 namespace trireme {
 
@@ -47,12 +47,9 @@ struct LogPlace {
 class RemoteLogs {
  public:
   // All pointers must outlive it.
-  RemoteLogs(const Catalog* catalog, Replicas* replicas, Transport* transport,
-             ShardTails* tails, ShardClaims* claims, Timers* timers,
-             Clock* clock)
-      : catalog_(catalog),
-        replicas_(replicas),
-        transport_(transport),
+  RemoteLogs(const NodeCalls* calls, ShardTails* tails, ShardClaims* claims,
+             Timers* timers, Clock* clock)
+      : calls_(calls),
         tails_(tails),
         claims_(claims),
         timers_(timers),
@@ -62,10 +59,10 @@ class RemoteLogs {
   std::optional<ShardState> StateOf(ShardKey log) const;
 
   // Asks the question's group until it answers, or the time is up.
-  using Done = absl::AnyInvocable<void(absl::StatusOr<v1::LogAnswer>)>;
-  void Ask(const v1::LogQuestion& question, absl::Duration timeout, Done done);
+  using Done = absl::AnyInvocable<void(absl::StatusOr<v1::NodeReply>)>;
+  void Ask(const v1::NodeCall& question, absl::Duration timeout, Done done);
   // The same; blocks.
-  absl::StatusOr<v1::LogAnswer> Ask(const v1::LogQuestion& question,
+  absl::StatusOr<v1::NodeReply> Ask(const v1::NodeCall& question,
                                     absl::Duration timeout);
 
   // Those who put to the log exactly once; blocks.
@@ -76,7 +73,6 @@ class RemoteLogs {
   void Unfollow(ShardKey log);
 
  private:
-  struct Attempt;
   struct Known {
     std::optional<ShardState> state;  // Nothing: not told yet.
     absl::Duration told_at;           // Monotonic.
@@ -86,18 +82,14 @@ class RemoteLogs {
     ShardIndex shard;
   };
 
-  void Try(const std::shared_ptr<Attempt>& attempt);
-  NodeId WhoHas(GroupId group, int tries) const;
-  void Learn(const v1::LogQuestion& question, const v1::LogAnswer& answer);
+  void Learn(const v1::NodeCall& question, const v1::NodeReply& answer);
   void Poll(const LogPlace& place);
   void OnPolled(const LogPlace& place, Counter from,
-                absl::StatusOr<v1::LogAnswer> answer);
+                absl::StatusOr<v1::NodeReply> answer);
   void Prune(absl::Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Set at construction.
-  const Catalog* const catalog_;
-  Replicas* const replicas_;
-  Transport* const transport_;
+  const NodeCalls* const calls_;
   ShardTails* const tails_;
   ShardClaims* const claims_;
   Timers* const timers_;
@@ -109,8 +101,8 @@ class RemoteLogs {
 };
 
 // A question about one log, and where that stood when it was answered.
-v1::LogQuestion AboutLog(const LogPlace& place, bool fresh);
-ShardState StateIn(const v1::LogAnswer& answer);
+v1::NodeCall AboutLog(const LogPlace& place, bool fresh);
+ShardState StateIn(const v1::NodeReply& answer);
 
 }  // namespace trireme
 

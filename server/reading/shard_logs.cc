@@ -41,12 +41,12 @@ absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
     return state_->shard_log().TryRead(place.group, place.log, from, bytes_max,
                                        horizon_ms, take);
   }
-  v1::LogQuestion question = AboutLog(place, /*fresh=*/true);
+  v1::NodeCall question = AboutLog(place, /*fresh=*/true);
   v1::ReadLog& read = *question.mutable_read();
   read.set_from(from);
   read.set_bytes_max(bytes_max);
   read.set_horizon_ms(horizon_ms);
-  ASSIGN_OR_RETURN(const v1::LogAnswer answer,
+  ASSIGN_OR_RETURN(const v1::NodeReply answer,
                    remote_->Ask(question, kAnswerTimeout));
   *state = StateIn(answer);
   for (const v1::LogBlock& block : answer.blocks()) {
@@ -68,9 +68,9 @@ absl::StatusOr<Counter> ShardLogs::FindTime(const LogPlace& place,
     *state = StateOf(place);
     return state_->shard_log().FindTime(place.group, place.log, time_ms);
   }
-  v1::LogQuestion question = AboutLog(place, /*fresh=*/true);
+  v1::NodeCall question = AboutLog(place, /*fresh=*/true);
   question.set_first_since_ms(time_ms);
-  ASSIGN_OR_RETURN(const v1::LogAnswer answer,
+  ASSIGN_OR_RETURN(const v1::NodeReply answer,
                    remote_->Ask(question, kAnswerTimeout));
   *state = StateIn(answer);
   return answer.found();
@@ -94,13 +94,13 @@ void ShardLogs::AwaitFreshOnce(
     const std::vector<LogPlace>& places, absl::Duration timeout,
     absl::AnyInvocable<void(absl::Status)> done) const {
   std::set<GroupId> here;
-  std::map<GroupId, v1::LogQuestion> elsewhere;
+  std::map<GroupId, v1::NodeCall> elsewhere;
   for (const LogPlace& place : places) {
     if (IsHere(place.group)) {
       here.insert(place.group);
       continue;
     }
-    v1::LogQuestion about = AboutLog(place, /*fresh=*/true);
+    v1::NodeCall about = AboutLog(place, /*fresh=*/true);
     const auto [question, is_first] =
         elsewhere.try_emplace(place.group, std::move(about));
     if (!is_first) *question->second.add_logs() = about.logs(0);
@@ -111,7 +111,7 @@ void ShardLogs::AwaitFreshOnce(
   AwaitBarriers(here, timeout, replicas_, answer);
   for (const auto& [group, question] : elsewhere) {
     remote_->Ask(question, timeout,
-                 [answer](const absl::StatusOr<v1::LogAnswer>& told) {
+                 [answer](const absl::StatusOr<v1::NodeReply>& told) {
                    answer(told.status());
                  });
   }

@@ -4,7 +4,7 @@
 
 #include "server/reading/other_cells.h"
 #include "storage/base/hash_key.h"
-#include "trireme/internal/log_questions.pb.h"
+#include "trireme/internal/node_calls.pb.h"
 
 namespace trireme {
 namespace {
@@ -40,7 +40,7 @@ void StreamLoads::Look(std::span<const StreamPtr> streams, absl::Time now) {
 
 void StreamLoads::Ask(size_t cell, GroupId group,
                       std::span<const StreamPtr> streams, absl::Time now) {
-  v1::LogQuestion question;
+  v1::NodeCall question;
   question.set_group(group.value());
   v1::MeasureStreams& measure = *question.mutable_measure();
   {
@@ -58,13 +58,13 @@ void StreamLoads::Ask(size_t cell, GroupId group,
   if (measure.streams().empty()) return;
   remote_->Ask(question, kAskTimeout,
                [cell, now, elsewhere = elsewhere_](
-                   const absl::StatusOr<v1::LogAnswer>& answer) {
+                   const absl::StatusOr<v1::NodeReply>& answer) {
                  // Without one the streams are left as they are.
                  if (answer.ok()) Take(cell, *answer, now, elsewhere.get());
                });
 }
 
-void StreamLoads::Take(size_t cell, const v1::LogAnswer& answer, absl::Time now,
+void StreamLoads::Take(size_t cell, const v1::NodeReply& answer, absl::Time now,
                        Elsewhere* elsewhere) {
   absl::MutexLock lock(&elsewhere->mu);
   for (const v1::MeasuredStream& stream : answer.measured()) {

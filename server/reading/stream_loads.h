@@ -62,7 +62,7 @@ class StreamLoads {
 
   void Ask(size_t cell, GroupId group, std::span<const StreamPtr> streams,
            absl::Time now);
-  static void Take(size_t cell, const v1::LogAnswer& answer, absl::Time now,
+  static void Take(size_t cell, const v1::NodeReply& answer, absl::Time now,
                    Elsewhere* elsewhere);
 
   // Set at construction.

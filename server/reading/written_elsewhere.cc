@@ -1,7 +1,7 @@
 #include "server/reading/written_elsewhere.h"
 
 #include "server/reading/other_cells.h"
-#include "trireme/internal/log_questions.pb.h"
+#include "trireme/internal/node_calls.pb.h"
 
 namespace trireme {
 namespace {
@@ -16,10 +16,10 @@ WrittenStreams::RatesByCell AskWhatIsWritten(const Catalog& catalog,
   WrittenStreams::RatesByCell rates;
   const Cells cells = catalog.cells();
   for (const GroupId group : GroupsOfOtherCells(cells, replicas)) {
-    v1::LogQuestion question;
+    v1::NodeCall question;
     question.set_group(group.value());
     question.set_written(true);
-    const absl::StatusOr<v1::LogAnswer> answer =
+    const absl::StatusOr<v1::NodeReply> answer =
         remote->Ask(question, kTimeout);
     if (!answer.ok()) continue;
     WrittenStreams::Rates& cell =

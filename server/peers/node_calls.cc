@@ -1,0 +1,82 @@
+#include "server/peers/node_calls.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/errors.h"
+
+namespace trireme {
+namespace {
+
+// Before a node is asked again, or the next one.
+constexpr absl::Duration kAskAgain = absl::Milliseconds(50);
+
+bool IsWorthAskingAgain(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
+}  // namespace
+
+struct NodeCalls::Attempt {
+  GroupId group;
+  std::string question;
+  absl::Duration deadline;  // Monotonic.
+  int tries = 0;
+  Done done;
+};
+
+void NodeCalls::Send(const v1::NodeCall& call, absl::Duration timeout,
+                     Done done) const {
+  auto attempt = std::make_shared<Attempt>();
+  attempt->group = GroupId(call.group());
+  attempt->question = call.SerializeAsString();
+  attempt->deadline = clock_->MonotonicNow() + timeout;
+  attempt->done = std::move(done);
+  Try(attempt);
+}
+
+void NodeCalls::Try(const std::shared_ptr<Attempt>& attempt) const {
+  const absl::Duration left = attempt->deadline - clock_->MonotonicNow();
+  const NodeId node = WhoHas(attempt->group, attempt->tries++);
+  const auto answer = [this, attempt](absl::StatusOr<std::string> told) {
+    if (told.ok()) {
+      v1::NodeReply message;
+      if (message.ParseFromString(*told))
+        return attempt->done(std::move(message));
+      told =
+          absl::DataLossError("a node of another cell answers something else");
+    }
+    const bool has_time =
+        attempt->deadline - clock_->MonotonicNow() > kAskAgain;
+    if (IsWorthAskingAgain(told.status()) && has_time) {
+      return timers_->After(kAskAgain, [this, attempt] { Try(attempt); });
+    }
+    // Nothing is written by what is asked here.
+    attempt->done(
+        IsWorthAskingAgain(told.status())
+            ? MakeError(ErrorReason::kNoLeader,
+                        absl::StrCat("group ", attempt->group.value(),
+                                     " of another cell does not answer: ",
+                                     told.status().message()))
+            : told.status());
+  };
+  if (node == NodeId())
+    return answer(absl::UnavailableError("no node of it is known"));
+  transport_->Ask(node, attempt->question, left, answer);
+}
+
+// Its leader, who has the newest; when that does not answer, all in turn. Not
+// this node, which may have begun to lead it since the question was put.
+NodeId NodeCalls::WhoHas(GroupId group, int tries) const {
+  const NodeId self = replicas_->self();
+  const NodeId leader = replicas_->LeaderOf(group);
+  if (leader != NodeId() && leader != self && tries % 2 == 0) return leader;
+  std::vector<NodeId> nodes = catalog_->cells().NodesOf(group);
+  std::erase(nodes, self);
+  if (nodes.empty()) return NodeId();
+  return nodes[static_cast<size_t>(tries / 2) % nodes.size()];
+}
+
+}  // namespace trireme
