@@ -8,19 +8,13 @@
 
 #include "server/grpc/outlet_calls.h"
 #include "server/grpc/stream_messages.h"
+#include "server/limits/limits.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/validation.h"
 
 namespace trireme {
 namespace {
-
-constexpr uint32_t kVisibilityTimeoutSeconds = 30;
-constexpr uint32_t kMaxReceiveCount = 6;
-constexpr int kReceivedMax = 10;
-constexpr int kWaitSecondsMax = 20;
-constexpr int kVisibilityTimeoutSecondsMax = 43'200;
-constexpr int kReceiveCountMax = 1'000;
 
 absl::Time TimeOf(const google::protobuf::Timestamp& message) {
   return absl::FromUnixSeconds(message.seconds()) +
@@ -51,10 +45,10 @@ absl::Status CheckSettings(const Message& request) {
   Violations violations;
   violations.CheckRange("visibilityTimeoutSeconds",
                         request.visibility_timeout_seconds(), 0,
-                        kVisibilityTimeoutSecondsMax);
+                        kQueueVisibilitySecondsMax);
   if constexpr (requires { request.max_receive_count(); }) {
     violations.CheckRange("maxReceiveCount", request.max_receive_count(), 0,
-                          kReceiveCountMax);
+                          kQueueReceivesMax);
   }
   return violations.ToStatus();
 }
@@ -98,10 +92,10 @@ void OnCreateQueue(
   create.settings.set_visibility_timeout_s(
       request.has_visibility_timeout_seconds()
           ? request.visibility_timeout_seconds()
-          : kVisibilityTimeoutSeconds);
+          : kQueueVisibilitySecondsDefault);
   create.settings.set_receives_max(request.has_max_receive_count()
                                        ? request.max_receive_count()
-                                       : kMaxReceiveCount);
+                                       : kQueueReceivesDefault);
   create.tags = Tags(request.tags().begin(), request.tags().end());
   QueueOperations& queues = call->broker().queues();
   queues.Create(create, timeout,
@@ -191,9 +185,9 @@ void OnReceive(UnaryCallPtr<v1::ReceiveQueueRecordsRequest,
                    call,
                absl::Duration timeout) {
   Violations violations;
-  violations.CheckRange("limit", call->request().limit(), 0, kReceivedMax);
+  violations.CheckRange("limit", call->request().limit(), 0, kQueueBatchMax);
   violations.CheckRange("waitTimeSeconds", call->request().wait_time_seconds(),
-                        0, kWaitSecondsMax);
+                        0, kQueueWaitSecondsMax);
   absl::Status checked = violations.ToStatus();
   checked.Update(CheckSettings(call->request()));
   if (!checked.ok()) return call->Reply(checked);
@@ -234,7 +228,7 @@ void OnSettle(
   Violations violations;
   violations.CheckRange("receiptHandles",
                         call->request().receipt_handles_size(), 1,
-                        kReceivedMax);
+                        kQueueBatchMax);
   absl::Status checked = violations.ToStatus();
   checked.Update(CheckSettings(call->request()));
   if (!checked.ok()) return call->Reply(checked);

@@ -6,6 +6,7 @@
 
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
+#include "server/limits/limits.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 
@@ -14,9 +15,6 @@ namespace {
 
 using Kind = v1::DeliveriesCall;
 
-constexpr int kReceivedMax = 10;
-constexpr int kWaitSecondsMax = 20;
-constexpr int kWaitSeconds = 9;
 constexpr size_t kReceiptHandleCharactersMax = 1'024;
 
 template <bool kDead>
@@ -53,8 +51,8 @@ void Receive(KinesisCallPtr call) {
   request.arn = call->target().outlet;
   request.dead = kDead;
   request.limit = in.Integer("Limit").value_or(0);
-  request.wait =
-      absl::Seconds(in.Integer("WaitTimeSeconds").value_or(kWaitSeconds));
+  request.wait = absl::Seconds(
+      in.Integer("WaitTimeSeconds").value_or(kQueueWaitSecondsDefault));
   if (const auto seconds = in.Integer("VisibilityTimeoutSeconds"))
     request.visibility_timeout_s = static_cast<uint32_t>(*seconds);
   call->broker().queues().Receive(request,
@@ -108,10 +106,11 @@ void Settle(KinesisCallPtr call) {
 }
 
 Shape ReceiveShape() {
-  return Structure({{"QueueARN", ArnShape().Required()},
-                    {"Limit", Integer().Range(1, kReceivedMax)},
-                    {"WaitTimeSeconds", Integer().Range(1, kWaitSecondsMax)},
-                    {"VisibilityTimeoutSeconds", VisibilityTimeoutShape()}});
+  return Structure(
+      {{"QueueARN", ArnShape().Required()},
+       {"Limit", Integer().Range(1, kQueueBatchMax)},
+       {"WaitTimeSeconds", Integer().Range(1, kQueueWaitSecondsMax)},
+       {"VisibilityTimeoutSeconds", VisibilityTimeoutShape()}});
 }
 
 Shape EntriesShape(std::vector<ShapeMember> members = {}) {
@@ -120,7 +119,7 @@ Shape EntriesShape(std::vector<ShapeMember> members = {}) {
   return Structure({{"QueueARN", ArnShape().Required()},
                     {"Entries", List(Structure(std::move(members)))
                                     .Required()
-                                    .Length(1, kReceivedMax)}});
+                                    .Length(1, kQueueBatchMax)}});
 }
 
 Shape VisibilityShape() {

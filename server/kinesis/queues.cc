@@ -6,14 +6,12 @@
 #include "server/kinesis/operations.h"
 #include "server/kinesis/outlet_shapes.h"
 #include "server/kinesis/shapes.h"
+#include "server/limits/limits.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 
 namespace trireme {
 namespace {
-
-constexpr uint32_t kVisibilityTimeoutSeconds = 30;
-constexpr uint32_t kMaxReceiveCount = 6;
 
 absl::string_view StartName(QueueStartKind kind) {
   switch (kind) {
@@ -112,8 +110,8 @@ void CreateQueue(KinesisCallPtr call) {
     request.start = StartNamed(start->String("Type"));
     request.timestamp = start->Time("Timestamp");
   }
-  request.settings.set_visibility_timeout_s(kVisibilityTimeoutSeconds);
-  request.settings.set_receives_max(kMaxReceiveCount);
+  request.settings.set_visibility_timeout_s(kQueueVisibilitySecondsDefault);
+  request.settings.set_receives_max(kQueueReceivesDefault);
   if (const auto attributes = in.Structure("QueueAttributes")) {
     if (const auto seconds = attributes->Integer("VisibilityTimeoutSeconds"))
       request.settings.set_visibility_timeout_s(
@@ -185,7 +183,7 @@ Shape AttributesShape() {
        {"DeadLetterConfiguration",
         Structure(
             {{"TargetType", String().Required().OneOf({"BUILT_IN", "NONE"})},
-             {"MaxReceiveCount", Integer().Range(1, 1'000)}})}});
+             {"MaxReceiveCount", Integer().Range(1, kQueueReceivesMax)}})}});
 }
 
 Shape StartShape() {

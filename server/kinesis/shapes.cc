@@ -9,7 +9,6 @@ namespace trireme {
 namespace {
 
 constexpr size_t kStreamIdCharactersMax = 24;
-constexpr int64_t kVisibilityTimeoutSecondsMax = 43'200;
 
 Shape Plus(std::vector<ShapeMember> members, std::vector<ShapeMember> more) {
   for (ShapeMember& member : more) members.push_back(std::move(member));
@@ -50,7 +49,7 @@ Shape TagKeysShape() {
 }
 
 Shape VisibilityTimeoutShape() {
-  return Integer().Range(0, kVisibilityTimeoutSecondsMax);
+  return Integer().Range(0, kQueueVisibilitySecondsMax);
 }
 
 Shape StreamModeDetailsShape() {

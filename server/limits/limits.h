@@ -84,6 +84,16 @@ inline constexpr size_t kPolicyBytesMax = 20u << 10;
 inline constexpr size_t kKeyIdCharactersMax = 2048;
 inline constexpr size_t kShardMetricsOfRequestMax = 7;
 
+// Queues.
+inline constexpr int kQueueBatchMax = 10;  // Records of a call.
+inline constexpr int kQueueWaitSecondsMax = 20;
+// Of the AWS endpoint. Over gRPC an unset wait is 0, which means no wait.
+inline constexpr int kQueueWaitSecondsDefault = 9;
+inline constexpr int kQueueVisibilitySecondsMax = 43'200;
+inline constexpr uint32_t kQueueVisibilitySecondsDefault = 30;
+inline constexpr int kQueueReceivesMax = 1'000;  // Before a dead letter.
+inline constexpr uint32_t kQueueReceivesDefault = 6;
+
 // Rates of the limits profile `kinesis`.
 inline constexpr uint64_t kShardRecordsPerSecond = 1000;
 inline constexpr uint64_t kShardBytesPerSecond = 1u << 20;  // Keys included.

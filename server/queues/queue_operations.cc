@@ -14,7 +14,6 @@
 namespace trireme {
 namespace {
 
-constexpr int32_t kReceiveMax = 10;
 // Until a queue whose keeper is gone has another one.
 constexpr absl::Duration kKeeperPatience = absl::Seconds(10);
 constexpr absl::Duration kKeeperPause = absl::Milliseconds(20);
@@ -154,8 +153,8 @@ void QueueOperations::Receive(const ReceiveRequest& request,
   call->message.set_queue(*id);
   v1::ReceiveCall& receive = *call->message.mutable_receive();
   receive.set_dead(request.dead);
-  receive.set_records_max(
-      static_cast<uint32_t>(request.limit == 0 ? kReceiveMax : request.limit));
+  receive.set_records_max(static_cast<uint32_t>(
+      request.limit == 0 ? kQueueBatchMax : request.limit));
   if (request.visibility_timeout_s.has_value())
     receive.set_visibility_timeout_s(*request.visibility_timeout_s);
   call->done = [this, id = *id, dead = request.dead,
