@@ -227,6 +227,7 @@ add_library(trireme_broker STATIC
   broker/put_checks.cc
   broker/put_operations.cc
   broker/reshard_operations.cc
+  broker/resource_operations.cc
   broker/retention_operations.cc
   broker/settings_operations.cc
   broker/settled_streams.cc
@@ -477,7 +478,6 @@ add_library(trireme_kinesis STATIC
   kinesis/list_streams.cc
   kinesis/list_tags.cc
   kinesis/merge_shards.cc
-  kinesis/operations.cc
   kinesis/put_record.cc
   kinesis/put_records.cc
   kinesis/queue_records.cc

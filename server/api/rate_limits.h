@@ -77,6 +77,9 @@ class RateLimits {
         replicas_(replicas) {}
 
   bool limit_any() const { return limit_any_; }
+  bool LimitsStream(absl::string_view name) const {
+    return options_.LimitsStream(name);
+  }
 
   // LimitExceeded beyond the operation's rate. `stream_name` may be empty; what
   // is counted a stream concerns one that has a name.

@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/call_meter.h"
 #include "server/api/router.h"
 #include "server/api/settings_api.h"
 #include "storage/base/clock.h"
@@ -18,8 +19,9 @@ namespace trireme {
 class AccountOperations {
  public:
   // All pointers must outlive this.
-  AccountOperations(Router* router, Replicas* replicas, Clock* clock)
-      : router_(router), replicas_(replicas), clock_(clock) {}
+  AccountOperations(Router* router, Replicas* replicas, Clock* clock,
+                    const CallMeter* meter)
+      : router_(router), replicas_(replicas), clock_(clock), meter_(meter) {}
 
   void Describe(absl::Duration timeout, Done<AccountSettings> done);
   // `done` gets them as they are after it.
@@ -27,10 +29,16 @@ class AccountOperations {
               Done<AccountSettings> done);
 
  private:
+  // These follow the checks of the public method of the same name.
+  void DescribeNow(absl::Duration timeout, Done<AccountSettings> done);
+  void UpdateNow(const UpdateAccountRequest& request, absl::Duration timeout,
+                 Done<AccountSettings> done);
+
   // Set at construction.
   Router* const router_;
   Replicas* const replicas_;
   Clock* const clock_;
+  const CallMeter* const meter_;
 };
 
 }  // namespace trireme

@@ -19,6 +19,7 @@
 #include "server/broker/policy_operations.h"
 #include "server/broker/put_operations.h"
 #include "server/broker/reshard_operations.h"
+#include "server/broker/resource_operations.h"
 #include "server/broker/retention_operations.h"
 #include "server/broker/settings_operations.h"
 #include "server/broker/settled_streams.h"
@@ -50,6 +51,7 @@ struct Broker::Operations {
   // Constant.
   const TokenSigner signer;
   const RateLimits rates;
+  const CallMeter meter;
   const ShardLogs logs;
   const ShardReader reader;
   WorkPool* const far_pool;
@@ -94,6 +96,8 @@ struct Broker::Operations {
   KeptChannels kept_channels;
   ChannelOperations channels;
   OutletLabelOperations<Channel> channel_labels;
+  const OutletCheck outlet_check;  // Earlier members only keep its address.
+  ResourceOperations resources;
   std::deque<Following> followings;
 };
 

@@ -1,8 +1,7 @@
 // Broker is the API of a node in C++ terms, once for all front ends: it checks
 // requests, finds the shard and its replication group, and answers when the
-// cluster has. No transport is known here. What has a rate of its own (limits
-// profile `kinesis`) is a method, which counts the call and hands it on; the
-// rest is called where it is done.
+// cluster has. No transport is known here. It only owns the groups of
+// operations and gives access to them, so a new operation does not change it.
 //
 // Owned by a FrontEnd; thread-safe; no method blocks. Requests, callbacks and
 // errors as api.h says. A timeout bounds the whole call: then it is answered
@@ -30,40 +29,49 @@ namespace trireme {
 
 class Access;
 class AccessOperations;
+class AccountOperations;
 class AuditLog;
 class Authorizer;
 class BalanceOperations;
+class CapacityOperations;
+class ChannelOperations;
+class Clock;
+class ConsumerGroupOperations;
+class ConsumerOperations;
 class DataKeyOperations;
 class DataKeys;
-class Clock;
-class ChannelOperations;
-class ConsumerGroupOperations;
 class GroupBackups;
 class GroupGrowth;
-class NodeCalls;
-class NodeOperations;
 class KeptChannels;
 class KeptQueues;
-class LabelOperations;
+class NodeCalls;
+class NodeOperations;
 class PutOperations;
 class QueueOperations;
 class ReadOperations;
 class RemoteLogs;
 class ReplicaVerifier;
 class Replicas;
+class ReshardOperations;
+class ResourceOperations;
+class RetentionOperations;
+class Router;
+class SettingsOperations;
 class ShardClaims;
+class ShardReader;
 class ShardTails;
 class StateMachine;
+class StreamOperations;
 class StreamRestore;
 class SubscribeOperations;
+class Subscriptions;
 class TableOperations;
 class Timers;
-class Transport;
 class TrafficMetrics;
+class Transport;
 class Upgrade;
 class WorkPool;
 class WriteMeter;
-enum class Operation;
 
 struct BrokerOptions {
   std::string cluster = "trireme";
@@ -119,7 +127,7 @@ struct BrokerParts {
   const Transport* transport = nullptr;  // Null: there are no peers.
   // Null, both: all groups are here.
   RemoteLogs* remote_logs = nullptr;
-  WorkPool* far_pool = nullptr;  // Waits for other cells.
+  WorkPool* far_pool = nullptr;           // Waits for other cells.
   const NodeCalls* node_calls = nullptr;  // Null: there are no peers.
 };
 
@@ -152,22 +160,24 @@ class Broker {
   }
   Clock* clock() const { return clock_; }
 
+  StreamOperations& streams();
+  ReshardOperations& reshards();
+  ConsumerOperations& consumers();
+  SettingsOperations& settings();
+  RetentionOperations& retention();
+  CapacityOperations& capacity();
+  ResourceOperations& resources();
+  AccountOperations& account_settings();
   PutOperations& puts();
   ReadOperations& reads();
   SubscribeOperations& subscriptions();
-  // Ends all of them, for a planned stop.
-  void StopSubscriptions();
-  // Keeps what counts as expired up to date; call it every second.
-  void ConfirmTrimHorizons();
-  // Who may do what has changed.
-  void CheckSubscriptions();
+  Subscriptions& open_subscriptions();
+  const ShardReader& reader() const;
+  Router& router();
   ConsumerGroupOperations& consumer_groups();
   TableOperations& tables();
   // Who may call, and do what. Front ends ask before each call.
   Authorizer& authorizer() const;
-  // Calls `done` once this node has applied all of the meta group's changes
-  // that were acknowledged before.
-  void CatchUp(absl::Duration timeout, StatusDone done);
   AccessOperations& access();
   DataKeyOperations& data_keys();
   NodeOperations& nodes();
@@ -185,90 +195,6 @@ class Broker {
   GroupBackups* backups() const { return backups_; }
   std::unique_ptr<StreamRestore> NewRestore();
 
-  // --- Streams ---
-  void CreateStream(const CreateStreamRequest& request, absl::Duration timeout,
-                    StatusDone done);
-  void DeleteStream(const DeleteStreamRequest& request, absl::Duration timeout,
-                    StatusDone done);
-  void DescribeStream(const DescribeStreamRequest& request,
-                      absl::Duration timeout,
-                      Done<DescribeStreamResponse> done);
-  void DescribeStreamSummary(const StreamAddress& stream,
-                             absl::Duration timeout, Done<StreamPtr> done);
-  void ListStreams(const ListStreamsRequest& request, absl::Duration timeout,
-                   Done<ListStreamsResponse> done);
-  void ListShards(const ListShardsRequest& request, absl::Duration timeout,
-                  Done<ListShardsResponse> done);
-
-  // --- Resharding ---
-  void SplitShard(const SplitShardRequest& request, absl::Duration timeout,
-                  StatusDone done);
-  void MergeShards(const MergeShardsRequest& request, absl::Duration timeout,
-                   StatusDone done);
-  void UpdateShardCount(const UpdateShardCountRequest& request,
-                        absl::Duration timeout,
-                        Done<UpdateShardCountResponse> done);
-
-  // --- Registered consumers ---
-  void RegisterConsumer(const RegisterConsumerRequest& request,
-                        absl::Duration timeout, Done<FoundConsumer> done);
-  void DeregisterConsumer(const ConsumerAddress& consumer,
-                          absl::Duration timeout, StatusDone done);
-  void DescribeConsumer(const ConsumerAddress& consumer, absl::Duration timeout,
-                        Done<FoundConsumer> done);
-  void ListConsumers(const ListConsumersRequest& request,
-                     absl::Duration timeout, Done<ListConsumersResponse> done);
-
-  // --- Settings and tags ---
-  void UpdateMaxRecordSize(const UpdateMaxRecordSizeRequest& request,
-                           absl::Duration timeout, StatusDone done);
-  void IncreaseStreamRetentionPeriod(const RetentionPeriodRequest& request,
-                                     absl::Duration timeout, StatusDone done);
-  void DecreaseStreamRetentionPeriod(const RetentionPeriodRequest& request,
-                                     absl::Duration timeout, StatusDone done);
-  void DescribeLimits(absl::Duration timeout,
-                      Done<DescribeLimitsResponse> done);
-  // Tags of a stream, or of a consumer when a resource is named by its ARN.
-  void AddTags(const AddTagsRequest& request, absl::Duration timeout,
-               StatusDone done);
-  void RemoveTags(const RemoveTagsRequest& request, absl::Duration timeout,
-                  StatusDone done);
-  void ListTags(const ListTagsRequest& request, absl::Duration timeout,
-                Done<ListTagsResponse> done);
-  void ChangeEnhancedMonitoring(const MonitoringRequest& request,
-                                absl::Duration timeout,
-                                Done<MonitoringResponse> done);
-  void StartStreamEncryption(const EncryptionRequest& request,
-                             absl::Duration timeout, StatusDone done);
-  void StopStreamEncryption(const EncryptionRequest& request,
-                            absl::Duration timeout, StatusDone done);
-
-  // --- Capacity ---
-  void UpdateStreamMode(const UpdateStreamModeRequest& request,
-                        absl::Duration timeout, StatusDone done);
-  void UpdateStreamWarmThroughput(const UpdateWarmThroughputRequest& request,
-                                  absl::Duration timeout,
-                                  Done<UpdateWarmThroughputResponse> done);
-  void UpdateStreamRecordDistributionStrategy(
-      const UpdateRecordDistributionRequest& request, absl::Duration timeout,
-      StatusDone done);
-
-  // --- Policies ---
-  void PutResourcePolicy(const PutPolicyRequest& request,
-                         absl::Duration timeout, StatusDone done);
-  // "{}" for a resource that has none.
-  void GetResourcePolicy(const StreamAddress& resource, absl::Duration timeout,
-                         Done<std::string> done);
-  void DeleteResourcePolicy(const StreamAddress& resource,
-                            absl::Duration timeout, StatusDone done);
-
-  // --- The account ---
-  void DescribeAccountSettings(absl::Duration timeout,
-                               Done<AccountSettings> done);
-  void UpdateAccountSettings(const UpdateAccountRequest& request,
-                             absl::Duration timeout,
-                             Done<AccountSettings> done);
-
   // What this node knows of the cluster, at once.
   ClusterStatus DescribeCluster() const;
   // Who reads from this node, for the others; up to kReadersReported, those
@@ -280,25 +206,6 @@ class Broker {
  private:
   // All that the Broker is made of.
   struct Operations;
-
-  // Null: it is no queue and no channel.
-  LabelOperations* LabelsOf(const StreamAddress& resource);
-  // ResourceInUse while a queue or a channel reads the stream.
-  void CheckNoOutlets(const StreamAddress& stream, absl::Duration timeout,
-                      StatusDone done);
-  // The stream whose calls are counted; empty when nothing is.
-  std::string NameOf(const StreamAddress& stream) const;
-  std::string NameOf(const ConsumerAddress& consumer) const;
-  // Calls `run` with what is left of the time, once the operation's rate
-  // allows it. The rate is the stream's or the account's, see rate_limits.cc.
-  template <typename Callback, typename Run>
-  void Meter(Operation operation, const std::string& stream_name,
-             absl::Duration timeout, Callback done, Run run);
-  // The same for a method of those that the Broker is made of.
-  template <typename Owner, typename Request, typename Callback>
-  void Meter(Operation operation, const std::string& stream_name, Owner* owner,
-             void (Owner::*method)(const Request&, absl::Duration, Callback),
-             const Request& request, absl::Duration timeout, Callback done);
 
   // Set at construction.
   const BrokerOptions options_;

@@ -49,6 +49,21 @@ absl::Status CheckMode(const Stream& stream, StreamMode mode,
 void CapacityOperations::UpdateStreamMode(
     const UpdateStreamModeRequest& request, absl::Duration timeout,
     StatusDone done) {
+  if (request.mode == StreamMode::kOnDemand ||
+      !rates_->LimitsStream(meter_->NameOf(request.stream)))
+    return UpdateStreamModeNow(request, timeout, std::move(done));
+  outlets_->CheckIsUnread(
+      request.stream, timeout,
+      [this, request, timeout,
+       done = std::move(done)](absl::Status unread) mutable {
+        if (!unread.ok()) return done(std::move(unread));
+        UpdateStreamModeNow(request, timeout, std::move(done));
+      });
+}
+
+void CapacityOperations::UpdateStreamModeNow(
+    const UpdateStreamModeRequest& request, absl::Duration timeout,
+    StatusDone done) {
   Violations violations;
   CheckWarmThroughput(request.warm_mibps, &violations);
   if (!violations.empty()) return done(violations.ToStatus());
@@ -88,6 +103,15 @@ absl::StatusOr<v1::Command> CapacityOperations::PlanMode(
 }
 
 void CapacityOperations::UpdateWarmThroughput(
+    const UpdateWarmThroughputRequest& request, absl::Duration timeout,
+    Done<UpdateWarmThroughputResponse> done) {
+  meter_->Run(Operation::kUpdateStreamWarmThroughput,
+              meter_->NameOf(request.stream), this,
+              &CapacityOperations::UpdateWarmThroughputNow, request, timeout,
+              std::move(done));
+}
+
+void CapacityOperations::UpdateWarmThroughputNow(
     const UpdateWarmThroughputRequest& request, absl::Duration timeout,
     Done<UpdateWarmThroughputResponse> done) {
   Violations violations;

@@ -15,9 +15,11 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/call_meter.h"
 #include "server/api/rate_limits.h"
 #include "server/api/router.h"
 #include "server/api/settings_api.h"
+#include "server/broker/outlet_check.h"
 #include "server/broker/stream_changes.h"
 #include "storage/base/clock.h"
 #include "storage/base/validation.h"
@@ -38,8 +40,14 @@ class CapacityOperations {
 
   // All pointers must outlive this.
   CapacityOperations(Router* router, StreamChanges* changes,
-                     const RateLimits* rates, Clock* clock)
-      : router_(router), rates_(rates), clock_(clock), changes_(changes) {}
+                     const RateLimits* rates, Clock* clock,
+                     const CallMeter* meter, const OutletCheck* outlets)
+      : router_(router),
+        rates_(rates),
+        clock_(clock),
+        changes_(changes),
+        meter_(meter),
+        outlets_(outlets) {}
 
   void UpdateStreamMode(const UpdateStreamModeRequest& request,
                         absl::Duration timeout, StatusDone done);
@@ -50,6 +58,13 @@ class CapacityOperations {
                                 absl::Duration timeout, StatusDone done);
 
  private:
+  // These follow the checks of the public method of the same name.
+  void UpdateStreamModeNow(const UpdateStreamModeRequest& request,
+                           absl::Duration timeout, StatusDone done);
+  void UpdateWarmThroughputNow(const UpdateWarmThroughputRequest& request,
+                               absl::Duration timeout,
+                               Done<UpdateWarmThroughputResponse> done);
+
   absl::StatusOr<v1::Command> PlanMode(const Stream& stream, StreamMode mode,
                                        std::optional<int32_t> warm) const;
   absl::StatusOr<v1::Command> PlanWarm(const Stream& stream,
@@ -60,6 +75,8 @@ class CapacityOperations {
   const RateLimits* const rates_;
   Clock* const clock_;
   StreamChanges* const changes_;
+  const CallMeter* const meter_;
+  const OutletCheck* const outlets_;
 };
 
 }  // namespace trireme

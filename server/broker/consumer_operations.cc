@@ -96,6 +96,14 @@ absl::StatusOr<FoundConsumer> ResultOf(const ProposalOutcome& outcome,
 void ConsumerOperations::Register(const RegisterConsumerRequest& request,
                                   absl::Duration timeout,
                                   Done<FoundConsumer> done) {
+  meter_->Run(
+      Operation::kRegisterStreamConsumer, meter_->NameOf(request.stream), this,
+      &ConsumerOperations::RegisterNow, request, timeout, std::move(done));
+}
+
+void ConsumerOperations::RegisterNow(const RegisterConsumerRequest& request,
+                                     absl::Duration timeout,
+                                     Done<FoundConsumer> done) {
   Violations violations;
   violations.CheckResourceName("consumerName", request.name);
   if (!request.tags.empty()) CheckTags(request.tags, &violations);
@@ -204,6 +212,14 @@ void ConsumerOperations::Change(const ConsumerAddress& consumer,
 
 void ConsumerOperations::Deregister(const ConsumerAddress& consumer,
                                     absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kDeregisterStreamConsumer, meter_->NameOf(consumer),
+              this, &ConsumerOperations::DeregisterNow, consumer, timeout,
+              std::move(done));
+}
+
+void ConsumerOperations::DeregisterNow(const ConsumerAddress& consumer,
+                                       absl::Duration timeout,
+                                       StatusDone done) {
   Change(
       consumer, timeout,
       [](const Found& found) {
@@ -220,6 +236,14 @@ void ConsumerOperations::Deregister(const ConsumerAddress& consumer,
 void ConsumerOperations::Describe(const ConsumerAddress& consumer,
                                   absl::Duration timeout,
                                   Done<FoundConsumer> done) {
+  meter_->Run(Operation::kDescribeStreamConsumer, meter_->NameOf(consumer),
+              this, &ConsumerOperations::DescribeNow, consumer, timeout,
+              std::move(done));
+}
+
+void ConsumerOperations::DescribeNow(const ConsumerAddress& consumer,
+                                     absl::Duration timeout,
+                                     Done<FoundConsumer> done) {
   Find(consumer, timeout,
        [done = std::move(done)](absl::StatusOr<Found> found) mutable {
          if (!found.ok()) return done(found.status());
@@ -231,6 +255,14 @@ void ConsumerOperations::Describe(const ConsumerAddress& consumer,
 void ConsumerOperations::List(const ListConsumersRequest& request,
                               absl::Duration timeout,
                               Done<ListConsumersResponse> done) {
+  meter_->Run(Operation::kListStreamConsumers, meter_->NameOf(request.stream),
+              this, &ConsumerOperations::ListNow, request, timeout,
+              std::move(done));
+}
+
+void ConsumerOperations::ListNow(const ListConsumersRequest& request,
+                                 absl::Duration timeout,
+                                 Done<ListConsumersResponse> done) {
   const absl::StatusOr<size_t> page =
       PageSize("maxResults", request.max_results, kListConsumersPage);
   if (!page.ok()) return done(page.status());

@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/call_meter.h"
 #include "server/api/consumer_api.h"
 #include "server/api/router.h"
 #include "server/api/settings_api.h"
@@ -32,8 +33,13 @@ class ConsumerOperations {
 
   // All pointers must outlive this.
   ConsumerOperations(Router* router, Replicas* replicas,
-                     const TokenSigner* signer, Clock* clock)
-      : router_(router), replicas_(replicas), signer_(signer), clock_(clock) {}
+                     const TokenSigner* signer, Clock* clock,
+                     const CallMeter* meter)
+      : router_(router),
+        replicas_(replicas),
+        signer_(signer),
+        clock_(clock),
+        meter_(meter) {}
 
   void Register(const RegisterConsumerRequest& request, absl::Duration timeout,
                 Done<FoundConsumer> done);
@@ -59,6 +65,16 @@ class ConsumerOperations {
                     StatusDone done);
 
  private:
+  // These follow the checks of the public method of the same name.
+  void RegisterNow(const RegisterConsumerRequest& request,
+                   absl::Duration timeout, Done<FoundConsumer> done);
+  void DeregisterNow(const ConsumerAddress& consumer, absl::Duration timeout,
+                     StatusDone done);
+  void DescribeNow(const ConsumerAddress& consumer, absl::Duration timeout,
+                   Done<FoundConsumer> done);
+  void ListNow(const ListConsumersRequest& request, absl::Duration timeout,
+               Done<ListConsumersResponse> done);
+
   // The stream as it is after a read barrier, and the consumer in it.
   struct Found {
     StreamPtr stream;
@@ -83,6 +99,7 @@ class ConsumerOperations {
   Replicas* const replicas_;
   const TokenSigner* const signer_;
   Clock* const clock_;
+  const CallMeter* const meter_;
 };
 
 }  // namespace trireme

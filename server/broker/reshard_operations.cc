@@ -69,6 +69,13 @@ absl::Status CheckTarget(const Stream& stream, uint32_t target) {
 
 void ReshardOperations::SplitShard(const SplitShardRequest& request,
                                    absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kSplitShard, meter_->NameOf(request.stream), this,
+              &ReshardOperations::SplitShardNow, request, timeout,
+              std::move(done));
+}
+
+void ReshardOperations::SplitShardNow(const SplitShardRequest& request,
+                                      absl::Duration timeout, StatusDone done) {
   Violations violations;
   violations.CheckResourceName("shardToSplit", request.shard_to_split);
   violations.CheckPattern("newStartingHashKey", request.new_starting_hash_key,
@@ -115,6 +122,14 @@ absl::StatusOr<v1::Command> ReshardOperations::PlanSplitOf(
 
 void ReshardOperations::MergeShards(const MergeShardsRequest& request,
                                     absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kMergeShards, meter_->NameOf(request.stream), this,
+              &ReshardOperations::MergeShardsNow, request, timeout,
+              std::move(done));
+}
+
+void ReshardOperations::MergeShardsNow(const MergeShardsRequest& request,
+                                       absl::Duration timeout,
+                                       StatusDone done) {
   Violations violations;
   violations.CheckResourceName("shardToMerge", request.shard_to_merge);
   violations.CheckResourceName("adjacentShardToMerge",
@@ -159,6 +174,14 @@ absl::StatusOr<v1::Command> ReshardOperations::PlanMergeOf(
 void ReshardOperations::UpdateShardCount(const UpdateShardCountRequest& request,
                                          absl::Duration timeout,
                                          Done<UpdateShardCountResponse> done) {
+  meter_->Run(Operation::kUpdateShardCount, meter_->NameOf(request.stream),
+              this, &ReshardOperations::UpdateShardCountNow, request, timeout,
+              std::move(done));
+}
+
+void ReshardOperations::UpdateShardCountNow(
+    const UpdateShardCountRequest& request, absl::Duration timeout,
+    Done<UpdateShardCountResponse> done) {
   Violations violations;
   if (request.target_shard_count < 1) {
     violations.CheckRange("targetShardCount", request.target_shard_count, 1,

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/call_meter.h"
 #include "server/api/rate_limits.h"
 #include "server/api/router.h"
 #include "server/broker/stream_changes.h"
@@ -28,8 +29,8 @@ class ReshardOperations {
 
   // All pointers must outlive this.
   ReshardOperations(Router* router, StreamChanges* changes,
-                    const RateLimits* rates)
-      : router_(router), rates_(rates), changes_(changes) {}
+                    const RateLimits* rates, const CallMeter* meter)
+      : router_(router), rates_(rates), changes_(changes), meter_(meter) {}
 
   void SplitShard(const SplitShardRequest& request, absl::Duration timeout,
                   StatusDone done);
@@ -40,6 +41,15 @@ class ReshardOperations {
                         Done<UpdateShardCountResponse> done);
 
  private:
+  // These follow the checks of the public method of the same name.
+  void SplitShardNow(const SplitShardRequest& request, absl::Duration timeout,
+                     StatusDone done);
+  void MergeShardsNow(const MergeShardsRequest& request, absl::Duration timeout,
+                      StatusDone done);
+  void UpdateShardCountNow(const UpdateShardCountRequest& request,
+                           absl::Duration timeout,
+                           Done<UpdateShardCountResponse> done);
+
   absl::StatusOr<v1::Command> PlanSplitOf(const Stream& stream,
                                           absl::string_view shard_id,
                                           absl::string_view new_start) const;
@@ -53,6 +63,7 @@ class ReshardOperations {
   Router* const router_;
   const RateLimits* const rates_;
   StreamChanges* const changes_;
+  const CallMeter* const meter_;
 };
 
 }  // namespace trireme

@@ -44,6 +44,14 @@ absl::Status CheckRetentionHours(int32_t hours) {
 
 void RetentionOperations::Increase(const RetentionPeriodRequest& request,
                                    absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kIncreaseStreamRetentionPeriod,
+              meter_->NameOf(request.stream), this,
+              &RetentionOperations::IncreaseNow, request, timeout,
+              std::move(done));
+}
+
+void RetentionOperations::IncreaseNow(const RetentionPeriodRequest& request,
+                                      absl::Duration timeout, StatusDone done) {
   Change(
       request, timeout,
       [](const Stream& stream, uint32_t hours) {
@@ -56,6 +64,14 @@ void RetentionOperations::Increase(const RetentionPeriodRequest& request,
 
 void RetentionOperations::Decrease(const RetentionPeriodRequest& request,
                                    absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kDecreaseStreamRetentionPeriod,
+              meter_->NameOf(request.stream), this,
+              &RetentionOperations::DecreaseNow, request, timeout,
+              std::move(done));
+}
+
+void RetentionOperations::DecreaseNow(const RetentionPeriodRequest& request,
+                                      absl::Duration timeout, StatusDone done) {
   Change(
       request, timeout,
       [](const Stream& stream, uint32_t hours) {

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/call_meter.h"
 #include "server/api/router.h"
 #include "server/broker/stream_changes.h"
 #include "storage/base/clock.h"
@@ -25,7 +26,8 @@ class RetentionOperations {
   using StatusDone = absl::AnyInvocable<void(absl::Status)>;
 
   // All pointers must outlive this.
-  explicit RetentionOperations(StreamChanges* changes) : changes_(changes) {}
+  RetentionOperations(StreamChanges* changes, const CallMeter* meter)
+      : changes_(changes), meter_(meter) {}
 
   void Increase(const RetentionPeriodRequest& request, absl::Duration timeout,
                 StatusDone done);
@@ -33,6 +35,12 @@ class RetentionOperations {
                 StatusDone done);
 
  private:
+  // These follow the checks of the public method of the same name.
+  void IncreaseNow(const RetentionPeriodRequest& request,
+                   absl::Duration timeout, StatusDone done);
+  void DecreaseNow(const RetentionPeriodRequest& request,
+                   absl::Duration timeout, StatusDone done);
+
   // OK, or why the other operation is the one to use.
   using CheckDirection = absl::Status (*)(const Stream& stream, uint32_t hours);
   void Change(const RetentionPeriodRequest& request, absl::Duration timeout,
@@ -40,6 +48,7 @@ class RetentionOperations {
 
   // Set at construction.
   StreamChanges* const changes_;
+  const CallMeter* const meter_;
 };
 
 }  // namespace trireme

@@ -104,6 +104,14 @@ void SettingsOperations::UpdateMaxRecordSize(
 
 void SettingsOperations::DescribeLimits(absl::Duration timeout,
                                         Done<DescribeLimitsResponse> done) {
+  meter_->Run(Operation::kDescribeLimits, "", timeout, std::move(done),
+              [this](absl::Duration left, auto reply) {
+                DescribeLimitsNow(left, std::move(reply));
+              });
+}
+
+void SettingsOperations::DescribeLimitsNow(absl::Duration timeout,
+                                           Done<DescribeLimitsResponse> done) {
   router_->Refresh(
       timeout, [this, done = std::move(done)](absl::Status status) mutable {
         if (!status.ok()) return done(std::move(status));
@@ -119,6 +127,13 @@ void SettingsOperations::DescribeLimits(absl::Duration timeout,
 
 void SettingsOperations::AddTags(const AddTagsRequest& request,
                                  absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kAddTagsToStream, meter_->NameOf(request.stream), this,
+              &SettingsOperations::AddTagsNow, request, timeout,
+              std::move(done));
+}
+
+void SettingsOperations::AddTagsNow(const AddTagsRequest& request,
+                                    absl::Duration timeout, StatusDone done) {
   Violations violations;
   CheckTags(request.tags, &violations);
   if (!violations.empty()) return done(violations.ToStatus());
@@ -132,6 +147,14 @@ void SettingsOperations::AddTags(const AddTagsRequest& request,
 
 void SettingsOperations::RemoveTags(const RemoveTagsRequest& request,
                                     absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kRemoveTagsFromStream, meter_->NameOf(request.stream),
+              this, &SettingsOperations::RemoveTagsNow, request, timeout,
+              std::move(done));
+}
+
+void SettingsOperations::RemoveTagsNow(const RemoveTagsRequest& request,
+                                       absl::Duration timeout,
+                                       StatusDone done) {
   Violations violations;
   CheckTagKeys(request.keys, &violations);
   if (!violations.empty()) return done(violations.ToStatus());
@@ -152,6 +175,14 @@ void SettingsOperations::RemoveTags(const RemoveTagsRequest& request,
 void SettingsOperations::ListTags(const ListTagsRequest& request,
                                   absl::Duration timeout,
                                   Done<ListTagsResponse> done) {
+  meter_->Run(Operation::kListTagsForStream, meter_->NameOf(request.stream),
+              this, &SettingsOperations::ListTagsNow, request, timeout,
+              std::move(done));
+}
+
+void SettingsOperations::ListTagsNow(const ListTagsRequest& request,
+                                     absl::Duration timeout,
+                                     Done<ListTagsResponse> done) {
   Violations violations;
   if (request.limit != 0) {
     violations.CheckRange("limit", request.limit, 1,
@@ -176,6 +207,16 @@ void SettingsOperations::ListTags(const ListTagsRequest& request,
 }
 
 void SettingsOperations::ChangeEnhancedMonitoring(
+    const MonitoringRequest& request, absl::Duration timeout,
+    Done<MonitoringResponse> done) {
+  meter_->Run(request.enable ? Operation::kEnableEnhancedMonitoring
+                             : Operation::kDisableEnhancedMonitoring,
+              meter_->NameOf(request.stream), this,
+              &SettingsOperations::ChangeEnhancedMonitoringNow, request,
+              timeout, std::move(done));
+}
+
+void SettingsOperations::ChangeEnhancedMonitoringNow(
     const MonitoringRequest& request, absl::Duration timeout,
     Done<MonitoringResponse> done) {
   const absl::StatusOr<ShardMetrics> metrics =

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/call_meter.h"
 #include "server/api/rate_limits.h"
 #include "server/api/router.h"
 #include "server/api/settings_api.h"
@@ -31,12 +32,13 @@ class SettingsOperations {
   // All pointers must outlive this.
   SettingsOperations(Router* router, StreamChanges* changes,
                      const RateLimits* rates, DataKeyOperations* keys,
-                     Clock* clock)
+                     Clock* clock, const CallMeter* meter)
       : router_(router),
         rates_(rates),
         keys_(keys),
         clock_(clock),
-        changes_(changes) {}
+        changes_(changes),
+        meter_(meter) {}
 
   void UpdateMaxRecordSize(const UpdateMaxRecordSizeRequest& request,
                            absl::Duration timeout, StatusDone done);
@@ -57,6 +59,19 @@ class SettingsOperations {
                             absl::Duration timeout, StatusDone done);
 
  private:
+  // These follow the checks of the public method of the same name.
+  void DescribeLimitsNow(absl::Duration timeout,
+                         Done<DescribeLimitsResponse> done);
+  void AddTagsNow(const AddTagsRequest& request, absl::Duration timeout,
+                  StatusDone done);
+  void RemoveTagsNow(const RemoveTagsRequest& request, absl::Duration timeout,
+                     StatusDone done);
+  void ListTagsNow(const ListTagsRequest& request, absl::Duration timeout,
+                   Done<ListTagsResponse> done);
+  void ChangeEnhancedMonitoringNow(const MonitoringRequest& request,
+                                   absl::Duration timeout,
+                                   Done<MonitoringResponse> done);
+
   // Empty: none.
   void SetKey(const StreamAddress& stream, absl::string_view key_id,
               absl::Duration timeout, StatusDone done);
@@ -67,6 +82,7 @@ class SettingsOperations {
   DataKeyOperations* const keys_;
   Clock* const clock_;
   StreamChanges* const changes_;
+  const CallMeter* const meter_;
 };
 
 }  // namespace trireme

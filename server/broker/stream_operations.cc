@@ -55,6 +55,14 @@ bool PageOfShards(const Stream& stream, uint32_t first,
 
 void StreamOperations::CreateStream(const CreateStreamRequest& request,
                                     absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kCreateStream, "", this,
+              &StreamOperations::CreateStreamNow, request, timeout,
+              std::move(done));
+}
+
+void StreamOperations::CreateStreamNow(const CreateStreamRequest& request,
+                                       absl::Duration timeout,
+                                       StatusDone done) {
   const bool on_demand = request.mode == StreamMode::kOnDemand;
   Violations violations;
   violations.CheckResourceName("streamName", request.stream_name);
@@ -141,6 +149,22 @@ absl::Status StreamOperations::CheckRoomFor(const std::string& name,
 
 void StreamOperations::DeleteStream(const DeleteStreamRequest& request,
                                     absl::Duration timeout, StatusDone done) {
+  meter_->Run(Operation::kDeleteStream, meter_->NameOf(request.stream), timeout,
+              std::move(done),
+              [this, request](absl::Duration left, StatusDone reply) {
+                outlets_->CheckIsUnread(
+                    request.stream, left,
+                    [this, request, left,
+                     reply = std::move(reply)](absl::Status unread) mutable {
+                      if (!unread.ok()) return reply(std::move(unread));
+                      DeleteStreamNow(request, left, std::move(reply));
+                    });
+              });
+}
+
+void StreamOperations::DeleteStreamNow(const DeleteStreamRequest& request,
+                                       absl::Duration timeout,
+                                       StatusDone done) {
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(request.stream, router_->account());
   if (!ref.ok()) return done(ref.status());
@@ -210,6 +234,14 @@ void StreamOperations::ProposeToMeta(std::string command,
 void StreamOperations::DescribeStream(const DescribeStreamRequest& request,
                                       absl::Duration timeout,
                                       Done<DescribeStreamResponse> done) {
+  meter_->Run(Operation::kDescribeStream, meter_->NameOf(request.stream), this,
+              &StreamOperations::DescribeStreamNow, request, timeout,
+              std::move(done));
+}
+
+void StreamOperations::DescribeStreamNow(const DescribeStreamRequest& request,
+                                         absl::Duration timeout,
+                                         Done<DescribeStreamResponse> done) {
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(request.stream, router_->account());
   if (!ref.ok()) return done(ref.status());
@@ -239,6 +271,14 @@ void StreamOperations::DescribeStream(const DescribeStreamRequest& request,
 void StreamOperations::DescribeStreamSummary(const StreamAddress& stream,
                                              absl::Duration timeout,
                                              Done<StreamPtr> done) {
+  meter_->Run(Operation::kDescribeStreamSummary, meter_->NameOf(stream), this,
+              &StreamOperations::DescribeStreamSummaryNow, stream, timeout,
+              std::move(done));
+}
+
+void StreamOperations::DescribeStreamSummaryNow(const StreamAddress& stream,
+                                                absl::Duration timeout,
+                                                Done<StreamPtr> done) {
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(stream, router_->account());
   if (!ref.ok()) return done(ref.status());
@@ -248,6 +288,14 @@ void StreamOperations::DescribeStreamSummary(const StreamAddress& stream,
 void StreamOperations::ListStreams(const ListStreamsRequest& request,
                                    absl::Duration timeout,
                                    Done<ListStreamsResponse> done) {
+  meter_->Run(Operation::kListStreams, "", this,
+              &StreamOperations::ListStreamsNow, request, timeout,
+              std::move(done));
+}
+
+void StreamOperations::ListStreamsNow(const ListStreamsRequest& request,
+                                      absl::Duration timeout,
+                                      Done<ListStreamsResponse> done) {
   const absl::StatusOr<size_t> page =
       PageSize("limit", request.limit, kListStreamsPage);
   if (!page.ok()) return done(page.status());
@@ -290,6 +338,14 @@ absl::StatusOr<ListStreamsResponse> StreamOperations::ListFrom(
 void StreamOperations::ListShards(const ListShardsRequest& request,
                                   absl::Duration timeout,
                                   Done<ListShardsResponse> done) {
+  meter_->Run(Operation::kListShards, meter_->NameOf(request.stream), this,
+              &StreamOperations::ListShardsNow, request, timeout,
+              std::move(done));
+}
+
+void StreamOperations::ListShardsNow(const ListShardsRequest& request,
+                                     absl::Duration timeout,
+                                     Done<ListShardsResponse> done) {
   const absl::StatusOr<size_t> page =
       PageSize("maxResults", request.max_results, kListShardsPage);
   if (!page.ok()) return done(page.status());

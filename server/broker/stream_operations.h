@@ -13,9 +13,11 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/api/api.h"
+#include "server/api/call_meter.h"
 #include "server/api/feature_gate.h"
 #include "server/api/router.h"
 #include "server/api/shard_iterator.h"
+#include "server/broker/outlet_check.h"
 #include "server/broker/settled_streams.h"
 #include "storage/base/clock.h"
 
@@ -28,14 +30,17 @@ class StreamOperations {
   // All pointers must outlive this. `shards_together` as in BrokerOptions.
   StreamOperations(Router* router, SettledStreams* settled, Replicas* replicas,
                    const TokenSigner* signer, Clock* clock,
-                   const FeatureGate* gate, uint32_t shards_together)
+                   const FeatureGate* gate, uint32_t shards_together,
+                   const CallMeter* meter, const OutletCheck* outlets)
       : router_(router),
         settled_(settled),
         replicas_(replicas),
         signer_(signer),
         clock_(clock),
         gate_(gate),
-        shards_together_(shards_together) {}
+        shards_together_(shards_together),
+        meter_(meter),
+        outlets_(outlets) {}
 
   void CreateStream(const CreateStreamRequest& request, absl::Duration timeout,
                     StatusDone done);
@@ -52,6 +57,21 @@ class StreamOperations {
                   Done<ListShardsResponse> done);
 
  private:
+  // These follow the checks of the public method of the same name.
+  void CreateStreamNow(const CreateStreamRequest& request,
+                       absl::Duration timeout, StatusDone done);
+  void DeleteStreamNow(const DeleteStreamRequest& request,
+                       absl::Duration timeout, StatusDone done);
+  void DescribeStreamNow(const DescribeStreamRequest& request,
+                         absl::Duration timeout,
+                         Done<DescribeStreamResponse> done);
+  void DescribeStreamSummaryNow(const StreamAddress& stream,
+                                absl::Duration timeout, Done<StreamPtr> done);
+  void ListStreamsNow(const ListStreamsRequest& request, absl::Duration timeout,
+                      Done<ListStreamsResponse> done);
+  void ListShardsNow(const ListShardsRequest& request, absl::Duration timeout,
+                     Done<ListShardsResponse> done);
+
   absl::Status CheckRoomFor(const std::string& name, uint32_t shard_count);
   void DeleteNamed(const std::string& name, StreamId id,
                    bool enforce_consumer_deletion, absl::Duration timeout,
@@ -77,6 +97,8 @@ class StreamOperations {
   Clock* const clock_;
   const FeatureGate* const gate_;
   const uint32_t shards_together_;
+  const CallMeter* const meter_;
+  const OutletCheck* const outlets_;
 };
 
 }  // namespace trireme

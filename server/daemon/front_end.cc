@@ -9,6 +9,8 @@
 #include "server/cluster/upgrade.h"
 #include "server/dynamodb/item_expiry.h"
 #include "server/queues/kept_queues.h"
+#include "server/reading/shard_reader.h"
+#include "server/reading/subscriptions.h"
 #include "server/reading/written_elsewhere.h"
 #include "server/tables/access_operations.h"
 #include "storage/base/clock.h"
@@ -202,7 +204,7 @@ void FrontEnd::WatchAccess(
     const std::shared_ptr<const AccessDirectory>& known) {
   std::shared_ptr<const AccessDirectory> now = access_.directory();
   if (now != known) {
-    broker_->CheckSubscriptions();
+    broker_->open_subscriptions().CheckAccess();
     ReportLockedSecrets(*now);
   }
   timers_.After(kAccessPeriod,
@@ -221,7 +223,7 @@ void FrontEnd::WatchMasterKeys() {
 }
 
 void FrontEnd::RunEverySecond(uint64_t second) {
-  broker_->ConfirmTrimHorizons();
+  broker_->reader().ConfirmHorizons();
   if (node_->loop().LeaderOf(kMetaGroup) == node_->loop().self()) {
     broker_->access().MaybeWrapPlainSecrets();
     if (second % kExpirySeconds == 0) ExpireItems();
@@ -340,7 +342,7 @@ void FrontEnd::Stop(absl::Duration grace) {
   if (broker_ != nullptr) {
     broker_->kept_channels().Stop();
     broker_->kept_queues().Stop();
-    broker_->StopSubscriptions();
+    broker_->open_subscriptions().Stop();
   }
   if (verifier_ != nullptr) verifier_->Stop();
   if (log_answers_ != nullptr) log_answers_->Stop();

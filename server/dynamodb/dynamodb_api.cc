@@ -5,6 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
+#include "server/api/router.h"
 #include "server/aws/crc32.h"
 #include "server/dynamodb/dynamodb.h"
 #include "server/dynamodb/table_access.h"
@@ -83,8 +84,9 @@ void DynamoDbApi::Run(std::shared_ptr<AwsCall> call) {
       DeclaredOperation("dynamodb:" + call->operation());
   if (!NamesUnknownTable(**broker, *call, operation))
     return ServeIfAllowed(*broker, std::move(call), operation);
-  (*broker)->CatchUp(kCatchUpTimeout, [call, broker = *broker,
-                                       &operation](const absl::Status& fresh) {
+  (*broker)->router().Refresh(kCatchUpTimeout, [call, broker = *broker,
+                                                &operation](
+                                                   const absl::Status& fresh) {
     if (!fresh.ok()) return call->Fail(ToAwsError(fresh));
     call->exchange().Post([call, broker, &operation] {
       ServeIfAllowed(broker, call, operation);

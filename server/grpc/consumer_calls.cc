@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/broker/consumer_operations.h"
 #include "server/grpc/stream_messages.h"
 
 namespace trireme {
@@ -32,7 +33,7 @@ void OnRegisterStreamConsumer(UnaryCallPtr<v1::RegisterStreamConsumerRequest,
                                   call,
                               absl::Duration timeout) {
   const v1::RegisterStreamConsumerRequest& message = call->request();
-  call->broker().RegisterConsumer(
+  call->broker().consumers().Register(
       {AddressOf(message), message.consumer_name(), TagsOf(message)}, timeout,
       [call = std::move(call)](absl::StatusOr<FoundConsumer> made) {
         if (!made.ok()) return call->Reply(made.status());
@@ -52,8 +53,8 @@ void OnDeregisterStreamConsumer(
         call,
     absl::Duration timeout) {
   const v1::DeregisterStreamConsumerRequest& message = call->request();
-  call->broker().DeregisterConsumer(ConsumerOf(message), timeout,
-                                    Acknowledge(std::move(call)));
+  call->broker().consumers().Deregister(ConsumerOf(message), timeout,
+                                        Acknowledge(std::move(call)));
 }
 
 void OnDescribeStreamConsumer(UnaryCallPtr<v1::DescribeStreamConsumerRequest,
@@ -61,7 +62,7 @@ void OnDescribeStreamConsumer(UnaryCallPtr<v1::DescribeStreamConsumerRequest,
                                   call,
                               absl::Duration timeout) {
   const v1::DescribeStreamConsumerRequest& message = call->request();
-  call->broker().DescribeConsumer(
+  call->broker().consumers().Describe(
       ConsumerOf(message), timeout,
       [call = std::move(call)](absl::StatusOr<FoundConsumer> found) {
         if (!found.ok()) return call->Reply(found.status());
@@ -80,7 +81,7 @@ void OnListStreamConsumers(UnaryCallPtr<v1::ListStreamConsumersRequest,
                                call,
                            absl::Duration timeout) {
   const v1::ListStreamConsumersRequest& message = call->request();
-  call->broker().ListConsumers(
+  call->broker().consumers().List(
       {AddressOf(message), message.next_token(), message.max_results(),
        CreationOf(message)},
       timeout,

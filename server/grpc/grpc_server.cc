@@ -23,6 +23,7 @@
 #include "server/grpc/streams_service.h"
 #include "server/grpc/tls_credentials.h"
 #include "server/limits/limits.h"
+#include "server/reading/subscriptions.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -134,7 +135,7 @@ void GrpcServer::Stop(absl::Duration grace) {
   if (server_ == nullptr) return;
   StartDraining();
   if (const auto broker = served_.Get(); broker.ok()) {
-    (*broker)->StopSubscriptions();
+    (*broker)->open_subscriptions().Stop();
   }
   listener_->Stop();
   waker_.reset();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/api/router.h"
 #include "server/broker/put_operations.h"
 #include "server/grpc/grpc_status.h"
 #include "server/grpc/record_messages.h"
@@ -71,10 +72,12 @@ bool PutRecordsStream::Begin(Put* put) {
   if (!parsed.ok()) return PutIfAllowed(put, std::move(parsed));
   if (auto allowed = access_.TryCheckAgain(put->request))
     return PutIfAllowed(put, *std::move(allowed));
-  broker_->CatchUp(TimeLeft(*context_), [this, put](absl::Status status) {
-    if (status.ok()) status = access_.CheckAgain(put->request);
-    PutIfAllowed(put, std::move(status));
-  });
+  broker_->router().Refresh(TimeLeft(*context_),
+                            [this, put](absl::Status status) {
+                              if (status.ok())
+                                status = access_.CheckAgain(put->request);
+                              PutIfAllowed(put, std::move(status));
+                            });
   return false;
 }
 

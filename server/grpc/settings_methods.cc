@@ -6,6 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
+#include "server/broker/account_operations.h"
+#include "server/broker/capacity_operations.h"
+#include "server/broker/resource_operations.h"
+#include "server/broker/settings_operations.h"
 #include "server/grpc/record_messages.h"
 #include "server/grpc/stream_messages.h"
 #include "server/grpc/streams_service.h"
@@ -43,7 +47,7 @@ template <typename Request, typename Response>
 void OnMonitoring(UnaryCallPtr<Request, Response> call, absl::Duration timeout,
                   bool enable) {
   const Request& message = call->request();
-  call->broker().ChangeEnhancedMonitoring(
+  call->broker().settings().ChangeEnhancedMonitoring(
       MonitoringOf(message, enable), timeout,
       RespondWith(std::move(call), ToMonitoring<Response>));
 }
@@ -80,8 +84,8 @@ void OnStartStreamEncryption(UnaryCallPtr<v1::StartStreamEncryptionRequest,
                              absl::Duration timeout) {
   const auto request = EncryptionOf(call->request());
   if (!request.ok()) return call->Reply(request.status());
-  call->broker().StartStreamEncryption(*request, timeout,
-                                       Acknowledge(std::move(call)));
+  call->broker().settings().StartStreamEncryption(*request, timeout,
+                                                  Acknowledge(std::move(call)));
 }
 
 void OnStopStreamEncryption(UnaryCallPtr<v1::StopStreamEncryptionRequest,
@@ -90,8 +94,8 @@ void OnStopStreamEncryption(UnaryCallPtr<v1::StopStreamEncryptionRequest,
                             absl::Duration timeout) {
   const auto request = EncryptionOf(call->request());
   if (!request.ok()) return call->Reply(request.status());
-  call->broker().StopStreamEncryption(*request, timeout,
-                                      Acknowledge(std::move(call)));
+  call->broker().settings().StopStreamEncryption(*request, timeout,
+                                                 Acknowledge(std::move(call)));
 }
 
 void OnUpdateStreamMode(
@@ -105,8 +109,8 @@ void OnUpdateStreamMode(
   if (message.has_warm_throughput_mibps()) {
     request.warm_mibps = message.warm_throughput_mibps();
   }
-  call->broker().UpdateStreamMode(request, timeout,
-                                  Acknowledge(std::move(call)));
+  call->broker().capacity().UpdateStreamMode(request, timeout,
+                                             Acknowledge(std::move(call)));
 }
 
 v1::UpdateStreamWarmThroughputResponse ToWarm(
@@ -124,7 +128,7 @@ void OnUpdateStreamWarmThroughput(
         call,
     absl::Duration timeout) {
   const v1::UpdateStreamWarmThroughputRequest& message = call->request();
-  call->broker().UpdateStreamWarmThroughput(
+  call->broker().capacity().UpdateWarmThroughput(
       {AddressOf(message), message.warm_throughput_mibps()}, timeout,
       RespondWith(std::move(call), ToWarm));
 }
@@ -139,7 +143,7 @@ void OnUpdateStreamRecordDistributionStrategy(
   const absl::StatusOr<RecordDistribution> distribution =
       DistributionOf(message.record_distribution_strategy());
   if (!distribution.ok()) return call->Reply(distribution.status());
-  call->broker().UpdateStreamRecordDistributionStrategy(
+  call->broker().capacity().UpdateRecordDistribution(
       {AddressOf(message), *distribution}, timeout,
       Acknowledge(std::move(call)));
 }
@@ -150,7 +154,7 @@ void OnPutResourcePolicy(
     absl::Duration timeout) {
   const v1::PutResourcePolicyRequest& message = call->request();
   Broker& broker = call->broker();
-  broker.PutResourcePolicy(
+  broker.resources().PutPolicy(
       {AddressOf(message), message.policy()}, timeout,
       [call = std::move(call)](const absl::Status& put) {
         if (!put.ok()) return call->Reply(put);
@@ -175,8 +179,8 @@ void OnGetResourcePolicy(
         call,
     absl::Duration timeout) {
   const v1::GetResourcePolicyRequest& message = call->request();
-  call->broker().GetResourcePolicy(AddressOf(message), timeout,
-                                   RespondWith(std::move(call), ToPolicy));
+  call->broker().resources().GetPolicy(AddressOf(message), timeout,
+                                       RespondWith(std::move(call), ToPolicy));
 }
 
 void OnDeleteResourcePolicy(UnaryCallPtr<v1::DeleteResourcePolicyRequest,
@@ -184,8 +188,8 @@ void OnDeleteResourcePolicy(UnaryCallPtr<v1::DeleteResourcePolicyRequest,
                                 call,
                             absl::Duration timeout) {
   const v1::DeleteResourcePolicyRequest& message = call->request();
-  call->broker().DeleteResourcePolicy(AddressOf(message), timeout,
-                                      Acknowledge(std::move(call)));
+  call->broker().resources().DeletePolicy(AddressOf(message), timeout,
+                                          Acknowledge(std::move(call)));
 }
 
 Commitment::Status ToMessage(CommitmentStatus status) {
@@ -225,7 +229,7 @@ void OnDescribeAccountSettings(UnaryCallPtr<v1::DescribeAccountSettingsRequest,
                                             v1::DescribeAccountSettingsResponse>
                                    call,
                                absl::Duration timeout) {
-  call->broker().DescribeAccountSettings(
+  call->broker().account_settings().Describe(
       timeout, RespondWith(std::move(call),
                            ToAccount<v1::DescribeAccountSettingsResponse>));
 }
@@ -240,7 +244,7 @@ void OnUpdateAccountSettings(UnaryCallPtr<v1::UpdateAccountSettingsRequest,
     return call->Reply(BadEnum("minimumThroughputBillingCommitment.status",
                                status, {"ENABLED", "DISABLED"}));
   }
-  call->broker().UpdateAccountSettings(
+  call->broker().account_settings().Update(
       {status == Commitment::ENABLED}, timeout,
       RespondWith(std::move(call),
                   ToAccount<v1::UpdateAccountSettingsResponse>));

@@ -7,6 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "server/api/shard_lineage.h"
 #include "server/api/type_names.h"
+#include "server/broker/reshard_operations.h"
+#include "server/broker/resource_operations.h"
+#include "server/broker/retention_operations.h"
+#include "server/broker/settings_operations.h"
+#include "server/broker/stream_operations.h"
 #include "server/grpc/consumer_calls.h"
 #include "server/grpc/record_messages.h"
 #include "server/grpc/stream_messages.h"
@@ -213,14 +218,15 @@ void OnCreateStream(
   if (absl::Status modes = ReadModes(message, &request); !modes.ok()) {
     return call->Reply(modes);
   }
-  call->broker().CreateStream(request, timeout, Acknowledge(std::move(call)));
+  call->broker().streams().CreateStream(request, timeout,
+                                        Acknowledge(std::move(call)));
 }
 
 void OnDeleteStream(
     UnaryCallPtr<v1::DeleteStreamRequest, v1::DeleteStreamResponse> call,
     absl::Duration timeout) {
   const v1::DeleteStreamRequest& message = call->request();
-  call->broker().DeleteStream(
+  call->broker().streams().DeleteStream(
       {AddressOf(message), message.enforce_consumer_deletion()}, timeout,
       Acknowledge(std::move(call)));
 }
@@ -229,7 +235,7 @@ void OnDescribeStream(
     UnaryCallPtr<v1::DescribeStreamRequest, v1::DescribeStreamResponse> call,
     absl::Duration timeout) {
   const v1::DescribeStreamRequest& message = call->request();
-  call->broker().DescribeStream(
+  call->broker().streams().DescribeStream(
       {AddressOf(message), message.limit(), message.exclusive_start_shard_id()},
       timeout, Respond(std::move(call)));
 }
@@ -239,15 +245,15 @@ void OnDescribeStreamSummary(UnaryCallPtr<v1::DescribeStreamSummaryRequest,
                                  call,
                              absl::Duration timeout) {
   const v1::DescribeStreamSummaryRequest& message = call->request();
-  call->broker().DescribeStreamSummary(AddressOf(message), timeout,
-                                       Respond(std::move(call)));
+  call->broker().streams().DescribeStreamSummary(AddressOf(message), timeout,
+                                                 Respond(std::move(call)));
 }
 
 void OnListStreams(
     UnaryCallPtr<v1::ListStreamsRequest, v1::ListStreamsResponse> call,
     absl::Duration timeout) {
   const v1::ListStreamsRequest& message = call->request();
-  call->broker().ListStreams(
+  call->broker().streams().ListStreams(
       {message.limit(), message.exclusive_start_stream_name(),
        message.next_token()},
       timeout, Respond(std::move(call)));
@@ -264,7 +270,7 @@ void OnListShards(
                        kShardFilterTypes);
     return call->Reply(violations.ToStatus());
   }
-  call->broker().ListShards(
+  call->broker().streams().ListShards(
       {AddressOf(message), message.next_token(), message.max_results(),
        message.exclusive_start_shard_id(), FilterOf(message),
        CreationOf(message)},
@@ -275,18 +281,20 @@ void OnSplitShard(
     UnaryCallPtr<v1::SplitShardRequest, v1::SplitShardResponse> call,
     absl::Duration timeout) {
   const v1::SplitShardRequest& message = call->request();
-  call->broker().SplitShard({AddressOf(message), message.shard_to_split(),
-                             message.new_starting_hash_key()},
-                            timeout, Acknowledge(std::move(call)));
+  call->broker().reshards().SplitShard(
+      {AddressOf(message), message.shard_to_split(),
+       message.new_starting_hash_key()},
+      timeout, Acknowledge(std::move(call)));
 }
 
 void OnMergeShards(
     UnaryCallPtr<v1::MergeShardsRequest, v1::MergeShardsResponse> call,
     absl::Duration timeout) {
   const v1::MergeShardsRequest& message = call->request();
-  call->broker().MergeShards({AddressOf(message), message.shard_to_merge(),
-                              message.adjacent_shard_to_merge()},
-                             timeout, Acknowledge(std::move(call)));
+  call->broker().reshards().MergeShards(
+      {AddressOf(message), message.shard_to_merge(),
+       message.adjacent_shard_to_merge()},
+      timeout, Acknowledge(std::move(call)));
 }
 
 void OnUpdateShardCount(
@@ -301,7 +309,7 @@ void OnUpdateShardCount(
                        kScalingTypes);
     return call->Reply(violations.ToStatus());
   }
-  call->broker().UpdateShardCount(
+  call->broker().reshards().UpdateShardCount(
       {AddressOf(message), message.target_shard_count()}, timeout,
       Respond(std::move(call)));
 }
@@ -311,7 +319,7 @@ void OnUpdateMaxRecordSize(UnaryCallPtr<v1::UpdateMaxRecordSizeRequest,
                                call,
                            absl::Duration timeout) {
   const v1::UpdateMaxRecordSizeRequest& message = call->request();
-  call->broker().UpdateMaxRecordSize(
+  call->broker().settings().UpdateMaxRecordSize(
       {AddressOf(message), message.max_record_size_in_kib()}, timeout,
       Acknowledge(std::move(call)));
 }
@@ -322,7 +330,7 @@ void OnIncreaseStreamRetentionPeriod(
         call,
     absl::Duration timeout) {
   const v1::IncreaseStreamRetentionPeriodRequest& message = call->request();
-  call->broker().IncreaseStreamRetentionPeriod(
+  call->broker().retention().Increase(
       {AddressOf(message), message.retention_period_hours()}, timeout,
       Acknowledge(std::move(call)));
 }
@@ -333,7 +341,7 @@ void OnDecreaseStreamRetentionPeriod(
         call,
     absl::Duration timeout) {
   const v1::DecreaseStreamRetentionPeriodRequest& message = call->request();
-  call->broker().DecreaseStreamRetentionPeriod(
+  call->broker().retention().Decrease(
       {AddressOf(message), message.retention_period_hours()}, timeout,
       Acknowledge(std::move(call)));
 }
@@ -358,30 +366,30 @@ void OnListScalingDecisions(UnaryCallPtr<v1::ListScalingDecisionsRequest,
                                 call,
                             absl::Duration timeout) {
   const v1::ListScalingDecisionsRequest& message = call->request();
-  call->broker().DescribeStreamSummary(
+  call->broker().streams().DescribeStreamSummary(
       AddressOf(message), timeout, RespondWith(std::move(call), ToDecisions));
 }
 
 void OnDescribeLimits(
     UnaryCallPtr<v1::DescribeLimitsRequest, v1::DescribeLimitsResponse> call,
     absl::Duration timeout) {
-  call->broker().DescribeLimits(timeout, Respond(std::move(call)));
+  call->broker().settings().DescribeLimits(timeout, Respond(std::move(call)));
 }
 
 void OnAddTagsToStream(
     UnaryCallPtr<v1::AddTagsToStreamRequest, v1::AddTagsToStreamResponse> call,
     absl::Duration timeout) {
   const v1::AddTagsToStreamRequest& message = call->request();
-  call->broker().AddTags({AddressOf(message), TagsOf(message)}, timeout,
-                         Acknowledge(std::move(call)));
+  call->broker().resources().AddTags({AddressOf(message), TagsOf(message)},
+                                     timeout, Acknowledge(std::move(call)));
 }
 
 void OnTagResource(
     UnaryCallPtr<v1::TagResourceRequest, v1::TagResourceResponse> call,
     absl::Duration timeout) {
   const v1::TagResourceRequest& message = call->request();
-  call->broker().AddTags({AddressOf(message), TagsOf(message)}, timeout,
-                         Acknowledge(std::move(call)));
+  call->broker().resources().AddTags({AddressOf(message), TagsOf(message)},
+                                     timeout, Acknowledge(std::move(call)));
 }
 
 void OnRemoveTagsFromStream(UnaryCallPtr<v1::RemoveTagsFromStreamRequest,
@@ -389,7 +397,7 @@ void OnRemoveTagsFromStream(UnaryCallPtr<v1::RemoveTagsFromStreamRequest,
                                 call,
                             absl::Duration timeout) {
   const v1::RemoveTagsFromStreamRequest& message = call->request();
-  call->broker().RemoveTags(
+  call->broker().resources().RemoveTags(
       {AddressOf(message),
        {message.tag_keys().begin(), message.tag_keys().end()}},
       timeout, Acknowledge(std::move(call)));
@@ -399,7 +407,7 @@ void OnUntagResource(
     UnaryCallPtr<v1::UntagResourceRequest, v1::UntagResourceResponse> call,
     absl::Duration timeout) {
   const v1::UntagResourceRequest& message = call->request();
-  call->broker().RemoveTags(
+  call->broker().resources().RemoveTags(
       {AddressOf(message),
        {message.tag_keys().begin(), message.tag_keys().end()}},
       timeout, Acknowledge(std::move(call)));
@@ -410,7 +418,7 @@ void OnListTagsForStream(
         call,
     absl::Duration timeout) {
   const v1::ListTagsForStreamRequest& message = call->request();
-  call->broker().ListTags(
+  call->broker().resources().ListTags(
       {AddressOf(message), message.exclusive_start_tag_key(), message.limit()},
       timeout,
       [call = std::move(call)](absl::StatusOr<ListTagsResponse> found) {
@@ -427,7 +435,7 @@ void OnListTagsForResource(UnaryCallPtr<v1::ListTagsForResourceRequest,
                                call,
                            absl::Duration timeout) {
   const v1::ListTagsForResourceRequest& message = call->request();
-  call->broker().ListTags(
+  call->broker().resources().ListTags(
       {AddressOf(message), "", 0}, timeout,
       [call = std::move(call)](absl::StatusOr<ListTagsResponse> found) {
         if (!found.ok()) return call->Reply(found.status());

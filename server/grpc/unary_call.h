@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/access/caller.h"
+#include "server/api/router.h"
 #include "server/broker/served_broker.h"
 #include "server/grpc/call_access.h"
 #include "server/grpc/call_id.h"
@@ -143,8 +144,8 @@ class UnaryCall {
       return run(std::move(call), timeout);
     }
     Broker& broker = call->broker();
-    broker.CatchUp(timeout, [call = std::move(call), access,
-                             run](absl::Status status) mutable {
+    broker.router().Refresh(timeout, [call = std::move(call), access,
+                                      run](absl::Status status) mutable {
       if (status.ok()) status = access.Check(call->request_);
       if (!status.ok()) return call->Finish(status);
       const absl::Duration left = TimeLeft(*call->context_);

@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "server/access/authorizer.h"
+#include "server/api/router.h"
 #include "server/aws/identity/canonical_request.h"
 #include "server/intake/intake_answer.h"
 #include "server/intake/intake_body.h"
@@ -99,16 +100,16 @@ void RecordIntake::Serve(std::shared_ptr<HttpExchange> exchange) {
   if (allowed.has_value())
     return PutIfAllowed(std::move(exchange), *broker, *std::move(stream_name),
                         *allowed);
-  (*broker)->CatchUp(kKinesisCallTimeout,
-                     [exchange, broker = *broker, caller = *caller,
-                      stream = *stream_name](absl::Status status) {
-                       if (status.ok())
-                         status = broker->authorizer().Check(
-                             caller, PutOperation(), TargetOf(stream));
-                       exchange->Post([exchange, broker, stream, status] {
-                         PutIfAllowed(exchange, broker, stream, status);
-                       });
-                     });
+  (*broker)->router().Refresh(
+      kKinesisCallTimeout, [exchange, broker = *broker, caller = *caller,
+                            stream = *stream_name](absl::Status status) {
+        if (status.ok())
+          status = broker->authorizer().Check(caller, PutOperation(),
+                                              TargetOf(stream));
+        exchange->Post([exchange, broker, stream, status] {
+          PutIfAllowed(exchange, broker, stream, status);
+        });
+      });
 }
 
 }  // namespace trireme

@@ -1,3 +1,4 @@
+#include "server/broker/account_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -11,14 +12,14 @@ void WriteAccountSettings(const AccountSettings& settings,
 }
 
 void DescribeAccount(KinesisCallPtr call) {
-  call->broker().DescribeAccountSettings(kKinesisCallTimeout,
-                                         ReplyWith(call, WriteAccountSettings));
+  call->broker().account_settings().Describe(
+      kKinesisCallTimeout, ReplyWith(call, WriteAccountSettings));
 }
 
 void Update(KinesisCallPtr call) {
   const auto commitment =
       call->input().Structure("MinimumThroughputBillingCommitment");
-  call->broker().UpdateAccountSettings(
+  call->broker().account_settings().Update(
       {commitment->String("Status") == "ENABLED"}, kKinesisCallTimeout,
       ReplyWith(call, WriteAccountSettings));
 }

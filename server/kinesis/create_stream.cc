@@ -1,3 +1,4 @@
+#include "server/broker/stream_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -35,7 +36,8 @@ void RunCreateStream(KinesisCallPtr call) {
   request.warm_mibps = in.Integer("WarmThroughputMiBps");
   request.distribution =
       RecordDistributionNamed(in.String("RecordDistributionStrategy"));
-  call->broker().CreateStream(request, kKinesisCallTimeout, Acknowledge(call));
+  call->broker().streams().CreateStream(request, kKinesisCallTimeout,
+                                        Acknowledge(call));
 }
 
 }  // namespace

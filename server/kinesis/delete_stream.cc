@@ -1,3 +1,4 @@
+#include "server/broker/stream_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 
@@ -5,7 +6,7 @@ namespace trireme {
 namespace {
 
 void RunDeleteStream(KinesisCallPtr call) {
-  call->broker().DeleteStream(
+  call->broker().streams().DeleteStream(
       {call->Stream(), call->input().Boolean("EnforceConsumerDeletion")},
       kKinesisCallTimeout, Acknowledge(call));
 }

@@ -1,3 +1,4 @@
+#include "server/broker/settings_operations.h"
 #include "server/channels/channel_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -19,8 +20,8 @@ void WriteDescribeLimits(const DescribeLimitsResponse& limits,
 }
 
 void RunDescribeLimits(KinesisCallPtr call) {
-  call->broker().DescribeLimits(kKinesisCallTimeout,
-                                ReplyWith(call, WriteDescribeLimits));
+  call->broker().settings().DescribeLimits(
+      kKinesisCallTimeout, ReplyWith(call, WriteDescribeLimits));
 }
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include "server/broker/stream_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -17,7 +18,7 @@ void WriteDescribeStream(const DescribeStreamResponse& found, KinesisCall& call,
 
 void RunDescribeStream(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().DescribeStream(
+  call->broker().streams().DescribeStream(
       {call->Stream(), in.Integer("Limit").value_or(0),
        in.String("ExclusiveStartShardId")},
       kKinesisCallTimeout, ReplyWith(call, WriteDescribeStream));

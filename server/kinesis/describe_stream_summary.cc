@@ -1,3 +1,4 @@
+#include "server/broker/stream_operations.h"
 #include "server/channels/channel_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
@@ -39,7 +40,7 @@ void WriteDescribeStreamSummary(const StreamPtr& found, KinesisCall& call,
 }
 
 void RunDescribeStreamSummary(KinesisCallPtr call) {
-  call->broker().DescribeStreamSummary(
+  call->broker().streams().DescribeStreamSummary(
       call->Stream(), kKinesisCallTimeout,
       ReplyWith(call, WriteDescribeStreamSummary));
 }

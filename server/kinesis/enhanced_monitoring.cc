@@ -1,3 +1,4 @@
+#include "server/broker/settings_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -15,7 +16,7 @@ void WriteMonitoring(const MonitoringResponse& changed, KinesisCall& call,
 }
 
 void Change(KinesisCallPtr call, bool enable) {
-  call->broker().ChangeEnhancedMonitoring(
+  call->broker().settings().ChangeEnhancedMonitoring(
       {call->Stream(), call->input().Strings("ShardLevelMetrics"), enable},
       kKinesisCallTimeout, ReplyWith(call, WriteMonitoring));
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/api/router.h"
 #include "server/kinesis/operations.h"
 #include "storage/base/logging.h"
 #include "storage/base/validation.h"
@@ -26,7 +27,7 @@ void CatchErrors(const KinesisOperation& operation, AwsCall& call, Step step) {
 
 void RunWhenCaughtUp(const KinesisOperation& operation,
                      const KinesisCallPtr& call) {
-  call->broker().CatchUp(
+  call->broker().router().Refresh(
       kKinesisCallTimeout, [&operation, call](absl::Status status) {
         if (status.ok()) status = call->CheckAccess();
         if (!status.ok()) return call->Fail(status);

@@ -1,4 +1,5 @@
 #include "server/api/type_names.h"
+#include "server/broker/stream_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -21,7 +22,7 @@ void WriteListShards(const ListShardsResponse& found, KinesisCall& /*call*/,
 
 void RunListShards(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().ListShards(
+  call->broker().streams().ListShards(
       {call->Stream(), in.String("NextToken"),
        in.Integer("MaxResults").value_or(0), in.String("ExclusiveStartShardId"),
        FilterOf(in), in.Time("StreamCreationTimestamp")},

@@ -1,3 +1,4 @@
+#include "server/broker/stream_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -23,7 +24,7 @@ void WriteListStreams(const ListStreamsResponse& found, KinesisCall& call,
 
 void RunListStreams(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().ListStreams(
+  call->broker().streams().ListStreams(
       {in.Integer("Limit").value_or(0), in.String("ExclusiveStartStreamName"),
        in.String("NextToken")},
       kKinesisCallTimeout, ReplyWith(call, WriteListStreams));

@@ -1,3 +1,4 @@
+#include "server/broker/resource_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -19,14 +20,15 @@ void WriteAll(const ListTagsResponse& found, KinesisCall& /*call*/,
 
 void ListOfTheStream(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().ListTags({call->Stream(), in.String("ExclusiveStartTagKey"),
-                           in.Integer("Limit").value_or(0)},
-                          kKinesisCallTimeout, ReplyWith(call, WritePage));
+  call->broker().resources().ListTags(
+      {call->Stream(), in.String("ExclusiveStartTagKey"),
+       in.Integer("Limit").value_or(0)},
+      kKinesisCallTimeout, ReplyWith(call, WritePage));
 }
 
 void ListOfTheResource(KinesisCallPtr call) {
-  call->broker().ListTags({call->Stream(), "", 0}, kKinesisCallTimeout,
-                          ReplyWith(call, WriteAll));
+  call->broker().resources().ListTags(
+      {call->Stream(), "", 0}, kKinesisCallTimeout, ReplyWith(call, WriteAll));
 }
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include "server/broker/reshard_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 
@@ -6,9 +7,10 @@ namespace {
 
 void RunMergeShards(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().MergeShards({call->Stream(), in.String("ShardToMerge"),
-                              in.String("AdjacentShardToMerge")},
-                             kKinesisCallTimeout, Acknowledge(call));
+  call->broker().reshards().MergeShards(
+      {call->Stream(), in.String("ShardToMerge"),
+       in.String("AdjacentShardToMerge")},
+      kKinesisCallTimeout, Acknowledge(call));
 }
 
 }  // namespace

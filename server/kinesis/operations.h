@@ -67,7 +67,71 @@ KinesisOperation UpdateStreamModeOperation();
 KinesisOperation UpdateStreamRecordDistributionStrategyOperation();
 KinesisOperation UpdateStreamWarmThroughputOperation();
 
-std::vector<KinesisOperation> AllKinesisOperations();
+inline constexpr KinesisOperation (*kKinesisOperations[])() = {
+    AcknowledgeDeadLetterQueueRecordsOperation,
+    AcknowledgeQueueRecordsOperation,
+    AddTagsToStreamOperation,
+    CreateChannelOperation,
+    CreateQueueOperation,
+    CreateStreamOperation,
+    DecreaseStreamRetentionPeriodOperation,
+    DeleteChannelOperation,
+    DeleteQueueOperation,
+    DeleteResourcePolicyOperation,
+    DeleteStreamOperation,
+    DeregisterStreamConsumerOperation,
+    DescribeAccountSettingsOperation,
+    DescribeChannelOperation,
+    DescribeLimitsOperation,
+    DescribeQueueOperation,
+    DescribeStreamOperation,
+    DescribeStreamConsumerOperation,
+    DescribeStreamSummaryOperation,
+    DisableEnhancedMonitoringOperation,
+    EnableEnhancedMonitoringOperation,
+    GetRecordsOperation,
+    GetResourcePolicyOperation,
+    GetShardIteratorOperation,
+    IncreaseStreamRetentionPeriodOperation,
+    ListChannelsOperation,
+    ListQueuesOperation,
+    ListShardsOperation,
+    ListStreamConsumersOperation,
+    ListStreamsOperation,
+    ListTagsForResourceOperation,
+    ListTagsForStreamOperation,
+    MergeShardsOperation,
+    PutRecordOperation,
+    PutRecordsOperation,
+    PutResourcePolicyOperation,
+    ReceiveDeadLetterQueueRecordsOperation,
+    ReceiveQueueRecordsOperation,
+    RegisterStreamConsumerOperation,
+    RemoveTagsFromStreamOperation,
+    RestoreDeadLetterQueueRecordsOperation,
+    SplitShardOperation,
+    StartStreamEncryptionOperation,
+    StopStreamEncryptionOperation,
+    SubscribeToShardOperation,
+    TagResourceOperation,
+    UntagResourceOperation,
+    UpdateAccountSettingsOperation,
+    UpdateChannelOperation,
+    UpdateDeadLetterQueueRecordsVisibilityOperation,
+    UpdateMaxRecordSizeOperation,
+    UpdateQueueOperation,
+    UpdateQueueRecordsVisibilityOperation,
+    UpdateShardCountOperation,
+    UpdateStreamModeOperation,
+    UpdateStreamRecordDistributionStrategyOperation,
+    UpdateStreamWarmThroughputOperation,
+};
+
+inline std::vector<KinesisOperation> AllKinesisOperations() {
+  std::vector<KinesisOperation> operations;
+  for (const auto make : kKinesisOperations) operations.push_back(make());
+  return operations;
+}
 
 }  // namespace trireme
 

@@ -1,3 +1,4 @@
+#include "server/broker/resource_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 
@@ -5,7 +6,7 @@ namespace trireme {
 namespace {
 
 void RemoveTags(KinesisCallPtr call) {
-  call->broker().RemoveTags(
+  call->broker().resources().RemoveTags(
       {call->Stream(), call->target().values.removed_tag_keys},
       kKinesisCallTimeout, Acknowledge(call));
 }

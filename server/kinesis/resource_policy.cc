@@ -1,5 +1,6 @@
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
+#include "server/broker/resource_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 #include "storage/base/logging.h"
@@ -16,8 +17,8 @@ void Put(KinesisCallPtr call) {
     LogWarning(absl::StrCat("A policy from PutResourcePolicy (request ",
                             call->aws().request_id(),
                             ") has a mistake: ", warning));
-  call->broker().PutResourcePolicy({call->Stream(), policy},
-                                   kKinesisCallTimeout, Acknowledge(call));
+  call->broker().resources().PutPolicy({call->Stream(), policy},
+                                       kKinesisCallTimeout, Acknowledge(call));
 }
 
 void WritePolicy(const std::string& policy, KinesisCall& /*call*/,
@@ -26,13 +27,13 @@ void WritePolicy(const std::string& policy, KinesisCall& /*call*/,
 }
 
 void Get(KinesisCallPtr call) {
-  call->broker().GetResourcePolicy(call->Stream(), kKinesisCallTimeout,
-                                   ReplyWith(call, WritePolicy));
+  call->broker().resources().GetPolicy(call->Stream(), kKinesisCallTimeout,
+                                       ReplyWith(call, WritePolicy));
 }
 
 void Delete(KinesisCallPtr call) {
-  call->broker().DeleteResourcePolicy(call->Stream(), kKinesisCallTimeout,
-                                      Acknowledge(call));
+  call->broker().resources().DeletePolicy(call->Stream(), kKinesisCallTimeout,
+                                          Acknowledge(call));
 }
 
 }  // namespace

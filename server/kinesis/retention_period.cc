@@ -1,3 +1,4 @@
+#include "server/broker/retention_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 
@@ -9,13 +10,13 @@ RetentionPeriodRequest RetentionRequestOf(KinesisCall& call) {
 }
 
 void Increase(KinesisCallPtr call) {
-  call->broker().IncreaseStreamRetentionPeriod(
-      RetentionRequestOf(*call), kKinesisCallTimeout, Acknowledge(call));
+  call->broker().retention().Increase(RetentionRequestOf(*call),
+                                      kKinesisCallTimeout, Acknowledge(call));
 }
 
 void Decrease(KinesisCallPtr call) {
-  call->broker().DecreaseStreamRetentionPeriod(
-      RetentionRequestOf(*call), kKinesisCallTimeout, Acknowledge(call));
+  call->broker().retention().Decrease(RetentionRequestOf(*call),
+                                      kKinesisCallTimeout, Acknowledge(call));
 }
 
 Shape RetentionInput() {

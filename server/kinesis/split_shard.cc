@@ -1,3 +1,4 @@
+#include "server/broker/reshard_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 
@@ -6,9 +7,10 @@ namespace {
 
 void RunSplitShard(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().SplitShard({call->Stream(), in.String("ShardToSplit"),
-                             in.String("NewStartingHashKey")},
-                            kKinesisCallTimeout, Acknowledge(call));
+  call->broker().reshards().SplitShard(
+      {call->Stream(), in.String("ShardToSplit"),
+       in.String("NewStartingHashKey")},
+      kKinesisCallTimeout, Acknowledge(call));
 }
 
 }  // namespace

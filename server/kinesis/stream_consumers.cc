@@ -1,3 +1,4 @@
+#include "server/broker/consumer_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -21,14 +22,14 @@ void WriteRegistered(const FoundConsumer& consumer, KinesisCall& call,
 
 void Register(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().RegisterConsumer(
+  call->broker().consumers().Register(
       {call->Stream(), in.String("ConsumerName"), in.StringMap<Tags>("Tags")},
       kKinesisCallTimeout, ReplyWith(call, WriteRegistered));
 }
 
 void Deregister(KinesisCallPtr call) {
-  call->broker().DeregisterConsumer(ConsumerOf(*call), kKinesisCallTimeout,
-                                    Acknowledge(call));
+  call->broker().consumers().Deregister(ConsumerOf(*call), kKinesisCallTimeout,
+                                        Acknowledge(call));
 }
 
 void WriteDescription(const FoundConsumer& consumer, KinesisCall& call,
@@ -41,8 +42,8 @@ void WriteDescription(const FoundConsumer& consumer, KinesisCall& call,
 }
 
 void Describe(KinesisCallPtr call) {
-  call->broker().DescribeConsumer(ConsumerOf(*call), kKinesisCallTimeout,
-                                  ReplyWith(call, WriteDescription));
+  call->broker().consumers().Describe(ConsumerOf(*call), kKinesisCallTimeout,
+                                      ReplyWith(call, WriteDescription));
 }
 
 void WriteList(const ListConsumersResponse& found, KinesisCall& call,
@@ -59,10 +60,11 @@ void WriteList(const ListConsumersResponse& found, KinesisCall& call,
 
 void ListAll(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().ListConsumers({call->Stream(), in.String("NextToken"),
-                                in.Integer("MaxResults").value_or(0),
-                                in.Time("StreamCreationTimestamp")},
-                               kKinesisCallTimeout, ReplyWith(call, WriteList));
+  call->broker().consumers().List({call->Stream(), in.String("NextToken"),
+                                   in.Integer("MaxResults").value_or(0),
+                                   in.Time("StreamCreationTimestamp")},
+                                  kKinesisCallTimeout,
+                                  ReplyWith(call, WriteList));
 }
 
 // The consumer by its ARN, or by its stream's ARN and its name.

@@ -1,3 +1,4 @@
+#include "server/broker/settings_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 #include "server/limits/limits.h"
@@ -12,13 +13,13 @@ EncryptionRequest RequestOf(KinesisCall& call) {
 }
 
 void Start(KinesisCallPtr call) {
-  call->broker().StartStreamEncryption(RequestOf(*call), kKinesisCallTimeout,
-                                       Acknowledge(call));
+  call->broker().settings().StartStreamEncryption(
+      RequestOf(*call), kKinesisCallTimeout, Acknowledge(call));
 }
 
 void Stop(KinesisCallPtr call) {
-  call->broker().StopStreamEncryption(RequestOf(*call), kKinesisCallTimeout,
-                                      Acknowledge(call));
+  call->broker().settings().StopStreamEncryption(
+      RequestOf(*call), kKinesisCallTimeout, Acknowledge(call));
 }
 
 Shape EncryptionInput() {

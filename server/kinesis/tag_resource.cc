@@ -1,3 +1,4 @@
+#include "server/broker/resource_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 
@@ -6,8 +7,9 @@ namespace {
 
 void RunTagResource(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().AddTags({call->Stream(), in.StringMap<Tags>("Tags")},
-                         kKinesisCallTimeout, Acknowledge(call));
+  call->broker().resources().AddTags(
+      {call->Stream(), in.StringMap<Tags>("Tags")}, kKinesisCallTimeout,
+      Acknowledge(call));
 }
 
 }  // namespace

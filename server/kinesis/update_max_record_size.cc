@@ -1,3 +1,4 @@
+#include "server/broker/settings_operations.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
 #include "server/limits/limits.h"
@@ -6,7 +7,7 @@ namespace trireme {
 namespace {
 
 void RunUpdateMaxRecordSize(KinesisCallPtr call) {
-  call->broker().UpdateMaxRecordSize(
+  call->broker().settings().UpdateMaxRecordSize(
       {call->Stream(), *call->input().Integer("MaxRecordSizeInKiB")},
       kKinesisCallTimeout, Acknowledge(call));
 }

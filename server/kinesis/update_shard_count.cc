@@ -1,3 +1,4 @@
+#include "server/broker/reshard_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -14,7 +15,7 @@ void WriteUpdateShardCount(const UpdateShardCountResponse& update,
 }
 
 void RunUpdateShardCount(KinesisCallPtr call) {
-  call->broker().UpdateShardCount(
+  call->broker().reshards().UpdateShardCount(
       {call->Stream(), *call->input().Integer("TargetShardCount")},
       kKinesisCallTimeout, ReplyWith(call, WriteUpdateShardCount));
 }

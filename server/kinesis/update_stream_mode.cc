@@ -1,3 +1,4 @@
+#include "server/broker/capacity_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -8,7 +9,7 @@ namespace {
 
 void RunUpdateStreamMode(KinesisCallPtr call) {
   const MessageView in = call->input();
-  call->broker().UpdateStreamMode(
+  call->broker().capacity().UpdateStreamMode(
       {call->Stream(),
        StreamModeNamed(in.Structure("StreamModeDetails")->String("StreamMode")),
        in.Integer("WarmThroughputMiBps")},

@@ -1,3 +1,4 @@
+#include "server/broker/capacity_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -6,7 +7,7 @@ namespace trireme {
 namespace {
 
 void RunUpdateStreamRecordDistributionStrategy(KinesisCallPtr call) {
-  call->broker().UpdateStreamRecordDistributionStrategy(
+  call->broker().capacity().UpdateRecordDistribution(
       {call->Stream(), RecordDistributionNamed(
                            call->input().String("RecordDistributionStrategy"))},
       kKinesisCallTimeout, Acknowledge(call));

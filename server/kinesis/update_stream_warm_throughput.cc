@@ -1,3 +1,4 @@
+#include "server/broker/capacity_operations.h"
 #include "server/kinesis/descriptions.h"
 #include "server/kinesis/operations.h"
 #include "server/kinesis/shapes.h"
@@ -13,7 +14,7 @@ void WriteUpdateStreamWarmThroughput(const UpdateWarmThroughputResponse& update,
 }
 
 void RunUpdateStreamWarmThroughput(KinesisCallPtr call) {
-  call->broker().UpdateStreamWarmThroughput(
+  call->broker().capacity().UpdateWarmThroughput(
       {call->Stream(), *call->input().Integer("WarmThroughputMiBps")},
       kKinesisCallTimeout, ReplyWith(call, WriteUpdateStreamWarmThroughput));
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "server/api/router.h"
 #include "server/schemas/schema_registry.h"
 #include "storage/base/errors.h"
 
@@ -81,7 +82,7 @@ void CheckSchemaAccess(Broker& broker, const Caller& caller,
   if (target.version_id.empty()) {
     if (!SchemaResource(broker, target.id).is_unknown)
       return done(check(target.id));
-    return broker.CatchUp(
+    return broker.router().Refresh(
         timeout, [check = std::move(check), id = target.id,
                   done = std::move(done)](const absl::Status& fresh) mutable {
           done(fresh.ok() ? check(id) : fresh);

@@ -12,7 +12,12 @@
 #include "absl/strings/match.h"
 #include "google/rpc/error_details.pb.h"
 #include "server/api/signed_token.h"
+#include "server/broker/capacity_operations.h"
+#include "server/broker/consumer_operations.h"
 #include "server/broker/put_operations.h"
+#include "server/broker/resource_operations.h"
+#include "server/broker/settings_operations.h"
+#include "server/broker/stream_operations.h"
 #include "server/broker/subscribe_operations.h"
 #include "server/grpc/grpc_status.h"
 #include "server/grpc/record_messages.h"
@@ -281,11 +286,12 @@ class Node {
     v1::CreateStreamRequest request;
     if (!TakeRequest(input, &request)) return;
     int answers = 0;
-    node_.broker.CreateStream({request.stream_name(), request.shard_count()},
-                              TestNode::kTimeout, [&](absl::Status status) {
-                                ++answers;
-                                CheckError(status);
-                              });
+    node_.broker.streams().CreateStream(
+        {request.stream_name(), request.shard_count()}, TestNode::kTimeout,
+        [&](absl::Status status) {
+          ++answers;
+          CheckError(status);
+        });
     node_.Settle();
     CHECK(answers == 1);
   }
@@ -293,12 +299,13 @@ class Node {
     v1::DeleteStreamRequest request;
     if (!TakeRequest(input, &request)) return;
     int answers = 0;
-    node_.broker.DeleteStream({{request.stream_name(), request.stream_arn()},
-                               request.enforce_consumer_deletion()},
-                              TestNode::kTimeout, [&](absl::Status status) {
-                                ++answers;
-                                CheckError(status);
-                              });
+    node_.broker.streams().DeleteStream(
+        {{request.stream_name(), request.stream_arn()},
+         request.enforce_consumer_deletion()},
+        TestNode::kTimeout, [&](absl::Status status) {
+          ++answers;
+          CheckError(status);
+        });
     node_.lifecycle.RunOnce();
     node_.Settle();
     CHECK(answers == 1);
@@ -319,7 +326,7 @@ class Node {
     v1::EnableEnhancedMonitoringRequest request;
     if (!TakeRequest(input, &request)) return;
     Answer<MonitoringResponse> answer;
-    node_.broker.ChangeEnhancedMonitoring(
+    node_.broker.settings().ChangeEnhancedMonitoring(
         {{request.stream_name(), request.stream_arn()},
          {request.shard_level_metrics().begin(),
           request.shard_level_metrics().end()},
@@ -331,7 +338,7 @@ class Node {
     v1::StartStreamEncryptionRequest request;
     if (!TakeRequest(input, &request)) return;
     AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.StartStreamEncryption(
+      node_.broker.settings().StartStreamEncryption(
           {{request.stream_name(), request.stream_arn()},
            request.encryption_type() == v1::KMS,
            request.key_id()},
@@ -342,7 +349,7 @@ class Node {
     v1::UpdateStreamModeRequest request;
     if (!TakeRequest(input, &request)) return;
     AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.UpdateStreamMode(
+      node_.broker.capacity().UpdateStreamMode(
           {{request.stream_name(), request.stream_arn(), false,
             request.stream_id()},
            input.Mostly(2) ? StreamMode::kOnDemand : StreamMode::kProvisioned,
@@ -356,7 +363,7 @@ class Node {
     v1::UpdateStreamWarmThroughputRequest request;
     if (!TakeRequest(input, &request)) return;
     Answer<UpdateWarmThroughputResponse> answer;
-    node_.broker.UpdateStreamWarmThroughput(
+    node_.broker.capacity().UpdateWarmThroughput(
         {{request.stream_name(), request.stream_arn()},
          request.warm_throughput_mibps()},
         TestNode::kTimeout, answer.Callback());
@@ -366,7 +373,7 @@ class Node {
     v1::UpdateStreamRecordDistributionStrategyRequest request;
     if (!TakeRequest(input, &request)) return;
     AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.UpdateStreamRecordDistributionStrategy(
+      node_.broker.capacity().UpdateRecordDistribution(
           {{request.stream_name(), request.stream_arn()},
            input.Mostly(2) ? RecordDistribution::kAuto
                            : RecordDistribution::kUserPartitionKey},
@@ -377,7 +384,7 @@ class Node {
     v1::PutResourcePolicyRequest request;
     if (!TakeRequest(input, &request)) return;
     AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.PutResourcePolicy(
+      node_.broker.resources().PutPolicy(
           {{"", request.resource_arn(), true}, request.policy()},
           TestNode::kTimeout, std::move(done));
     });
@@ -386,25 +393,27 @@ class Node {
     v1::DeleteResourcePolicyRequest request;
     if (!TakeRequest(input, &request)) return;
     AwaitStatus([&](Broker::StatusDone done) {
-      node_.broker.DeleteResourcePolicy({"", request.resource_arn(), true},
-                                        TestNode::kTimeout, std::move(done));
+      node_.broker.resources().DeletePolicy({"", request.resource_arn(), true},
+                                            TestNode::kTimeout,
+                                            std::move(done));
     });
   }
   void DescribeStream(Input& input) {
     v1::DescribeStreamRequest request;
     if (!TakeRequest(input, &request)) return;
     Answer<DescribeStreamResponse> answer;
-    node_.broker.DescribeStream({{request.stream_name(), request.stream_arn()},
-                                 request.limit(),
-                                 request.exclusive_start_shard_id()},
-                                TestNode::kTimeout, answer.Callback());
+    node_.broker.streams().DescribeStream(
+        {{request.stream_name(), request.stream_arn()},
+         request.limit(),
+         request.exclusive_start_shard_id()},
+        TestNode::kTimeout, answer.Callback());
     Await(answer).IgnoreError();
   }
   void ListStreams(Input& input) {
     v1::ListStreamsRequest request;
     if (!TakeRequest(input, &request)) return;
     Answer<ListStreamsResponse> answer;
-    node_.broker.ListStreams(
+    node_.broker.streams().ListStreams(
         {request.limit(), request.exclusive_start_stream_name(),
          request.next_token()},
         TestNode::kTimeout, answer.Callback());
@@ -414,11 +423,12 @@ class Node {
     v1::ListShardsRequest request;
     if (!TakeRequest(input, &request)) return;
     Answer<ListShardsResponse> answer;
-    node_.broker.ListShards({{request.stream_name(), request.stream_arn()},
-                             request.next_token(),
-                             request.max_results(),
-                             request.exclusive_start_shard_id()},
-                            TestNode::kTimeout, answer.Callback());
+    node_.broker.streams().ListShards(
+        {{request.stream_name(), request.stream_arn()},
+         request.next_token(),
+         request.max_results(),
+         request.exclusive_start_shard_id()},
+        TestNode::kTimeout, answer.Callback());
     Await(answer).IgnoreError();
   }
 
@@ -426,7 +436,7 @@ class Node {
     v1::RegisterStreamConsumerRequest request;
     if (!TakeRequest(input, &request)) return;
     Answer<FoundConsumer> answer;
-    node_.broker.RegisterConsumer(
+    node_.broker.consumers().Register(
         {{request.stream_name(), request.stream_arn()},
          request.consumer_name(),
          {request.tags().begin(), request.tags().end()}},
@@ -446,11 +456,11 @@ class Node {
     v1::DeregisterStreamConsumerRequest request;
     if (!TakeRequest(input, &request)) return;
     int answers = 0;
-    node_.broker.DeregisterConsumer(ConsumerOf(request), TestNode::kTimeout,
-                                    [&](absl::Status status) {
-                                      ++answers;
-                                      CheckError(status);
-                                    });
+    node_.broker.consumers().Deregister(ConsumerOf(request), TestNode::kTimeout,
+                                        [&](absl::Status status) {
+                                          ++answers;
+                                          CheckError(status);
+                                        });
     node_.Settle();
     CHECK(answers == 1);
   }
@@ -458,18 +468,19 @@ class Node {
     v1::DescribeStreamConsumerRequest request;
     if (!TakeRequest(input, &request)) return;
     Answer<FoundConsumer> answer;
-    node_.broker.DescribeConsumer(ConsumerOf(request), TestNode::kTimeout,
-                                  answer.Callback());
+    node_.broker.consumers().Describe(ConsumerOf(request), TestNode::kTimeout,
+                                      answer.Callback());
     Await(answer).IgnoreError();
   }
   void ListStreamConsumers(Input& input) {
     v1::ListStreamConsumersRequest request;
     if (!TakeRequest(input, &request)) return;
     Answer<ListConsumersResponse> answer;
-    node_.broker.ListConsumers({{request.stream_name(), request.stream_arn()},
-                                request.next_token(),
-                                request.max_results()},
-                               TestNode::kTimeout, answer.Callback());
+    node_.broker.consumers().List(
+        {{request.stream_name(), request.stream_arn()},
+         request.next_token(),
+         request.max_results()},
+        TestNode::kTimeout, answer.Callback());
     Await(answer).IgnoreError();
   }
 

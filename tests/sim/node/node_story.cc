@@ -4,7 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/api/consumer_names.h"
+#include "server/broker/consumer_operations.h"
 #include "server/broker/put_operations.h"
+#include "server/broker/settings_operations.h"
 #include "spdlog/spdlog.h"
 #include "tests/sim/node/actors.h"
 #include "tests/sim/node/sim_buckets.h"
@@ -86,8 +88,8 @@ class Story {
     absl::StatusOr<FoundConsumer> consumer;
     while (!(consumer = scene_.Call<FoundConsumer>(0, [this](Broker& broker,
                                                              auto done) {
-              broker.RegisterConsumer({stream_->address(), "reader"},
-                                      kCallTimeout, std::move(done));
+              broker.consumers().Register({stream_->address(), "reader"},
+                                          kCallTimeout, std::move(done));
             })).ok())
       scene_.BackOff(actor, consumer.status());
     readers_.consumer_arn = ConsumerArn(Account(), consumer->stream_name,
@@ -96,7 +98,7 @@ class Story {
     while (true) {
       const absl::Status encrypted =
           scene_.Do(0, [this](Broker& broker, auto done) {
-            broker.StartStreamEncryption(
+            broker.settings().StartStreamEncryption(
                 {stream_->address(), true, "alias/aws/kinesis"}, kCallTimeout,
                 std::move(done));
           });

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/broker/reshard_operations.h"
+#include "server/broker/stream_operations.h"
 #include "server/cluster/balance_operations.h"
 #include "server/cluster/group_backups.h"
 #include "server/cluster/group_growth.h"
@@ -60,14 +62,14 @@ absl::Status Reshard(Scene& scene, const StreamLedger& ledger) {
   const std::string other =
       merges ? ShardIdToString(stream->shards[stream->open[at - 1]].index)
              : HashKeyToString(shard.range.start / 2 + shard.range.end / 2);
-  RETURN_IF_ERROR(
-      scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-        if (merges)
-          return broker.MergeShards({ledger.address(), shard_id, other},
-                                    kCallTimeout, std::move(done));
-        broker.SplitShard({ledger.address(), shard_id, other}, kCallTimeout,
-                          std::move(done));
-      }));
+  RETURN_IF_ERROR(scene.Do(scene.cluster().AnyMember(), [&](Broker& broker,
+                                                            auto done) {
+    if (merges)
+      return broker.reshards().MergeShards({ledger.address(), shard_id, other},
+                                           kCallTimeout, std::move(done));
+    broker.reshards().SplitShard({ledger.address(), shard_id, other},
+                                 kCallTimeout, std::move(done));
+  }));
   scene.Count(merges ? "shards merged" : "shards split");
   return absl::OkStatus();
 }
@@ -190,7 +192,7 @@ void DeleteStream(Scene& scene, Scene::Actor& actor, StreamLedger& stream) {
        ReasonOf(status) != ErrorReason::kResourceNotFound;) {
     status =
         scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-          broker.DeleteStream(request, kCallTimeout, std::move(done));
+          broker.streams().DeleteStream(request, kCallTimeout, std::move(done));
         });
     scene.BackOff(actor, status);
   }
@@ -277,7 +279,8 @@ StreamLedger& CreateStream(Scene& scene, Scene::Actor& actor,
     if (ReasonOf(status) == ErrorReason::kResourceNotFound) {
       status =
           scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-            broker.CreateStream({name, shards}, kCallTimeout, std::move(done));
+            broker.streams().CreateStream({name, shards}, kCallTimeout,
+                                          std::move(done));
           });
     }
     if (!status.ok()) scene.BackOff(actor, status);

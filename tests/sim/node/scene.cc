@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "server/broker/stream_operations.h"
 #include "storage/base/errors.h"
 
 namespace trireme::sim {
@@ -96,7 +97,8 @@ absl::Status Scene::RunOn(int node,
 
 absl::StatusOr<StreamPtr> Scene::Describe(const StreamAddress& stream) {
   return Call<StreamPtr>(cluster_->AnyMember(), [&](Broker& broker, auto done) {
-    broker.DescribeStreamSummary(stream, kCallTimeout, std::move(done));
+    broker.streams().DescribeStreamSummary(stream, kCallTimeout,
+                                           std::move(done));
   });
 }
 

@@ -1,6 +1,8 @@
 #include "server/api/rate_limits.h"
 
 #include "gmock/gmock.h"
+#include "server/broker/settings_operations.h"
+#include "server/broker/stream_operations.h"
 #include "server/limits/limits.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
@@ -35,12 +37,14 @@ class RateLimitsTest : public ::testing::Test {
     TestNode::Answer<ListShardsResponse> answer;
     ListShardsRequest request;
     request.stream.name = name;
-    node_.broker.ListShards(request, TestNode::kTimeout, answer.Callback());
+    node_.broker.streams().ListShards(request, TestNode::kTimeout,
+                                      answer.Callback());
     return node_.Take(answer).status();
   }
   absl::Status DescribeLimits() {
     TestNode::Answer<DescribeLimitsResponse> answer;
-    node_.broker.DescribeLimits(TestNode::kTimeout, answer.Callback());
+    node_.broker.settings().DescribeLimits(TestNode::kTimeout,
+                                           answer.Callback());
     return node_.Take(answer).status();
   }
 

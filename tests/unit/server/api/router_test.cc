@@ -1,5 +1,6 @@
 #include "server/api/router.h"
 
+#include "server/broker/stream_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -59,8 +60,8 @@ TEST(RouterTest, AStreamIsFoundByItsIdAndNeverAnotherOfItsName) {
   const std::string id = StreamIdToString(node.CreateActive("s", 1)->id);
   const auto describe = [&](const StreamAddress& address) {
     TestNode::Answer<StreamPtr> answer;
-    node.broker.DescribeStreamSummary(address, TestNode::kTimeout,
-                                      answer.Callback());
+    node.broker.streams().DescribeStreamSummary(address, TestNode::kTimeout,
+                                                answer.Callback());
     return node.Take(answer);
   };
   ASSERT_OK(describe({"", "", false, id}));
@@ -69,8 +70,9 @@ TEST(RouterTest, AStreamIsFoundByItsIdAndNeverAnotherOfItsName) {
             ErrorReason::kInvalidArgument);
   node.Advance(absl::Seconds(1));
   absl::Status deleted = absl::InternalError("not answered");
-  node.broker.DeleteStream({{"", "", false, id}}, TestNode::kTimeout,
-                           [&](absl::Status status) { deleted = status; });
+  node.broker.streams().DeleteStream(
+      {{"", "", false, id}}, TestNode::kTimeout,
+      [&](absl::Status status) { deleted = status; });
   node.Settle();
   ASSERT_OK(deleted);
   node.CreateActive("s", 1);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "server/broker/stream_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -34,7 +35,8 @@ class ShardFilterTest : public ::testing::Test {
   }
   absl::StatusOr<ListShardsResponse> List(const ListShardsRequest& request) {
     TestNode::Answer<ListShardsResponse> answer;
-    node_.broker.ListShards(request, TestNode::kTimeout, answer.Callback());
+    node_.broker.streams().ListShards(request, TestNode::kTimeout,
+                                      answer.Callback());
     return node_.Take(answer);
   }
   // The numbers of all shards the filter shows, by pages of one.

@@ -7,13 +7,14 @@ namespace {
 
 absl::StatusOr<AccountSettings> Describe(TestNode& node) {
   TestNode::Answer<AccountSettings> answer;
-  node.broker.DescribeAccountSettings(TestNode::kTimeout, answer.Callback());
+  node.broker.account_settings().Describe(TestNode::kTimeout,
+                                          answer.Callback());
   return node.Take(answer);
 }
 absl::StatusOr<AccountSettings> Commit(TestNode& node, bool enable) {
   TestNode::Answer<AccountSettings> answer;
-  node.broker.UpdateAccountSettings({enable}, TestNode::kTimeout,
-                                    answer.Callback());
+  node.broker.account_settings().Update({enable}, TestNode::kTimeout,
+                                        answer.Callback());
   return node.Take(answer);
 }
 

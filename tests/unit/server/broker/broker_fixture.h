@@ -23,6 +23,8 @@
 #include "server/broker/broker.h"
 #include "server/broker/consumer_group_operations.h"
 #include "server/broker/put_operations.h"
+#include "server/broker/reshard_operations.h"
+#include "server/broker/stream_operations.h"
 #include "server/broker/subscribe_operations.h"
 #include "server/encryption/data_keys.h"
 #include "server/leader/stream_lifecycle.h"
@@ -299,8 +301,8 @@ class TestNode {
 
   absl::Status Create(const std::string& name, int shards, int record_kib = 0) {
     absl::Status status = absl::InternalError("not answered");
-    broker.CreateStream({name, shards, record_kib}, kTimeout,
-                        [&](absl::Status got) { status = got; });
+    broker.streams().CreateStream({name, shards, record_kib}, kTimeout,
+                                  [&](absl::Status got) { status = got; });
     Settle();
     return status;
   }
@@ -316,8 +318,8 @@ class TestNode {
   absl::Status Split(const std::string& stream, const std::string& shard,
                      const std::string& new_start) {
     absl::Status status = absl::InternalError("not answered");
-    broker.SplitShard({{stream, ""}, shard, new_start}, kTimeout,
-                      [&](absl::Status got) { status = got; });
+    broker.reshards().SplitShard({{stream, ""}, shard, new_start}, kTimeout,
+                                 [&](absl::Status got) { status = got; });
     Settle();
     return status;
   }

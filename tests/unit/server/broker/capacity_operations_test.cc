@@ -1,6 +1,10 @@
+#include "server/broker/account_operations.h"
 #include "server/broker/capacity_operations.h"
 
 #include "gmock/gmock.h"
+#include "server/broker/reshard_operations.h"
+#include "server/broker/settings_operations.h"
+#include "server/broker/stream_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -19,7 +23,8 @@ class CapacityOperationsTest : public ::testing::Test {
   }
   absl::Status Create(const CreateStreamRequest& request) {
     return Await([&](Broker::StatusDone done) {
-      node_.broker.CreateStream(request, TestNode::kTimeout, std::move(done));
+      node_.broker.streams().CreateStream(request, TestNode::kTimeout,
+                                          std::move(done));
     });
   }
   absl::Status CreateOnDemand(std::optional<int32_t> warm = std::nullopt) {
@@ -32,26 +37,26 @@ class CapacityOperationsTest : public ::testing::Test {
   absl::Status SetMode(StreamMode mode,
                        std::optional<int32_t> warm = std::nullopt) {
     return Await([&](Broker::StatusDone done) {
-      node_.broker.UpdateStreamMode({{"s"}, mode, warm}, TestNode::kTimeout,
-                                    std::move(done));
+      node_.broker.capacity().UpdateStreamMode(
+          {{"s"}, mode, warm}, TestNode::kTimeout, std::move(done));
     });
   }
   absl::StatusOr<UpdateWarmThroughputResponse> SetWarm(int32_t mibps) {
     TestNode::Answer<UpdateWarmThroughputResponse> answer;
-    node_.broker.UpdateStreamWarmThroughput({{"s"}, mibps}, TestNode::kTimeout,
-                                            answer.Callback());
+    node_.broker.capacity().UpdateWarmThroughput(
+        {{"s"}, mibps}, TestNode::kTimeout, answer.Callback());
     return node_.Take(answer);
   }
   absl::Status SetDistribution(RecordDistribution distribution) {
     return Await([&](Broker::StatusDone done) {
-      node_.broker.UpdateStreamRecordDistributionStrategy(
+      node_.broker.capacity().UpdateRecordDistribution(
           {{"s"}, distribution}, TestNode::kTimeout, std::move(done));
     });
   }
   void Commit() {
     TestNode::Answer<AccountSettings> answer;
-    node_.broker.UpdateAccountSettings({true}, TestNode::kTimeout,
-                                       answer.Callback());
+    node_.broker.account_settings().Update({true}, TestNode::kTimeout,
+                                           answer.Callback());
     ASSERT_OK(node_.Take(answer));
   }
   StreamPtr stream() { return node_.replica.state().catalog().Find("s"); }
@@ -75,13 +80,13 @@ TEST_F(CapacityOperationsTest, ItsShardsAreTheServices) {
             "Request is invalid. Stream s under account 000000000000 is in "
             "On-Demand mode.");
   EXPECT_EQ(ReasonOf(Await([&](Broker::StatusDone done) {
-              node_.broker.MergeShards({{"s"}, "0", "1"}, TestNode::kTimeout,
-                                       std::move(done));
+              node_.broker.reshards().MergeShards(
+                  {{"s"}, "0", "1"}, TestNode::kTimeout, std::move(done));
             })),
             ErrorReason::kValidation);
   TestNode::Answer<UpdateShardCountResponse> answer;
-  node_.broker.UpdateShardCount({{"s"}, 8}, TestNode::kTimeout,
-                                answer.Callback());
+  node_.broker.reshards().UpdateShardCount({{"s"}, 8}, TestNode::kTimeout,
+                                           answer.Callback());
   EXPECT_EQ(ReasonOf(node_.Take(answer).status()), ErrorReason::kValidation);
   // Provisioned, it keeps its shards, and they are the user's again.
   ASSERT_OK(SetMode(StreamMode::kProvisioned));
@@ -160,7 +165,7 @@ TEST_F(CapacityOperationsTest, LimitsCountTheOnDemandStreams) {
   ASSERT_OK(CreateOnDemand());
   node_.CreateActive("t", 1);
   TestNode::Answer<DescribeLimitsResponse> answer;
-  node_.broker.DescribeLimits(TestNode::kTimeout, answer.Callback());
+  node_.broker.settings().DescribeLimits(TestNode::kTimeout, answer.Callback());
   EXPECT_EQ(node_.Take(answer)->on_demand_stream_count, 1u);
 }
 

@@ -1,7 +1,10 @@
+#include "server/broker/account_operations.h"
 #include "server/broker/consumer_operations.h"
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "server/broker/resource_operations.h"
+#include "server/broker/stream_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -22,20 +25,20 @@ class ConsumerOperationsTest : public ::testing::Test {
                                          const StreamAddress& stream = {"s"},
                                          const Tags& tags = {}) {
     TestNode::Answer<FoundConsumer> answer;
-    node_.broker.RegisterConsumer({stream, name, tags}, TestNode::kTimeout,
-                                  answer.Callback());
+    node_.broker.consumers().Register({stream, name, tags}, TestNode::kTimeout,
+                                      answer.Callback());
     return node_.Take(answer);
   }
   absl::StatusOr<FoundConsumer> Describe(const ConsumerAddress& address) {
     TestNode::Answer<FoundConsumer> answer;
-    node_.broker.DescribeConsumer(address, TestNode::kTimeout,
-                                  answer.Callback());
+    node_.broker.consumers().Describe(address, TestNode::kTimeout,
+                                      answer.Callback());
     return node_.Take(answer);
   }
   absl::Status Deregister(const ConsumerAddress& address) {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.DeregisterConsumer(address, TestNode::kTimeout,
-                                    [&](absl::Status got) { status = got; });
+    node_.broker.consumers().Deregister(
+        address, TestNode::kTimeout, [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
@@ -44,14 +47,14 @@ class ConsumerOperationsTest : public ::testing::Test {
       std::optional<absl::Time> created = std::nullopt,
       const std::string& stream = "s") {
     TestNode::Answer<ListConsumersResponse> answer;
-    node_.broker.ListConsumers({{stream}, token, max, created},
-                               TestNode::kTimeout, answer.Callback());
+    node_.broker.consumers().List({{stream}, token, max, created},
+                                  TestNode::kTimeout, answer.Callback());
     return node_.Take(answer);
   }
   absl::StatusOr<Tags> ListTags(const std::string& arn) {
     TestNode::Answer<ListTagsResponse> answer;
-    node_.broker.ListTags({{"", arn, true}, "", 0}, TestNode::kTimeout,
-                          answer.Callback());
+    node_.broker.resources().ListTags({{"", arn, true}, "", 0},
+                                      TestNode::kTimeout, answer.Callback());
     auto tags = node_.Take(answer);
     if (!tags.ok()) return tags.status();
     return tags->tags;
@@ -100,8 +103,8 @@ TEST_F(ConsumerOperationsTest, RefusalsNameTheConsumerTheStreamAndTheLimit) {
               HasSubstr("Stream s under account 000000000000 has 20 registered "
                         "consumers; the limit is 20"));
   TestNode::Answer<AccountSettings> committed;
-  node_.broker.UpdateAccountSettings({true}, TestNode::kTimeout,
-                                     committed.Callback());
+  node_.broker.account_settings().Update({true}, TestNode::kTimeout,
+                                         committed.Callback());
   ASSERT_OK(node_.Take(committed));
   for (int i = 20; i < 50; ++i) ASSERT_OK(Register(absl::StrCat("c", i)));
   EXPECT_THAT(Register("one-more").status().message(),
@@ -197,16 +200,18 @@ TEST_F(ConsumerOperationsTest, AConsumersTagsAreNamedByItsArn) {
   ASSERT_OK(Register("c", {"s"}, {{"team", "a"}}));
   const auto add = [&](const Tags& tags) {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.AddTags({{"", kArn, true}, tags}, TestNode::kTimeout,
-                         [&](absl::Status got) { status = got; });
+    node_.broker.resources().AddTags({{"", kArn, true}, tags},
+                                     TestNode::kTimeout,
+                                     [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   };
   ASSERT_OK(add({{"team", "b"}, {"env", "prod"}}));
   EXPECT_EQ(*ListTags(kArn), (Tags{{"env", "prod"}, {"team", "b"}}));
   absl::Status removed = absl::InternalError("not answered");
-  node_.broker.RemoveTags({{"", kArn, true}, {"team"}}, TestNode::kTimeout,
-                          [&](absl::Status got) { removed = got; });
+  node_.broker.resources().RemoveTags({{"", kArn, true}, {"team"}},
+                                      TestNode::kTimeout,
+                                      [&](absl::Status got) { removed = got; });
   node_.Settle();
   ASSERT_OK(removed);
   EXPECT_EQ(*ListTags(kArn), (Tags{{"env", "prod"}}));
@@ -230,8 +235,9 @@ TEST_F(ConsumerOperationsTest, AStreamWithConsumersIsNotDeletedByTheWay) {
   ASSERT_OK(Register("c"));
   absl::Status status;
   const auto remove = [&](bool enforced) {
-    node_.broker.DeleteStream({{"s"}, enforced}, TestNode::kTimeout,
-                              [&](absl::Status got) { status = got; });
+    node_.broker.streams().DeleteStream(
+        {{"s"}, enforced}, TestNode::kTimeout,
+        [&](absl::Status got) { status = got; });
     node_.Settle();
   };
   remove(false);

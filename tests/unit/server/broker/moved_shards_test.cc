@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "gmock/gmock.h"
+#include "server/broker/reshard_operations.h"
+#include "server/broker/stream_operations.h"
 #include "server/cluster/balance_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/reading/subscription_sink.h"
@@ -187,8 +189,9 @@ TEST_F(MovedShardsTest, WhatChangesTheStreamWaitsForIt) {
   node_.replicas.leader = NodeId(2);  // Nobody drives it.
   ASSERT_OK(Move());
   absl::Status split = absl::UnknownError("waits");
-  node_.broker.SplitShard({{"s", ""}, kShard, "1000"}, TestNode::kTimeout,
-                          [&split](const absl::Status& got) { split = got; });
+  node_.broker.reshards().SplitShard(
+      {{"s", ""}, kShard, "1000"}, TestNode::kTimeout,
+      [&split](const absl::Status& got) { split = got; });
   node_.Advance(absl::Milliseconds(20));
   EXPECT_EQ(split.message(), "waits");
   node_.replicas.leader = NodeId(1);
@@ -228,8 +231,9 @@ TEST_F(MovedShardsTest, ADeletedStreamLeavesNothingAnywhere) {
   const std::vector<Extent> extents = shard().Extents();
   ASSERT_EQ(extents.size(), 2u);
   node_.Advance(absl::Seconds(1));
-  node_.broker.DeleteStream({{"s"}}, TestNode::kTimeout,
-                            [](const absl::Status& got) { EXPECT_OK(got); });
+  node_.broker.streams().DeleteStream(
+      {{"s"}}, TestNode::kTimeout,
+      [](const absl::Status& got) { EXPECT_OK(got); });
   node_.Settle();
   for (const Extent& extent : extents) {
     EXPECT_FALSE(node_.replica.state()

@@ -1,7 +1,9 @@
+#include "server/broker/consumer_operations.h"
 #include "server/broker/policy_operations.h"
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "server/broker/resource_operations.h"
 #include "server/limits/limits.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
@@ -23,21 +25,23 @@ class PolicyOperationsTest : public ::testing::Test {
   absl::Status Put(const std::string& policy,
                    const std::string& arn = kArnOfStream) {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.PutResourcePolicy({Resource(arn), policy}, TestNode::kTimeout,
-                                   [&](absl::Status got) { status = got; });
+    node_.broker.resources().PutPolicy({Resource(arn), policy},
+                                       TestNode::kTimeout,
+                                       [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
   absl::StatusOr<std::string> Get(const std::string& arn = kArnOfStream) {
     TestNode::Answer<std::string> answer;
-    node_.broker.GetResourcePolicy(Resource(arn), TestNode::kTimeout,
-                                   answer.Callback());
+    node_.broker.resources().GetPolicy(Resource(arn), TestNode::kTimeout,
+                                       answer.Callback());
     return node_.Take(answer);
   }
   absl::Status Delete(const std::string& arn = kArnOfStream) {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.DeleteResourcePolicy(Resource(arn), TestNode::kTimeout,
-                                      [&](absl::Status got) { status = got; });
+    node_.broker.resources().DeletePolicy(
+        Resource(arn), TestNode::kTimeout,
+        [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
@@ -121,8 +125,8 @@ TEST_F(PolicyOperationsTest, TheResourceMustBeActive) {
 
 TEST_F(PolicyOperationsTest, AConsumerHasAPolicyOfItsOwn) {
   TestNode::Answer<FoundConsumer> answer;
-  node_.broker.RegisterConsumer({{"s"}, "app", {}}, TestNode::kTimeout,
-                                answer.Callback());
+  node_.broker.consumers().Register({{"s"}, "app", {}}, TestNode::kTimeout,
+                                    answer.Callback());
   const auto consumer = node_.Take(answer);
   ASSERT_OK(consumer);
   const std::string arn =

@@ -2,6 +2,7 @@
 
 #include "gmock/gmock.h"
 #include "server/broker/auto_placement.h"
+#include "server/broker/stream_operations.h"
 #include "server/limits/limits.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
@@ -102,8 +103,8 @@ void MakeAuto(TestNode& node) {
   request.stream_name = "auto";
   request.mode = StreamMode::kOnDemand;
   request.distribution = RecordDistribution::kAuto;
-  node.broker.CreateStream(request, TestNode::kTimeout,
-                           [&](absl::Status got) { status = got; });
+  node.broker.streams().CreateStream(request, TestNode::kTimeout,
+                                     [&](absl::Status got) { status = got; });
   node.Settle();
   ASSERT_OK(status);
 }
@@ -275,8 +276,8 @@ void MakeAgainElsewhere(TestNode& node, const Stream& old) {
   node.replicas.at_barrier = [&node, &old, begun = false](GroupId g) mutable {
     // What follows has barriers itself.
     if (g != kMetaGroup || std::exchange(begun, true)) return;
-    node.broker.DeleteStream({{old.name}}, TestNode::kTimeout,
-                             [](absl::Status) {});
+    node.broker.streams().DeleteStream({{old.name}}, TestNode::kTimeout,
+                                       [](absl::Status) {});
     node.Settle();
     node.CreateActive(old.name, 1);
   };

@@ -14,16 +14,17 @@ constexpr char kMiddle[] = "170141183460469231731687303715884105728";
 absl::Status Merge(TestNode& node, const std::string& shard,
                    const std::string& adjacent) {
   absl::Status status = absl::InternalError("not answered");
-  node.broker.MergeShards({{"s", ""}, shard, adjacent}, TestNode::kTimeout,
-                          [&](absl::Status got) { status = got; });
+  node.broker.reshards().MergeShards({{"s", ""}, shard, adjacent},
+                                     TestNode::kTimeout,
+                                     [&](absl::Status got) { status = got; });
   node.Settle();
   return status;
 }
 
 absl::StatusOr<UpdateShardCountResponse> UpdateTo(TestNode& node, int target) {
   TestNode::Answer<UpdateShardCountResponse> answer;
-  node.broker.UpdateShardCount({{"s", ""}, target}, TestNode::kTimeout,
-                               answer.Callback());
+  node.broker.reshards().UpdateShardCount(
+      {{"s", ""}, target}, TestNode::kTimeout, answer.Callback());
   return node.Take(answer);
 }
 

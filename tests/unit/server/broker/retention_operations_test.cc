@@ -14,23 +14,25 @@ class RetentionOperationsTest : public ::testing::Test {
  protected:
   RetentionOperationsTest() { node_.CreateActive("s", 2); }
 
-  using Operation = void (Broker::*)(const RetentionPeriodRequest&,
-                                     absl::Duration, Broker::StatusDone);
+  using Operation = void (RetentionOperations::*)(const RetentionPeriodRequest&,
+                                                  absl::Duration,
+                                                  Broker::StatusDone);
   absl::Status Change(Operation operation, int hours,
                       const std::string& stream = "s") {
     absl::Status status = absl::InternalError("not answered");
-    (node_.broker.*operation)({{stream}, hours}, TestNode::kTimeout,
-                              [&](absl::Status got) { status = got; });
+    (node_.broker.retention().*operation)(
+        {{stream}, hours}, TestNode::kTimeout,
+        [&](absl::Status got) { status = got; });
     // Not the life cycle, which runs by timers.
     while (node_.read_pool.RunOne()) {
     }
     return status;
   }
   absl::Status Increase(int hours, const std::string& stream = "s") {
-    return Change(&Broker::IncreaseStreamRetentionPeriod, hours, stream);
+    return Change(&RetentionOperations::Increase, hours, stream);
   }
   absl::Status Decrease(int hours) {
-    return Change(&Broker::DecreaseStreamRetentionPeriod, hours);
+    return Change(&RetentionOperations::Decrease, hours);
   }
   StreamPtr Found() {
     return node_.replica.state().catalog().Find(absl::string_view("s"));

@@ -1,7 +1,9 @@
+#include "server/broker/resource_operations.h"
 #include "server/broker/settings_operations.h"
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "server/broker/stream_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -18,29 +20,31 @@ class SettingsOperationsTest : public ::testing::Test {
 
   absl::Status Add(const Tags& tags, const StreamAddress& stream = {"s"}) {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.AddTags({stream, tags}, TestNode::kTimeout,
-                         [&](absl::Status got) { status = got; });
+    node_.broker.resources().AddTags({stream, tags}, TestNode::kTimeout,
+                                     [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
   absl::Status Remove(const std::vector<std::string>& keys) {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.RemoveTags({{"s"}, keys}, TestNode::kTimeout,
-                            [&](absl::Status got) { status = got; });
+    node_.broker.resources().RemoveTags(
+        {{"s"}, keys}, TestNode::kTimeout,
+        [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
   absl::StatusOr<ListTagsResponse> List(const std::string& after = "",
                                         int limit = 0) {
     TestNode::Answer<ListTagsResponse> answer;
-    node_.broker.ListTags({{"s"}, after, limit}, TestNode::kTimeout,
-                          answer.Callback());
+    node_.broker.resources().ListTags({{"s"}, after, limit}, TestNode::kTimeout,
+                                      answer.Callback());
     return node_.Take(answer);
   }
   absl::Status SetMaxRecordSize(int kib) {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.UpdateMaxRecordSize({{"s"}, kib}, TestNode::kTimeout,
-                                     [&](absl::Status got) { status = got; });
+    node_.broker.settings().UpdateMaxRecordSize(
+        {{"s"}, kib}, TestNode::kTimeout,
+        [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
@@ -48,22 +52,23 @@ class SettingsOperationsTest : public ::testing::Test {
   absl::StatusOr<MonitoringResponse> Monitor(
       const std::vector<absl::string_view>& metrics, bool enable) {
     TestNode::Answer<MonitoringResponse> answer;
-    node_.broker.ChangeEnhancedMonitoring(
+    node_.broker.settings().ChangeEnhancedMonitoring(
         {{"s"}, metrics, enable}, TestNode::kTimeout, answer.Callback());
     return node_.Take(answer);
   }
   absl::Status Encrypt(const std::string& key_id, bool is_kms = true) {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.StartStreamEncryption({{"s"}, is_kms, key_id},
-                                       TestNode::kTimeout,
-                                       [&](absl::Status got) { status = got; });
+    node_.broker.settings().StartStreamEncryption(
+        {{"s"}, is_kms, key_id}, TestNode::kTimeout,
+        [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
   absl::Status Decrypt() {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.StopStreamEncryption({{"s"}, true, "k"}, TestNode::kTimeout,
-                                      [&](absl::Status got) { status = got; });
+    node_.broker.settings().StopStreamEncryption(
+        {{"s"}, true, "k"}, TestNode::kTimeout,
+        [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
@@ -175,8 +180,9 @@ TEST_F(SettingsOperationsTest, AResourceIsNamedByItsArn) {
 TEST_F(SettingsOperationsTest, TagsComeWithAStreamAndNeedItActive) {
   absl::Status status = absl::InternalError("not answered");
   node_.replicas.leader = NodeId(2);  // Nothing activates it here.
-  node_.broker.CreateStream({"new", 1, 0, {{"k", "v"}}}, TestNode::kTimeout,
-                            [&](absl::Status got) { status = got; });
+  node_.broker.streams().CreateStream({"new", 1, 0, {{"k", "v"}}},
+                                      TestNode::kTimeout,
+                                      [&](absl::Status got) { status = got; });
   node_.Settle();
   ASSERT_OK(status);
   EXPECT_EQ(node_.replica.state().catalog().Find("new")->tags,
@@ -265,7 +271,7 @@ TEST_F(SettingsOperationsTest, EncryptionNeedsAKey) {
 TEST_F(SettingsOperationsTest, LimitsCountTheOpenShards) {
   node_.CreateActive("t", 3);
   TestNode::Answer<DescribeLimitsResponse> answer;
-  node_.broker.DescribeLimits(TestNode::kTimeout, answer.Callback());
+  node_.broker.settings().DescribeLimits(TestNode::kTimeout, answer.Callback());
   const auto limits = node_.Take(answer);
   ASSERT_OK(limits);
   EXPECT_EQ(limits->shard_limit, 10'000u);

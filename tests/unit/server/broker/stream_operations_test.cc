@@ -44,8 +44,8 @@ TEST(StreamsTest, DeletingTwiceSaysInWhatStateItIs) {
   node.replicas.leader = NodeId(2);  // It stays DELETING.
   absl::Status status;
   for (int i = 0; i < 2; ++i) {
-    node.broker.DeleteStream({{"s"}}, TestNode::kTimeout,
-                             [&](absl::Status got) { status = got; });
+    node.broker.streams().DeleteStream({{"s"}}, TestNode::kTimeout,
+                                       [&](absl::Status got) { status = got; });
     node.Settle();
   }
   EXPECT_EQ(ReasonOf(status), ErrorReason::kResourceInUse);
@@ -60,8 +60,8 @@ TEST(StreamsTest, ADescriptionWaitsAMomentForAChangeToEnd) {
   TestNode node(/*threads=*/0, /*tail_bytes=*/64 << 20, options);
   const auto describe = [&node](const char* name) {
     TestNode::Answer<StreamPtr> answer;
-    node.broker.DescribeStreamSummary({name}, TestNode::kTimeout,
-                                      answer.Callback());
+    node.broker.streams().DescribeStreamSummary({name}, TestNode::kTimeout,
+                                                answer.Callback());
     node.Settle();
     return answer;
   };
@@ -88,8 +88,8 @@ TEST(StreamsTest, ADescriptionPagesThroughTheShards) {
   node.CreateActive("s", 150);
   const auto describe = [&](int limit, const std::string& after) {
     TestNode::Answer<DescribeStreamResponse> answer;
-    node.broker.DescribeStream({{"s", ""}, limit, after}, TestNode::kTimeout,
-                               answer.Callback());
+    node.broker.streams().DescribeStream({{"s", ""}, limit, after},
+                                         TestNode::kTimeout, answer.Callback());
     return node.Take(answer);
   };
   const auto first = describe(0, "");
@@ -109,8 +109,8 @@ TEST(StreamsTest, ADescriptionIsFresh) {
   node.CreateActive("s", 1);
   const int before = node.replicas.barriers;
   TestNode::Answer<StreamPtr> answer;
-  node.broker.DescribeStreamSummary({"s", ""}, TestNode::kTimeout,
-                                    answer.Callback());
+  node.broker.streams().DescribeStreamSummary({"s", ""}, TestNode::kTimeout,
+                                              answer.Callback());
   EXPECT_EQ(node.replicas.barriers, before + 1);
   EXPECT_OK(node.Take(answer));
 }
@@ -121,8 +121,8 @@ TEST(StreamsTest, ListsGoOnWhereTheirTokenSays) {
   const auto list = [&](int limit, const std::string& after,
                         const std::string& token) {
     TestNode::Answer<ListStreamsResponse> answer;
-    node.broker.ListStreams({limit, after, token}, TestNode::kTimeout,
-                            answer.Callback());
+    node.broker.streams().ListStreams({limit, after, token}, TestNode::kTimeout,
+                                      answer.Callback());
     return node.Take(answer);
   };
   const auto first = list(2, "", "");
@@ -147,8 +147,8 @@ TEST(StreamsTest, ShardsAreListedByNameOrTokenButNotBoth) {
   const auto list = [&](const std::string& name, const std::string& token,
                         int max) {
     TestNode::Answer<ListShardsResponse> answer;
-    node.broker.ListShards({{name, ""}, token, max, ""}, TestNode::kTimeout,
-                           answer.Callback());
+    node.broker.streams().ListShards({{name, ""}, token, max, ""},
+                                     TestNode::kTimeout, answer.Callback());
     return node.Take(answer);
   };
   const auto first = list("s", "", 3);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "server/broker/settings_operations.h"
 #include "server/tables/data_key_operations.h"
 #include "storage/base/record.h"
 #include "tests/unit/server/broker/broker_fixture.h"
@@ -90,9 +91,11 @@ class EncryptedStreamTest : public testing::Test {
     const auto done = [&status](absl::Status got) { status = std::move(got); };
     const EncryptionRequest request{{"s", ""}, true, "alias/k"};
     if (on) {
-      node_.broker.StartStreamEncryption(request, TestNode::kTimeout, done);
+      node_.broker.settings().StartStreamEncryption(request, TestNode::kTimeout,
+                                                    done);
     } else {
-      node_.broker.StopStreamEncryption(request, TestNode::kTimeout, done);
+      node_.broker.settings().StopStreamEncryption(request, TestNode::kTimeout,
+                                                   done);
     }
     node_.Settle();
     node_.lifecycle.RunOnce();

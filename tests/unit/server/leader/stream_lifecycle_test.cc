@@ -1,3 +1,4 @@
+#include "server/broker/stream_operations.h"
 #include "server/leader/stream_lifecycle.h"
 
 #include "tests/unit/server/broker/broker_fixture.h"
@@ -29,8 +30,9 @@ TEST(StreamLifecycleTest, ADeletedStreamDropsItsShardsAndIsGone) {
   const StreamPtr stream = node.CreateActive("s", 3);
   node.Advance(absl::Seconds(1));
   absl::Status deleted = absl::InternalError("not answered");
-  node.broker.DeleteStream({{"s"}}, TestNode::kTimeout,
-                           [&](absl::Status status) { deleted = status; });
+  node.broker.streams().DeleteStream(
+      {{"s"}}, TestNode::kTimeout,
+      [&](absl::Status status) { deleted = status; });
   node.Settle();
   ASSERT_OK(deleted);
   EXPECT_EQ(Find(node, "s"), nullptr);
@@ -40,8 +42,9 @@ TEST(StreamLifecycleTest, ADeletedStreamDropsItsShardsAndIsGone) {
 TEST(StreamLifecycleTest, AStreamDeletedAtOnceIsGoneInTheNextSecond) {
   TestNode node;
   node.CreateActive("s", 1);
-  node.broker.DeleteStream({{"s"}}, TestNode::kTimeout,
-                           [](absl::Status status) { EXPECT_OK(status); });
+  node.broker.streams().DeleteStream(
+      {{"s"}}, TestNode::kTimeout,
+      [](absl::Status status) { EXPECT_OK(status); });
   node.Settle();
   ASSERT_NE(Find(node, "s"), nullptr);
   EXPECT_EQ(Find(node, "s")->status, StreamStatus::kDeleting);
@@ -148,8 +151,9 @@ TEST(StreamLifecycleTest, AStreamDeletedDuringAReshardLeavesNoShard) {
   ASSERT_OK(node.Split("s", "0", "1000"));
   const StreamPtr stream = Find(node, "s");
   ASSERT_EQ(stream->reshards.size(), 1u);
-  node.broker.DeleteStream({{"s"}}, TestNode::kTimeout,
-                           [](absl::Status status) { EXPECT_OK(status); });
+  node.broker.streams().DeleteStream(
+      {{"s"}}, TestNode::kTimeout,
+      [](absl::Status status) { EXPECT_OK(status); });
   node.Settle();
   node.clock.Advance(absl::Seconds(5));
   node.replicas.leader = NodeId(1);

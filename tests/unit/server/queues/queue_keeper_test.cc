@@ -8,6 +8,7 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "gmock/gmock.h"
+#include "server/broker/stream_operations.h"
 #include "server/queues/queue_steps.h"
 #include "server/tables/outlet_table.h"
 #include "tests/unit/server/broker/broker_fixture.h"
@@ -31,11 +32,11 @@ class QueueKeeperTest : public ::testing::Test {
              &node_.read_pool, &node_.read_pool, &node_.timers, &node_.clock},
             100) {
     absl::Notification created;
-    node_.broker.CreateStream({"s", 2}, kTimeout,
-                              [&created](const absl::Status& status) {
-                                EXPECT_OK(status);
-                                created.Notify();
-                              });
+    node_.broker.streams().CreateStream({"s", 2}, kTimeout,
+                                        [&created](const absl::Status& status) {
+                                          EXPECT_OK(status);
+                                          created.Notify();
+                                        });
     created.WaitForNotification();
     node_.lifecycle.RunOnce();
     stream_ = node_.replica.state().catalog().Find("s");

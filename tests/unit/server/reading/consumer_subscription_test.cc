@@ -6,7 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "server/broker/consumer_operations.h"
 #include "server/broker/put_operations.h"
+#include "server/broker/stream_operations.h"
 #include "server/broker/subscribe_operations.h"
 #include "server/limits/limits.h"
 #include "tests/unit/server/broker/broker_fixture.h"
@@ -47,14 +49,15 @@ class ConsumerSubscriptionTest : public ::testing::Test {
 
   void Register(const std::string& name) {
     TestNode::Answer<FoundConsumer> answer;
-    node_.broker.RegisterConsumer({{"s"}, name}, TestNode::kTimeout,
-                                  answer.Callback());
+    node_.broker.consumers().Register({{"s"}, name}, TestNode::kTimeout,
+                                      answer.Callback());
     ASSERT_OK(node_.Take(answer));
   }
   absl::Status Deregister() {
     absl::Status status = absl::InternalError("not answered");
-    node_.broker.DeregisterConsumer({{"s"}, "c"}, TestNode::kTimeout,
-                                    [&](absl::Status got) { status = got; });
+    node_.broker.consumers().Deregister(
+        {{"s"}, "c"}, TestNode::kTimeout,
+        [&](absl::Status got) { status = got; });
     node_.Settle();
     return status;
   }
@@ -225,8 +228,8 @@ TEST_F(ConsumerSubscriptionTest, DeregisteringEndsItsSubscriptions) {
 TEST_F(ConsumerSubscriptionTest, DeletingTheStreamEndsThem) {
   Subscriber& subscriber = Subscribe();
   Written(subscriber);
-  node_.broker.DeleteStream({{"s"}, true}, TestNode::kTimeout,
-                            [](absl::Status) {});
+  node_.broker.streams().DeleteStream({{"s"}, true}, TestNode::kTimeout,
+                                      [](absl::Status) {});
   node_.Settle();
   EXPECT_EQ(subscriber.reason(), ErrorReason::kResourceNotFound);
 }
@@ -338,8 +341,8 @@ TEST_F(ConsumerSubscriptionTest, StuckConsumersHoldOneEventEach) {
   for (int i = 0; i < kStuck; ++i) {
     TestNode::Answer<FoundConsumer> answer;
     const std::string name = absl::StrCat("c", i);
-    node.broker.RegisterConsumer({{"s"}, name}, TestNode::kTimeout,
-                                 answer.Callback());
+    node.broker.consumers().Register({{"s"}, name}, TestNode::kTimeout,
+                                     answer.Callback());
     const auto made = node.Take(answer);
     ASSERT_OK(made);
     const std::string arn =

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gmock/gmock.h"
+#include "server/broker/retention_operations.h"
 #include "server/broker/subscribe_operations.h"
 #include "server/queues/queue_lookup.h"
 #include "server/reading/shard_reader.h"
@@ -152,7 +153,7 @@ TEST_F(LaggingReplicaTest, AnOldCatalogDoesNotLetRecordsExpire) {
   Put("kept");
   CatchUp(kMetaGroup);
   CatchUp(first_);
-  leader_.broker.IncreaseStreamRetentionPeriod(
+  leader_.broker.retention().Increase(
       {{"s", ""}, 48}, TestNode::kTimeout,
       [](const absl::Status& raised) { EXPECT_OK(raised); });
   leader_.Advance(absl::Seconds(1));

@@ -1,3 +1,4 @@
+#include "server/broker/stream_operations.h"
 #include "server/reading/read_operations.h"
 
 #include "gmock/gmock.h"
@@ -147,7 +148,8 @@ TEST(GetRecordsTest, AnIteratorOfADeletedStreamIsNotFound) {
   node.CreateActive("s", 1);
   const auto iterator = node.Iterator("s", "0", kTrimHorizon);
   node.clock.Advance(absl::Seconds(1));
-  node.broker.DeleteStream({{"s"}}, TestNode::kTimeout, [](absl::Status) {});
+  node.broker.streams().DeleteStream({{"s"}}, TestNode::kTimeout,
+                                     [](absl::Status) {});
   node.Settle();
   node.CreateActive("s", 1);  // Another stream of the same name.
   EXPECT_EQ(ReasonOf(node.Get(*iterator).status()),

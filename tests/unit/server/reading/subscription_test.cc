@@ -1,8 +1,10 @@
+#include "server/broker/stream_operations.h"
 #include "server/reading/subscription.h"
 
 #include "gmock/gmock.h"
 #include "server/broker/subscribe_operations.h"
 #include "server/limits/limits.h"
+#include "server/reading/subscriptions.h"
 #include "storage/base/validation.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/reading/subscription_sink.h"
@@ -230,8 +232,9 @@ TEST_F(SubscriptionTest, ADeletedStreamEndsItWithNotFound) {
   // Only the catalog can say that a missing log was deleted.
   Command(DropShards(stream_->id.value(), {0}));
   ASSERT_FALSE(sink_.finished.has_value());
-  node_.broker.DeleteStream({{"s", ""}}, TestNode::kTimeout,
-                            [](const absl::Status& done) { EXPECT_OK(done); });
+  node_.broker.streams().DeleteStream(
+      {{"s", ""}}, TestNode::kTimeout,
+      [](const absl::Status& done) { EXPECT_OK(done); });
   node_.Advance(absl::Seconds(1));
   ASSERT_TRUE(sink_.finished.has_value());
   EXPECT_EQ(ReasonOf(*sink_.finished), ErrorReason::kResourceNotFound);
@@ -290,7 +293,7 @@ TEST_F(SubscriptionTest, AGroupWithoutLeaderStillServesKnownPositions) {
 TEST_F(SubscriptionTest, StoppingTheNodeSendsSubscribersElsewhere) {
   Subscribe(ShardIteratorType::kLatest);
   Written();
-  node_.broker.StopSubscriptions();
+  node_.broker.open_subscriptions().Stop();
   ASSERT_TRUE(sink_.finished.has_value());
   EXPECT_EQ(sink_.finished->code(), absl::StatusCode::kUnavailable);
   Sink other;
