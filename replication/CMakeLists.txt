@@ -27,19 +27,22 @@ target_link_libraries(trireme_restore PUBLIC trireme_raft trireme_storage
 add_library(trireme_replication STATIC
   applier.cc
   catch_up.cc
+  cell_handover.cc
   cluster_clock.cc
   crew.cc
+  disk_policy.cc
   formation.cc
   fair_room.cc
   forwarding.cc
   group_loop.cc
   group_loop_cells.cc
-  group_loop_limits.cc
   group_loop_routing.cc
   group_loop_upkeep.cc
   identity.cc
   identity_message.cc
   inbox.cc
+  known_reports.cc
+  leader_balancer.cc
   log_writer.cc
   proposal.cc
   proposal_queue.cc

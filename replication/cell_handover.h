@@ -1,15 +1,51 @@
-// How far a cell that leaves has handed its groups to the first one.
+// CellHandover changes the members of groups as cells come and go. The nodes of
+// a new cell follow the meta group. A cell that leaves hands its groups to the
+// first cell, whose nodes follow them and then vote instead.
+//
+// Owned by the GroupLoop, for its turns. Nothing survives a crash.
 #ifndef TRIREME_REPLICATION_CELL_HANDOVER_H_
 #define TRIREME_REPLICATION_CELL_HANDOVER_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "replication/node_report.h"
 #include "storage/catalog/cells.h"
 
 namespace trireme {
+
+class RaftGroup;
+class ReplicatedState;
+
+class CellHandover {
+ public:
+  // Both pointers must outlive it.
+  CellHandover(std::vector<NodeId> first_cell, const Cells* cells,
+               const ReplicatedState* state)
+      : first_cell_(std::move(first_cell)), cells_(cells), state_(state) {}
+
+  // Each takes the next step, if this node leads the group.
+  void InviteLearners(RaftGroup& meta) const;
+  void HandOver(RaftGroup& group) const;
+
+  // For the leader: whether the group's cell may leave.
+  bool IsHandedOver(const RaftGroup& group) const;
+  // For a node of the first cell: whether it has applied all that the group had
+  // committed when the node had caught up.
+  bool HasTakenOver(const RaftGroup& group);
+
+ private:
+  // Set at construction.
+  const std::vector<NodeId> first_cell_;
+  const Cells* const cells_;
+  const ReplicatedState* const state_;
+
+  // The end of each group's log when this node first had all of it.
+  std::map<GroupId, LogIndex> recovered_to_;
+};
 
 // Of the cell, from 0 on: groups that nodes of it are still needed for, by what
 // all nodes have reported.

@@ -49,19 +49,22 @@ GroupLoop::GroupLoop(const GroupLoopOptions& options, Clock* clock,
       started_(clock->MonotonicNow()),
       cluster_clock_(clock),
       inbox_(options.waiting_bytes_max),
+      reports_(options.self),
       has_group_(kGroupCountMax),
       leaders_(kGroupCountMax),
-      out_of_space_(kGroupCountMax),
       followings_(new std::atomic<uint32_t>[kGroupCountMax]()),
       on_fatal_(std::move(on_fatal)),
       cells_(options.nodes, options.group_count, {}),
+      disks_(options.self, options.disk_free_bytes_min, &reports_, applier),
+      balancer_(options.self, options.balance_period, started_, &reports_,
+                &disks_),
+      handover_(options.nodes, &cells_, state),
       forwarding_(options.seed),
       leading_elsewhere_(kGroupCountMax),
       shard_rates_(options.put_limits),
       next_read_(options.seed),
       write_ended_(started_),
       next_tick_(started_ + options.tick),
-      next_balance_(started_ + options.balance_period),
       next_report_(started_) {
   // Who did not form the cluster follows the meta group, and never votes there.
   const uint32_t formed = HasFormed() ? options_.group_count : 1;
@@ -243,8 +246,7 @@ void GroupLoop::Dispatch(InboxEvent event) {
   } else if (auto* added = std::get_if<GroupsAdded>(&event)) {
     AddGroups(added->all, Replay());
   } else {
-    const auto& drain = std::get<DrainRequested>(event);
-    (drain.reason == DrainReason::kStops ? stops_ : is_drained_) = drain.is_on;
+    balancer_.OnDrainRequested(std::get<DrainRequested>(event));
     next_report_ = clock_->MonotonicNow();  // The others are to know at once.
   }
 }
@@ -274,30 +276,15 @@ void GroupLoop::OnEnvelope(Envelope envelope) {
   }
   if (envelope.report != nullptr) {
     HearElsewhere(from, *envelope.report);
-    absl::MutexLock lock(&mu_);
-    Heard& heard = heard_[from];
-    // A machine that was replaced may be back: the newer one is the node.
-    const uint64_t incarnation = envelope.report->incarnation;
-    const bool is_replaced = heard.report != nullptr && incarnation != 0 &&
-                             incarnation < heard.report->incarnation;
-    if (!is_replaced)
-      heard = {std::move(envelope.report), clock_->MonotonicNow()};
+    reports_.Hear(from, std::move(envelope.report), clock_->MonotonicNow());
   }
 }
 
 void GroupLoop::OnWritten(LogWriter::Written written) {
-  if (absl::IsResourceExhausted(written.status)) {
-    if (!std::exchange(waits_for_space_, true)) {
-      LogWarning(absl::StrCat("segment log: waits for space: ",
-                              written.status.ToString()));
-    }
-    stalled_ = std::move(written.batch);
-    return;
-  }
+  if (absl::IsResourceExhausted(written.status))
+    return disks_.OnLogFull(std::move(written.batch), written.status);
   if (!written.status.ok()) return Fail(std::move(written.status));
-  if (std::exchange(waits_for_space_, false)) {
-    LogInfo("segment log: has space again");
-  }
+  disks_.OnLogWritten();
   writing_ = false;
   write_ended_ = clock_->MonotonicNow();
   const absl::Duration took = write_ended_ - write_started_;

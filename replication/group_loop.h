@@ -29,9 +29,13 @@
 #include "absl/time/time.h"
 #include "replication/applier.h"
 #include "replication/catch_up.h"
+#include "replication/cell_handover.h"
 #include "replication/cluster_clock.h"
+#include "replication/disk_policy.h"
 #include "replication/forwarding.h"
 #include "replication/inbox.h"
+#include "replication/known_reports.h"
+#include "replication/leader_balancer.h"
 #include "replication/log_writer.h"
 #include "replication/node_report.h"
 #include "replication/proposal.h"
@@ -131,7 +135,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   }
   uint64_t placement_version() const override { return placement_version_; }
   bool IsOutOfSpace(GroupId group) const override {
-    return group.value() < out_of_space_.size() && out_of_space_[group.value()];
+    return disks_.IsOutOfSpace(group);
   }
   std::shared_ptr<std::atomic<uint32_t>> FollowersOf(GroupId group) override {
     return {followings_, &followings_[group.value()]};
@@ -172,10 +176,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   struct Group {
     std::unique_ptr<RaftGroup> raft;
     std::unique_ptr<ReadBarriers> barriers;
-    bool takes_puts = true;  // Enough disks have room; judged every tick.
-    bool leads_at_home = false;  // And may stay; judged likewise.
-    // Of one that is taken over: the end of its log once that was whole.
-    std::optional<LogIndex> recovered_to = {};
+    bool leads_at_home = false;  // And may stay; judged every tick.
     // What the log was last told of the leader, and when.
     NodeId told_leader;
     Term told_term = 0;
@@ -230,6 +231,9 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   ForwardTarget TargetOf(GroupId group) const;
   void Send(PendingProposal proposal, const ForwardTarget& target);
   void Enqueue(PendingProposal proposal);
+  // Only the leader of a group applies its rate limits.
+  void AnswerCharges(PendingProposal proposal);
+  bool LimitPuts(PendingProposal* proposal);
   void TakeBackIfDeposed(RaftGroup& group);
   void Reroute(PendingProposal proposal);
   void RouteParked();
@@ -252,45 +256,20 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   void AwaitElsewhere(PendingBarrier barrier);
   void AskElsewhere();
   void LookElsewhere();
-  // All that follow the meta group's log from other cells do.
-  void InviteLearners();
-  // A cell that leaves hands its groups to the first one: its nodes follow, and
-  // once they have all of it, they vote instead of the others.
-  void HandOver(Group& group);
-  bool IsHandedOver(const raft::Raft& core) const;
   // What this node takes over is others' until it has all that was committed.
   void ShowTakenOver();
   // All others, who tell each other of themselves.
   std::set<NodeId> OtherNodes() const;
 
-  // group_loop_limits.cc: what passes at a rate.
-  void AnswerCharges(PendingProposal proposal);
-  bool LimitPuts(PendingProposal* proposal);
-
   // group_loop_upkeep.cc: what happens as time passes.
   void OnTick(absl::Duration now);
   void Expire(absl::Duration now);
-  void Balance();
-  bool LeadsAtHome(const RaftGroup& group) const;
-  NodeId BetterLeaderOf(const Group& group) const;
   void BoundMemory();
   void TellLeader(Group& group, absl::Duration now) const;
   void RefreshReport(absl::Duration now);
   NodeReport DescribeGroups() const;
   std::vector<LostPeer> LostPeers() const;
   absl::Duration LogWriteTime(absl::Duration now) const;
-  bool MayLead(NodeId node) const;
-  // What a node is known to have that follows well; nothing: it does not.
-  static std::optional<LogIndex> HeldBy(const raft::Raft& core, NodeId node);
-  bool HasRoom(NodeId node) const;
-  bool HasRoom(const NodeReport& report) const;
-  bool WaitsForSpace() const;
-  bool TakesPuts(const RaftGroup& group) const;
-  bool IsSlow(NodeId node) const;
-  bool IsDraining(NodeId node) const;
-  bool IsDraining() const { return stops_ || is_drained_; }
-  const NodeReport* ReportOf(NodeId node) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   // Set at construction.
   const GroupLoopOptions options_;
@@ -306,20 +285,21 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   // Thread-safe.
   ClusterClock cluster_clock_;
   Inbox inbox_;
+  KnownReports reports_;
   std::atomic<uint32_t> group_count_ = 0;
   std::vector<std::atomic<bool>> has_group_;    // By group.
   std::vector<std::atomic<uint32_t>> leaders_;  // By group.
-  std::vector<std::atomic<bool>> out_of_space_;  // By group.
   std::atomic<uint64_t> placement_version_ = 0;
   const std::shared_ptr<std::atomic<uint32_t>[]> followings_;  // By group.
 
   // Owned by RunOnce.
   absl::AnyInvocable<void(absl::Status)> on_fatal_;
   bool failed_ = false;
-  bool stops_ = false;       // Soon: it hands over what it leads.
-  bool is_drained_ = false;  // Somebody wants it so.
   std::vector<Group> groups_;  // Those that are here, by group id.
   Cells cells_;
+  DiskPolicy disks_;  // Its header names what other threads may call.
+  LeaderBalancer balancer_;
+  CellHandover handover_;
   Forwarding forwarding_;
   struct LeadingElsewhere {
     ForwardTarget target;
@@ -349,8 +329,6 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   absl::Duration write_ended_;
   bool log_marked_ = false;          // The last batch written was a mark.
   absl::Duration log_write_time_;    // A moving average.
-  std::optional<LogBatch> stalled_;  // The disk was full; tried every tick.
-  bool waits_for_space_ = false;     // Until the stalled batch is written.
   LogBatch next_batch_;
   uint64_t next_batch_bytes_ = 0;  // Of its payloads.
   Sends writing_sends_;
@@ -358,19 +336,12 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
 
   absl::Duration next_tick_;
   absl::Duration spares_due_ = absl::InfiniteDuration();
-  absl::Duration next_balance_;
   absl::Duration next_report_;
   bool reported_room_ = true;  // What the last report said of the disk.
   uint64_t reported_terms_ = 0;  // The same: those that it leads in, summed up.
 
   mutable absl::Mutex mu_;
-  NodeReport self_ ABSL_GUARDED_BY(mu_);
   std::set<NodeId> other_nodes_ ABSL_GUARDED_BY(mu_);  // Of all cells.
-  struct Heard {
-    std::shared_ptr<const NodeReport> report;
-    absl::Duration at;
-  };
-  absl::flat_hash_map<NodeId, Heard> heard_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace trireme

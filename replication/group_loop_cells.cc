@@ -14,10 +14,6 @@ namespace {
 
 // By then its next report has come, or the leader it named leads after all.
 constexpr absl::Duration kDeposedFor = absl::Milliseconds(200);
-// Who follows a group that is written to all the time never has all of it:
-// commits wait for the rest. But something it has: until then it was not heard
-// of, and may be recovering.
-constexpr LogIndex kEntriesBehindMax = 64;
 
 }  // namespace
 
@@ -116,61 +112,11 @@ void GroupLoop::LookElsewhere() {
   }
 }
 
-void GroupLoop::InviteLearners() {
-  raft::Raft& core = FindGroup(kMetaGroup)->raft->core();
-  const std::vector<NodeId> joined = cells_.Joined();
-  if (core.role() != raft::Role::kLeader || core.membership().joint() ||
-      core.membership().learners == joined) {
-    return;
-  }
-  const absl::StatusOr<LogIndex> invited =
-      core.ProposeMembership(options_.nodes, joined);
-  if (invited.ok()) return;
-  LogDebug(absl::StrCat("nodes of other cells cannot follow yet: ",
-                        invited.status().ToString()));
-}
-
-bool GroupLoop::IsHandedOver(const raft::Raft& core) const {
-  return core.membership().voters == options_.nodes &&
-         !core.membership().joint() && core.membership_is_committed();
-}
-
-void GroupLoop::HandOver(Group& group) {
-  raft::Raft& core = group.raft->core();
-  if (core.role() != raft::Role::kLeader ||
-      !cells_.IsLeaving(group.raft->id()) || core.membership().joint() ||
-      core.membership().voters == options_.nodes) {
-    return;
-  }
-  const std::vector<NodeId>& heirs = options_.nodes;
-  absl::StatusOr<LogIndex> changed = LogIndex{0};
-  if (core.membership().learners != heirs) {
-    changed = core.ProposeMembership(core.membership().voters, heirs);
-  } else if (std::all_of(heirs.begin(), heirs.end(), [&](NodeId heir) {
-               const LogIndex held = HeldBy(core, heir).value_or(0);
-               return held > 0 &&
-                      held + kEntriesBehindMax >= core.commit_index();
-             })) {
-    changed = core.ProposeMembership(heirs, {});
-  }
-  if (changed.ok()) return;
-  LogDebug(
-      absl::StrCat("group ", group.raft->id().value(),
-                   " is not handed over yet: ", changed.status().ToString()));
-}
-
 void GroupLoop::ShowTakenOver() {
   if (!HasFormed()) return;
   for (Group& group : groups_) {
     const GroupId id = group.raft->id();
-    const raft::Raft& core = group.raft->core();
-    if (HasGroup(id) || core.recovering() || group.raft->installing) continue;
-    // Its log has all that was committed, and readers go by what is applied.
-    if (!group.recovered_to) group.recovered_to = core.last_index();
-    if (state_->Applied(id).index <
-        std::min(*group.recovered_to, core.last_index())) {
-      continue;
-    }
+    if (HasGroup(id) || !handover_.HasTakenOver(*group.raft)) continue;
     LogInfo(absl::StrCat("group ", id.value(), ": this node has it now"));
     SetHasGroup(id, true);
   }

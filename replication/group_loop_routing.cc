@@ -83,20 +83,36 @@ void GroupLoop::Enqueue(PendingProposal proposal) {
     return AnswerCharges(std::move(proposal));
   }
   Group& group = *FindGroup(proposal.group);
-  if (!proposal.body->puts.empty() && !group.takes_puts) {
-    return Refuse(
-        std::move(proposal),
-        MakeError(ErrorReason::kDiskFull,
-                  absl::StrCat("group ", proposal.group.value(),
-                               " takes no records: less than ",
-                               options_.disk_free_bytes_min,
-                               " bytes are free on the disk of node ",
-                               options_.self.value(),
-                               ", its leader, or of too many of its replicas; "
-                               "reads go on")));
-  }
+  const GroupId id = proposal.group;
+  if (!proposal.body->puts.empty() && disks_.IsOutOfSpace(id))
+    return Refuse(std::move(proposal), disks_.DiskFullError(id));
   if (shard_rates_.has_value() && !LimitPuts(&proposal)) return;
   group.raft->Enqueue(std::move(proposal));
+}
+
+void GroupLoop::AnswerCharges(PendingProposal proposal) {
+  const absl::Duration wait =
+      rate_ledger_.Take(proposal.body->charges, clock_->MonotonicNow());
+  ProposalOutcome outcome;
+  if (wait > absl::ZeroDuration()) outcome.status = RateExceeded(wait);
+  proposal.done(std::move(outcome));
+}
+
+// False when all of it was refused.
+bool GroupLoop::LimitPuts(PendingProposal* proposal) {
+  std::optional<PutCut> cut =
+      shard_rates_->Take(*proposal->body, clock_->MonotonicNow());
+  if (!cut.has_value()) return true;
+  if (cut->body->puts.empty()) {
+    Refuse(std::move(*proposal), RateExceeded(cut->wait));
+    return false;
+  }
+  proposal->body = std::move(cut->body);
+  proposal->done = [cut = *std::move(cut), done = std::move(proposal->done)](
+                       ProposalOutcome outcome) mutable {
+    done(cut.Complete(std::move(outcome)));
+  };
+  return true;
 }
 
 // What waits to be packed goes elsewhere when this replica does not lead any

@@ -36,6 +36,16 @@ RaftGroup::RaftGroup(GroupId id, const raft::Config& config,
       evicted_(restored.base_index),
       counted_(restored.base_index) {}
 
+std::optional<LogIndex> RaftGroup::HeldBy(NodeId node) const {
+  for (const raft::PeerStatus& peer : core_.peers()) {
+    if (peer.node != node) continue;
+    const bool is_well =
+        peer.recently_active && !peer.recovering && !peer.needs_snapshot;
+    return is_well ? std::make_optional(peer.match) : std::nullopt;
+  }
+  return std::nullopt;
+}
+
 void RaftGroup::Enqueue(PendingProposal proposal) {
   waiting_.Add(std::move(proposal));
 }

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,8 @@ class RaftGroup {
   GroupId id() const { return id_; }
   raft::Raft& core() { return core_; }
   const raft::Raft& core() const { return core_; }
+  // How much of the log a follower has; nothing unless it follows well.
+  std::optional<LogIndex> HeldBy(NodeId node) const;
 
   // A proposal for this leader to append; ProposeWaiting packs it.
   void Enqueue(PendingProposal proposal);
