@@ -364,12 +364,7 @@ int Put(Session& session, const PutOptions& options) {
   return PutLines(session, options);
 }
 
-}  // namespace
-
-void AddPutCommand(CLI::App& app, Session& session) {
-  CLI::App* put = app.add_subcommand(
-      "put", "write one record, or every line of a file as one");
-  put->footer(R"(
+constexpr char kPutFooter[] = R"(
 With --lines the partition key of a line is its --key-field, or --key for all,
 or else the whole line (its first 256 characters; "-" for an empty one). A line
 without that field is not written and counts as failed. Files are read as
@@ -389,7 +384,14 @@ Examples:
   trireme put access --lines /var/log/access.log --key-field 1
   trireme put access --lines /var/log/access.log --aggregate --compress
   journalctl -f | trireme put journal --lines - --key "$HOSTNAME"
-)");
+)";
+
+}  // namespace
+
+void AddPutCommand(CLI::App& app, Session& session) {
+  CLI::App* put = app.add_subcommand(
+      "put", "write one record, or every line of a file as one");
+  put->footer(kPutFooter);
   const auto options = std::make_shared<PutOptions>();
   put->add_option("STREAM", options->stream, "the stream's name")->required();
   CLI::Option* key = put->add_option("--key", options->key,

@@ -200,6 +200,19 @@ int Restore(Session& session, client::Client& client,
                     "they are given to receivers again");
 }
 
+void AddReceiveOptions(CLI::App* receive, QueueOptions* options) {
+  receive->add_option("--limit", options->limit, "records at most; 1 to 10")
+      ->capture_default_str();
+  receive
+      ->add_option("--wait", options->wait_s,
+                   "seconds to wait for the first; 0 to 20")
+      ->capture_default_str();
+  receive->add_option("--visibility-timeout", options->visibility_timeout_s,
+                      "seconds that nobody else gets them; else the queue's");
+  receive->add_flag("--acknowledge", options->acknowledge,
+                    "they are done once they are printed");
+}
+
 }  // namespace
 
 void AddQueueCommands(CLI::App& app, Session& session) {
@@ -251,16 +264,7 @@ Examples:
   add_named("delete", "delete a queue; its stream keeps the records", Delete);
   CLI::App* const receive =
       add_named("receive", "print records, and keep them from others", Receive);
-  receive->add_option("--limit", options->limit, "records at most; 1 to 10")
-      ->capture_default_str();
-  receive
-      ->add_option("--wait", options->wait_s,
-                   "seconds to wait for the first; 0 to 20")
-      ->capture_default_str();
-  receive->add_option("--visibility-timeout", options->visibility_timeout_s,
-                      "seconds that nobody else gets them; else the queue's");
-  receive->add_flag("--acknowledge", options->acknowledge,
-                    "they are done once they are printed");
+  AddReceiveOptions(receive, options.get());
   CLI::App* const acknowledge =
       add_named("acknowledge", "records are done", Acknowledge);
   CLI::App* const restore = add_named(

@@ -3,9 +3,16 @@
 #include "storage/state/state_machine.h"
 
 namespace trireme {
+namespace {
 
-Broker::Operations::Operations(const BrokerOptions& options,
-                               const BrokerParts& parts)
+std::optional<EventRoom> EventRoomFor(const BrokerOptions& options) {
+  if (options.event_bytes_total_max == 0) return std::nullopt;
+  return std::make_optional<EventRoom>(options.event_bytes_total_max);
+}
+
+}  // namespace
+
+BrokerCore::BrokerCore(const BrokerOptions& options, const BrokerParts& parts)
     : signer(options.cluster, options.iterator_secret),
       rates(options.limits, options.account, parts.replicas),
       meter(&rates, options.account, parts.clock),
@@ -20,6 +27,17 @@ Broker::Operations::Operations(const BrokerOptions& options,
       gate(&members, &parts.state->catalog(), parts.replicas),
       upgrade(&gate, parts.replicas),
       fresh_shards(&router, &logs, parts.clock),
+      settled_streams(&router, parts.timers, parts.clock,
+                      options.describe_patience),
+      stream_changes(&router, parts.replicas, parts.timers, parts.clock),
+      tables(&parts.state->tables(), &router, parts.replicas, parts.read_pool,
+             parts.clock, options.limits.tables),
+      queue_table(&tables),
+      channel_table(&tables) {}
+
+Broker::Operations::Operations(const BrokerOptions& options,
+                               const BrokerParts& parts)
+    : BrokerCore(options, parts),
       authorizer(parts.access, parts.audit,
                  ResourceFinder(
                      options.account, &parts.state->catalog(),
@@ -29,17 +47,10 @@ Broker::Operations::Operations(const BrokerOptions& options,
                                                      : queue_labels.Find(name);
                      }),
                  parts.clock),
-      settled_streams(&router, parts.timers, parts.clock,
-                      options.describe_patience),
-      stream_changes(&router, parts.replicas, parts.timers, parts.clock),
       account_settings(&router, parts.replicas, parts.clock, &meter),
       capacity(&router, &stream_changes, &rates, parts.clock, &meter,
                &outlet_check),
       policies(&router, &stream_changes),
-      tables(&parts.state->tables(), &router, parts.replicas, parts.read_pool,
-             parts.clock, options.limits.tables),
-      queue_table(&tables),
-      channel_table(&tables),
       data_keys(parts.data_keys, &parts.state->catalog(), &tables, &gate),
       nodes(options.cluster_id, &members, &parts.state->tables(), &tables,
             parts.replicas, parts.transport),
@@ -61,10 +72,7 @@ Broker::Operations::Operations(const BrokerOptions& options,
       consumer_groups({&parts.state->leases(), &router, parts.replicas, &reader,
                        &signer, parts.read_pool, parts.timers, parts.clock}),
       access(parts.access, &tables, &gate),
-      event_room(
-          options.event_bytes_total_max == 0
-              ? std::nullopt
-              : std::make_optional<EventRoom>(options.event_bytes_total_max)),
+      event_room(EventRoomFor(options)),
       pushed({&parts.state->catalog(), &reader, parts.tails, parts.read_pool,
               far_pool, parts.timers, parts.clock, parts.replicas, &rates,
               &traffic, event_room.has_value() ? &*event_room : nullptr},

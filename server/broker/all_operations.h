@@ -45,18 +45,16 @@
 
 namespace trireme {
 
-struct Broker::Operations {
-  Operations(const BrokerOptions& options, const BrokerParts& parts);
+// What several groups of operations share. All of it is thread-safe.
+struct BrokerCore {
+  BrokerCore(const BrokerOptions& options, const BrokerParts& parts);
 
-  // Constant.
   const TokenSigner signer;
   const RateLimits rates;
   const CallMeter meter;
   const ShardLogs logs;
   const ShardReader reader;
   WorkPool* const far_pool;
-
-  // Thread-safe.
   Admission puts_admission;
   Admission reads_admission;
   Router router;
@@ -64,20 +62,25 @@ struct Broker::Operations {
   const FeatureGate gate;
   Upgrade upgrade;
   FreshShards fresh_shards;
-  Authorizer authorizer;
   SettledStreams settled_streams;
   StreamChanges stream_changes;
-  AccountOperations account_settings;
-  CapacityOperations capacity;
-  PolicyOperations policies;
   TableOperations tables;
   const QueueTable queue_table;
   const ChannelTable channel_table;
+  TrafficMetrics traffic;
+};
+
+struct Broker::Operations : BrokerCore {
+  Operations(const BrokerOptions& options, const BrokerParts& parts);
+
+  Authorizer authorizer;
+  AccountOperations account_settings;
+  CapacityOperations capacity;
+  PolicyOperations policies;
   DataKeyOperations data_keys;
   NodeOperations nodes;
   BalanceOperations balance;
   GroupGrowth group_growth;
-  TrafficMetrics traffic;
   PutOperations puts;
   ReadOperations reads;
   ReshardOperations reshards;

@@ -192,6 +192,21 @@ std::optional<OperationsConfig> ReadOperations(ConfigSection* section,
   return config;
 }
 
+void ReadSecurity(ConfigSection* section, bool insecure, NodeConfig* config) {
+  config->insecure = section->FlagOr("insecure", false) || insecure;
+  config->tls = ReadTls(section, "tls", /*needs_ca=*/false);
+  config->peer_tls = ReadTls(section, "peer_tls", /*needs_ca=*/true);
+  config->access_keys = section->TextOr("access_keys", "");
+  config->audit_log = section->TextOr("audit_log", "");
+  config->master_keys = {section->TextOr("master_keys", ""),
+                         section->TextOr("master_keys_command", "")};
+  if (!config->master_keys.file.empty() &&
+      !config->master_keys.command.empty()) {
+    section->AddError("master_keys_command",
+                      "is there beside `master_keys`: leave one of them out");
+  }
+}
+
 NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   NodeConfig config;
   config.cluster = section->Text("cluster");
@@ -228,17 +243,7 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.logs_json = section->Choice("log_format", {"text", "json"}) == "json";
   config.log_level =
       section->Choice("log_level", {"info", "trace", "debug", "warn", "error"});
-  config.insecure = section->FlagOr("insecure", false) || insecure;
-  config.tls = ReadTls(section, "tls", /*needs_ca=*/false);
-  config.peer_tls = ReadTls(section, "peer_tls", /*needs_ca=*/true);
-  config.access_keys = section->TextOr("access_keys", "");
-  config.audit_log = section->TextOr("audit_log", "");
-  config.master_keys = {section->TextOr("master_keys", ""),
-                        section->TextOr("master_keys_command", "")};
-  if (!config.master_keys.file.empty() && !config.master_keys.command.empty()) {
-    section->AddError("master_keys_command",
-                      "is there beside `master_keys`: leave one of them out");
-  }
+  ReadSecurity(section, insecure, &config);
   config.kinesis =
       ReadKinesis(section, !config.access_keys.empty(), config.insecure);
   config.operations =

@@ -9,6 +9,58 @@
 namespace trireme {
 namespace {
 
+void AddDevOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
+  app.add_option("--data-dir", flags->data_dir, "Where --dev keeps its data")
+      ->capture_default_str()
+      ->check([](const std::string& directory) {
+        return directory.empty() ? "names no directory" : "";
+      })
+      ->needs(dev);
+  app.add_option("--listen", flags->listen, "HOST:PORT that --dev listens on")
+      ->capture_default_str()
+      ->needs(dev);
+  app.add_option("--kinesis-listen", flags->kinesis_listen,
+                 "HOST:PORT where --dev takes AWS clients (SDKs, CLI, KCL, "
+                 "KPL); none: nowhere")
+      ->capture_default_str()
+      ->needs(dev);
+  app.add_option("--operations-listen", flags->operations_listen,
+                 "HOST:PORT where --dev has metrics and the console; none: "
+                 "nowhere [default: 127.0.0.1:7480, if it is free]")
+      ->needs(dev);
+  app.add_option("--region", flags->region, "Region in the ARNs of --dev")
+      ->capture_default_str()
+      ->check([](const std::string& region) {
+        return IsRegion(region) ? "" : "must be like eu-central-1";
+      })
+      ->needs(dev);
+  app.add_option("--account", flags->account, "Account in the ARNs of --dev")
+      ->capture_default_str()
+      ->check([](const std::string& account) {
+        return IsAccountId(account) ? "" : "must be 12 digits";
+      })
+      ->needs(dev);
+  app.add_option("--access-keys", flags->access_keys,
+                 "File of the access keys that AWS clients of --dev must sign "
+                 "with, a line each: ID SECRET. Without it any will do")
+      ->check(CLI::ExistingFile)
+      ->needs(dev);
+  app.add_option("--channels", flags->channels,
+                 "Where --dev has the buckets of channels: a folder, or s3; "
+                 "else in its data")
+      ->needs(dev);
+  app.add_option("--transformers", flags->transformers,
+                 "Folder of programs that records of these channels may go "
+                 "through")
+      ->check(CLI::ExistingDirectory)
+      ->needs(dev);
+  app.add_option("--limits", flags->limits,
+                 "Rates that --dev holds callers to: none or kinesis")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"none", "kinesis"}))
+      ->needs(dev);
+}
+
 void AddRecoveryOptions(CLI::App& app, CLI::Option* config,
                         DaemonFlags* flags) {
   const auto not_empty = [](const std::string& text) {
@@ -77,55 +129,7 @@ std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
                      "Configuration file of this node (YAML)")
           ->check(CLI::ExistingFile)
           ->excludes(dev);
-  app.add_option("--data-dir", flags.data_dir, "Where --dev keeps its data")
-      ->capture_default_str()
-      ->check([](const std::string& directory) {
-        return directory.empty() ? "names no directory" : "";
-      })
-      ->needs(dev);
-  app.add_option("--listen", flags.listen, "HOST:PORT that --dev listens on")
-      ->capture_default_str()
-      ->needs(dev);
-  app.add_option("--kinesis-listen", flags.kinesis_listen,
-                 "HOST:PORT where --dev takes AWS clients (SDKs, CLI, KCL, "
-                 "KPL); none: nowhere")
-      ->capture_default_str()
-      ->needs(dev);
-  app.add_option("--operations-listen", flags.operations_listen,
-                 "HOST:PORT where --dev has metrics and the console; none: "
-                 "nowhere [default: 127.0.0.1:7480, if it is free]")
-      ->needs(dev);
-  app.add_option("--region", flags.region, "Region in the ARNs of --dev")
-      ->capture_default_str()
-      ->check([](const std::string& region) {
-        return IsRegion(region) ? "" : "must be like eu-central-1";
-      })
-      ->needs(dev);
-  app.add_option("--account", flags.account, "Account in the ARNs of --dev")
-      ->capture_default_str()
-      ->check([](const std::string& account) {
-        return IsAccountId(account) ? "" : "must be 12 digits";
-      })
-      ->needs(dev);
-  app.add_option("--access-keys", flags.access_keys,
-                 "File of the access keys that AWS clients of --dev must sign "
-                 "with, a line each: ID SECRET. Without it any will do")
-      ->check(CLI::ExistingFile)
-      ->needs(dev);
-  app.add_option("--channels", flags.channels,
-                 "Where --dev has the buckets of channels: a folder, or s3; "
-                 "else in its data")
-      ->needs(dev);
-  app.add_option("--transformers", flags.transformers,
-                 "Folder of programs that records of these channels may go "
-                 "through")
-      ->check(CLI::ExistingDirectory)
-      ->needs(dev);
-  app.add_option("--limits", flags.limits,
-                 "Rates that --dev holds callers to: none or kinesis")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"none", "kinesis"}))
-      ->needs(dev);
+  AddDevOptions(app, dev, &flags);
   AddRecoveryOptions(app, config, &flags);
   app.add_flag("--insecure", flags.insecure,
                "Allow plaintext on an address other machines can reach");

@@ -284,6 +284,40 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
   return options;
 }
 
+absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
+                                            const std::string& buckets) {
+  FrontEndOptions options;
+  options.broker.cluster = "dev";
+  options.broker.is_alone = true;
+  options.broker.shards_together = NodeConfig().shards_together;
+  options.broker.channels = {buckets, flags.transformers};
+  options.broker.account = {flags.account, flags.region};
+  options.grpc.address = flags.listen;
+  ASSIGN_OR_RETURN(options.access.file_keys, LoadAccessKeys(flags.access_keys));
+  ASSIGN_OR_RETURN(options.kinesis, KinesisFor(flags));
+  // Another cluster of this machine may have the usual port.
+  options.operations_must_listen = !flags.operations_listen.empty();
+  if (flags.operations_listen != "none") {
+    options.operations.emplace();
+    if (options.operations_must_listen) {
+      options.operations->address = flags.operations_listen;
+    }
+  }
+  options.grpc.descriptors_max =
+      ShareOutOpenFiles(DevCluster::kNodes).clients_max;
+  if (options.kinesis.has_value()) {
+    options.kinesis->descriptors_max = options.grpc.descriptors_max;
+  }
+  if (flags.limits == "kinesis") {
+    options.broker.limits.profile = LimitsProfile::kKinesis;
+  }
+  for (int i = 0; i < DevCluster::kNodes; ++i) {
+    options.broker.members.push_back(
+        {NodeId(static_cast<uint32_t>(i) + 1), DevCluster::ZoneName(i)});
+  }
+  return options;
+}
+
 // So that the node finds its peers when nobody answers at `join`. A member that
 // has saved them before must be able to start on a full disk.
 absl::Status RememberPeers(const NodeConfig& config, const Identity& identity) {
@@ -312,6 +346,56 @@ absl::Status RejectCalls(const NodeConfig& config, const std::string& why) {
       Retirement(), [] {}, [] {});
   LogInfo("stopped");
   return absl::OkStatus();
+}
+
+NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity) {
+  NodeOptions options;
+  options.zone = config.zone;
+  options.client_address = config.advertise;
+  options.data_directory = config.data_dir;
+  for (const auto& [founder, incarnation] : identity.founders)
+    options.nodes.push_back(founder);
+  if (identity.cell > 0) options.cell = CellOf(identity);
+  options.limits = config.limits;
+  if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
+  if (config.disk > 0) LimitDisk(config.disk, &options);
+  options.state.stop_opening = StopIsPending;
+  return options;
+}
+
+void LogAddresses(const NodeConfig& config, const FrontEnd& front_end) {
+  LogInfo(absl::StrCat("node ", config.node.value(), " in ", config.zone,
+                       " serves clients on ", config.listen, " and peers on ",
+                       config.peer_listen));
+  if (config.kinesis.has_value()) {
+    LogInfo(absl::StrCat(
+        "AWS clients: ", config.kinesis->tls.has_value() ? "https" : "http",
+        "://", config.kinesis->listen));
+  }
+  if (front_end.LetsStrangersIn()) {
+    LogWarning(absl::StrCat(
+        "ANYBODY who reaches ", config.listen,
+        " may read, write and delete everything in this cluster; `trireme "
+        "access close` ends that"));
+  }
+}
+
+// Keeps certificates and keys current while the node serves.
+void TendUntilStop(const NodeConfig& config, const Retirement& retirement,
+                   AuditLog* audit, FrontEnd& front_end) {
+  CertificateWatch certificates(config, &front_end);
+  front_end.RefreshIssuers();
+  WaitForStop(
+      retirement,
+      [&] {
+        certificates.Look();
+        front_end.RefreshIssuers();
+      },
+      [&] {
+        ReopenAuditLog(audit);
+        ReloadAccessKeys(AccessKeyFileOf(config), &front_end);
+        ReloadMasterKeys(config.master_keys, &front_end);
+      });
 }
 
 // Returns once the node has stopped, on request or because it retires.
@@ -358,19 +442,9 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   observers.Add(front_end.observer());
   observers.Add(lifecycle.observer());
   observers.Add(&kept_nodes);
-  NodeOptions options;
-  options.zone = config.zone;
-  options.client_address = config.advertise;
-  options.data_directory = config.data_dir;
-  for (const auto& [founder, incarnation] : identity->founders)
-    options.nodes.push_back(founder);
-  if (identity->cell > 0) options.cell = CellOf(*identity);
-  options.limits = config.limits;
-  if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
-  if (config.disk > 0) LimitDisk(config.disk, &options);
-  options.state.stop_opening = StopIsPending;
   const absl::StatusOr<std::unique_ptr<Node>> opened =
-      Node::Open(options, *identity, transport.get(), &observers);
+      Node::Open(NodeOptionsFor(config, *identity), *identity, transport.get(),
+                 &observers);
   if (!opened.ok()) return OutcomeOfStart(opened.status());
   Node* const node = opened->get();
   formation.SetIncarnation(node->incarnation());
@@ -381,33 +455,8 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   transport->Connect(&node->loop(), &node->state(), &node->crew());
   lifecycle.Start();
   front_end.Serve(node);
-  LogInfo(absl::StrCat("node ", config.node.value(), " in ", config.zone,
-                       " serves clients on ", config.listen, " and peers on ",
-                       config.peer_listen));
-  if (config.kinesis.has_value()) {
-    LogInfo(absl::StrCat(
-        "AWS clients: ", config.kinesis->tls.has_value() ? "https" : "http",
-        "://", config.kinesis->listen));
-  }
-  if (front_end.LetsStrangersIn()) {
-    LogWarning(absl::StrCat(
-        "ANYBODY who reaches ", config.listen,
-        " may read, write and delete everything in this cluster; `trireme "
-        "access close` ends that"));
-  }
-  CertificateWatch certificates(config, &front_end);
-  front_end.RefreshIssuers();
-  WaitForStop(
-      *retirement,
-      [&] {
-        certificates.Look();
-        front_end.RefreshIssuers();
-      },
-      [&] {
-        ReopenAuditLog(audit.get());
-        ReloadAccessKeys(AccessKeyFileOf(config), &front_end);
-        ReloadMasterKeys(config.master_keys, &front_end);
-      });
+  LogAddresses(config, front_end);
+  TendUntilStop(config, *retirement, audit.get(), front_end);
   front_end.StartDraining();
   const bool retires = !retirement->why().empty();
   if (!retires) node->Drain(kDrainTimeout);
@@ -465,36 +514,8 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
   MakeDataPrivate(flags.data_dir, buckets);
   ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
                    DirectoryLock::Acquire(flags.data_dir));
-  FrontEndOptions front_options;
-  front_options.broker.cluster = "dev";
-  front_options.broker.is_alone = true;
-  front_options.broker.shards_together = NodeConfig().shards_together;
-  front_options.broker.channels = {buckets, flags.transformers};
-  front_options.broker.account = {flags.account, flags.region};
-  front_options.grpc.address = flags.listen;
-  ASSIGN_OR_RETURN(front_options.access.file_keys,
-                   LoadAccessKeys(flags.access_keys));
-  ASSIGN_OR_RETURN(front_options.kinesis, KinesisFor(flags));
-  // Another cluster of this machine may have the usual port.
-  front_options.operations_must_listen = !flags.operations_listen.empty();
-  if (flags.operations_listen != "none") {
-    front_options.operations.emplace();
-    if (front_options.operations_must_listen) {
-      front_options.operations->address = flags.operations_listen;
-    }
-  }
-  front_options.grpc.descriptors_max =
-      ShareOutOpenFiles(DevCluster::kNodes).clients_max;
-  if (front_options.kinesis.has_value()) {
-    front_options.kinesis->descriptors_max = front_options.grpc.descriptors_max;
-  }
-  if (flags.limits == "kinesis") {
-    front_options.broker.limits.profile = LimitsProfile::kKinesis;
-  }
-  for (int i = 0; i < DevCluster::kNodes; ++i) {
-    front_options.broker.members.push_back(
-        {NodeId(static_cast<uint32_t>(i) + 1), DevCluster::ZoneName(i)});
-  }
+  ASSIGN_OR_RETURN(const FrontEndOptions front_options,
+                   FrontEndFor(flags, buckets));
   ASSIGN_OR_RETURN(const std::unique_ptr<AuditLog> audit,
                    AuditLog::Open(/*path=*/""));
   FrontEnd front_end(front_options, audit.get());

@@ -27,6 +27,25 @@ struct FreeHeaders {
   void operator()(curl_slist* headers) const { curl_slist_free_all(headers); }
 };
 
+std::unique_ptr<curl_slist, FreeHeaders> HeadersOf(const S3Request& request,
+                                                   const S3Place& place) {
+  Sha256Sum sum;
+  sum.Add(request.body);
+  // Each is signed; a name in lower case sorts where the signature wants it.
+  std::unique_ptr<curl_slist, FreeHeaders> headers;
+  const auto add = [&headers](const std::string& header) {
+    headers.reset(curl_slist_append(headers.release(), header.c_str()));
+  };
+  add("content-type: application/octet-stream");
+  add(absl::StrCat("x-amz-content-sha256: ", sum.Finish()));
+  if (!request.range.empty()) add("range: bytes=" + request.range);
+  if (!request.condition.empty()) add(request.condition);
+  if (!place.key.session_token.empty()) {
+    add("x-amz-security-token: " + place.key.session_token);
+  }
+  return headers;
+}
+
 // Where libcurl leaves what comes.
 struct Incoming {
   S3Answer answer;
@@ -111,20 +130,7 @@ absl::StatusOr<S3Answer> S3Client::AskOnce(const S3Request& request) {
       place_.url, "/",
       request.is_for_bucket ? "" : UrlEncode(place_.prefix + request.name, "/"),
       request.query.empty() ? "" : "?", request.query);
-  Sha256Sum sum;
-  sum.Add(request.body);
-  // Each is signed; a name in lower case sorts where the signature wants it.
-  std::unique_ptr<curl_slist, FreeHeaders> headers;
-  const auto add = [&headers](const std::string& header) {
-    headers.reset(curl_slist_append(headers.release(), header.c_str()));
-  };
-  add("content-type: application/octet-stream");
-  add(absl::StrCat("x-amz-content-sha256: ", sum.Finish()));
-  if (!request.range.empty()) add("range: bytes=" + request.range);
-  if (!request.condition.empty()) add(request.condition);
-  if (!place_.key.session_token.empty()) {
-    add("x-amz-security-token: " + place_.key.session_token);
-  }
+  const auto headers = HeadersOf(request, place_);
   const std::string scope = absl::StrCat("aws:amz:", place_.region, ":s3");
   std::array<char, CURL_ERROR_SIZE> error = {};
   Incoming incoming;

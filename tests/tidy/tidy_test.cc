@@ -172,6 +172,27 @@ TEST(TidyTest, FilesAndLinesStayReadable) {
   }
 }
 
+TEST(TidyTest, FunctionsOfTheProductStayShort) {
+  constexpr size_t kLinesMax = 70;
+  for (const SourceFile& file : Sources()) {
+    if (StartsWith(file.path, "tests/") || StartsWith(file.path, "proto/"))
+      continue;
+    size_t first = 0;
+    bool is_open = false;
+    for (size_t i = 0; i < file.lines.size(); ++i) {
+      const std::string& line = file.lines[i];
+      if (line.empty() || StartsWith(line, "namespace")) continue;
+      if (!is_open && std::isalpha(static_cast<unsigned char>(line[0])))
+        first = i;
+      is_open |= line.back() == '{';
+      if (line[0] != '}') continue;
+      is_open = false;
+      if (line != "}") continue;  // A type, a table or a namespace ends.
+      EXPECT_LE(i - first + 1, kLinesMax) << file.path << ":" << first + 1;
+    }
+  }
+}
+
 TEST(TidyTest, NamesSayWhatAThingIs) {
   const std::regex declares("^(class|struct) ([A-Za-z0-9]+)");
   const std::regex says_nothing(
