@@ -80,17 +80,15 @@ const std::map<std::string, std::vector<std::string>>& Forbidden() {
         "storage/store", "storage/base/clock", "thread", "mutex",
         "absl/synchronization", "chrono", "boost/", "nghttp2/"}},
       {"replication/",
-       {"server/", "client/", "tests/", "rocksdb/", "storage/store",
-        "trireme/v1/records", "trireme/v1/streams", "trireme/v1/cluster",
-        "grpc", "boost/", "nghttp2/"}},
+       {"replication/transport/", "server/", "client/", "tests/", "rocksdb/",
+        "storage/store", "trireme/v1/records", "trireme/v1/streams",
+        "trireme/v1/cluster", "grpc", "boost/", "nghttp2/"}},
       {"replication/transport/",
        {"server/", "client/", "tests/", "rocksdb/", "storage/store", "boost/",
         "nghttp2/"}},
       {"server/",
        {"client/", "tests/", "rocksdb/", "grpc", "boost/", "nghttp2/"}},
-      // It reads records as any consumer does.
-      {"server/channels/",
-       {"tests/", "rocksdb/", "grpc", "boost/", "nghttp2/"}},
+
       {"server/grpc/", {"client/", "tests/", "rocksdb/", "boost/", "nghttp2/"}},
       {"server/http/",
        {"client/", "tests/", "rocksdb/", "grpc", "server/aws/",
@@ -123,6 +121,12 @@ bool IsForEverybody(const std::string& path) {
          StartsWith(path, "storage/processes/");
 }
 
+// The headers of the target trireme_record_formats.
+bool IsRecordFormat(const std::string& path) {
+  return StartsWith(path, "client/internal/format/") ||
+         path == "client/unpack.h" || path == "client/user_record.h";
+}
+
 const std::vector<std::string>* RulesFor(const std::string& path) {
   const std::vector<std::string>* rules = nullptr;
   size_t longest = 0;
@@ -149,10 +153,69 @@ TEST(TidyTest, FoldersIncludeOnlyWhatTheyMay) {
           continue;
         }
         if (IsForEverybody(match[1])) continue;
+        if (StartsWith(file.path, "server/channels/") &&
+            IsRecordFormat(match[1]))
+          continue;
         EXPECT_FALSE(StartsWith(match[1], forbidden))
             << file.path << " must not include " << match[1];
       }
     }
+  }
+}
+
+// The folders in the tables of docs/architecture.md, such as "server/api/",
+// each with the number of its row.
+std::map<std::string, size_t> FolderRows() {
+  const std::regex heading(R"(^\| `(\w+/)` \| \|$)");
+  const std::regex folder("`([a-z_]+/)`");
+  std::map<std::string, size_t> rows;
+  std::ifstream in(fs::path(TRIREME_SOURCE_DIR) / "docs/architecture.md");
+  std::string top;
+  size_t row = 0;
+  for (std::string line; std::getline(in, line); ++row) {
+    std::smatch match;
+    if (line.empty()) {
+      top.clear();
+    } else if (std::regex_match(line, match, heading)) {
+      top = match[1];
+    } else if (!top.empty()) {
+      const std::string cell = line.substr(0, line.find('|', 1));
+      for (std::sregex_iterator at(cell.begin(), cell.end(), folder), end;
+           at != end; ++at)
+        rows[top + (*at)[1].str()] = row;
+    }
+  }
+  return rows;
+}
+
+// "server/api/" for a file in or below it; empty for "server/CMakeLists.txt".
+std::string FolderOf(const std::string& path) {
+  return path.substr(0, path.find('/', path.find('/') + 1) + 1);
+}
+
+TEST(TidyTest, AFolderIncludesOnlyThoseAboveItInTheArchitecture) {
+  const std::map<std::string, size_t> rows = FolderRows();
+  const std::regex include("^#include \"([^\"]+)\"");
+  for (const SourceFile& file : Sources()) {
+    const std::string top = file.path.substr(0, file.path.find('/') + 1);
+    if (top != "server/" && top != "storage/") continue;
+    const std::string own = FolderOf(file.path);
+    ASSERT_TRUE(rows.contains(own)) << "the architecture lacks " << own;
+    for (const std::string& line : file.lines) {
+      std::smatch match;
+      if (!std::regex_search(line, match, include)) continue;
+      const std::string other = FolderOf(match[1]);
+      if (!StartsWith(other, top) || other == own) continue;
+      EXPECT_TRUE(rows.contains(other) && rows.at(other) < rows.at(own))
+          << file.path << " must not include " << match[1];
+    }
+  }
+}
+
+TEST(TidyTest, OnlyPublicHeadersAreDirectlyInClient) {
+  for (const SourceFile& file : Sources()) {
+    if (fs::path(file.path).parent_path() != "client") continue;
+    EXPECT_EQ(fs::path(file.path).extension(), ".h") << file.path;
   }
 }
 
