@@ -225,6 +225,7 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
       "shards_together", 1, kShardsTogetherMax, config.shards_together);
   config.auto_balance = section->FlagOr("auto_balance", config.auto_balance);
   config.auto_cells = section->FlagOr("auto_cells", config.auto_cells);
+  config.peer_links = section->FlagOr("peer_links", config.peer_links);
   // One value for now: a key already so that a file says what it relies on.
   section->Choice("durability", {"fsync"});
   ReadLimits(section, &config.limits);

@@ -66,6 +66,7 @@ struct NodeConfig {
   uint32_t shards_together = 8;   // See BrokerOptions.
   bool auto_balance = true;       // Of what the groups take.
   bool auto_cells = true;         // Of nodes that wait to be taken in.
+  bool peer_links = true;         // False: all traffic between nodes uses gRPC.
   ReadFrom read = ReadFrom::kLeader;
   LimitsOptions limits;
   ChannelPlaces channels;

@@ -37,8 +37,10 @@ absl::StatusOr<std::unique_ptr<PeerTransport>> StartPeerTransport(
   if (config.memory > 0) {
     options.queued_bytes_max = ShareOutMemory(config.memory).peer_queue;
   }
-  options.links =
-      config.peer_tls.has_value() ? LinkKind::kTls : LinkKind::kBare;
+  if (config.peer_links) {
+    options.links =
+        config.peer_tls.has_value() ? LinkKind::kTls : LinkKind::kBare;
+  }
   options.server_credentials = grpc::InsecureServerCredentials();
   ASSIGN_OR_RETURN(options.channel_credentials, CredentialsFor(config));
   if (config.peer_tls.has_value()) {
