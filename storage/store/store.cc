@@ -79,6 +79,9 @@ absl::Status CheckNothingIsOrphaned(const std::string& directory) {
   for (const auto& file :
        std::filesystem::directory_iterator(directory, error)) {
     const std::string name = file.path().filename().string();
+    // RocksDB writes this manifest before CURRENT, and replaces it before it
+    // stores anything. It is all that a crash during the first start leaves.
+    if (name == "MANIFEST-000001") continue;
     if (absl::EndsWith(name, ".sst") || absl::StartsWith(name, "MANIFEST-"))
       return Damaged(directory,
                      absl::StrCat("CURRENT is missing beside ", name));

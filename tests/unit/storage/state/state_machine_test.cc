@@ -391,6 +391,15 @@ TEST(StateMachineTest, ADamagedManifestSaysWhatToDo) {
               HasSubstr("Move the directory away"));
 }
 
+TEST(StateMachineTest, ACrashWhileTheStoreIsCreatedIsNoDamage) {
+  Replica replica;
+  replica.Close();
+  std::filesystem::remove_all(replica.path());
+  std::filesystem::create_directory(replica.path());
+  std::ofstream(replica.path() + "/MANIFEST-000001") << "cut off";
+  EXPECT_OK(StateMachine::Open(replica.path(), Replica::SmallOptions()));
+}
+
 TEST(StateMachineTest, MissingFilesAreDamageNotAnEmptyNode) {
   for (const char* ending : {"CURRENT", ".sst"}) {
     Replica replica;
