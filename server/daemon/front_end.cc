@@ -88,6 +88,7 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       meter_(&data_keys_) {
   // The ports listen before the node has opened its store.
   access_.SetCurrent(false);
+  data_keys_.BeginCatchUp();
   access_.ReplaceMasterKeys(options.master_keys);
   key_report_.master_key_id = options.master_keys.current_id();
   observers_.Add(&tails_);
@@ -148,10 +149,20 @@ void FrontEnd::Attach(Node* node) {
 }
 
 void FrontEnd::ReplaceMasterKeys(const MasterKeys& keys) {
+  data_keys_.BeginCatchUp();
   data_keys_.ReplaceMasterKeys(keys);
+  CatchUpWithDataKeys();
   access_.ReplaceMasterKeys(keys);
   ChangeKeyReport(
       [&](KeyReport& report) { report.master_key_id = keys.current_id(); });
+}
+
+void FrontEnd::CatchUpWithDataKeys() {
+  node_->loop().ReadBarrier(
+      {kMetaGroup, kHearTimeout, [this](const absl::Status& heard) {
+         if (heard.ok()) return data_keys_.EndCatchUp();
+         timers_.After(kHearPause, [this] { CatchUpWithDataKeys(); });
+       }});
 }
 
 void FrontEnd::ReportCertificates(std::vector<CertificateReport> certificates) {
@@ -183,6 +194,7 @@ void FrontEnd::HearOfAccess(Replicas* replicas) {
            return timers_.After(kHearPause,
                                 [this, replicas] { HearOfAccess(replicas); });
          }
+         data_keys_.EndCatchUp();
          access_.SetCurrent(true);
          if (options_.access.closed) CloseCluster();
        }});

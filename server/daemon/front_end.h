@@ -136,6 +136,7 @@ class FrontEnd {
 
  private:
   void HearOfAccess(Replicas* replicas);
+  void CatchUpWithDataKeys();
   void CloseCluster();
   void ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change);
   void ReportLockedSecrets(const AccessDirectory& known);

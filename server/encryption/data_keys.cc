@@ -156,6 +156,14 @@ absl::StatusOr<DataKeyPtr> DataKeys::Unwrap(StreamId stream,
   absl::MutexLock lock(&mu_);
   const auto opened = opened_.find({stream, found.number});
   if (opened != opened_.end()) return opened->second;
+  const std::string& master_key = found.row.master_key();
+  if (catch_ups_ > 0 && !master_keys_.Has(master_key)) {
+    return WithRetryAfter(
+        MakeError(ErrorReason::kNodeStarting,
+                  absl::StrCat("this node lacks the master key ", master_key,
+                               " and is checking whether it is still needed")),
+        kRetryAfter);
+  }
   ASSIGN_OR_RETURN(
       const std::string secret,
       master_keys_.Unwrap(found.row.secret(), found.row.master_key(),

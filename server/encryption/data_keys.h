@@ -6,6 +6,7 @@
 #ifndef TRIREME_SERVER_ENCRYPTION_DATA_KEYS_H_
 #define TRIREME_SERVER_ENCRYPTION_DATA_KEYS_H_
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -48,6 +49,12 @@ class DataKeys {
     return master_keys_;
   }
 
+  // Between these two calls, the rows here may be older than the master keys.
+  // A missing master key is then a reason to retry, because the cluster may
+  // have rewrapped the row. Calls may overlap.
+  void BeginCatchUp() { ++catch_ups_; }
+  void EndCatchUp() { --catch_ups_; }
+
   // kKmsNotFound names a master key that records need and that is not here.
   absl::Status CheckMasterKeys();
   // How many data keys could not be opened for that, when it was checked last.
@@ -88,6 +95,7 @@ class DataKeys {
   absl::StatusOr<DataKeyPtr> Find(StreamId stream, DataKeyNumber number) const;
   absl::StatusOr<DataKeyPtr> Unwrap(StreamId stream, const Row& found) const;
 
+  std::atomic<int> catch_ups_ = 0;
   mutable absl::Mutex mu_;
   const ItemTableSet* tables_ ABSL_GUARDED_BY(mu_) = nullptr;
   Clock* clock_ ABSL_GUARDED_BY(mu_) = nullptr;

@@ -185,6 +185,19 @@ TEST_F(EncryptedStreamTest, ALostMasterKeyIsToldByNameAndRefusesPuts) {
   EXPECT_THAT(ReadAll(), testing::ElementsAre("kept"));
 }
 
+TEST_F(EncryptedStreamTest, AMissingMasterKeyIsRetriedWhileTheNodeCatchesUp) {
+  node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('a')));
+  ASSERT_OK(SetEncryption(true));
+  node_.data_keys.BeginCatchUp();
+  EXPECT_OK(node_.Put("s", "k", "has its key"));
+  node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('b')));
+  EXPECT_EQ(ReasonOf(node_.Put("s", "k", "x").status()),
+            ErrorReason::kNodeStarting);
+  node_.data_keys.EndCatchUp();
+  EXPECT_EQ(ReasonOf(node_.Put("s", "k", "x").status()),
+            ErrorReason::kKmsNotFound);
+}
+
 TEST_F(EncryptedStreamTest, WaitsForNodesThatCouldNotReadIt) {
   NodeReport& old = node_.replicas.known[2].report;
   old.reads_encrypted = false;
