@@ -130,7 +130,7 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
           Finish(absl::UnavailableError("the node is stopping"));
       }
       void Finish(absl::StatusOr<std::string> told) {
-        if (told.ok()) answer->set_answer(*std::move(told));
+        if (told.ok()) answer->set_answer(std::move(*told));
         std::exchange(reactor, nullptr)->Finish(ToGrpc(told.status()));
       }
       grpc::ServerUnaryReactor* reactor;
