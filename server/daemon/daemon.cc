@@ -484,7 +484,7 @@ void BlockSignals() {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 }
 
-absl::Status RunNode(NodeConfig config, const DaemonFlags& flags) {
+absl::Status RunNode(const NodeConfig& config, const DaemonFlags& flags) {
   std::optional<MemoryWatch> memory;
   if (config.memory > 0) memory.emplace(config.memory);
   MakeDataPrivate(config.data_dir, config.channels.buckets);

@@ -19,7 +19,7 @@ bool StopIsPending();
 
 // Both return when the process was asked to stop and has stopped cleanly, or
 // with the error that kept it from starting.
-absl::Status RunNode(NodeConfig config, const DaemonFlags& flags);
+absl::Status RunNode(const NodeConfig& config, const DaemonFlags& flags);
 absl::Status RunDevCluster(const DaemonFlags& flags);
 
 }  // namespace trireme
