@@ -44,8 +44,15 @@ public final class Worker implements ShardRecordProcessor {
 
   private static final AtomicInteger processors = new AtomicInteger();
 
+  // Each checkpoint changes the lease's counter, and the KCL takes a lease from
+  // another worker only if the counter is unchanged since it read the lease. So
+  // a worker that checkpoints after every batch keeps its leases on a busy
+  // machine.
+  private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
+
   private final int processor = processors.incrementAndGet();
   private String shard;
+  private long nextCheckpointNanos = System.nanoTime();
 
   public static void main(String[] arguments) {
     String stream = arguments[0];
@@ -167,7 +174,10 @@ public final class Worker implements ShardRecordProcessor {
       print("RECORD", " " + StandardCharsets.UTF_8.decode(
                                 each.data().duplicate()));
     }
-    checkpoint(input.checkpointer());
+    if (System.nanoTime() - nextCheckpointNanos >= 0) {
+      checkpoint(input.checkpointer());
+      nextCheckpointNanos = System.nanoTime() + CHECKPOINT_INTERVAL_NANOS;
+    }
   }
 
   @Override
