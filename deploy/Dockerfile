@@ -9,7 +9,7 @@ FROM ${DEBIAN} AS build
 WORKDIR /src
 RUN dpkg-query -W -f '${Package}\n' >/base-packages
 COPY deploy/packages.sh deploy/packages.sh
-RUN deploy/packages.sh
+RUN deploy/packages.sh ca-certificates
 # Only what is compiled: a change elsewhere compiles nothing.
 COPY CMakeLists.txt CMakePresets.json ./
 COPY deploy/cmake deploy/cmake

@@ -1,7 +1,7 @@
 add_subdirectory(text)
+add_subdirectory(processes)
 add_subdirectory(objects)
 add_subdirectory(backup)
-add_subdirectory(processes)
 
 # The vocabulary and the formats, without RocksDB, so that the command line can
 # read backups.

@@ -81,10 +81,10 @@ void AddBackupCommands(CLI::App& app, Session& session) {
       "back up the cluster to a directory or to S3, and restore streams");
   backup->require_subcommand(1);
   backup->footer(
-      "\nPLACE is a directory, or s3://BUCKET/PREFIX with the access key "
-      "that the AWS command line uses. TRIREME_S3_ACCESS_KEY_ID and "
-      "TRIREME_S3_SECRET_ACCESS_KEY take precedence, and AWS_ENDPOINT_URL_S3 "
-      "names another service.\n"
+      "\nPLACE is a directory or s3://BUCKET/PREFIX. The credentials and the "
+      "endpoint for S3 come from the AWS variables and profile. "
+      "TRIREME_S3_ACCESS_KEY_ID, TRIREME_S3_SECRET_ACCESS_KEY and "
+      "AWS_ENDPOINT_URL_S3 take precedence (docs/object-stores.md).\n"
       "\nTo restore a whole cluster, start three new nodes with `triremed "
       "--config FILE --restore PLACE`. Add `--drill DIRECTORY` to rehearse "
       "that in scratch space.\n"

@@ -1,16 +1,25 @@
 # Objects in a folder or in S3, for the server and the command line alike.
 add_library(trireme_objects STATIC
   aws_profile.cc
+  aws_settings.cc
+  curl_connection.cc
   folder_store.cc
   object_store.cc
   private_file.cc
   s3_answer.cc
   s3_client.cc
+  s3_credential_fetch.cc
+  s3_credential_source.cc
+  s3_credentials.cc
   s3_place.cc
+  s3_retries.cc
   s3_store.cc
+  s3_upload.cc
   sha256_sum.cc
+  xml_text.cc
 )
 target_link_libraries(trireme_objects
   PUBLIC absl::function_ref absl::status absl::statusor absl::strings
-  PRIVATE trireme_warnings trireme_text absl::random_random absl::time
-          OpenSSL::Crypto PkgConfig::CURL)
+         absl::synchronization absl::time
+  PRIVATE trireme_warnings trireme_processes trireme_text absl::random_random
+          nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::CURL)

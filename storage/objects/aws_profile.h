@@ -9,8 +9,8 @@
 
 namespace trireme {
 
-// What one section of such a text says; empty without it. The last value of a
-// name counts, and what is no "name = value" is passed over, as AWS does.
+// The settings of one section, or an empty map. The last value of a name wins.
+// A setting that is indented below another one is named "parent.child".
 std::map<std::string, std::string> ReadAwsProfile(absl::string_view text,
                                                   absl::string_view section);
 

@@ -1,5 +1,6 @@
 #include "storage/objects/object_store.h"
 
+#include <cstdio>
 #include <filesystem>
 #include <utility>
 
@@ -9,6 +10,12 @@
 #include "storage/objects/s3_store.h"
 
 namespace trireme {
+
+void WarnOfRetry(const absl::Status& failure) {
+  const std::string line =
+      absl::StrCat("warning: ", failure.message(), "; retrying\n");
+  std::fputs(line.c_str(), stderr);
+}
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
     const std::string& place, ObjectStoreOptions options) {
@@ -30,7 +37,9 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
   }
   absl::StatusOr<S3Place> found = S3Place::Parse(place, S3Place::VariableHere);
   if (!found.ok()) return found.status();
-  return std::make_unique<S3Store>(*std::move(found), std::move(options.stops));
+  return std::make_unique<S3Store>(
+      *std::move(found), S3Retries{.stops = std::move(options.stops),
+                                   .on_retry = std::move(options.on_retry)});
 }
 
 absl::Status ObjectStore::Gather(

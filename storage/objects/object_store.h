@@ -39,14 +39,23 @@ struct SmallObject {
   std::string version;  // Of these bytes, for Replace.
 };
 
+// Prints a warning to standard error.
+void WarnOfRetry(const absl::Status& failure);
+
+// The callbacks run on the thread that called the store, inside that call. A
+// directory never retries, so only S3 uses them.
 struct ObjectStoreOptions {
   // Files may be read by the group of whoever runs this, too.
   bool for_group = false;
   // A folder that is not there is an error: what should be mounted there is
   // not.
   bool must_exist = false;
-  // Asked while a service does not answer; null: nobody breaks off.
+  // Polled at least every 50 ms while a call waits or retries. Once it returns
+  // true, the call returns Cancelled. It may be null.
   std::function<bool()> stops;
+  // Receives each failure after which the call continues. A failure that ends
+  // the call is only returned. It may be null.
+  std::function<void(const absl::Status& failure)> on_retry = WarnOfRetry;
 };
 
 class ObjectStore {

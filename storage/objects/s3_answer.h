@@ -1,10 +1,11 @@
-// What S3 answers a request, and what its errors mean.
+// A response of S3 or of a credentials service, and what its errors mean.
 #ifndef TRIREME_STORAGE_OBJECTS_S3_ANSWER_H_
 #define TRIREME_STORAGE_OBJECTS_S3_ANSWER_H_
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -13,24 +14,41 @@ namespace trireme {
 
 struct S3Answer {
   int http_status = 0;
-  std::string etag;
-  uint64_t length = 0;  // Of the body, also when only that was asked for.
-  std::string body;     // XML, or the bytes of an object.
+  std::map<std::string, std::string> headers;  // Names are in lower case.
+  std::string body;  // XML, or the bytes of an object.
+
+  // Empty if the response has no such header.
+  std::string Header(const std::string& name) const;
 };
 
-// The text of the first element of this name; empty without it.
-std::string XmlText(absl::string_view xml, absl::string_view element);
-// The same for the `element` in each `parent`.
-std::vector<std::string> XmlTexts(absl::string_view xml,
-                                  absl::string_view parent,
-                                  absl::string_view element);
+// The header "Content-Range: bytes FIRST-LAST/TOTAL".
+struct ContentRange {
+  static std::optional<ContentRange> Parse(absl::string_view header);
 
-// OK for what was done. Unavailable: ask again. NotFound: no such object.
-// OutOfRange: the object ends before the range begins. Aborted: the condition
-// does not hold. Unimplemented: the service does not know the like.
-// PermissionDenied: of the key. Any other is of the request or the bucket.
-// Messages have S3's own words.
+  uint64_t first = 0;
+  uint64_t size = 0;
+  uint64_t total = 0;
+};
+
+// OK for a status of 2xx, and otherwise ErrorOf.
 absl::Status StatusOf(const S3Answer& answer);
+// The error in a response, which may have the status 200:
+//   Unavailable         The request should be retried.
+//   NotFound            The object does not exist.
+//   OutOfRange          The object ends before the range begins.
+//   Aborted             The request's condition does not hold.
+//   Unimplemented       The service does not support the request.
+//   PermissionDenied    The credentials are invalid or lack a permission.
+//   FailedPrecondition  Any other fault of the request or the bucket.
+absl::Status ErrorOf(const S3Answer& answer);
+
+// Whether new credentials could fix an error with this code.
+bool IsStaleCredentialsCode(absl::string_view code);
+// The bucket's region according to an error response, or an empty string.
+std::string BucketRegionOf(const S3Answer& answer);
+
+// Shortens a service's text and removes control characters, for messages.
+std::string PrintableText(absl::string_view text);
 
 }  // namespace trireme
 

@@ -1,204 +1,251 @@
 #include "storage/objects/s3_client.h"
 
-#include <curl/curl.h>
+#include <openssl/evp.h>
 
-#include <array>
+#include <algorithm>
 #include <utility>
 
 #include "absl/random/random.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
-#include "absl/time/clock.h"
 #include "storage/objects/sha256_sum.h"
+#include "storage/objects/xml_text.h"
 
 namespace trireme {
 namespace {
 
-constexpr int kTriesMax = 6;
-constexpr absl::Duration kFirstPause = absl::Milliseconds(200);
-constexpr long kConnectSeconds = 10;
-constexpr long kSilentSeconds = 30;  // NOLINT(google-runtime-int): libcurl's.
+constexpr size_t kKeyBytesMax = 1024;
+constexpr absl::Duration kFirstBackoff = absl::Milliseconds(200);
+constexpr absl::Duration kBackoffMax = absl::Seconds(20);
+constexpr absl::Duration kRetryAfterMax = absl::Minutes(1);
+// These two count from a request's first failure.
+constexpr absl::Duration kRetryPeriod = absl::Minutes(5);
+// An endpoint that has never responded is probably misconfigured.
+constexpr absl::Duration kFirstContactRetryPeriod = absl::Seconds(15);
+constexpr absl::Duration kCleanUpTimeout = absl::Seconds(10);
+constexpr absl::Duration kCancelledCleanUpTimeout = absl::Seconds(1);
 
-struct FreeHeaders {
-  void operator()(curl_slist* headers) const { curl_slist_free_all(headers); }
-};
+absl::StatusOr<std::string> ContentMd5Of(absl::string_view body) {
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  size_t size = 0;
+  // "-fips" permits MD5 in FIPS mode; here it is only a checksum.
+  if (EVP_Q_digest(nullptr, "MD5", "-fips", body.data(), body.size(), digest,
+                   &size) != 1) {
+    return absl::FailedPreconditionError(
+        "OpenSSL provides no MD5, which the header Content-MD5 needs");
+  }
+  return absl::Base64Escape({reinterpret_cast<const char*>(digest), size});
+}
 
-std::unique_ptr<curl_slist, FreeHeaders> HeadersOf(const S3Request& request,
-                                                   const S3Place& place) {
+// The headers that are the same for every attempt.
+absl::StatusOr<std::vector<std::string>> HeadersOf(const S3Request& request) {
+  const absl::string_view method = request.method;
+  std::vector<std::string> headers = request.headers;
+  // The only POST with a body completes an upload. Other types are the
+  // object's.
+  headers.emplace_back(method == "POST" && !request.body.empty()
+                           ? "content-type: application/xml"
+                           : "content-type: application/octet-stream");
   Sha256Sum sum;
   sum.Add(request.body);
-  // Each is signed; a name in lower case sorts where the signature wants it.
-  std::unique_ptr<curl_slist, FreeHeaders> headers;
-  const auto add = [&headers](const std::string& header) {
-    headers.reset(curl_slist_append(headers.release(), header.c_str()));
-  };
-  add("content-type: application/octet-stream");
-  add(absl::StrCat("x-amz-content-sha256: ", sum.Finish()));
-  if (!request.range.empty()) add("range: bytes=" + request.range);
-  if (!request.condition.empty()) add(request.condition);
-  if (!place.key.session_token.empty()) {
-    add("x-amz-security-token: " + place.key.session_token);
+  headers.push_back("x-amz-content-sha256: " + sum.Finish());
+  if (method == "PUT") {
+    // Buckets with Object Lock require a checksum. Unlike x-amz-checksum-*,
+    // every S3-compatible service accepts this one.
+    const absl::StatusOr<std::string> md5 = ContentMd5Of(request.body);
+    if (!md5.ok()) return md5.status();
+    headers.push_back("content-md5: " + *md5);
   }
   return headers;
 }
 
-// Where libcurl leaves what comes.
-struct Incoming {
-  S3Answer answer;
-  bool is_too_large = false;
-};
-
-size_t TakeBody(const char* bytes, size_t, size_t size, void* incoming) {
-  auto* const taken = static_cast<Incoming*>(incoming);
-  if (taken->answer.body.size() + size > S3Client::kBodyBytesMax) {
-    taken->is_too_large = true;
-    return 0;
+// S3 may send the status 200 before it knows the result, so the status alone
+// does not show that a write succeeded.
+absl::Status CheckAnswer(const S3Request& request, const S3Answer& answer) {
+  if (answer.http_status / 100 == 3) {
+    const std::string region = BucketRegionOf(answer);
+    return absl::FailedPreconditionError(absl::StrCat(
+        ErrorOf(answer).message(), "; the service redirects to ",
+        PrintableText(!region.empty() ? "the region " + region
+                      : answer.headers.contains("location")
+                          ? answer.Header("location")
+                          : "another endpoint"),
+        ", so set AWS_REGION and the endpoint to those of the bucket"));
   }
-  taken->answer.body.append(bytes, size);
-  return size;
+  if (answer.http_status / 100 != 2) return ErrorOf(answer);
+  const absl::string_view method = request.method;
+  if (method == "GET" && !request.is_for_bucket) return absl::OkStatus();
+  const absl::string_view root = XmlRoot(answer.body);
+  if (root == "Error") return ErrorOf(answer);
+  const char* missing = nullptr;
+  if (method == "PUT" && answer.Header("etag").empty()) {
+    missing = "ETag";
+  } else if (request.result_element != nullptr &&
+             (root.empty() ||
+              !HasXmlElement(answer.body, request.result_element))) {
+    missing = request.result_element;
+  }
+  if (missing == nullptr) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat("the response has the status ", answer.http_status,
+                   ", but no complete result with ", missing));
 }
 
-size_t TakeHeader(const char* bytes, size_t, size_t size, void* incoming) {
-  absl::string_view line(bytes, size);
-  constexpr absl::string_view kEtag = "etag:";
-  constexpr absl::string_view kLength = "content-length:";
-  S3Answer& answer = static_cast<Incoming*>(incoming)->answer;
-  if (absl::StartsWithIgnoreCase(line, kEtag)) {
-    answer.etag =
-        std::string(absl::StripAsciiWhitespace(line.substr(kEtag.size())));
-  } else if (absl::StartsWithIgnoreCase(line, kLength) &&
-             !absl::SimpleAtoi(line.substr(kLength.size()), &answer.length)) {
-    return 0;  // No HTTP.
+absl::Duration RetryAfterOf(const S3Answer& answer) {
+  uint32_t seconds = 0;
+  if (!absl::SimpleAtoi(answer.Header("retry-after"), &seconds)) {
+    return absl::ZeroDuration();
   }
-  return size;
-}
-
-// Called at least once a second.
-int BreaksOff(void* stops, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return (*static_cast<const std::function<bool()>*>(stops))() ? 1 : 0;
+  return std::min(absl::Seconds(seconds), kRetryAfterMax);
 }
 
 }  // namespace
 
-struct S3Client::Connection {
-  Connection() {
-    static const CURLcode kReady = curl_global_init(CURL_GLOBAL_DEFAULT);
-    if (kReady == CURLE_OK) curl = curl_easy_init();
-  }
-  ~Connection() { curl_easy_cleanup(curl); }
-
-  CURL* curl = nullptr;
+// The state of one request across its attempts.
+struct S3Client::Call {
+  const S3Request& request;
+  const S3Retries& retries;
+  std::vector<std::string> headers;
+  bool has_changed_region = false;
+  bool has_changed_key = false;
+  absl::Duration retry_after = absl::ZeroDuration();
 };
 
-S3Client::S3Client(S3Place place, std::function<bool()> stops)
+S3Client::S3Client(S3Place place, S3Retries retries)
     : place_(std::move(place)),
-      stops_(std::move(stops)),
-      connection_(std::make_unique<Connection>()) {}
-
-S3Client::~S3Client() = default;
+      retries_(std::move(retries)),
+      credentials_(S3Credentials::For(place_.credentials)) {}
 
 absl::StatusOr<S3Answer> S3Client::Ask(const S3Request& request) {
-  absl::BitGen random;
-  absl::Duration pause = kFirstPause;
-  for (int tries = 1;; ++tries) {
-    absl::StatusOr<S3Answer> answer = AskOnce(request);
+  return Retry(request, retries_);
+}
+
+void S3Client::CleanUp(const S3Request& request) {
+  S3Clock& clock = *retries_.clock;
+  const absl::Duration start = clock.Uptime();
+  S3Retries briefly = retries_;
+  briefly.on_retry = nullptr;
+  briefly.stops = [&] {
+    return clock.Uptime() - start > (retries_.CheckCancelled().ok()
+                                         ? kCleanUpTimeout
+                                         : kCancelledCleanUpTimeout);
+  };
+  Retry(request, briefly).IgnoreError();
+}
+
+absl::StatusOr<S3Answer> S3Client::Retry(const S3Request& request,
+                                         const S3Retries& retries) {
+  const size_t key_bytes = place_.prefix.size() + request.name.size();
+  if (key_bytes > kKeyBytesMax) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(place_.name, "/", request.name, ": the key has ",
+                     key_bytes, " bytes; the limit is ", kKeyBytesMax));
+  }
+  absl::StatusOr<std::vector<std::string>> headers = HeadersOf(request);
+  if (!headers.ok()) return Describe(headers.status(), request);
+  Call call{request, retries, *std::move(headers)};
+  absl::Duration first_failure;
+  absl::Duration backoff = kFirstBackoff;
+  for (int attempt = 1;; ++attempt) {
+    last_error_code_.clear();
+    absl::StatusOr<S3Answer> answer = Attempt(call);
     if (answer.ok()) return answer;
-    const bool is_last = tries == kTriesMax || (stops_ && stops_());
-    if (!absl::IsUnavailable(answer.status()) || is_last) {
-      return absl::Status(
-          answer.status().code(),
-          absl::StrCat(
-              place_.name, "/", request.name, ": ", answer.status().message(),
-              absl::IsPermissionDenied(answer.status())
-                  ? absl::StrCat(" (with the key of ", place_.key.source, ")")
-                  : ""));
+    const absl::Status& failure = answer.status();
+    if (!absl::IsUnavailable(failure)) return Describe(failure, request);
+
+    const absl::Duration now = retries.clock->Uptime();
+    if (attempt == 1) first_failure = now;
+    const absl::Duration limit =
+        has_responded_ ? kRetryPeriod : kFirstContactRetryPeriod;
+    const absl::Duration left = first_failure + limit - now;
+    if (left <= absl::ZeroDuration()) {
+      return Describe(failure, request,
+                      absl::StrCat("; gave up after attempt ", attempt));
     }
-    absl::SleepFor(pause * absl::Uniform(random, 0.5, 1.0));
-    pause *= 2;
+    if (retries.on_retry) retries.on_retry(Describe(failure, request));
+    absl::BitGen random;
+    const absl::Duration pause =
+        std::max(backoff * absl::Uniform(random, 0.5, 1.0),
+                 std::exchange(call.retry_after, absl::ZeroDuration()));
+    const absl::Status paused = retries.Pause(std::min(pause, left));
+    if (!paused.ok()) return Describe(paused, request);
+    backoff = std::min(2 * backoff, kBackoffMax);
   }
 }
 
-absl::StatusOr<S3Answer> S3Client::AskOnce(const S3Request& request) {
-  CURL* const curl = connection_->curl;
-  if (curl == nullptr) return absl::InternalError("libcurl cannot start");
-  curl_easy_reset(curl);  // The connection stays.
-  const std::string url = absl::StrCat(
-      place_.url, "/",
-      request.is_for_bucket ? "" : UrlEncode(place_.prefix + request.name, "/"),
-      request.query.empty() ? "" : "?", request.query);
-  const auto headers = HeadersOf(request, place_);
-  const std::string scope = absl::StrCat("aws:amz:", place_.region, ":s3");
-  std::array<char, CURL_ERROR_SIZE> error = {};
-  Incoming incoming;
-  curl_easy_setopt(curl, CURLOPT_URL, url.c_str());
-  curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method);
-  if (absl::string_view(request.method) == "HEAD") {
-    curl_easy_setopt(curl, CURLOPT_NOBODY, 1L);
-  } else if (absl::string_view(request.method) != "GET") {
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request.body.data());
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
-                     static_cast<curl_off_t>(request.body.size()));
+absl::StatusOr<S3Answer> S3Client::Attempt(Call& call) {
+  const S3Request& request = call.request;
+  for (;;) {
+    // An upload may outlast a key, so each attempt gets the current one.
+    const absl::StatusOr<S3Key> key = credentials_->Get(call.retries);
+    if (!key.ok()) return key.status();
+    CurlRequest http;
+    http.method = request.method;
+    http.url = absl::StrCat(place_.Url(), "/",
+                            request.is_for_bucket
+                                ? ""
+                                : UrlEncode(place_.prefix + request.name, "/"),
+                            request.query.empty() ? "" : "?", request.query);
+    http.headers = call.headers;
+    if (!key->session_token.empty()) {
+      http.headers.push_back("x-amz-security-token: " + key->session_token);
+    }
+    http.body = request.body;
+    http.region = place_.region;
+    http.key_id = key->id;
+    http.key_secret = key->secret;
+    http.authorities = place_.authorities;
+    http.idle_timeout = request.idle_timeout;
+    http.response_bytes_max = kBodyBytesMax;
+    absl::StatusOr<S3Answer> answer = connection_.Send(http, call.retries);
+    if (!answer.ok()) return answer;
+    has_responded_ = true;
+    const absl::Status checked = CheckAnswer(request, *answer);
+    if (checked.ok()) return answer;
+    if (Correct(*answer, *key, call)) continue;
+    last_error_code_ = XmlText(answer->body, "Code");
+    call.retry_after = RetryAfterOf(*answer);
+    if (!absl::IsPermissionDenied(checked)) return checked;
+    return absl::PermissionDeniedError(
+        absl::StrCat(checked.message(), " (credentials from ",
+                     place_.credentials.name, ")"));
   }
-  curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
-  curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, scope.c_str());
-  curl_easy_setopt(curl, CURLOPT_USERNAME, place_.key.id.c_str());
-  curl_easy_setopt(curl, CURLOPT_PASSWORD, place_.key.secret.c_str());
-  if (!place_.authorities.empty()) {
-    curl_easy_setopt(curl, CURLOPT_CAINFO, place_.authorities.c_str());
-  }
-  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, TakeBody);
-  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &incoming);
-  curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, TakeHeader);
-  curl_easy_setopt(curl, CURLOPT_HEADERDATA, &incoming);
-  curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, error.data());
-  curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, kSilentSeconds);
-  if (stops_) {
-    curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-    curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, BreaksOff);
-    curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &stops_);
-  }
-  const CURLcode code = curl_easy_perform(curl);
-  if (incoming.is_too_large) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the answer has more than ", kBodyBytesMax, " bytes"));
-  }
-  if (code != CURLE_OK) {
-    const absl::string_view why =
-        error[0] == '\0' ? curl_easy_strerror(code) : error.data();
-    const bool is_lasting = code == CURLE_PEER_FAILED_VERIFICATION ||
-                            code == CURLE_SSL_CACERT_BADFILE ||
-                            code == CURLE_URL_MALFORMAT ||
-                            code == CURLE_UNSUPPORTED_PROTOCOL;
-    return is_lasting ? absl::FailedPreconditionError(why)
-                      : absl::UnavailableError(why);
-  }
-  long status = 0;  // NOLINT(google-runtime-int): libcurl's.
-  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-  incoming.answer.http_status = static_cast<int>(status);
-  const absl::Status done = StatusOf(incoming.answer);
-  if (!done.ok()) return done;
-  return std::move(incoming.answer);
 }
 
-std::string UrlEncode(absl::string_view text, absl::string_view kept) {
-  std::string encoded;
-  for (const char c : text) {
-    if (absl::ascii_isalnum(c) || absl::StrContains("-._~", c) ||
-        absl::StrContains(kept, c)) {
-      encoded += c;
-    } else {
-      absl::StrAppend(&encoded, "%",
-                      absl::AsciiStrToUpper(absl::BytesToHexString({&c, 1})));
-    }
+bool S3Client::Correct(const S3Answer& answer, const S3Key& key, Call& call) {
+  // Only the region is taken from a redirect. Its Location could send the data
+  // and the session token to any host.
+  const std::string region = BucketRegionOf(answer);
+  if (region != place_.region && IsValidAwsRegion(region) &&
+      !std::exchange(call.has_changed_region, true)) {
+    place_.region = region;
+    return true;
   }
-  return encoded;
+  if (!IsStaleCredentialsCode(XmlText(answer.body, "Code")) ||
+      place_.credentials.kind == S3CredentialSource::Kind::kVariables ||
+      std::exchange(call.has_changed_key, true)) {
+    return false;
+  }
+  credentials_->Discard(key, *call.retries.clock);
+  return true;
+}
+
+absl::Status S3Client::Describe(const absl::Status& failure,
+                                const S3Request& request,
+                                absl::string_view suffix) const {
+  std::string message =
+      absl::StrCat(place_.name, "/", request.name, ": ", failure.message());
+  // The variable may have been meant for another service, such as Trireme's own
+  // Kinesis endpoint.
+  const bool may_be_endpoint = absl::IsUnavailable(failure) ||
+                               absl::IsFailedPrecondition(failure) ||
+                               absl::IsPermissionDenied(failure);
+  if (may_be_endpoint && !place_.endpoint.value.empty()) {
+    absl::StrAppend(&message, " (endpoint ", place_.endpoint.value, " from ",
+                    place_.endpoint.source, ")");
+  }
+  return {failure.code(), absl::StrCat(message, suffix)};
 }
 
 }  // namespace trireme

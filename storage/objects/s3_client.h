@@ -1,29 +1,36 @@
-// S3Client asks one bucket: requests are signed, and asked again when the
-// service or the way to it fails for a while.
+// S3Client sends requests to one bucket. It signs them, checks the responses,
+// follows the bucket to its region, and retries transient failures.
 //
-// One owner, one thread. Calls block.
+// One owner, one thread. Calls block until they end or are cancelled.
 #ifndef TRIREME_STORAGE_OBJECTS_S3_CLIENT_H_
 #define TRIREME_STORAGE_OBJECTS_S3_CLIENT_H_
 
-#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "storage/objects/curl_connection.h"
 #include "storage/objects/s3_answer.h"
+#include "storage/objects/s3_credentials.h"
 #include "storage/objects/s3_place.h"
+#include "storage/objects/s3_retries.h"
 
 namespace trireme {
 
 struct S3Request {
   const char* method = "GET";
-  std::string name;   // Of the object, below the place's prefix.
-  std::string query;  // Its parts in order, each with its '='.
-  std::string range;  // Of bytes, as "0-99"; empty: all.
-  absl::string_view body;
-  std::string condition;       // A header of its own; empty: none.
+  std::string name = {};  // Of the object, below the place's prefix.
+  // Encoded and sorted, each parameter with its '=', as libcurl signs it as is.
+  std::string query = {};
+  std::vector<std::string> headers = {};  // "name: value", in lower case.
+  absl::string_view body = {};
+  // An element that a successful response has. Without it, a 200 is a failure.
+  const char* result_element = nullptr;
   bool is_for_bucket = false;  // `name` then only appears in errors.
+  absl::Duration idle_timeout = absl::Minutes(1);
 };
 
 class S3Client {
@@ -31,31 +38,38 @@ class S3Client {
   // Bodies of answers: larger ones are refused.
   static constexpr size_t kBodyBytesMax = 32u << 20;
 
-  // `stops`: nobody waits for answers any more; null: somebody does.
-  explicit S3Client(S3Place place, std::function<bool()> stops = nullptr);
-  ~S3Client();
-
-  S3Client(const S3Client&) = delete;
-  S3Client& operator=(const S3Client&) = delete;
+  S3Client(S3Place place, S3Retries retries);
 
   const S3Place& place() const { return place_; }
+  // Of the most recent response, such as "NoSuchUpload". It may be empty.
+  const std::string& last_error_code() const { return last_error_code_; }
 
-  // Errors are StatusOf's, and name the object; Unavailable too when the
-  // service cannot be reached.
+  // Errors are those of ErrorOf, and name the object. Unavailable also means
+  // that the service is unreachable. Cancelled comes from S3Retries::stops.
   absl::StatusOr<S3Answer> Ask(const S3Request& request);
+  // Sends a request that cleans up after a failure or a cancellation. It gets a
+  // few seconds, and its failure is ignored.
+  void CleanUp(const S3Request& request);
 
  private:
-  struct Connection;
+  struct Call;
 
-  absl::StatusOr<S3Answer> AskOnce(const S3Request& request);
+  absl::StatusOr<S3Answer> Retry(const S3Request& request,
+                                 const S3Retries& retries);
+  absl::StatusOr<S3Answer> Attempt(Call& call);
+  // Corrects the region or the key if `answer` says that it was wrong. Returns
+  // whether the request should be repeated immediately.
+  bool Correct(const S3Answer& answer, const S3Key& key, Call& call);
+  absl::Status Describe(const absl::Status& failure, const S3Request& request,
+                        absl::string_view suffix = "") const;
 
-  const S3Place place_;
-  const std::function<bool()> stops_;
-  const std::unique_ptr<Connection> connection_;
+  S3Place place_;  // Its region changes when the service redirects.
+  const S3Retries retries_;
+  const std::shared_ptr<S3Credentials> credentials_;
+  CurlConnection connection_;
+  bool has_responded_ = false;  // The endpoint, to any request.
+  std::string last_error_code_;
 };
-
-// As a part of a URL.
-std::string UrlEncode(absl::string_view text, absl::string_view kept = "");
 
 }  // namespace trireme
 

@@ -1,68 +1,65 @@
 #include "storage/objects/s3_place.h"
 
+#include <algorithm>
 #include <cstdlib>
-#include <fstream>
-#include <map>
-#include <sstream>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "storage/objects/aws_profile.h"
 
 namespace trireme {
 namespace {
 
 constexpr absl::string_view kScheme = "s3://";
-constexpr size_t kRegionBytesMax = 63;
 constexpr size_t kBucketBytesMax = 63;
 
-bool IsOfLettersDigitsAnd(absl::string_view others, absl::string_view text) {
-  for (const char c : text) {
-    if (!absl::ascii_isalnum(c) && !absl::StrContains(others, c)) return false;
+bool IsValidBucket(absl::string_view bucket) {
+  return !bucket.empty() && bucket.size() <= kBucketBytesMax &&
+         std::all_of(bucket.begin(), bucket.end(), [](char c) {
+           return absl::ascii_isalnum(c) || absl::StrContains("-._", c);
+         });
+}
+
+// A wildcard certificate matches no name with a dot, and a host name has no
+// underscore and no upper case.
+bool FitsHostName(absl::string_view bucket) {
+  return std::all_of(bucket.begin(), bucket.end(), [](char c) {
+    return absl::ascii_islower(c) || absl::ascii_isdigit(c) || c == '-';
+  });
+}
+
+absl::Status ApplySettings(const AwsSettings& settings, S3Place* place) {
+  AwsSetting region = settings.Variable("AWS_REGION");
+  if (region.value.empty()) {
+    region = settings.Find("AWS_DEFAULT_REGION", "region");
   }
-  return !text.empty();
-}
-
-std::string Either(std::string first, std::string second) {
-  return first.empty() ? std::move(second) : std::move(first);
-}
-
-// What the profile says, of both files.
-std::map<std::string, std::string> ProfileOf(S3Place::Variables variables) {
-  const std::string home = variables("HOME");
-  const std::string name = Either(variables("AWS_PROFILE"), "default");
-  const auto read = [](const std::string& path, const std::string& section) {
-    std::ostringstream text;
-    text << std::ifstream(path, std::ios::binary).rdbuf();
-    return ReadAwsProfile(text.str(), section);
-  };
-  std::map<std::string, std::string> profile =
-      read(Either(variables("AWS_SHARED_CREDENTIALS_FILE"),
-                  home + "/.aws/credentials"),
-           name);
-  profile.merge(
-      read(Either(variables("AWS_CONFIG_FILE"), home + "/.aws/config"),
-           name == "default" ? name : "profile " + name));
-  return profile;
-}
-
-// One without its half is empty.
-S3Key FindKey(S3Place::Variables variables,
-              std::map<std::string, std::string>& profile) {
-  for (const absl::string_view prefix : {"TRIREME_S3_", "AWS_"}) {
-    const auto variable = [&](absl::string_view name) {
-      return variables(absl::StrCat(prefix, name).c_str());
-    };
-    S3Key key = {
-        variable("ACCESS_KEY_ID"), variable("SECRET_ACCESS_KEY"),
-        variable("SESSION_TOKEN"),
-        absl::StrCat(prefix, "ACCESS_KEY_ID, ", prefix, "SECRET_ACCESS_KEY")};
-    if (!key.id.empty() || !key.secret.empty()) return key;
+  place->region = region.value.empty() ? "us-east-1" : region.value;
+  if (!IsValidAwsRegion(place->region)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        region.source, " is '", region.value, "', which is not a region name"));
   }
-  return {profile["aws_access_key_id"], profile["aws_secret_access_key"],
-          profile["aws_session_token"], "the AWS profile"};
+  absl::StatusOr<AwsSetting> endpoint = settings.Endpoint("s3");
+  if (!endpoint.ok()) return endpoint.status();
+  place->endpoint = *std::move(endpoint);
+
+  const AwsSetting style = settings.Profile("s3.addressing_style");
+  const bool is_automatic = style.value.empty() || style.value == "auto";
+  if (!is_automatic && style.value != "path" && style.value != "virtual") {
+    return absl::InvalidArgumentError(
+        absl::StrCat(style.source, " is '", style.value,
+                     "'; it must be auto, path or virtual"));
+  }
+  place->is_virtual_hosted =
+      FitsHostName(place->bucket) &&
+      (is_automatic ? place->endpoint.value.empty() : style.value == "virtual");
+  place->authorities = settings.Find("AWS_CA_BUNDLE", "ca_bundle").value;
+
+  auto credentials = S3CredentialSource::Find(settings, place->region);
+  if (!credentials.ok()) return credentials.status();
+  place->credentials = *std::move(credentials);
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -77,7 +74,7 @@ bool S3Place::IsMeantBy(absl::string_view place) {
 }
 
 absl::StatusOr<S3Place> S3Place::Parse(absl::string_view place,
-                                       Variables variables) {
+                                       AwsVariables variables) {
   while (absl::ConsumeSuffix(&place, "/")) {
   }
   const auto refuse = [place](absl::string_view why) {
@@ -88,52 +85,24 @@ absl::StatusOr<S3Place> S3Place::Parse(absl::string_view place,
   absl::string_view path = place;
   const bool has_scheme = absl::StartsWithIgnoreCase(path, kScheme);
   path.remove_prefix(has_scheme ? kScheme.size() : path.size());
-  const absl::string_view bucket = path.substr(0, path.find('/'));
-  if (!IsOfLettersDigitsAnd("-._", bucket) || bucket.size() > kBucketBytesMax) {
+  found.bucket = std::string(path.substr(0, path.find('/')));
+  if (!IsValidBucket(found.bucket)) {
     return refuse("name a bucket and a prefix, as s3://BUCKET/PREFIX");
   }
-  if (bucket.size() < path.size()) {
-    found.prefix = absl::StrCat(path.substr(bucket.size() + 1), "/");
+  if (found.bucket.size() < path.size()) {
+    found.prefix = absl::StrCat(path.substr(found.bucket.size() + 1), "/");
   }
-
-  std::map<std::string, std::string> profile = ProfileOf(variables);
-  found.region = Either(variables("AWS_REGION"),
-                        Either(variables("AWS_DEFAULT_REGION"),
-                               Either(profile["region"], "us-east-1")));
-  if (!IsOfLettersDigitsAnd("-", found.region) ||
-      found.region.size() > kRegionBytesMax) {
-    return refuse(absl::StrCat("'", found.region, "' is no region"));
-  }
-  std::string endpoint = variables("AWS_ENDPOINT_URL_S3");
-  while (absl::EndsWith(endpoint, "/")) endpoint.pop_back();
-  if (endpoint.empty()) {
-    // A certificate for *.s3 has no names with more dots.
-    const std::string host =
-        absl::StrCat("s3.", found.region, ".amazonaws.com");
-    found.url = absl::StrContains(bucket, '.')
-                    ? absl::StrCat("https://", host, "/", bucket)
-                    : absl::StrCat("https://", bucket, ".", host);
-  } else if (absl::StartsWith(endpoint, "http://") ||
-             absl::StartsWith(endpoint, "https://")) {
-    found.url = absl::StrCat(endpoint, "/", bucket);
-  } else {
-    return refuse(absl::StrCat("AWS_ENDPOINT_URL_S3 is '", endpoint,
-                               "'; it begins with https:// or http://"));
-  }
-  found.authorities = variables("AWS_CA_BUNDLE");
-  found.key = FindKey(variables, profile);
-  if (found.key.id.empty() != found.key.secret.empty()) {
-    return refuse(absl::StrCat("half of its access key is missing beside ",
-                               found.key.source));
-  }
-  if (found.key.id.empty()) {
-    return refuse(
-        "there is no access key for it: set AWS_ACCESS_KEY_ID and "
-        "AWS_SECRET_ACCESS_KEY, or TRIREME_S3_ACCESS_KEY_ID and "
-        "TRIREME_S3_SECRET_ACCESS_KEY where those are Trireme's, or run "
-        "`aws configure`");
-  }
+  const absl::Status applied = ApplySettings(AwsSettings(variables), &found);
+  if (!applied.ok()) return refuse(applied.message());
   return found;
+}
+
+std::string S3Place::Url() const {
+  std::string url = endpoint.value.empty()
+                        ? "https://" + AwsHostOf("s3", region)
+                        : endpoint.value;
+  if (!is_virtual_hosted) return absl::StrCat(url, "/", bucket);
+  return url.insert(url.find("://") + 3, bucket + ".");
 }
 
 }  // namespace trireme

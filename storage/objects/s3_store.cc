@@ -1,134 +1,71 @@
 #include "storage/objects/s3_store.h"
 
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "storage/objects/s3_upload.h"
+#include "storage/objects/xml_text.h"
 
 namespace trireme {
 namespace {
 
 constexpr size_t kRangeBytes = 16u << 20;
 static_assert(kRangeBytes <= S3Client::kBodyBytesMax);
-
-// S3 takes 10,000 parts of an object, of 5 MiB at least but for the last.
-constexpr size_t kPartsMax = 10'000;
-constexpr size_t kFirstPartBytes = 16u << 20;
-constexpr size_t kPartsOfOneSize = 2000;
-
-// Keeps a part until it is whole. An object that fits into one is sent at once.
-class PartsWriter : public ObjectWriter {
- public:
-  PartsWriter(S3Client& client, std::string name)
-      : client_(client), name_(std::move(name)) {}
-  ~PartsWriter() override {
-    // Else the parts stay, unseen and paid for.
-    if (!upload_.empty()) {
-      client_.Ask({"DELETE", name_, UploadQuery(), "", ""}).IgnoreError();
-    }
-  }
-
-  absl::Status Write(absl::string_view bytes) override {
-    while (!bytes.empty()) {
-      const size_t wanted = kFirstPartBytes
-                            << (etags_.size() / kPartsOfOneSize);
-      const size_t taken = std::min(bytes.size(), wanted - part_.size());
-      part_.append(bytes.data(), taken);
-      bytes.remove_prefix(taken);
-      if (part_.size() < wanted) break;
-      absl::Status sent = SendPart();
-      if (!sent.ok()) return sent;
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status Finish() override {
-    if (upload_.empty()) {
-      return client_.Ask({"PUT", name_, "", "", part_}).status();
-    }
-    if (!part_.empty()) {
-      absl::Status sent = SendPart();
-      if (!sent.ok()) return sent;
-    }
-    std::string list = "<CompleteMultipartUpload>";
-    for (size_t i = 0; i < etags_.size(); ++i) {
-      absl::StrAppend(&list, "<Part><PartNumber>", i + 1, "</PartNumber><ETag>",
-                      etags_[i], "</ETag></Part>");
-    }
-    list += "</CompleteMultipartUpload>";
-    const auto done = client_.Ask({"POST", name_, UploadQuery(), "", list});
-    if (!done.ok()) return done.status();
-    // The service begins to answer before it knows the end.
-    const std::string code = XmlText(done->body, "Code");
-    if (!code.empty()) {
-      return absl::UnavailableError(
-          absl::StrCat(client_.place().name, "/", name_, ": ", code));
-    }
-    upload_.clear();
-    return absl::OkStatus();
-  }
-
- private:
-  absl::Status SendPart() {
-    if (etags_.size() == kPartsMax) {
-      return absl::ResourceExhaustedError(absl::StrCat(
-          client_.place().name, "/", name_, " is larger than S3 takes"));
-    }
-    if (upload_.empty()) {
-      const auto begun = client_.Ask({"POST", name_, "uploads=", "", ""});
-      if (!begun.ok()) return begun.status();
-      upload_ = XmlText(begun->body, "UploadId");
-      if (upload_.empty()) {
-        return absl::FailedPreconditionError(absl::StrCat(
-            client_.place().name, ": the service began no upload in parts"));
-      }
-    }
-    const auto sent = client_.Ask(
-        {"PUT", name_,
-         absl::StrCat("partNumber=", etags_.size() + 1, "&", UploadQuery()), "",
-         part_});
-    if (!sent.ok()) return sent.status();
-    etags_.push_back(sent->etag);
-    part_.clear();
-    return absl::OkStatus();
-  }
-
-  std::string UploadQuery() const { return "uploadId=" + UrlEncode(upload_); }
-
-  S3Client& client_;
-  const std::string name_;
-  std::string part_;
-  std::string upload_;  // Empty before the first part, and once it is done.
-  std::vector<std::string> etags_;
-};
+// For an object that is replaced while Get reads it.
+constexpr int kGetAttempts = 3;
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ObjectWriter>> S3Store::Create(
     const std::string& name) {
-  return std::make_unique<PartsWriter>(client_, name);
+  return std::make_unique<S3Upload>(client_, name);
 }
 
 absl::StatusOr<SmallObject> S3Store::Get(const std::string& name) {
-  SmallObject object;
-  const absl::Status read = Gather(
-      name, [&](TakeBytes take) { return Read(name, take, &object.version); },
-      &object.bytes);
-  if (absl::IsNotFound(read)) return SmallObject();
-  if (!read.ok()) return read;
-  return object;
+  for (int attempt = 1;; ++attempt) {
+    SmallObject object;
+    const absl::Status read = Gather(
+        name, [&](TakeBytes take) { return Read(name, take, &object.version); },
+        &object.bytes);
+    if (absl::IsNotFound(read)) return SmallObject();
+    if (absl::IsAborted(read) && attempt < kGetAttempts) continue;
+    if (!read.ok()) return read;
+    // An empty version would say that the object does not exist.
+    if (object.version.empty()) return BadResponse(name, "has no ETag");
+    return object;
+  }
 }
 
 absl::Status S3Store::Replace(const std::string& name,
                               const std::string& version,
                               absl::string_view bytes) {
-  const std::string condition =
-      version.empty() ? "if-none-match: *" : "if-match: " + version;
-  absl::Status replaced =
-      client_.Ask({"PUT", name, "", "", bytes, condition}).status();
-  if (!absl::IsUnimplemented(replaced)) return replaced;
-  return client_.Ask({"PUT", name, "", "", bytes, ""}).status();
+  S3Request put = {.method = "PUT",
+                   .name = name,
+                   .headers = {version.empty() ? "if-none-match: *"
+                                               : "if-match: " + version},
+                   .body = bytes};
+  absl::Status replaced = client_.Ask(put).status();
+  if (absl::IsUnimplemented(replaced)) {
+    put.headers.clear();
+    return client_.Ask(put).status();
+  }
+  // S3 responds to If-Match with 404 if the object was deleted.
+  if (absl::IsNotFound(replaced)) return absl::AbortedError(replaced.message());
+  if (absl::IsAborted(replaced)) {
+    // The other writer may be our own earlier attempt, whose response was lost.
+    // libcurl silently repeats a request if a reused connection closes.
+    const absl::StatusOr<SmallObject> stored = Get(name);
+    if (!stored.ok()) return stored.status();
+    if (!stored->version.empty() && stored->bytes == bytes) {
+      return absl::OkStatus();
+    }
+  }
+  return replaced;
 }
 
 absl::Status S3Store::Read(const std::string& name, TakeBytes take) {
@@ -138,62 +75,109 @@ absl::Status S3Store::Read(const std::string& name, TakeBytes take) {
 
 absl::Status S3Store::Read(const std::string& name, TakeBytes take,
                            std::string* etag) {
-  for (uint64_t offset = 0;; offset += kRangeBytes) {
-    const absl::StatusOr<S3Answer> answer =
-        client_.Ask({"GET", name, "",
-                     absl::StrCat(offset, "-", offset + kRangeBytes - 1), ""});
-    // The end was where the last range ended, or the object is empty.
-    if (absl::IsOutOfRange(answer.status())) return absl::OkStatus();
+  for (uint64_t offset = 0;;) {
+    absl::StatusOr<S3Answer> answer =
+        client_.Ask({.name = name,
+                     .headers = {absl::StrCat("range: bytes=", offset, "-",
+                                              offset + kRangeBytes - 1)}});
+    if (absl::IsOutOfRange(answer.status()) && offset == 0) {
+      answer = client_.Ask({.name = name});  // An empty object has no range.
+    }
+    if (absl::IsOutOfRange(answer.status()) ||
+        (answer.ok() && offset > 0 && answer->Header("etag") != *etag)) {
+      return absl::AbortedError(
+          absl::StrCat(PathOf(name), " was replaced while it was being read"));
+    }
     if (!answer.ok()) return answer.status();
-    *etag = answer->etag;
+    *etag = answer->Header("etag");
+    if (answer->http_status == 200 && offset == 0) return take(answer->body);
+    const std::string header = answer->Header("content-range");
+    const std::optional<ContentRange> range = ContentRange::Parse(header);
+    if (!range.has_value() || range->first != offset ||
+        range->size != answer->body.size()) {
+      return BadResponse(
+          name, absl::StrCat("to a read at offset ", offset, " has ",
+                             answer->body.size(), " bytes and Content-Range '",
+                             PrintableText(header), "'"));
+    }
     absl::Status taken = take(answer->body);
-    if (!taken.ok()) return taken;
-    const bool is_part = answer->http_status == 206;
-    if (!is_part || answer->body.size() < kRangeBytes) return absl::OkStatus();
+    offset += range->size;
+    if (!taken.ok() || offset == range->total) return taken;
   }
 }
 
 absl::StatusOr<uint64_t> S3Store::SizeOf(const std::string& name) {
-  const absl::StatusOr<S3Answer> answer =
-      client_.Ask({"HEAD", name, "", "", ""});
-  if (!answer.ok()) return answer.status();
-  return answer->length;
+  const auto head = client_.Ask({.method = "HEAD", .name = name});
+  if (head.ok()) {
+    uint64_t size = 0;
+    if (absl::SimpleAtoi(head->Header("content-length"), &size)) return size;
+  } else if (absl::IsUnavailable(head.status()) ||
+             absl::IsCancelled(head.status())) {
+    return head.status();
+  }
+  // A response to HEAD has no error code. Only a GET tells a missing object
+  // from a missing bucket, or an expired key from a bad request.
+  const auto first =
+      client_.Ask({.name = name, .headers = {"range: bytes=0-0"}});
+  if (absl::IsOutOfRange(first.status())) return 0;
+  if (!first.ok()) return first.status();
+  if (first->http_status == 200) return first->body.size();
+  const auto range = ContentRange::Parse(first->Header("content-range"));
+  if (!range.has_value()) return BadResponse(name, "has no Content-Range");
+  return range->total;
 }
 
 absl::Status S3Store::Remove(const std::string& name) {
   const absl::Status removed =
-      client_.Ask({"DELETE", name, "", "", ""}).status();
+      client_.Ask({.method = "DELETE", .name = name}).status();
   return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
 }
 
 absl::StatusOr<std::vector<std::string>> S3Store::List(
     const std::string& directory) {
-  const std::string& prefix = client_.place().prefix;
+  const size_t place_bytes = client_.place().prefix.size();
+  const std::string prefix = client_.place().prefix + directory;
   std::vector<std::string> names;
-  std::string token;
-  do {
+  std::set<std::string> tokens;
+  for (std::string token;;) {
     const std::string query = absl::StrCat(
         token.empty() ? "" : "continuation-token=" + UrlEncode(token) + "&",
-        "delimiter=%2F&list-type=2&prefix=", UrlEncode(prefix + directory));
-    const absl::StatusOr<S3Answer> page =
-        client_.Ask({.name = directory, .query = query, .is_for_bucket = true});
+        "delimiter=%2F&list-type=2&prefix=", UrlEncode(prefix));
+    const auto page = client_.Ask({.name = directory,
+                                   .query = query,
+                                   .result_element = "IsTruncated",
+                                   .is_for_bucket = true});
     if (!page.ok()) return page.status();
     for (const auto& [parent, element] :
          {std::pair("Contents", "Key"),
           std::pair("CommonPrefixes", "Prefix")}) {
       for (const std::string& key : XmlTexts(page->body, parent, element)) {
-        if (absl::StartsWith(key, prefix + directory))
-          names.push_back(key.substr(prefix.size()));
+        // Consoles represent a directory by an object with its name.
+        if (absl::StartsWith(key, prefix) && key != prefix)
+          names.push_back(key.substr(place_bytes));
       }
     }
+    if (XmlText(page->body, "IsTruncated") != "true") break;
     token = XmlText(page->body, "NextContinuationToken");
-  } while (!token.empty());
+    if (token.empty() || !tokens.insert(token).second) {
+      return BadResponse(directory,
+                         "is truncated, but has no new continuation token; the "
+                         "service must support ListObjectsV2");
+    }
+  }
   std::sort(names.begin(), names.end());
+  names.erase(std::unique(names.begin(), names.end()), names.end());
   return names;
 }
 
 std::string S3Store::PathOf(const std::string& name) const {
   return absl::StrCat(client_.place().name, "/", name);
+}
+
+absl::Status S3Store::BadResponse(const std::string& name,
+                                  absl::string_view problem) const {
+  return absl::FailedPreconditionError(
+      absl::StrCat(PathOf(name), ": the response ", problem));
 }
 
 }  // namespace trireme

@@ -3,7 +3,6 @@
 #ifndef TRIREME_STORAGE_OBJECTS_S3_STORE_H_
 #define TRIREME_STORAGE_OBJECTS_S3_STORE_H_
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -12,14 +11,14 @@
 #include "storage/objects/object_store.h"
 #include "storage/objects/s3_client.h"
 #include "storage/objects/s3_place.h"
+#include "storage/objects/s3_retries.h"
 
 namespace trireme {
 
 class S3Store : public ObjectStore {
  public:
-  // `stops` as of S3Client.
-  explicit S3Store(S3Place place, std::function<bool()> stops = nullptr)
-      : client_(std::move(place), std::move(stops)) {}
+  S3Store(S3Place place, S3Retries retries)
+      : client_(std::move(place), std::move(retries)) {}
 
   // Writers are used while the store is there.
   absl::StatusOr<std::unique_ptr<ObjectWriter>> Create(
@@ -35,8 +34,10 @@ class S3Store : public ObjectStore {
   std::string PathOf(const std::string& name) const override;
 
  private:
-  // Tells the ETag that it had, too.
+  // Also returns the ETag. Aborted if the object is replaced during the read.
   absl::Status Read(const std::string& name, TakeBytes take, std::string* etag);
+  absl::Status BadResponse(const std::string& name,
+                           absl::string_view problem) const;
 
   S3Client client_;
 };

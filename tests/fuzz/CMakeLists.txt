@@ -70,6 +70,8 @@ trireme_fuzz(record_line_fuzz CORPUS corpus/record_line
 trireme_fuzz(requests_fuzz SOURCES requests_fuzz.cc
   LIBRARIES trireme_grpc_server trireme_leader trireme_input_message GTest::gtest
             protobuf::libprotobuf)
+trireme_fuzz(s3_fuzz CORPUS corpus/s3 SOURCES s3_fuzz.cc
+  LIBRARIES trireme_objects trireme_formats)
 trireme_fuzz(segment_log_fuzz SOURCES segment_log_fuzz.cc
   LIBRARIES trireme_storage trireme_fault_disk)
 trireme_fuzz(sequence_number_fuzz SOURCES sequence_number_fuzz.cc

@@ -36,8 +36,12 @@ trireme_test(objects_test SOURCES
   storage/backup/backup_index_test.cc
   storage/objects/aws_profile_test.cc
   storage/objects/folder_store_test.cc
+  storage/objects/s3_client_test.cc
+  storage/objects/s3_credentials_test.cc
   storage/objects/s3_place_test.cc
   storage/objects/s3_store_test.cc
+  storage/objects/s3_upload_test.cc
+  storage/objects/xml_text_test.cc
   LIBRARIES trireme_backup trireme_http)
 trireme_test(raft_test SOURCES
   replication/raft/raft_election_test.cc

@@ -27,6 +27,7 @@ TEST(AwsProfileTest, ReadsOneSection) {
               UnorderedElementsAre(Pair("aws_access_key_id", "first")));
   EXPECT_THAT(ReadAwsProfile(kText, "profile other"),
               UnorderedElementsAre(Pair("region", "eu-west-1"), Pair("s3", ""),
+                                   Pair("s3.addressing_style", "path"),
                                    Pair("aws_access_key_id", "an=other"),
                                    Pair("no setting at all", "")));
   EXPECT_THAT(ReadAwsProfile(kText, "none"), IsEmpty());

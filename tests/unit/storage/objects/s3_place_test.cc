@@ -1,97 +1,139 @@
+// These tests only parse settings. They open no store and send no request.
 #include "storage/objects/s3_place.h"
 
-#include <stdlib.h>
-
-#include <filesystem>
-#include <fstream>
-#include <map>
-
-#include "gmock/gmock.h"
+#include "tests/unit/storage/objects/scripted_s3.h"
 
 namespace trireme {
 namespace {
 
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::Not;
 
-class S3PlaceTest : public ::testing::Test {
+class S3PlaceTest : public AwsSettingsFixture {
  protected:
-  absl::StatusOr<S3Place> Parse(const std::string& place) {
-    return S3Place::Parse(
-        place, [this](const char* name) { return variables_[name]; });
+  using Kind = S3CredentialSource::Kind;
+
+  std::string Url(const std::string& place = "s3://b") {
+    return Parse(place).value().Url();
   }
-
-  std::map<std::string, std::string> variables_ = {
-      {"HOME", "/nowhere"},
-      {"AWS_ACCESS_KEY_ID", "id"},
-      {"AWS_SECRET_ACCESS_KEY", "secret"}};
-};
-
-TEST_F(S3PlaceTest, IsOfAwsUnlessAnEndpointIsNamed) {
-  auto place = Parse("s3://backups/of/trireme/");
-  ASSERT_TRUE(place.ok()) << place.status();
-  EXPECT_EQ(place->name, "s3://backups/of/trireme");
-  EXPECT_EQ(place->url, "https://backups.s3.us-east-1.amazonaws.com");
-  EXPECT_EQ(place->prefix, "of/trireme/");
-  EXPECT_EQ(place->region, "us-east-1");
-
-  variables_["AWS_DEFAULT_REGION"] = "eu-west-1";
-  place = Parse("s3://with.dots");
-  ASSERT_TRUE(place.ok()) << place.status();
-  EXPECT_EQ(place->url, "https://s3.eu-west-1.amazonaws.com/with.dots");
-  EXPECT_EQ(place->prefix, "");
-
-  variables_["AWS_ENDPOINT_URL_S3"] = "http://127.0.0.1:9000/";
-  place = Parse("s3://backups");
-  ASSERT_TRUE(place.ok()) << place.status();
-  EXPECT_EQ(place->url, "http://127.0.0.1:9000/backups");
-}
-
-TEST_F(S3PlaceTest, ItsOwnKeyComesFirst) {
-  EXPECT_EQ(Parse("s3://b")->key.id, "id");
-  variables_["TRIREME_S3_ACCESS_KEY_ID"] = "own";
-  EXPECT_THAT(std::string(Parse("s3://b").status().message()),
-              HasSubstr("half of its access key is missing"));
-  variables_["TRIREME_S3_SECRET_ACCESS_KEY"] = "s";
-  EXPECT_EQ(Parse("s3://b")->key.id, "own");
-  EXPECT_THAT(Parse("s3://b")->key.source, HasSubstr("TRIREME_S3_ACCESS"));
-}
-
-TEST_F(S3PlaceTest, ThenTheProfileIsRead) {
-  std::string folder = testing::TempDir() + "/s3_place_XXXXXX";
-  ASSERT_NE(mkdtemp(folder.data()), nullptr);
-  std::filesystem::create_directory(folder + "/.aws");
-  std::ofstream(folder + "/.aws/credentials")
-      << "[default]\naws_access_key_id = a\naws_secret_access_key = b\n"
-         "[work]\naws_access_key_id = c\naws_secret_access_key = d\n"
-         "aws_session_token = e\n";
-  std::ofstream(folder + "/.aws/config")
-      << "[default]\nregion = one\n[profile work]\nregion = two\n";
-  variables_ = {{"HOME", folder}};
-  EXPECT_EQ(Parse("s3://b")->key.id, "a");
-  EXPECT_EQ(Parse("s3://b")->region, "one");
-  variables_["AWS_PROFILE"] = "work";
-  EXPECT_EQ(Parse("s3://b")->key.secret, "d");
-  EXPECT_EQ(Parse("s3://b")->key.session_token, "e");
-  EXPECT_EQ(Parse("s3://b")->region, "two");
-  std::filesystem::remove_all(folder);
-}
-
-TEST_F(S3PlaceTest, SaysWhatIsWrong) {
-  const auto error = [this](const std::string& place) {
+  S3CredentialSource Source() { return Parse().value().credentials; }
+  std::string Error(const std::string& place = "s3://b") {
     const absl::Status status = Parse(place).status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
     return std::string(status.message());
-  };
+  }
+};
+
+TEST_F(S3PlaceTest, IsOfAwsUnlessAnEndpointIsNamed) {
+  SetKey();
+  const S3Place place = Parse("s3://backups/of/trireme/").value();
+  EXPECT_EQ(place.name, "s3://backups/of/trireme");
+  EXPECT_EQ(place.Url(), "https://backups.s3.us-east-1.amazonaws.com");
+  EXPECT_EQ(place.prefix, "of/trireme/");
+  EXPECT_EQ(Parse("s3://b").value().prefix, "");
+
+  variables_["AWS_DEFAULT_REGION"] = "eu-west-1";
+  EXPECT_EQ(Url("s3://with.dots"),
+            "https://s3.eu-west-1.amazonaws.com/with.dots");
+  variables_["AWS_REGION"] = "cn-north-1";
+  EXPECT_EQ(Url(), "https://b.s3.cn-north-1.amazonaws.com.cn");
+}
+
+TEST_F(S3PlaceTest, TheMostSpecificEndpointWins) {
+  SetKey();
+  const std::string profile = "[default]\nendpoint_url = http://profile.test\n";
+  WriteFile(".aws/config", profile);
+  EXPECT_EQ(Url(), "http://profile.test/b");
+  WriteFile(".aws/config", profile +
+                               "services = ours\n[services ours]\n"
+                               "kinesis =\n  endpoint_url = http://other.test\n"
+                               "s3 =\n  endpoint_url = http://services.test\n");
+  EXPECT_EQ(Url(), "http://services.test/b");
+  variables_["AWS_ENDPOINT_URL"] = "https://all.test/";
+  EXPECT_EQ(Url(), "https://all.test/b");
+  variables_["AWS_ENDPOINT_URL_S3"] = "http://s3.test:9000";
+  EXPECT_EQ(Url(), "http://s3.test:9000/b");
+  variables_["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"] = "true";
+  EXPECT_EQ(Url(), "https://b.s3.us-east-1.amazonaws.com");
+}
+
+TEST_F(S3PlaceTest, TheProfileChoosesTheAddressingStyle) {
+  SetKey();
+  WriteFile(".aws/config", "[default]\ns3 =\n addressing_style = path\n");
+  EXPECT_EQ(Url(), "https://s3.us-east-1.amazonaws.com/b");
+  WriteFile(".aws/config", "[default]\ns3 =\n addressing_style = virtual\n");
+  variables_["AWS_ENDPOINT_URL"] = "https://all.test";
+  EXPECT_EQ(Url(), "https://b.all.test");
+}
+
+TEST_F(S3PlaceTest, AMissingProfileDoesNotFallBackToAws) {
+  SetKey();
+  variables_["AWS_PROFILE"] = "typo";
+  EXPECT_THAT(Error(), HasSubstr("AWS_PROFILE is 'typo'"));
+  WriteFile(".aws/config", "[profile typo]\nservices = gone\n");
+  EXPECT_THAT(Error(), HasSubstr("[services gone]"));
+}
+
+TEST_F(S3PlaceTest, SourcesOfCredentialsHaveAnOrder) {
+  variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = "http://127.0.0.1:1/key";
+  EXPECT_EQ(Source().kind, Kind::kContainer);
+  variables_["AWS_WEB_IDENTITY_TOKEN_FILE"] = "/token";
+  variables_["AWS_ROLE_ARN"] = "role";
+  variables_["AWS_REGION"] = "eu-west-1";
+  EXPECT_EQ(Source().url, "https://sts.eu-west-1.amazonaws.com/");
+  WriteFile(".aws/config",
+            "[default]\ncredential_process = \"/a b\" 'c \"' d\\ e $f\n");
+  EXPECT_THAT(Source().command, ElementsAre("/a b", "c \"", "d e", "$f"));
+  WriteFile(".aws/credentials",
+            "[default]\naws_access_key_id = a\naws_secret_access_key = b\n");
+  EXPECT_EQ(Source().kind, Kind::kProfile);
+  SetKey();
+  EXPECT_EQ(Source().key.id, "id");
+  variables_["TRIREME_S3_ACCESS_KEY_ID"] = "own";
+  variables_["TRIREME_S3_SECRET_ACCESS_KEY"] = "s";
+  EXPECT_EQ(Source().key.id, "own");
+}
+
+TEST_F(S3PlaceTest, AnIncompleteSourceIsNotSkipped) {
+  variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = "http://127.0.0.1:1/key";
+  variables_["AWS_ROLE_ARN"] = "role";
+  EXPECT_THAT(Error(), HasSubstr("AWS_WEB_IDENTITY_TOKEN_FILE is missing"));
+  WriteFile(".aws/config", "[default]\nsso_session = work\n");
+  EXPECT_THAT(Error(),
+              HasSubstr("sso_session of the profile 'default' is not"));
+  WriteFile(".aws/config", "[default]\ncredential_process = 'a\n");
+  EXPECT_THAT(Error(), HasSubstr("a quote is not closed"));
+  SetKey();
+  variables_["TRIREME_S3_ACCESS_KEY_ID"] = "own";
+  EXPECT_THAT(Error(), HasSubstr("TRIREME_S3_SECRET_ACCESS_KEY is missing"));
+}
+
+TEST_F(S3PlaceTest, ARemoteContainerEndpointNeedsTls) {
+  std::string& uri = variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"];
+  uri = "http://127.0.0.1.test/key";
+  EXPECT_THAT(Error(), HasSubstr("it must use https://"));
+  uri = "http://127.0.0.1@remote.test/key";
+  EXPECT_THAT(Error(), HasSubstr("is not a valid"));
+  uri = "https://remote.test/key";
+  EXPECT_EQ(Source().url, uri);
+  variables_["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"] = ".test/key";
+  EXPECT_THAT(Error(), HasSubstr("must begin with a slash"));
+}
+
+TEST_F(S3PlaceTest, SaysWhatIsWrong) {
+  EXPECT_THAT(Error(), HasSubstr("no credentials are configured"));
+  SetKey();
   for (const char* place :
        {"s3://", "s3:///prefix", "s3://b?x/", "S3://a b", "s3:/b/x"}) {
-    EXPECT_THAT(error(place), HasSubstr("s3://BUCKET/PREFIX")) << place;
+    EXPECT_THAT(Error(place), HasSubstr("s3://BUCKET/PREFIX")) << place;
   }
   variables_["AWS_ENDPOINT_URL_S3"] = "localhost:9000";
-  EXPECT_THAT(error("s3://b"), HasSubstr("localhost:9000"));
-  variables_ = {{"HOME", "/nowhere"}};
-  EXPECT_THAT(error("s3://b"), HasSubstr("TRIREME_S3_ACCESS_KEY_ID"));
+  EXPECT_THAT(Error(), HasSubstr("AWS_ENDPOINT_URL_S3 is 'localhost:9000'"));
+  variables_["AWS_ENDPOINT_URL_S3"] = "http://me:password@s3.test";
+  EXPECT_THAT(Error(), Not(HasSubstr("password")));
   variables_["AWS_REGION"] = "a:b";
-  EXPECT_THAT(error("s3://b"), HasSubstr("'a:b' is no region"));
+  EXPECT_THAT(Error(), HasSubstr("AWS_REGION is 'a:b'"));
 }
 
 }  // namespace

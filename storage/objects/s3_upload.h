@@ -1,0 +1,48 @@
+// S3Upload writes one object: with a single PUT if it fits into one part, and
+// otherwise as a multipart upload. It holds one part in memory. The destructor
+// aborts an upload that is not finished.
+//
+// One owner, one thread. The client must outlive it.
+#ifndef TRIREME_STORAGE_OBJECTS_S3_UPLOAD_H_
+#define TRIREME_STORAGE_OBJECTS_S3_UPLOAD_H_
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "storage/objects/object_store.h"
+#include "storage/objects/s3_client.h"
+
+namespace trireme {
+
+class S3Upload : public ObjectWriter {
+ public:
+  S3Upload(S3Client& client, std::string name)
+      : client_(client), name_(std::move(name)) {}
+  ~S3Upload() override;
+
+  absl::Status Write(absl::string_view bytes) override;
+  absl::Status Finish() override;
+
+ private:
+  absl::Status Begin();
+  absl::Status SendPart();
+  absl::Status Complete();
+  // Whether the object in the bucket is the result of this upload.
+  bool IsStored();
+  std::string UploadQuery() const;
+  std::string Path() const;
+
+  S3Client& client_;
+  const std::string name_;
+  std::string part_;
+  std::string upload_id_;  // Empty before the first part and after completion.
+  std::string marker_;     // A random value in the object's metadata.
+  std::vector<std::string> etags_;
+  // A failed Write has dropped bytes, so every later call must fail too.
+  absl::Status status_;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_STORAGE_OBJECTS_S3_UPLOAD_H_

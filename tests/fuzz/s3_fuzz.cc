@@ -1,0 +1,62 @@
+// Everything that the S3 client parses: responses, credentials and profiles.
+// No input may put a control character into a header or into an error message.
+#include <cstdint>
+#include <string>
+
+#include "storage/base/check.h"
+#include "storage/objects/aws_profile.h"
+#include "storage/objects/curl_connection.h"
+#include "storage/objects/s3_answer.h"
+#include "storage/objects/s3_credential_fetch.h"
+#include "storage/objects/xml_text.h"
+
+namespace trireme {
+namespace {
+
+void CheckResponse(const std::string& text) {
+  for (const int http_status : {200, 301, 400, 404, 416, 503}) {
+    const S3Answer answer = {.http_status = http_status, .body = text};
+    CHECK(StatusOf(answer).ok() == (http_status == 200));
+    const absl::Status error = ErrorOf(answer);
+    CHECK(!error.ok() && IsValidHeaderValue(error.message()));
+    CHECK(BucketRegionOf(answer).size() <= text.size());
+  }
+  if (const auto range = ContentRange::Parse(text)) {
+    CHECK(range->size > 0 && range->first < range->total &&
+          range->size <= range->total - range->first);
+  }
+}
+
+void CheckXml(const std::string& text) {
+  CHECK(XmlRoot(text).size() <= text.size());
+  size_t bytes = 0;
+  for (const std::string& key : XmlTexts(text, "Contents", "Key")) {
+    bytes += key.size();
+  }
+  CHECK(bytes <= text.size());
+  CHECK(XmlText("<a>" + XmlEscape(text) + "</a>", "a") == text);
+}
+
+void CheckCredentials(const std::string& text) {
+  for (const auto parse : {ParseProcessKey, ParseContainerKey, ParseStsKey}) {
+    const absl::StatusOr<S3Key> key = parse(text);
+    CHECK(IsValidHeaderValue(key.status().message()));
+    if (!key.ok()) continue;
+    CHECK(!key->id.empty() && !key->secret.empty());
+    CHECK(IsValidHeaderValue(key->id + key->secret + key->session_token));
+  }
+  const auto words = SplitCredentialCommand(text);
+  CHECK(!words.ok() || !words->front().empty());
+}
+
+}  // namespace
+}  // namespace trireme
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  trireme::CheckResponse(text);
+  trireme::CheckXml(text);
+  trireme::CheckCredentials(text);
+  trireme::ReadAwsProfile(text, "default");
+  return 0;
+}

@@ -1,0 +1,216 @@
+"""One bucket with Object Lock, and STS, on loopback with TLS.
+
+It verifies every signature and checksum, and injects the faults of a test.
+"""
+
+import base64
+import collections
+import hashlib
+import hmac
+import http.server
+import re
+import secrets
+import ssl
+import threading
+import time
+import urllib.parse
+
+BUCKET = "vault"
+REGION = "eu-west-1"
+
+
+def element(name, *contents):
+    return f"<{name}>{''.join(contents)}</{name}>"
+
+
+def error(status, code, *more):
+    return status, element("Error", element("Code", code), *more), {}
+
+
+def etag_of(data):
+    return f'"{hashlib.md5(data).hexdigest()}"'
+
+
+class Request(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def serve(self):
+        self.body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        self.raw_path, _, self.raw_query = self.path.partition("?")
+        self.query = dict(urllib.parse.parse_qsl(self.raw_query, True))
+        self.key = urllib.parse.unquote(self.raw_path).removeprefix(f"/{BUCKET}/")
+        with self.server.lock:
+            status, body, headers = self.server.respond(self)
+        body = body.encode() if isinstance(body, str) else body
+        self.send_response(status)
+        for name, value in {**headers, "content-length": len(body)}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        if self.command != "HEAD":
+            self.wfile.write(body)
+
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
+
+    def log_message(self, *_):
+        pass
+
+    def operation(self):
+        if self.command == "POST":
+            return "begin" if "uploads" in self.query else "complete"
+        if "uploadId" in self.query:
+            return "part" if self.command == "PUT" else "abort"
+        return "list" if "list-type" in self.query else self.command.lower()
+
+    def signature(self, secret, scope, names):
+        lines = [
+            self.command,
+            self.raw_path,
+            "&".join(sorted(self.raw_query.split("&"))),
+            "".join(f"{name}:{self.headers[name]}\n" for name in sorted(names)),
+            ";".join(sorted(names)),
+            hashlib.sha256(self.body).hexdigest(),
+        ]
+        digest = hashlib.sha256("\n".join(lines).encode()).hexdigest()
+        text = f"AWS4-HMAC-SHA256\n{self.headers['x-amz-date']}\n{scope}\n{digest}"
+        mac = f"AWS4{secret}".encode()
+        for part in (*scope.split("/"), text):
+            mac = hmac.digest(mac, part.encode(), "sha256")
+        return mac.hex()
+
+
+class MockS3(http.server.ThreadingHTTPServer):
+    def __init__(self, certificate, key):
+        super().__init__(("127.0.0.1", 0), Request)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificate, key)
+        self.socket = context.wrap_socket(
+            self.socket, server_side=True, do_handshake_on_connect=False
+        )
+        self.url = f"https://127.0.0.1:{self.server_address[1]}"
+        self.lock = threading.Lock()
+        self.objects = {}
+        self.uploads = {}
+        self.keys = {}  # The secret and the session token of each valid id.
+        self.identity_token = ""  # The only one that STS accepts.
+        # Responses that replace the next calls of an operation.
+        self.faults = collections.defaultdict(list)
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, *_):
+        """Clients reject the certificate in one test, and disconnect when killed."""
+
+    def new_key(self):
+        key_id, secret, token = (secrets.token_hex(10) for _ in range(3))
+        self.keys[key_id] = secret, token
+        end = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 3600))
+        return {
+            "AccessKeyId": key_id,
+            "SecretAccessKey": secret,
+            "SessionToken": token,
+            "Expiration": end,
+        }
+
+    def respond(self, request):
+        if request.path == "/":
+            return self.assume_role(request)
+        if rejection := self.check(request):
+            return rejection
+        operation = request.operation()
+        if self.faults[operation]:
+            return self.faults[operation].pop(0)
+        return getattr(self, f"on_{operation}")(request)
+
+    def assume_role(self, request):
+        form = dict(urllib.parse.parse_qsl(request.body.decode()))
+        if form["WebIdentityToken"] != self.identity_token:
+            return error(400, "InvalidIdentityToken")
+        fields = (element(*field) for field in self.new_key().items())
+        return 200, element("Response", element("Credentials", *fields)), {}
+
+    def check(self, request):
+        key_id, scope, names, signature = re.fullmatch(
+            r"\S+ Credential=(\w+)/(\S+), SignedHeaders=(\S+), Signature=(\w+)",
+            request.headers["authorization"],
+        ).groups()
+        if f"/{REGION}/" not in scope:
+            return 301, "", {"x-amz-bucket-region": REGION}
+        secret, token = self.keys.get(key_id, (None, ""))
+        if token != request.headers["x-amz-security-token"]:
+            return error(400, "ExpiredToken")
+        names = set(names.split(";"))
+        required = {one.lower() for one in request.headers if one.startswith("x-amz-")}
+        if required - names or signature != request.signature(secret, scope, names):
+            return error(403, "SignatureDoesNotMatch")
+        checksum = base64.b64encode(hashlib.md5(request.body).digest()).decode()
+        if request.command == "PUT" and request.headers["content-md5"] != checksum:
+            return error(400, "InvalidRequest")
+        return None
+
+    def on_put(self, request):
+        stored = self.objects.get(request.key)
+        expected = request.headers["if-match"]
+        if (request.headers["if-none-match"] and stored is not None) or (
+            expected and expected != etag_of(stored or b"")
+        ):
+            return error(412, "PreconditionFailed")
+        self.objects[request.key] = request.body
+        return 200, "", {"etag": etag_of(request.body)}
+
+    def on_get(self, request):
+        if request.key not in self.objects:
+            return error(404, "NoSuchKey")
+        data = self.objects[request.key]
+        headers = {"etag": etag_of(data)}
+        if not request.headers["range"]:
+            return 200, data, headers
+        first, last = map(int, re.findall(r"\d+", request.headers["range"]))
+        if first >= len(data):
+            return error(416, "InvalidRange")
+        last = min(last, len(data) - 1)
+        headers["content-range"] = f"bytes {first}-{last}/{len(data)}"
+        return 206, data[first : last + 1], headers
+
+    on_head = on_get
+
+    def on_delete(self, request):
+        self.objects.pop(request.key, None)
+        return 204, "", {}
+
+    def on_list(self, request):
+        prefix = request.query["prefix"]
+        entries = set()
+        for key in (key for key in self.objects if key.startswith(prefix)):
+            name, slash, _ = key.removeprefix(prefix).partition("/")
+            entries.add(
+                element("CommonPrefixes", element("Prefix", prefix, name, slash))
+                if slash
+                else element("Contents", element("Key", key))
+            )
+        whole = element("IsTruncated", "false")
+        return 200, element("ListBucketResult", whole, *sorted(entries)), {}
+
+    def on_begin(self, _):
+        upload = secrets.token_hex(8) + "+/="
+        self.uploads[upload] = {}
+        result = element("InitiateMultipartUploadResult", element("UploadId", upload))
+        return 200, result, {}
+
+    def on_part(self, request):
+        self.uploads[request.query["uploadId"]][etag_of(request.body)] = request.body
+        return 200, "", {"etag": etag_of(request.body)}
+
+    def on_complete(self, request):
+        parts = self.uploads.pop(request.query["uploadId"])
+        etags = re.findall("<ETag>(.*?)</ETag>", request.body.decode())
+        self.objects[request.key] = b"".join(parts[etag] for etag in etags)
+        etag = element("ETag", etag_of(self.objects[request.key]))
+        return 200, "  \n" + element("CompleteMultipartUploadResult", etag), {}
+
+    def on_abort(self, request):
+        self.uploads.pop(request.query["uploadId"], None)
+        return 204, "", {}
