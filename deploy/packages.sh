@@ -10,7 +10,7 @@ packages=(
   libzstd-dev zlib1g-dev libcurl4-openssl-dev
   libprotobuf-dev libprotoc-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
   libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libsqlite3-dev
-  libboost-dev libnghttp2-dev libcbor-dev rapidjson-dev
+  libboost-dev libnghttp2-dev libcbor-dev rapidjson-dev libre2-dev
   libgtest-dev libgmock-dev libbenchmark-dev libboost-context-dev
   e2fsprogs iproute2 mount openssl python3
   "$@"

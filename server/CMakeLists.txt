@@ -300,10 +300,23 @@ target_link_libraries(trireme_dynamodb
 
 # Schemas of records: what they may be, and which may follow another.
 add_library(trireme_schemas STATIC
+  schemas/avro_defaults.cc
   schemas/avro_format.cc
+  schemas/avro_logical_types.cc
   schemas/avro_schema.cc
   schemas/definition_json.cc
+  schemas/json_keyword_inclusion.cc
+  schemas/json_reference.cc
+  schemas/json_schema.cc
+  schemas/json_schema_assertions.cc
   schemas/json_schema_format.cc
+  schemas/json_schema_inclusion.cc
+  schemas/json_schema_parser.cc
+  schemas/json_schema_shapes.cc
+  schemas/json_schema_validator.cc
+  schemas/json_value_set.cc
+  schemas/protobuf_comparison.cc
+  schemas/protobuf_file.cc
   schemas/protobuf_format.cc
   schemas/schema_access.cc
   schemas/schema_changes.cc
@@ -314,7 +327,7 @@ add_library(trireme_schemas STATIC
 )
 target_link_libraries(trireme_schemas
   PUBLIC trireme_broker trireme_command_proto nlohmann_json::nlohmann_json
-  PRIVATE trireme_warnings trireme_access)
+  PRIVATE trireme_warnings trireme_access PkgConfig::RE2)
 
 # The part of AWS Glue that its serialisers call.
 add_library(trireme_glue STATIC

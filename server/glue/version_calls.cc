@@ -138,8 +138,7 @@ void OnCheckValidity(const GlueCallPtr& call) {
                   MessageWriter* writer) {
     const MessageView in = self.input();
     const absl::Status valid = SchemaFormatNamed(in.String("DataFormat"))
-                                   ->Normalize(in.String("SchemaDefinition"))
-                                   .status();
+                                   ->Validate(in.String("SchemaDefinition"));
     writer->Key("Valid").Boolean(valid.ok());
     if (!valid.ok()) writer->Key("Error").String(valid.message());
     return absl::OkStatus();

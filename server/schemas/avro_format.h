@@ -10,6 +10,7 @@ class AvroFormat : public SchemaFormat {
  public:
   absl::StatusOr<std::string> Normalize(
       absl::string_view definition) const override;
+  absl::Status Validate(absl::string_view definition) const override;
   // By Avro's rules of schema resolution.
   absl::Status CheckReads(absl::string_view reader,
                           absl::string_view writer) const override;

@@ -12,6 +12,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "server/schemas/avro_defaults.h"
+#include "server/schemas/avro_logical_types.h"
+#include "server/schemas/definition_json.h"
 #include "server/schemas/schema_format.h"
 #include "storage/base/status_macros.h"
 
@@ -86,7 +89,30 @@ class AvroReader {
     return read;
   }
 
+  // Runs after Read, because a default may be of a record that encloses it.
+  void CheckDefaults() {
+    AvroDefaults defaults;
+    for (const Default& one : defaults_) {
+      AvroField& field = one.record->fields[one.index];
+      if (defaults.Fits(*one.value, *field.type)) continue;
+      field.has_default = false;
+      Flaw(Wrong("the default of ", one.record->name, ".", field.name, " is ",
+                 AbbreviateJson(*one.value), ", which ",
+                 defaults.is_exhausted() ? "is too complex to check against "
+                                         : "does not fit ",
+                 "its type, ", DescribeAvroType(*field.type)));
+    }
+  }
+
  private:
+  struct Default {
+    AvroType* record;
+    size_t index;  // Of the field.
+    const json* value;
+  };
+
+  void Flaw(const absl::Status& flaw) { schema_->flaw_.Update(flaw); }
+
   absl::StatusOr<const AvroType*> ReadAny(const json& type,
                                           const std::string& space) {
     if (type.is_string()) return ReadName(type.get<std::string>(), space);
@@ -102,13 +128,18 @@ class AvroReader {
     if (name == "fixed") return ReadFixed(type, space);
     if (name == "array") return ReadParts(type, space, Kind::kArray, "items");
     if (name == "map") return ReadParts(type, space, Kind::kMap, "values");
-    return ReadName(name, space);
+    const std::optional<Kind> primitive = PrimitiveNamed(name);
+    if (!primitive) return ReadName(name, space);
+    AvroType* const added = Add(*primitive);
+    ReadAvroLogicalType(type, added);
+    return added;
   }
 
   absl::StatusOr<const AvroType*> ReadName(const std::string& name,
                                            const std::string& space) {
     if (const auto primitive = PrimitiveNamed(name)) return Add(*primitive);
-    const auto found = named_.find(FullName(name, space));
+    auto found = named_.find(FullName(name, space));
+    if (found == named_.end()) found = named_.find(name);
     if (found != named_.end()) return found->second;
     return Wrong("there is no type '", name, "'");
   }
@@ -161,6 +192,8 @@ class AvroReader {
       ASSIGN_OR_RETURN(field.type, Read(json["type"], inner));
       field.aliases = TextsAt(json, "aliases");
       field.has_default = json.contains("default");
+      if (field.has_default)
+        defaults_.push_back({record, record->fields.size(), &json["default"]});
       record->fields.push_back(std::move(field));
     }
     return record;
@@ -170,9 +203,26 @@ class AvroReader {
                                            const std::string& space) {
     ASSIGN_OR_RETURN(AvroType* const added, AddNamed(type, space, Kind::kEnum));
     added->symbols = TextsAt(type, "symbols");
-    added->has_default = type.contains("default");
     if (added->symbols.empty())
       return Wrong("the enum ", added->name, " has no `symbols`");
+    std::set<std::string> seen;
+    for (const json& symbol : type["symbols"]) {
+      const bool is_name =
+          symbol.is_string() && IsName(symbol.get<std::string>());
+      if (is_name && seen.insert(symbol.get<std::string>()).second) continue;
+      Flaw(Wrong("the symbol ", AbbreviateJson(symbol), " of the enum ",
+                 added->name,
+                 is_name ? " is listed twice" : " is not a valid name"));
+      break;
+    }
+    if (!type.contains("default")) return added;
+    added->has_default =
+        absl::c_linear_search(added->symbols, TextAt(type, "default"));
+    if (!added->has_default) {
+      Flaw(Wrong("the default of the enum ", added->name, " is ",
+                 AbbreviateJson(type["default"]),
+                 ", which is not one of its symbols"));
+    }
     return added;
   }
 
@@ -184,6 +234,11 @@ class AvroReader {
     if (size == type.end() || !size->is_number_unsigned())
       return Wrong("the fixed ", added->name, " has no `size`");
     added->size = size->get<int64_t>();
+    if (size->get<uint64_t>() > INT32_MAX) {
+      Flaw(Wrong("the fixed ", added->name, " has the size ", size->dump(),
+                 "; the limit is ", INT32_MAX));
+    }
+    ReadAvroLogicalType(type, added);
     return added;
   }
 
@@ -197,8 +252,11 @@ class AvroReader {
   absl::StatusOr<AvroType*> AddNamed(const json& type, const std::string& space,
                                      Kind kind) {
     const std::string name = TextAt(type, "name");
-    const std::string own = TextAt(type, "namespace");
-    const std::string full = FullName(name, own.empty() ? space : own);
+    // An empty `namespace` is the null namespace, not the enclosing one.
+    const auto own = type.find("namespace");
+    const std::string full = FullName(
+        name, own != type.end() && own->is_string() ? own->get<std::string>()
+                                                    : space);
     for (const absl::string_view part : absl::StrSplit(full, '.')) {
       if (!IsName(part)) return Wrong("'", name, "' is no name of a type");
     }
@@ -224,12 +282,15 @@ class AvroReader {
 
   AvroSchema* const schema_;
   std::map<std::string, const AvroType*> named_;
+  std::vector<Default> defaults_;
   int depth_ = 0;
 };
 
 absl::StatusOr<AvroSchema> AvroSchema::Parse(const json& definition) {
   AvroSchema schema;
-  ASSIGN_OR_RETURN(schema.root_, AvroReader(&schema).Read(definition, ""));
+  AvroReader reader(&schema);
+  ASSIGN_OR_RETURN(schema.root_, reader.Read(definition, ""));
+  reader.CheckDefaults();
   return schema;
 }
 

@@ -19,7 +19,25 @@ struct AvroField {
   std::string name;
   std::vector<std::string> aliases;
   const AvroType* type = nullptr;
-  bool has_default = false;
+  bool has_default = false;  // False if the default does not fit the type.
+};
+
+// The logical types of the Avro specification.
+enum class AvroLogicalType : uint8_t {
+  kNone,
+  kDecimal,
+  kBigDecimal,
+  kUuid,
+  kDate,
+  kTimeMillis,
+  kTimeMicros,
+  kTimestampMillis,
+  kTimestampMicros,
+  kTimestampNanos,
+  kLocalTimestampMillis,
+  kLocalTimestampMicros,
+  kLocalTimestampNanos,
+  kDuration,
 };
 
 struct AvroType {
@@ -49,6 +67,10 @@ struct AvroType {
   std::vector<std::string> symbols;
   bool has_default = false;  // Of an enum.
   int64_t size = 0;          // Of a fixed.
+  // kNone also for an unknown or invalid logical type, which readers ignore.
+  AvroLogicalType logical_type = AvroLogicalType::kNone;
+  int64_t precision = 0;  // Of a decimal.
+  int64_t scale = 0;      // Of a decimal.
 };
 
 class AvroSchema {
@@ -57,12 +79,17 @@ class AvroSchema {
   static absl::StatusOr<AvroSchema> Parse(const nlohmann::json& definition);
 
   const AvroType& root() const { return *root_; }
+  // The first violation of the specification that does not prevent decoding,
+  // such as a default of the wrong type. Parse tolerates these, because earlier
+  // releases stored such schemas.
+  const absl::Status& flaw() const { return flaw_; }
 
  private:
   friend class AvroReader;
 
   std::vector<std::unique_ptr<AvroType>> types_;
   const AvroType* root_ = nullptr;
+  absl::Status flaw_;
 };
 
 // As people know it: "int", "array", "the record shop.Order".

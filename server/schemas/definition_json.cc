@@ -1,5 +1,6 @@
 #include "server/schemas/definition_json.h"
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 
 namespace trireme {
@@ -7,25 +8,46 @@ namespace {
 
 constexpr int kNestingMax = 200;
 
+// The parser's own callback could check this, but makes it take quadratic time.
+bool IsNestedTooDeeply(absl::string_view text) {
+  int depth = 0;
+  bool is_in_string = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (is_in_string) {
+      if (c == '\\') ++i;
+      is_in_string = c != '"';
+    } else if (c == ']' || c == '}') {
+      --depth;
+    } else if (!absl::ascii_isspace(c)) {
+      if (depth > kNestingMax) return true;
+      if (c == '[' || c == '{') ++depth;
+      is_in_string = c == '"';
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::StatusOr<nlohmann::json> ParseDefinitionJson(
     absl::string_view definition) {
-  bool is_too_deep = false;
-  // What is left out is not kept, so that nothing deeper ever stands anywhere.
-  const auto keep = [&is_too_deep](int depth, nlohmann::json::parse_event_t,
-                                   const nlohmann::json&) {
-    is_too_deep = is_too_deep || depth > kNestingMax;
-    return depth <= kNestingMax;
-  };
-  nlohmann::json parsed = nlohmann::json::parse(definition, keep,
-                                                /*allow_exceptions=*/false);
-  if (is_too_deep) {
+  if (IsNestedTooDeeply(definition)) {
     return absl::InvalidArgumentError(
         absl::StrCat("it is nested more than ", kNestingMax, " deep"));
   }
-  if (parsed.is_discarded()) return absl::InvalidArgumentError("it is no JSON");
+  nlohmann::json parsed = nlohmann::json::parse(definition, nullptr,
+                                                /*allow_exceptions=*/false);
+  if (parsed.is_discarded())
+    return absl::InvalidArgumentError("it is not JSON");
   return parsed;
+}
+
+std::string AbbreviateJson(const nlohmann::json& value) {
+  constexpr size_t kCharactersMax = 80;
+  const std::string text = value.dump(-1, ' ', /*ensure_ascii=*/true);
+  return text.size() <= kCharactersMax ? text
+                                       : text.substr(0, kCharactersMax) + "...";
 }
 
 }  // namespace trireme

@@ -1,4 +1,4 @@
-// JSON Schema, drafts 4 to 7.
+// JSON Schema, drafts 4 to 2020-12.
 #ifndef TRIREME_SERVER_SCHEMAS_JSON_SCHEMA_FORMAT_H_
 #define TRIREME_SERVER_SCHEMAS_JSON_SCHEMA_FORMAT_H_
 
@@ -10,8 +10,8 @@ class JsonSchemaFormat : public SchemaFormat {
  public:
   absl::StatusOr<std::string> Normalize(
       absl::string_view definition) const override;
-  // Members that only the reader knows are taken to be absent in what was
-  // written, though a writer that allows any member may have had some.
+  absl::Status Validate(absl::string_view definition) const override;
+  // The rules are in docs/schemas.md#json-schema.
   absl::Status CheckReads(absl::string_view reader,
                           absl::string_view writer) const override;
 };

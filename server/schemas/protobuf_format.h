@@ -10,7 +10,8 @@ class ProtobufFormat : public SchemaFormat {
  public:
   absl::StatusOr<std::string> Normalize(
       absl::string_view definition) const override;
-  // As messages are on the wire, where names do not count.
+  absl::Status Validate(absl::string_view definition) const override;
+  // The rules are in docs/schemas.md#protobuf.
   absl::Status CheckReads(absl::string_view reader,
                           absl::string_view writer) const override;
 };

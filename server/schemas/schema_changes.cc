@@ -83,6 +83,7 @@ absl::Status AddVersion(const SchemaId& id, const NewVersion& version,
                         FoundRow<v1::SchemaRow>* schema, TableWrites* writes) {
   const SchemaFormat* const format =
       SchemaFormatNamed(schema->row.data_format());
+  RETURN_IF_ERROR(format->Validate(version.definition));
   ASSIGN_OR_RETURN(const std::string normal,
                    format->Normalize(version.definition));
   const uint32_t number = std::max(schema->row.next_version(), 1u);

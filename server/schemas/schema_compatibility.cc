@@ -5,6 +5,23 @@
 #include "storage/base/errors.h"
 
 namespace trireme {
+namespace {
+
+absl::Status InvalidEarlierVersion(absl::string_view mode, uint32_t number,
+                                   const absl::Status& reason) {
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat(
+          "The compatibility is ", mode, ", but version ", number,
+          " is invalid and cannot be compared (", reason.message(),
+          "). Set the compatibility to NONE, register a valid version, ",
+          absl::EndsWith(mode, "_ALL")
+              ? "make it the checkpoint with Glue's UpdateSchema, "
+              : "",
+          "and set the compatibility to ", mode, " again."));
+}
+
+}  // namespace
 
 absl::Status CheckMayFollow(const SchemaFormat& format, absl::string_view mode,
                             absl::string_view definition,
@@ -24,6 +41,8 @@ absl::Status CheckMayFollow(const SchemaFormat& format, absl::string_view mode,
     const bool breaks_backward = !reads.ok();
     if (is_forward && reads.ok())
       reads = format.CheckReads(version->second, definition);
+    if (absl::IsFailedPrecondition(reads))
+      return InvalidEarlierVersion(mode, version->first, reads);
     if (!reads.ok()) {
       return MakeError(
           ErrorReason::kInvalidArgument,

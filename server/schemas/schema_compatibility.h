@@ -18,7 +18,8 @@ inline constexpr absl::string_view kCompatibilityModes[] = {
     "FORWARD", "FORWARD_ALL", "FULL",     "FULL_ALL"};
 
 // Whether `definition` may follow these, by their numbers. kInvalidArgument
-// says which version it breaks with, and by what.
+// says which version it breaks with, and by what. `definition` must have passed
+// SchemaFormat::Validate.
 absl::Status CheckMayFollow(const SchemaFormat& format, absl::string_view mode,
                             absl::string_view definition,
                             const std::map<uint32_t, std::string>& earlier);

@@ -120,6 +120,8 @@ absl::StatusOr<FoundRow<v1::SchemaVersionRow>> SchemaTable::FindDefinition(
   const auto key = Get<v1::SchemaVersionKeyRow>(DefinitionKey(id, normal));
   auto found = Get<v1::SchemaVersionRow>(key.row.key());
   if (found.exists()) return found;
+  // This comes last, so that invalid versions of earlier releases are found.
+  RETURN_IF_ERROR(format->Validate(definition));
   return NoVersion(DescribeSchema(id));
 }
 

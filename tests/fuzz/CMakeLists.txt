@@ -58,6 +58,8 @@ trireme_fuzz(message_fuzz CORPUS corpus/message SOURCES message_fuzz.cc
   LIBRARIES trireme_aws)
 trireme_fuzz(schema_fuzz CORPUS corpus/schema SOURCES schema_fuzz.cc
   LIBRARIES trireme_schemas)
+trireme_fuzz(json_inclusion_fuzz SOURCES json_inclusion_fuzz.cc
+  LIBRARIES trireme_schemas)
 # Each of its inputs is a connection.
 trireme_fuzz(http_fuzz CORPUS corpus/http
   SOURCES http_fuzz.cc ../unit/server/http/http_wire.cc

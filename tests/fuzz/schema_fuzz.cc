@@ -38,10 +38,13 @@ void Check(const SchemaFormat& format, const std::string& one,
   const absl::StatusOr<std::string> normal = format.Normalize(one);
   if (!normal.ok()) {
     CHECK(!normal.status().message().empty());
+    CHECK(!format.Validate(one).ok());
     return;
   }
   CHECK(*format.Normalize(one) == *normal);
-  (void)format.CheckReads(one, one);
+  // A valid definition can always be compared.
+  CHECK(!absl::IsFailedPrecondition(format.CheckReads(one, one)) ||
+        !format.Validate(one).ok());
   if (format.Normalize(other).ok()) {
     CHECK(format.CheckReads(one, other) == format.CheckReads(one, other));
     CHECK(format.CheckReads(other, one) == format.CheckReads(other, one));
@@ -49,7 +52,7 @@ void Check(const SchemaFormat& format, const std::string& one,
 }
 
 void Run(Input input) {
-  const SchemaFormat& format = *SchemaFormatNamed(kFormats[input.Below(3)]);
+  const SchemaFormat& format = *SchemaFormatNamed(kFormats[input.Byte() % 3]);
   Input choices = input;
   const std::string text = input.Rest();
   const size_t end = text.find(kBetween);

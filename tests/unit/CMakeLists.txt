@@ -180,6 +180,9 @@ trireme_test(channels_test SOURCES
   LIBRARIES trireme_broker trireme_content_encoding trireme_leader
             trireme_api_proto)
 trireme_test(schemas_test SOURCES
+  server/schemas/avro_rules_test.cc
+  server/schemas/json_schema_rules_test.cc
+  server/schemas/protobuf_rules_test.cc
   server/schemas/schema_changes_test.cc
   server/schemas/schema_formats_test.cc
   LIBRARIES trireme_schemas trireme_leader trireme_api_proto)

@@ -41,6 +41,30 @@ class SchemaChangesTest : public ::testing::Test {
       return RegisterVersion(table, kId, version);
     });
   }
+  // Writes the rows as release 0.2 did, without today's validation.
+  void StoreAsFirstVersion(const std::string& normal) {
+    TableWrites writes;
+    const auto put = [&writes](const std::string& key, const auto& row) {
+      TableWrite& write = writes.emplace_back();
+      write.key = key;
+      write.action = WriteAction::kPut;
+      write.item = row.SerializeAsString();
+    };
+    v1::SchemaRow schema = table().FindSchema(kId)->row;
+    schema.set_latest_version(1);
+    schema.set_checkpoint(1);
+    schema.set_next_version(2);
+    put(SchemaKey(kId), schema);
+    v1::SchemaVersionRow version;
+    version.set_id("old");
+    version.set_definition(normal);
+    v1::SchemaVersionKeyRow key;
+    key.set_key(SchemaVersionKey(kId, 1));
+    put(key.key(), version);
+    put(VersionIdKey("old"), key);
+    put(DefinitionKey(kId, normal), key);
+    ASSERT_OK(Change([&writes](const SchemaTable&) { return writes; }));
+  }
   NewVersion Next(const std::string& definition) {
     return {absl::StrCat("id-", ++versions_), definition,
             node_.clock.WallNow()};
@@ -97,6 +121,27 @@ TEST_F(SchemaChangesTest, DeletedOnesLeaveNothing) {
   EXPECT_FALSE(table().FindVersion("id-2").ok());
   ASSERT_OK(Register(R"("long")"));  // With another number.
   EXPECT_EQ(table().FindSchema(kId)->row.latest_version(), 4u);
+  ASSERT_OK(Change([](const SchemaTable& table) {
+    return DeleteRegistry(table, kId.registry);
+  }));
+  EXPECT_EQ(item_count(), 0u);
+}
+
+TEST_F(SchemaChangesTest, AnInvalidVersionOfAnEarlierReleaseRemainsUsable) {
+  const auto order = [](const char* type) {
+    return absl::StrCat(R"({"fields":[{"default":null,"name":"note","type":)",
+                        type, R"(}],"name":"Order","type":"record"})");
+  };
+  const std::string invalid = order(R"("string")");  // In its normal form.
+  ASSERT_OK(Create(""));
+  EXPECT_EQ(ReasonOf(Register(invalid)), ErrorReason::kInvalidArgument);
+  StoreAsFirstVersion(invalid);
+
+  EXPECT_EQ(table().FindDefinition(kId, " " + invalid)->row.id(), "old");
+  ASSERT_OK(Register(invalid));
+  EXPECT_EQ(table().FindSchema(kId)->row.latest_version(), 1u);
+  ASSERT_OK(Register(order(R"(["null","string"])")));
+  EXPECT_EQ(table().FindSchema(kId)->row.latest_version(), 2u);
   ASSERT_OK(Change([](const SchemaTable& table) {
     return DeleteRegistry(table, kId.registry);
   }));

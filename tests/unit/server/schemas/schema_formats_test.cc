@@ -20,8 +20,9 @@ std::string Problem(const char* format, const std::string& reader,
       SchemaFormatNamed(format)->CheckReads(reader, writer).message());
 }
 std::string NormalOf(const char* format, const std::string& definition) {
-  const auto normal = SchemaFormatNamed(format)->Normalize(definition);
-  return normal.ok() ? *normal : std::string(normal.status().message());
+  const absl::Status valid = SchemaFormatNamed(format)->Validate(definition);
+  if (!valid.ok()) return std::string(valid.message());
+  return SchemaFormatNamed(format)->Normalize(definition).value();
 }
 
 std::string Avro(const std::string& fields) {
@@ -87,7 +88,7 @@ TEST(AvroFormatTest, RecordsMayHoldThemselves) {
 TEST(AvroFormatTest, WhatIsNoSchemaSaysWhy) {
   EXPECT_EQ(NormalOf("AVRO", R"({"type":   "int"})"), R"({"type":"int"})");
   EXPECT_EQ(NormalOf("AVRO", "{"),
-            "The definition is no Avro schema: it is no JSON");
+            "The definition is not a valid Avro schema: it is not JSON");
   EXPECT_THAT(NormalOf("AVRO", R"("money")"),
               HasSubstr("there is no type 'money'"));
   EXPECT_THAT(NormalOf("AVRO", Avro(absl::StrCat(kId, ",", kId))),
@@ -112,33 +113,33 @@ TEST(JsonSchemaFormatTest, MembersComeAndGo) {
   EXPECT_EQ(Problem("JSON", optional, one), "");
   EXPECT_EQ(Problem("JSON", one, optional), "");
   EXPECT_EQ(Problem("JSON", required, one),
-            "$.note is required now, and may not have been written");
+            "$.note may be missing, but is required");
   EXPECT_EQ(Problem("JSON", one, required), "");
   const std::string closed = R"({"type": "object", "properties": {"id": {}},
       "additionalProperties": false})";
   EXPECT_EQ(Problem("JSON", closed, optional),
-            "$.note is not allowed any more");
+            "$.note may be present, but the reader forbids it");
 }
 
 TEST(JsonSchemaFormatTest, ValuesMayBecomeMoreNotFewer) {
   EXPECT_EQ(Problem("JSON", R"({"type": "number"})", R"({"type": "integer"})"),
             "");
   EXPECT_EQ(Problem("JSON", R"({"type": "integer"})", R"({"type": "number"})"),
-            "$ may have been written as number, and must be integer");
+            "$ may be a fractional number, which the reader does not allow");
   EXPECT_EQ(Problem("JSON", R"({"maximum": 10})", R"({"maximum": 5})"), "");
   EXPECT_EQ(Problem("JSON", R"({"maximum": 5})", R"({"maximum": 10})"),
-            "$ has maximum 5 now, and had 10");
+            "$ may violate the reader's maximum of 5");
   EXPECT_EQ(Problem("JSON", R"({"enum": ["a", "b"]})", R"({"enum": ["a"]})"),
             "");
   EXPECT_THAT(Problem("JSON", R"({"enum": ["a"]})", R"({"enum": ["a", "b"]})"),
-              HasSubstr(R"(written as "b")"));
+              HasSubstr(R"(may be "b")"));
   EXPECT_EQ(Problem("JSON", R"({"anyOf": [{"type": "string"},
                                           {"type": "null"}]})",
                     R"({"type": "string"})"),
             "");
   EXPECT_THAT(Problem("JSON", R"({"type": "string"})",
                       R"({"anyOf": [{"type": "string"}, {"type": "null"}]})"),
-              HasSubstr("written as null"));
+              HasSubstr("may be null"));
 }
 
 TEST(JsonSchemaFormatTest, ReferencesAreFollowed) {
@@ -150,7 +151,7 @@ TEST(JsonSchemaFormatTest, ReferencesAreFollowed) {
   };
   EXPECT_EQ(Problem("JSON", tree("number"), tree("integer")), "");
   EXPECT_THAT(Problem("JSON", tree("integer"), tree("number")),
-              HasSubstr("$.value may have been written as number"));
+              HasSubstr(".value may be a fractional number"));
 }
 
 TEST(ProtobufFormatTest, FieldsAreTheirNumbers) {
@@ -162,12 +163,13 @@ TEST(ProtobufFormatTest, FieldsAreTheirNumbers) {
   EXPECT_EQ(
       Problem("PROTOBUF", file("int64 number = 1; string note = 2;"), one), "");
   EXPECT_EQ(Problem("PROTOBUF", file("string id = 1;"), one),
-            "Order.id (field 1) was written as a number, and is text or bytes");
+            "Order.id (field 1) is written as int32, which cannot be read as "
+            "string without loss");
   EXPECT_THAT(Problem("PROTOBUF", file("repeated int32 id = 1;"), one),
-              HasSubstr("was written once, and is repeated"));
+              HasSubstr("cannot be read as repeated int32"));
   EXPECT_THAT(
       Problem("PROTOBUF", "message Other { optional int32 id = 1; }", one),
-      HasSubstr("the message Order was written"));
+      HasSubstr("does not have the message Order"));
   EXPECT_EQ(NormalOf("PROTOBUF", one),
             NormalOf("PROTOBUF", file("// A note.\n  int32 id=1;")));
   EXPECT_THAT(NormalOf("PROTOBUF", "message Order { int32 id }"),
