@@ -26,6 +26,7 @@ add_library(trireme_client STATIC
   internal/consumer/shard_consumer.cc
   internal/consumer/shard_reader.cc
   internal/consumer/subscriber.cc
+  internal/consumer/unpack_queue_record.cc
   internal/producer/container.cc
   internal/producer/open_containers.cc
   internal/producer/outcomes.cc
@@ -135,13 +136,17 @@ add_library(trireme_cli STATIC
   cli/demo/demo_report.cc
   cli/format.cc
   cli/group_text.cc
+  cli/job_process.cc
   cli/latency.cc
   cli/progress.cc
   cli/policy_options.cc
+  cli/queue_leases.cc
+  cli/queue_worker.cc
   cli/role_commands.cc
   cli/role_policy.cc
   cli/session.cc
   cli/shard_program.cc
+  cli/standard_output.cc
   cli/stream_change.cc
   cli/table.cc
   cli/text_option.cc

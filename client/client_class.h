@@ -242,6 +242,9 @@ class Client {
   absl::StatusOr<v1::Queue> UpdateQueue(const v1::UpdateQueueRequest& request);
   absl::Status DeleteQueue(absl::string_view queue);
   absl::StatusOr<v1::Queue> DescribeQueue(absl::string_view queue);
+  // The response has the backlog, or says why that is unknown.
+  absl::StatusOr<v1::DescribeQueueResponse> DescribeQueueWithBacklog(
+      absl::string_view queue);
   // Of all streams if none is named.
   absl::StatusOr<std::vector<v1::Queue>> ListQueues(
       absl::string_view stream_name);

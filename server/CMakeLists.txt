@@ -161,6 +161,7 @@ target_link_libraries(trireme_tables
 
 # Who has which record of a queue.
 add_library(trireme_queues STATIC
+  queues/backlog_meter.cc
   queues/kept_queues.cc
   queues/queue_journal.cc
   queues/queue_keeper.cc
@@ -169,6 +170,7 @@ add_library(trireme_queues STATIC
   queues/queue_source.cc
   queues/queue_steps.cc
   queues/queue_takeover.cc
+  queues/shard_backlog.cc
 )
 target_link_libraries(trireme_queues
   PUBLIC trireme_tables

@@ -3,14 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "absl/types/span.h"
 #include "client/cli/commands.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
 #include "client/cli/session.h"
+#include "client/cli/standard_output.h"
 
 namespace trireme::cli {
 namespace {
@@ -18,7 +21,7 @@ namespace {
 constexpr char kExitCodes[] = R"(
 Exit codes:
   0    done
-  1    the operation failed, or a check did not hold
+  1    the operation failed, a check did not hold, or output was not written
   2    the command line is wrong, or a value in it is not one that is allowed
   3    no such stream, shard or consumer
   4    no node answered in time
@@ -89,12 +92,33 @@ std::string MissingCommand(const CLI::App& app) {
       "are ", absl::StrJoin(names, ", "));
 }
 
-// What stands behind `--` of `trireme consume`: a program and its arguments.
-// They are not the parser's, which would take apart some, such as [a,b].
+// Whether the words name `queue work`, and not a queue whose name is "work".
+bool IsQueueWork(absl::Span<const std::string> words) {
+  std::vector<std::string> command;
+  for (size_t i = 0; i < words.size() && command.size() < 2; ++i) {
+    if (!absl::StartsWith(words[i], "--")) {
+      command.push_back(words[i]);
+    } else if (!absl::StrContains(words[i], '=')) {
+      ++i;  // Every global option has a value.
+    }
+  }
+  return command == std::vector<std::string>{"queue", "work"};
+}
+
+// A command that has succeeded still fails if its output was not written.
+int CheckOutput(Session& session, int code) {
+  const absl::Status written = FlushOutput(session.console().out);
+  return code != kExitOk || written.ok() ? code : session.Fail(written);
+}
+
+// Removes and returns the words after `--` of `consume` and `queue work`. The
+// parser must not see them, because it would split some, such as [a,b].
 std::vector<std::string> TakeProgram(std::vector<std::string>& arguments) {
   const auto mark = std::find(arguments.begin(), arguments.end(), "--");
-  if (std::find(arguments.begin(), mark, "consume") == mark ||
-      mark == arguments.end()) {
+  const bool runs_program =
+      std::find(arguments.begin(), mark, "consume") != mark ||
+      IsQueueWork(arguments);
+  if (!runs_program || mark == arguments.end()) {
     return {};
   }
   std::vector<std::string> program(mark + 1, arguments.end());
@@ -277,13 +301,11 @@ int RunTrireme(std::vector<std::string> arguments, Console& console,
     if (!missing.empty()) return session.FailUsage(missing);
     return session.FailUsage(error.what());
   } catch (const CLI::Success& asked) {  // For help, or the version.
-    return app.exit(asked, console.out, console.err);
+    return CheckOutput(session, app.exit(asked, console.out, console.err));
   } catch (const CLI::ParseError& error) {
     return session.FailUsage(error.what());
   }
-  const int code = session.command();
-  console.out.flush();
-  return code;
+  return CheckOutput(session, session.command());
 }
 
 }  // namespace trireme::cli

@@ -18,6 +18,7 @@
 #include "client/cli/format.h"
 #include "client/cli/progress.h"
 #include "client/cli/shard_program.h"
+#include "client/cli/standard_output.h"
 #include "client/consumer.h"
 #include "client/error.h"
 #include "storage/processes/child_process.h"
@@ -136,11 +137,10 @@ class Consumption {
   }
   absl::Status Flush() {
     absl::MutexLock lock(&mu_);
-    session_.console().out.flush();
-    if (session_.console().out.good()) return absl::OkStatus();
-    return absl::AbortedError(
-        "standard output takes nothing any more; what was printed there is not "
-        "checkpointed");
+    const absl::Status written = FlushOutput(session_.console().out);
+    if (written.ok()) return written;
+    return absl::AbortedError(absl::StrCat(
+        written.message(), "; what was printed there is not checkpointed"));
   }
   void Tell(absl::string_view shard, const std::string& message) {
     absl::MutexLock lock(&mu_);

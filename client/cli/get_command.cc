@@ -81,6 +81,8 @@ class Printout {
     for (Page page = shard.first_page.get();;) {
       if (!page.ok()) return page.status();
       PrintPage(shard.id, *page);
+      absl::Status written = printer_.Flush();
+      if (!written.ok()) return written;
       if (session_.interrupt().cancelled()) return absl::CancelledError();
       if (left_ == 0 || shard.reader.at_end() || shard.reader.caught_up()) {
         return absl::OkStatus();
@@ -157,7 +159,6 @@ int Get(Session& session, const GetOptions& options) {
   const absl::Status status =
       Printout(session, **client, options.what, *from, std::move(user_records))
           .Print(shards);
-  session.console().out.flush();
   return status.ok() ? static_cast<int>(kExitOk) : session.Fail(status);
 }
 

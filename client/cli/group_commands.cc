@@ -147,7 +147,7 @@ int Watch(Session& session, client::Client& client,
                 .leases_max = kWatchedLeasesMax},
                picture);
     Redraw(console, picture.str());
-  } while (session.interrupt().WaitFor(kWatchPeriod));
+  } while (console.out.good() && session.interrupt().WaitFor(kWatchPeriod));
   return kExitOk;
 }
 

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "client/cli/app.h"
 #include "client/cli/exit_code.h"
+#include "client/cli/standard_output.h"
 
 namespace trireme::cli {
 namespace {
@@ -71,6 +72,7 @@ class SignalThread {
 };
 
 int Main(int argc, char** argv) {
+  StandardOutput output;
   // gRPC's threads may still use OpenSSL after main has returned.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   // Debian's Abseil would look for cycles at each lock (docs/producers.md).

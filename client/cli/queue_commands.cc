@@ -1,5 +1,5 @@
 // trireme queue create | list | describe | update | delete | receive |
-// acknowledge | restore
+// acknowledge | restore | work
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,10 +9,16 @@
 #include "absl/strings/str_cat.h"
 #include "client/cli/commands.h"
 #include "client/cli/conclude.h"
+#include "client/cli/queue_worker.h"
+#include "client/cli/standard_output.h"
 #include "client/cli/table.h"
+#include "client/unpack_queue_record.h"
+#include "proto/queue_limits.h"
 
 namespace trireme::cli {
 namespace {
+
+constexpr uint64_t kConcurrentJobsMax = 256;
 
 struct QueueOptions {
   std::string name;
@@ -20,10 +26,11 @@ struct QueueOptions {
   std::string from = "latest";
   std::optional<uint32_t> visibility_timeout_s;
   std::optional<uint32_t> max_receives;
-  uint32_t limit = 10;
-  uint32_t wait_s = 9;
+  uint32_t limit = kQueueBatchMax;
+  uint32_t wait_s = kQueueWaitSecondsDefault;
   bool dead_letters = false;
   bool acknowledge = false;
+  bool deaggregate = false;
   std::vector<std::string> handles;
 
   client::QueueLine line() const {
@@ -42,6 +49,27 @@ Json JsonOf(const v1::Queue& queue) {
       {"StreamName", queue.stream_name()},
       {"VisibilityTimeoutSeconds", queue.visibility_timeout_seconds()},
       {"MaxReceiveCount", queue.max_receive_count()}};
+}
+
+Json JsonOf(const v1::QueueBacklog& backlog) {
+  return {{"WaitingRecords", backlog.waiting_records()},
+          {"WaitingIsLowerBound", backlog.waiting_is_lower_bound()},
+          {"InFlightRecords", backlog.in_flight_records()},
+          {"DeadLetterRecords", backlog.dead_letter_records()},
+          {"OldestRecordAgeMillis", backlog.oldest_record_age_millis()}};
+}
+
+void PrintBacklog(const v1::QueueBacklog& backlog, std::ostream& out) {
+  const int64_t age_ms = backlog.oldest_record_age_millis();
+  out << "\nWaiting:        "
+      << (backlog.waiting_is_lower_bound() ? "at least " : "")
+      << FormatCount(backlog.waiting_records())
+      << "\nIn flight:      " << FormatCount(backlog.in_flight_records())
+      << "\nDead letters:   " << FormatCount(backlog.dead_letter_records())
+      << "\nOldest record:  "
+      << (age_ms == 0 ? "none"
+                      : DurationText(absl::Milliseconds(age_ms)) + " old")
+      << "\n";
 }
 
 int TellAll(Session& session, const std::vector<v1::Queue>& queues) {
@@ -100,9 +128,26 @@ int ListAll(Session& session, client::Client& client,
 
 int Describe(Session& session, client::Client& client,
              const QueueOptions& options) {
-  const auto queue = client.DescribeQueue(options.name);
-  if (!queue.ok()) return session.Fail(queue.status());
-  return TellAll(session, {*queue});
+  const auto described = client.DescribeQueueWithBacklog(options.name);
+  if (!described.ok()) return session.Fail(described.status());
+  std::ostream& out = session.console().out;
+  if (session.json()) {
+    Json queue = JsonOf(described->queue());
+    if (described->has_backlog()) {
+      queue["Backlog"] = JsonOf(described->backlog());
+    } else {
+      queue["BacklogError"] = described->backlog_error();
+    }
+    out << Dump({{"Queues", Json::array({queue})}}, true) << "\n";
+    return kExitOk;
+  }
+  TellAll(session, {described->queue()});
+  if (described->has_backlog()) {
+    PrintBacklog(described->backlog(), out);
+  } else {
+    Warn(session, "the backlog is unknown: " + described->backlog_error());
+  }
+  return kExitOk;
 }
 
 int Update(Session& session, client::Client& client,
@@ -143,6 +188,43 @@ int TellFailed(Session& session,
   return failed->empty() ? kExitOk : kExitPartial;
 }
 
+// `job` is the record itself, or one of the user records in it.
+void PrintJob(Session& session, const v1::QueueRecord& record,
+              const client::UserRecord& job) {
+  std::ostream& out = session.console().out;
+  if (!session.json()) {
+    out << job.data << "\n";
+    return;
+  }
+  Json json = {{"ReceiptHandle", record.receipt_handle()},
+               {"SequenceNumber", record.sequence_number()},
+               {"PartitionKey", job.partition_key},
+               {"Data", absl::Base64Escape(job.data)},
+               {"ReceiveCount", record.receive_count()}};
+  if (job.aggregated)
+    json["SubSequenceNumber"] = job.position.sub_sequence_number;
+  out << Dump(json, false) << "\n";
+}
+
+void PrintReceived(Session& session, const v1::QueueRecord& record,
+                   bool deaggregate) {
+  if (deaggregate) {
+    const auto jobs = client::UnpackQueueRecord(record);
+    if (jobs.ok()) {
+      for (const client::UserRecord& job : *jobs)
+        PrintJob(session, record, job);
+      return;
+    }
+    Warn(session, absl::StrCat("record ", record.sequence_number(),
+                               " is printed as it is stored: ",
+                               jobs.status().message()));
+  }
+  client::UserRecord stored;
+  stored.partition_key = record.partition_key();
+  stored.data = record.data();
+  PrintJob(session, record, stored);
+}
+
 int Receive(Session& session, client::Client& client,
             const QueueOptions& options) {
   v1::ReceiveQueueRecordsRequest request;
@@ -157,20 +239,13 @@ int Receive(Session& session, client::Client& client,
   received.set_queue(options.name);
   for (const v1::QueueRecord& record : *records) {
     received.add_receipt_handles(record.receipt_handle());
-    if (session.json()) {
-      session.console().out
-          << Dump({{"ReceiptHandle", record.receipt_handle()},
-                   {"SequenceNumber", record.sequence_number()},
-                   {"PartitionKey", record.partition_key()},
-                   {"Data", absl::Base64Escape(record.data())},
-                   {"ReceiveCount", record.receive_count()}},
-                  false)
-          << "\n";
-    } else {
-      session.console().out << record.data() << "\n";
-    }
+    PrintReceived(session, record, options.deaggregate);
   }
-  session.console().out.flush();
+  const absl::Status written = FlushOutput(session.console().out);
+  if (!written.ok()) {
+    return session.Fail(absl::AbortedError(
+        absl::StrCat(written.message(), "; no record was acknowledged")));
+  }
   if (!options.acknowledge || records->empty()) return kExitOk;
   const auto failed = client.AcknowledgeQueueRecords(received, options.line());
   if (failed.ok() && failed->empty()) return kExitOk;
@@ -211,6 +286,60 @@ void AddReceiveOptions(CLI::App* receive, QueueOptions* options) {
                       "seconds that nobody else gets them; else the queue's");
   receive->add_flag("--acknowledge", options->acknowledge,
                     "they are done once they are printed");
+  AddDeaggregateFlag(*receive, options->deaggregate);
+}
+
+constexpr char kQueueWorkFooter[] = R"(
+trireme queue work QUEUE [OPTIONS] -- PROGRAM [ARGUMENTS...]
+
+Starts PROGRAM once for each job, with the job's data on standard input. Exit
+code 0 acknowledges the job. After any other end the job is retried, until it
+becomes a dead letter. The job stays invisible to other workers while it runs.
+
+Each user record of an aggregated record is a job. If one of them fails, all
+jobs of that record are retried.
+
+The environment has TRIREME_QUEUE, TRIREME_PARTITION_KEY, TRIREME_RECEIVE_COUNT,
+TRIREME_SEQUENCE_NUMBER and TRIREME_SUB_SEQUENCE_NUMBER. The output of PROGRAM
+goes to standard output.
+
+Ctrl-C finishes the jobs that were received. A second Ctrl-C ends immediately.
+
+Examples:
+  trireme queue work thumbnails --concurrency 8 -- ./resize.py
+  trireme queue work mail --job-timeout 2m --idle-exit 10s -- ./send
+)";
+
+void AddQueueWorkCommand(CLI::App& queue, Session& session) {
+  CLI::App* const work =
+      queue.add_subcommand("work", "run a program for each job of a queue");
+  work->footer(kQueueWorkFooter);
+  const auto options = std::make_shared<QueueWorkOptions>();
+  work->add_option("QUEUE", options->queue, "its name, or its ARN")->required();
+  work->add_option("--concurrency", options->concurrency,
+                   "how many jobs run at the same time; 1 to 256")
+      ->check(InRange(1, kConcurrentJobsMax))
+      ->capture_default_str();
+  work->add_option("--visibility-timeout", options->visibility_timeout_s,
+                   "seconds until other workers get the jobs if this one dies "
+                   "[default: the queue's, at least 3]")
+      ->check(InRange(1, kQueueVisibilitySecondsMax));
+  work->add_option("--retry-delay", options->retry_delay_s,
+                   "seconds until a failed job is delivered again [default: "
+                   "the visibility timeout]")
+      ->check(InRange(0, kQueueVisibilitySecondsMax));
+  AddDurationOption(*work, "--job-timeout", options->job_timeout,
+                    "stop a job that runs longer, and count it as failed "
+                    "[default: no limit]");
+  AddDurationOption(*work, "--idle-exit", options->idle_exit,
+                    "exit when there has been no job for this long");
+  work->add_flag("--raw", options->raw,
+                 "do not decompress or deaggregate records");
+  work->callback([&session, options] {
+    session.command = [&session, options] {
+      return RunQueueWorker(session, *options);
+    };
+  });
 }
 
 }  // namespace
@@ -222,6 +351,7 @@ void AddQueueCommands(CLI::App& app, Session& session) {
   queue->footer(R"(
 Examples:
   trireme queue create work --stream orders
+  trireme queue work jobs --concurrency 4 -- ./job.py
   trireme queue receive work --acknowledge
   trireme queue receive work --dead-letters --output json
 )");
@@ -259,7 +389,7 @@ Examples:
   add_settings(create);
   add("list", "list queues", ListAll)
       ->add_option("--stream", options->stream, "only those of this stream");
-  add_named("describe", "show a queue", Describe);
+  add_named("describe", "show a queue and its backlog", Describe);
   add_settings(add_named("update", "change its settings", Update));
   add_named("delete", "delete a queue; its stream keeps the records", Delete);
   CLI::App* const receive =
@@ -279,6 +409,7 @@ Examples:
     command->add_flag("--dead-letters", options->dead_letters,
                       "those that were received too often");
   }
+  AddQueueWorkCommand(*queue, session);
 }
 
 }  // namespace trireme::cli

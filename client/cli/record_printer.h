@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/cli/format.h"
 #include "client/cli/session.h"
+#include "client/cli/standard_output.h"
 #include "client/internal/format/utf8.h"
 #include "client/user_record.h"
 
@@ -40,7 +41,7 @@ class RecordPrinter {
     PrintLine(TimeText(record.approximate_arrival_timestamp), shard_id, number,
               record.partition_key, record.data);
   }
-  void Flush() { out_.flush(); }
+  absl::Status Flush() { return FlushOutput(out_); }
 
  private:
   void PrintLine(const std::string& time, const std::string& shard_id,

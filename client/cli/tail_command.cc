@@ -111,7 +111,7 @@ class Tail {
         PrintOne(shard, user_record);
       }
     }
-    printer_.Flush();
+    error_.Update(printer_.Flush());
     if (!options_.shard.empty() || event.child_shards().empty()) return;
     ended_.insert(shard);
     for (const v1::ChildShard& child : event.child_shards()) {

@@ -75,6 +75,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Queue {{ $labels.queue }} is not served; the log of its node says why'
+      - alert: TriremeQueueBehind
+        expr: max by (queue) (trireme_queue_oldest_record_age_seconds) > 600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The oldest record of queue {{ $labels.queue }} is {{ $value }} s old; check its workers'
+      - alert: TriremeQueueDeadLetters
+        expr: max by (queue) (trireme_queue_records{state="dead"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Queue {{ $labels.queue }} has {{ $value }} dead letters; restore or acknowledge them'
       - alert: TriremeQuotaNearlyFull
         expr: max by (quota) (trireme_quota_used / trireme_quota_limit) > 0.8
         for: 5m

@@ -16,6 +16,8 @@
 namespace trireme {
 namespace {
 
+constexpr absl::Duration kBacklogTimeout = absl::Seconds(5);
+
 absl::Time TimeOf(const google::protobuf::Timestamp& message) {
   return absl::FromUnixSeconds(message.seconds()) +
          absl::Nanoseconds(message.nanos());
@@ -136,15 +138,51 @@ void OnDeleteQueue(
           });
 }
 
-void OnDescribeQueue(
-    UnaryCallPtr<v1::DescribeQueueRequest, v1::DescribeQueueResponse> call,
-    absl::Duration timeout) {
+using DescribeQueueCall =
+    UnaryCallPtr<v1::DescribeQueueRequest, v1::DescribeQueueResponse>;
+
+// A queue can be described while it has no owner, so a backlog that cannot be
+// measured does not fail the call.
+void ReplyWithBacklog(DescribeQueueCall call, const FoundQueue& queue,
+                      absl::Duration timeout) {
+  v1::DescribeQueueResponse response;
+  ToMessage(queue, call->broker().account(), response.mutable_queue());
+  const std::string arn = response.queue().queue_arn();
+  QueueOperations& queues = call->broker().queues();
+  queues.MeasureBacklog(
+      arn, std::min(timeout / 2, kBacklogTimeout),
+      [call = std::move(call), response = std::move(response)](
+          const absl::StatusOr<v1::MeasuredBacklog>& measured) mutable {
+        if (!measured.ok()) {
+          response.set_backlog_error(std::string(measured.status().message()));
+          return call->Reply(std::move(response));
+        }
+        v1::QueueBacklog& backlog = *response.mutable_backlog();
+        backlog.set_waiting_records(measured->waiting());
+        backlog.set_waiting_is_lower_bound(measured->is_lower_bound());
+        backlog.set_in_flight_records(measured->in_flight());
+        backlog.set_dead_letter_records(measured->dead());
+        backlog.set_oldest_record_age_millis(measured->oldest_age_ms());
+        call->Reply(std::move(response));
+      });
+}
+
+void OnDescribeQueue(DescribeQueueCall call, absl::Duration timeout) {
   WithArn(std::move(call), timeout,
           [](auto found, const std::string& arn, absl::Duration left) {
             QueueOperations& queues = found->broker().queues();
+            if (!found->request().include_backlog()) {
+              return queues.Describe(
+                  arn, left,
+                  ReplyWithQueue<v1::DescribeQueueResponse>(std::move(found)));
+            }
             queues.Describe(
                 arn, left,
-                ReplyWithQueue<v1::DescribeQueueResponse>(std::move(found)));
+                [found = std::move(found),
+                 left](const absl::StatusOr<FoundQueue>& queue) mutable {
+                  if (!queue.ok()) return found->Reply(queue.status());
+                  ReplyWithBacklog(std::move(found), *queue, left);
+                });
           });
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
+#include "proto/queue_limits.h"  // IWYU pragma: export
 
 namespace trireme {
 
@@ -84,12 +85,7 @@ inline constexpr size_t kPolicyBytesMax = 20u << 10;
 inline constexpr size_t kKeyIdCharactersMax = 2048;
 inline constexpr size_t kShardMetricsOfRequestMax = 7;
 
-// Queues.
-inline constexpr int kQueueBatchMax = 10;  // Records of a call.
-inline constexpr int kQueueWaitSecondsMax = 20;
-// Of the AWS endpoint. Over gRPC an unset wait is 0, which means no wait.
-inline constexpr int kQueueWaitSecondsDefault = 9;
-inline constexpr int kQueueVisibilitySecondsMax = 43'200;
+// Queues. The limits that clients also use are in proto/queue_limits.h.
 inline constexpr uint32_t kQueueVisibilitySecondsDefault = 30;
 inline constexpr int kQueueReceivesMax = 1'000;  // Before a dead letter.
 inline constexpr uint32_t kQueueReceivesDefault = 6;

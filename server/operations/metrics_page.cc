@@ -220,8 +220,29 @@ void AddConsumerGroups(const MetricSources& sources,
   sources.history->AddGroups(sources.broker->catalog(), text);
 }
 
+void AddQueueBacklogs(Broker& broker, MetricText* text) {
+  std::map<std::string, v1::MeasuredBacklog> by_name;
+  for (auto& [id, backlog] : broker.kept_queues().Backlogs()) {
+    const std::string queue = broker.queues().NameOf(id);
+    if (!queue.empty()) by_name[queue] = std::move(backlog);
+  }
+  text->Begin("trireme_queue_backlog_records", Kind::kGauge,
+              "Records that wait for a receiver, for the first time or again. "
+              "Counting stops at about 1,000,000.");
+  for (const auto& [queue, backlog] : by_name)
+    text->Add({{"queue", queue}}, static_cast<double>(backlog.waiting()));
+  text->Begin("trireme_queue_oldest_record_age_seconds", Kind::kGauge,
+              "Time since the oldest waiting or in-flight record of a queue "
+              "arrived; 0 if there is none.");
+  for (const auto& [queue, backlog] : by_name) {
+    text->Add({{"queue", queue}},
+              static_cast<double>(backlog.oldest_age_ms()) / 1e3);
+  }
+}
+
 // Of the queues that this node keeps for all.
 void AddQueues(Broker& broker, MetricText* text) {
+  AddQueueBacklogs(broker, text);
   text->Begin("trireme_queue_records", Kind::kGauge,
               "Records of a queue that were received and not acknowledged: in "
               "flight, to be given again, and dead letters.");

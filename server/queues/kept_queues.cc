@@ -66,6 +66,7 @@ void KeptQueues::Stop() {
     absl::MutexLock lock(&mu_);
     stopped_ = true;
     keepers.swap(keepers_);
+    meters_.clear();
   }
   for (const auto& [id, keeper] : keepers) keeper->Stop();
 }
@@ -108,8 +109,57 @@ void KeptQueues::Look() {
       gone.push_back(kept.second);
       return true;
     });
+    std::erase_if(meters_, [&](const auto& meter) {
+      return !there.contains(meter.first);
+    });
   }
   for (const auto& keeper : gone) keeper->Stop();
+  MeasureBacklogs();
+}
+
+void KeptQueues::MeasureBacklogs() {
+  std::map<std::string, std::shared_ptr<BacklogMeter>> due;
+  {
+    absl::MutexLock lock(&mu_);
+    if (is_measuring_) return;
+    due = meters_;
+  }
+  std::erase_if(due, [](const auto& meter) { return !meter.second->IsDue(); });
+  if (due.empty()) return;
+  {
+    absl::MutexLock lock(&mu_);
+    is_measuring_ = true;
+  }
+  parts_.far_pool->Schedule([this, due = std::move(due)] {
+    for (const auto& [id, meter] : due) {
+      std::shared_ptr<QueueKeeper> keeper = KeeperOf(id);
+      if (keeper == nullptr) continue;
+      meter->Measure(std::move(keeper), BacklogMeter::Purpose::kMetrics,
+                     [](const absl::StatusOr<v1::MeasuredBacklog>&) {});
+    }
+    absl::MutexLock lock(&mu_);
+    is_measuring_ = false;
+  });
+}
+
+void KeptQueues::ReportBacklog(const std::string& id,
+                               std::shared_ptr<QueueKeeper> keeper,
+                               QueueKeeper::Replied done) {
+  std::shared_ptr<BacklogMeter> meter = MeterOf(id);
+  if (meter == nullptr) return done(QueueErrorReply(WhyNotServed(id)));
+  auto reply = [done = std::move(done)](
+                   absl::StatusOr<v1::MeasuredBacklog> backlog) mutable {
+    if (!backlog.ok()) return done(QueueErrorReply(backlog.status()));
+    v1::QueueReply message;
+    *message.mutable_backlog() = *std::move(backlog);
+    done(std::move(message));
+  };
+  parts_.far_pool->Schedule([meter = std::move(meter),
+                             keeper = std::move(keeper),
+                             reply = std::move(reply)]() mutable {
+    meter->Measure(std::move(keeper), BacklogMeter::Purpose::kRequest,
+                   std::move(reply));
+  });
 }
 
 void KeptQueues::LookAt(const Queue& queue) {
@@ -316,6 +366,8 @@ void KeptQueues::Call(const v1::QueueCall& call, QueueKeeper::Replied done) {
   const std::shared_ptr<QueueKeeper> keeper = KeeperOf(call.queue());
   if (keeper == nullptr || keeper->has_ended())
     return done(QueueErrorReply(WhyNotServed(call.queue())));
+  if (call.has_backlog())
+    return ReportBacklog(call.queue(), keeper, std::move(done));
   // A write that fails would end the keeper.
   if (parts_.replicas->IsOutOfSpace(keeper->group()))
     return done(QueueErrorReply(JournalDiskFull(keeper->group())));
@@ -333,6 +385,19 @@ std::map<std::string, QueueCounts> KeptQueues::Counts() const {
   return counts;
 }
 
+std::map<std::string, v1::MeasuredBacklog> KeptQueues::Backlogs() const {
+  std::map<std::string, std::shared_ptr<BacklogMeter>> meters;
+  {
+    absl::MutexLock lock(&mu_);
+    meters = meters_;
+  }
+  std::map<std::string, v1::MeasuredBacklog> backlogs;
+  for (const auto& [id, meter] : meters) {
+    if (auto latest = meter->latest()) backlogs[id] = *std::move(latest);
+  }
+  return backlogs;
+}
+
 void KeptQueues::Serve(v1::NodeCall call, Replied done) {
   Call(call.queue_call(),
        [done = std::move(done)](v1::QueueReply reply) mutable {
@@ -348,13 +413,27 @@ std::shared_ptr<QueueKeeper> KeptQueues::KeeperOf(const std::string& id) const {
   return found == keepers_.end() ? nullptr : found->second;
 }
 
+std::shared_ptr<BacklogMeter> KeptQueues::MeterOf(const std::string& id) const {
+  absl::MutexLock lock(&mu_);
+  const auto found = meters_.find(id);
+  return found == meters_.end() ? nullptr : found->second;
+}
+
 void KeptQueues::Put(const std::string& id,
                      std::shared_ptr<QueueKeeper> keeper) {
   {
     absl::MutexLock lock(&mu_);
-    if (keeper == nullptr) keepers_.erase(id);
-    if (keeper == nullptr || !stopped_) {
-      if (keeper != nullptr) keepers_[id] = std::move(keeper);
+    if (keeper == nullptr) {
+      keepers_.erase(id);
+      meters_.erase(id);
+      return;
+    }
+    if (!stopped_) {
+      if (!meters_.contains(id)) {
+        meters_[id] = std::make_shared<BacklogMeter>(
+            keeper->stream(), parts_.logs, parts_.keeper.clock);
+      }
+      keepers_[id] = std::move(keeper);
       return;
     }
   }

@@ -19,6 +19,7 @@
 #include "server/api/timers.h"
 #include "server/api/work_pool.h"
 #include "server/peers/node_call_receiver.h"
+#include "server/queues/backlog_meter.h"
 #include "server/queues/queue_keeper.h"
 #include "server/queues/queue_steps.h"
 #include "server/reading/shard_logs.h"
@@ -55,6 +56,8 @@ class KeptQueues : public NodeCallService {
 
   // Those that are kept here, by id.
   std::map<std::string, QueueCounts> Counts() const;
+  // Their backlogs as measured within the last few seconds.
+  std::map<std::string, v1::MeasuredBacklog> Backlogs() const;
 
   // The ids of the queues that this node has failed to take over.
   std::vector<std::string> Unserved() const;
@@ -72,6 +75,10 @@ class KeptQueues : public NodeCallService {
 
   void Look();
   void LookAt(const Queue& queue);
+  // Measures the backlogs that are due, on one thread of the far pool.
+  void MeasureBacklogs();
+  void ReportBacklog(const std::string& id, std::shared_ptr<QueueKeeper> keeper,
+                     QueueKeeper::Replied done);
   bool IsDueForTakeover(const std::string& id) const;
   void NoteTakeover(const Queue& queue, const absl::Status& outcome);
   // What callers get while the queue has no keeper here.
@@ -86,6 +93,7 @@ class KeptQueues : public NodeCallService {
   void Do(const Queue& queue, WorkPool::Job job);
 
   std::shared_ptr<QueueKeeper> KeeperOf(const std::string& id) const;
+  std::shared_ptr<BacklogMeter> MeterOf(const std::string& id) const;
   void Put(const std::string& id, std::shared_ptr<QueueKeeper> keeper);
 
   const KeptQueuesParts parts_;  // Set at construction.
@@ -94,6 +102,10 @@ class KeptQueues : public NodeCallService {
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   std::map<std::string, std::shared_ptr<QueueKeeper>> keepers_
       ABSL_GUARDED_BY(mu_);
+  // One for each keeper. It outlives a takeover by this node itself.
+  std::map<std::string, std::shared_ptr<BacklogMeter>> meters_
+      ABSL_GUARDED_BY(mu_);
+  bool is_measuring_ ABSL_GUARDED_BY(mu_) = false;
   std::map<std::string, Failure> failures_ ABSL_GUARDED_BY(mu_);
   std::set<std::string> busy_ ABSL_GUARDED_BY(mu_);
 };

@@ -18,6 +18,10 @@ constexpr uint64_t kJournalBytesMax = 64u << 20;
 constexpr absl::Duration kJournalLife = absl::Hours(8);
 // Between looks for what has expired.
 constexpr absl::Duration kExpiryPeriod = absl::Minutes(1);
+constexpr size_t kExpiryStepMax = 4'096;  // Records of a shard.
+// A record shares its first retry with others only if it has at least this
+// many attempts left afterwards.
+constexpr uint32_t kAttemptsAloneMin = 2;
 // What was read ahead is kept so long when nobody comes for it.
 constexpr absl::Duration kReadAheadLife = absl::Seconds(10);
 // How long redeliveries wait after a record could not be read.
@@ -78,6 +82,7 @@ QueueKeeper::QueueKeeper(const QueueKeeperParts& parts,
       // next keeper, and cut visibility timeouts short.
       began_ms_(std::max(kept.state.now_ms(),
                          absl::ToUnixMillis(parts.clock->WallNow()))),
+      counts_(kept.state.Counts()),
       state_(std::move(kept.state)),
       settings_(queue.settings()),
       expired_at_(began_at_),
@@ -132,7 +137,19 @@ void QueueKeeper::Expire() {
   // They arrived before they were received.
   std::vector<QueuePlace> old =
       state_.ReceivedBefore(stream->TrimHorizonMs(parts_.clock->WallNow()));
-  if (!old.empty()) LookUp(std::move(old), [](const LookedUp&) {});
+  if (old.empty()) return ExpireOldest(1);
+  LookUp(std::move(old), [this](const LookedUp&) { ExpireOldest(1); });
+}
+
+// A record that was first received late expires long before that time does.
+void QueueKeeper::ExpireOldest(size_t count) {
+  std::vector<QueuePlace> oldest =
+      state_.OldestOfEachShard(count, /*with_dead_letters=*/true);
+  if (oldest.empty() || has_ended_) return;
+  LookUp(std::move(oldest), [this, count](const LookedUp& found) {
+    if (found.expired.size() < count) return;
+    ExpireOldest(std::min(count * 4, kExpiryStepMax));
+  });
 }
 
 void QueueKeeper::LookUp(std::vector<QueuePlace> places,
@@ -190,20 +207,16 @@ void QueueKeeper::Serve() {
 bool QueueKeeper::ServeFirst(bool dead) {
   std::deque<Waiting>& line = waiting_[dead];
   if (line.empty()) return false;
-  const size_t count = line.front().call.records_max();
-  const bool is_full = state_.in_flight() >= kQueueInFlightMax;
-  const bool may_look_up = parts_.clock->MonotonicNow() >= looks_up_at_;
-  std::vector<QueuePlace> places;
-  for (const QueuePlace& place :
-       state_.Visible(dead, count + being_read_.size())) {
-    if (may_look_up && places.size() < count && !being_read_.contains(place))
-      places.push_back(place);
-  }
+  const size_t in_flight = state_.in_flight() + being_read_.size();
+  if (in_flight >= kQueueInFlightMax) return false;
+  const size_t count = std::min<size_t>(line.front().call.records_max(),
+                                        kQueueInFlightMax - in_flight);
+  const std::vector<QueuePlace> places = NextRedelivery(dead, count);
   std::vector<ReadRecord> records;
-  if (places.empty() && !dead && !is_full && state_.open() < kQueueOpenMax &&
+  if (places.empty() && !dead && state_.open() < kQueueOpenMax &&
       source_ != nullptr)
     records = source_->Take(count, kReplyBytes);
-  if (is_full || (places.empty() && records.empty())) return false;
+  if (places.empty() && records.empty()) return false;
   Waiting waiting = std::move(line.front());
   line.pop_front();
   if (places.empty()) {
@@ -218,6 +231,26 @@ bool QueueKeeper::ServeFirst(bool dead) {
            Serve();
          });
   return true;
+}
+
+std::vector<QueuePlace> QueueKeeper::NextRedelivery(bool dead,
+                                                    size_t count) const {
+  std::vector<QueuePlace> places;
+  if (parts_.clock->MonotonicNow() < looks_up_at_) return places;
+  for (const QueuePlace& place :
+       state_.Visible(dead, count + being_read_.size())) {
+    if (being_read_.contains(place)) continue;
+    const bool is_alone = !dead && NeedsIsolation(*state_.Find(place));
+    if (!is_alone || places.empty()) places.push_back(place);
+    if (is_alone || places.size() == count) break;
+  }
+  return places;
+}
+
+bool QueueKeeper::NeedsIsolation(const OpenRecord& record) const {
+  if (record.receives != 1) return record.receives > 1;
+  const uint32_t attempts = settings_.receives_max();
+  return attempts != 0 && attempts < record.receives + 1 + kAttemptsAloneMin;
 }
 
 void QueueKeeper::GiveNew(Waiting waiting,
@@ -237,9 +270,10 @@ void QueueKeeper::GiveAgain(Waiting waiting, LookedUp found) {
   if (found.must_retry)
     looks_up_at_ = parts_.clock->MonotonicNow() + kLookupPause;
   // What was settled, or taken back, meanwhile is not given.
-  std::erase_if(found.records, [this](const v1::ReceivedRecord& record) {
+  std::erase_if(found.records, [&](const v1::ReceivedRecord& record) {
     const OpenRecord* const open = state_.Find(PlaceOf(record.delivery()));
-    return open == nullptr || open->visible_ms > NowMs();
+    return open == nullptr || open->visible_ms > NowMs() ||
+           open->is_dead != waiting.call.dead();
   });
   if (found.records.empty()) {
     std::deque<Waiting>& line = waiting_[waiting.call.dead()];
@@ -263,6 +297,7 @@ void QueueKeeper::Hand(const HandingPtr& handing) {
   for (v1::ReceivedRecord& record : handing->records) {
     const OpenRecord* const open = state_.Find(PlaceOf(record.delivery()));
     record.mutable_delivery()->set_receive(open->receives);
+    record.mutable_delivery()->set_received_ms(received.at_ms());
     record.set_first_received_ms(open->first_received_ms);
   }
   Write(std::move(received), [handing](const absl::Status& written) {
@@ -282,6 +317,20 @@ void QueueKeeper::Settle(const v1::DeliveriesCall& call, Replied done) {
       });
 }
 
+void QueueKeeper::Inspect(absl::AnyInvocable<void(QueueProgress)> done) {
+  turns_.Take([self = shared_from_this(), done = std::move(done)]() mutable {
+    QueueState& state = self->state_;
+    state.Advance(self->NowMs());
+    QueueProgress progress;
+    progress.counts = state.Counts();
+    progress.positions = {state.positions().begin(), state.positions().end()};
+    for (const QueuePlace& place :
+         state.OldestOfEachShard(1, /*with_dead_letters=*/false))
+      progress.oldest_open[place.shard] = place.counter;
+    done(std::move(progress));
+  });
+}
+
 void QueueKeeper::SettleNow(const v1::DeliveriesCall& call, Replied done) {
   state_.Advance(NowMs());
   v1::QueueReply reply;
@@ -294,12 +343,17 @@ void QueueKeeper::SettleNow(const v1::DeliveriesCall& call, Replied done) {
     v1::QueueChange change = settled;
     change.set_visible_ms(change.at_ms() +
                           int64_t{delivery.visibility_timeout_s()} * 1'000);
-    AddPlace(PlaceOf(delivery), &change);
+    // A repeated restore changes nothing, but it waits for the journal, which
+    // may not have the first one yet.
+    const QueuePlace place = PlaceOf(delivery);
+    const bool is_repeated = call.kind() == v1::DeliveriesCall::KIND_RESTORE &&
+                             !state_.Find(place)->is_dead;
+    if (!is_repeated) AddPlace(place, &change);
     state_.Apply(change);
     if (changes.empty() || changes.back().visible_ms() != change.visible_ms())
       changes.push_back(std::move(change));
-    else
-      AddPlace(PlaceOf(delivery), &changes.back());
+    else if (!is_repeated)
+      AddPlace(place, &changes.back());
   }
   if (changes.empty()) return done(std::move(reply));
   // They are kept in order: the last one answers for all.
@@ -324,11 +378,14 @@ absl::Status QueueKeeper::Check(const v1::DeliveriesCall& call,
     return MakeError(ErrorReason::kResourceNotFound,
                      "The record was acknowledged, or has expired.");
   }
-  if (record->is_dead != call.dead()) {
+  if (call.dead() && !record->is_dead) {
+    if (call.kind() == v1::DeliveriesCall::KIND_RESTORE)
+      return absl::OkStatus();
     return MakeError(ErrorReason::kResourceNotFound,
-                     record->is_dead ? "The record is a dead letter by now."
-                                     : "The record is no dead letter.");
+                     "The record has been restored and is no longer a dead "
+                     "letter.");
   }
+  // The work is done, however late, even if the record is a dead letter by now.
   if (acknowledges || record->receives == delivery.receive())
     return absl::OkStatus();
   return MakeError(ErrorReason::kInvalidArgument,

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -56,6 +57,16 @@ inline constexpr size_t kQueueOpenMax = 1'000'000;
 
 v1::QueueReply QueueErrorReply(const absl::Status& status);
 
+// What a BacklogMeter needs of a queue's state.
+struct QueueProgress {
+  absl::Status status;  // For Await, which sets it if the node stops.
+  QueueCounts counts;
+  // For each shard, the first counter that was never received.
+  std::map<ShardIndex, Counter> positions;
+  // For each shard, the oldest unacknowledged record that is not dead.
+  std::map<ShardIndex, Counter> oldest_open;
+};
+
 class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
  public:
   using Replied = absl::AnyInvocable<void(v1::QueueReply)>;
@@ -70,8 +81,11 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
 
   void Receive(const v1::ReceiveCall& call, Replied done);
   void Settle(const v1::DeliveriesCall& call, Replied done);
+  // Calls `done` on a thread that must not block.
+  void Inspect(absl::AnyInvocable<void(QueueProgress)> done);
 
   GroupId group() const { return journal_->group(); }
+  StreamId stream() const { return stream_; }
   QueueCounts counts() const {
     absl::MutexLock lock(&counts_mu_);
     return counts_;
@@ -98,6 +112,14 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   void StopReading();
   // What the stream does not keep any more, the queue does not either.
   void Expire();
+  // Looks up the oldest `count` records of each shard, and then more for as
+  // long as some have expired.
+  void ExpireOldest(size_t count);
+  // The records, `count` at most, that the next receive gets again.
+  std::vector<QueuePlace> NextRedelivery(bool dead, size_t count) const;
+  // Whether the record may have failed only because of another in its batch,
+  // and cannot afford to do so again.
+  bool NeedsIsolation(const OpenRecord& record) const;
   // False when there is nothing for the first of them now.
   bool ServeFirst(bool dead);
   void GiveNew(Waiting waiting, const std::vector<ReadRecord>& records);

@@ -47,6 +47,23 @@ absl::Status CheckRoom(const std::vector<Queue>& queues, const Stream& stream,
 
 }  // namespace
 
+v1::QueueReply QueueReplyIn(v1::NodeReply response, const v1::QueueCall& call) {
+  const auto malformed = [&call](absl::string_view what) {
+    return QueueErrorReply(MakeError(
+        ErrorReason::kInternalFailure,
+        absl::StrCat("The node that owns queue ", call.queue(), " sent ", what,
+                     ". Retry, and check that node's log and release.")));
+  };
+  if (!response.has_queue_reply()) return malformed("an empty response");
+  v1::QueueReply& reply = *response.mutable_queue_reply();
+  const int expected = call.deliveries().deliveries_size();
+  if (reply.error().code() == 0 && reply.outcomes_size() != expected) {
+    return malformed(absl::StrCat(reply.outcomes_size(), " outcomes for ",
+                                  expected, " receipt handles"));
+  }
+  return std::move(reply);
+}
+
 struct QueueOperations::Call {
   v1::QueueCall message;
   absl::Duration until;  // Monotonic. When it may be answered with nothing.
@@ -215,6 +232,27 @@ void QueueOperations::Settle(const DeliveriesRequest& request,
   Send(call);
 }
 
+void QueueOperations::MeasureBacklog(absl::string_view arn,
+                                     absl::Duration timeout,
+                                     Done<v1::MeasuredBacklog> done) {
+  const absl::StatusOr<std::string> id = Resolve(arn);
+  if (!id.ok()) return done(id.status());
+  auto call = std::make_shared<Call>();
+  call->until = call->deadline = parts_.clock->MonotonicNow() + timeout;
+  call->message.set_queue(*id);
+  call->message.mutable_backlog();
+  call->done = [done = std::move(done)](v1::QueueReply reply) mutable {
+    absl::Status failed = FromMessage(reply.error());
+    if (!failed.ok()) return done(std::move(failed));
+    if (!reply.has_backlog()) {
+      return done(absl::UnimplementedError(
+          "the node that owns the queue runs a release that cannot report it"));
+    }
+    done(std::move(*reply.mutable_backlog()));
+  };
+  Send(call);
+}
+
 void QueueOperations::Send(const std::shared_ptr<Call>& call) {
   const std::optional<Queue> queue = parts_.queues->Find(call->message.queue());
   // It may have been created a moment ago, through another node.
@@ -249,7 +287,8 @@ void QueueOperations::Send(const std::shared_ptr<Call>& call) {
                      [this, call](absl::StatusOr<v1::NodeReply> reply) {
                        if (!reply.ok())
                          return call->done(QueueErrorReply(reply.status()));
-                       OnReply(call, std::move(*reply->mutable_queue_reply()));
+                       OnReply(call,
+                               QueueReplyIn(*std::move(reply), call->message));
                      });
 }
 

@@ -41,6 +41,10 @@ struct QueueOperationsParts {
   LimitsOptions limits;
 };
 
+// The reply to `call` in a peer's response. A response that does not fit the
+// call becomes a reply with an InternalFailure.
+v1::QueueReply QueueReplyIn(v1::NodeReply response, const v1::QueueCall& call);
+
 class QueueOperations : public OutletOperations<Queue> {
  public:
   explicit QueueOperations(const QueueOperationsParts& parts)
@@ -63,6 +67,9 @@ class QueueOperations : public OutletOperations<Queue> {
   // What came of each entry, in order.
   void Settle(const DeliveriesRequest& request, absl::Duration timeout,
               Done<std::vector<absl::Status>> done);
+  // Asks the node that owns the queue. Errors: kNoLeader if there is none.
+  void MeasureBacklog(absl::string_view arn, absl::Duration timeout,
+                      Done<v1::MeasuredBacklog> done);
 
  private:
   // A call to a queue until its keeper has answered.

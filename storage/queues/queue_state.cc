@@ -1,6 +1,7 @@
 #include "storage/queues/queue_state.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "storage/base/check.h"
@@ -118,6 +119,22 @@ std::vector<QueuePlace> QueueState::ReceivedBefore(int64_t ms) const {
   std::vector<QueuePlace> places;
   for (const auto& [place, record] : open_) {
     if (record.first_received_ms < ms) places.push_back(place);
+  }
+  return places;
+}
+
+std::vector<QueuePlace> QueueState::OldestOfEachShard(
+    size_t count, bool with_dead_letters) const {
+  std::vector<QueuePlace> places;
+  for (auto at = open_.begin(); at != open_.end();) {
+    const ShardIndex shard = at->first.shard;
+    for (size_t taken = 0;
+         taken < count && at != open_.end() && at->first.shard == shard; ++at) {
+      if (at->second.is_dead && !with_dead_letters) continue;
+      places.push_back(at->first);
+      ++taken;
+    }
+    at = open_.upper_bound({shard, std::numeric_limits<Counter>::max()});
   }
   return places;
 }

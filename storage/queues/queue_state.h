@@ -62,6 +62,9 @@ class QueueState {
   // The first record of the shard that was never received; nothing: the queue
   // has not begun with it.
   std::optional<Counter> NextOf(ShardIndex shard) const;
+  const absl::btree_map<ShardIndex, Counter>& positions() const {
+    return next_;
+  }
   // The queue begins there.
   void Begin(ShardIndex shard, Counter next) { next_[shard] = next; }
 
@@ -71,6 +74,9 @@ class QueueState {
   std::vector<QueuePlace> Visible(bool dead, size_t count) const;
   // What was received first before then, and is not settled.
   std::vector<QueuePlace> ReceivedBefore(int64_t ms) const;
+  // The first `count` unsettled records of each shard, in order.
+  std::vector<QueuePlace> OldestOfEachShard(size_t count,
+                                            bool with_dead_letters) const;
   // When there will be more of it, if nothing is changed.
   std::optional<int64_t> NextVisibleMs(bool dead) const;
   // In somebody's hands, dead letters too.

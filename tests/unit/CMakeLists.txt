@@ -168,6 +168,8 @@ trireme_test(dynamodb_test SOURCES
   LIBRARIES trireme_dynamodb trireme_leader trireme_api_proto)
 trireme_test(queues_test SOURCES
   server/queues/queue_keeper_test.cc
+  server/queues/queue_operations_test.cc
+  server/queues/shard_backlog_test.cc
   storage/queues/queue_state_test.cc
   server/tables/outlet_test.cc
   server/reading/lagging_replica_test.cc

@@ -51,6 +51,20 @@ absl::StatusOr<v1::Queue> Client::DescribeQueue(absl::string_view queue) {
   return std::move(*response.mutable_queue());
 }
 
+absl::StatusOr<v1::DescribeQueueResponse> Client::DescribeQueueWithBacklog(
+    absl::string_view queue) {
+  v1::DescribeQueueRequest request;
+  request.set_queue(std::string(queue));
+  request.set_include_backlog(true);
+  v1::DescribeQueueResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("DescribeQueue", Repeat::kFreely,
+                              &v1::Queues::Stub::DescribeQueue, request,
+                              &response));
+  if (!response.has_backlog() && response.backlog_error().empty())
+    response.set_backlog_error("the node runs a release that cannot report it");
+  return response;
+}
+
 absl::StatusOr<std::vector<v1::Queue>> Client::ListQueues(
     absl::string_view stream_name) {
   v1::ListQueuesRequest request;

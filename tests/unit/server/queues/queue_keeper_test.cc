@@ -8,6 +8,7 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "gmock/gmock.h"
+#include "server/api/await.h"
 #include "server/broker/stream_operations.h"
 #include "server/queues/queue_steps.h"
 #include "server/tables/outlet_table.h"
@@ -210,13 +211,66 @@ TEST_F(QueueKeeperTest, DeadLettersAreRestored) {
     node_.clock.Advance(absl::Seconds(30));
   }
   EXPECT_THAT(DataIn(Receive()), IsEmpty());
-  const v1::QueueReply late =
-      Settle(received, v1::DeliveriesCall::KIND_ACKNOWLEDGE);
-  EXPECT_EQ(late.outcomes(0).message(), "The record is a dead letter by now.");
   const v1::QueueReply dead = Receive(/*dead=*/true);
   EXPECT_THAT(DataIn(dead), ElementsAre("one"));
   Settle(dead, v1::DeliveriesCall::KIND_RESTORE, /*dead=*/true);
   EXPECT_THAT(DataIn(Receive()), ElementsAre("one"));
+
+  // A repeated restore succeeds, and leaves the record with its receiver.
+  const v1::QueueReply repeated =
+      Settle(dead, v1::DeliveriesCall::KIND_RESTORE, /*dead=*/true);
+  EXPECT_EQ(repeated.outcomes(0).code(), 0u);
+  EXPECT_THAT(DataIn(Receive()), IsEmpty());
+  const v1::QueueReply discarded =
+      Settle(dead, v1::DeliveriesCall::KIND_ACKNOWLEDGE, /*dead=*/true);
+  EXPECT_NE(discarded.outcomes(0).code(), 0u);
+}
+
+TEST_F(QueueKeeperTest, ALateAcknowledgementOfTheLastAttemptCounts) {
+  keeper_ = TakeOver();
+  ASSERT_OK(node_.Put("s", "k", "one"));
+  v1::QueueReply received;
+  for (int receive = 0; receive < 2; ++receive) {
+    received = ReceiveFirst();
+    node_.clock.Advance(absl::Seconds(30));
+  }
+  const v1::QueueReply late =
+      Settle(received, v1::DeliveriesCall::KIND_ACKNOWLEDGE);
+  EXPECT_EQ(late.outcomes(0).code(), 0u);
+  keeper_->Stop();
+  keeper_ = TakeOver();
+  EXPECT_THAT(DataIn(Receive(/*dead=*/true)), IsEmpty());
+}
+
+TEST_F(QueueKeeperTest, TheLastAttemptOfARecordIsNotSharedWithOthers) {
+  keeper_ = TakeOver();
+  for (const char* data : {"one", "two"}) {
+    ASSERT_OK(node_.Put("s", "k", data));
+    ReceiveFirst();
+  }
+  node_.clock.Advance(absl::Seconds(30));
+  EXPECT_THAT(DataIn(Receive()), ElementsAre("one"));
+  EXPECT_THAT(DataIn(Receive()), ElementsAre("two"));
+  node_.clock.Advance(absl::Seconds(30));
+  EXPECT_THAT(DataIn(Receive(/*dead=*/true)), ElementsAre("one", "two"));
+}
+
+TEST_F(QueueKeeperTest, ARecordThatWasReceivedLateExpiresWithItsStream) {
+  for (const char* data : {"one", "two"}) ASSERT_OK(node_.Put("s", "k", data));
+  node_.clock.Advance(absl::Hours(23));
+  keeper_ = TakeOver();
+  for (const char* data : {"one", "two"})
+    EXPECT_THAT(DataIn(ReceiveFirst()), ElementsAre(data));
+  node_.clock.Advance(absl::Hours(2));
+  keeper_->Tend(queues_.Find("id")->row.settings());
+  const auto open = [this] {
+    const auto progress = Await<QueueProgress>(
+        [this](auto done) { keeper_->Inspect(std::move(done)); });
+    return progress.counts.in_flight + progress.counts.to_give_again;
+  };
+  const absl::Time deadline = absl::Now() + kTimeout;
+  while (open() > 0 && absl::Now() < deadline) std::this_thread::yield();
+  EXPECT_EQ(open(), 0u);
 }
 
 }  // namespace

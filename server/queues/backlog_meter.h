@@ -1,0 +1,91 @@
+// BacklogMeter measures the backlog of one queue from the queue's state and
+// the logs of its stream, so the result does not depend on any receiver
+// (docs/queues.md#monitor-the-backlog).
+//
+// Owned by KeptQueues while this node owns the queue. Thread-safe; nothing
+// survives a crash, and the next owner counts again.
+#ifndef TRIREME_SERVER_QUEUES_BACKLOG_METER_H_
+#define TRIREME_SERVER_QUEUES_BACKLOG_METER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "server/api/turns.h"
+#include "server/queues/queue_keeper.h"
+#include "server/queues/shard_backlog.h"
+#include "server/reading/shard_logs.h"
+#include "storage/base/clock.h"
+#include "trireme/internal/queue_calls.pb.h"
+
+namespace trireme {
+
+// Counting stops at about this many undelivered records, to bound its cost.
+inline constexpr uint64_t kQueueBacklogCountMax = 1'000'000;
+
+class BacklogMeter : public std::enable_shared_from_this<BacklogMeter> {
+ public:
+  using Done = absl::AnyInvocable<void(absl::StatusOr<v1::MeasuredBacklog>)>;
+
+  enum class Purpose {
+    kMetrics,  // Trusts the local replicas, and reads little at a time.
+    kRequest,  // Includes every record that was put before the call.
+  };
+
+  // All pointers must outlive it.
+  BacklogMeter(StreamId stream, const ShardLogs* logs, Clock* clock)
+      : stream_(stream), logs_(logs), clock_(clock) {}
+
+  // Blocks, unless another thread is measuring, which then does this too.
+  void Measure(std::shared_ptr<QueueKeeper> keeper, Purpose purpose, Done done);
+
+  // Whether the metrics need another measurement.
+  bool IsDue() const;
+  // Nothing before the first measurement.
+  std::optional<v1::MeasuredBacklog> latest() const;
+
+ private:
+  struct Round;
+  struct Arrival {
+    Counter counter = 0;
+    int64_t ms = 0;
+  };
+
+  // These run in turns_.
+  absl::StatusOr<v1::MeasuredBacklog> MeasureNow(QueueKeeper& keeper,
+                                                 Purpose purpose);
+  // Returns whether the shards in other cells can be read.
+  bool Refresh(Purpose purpose, Round* round) const;
+  absl::Status Count(const Shard& shard, Counter position, Round* round);
+  absl::Status FindArrival(const Shard& shard, Counter counter, Round* round);
+  absl::StatusOr<std::vector<BlockSpan>> Read(const Shard& shard, Counter from,
+                                              size_t bytes_max,
+                                              int64_t horizon_ms) const;
+
+  // Set at construction.
+  const StreamId stream_;
+  const ShardLogs* const logs_;
+  Clock* const clock_;
+
+  Turns turns_;
+  // Owned by the thread that has the turn.
+  std::map<ShardIndex, ShardBacklog> shards_;
+  std::map<ShardIndex, Arrival> oldest_open_;
+
+  mutable absl::Mutex mu_;
+  std::optional<v1::MeasuredBacklog> latest_ ABSL_GUARDED_BY(mu_);
+  // Monotonic.
+  absl::Duration due_at_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_QUEUES_BACKLOG_METER_H_
