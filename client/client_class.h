@@ -267,6 +267,10 @@ class Client {
       const v1::CreateChannelRequest& request);
   absl::StatusOr<v1::Channel> UpdateChannel(absl::string_view channel,
                                             uint32_t freshness_seconds);
+  absl::StatusOr<v1::Channel> UpdateChannel(
+      const v1::UpdateChannelRequest& request);
+  // Starts it; DescribeChannel reports the progress.
+  absl::StatusOr<v1::Channel> RedeliverChannel(absl::string_view channel);
   absl::Status DeleteChannel(absl::string_view channel);
   absl::StatusOr<v1::Channel> DescribeChannel(absl::string_view channel);
   // Of all streams if none is named.

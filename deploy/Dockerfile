@@ -9,7 +9,9 @@ FROM ${DEBIAN} AS build
 WORKDIR /src
 RUN dpkg-query -W -f '${Package}\n' >/base-packages
 COPY deploy/packages.sh deploy/packages.sh
-RUN deploy/packages.sh ca-certificates
+RUN deploy/packages.sh ca-certificates python3-pip
+COPY deploy/fetch_duckdb deploy/fetch_duckdb
+RUN deploy/fetch_duckdb build/image/usr/local/lib/trireme
 # Only what is compiled: a change elsewhere compiles nothing.
 COPY CMakeLists.txt CMakePresets.json ./
 COPY deploy/cmake deploy/cmake

@@ -176,23 +176,83 @@ target_link_libraries(trireme_queues
   PUBLIC trireme_tables
   PRIVATE trireme_warnings)
 
+# Schemas of records: what they may be, and which may follow another.
+add_library(trireme_schemas STATIC
+  schemas/avro_defaults.cc
+  schemas/avro_format.cc
+  schemas/avro_logical_types.cc
+  schemas/avro_schema.cc
+  schemas/definition_json.cc
+  schemas/json_keyword_inclusion.cc
+  schemas/json_reference.cc
+  schemas/json_schema.cc
+  schemas/json_schema_assertions.cc
+  schemas/json_schema_format.cc
+  schemas/json_schema_inclusion.cc
+  schemas/json_schema_parser.cc
+  schemas/json_schema_shapes.cc
+  schemas/json_schema_validator.cc
+  schemas/json_value_set.cc
+  schemas/protobuf_comparison.cc
+  schemas/protobuf_file.cc
+  schemas/protobuf_format.cc
+  schemas/schema_changes.cc
+  schemas/schema_compatibility.cc
+  schemas/schema_format.cc
+  schemas/schema_registry.cc
+  schemas/schema_table.cc
+)
+target_link_libraries(trireme_schemas
+  PUBLIC trireme_tables trireme_command_proto nlohmann_json::nlohmann_json
+  PRIVATE trireme_warnings trireme_access PkgConfig::RE2)
+
+# The columns and rows of Parquet files.
+add_library(trireme_parquet STATIC
+  parquet/column.cc
+  parquet/column_inference.cc
+  parquet/column_list.cc
+  parquet/duckdb_command.cc
+  parquet/exact_number.cc
+  parquet/json_tree.cc
+  parquet/row_encoding.cc
+  parquet/schema_columns.cc
+)
+target_link_libraries(trireme_parquet
+  PUBLIC absl::statusor absl::strings
+  PRIVATE trireme_warnings trireme_processes trireme_schemas)
+
 # Objects of a stream's records.
 add_library(trireme_channels STATIC
+  channels/avro_decoder.cc
+  channels/backlog_count.cc
+  channels/channel_delivery.cc
   channels/channel_operations.cc
   channels/channel_positions.cc
-  channels/delivered_objects.cc
+  channels/channel_record.cc
+  channels/channel_runner.cc
+  channels/delivery_health.cc
+  channels/delivery_tools.cc
+  channels/error_line.cc
+  channels/failure_isolation.cc
+  channels/glue_schemas.cc
   channels/kept_channels.cc
+  channels/line_splitter.cc
+  channels/object_batch.cc
   channels/object_key.cc
   channels/object_programs.cc
   channels/packed_object.cc
+  channels/parquet_objects.cc
   channels/piped_object.cc
   channels/record_line.cc
-  channels/shard_delivery.cc
+  channels/redelivery.cc
+  channels/shard_feed.cc
+  channels/staged_objects.cc
+  channels/waiting_shards.cc
 )
 target_link_libraries(trireme_channels
-  PUBLIC trireme_objects trireme_processes trireme_record_formats trireme_tables
-  PRIVATE trireme_warnings nlohmann_json::nlohmann_json PkgConfig::ZSTD
-          ZLIB::ZLIB)
+  PUBLIC trireme_objects trireme_parquet trireme_processes
+         trireme_record_formats trireme_schemas trireme_tables
+  PRIVATE trireme_warnings trireme_content_encoding PkgConfig::ZSTD ZLIB::ZLIB)
 
 # Balancing, cells, nodes, upgrades, verification, backup and restore.
 add_library(trireme_cluster STATIC
@@ -231,6 +291,7 @@ add_library(trireme_broker STATIC
   broker/reshard_operations.cc
   broker/resource_operations.cc
   broker/retention_operations.cc
+  broker/schema_access.cc
   broker/settings_operations.cc
   broker/settled_streams.cc
   broker/stream_changes.cc
@@ -299,37 +360,6 @@ add_library(trireme_dynamodb STATIC
 target_link_libraries(trireme_dynamodb
   PUBLIC trireme_aws trireme_broker nlohmann_json::nlohmann_json
   PRIVATE trireme_warnings trireme_command_proto)
-
-# Schemas of records: what they may be, and which may follow another.
-add_library(trireme_schemas STATIC
-  schemas/avro_defaults.cc
-  schemas/avro_format.cc
-  schemas/avro_logical_types.cc
-  schemas/avro_schema.cc
-  schemas/definition_json.cc
-  schemas/json_keyword_inclusion.cc
-  schemas/json_reference.cc
-  schemas/json_schema.cc
-  schemas/json_schema_assertions.cc
-  schemas/json_schema_format.cc
-  schemas/json_schema_inclusion.cc
-  schemas/json_schema_parser.cc
-  schemas/json_schema_shapes.cc
-  schemas/json_schema_validator.cc
-  schemas/json_value_set.cc
-  schemas/protobuf_comparison.cc
-  schemas/protobuf_file.cc
-  schemas/protobuf_format.cc
-  schemas/schema_access.cc
-  schemas/schema_changes.cc
-  schemas/schema_compatibility.cc
-  schemas/schema_format.cc
-  schemas/schema_registry.cc
-  schemas/schema_table.cc
-)
-target_link_libraries(trireme_schemas
-  PUBLIC trireme_broker trireme_command_proto nlohmann_json::nlohmann_json
-  PRIVATE trireme_warnings trireme_access PkgConfig::RE2)
 
 # The part of AWS Glue that its serialisers call.
 add_library(trireme_glue STATIC
@@ -431,8 +461,11 @@ if(TRIREME_SANITIZE)
     $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 endif()
 
-# What bodies of HTTP are packed with.
-add_library(trireme_content_encoding STATIC http/content_encoding.cc)
+# Decompression of HTTP bodies and of records.
+add_library(trireme_content_encoding STATIC
+  api/decompression.cc
+  http/content_encoding.cc
+)
 target_link_libraries(trireme_content_encoding
   PUBLIC absl::any_invocable absl::cord absl::statusor absl::strings
   PRIVATE trireme_warnings PkgConfig::ZSTD ZLIB::ZLIB)
@@ -467,6 +500,7 @@ add_library(trireme_aws STATIC
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" AND NOT TRIREME_SANITIZE)
   target_compile_definitions(trireme_aws PUBLIC RAPIDJSON_SSE2)
   target_compile_definitions(trireme_channels PRIVATE RAPIDJSON_SSE2)
+  target_compile_definitions(trireme_parquet PRIVATE RAPIDJSON_SSE2)
 endif()
 target_link_libraries(trireme_aws
   PUBLIC trireme_broker trireme_config trireme_content_encoding absl::cord

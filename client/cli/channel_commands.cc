@@ -1,14 +1,19 @@
-// trireme channel create | list | describe | update | delete
+// trireme channel create | list | describe | update | redeliver | delete
+#include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <system_error>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "client/cli/commands.h"
 #include "client/cli/conclude.h"
 #include "client/cli/table.h"
+#include "client/cli/text_option.h"
+#include "client/status_macros.h"
 
 namespace trireme::cli {
 namespace {
@@ -17,38 +22,64 @@ struct ChannelOptions {
   std::string name;
   std::string stream;
   v1::ChannelSettings settings;
-  uint32_t freshness_s = 300;
+  std::optional<uint32_t> freshness_s;
+  std::string from = "latest";
+  std::optional<std::string> schema;
+  std::optional<std::string> registry_schema;
+  bool no_wait = false;
 };
+constexpr absl::Duration kRedeliveryPoll = absl::Milliseconds(250);
+
 using ChannelRun = int (*)(Session&, client::Client&, const ChannelOptions&);
+
+Json JsonOf(const v1::ChannelRedelivery& redelivery) {
+  return {{"Running", redelivery.running()},
+          {"ErrorObjects", redelivery.error_objects()},
+          {"ProcessedObjects", redelivery.processed_objects()},
+          {"DeliveredRecords", redelivery.delivered_records()},
+          {"RejectedRecords", redelivery.rejected_records()},
+          {"Problem", redelivery.problem()}};
+}
 
 Json JsonOf(const v1::Channel& channel) {
   const v1::ChannelSettings& settings = channel.settings();
-  return {{"ChannelName", channel.channel_name()},
-          {"ChannelARN", channel.channel_arn()},
-          {"ChannelStatus", v1::Channel::Status_Name(channel.channel_status())},
-          {"ChannelStatusReason", channel.channel_status_reason()},
-          {"ChannelCreationTimestamp",
-           FormatTime(channel.channel_creation_timestamp())},
-          {"StreamName", channel.stream_name()},
-          {"Bucket", settings.bucket()},
-          {"RecordFormat",
-           v1::ChannelSettings::RecordFormat_Name(settings.record_format())},
-          {"WithMetadata", settings.with_metadata()},
-          {"Transformer", settings.transformer()},
-          {"Parquet", settings.parquet()},
-          {"Compression",
-           v1::ChannelSettings::Compression_Name(settings.compression())},
-          {"KeyTemplate", settings.key_template()},
-          {"FreshnessInSeconds", settings.freshness_seconds()},
-          {"ErrorBucket", settings.error_bucket()},
-          {"ErrorPrefix", settings.error_prefix()}};
+  return {
+      {"ChannelName", channel.channel_name()},
+      {"ChannelARN", channel.channel_arn()},
+      {"ChannelStatus", v1::Channel::Status_Name(channel.channel_status())},
+      {"ChannelStatusReason", channel.channel_status_reason()},
+      {"ChannelCreationTimestamp",
+       FormatTime(channel.channel_creation_timestamp())},
+      {"StreamName", channel.stream_name()},
+      {"Bucket", settings.bucket()},
+      {"RecordFormat",
+       v1::ChannelSettings::RecordFormat_Name(settings.record_format())},
+      {"WithMetadata", settings.with_metadata()},
+      {"Transformer", settings.transformer()},
+      {"Parquet", settings.parquet()},
+      {"Compression",
+       v1::ChannelSettings::Compression_Name(settings.compression())},
+      {"KeyTemplate", settings.key_template()},
+      {"FreshnessInSeconds", settings.freshness_seconds()},
+      {"ErrorBucket", settings.error_bucket()},
+      {"ErrorPrefix", settings.error_prefix()},
+      {"Decompression",
+       std::string(absl::StripPrefix(
+           v1::ChannelSettings::Decompression_Name(settings.decompression()),
+           "DECOMPRESS_"))},
+      {"Columns", channel.columns()},
+      {"DeliveredRecords", channel.delivered_records()},
+      {"RejectedRecords", channel.rejected_records()},
+      {"ExpiredRecords", channel.expired_records()},
+      {"Redelivery",
+       channel.has_redelivery() ? JsonOf(channel.redelivery()) : Json()}};
 }
 
 std::string ObjectsOf(const v1::ChannelSettings& settings) {
-  return settings.parquet()
-             ? "parquet"
-             : absl::AsciiStrToLower(v1::ChannelSettings::RecordFormat_Name(
-                   settings.record_format()));
+  if (settings.parquet()) return "parquet";
+  if (settings.record_format() == v1::ChannelSettings::JSON) return "json";
+  return settings.record_format() == v1::ChannelSettings::STRING ? "text"
+                                                                 : "bytes";
 }
 
 int TellAll(Session& session, const std::vector<v1::Channel>& channels) {
@@ -59,6 +90,8 @@ int TellAll(Session& session, const std::vector<v1::Channel>& channels) {
                {"OBJECTS"},
                {"STATUS"},
                {"FRESHNESS", Align::kRight},
+               {"DELIVERED", Align::kRight},
+               {"REJECTED", Align::kRight},
                {"PROBLEM"}});
   for (const v1::Channel& channel : channels) {
     all.push_back(JsonOf(channel));
@@ -67,6 +100,8 @@ int TellAll(Session& session, const std::vector<v1::Channel>& channels) {
                   settings.bucket(), ObjectsOf(settings),
                   v1::Channel::Status_Name(channel.channel_status()),
                   absl::StrCat(settings.freshness_seconds(), " s"),
+                  absl::StrCat(channel.delivered_records()),
+                  absl::StrCat(channel.rejected_records()),
                   channel.channel_status_reason()});
   }
   if (session.json()) {
@@ -84,14 +119,58 @@ int Tell(Session& session, const absl::StatusOr<v1::Channel>& channel,
                   absl::StrCat("channel ", channel->channel_name(), " ", what));
 }
 
+// The registry is read with the user's own permissions.
+template <typename Request>
+absl::Status AddSchema(client::Client& client, const ChannelOptions& options,
+                       Request* request) {
+  if (options.schema) {
+    if (std::error_code error;
+        std::filesystem::is_regular_file(*options.schema, error)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("to read the schema from a file, write --schema file://",
+                       *options.schema));
+    }
+    CLIENT_ASSIGN_OR_RETURN(*request->mutable_schema()->mutable_definition(),
+                            ReadTextOption(*options.schema));
+  } else if (options.registry_schema) {
+    const std::string& name = *options.registry_schema;
+    const size_t slash = name.find('/');
+    v1::GetSchemaVersionRequest wanted;
+    if (slash != std::string::npos)
+      wanted.set_registry_name(name.substr(0, slash));
+    wanted.set_schema_name(name.substr(slash + 1));
+    CLIENT_ASSIGN_OR_RETURN(const v1::SchemaVersion version,
+                            client.GetSchemaVersion(wanted));
+    if (version.data_format() == "PROTOBUF") {
+      return absl::InvalidArgumentError(absl::StrCat(
+          name, " is a Protobuf schema; columns need Avro or JSON Schema"));
+    }
+    request->mutable_schema()->set_definition(version.schema_definition());
+  }
+  return absl::OkStatus();
+}
+
 int Create(Session& session, client::Client& client,
            const ChannelOptions& options) {
   v1::CreateChannelRequest request;
   request.set_channel_name(options.name);
   request.set_stream_name(options.stream);
   *request.mutable_settings() = options.settings;
-  request.mutable_settings()->set_freshness_seconds(options.freshness_s);
-  return Tell(session, client.CreateChannel(request), "is being made");
+  if (options.freshness_s)
+    request.mutable_settings()->set_freshness_seconds(*options.freshness_s);
+  const absl::StatusOr<v1::StartingPosition> from = ParseFrom(options.from);
+  if (!from.ok() || !from->sequence_number().empty()) {
+    return session.FailUsage(
+        absl::StrCat("--from is '", options.from,
+                     "'; it must be latest, trim-horizon or a time such as ",
+                     kTimeExamples));
+  }
+  if (from->type() == v1::TRIM_HORIZON) request.set_from_trim_horizon(true);
+  if (from->has_timestamp())
+    *request.mutable_from_timestamp() = from->timestamp();
+  const absl::Status added = AddSchema(client, options, &request);
+  if (!added.ok()) return session.Fail(added);
+  return Tell(session, client.CreateChannel(request), "is being created");
 }
 
 int ListAll(Session& session, client::Client& client,
@@ -105,13 +184,53 @@ int Describe(Session& session, client::Client& client,
              const ChannelOptions& options) {
   const auto channel = client.DescribeChannel(options.name);
   if (!channel.ok()) return session.Fail(channel.status());
-  return TellAll(session, {*channel});
+  const int code = TellAll(session, {*channel});
+  if (!session.json() && !channel->columns().empty())
+    session.console().out << "\nColumns: " << DataText(channel->columns())
+                          << "\n";
+  return code;
 }
 
 int Update(Session& session, client::Client& client,
            const ChannelOptions& options) {
-  return Tell(session, client.UpdateChannel(options.name, options.freshness_s),
-              "is updated");
+  if (!options.freshness_s && !options.schema && !options.registry_schema)
+    return session.FailUsage("give --freshness, --schema or --registry-schema");
+  if (options.freshness_s == 0U)
+    return session.FailUsage("--freshness is 0; it must be 1 to 900");
+  v1::UpdateChannelRequest request;
+  request.set_channel(options.name);
+  request.set_freshness_seconds(options.freshness_s.value_or(0));
+  const absl::Status added = AddSchema(client, options, &request);
+  if (!added.ok()) return session.Fail(added);
+  return Tell(session, client.UpdateChannel(request), "is updated");
+}
+
+std::string ProgressText(const v1::ChannelRedelivery& redelivery) {
+  return absl::StrCat(
+      redelivery.processed_objects(), " of ", redelivery.error_objects(),
+      " error objects: ", redelivery.delivered_records(),
+      " records delivered, ", redelivery.rejected_records(), " rejected again");
+}
+
+int Redeliver(Session& session, client::Client& client,
+              const ChannelOptions& options) {
+  absl::StatusOr<v1::Channel> channel = client.RedeliverChannel(options.name);
+  if (options.no_wait) return Tell(session, channel, "redelivers its records");
+  uint64_t shown = 0;
+  while (channel.ok() && channel->redelivery().running()) {
+    const v1::ChannelRedelivery& progress = channel->redelivery();
+    if (progress.processed_objects() != shown && !session.json())
+      session.console().err << ProgressText(progress) << "\n";
+    shown = progress.processed_objects();
+    // After Ctrl-C, the next call fails.
+    session.interrupt().WaitFor(kRedeliveryPoll);
+    channel = client.DescribeChannel(channel->channel_arn());
+  }
+  if (!channel.ok()) return session.Fail(channel.status());
+  const v1::ChannelRedelivery& result = channel->redelivery();
+  Conclude(session, absl::OkStatus(), JsonOf(*channel), ProgressText(result));
+  if (result.problem().empty()) return kExitOk;
+  return session.Fail(absl::FailedPreconditionError(result.problem()));
 }
 
 int Delete(Session& session, client::Client& client,
@@ -144,8 +263,8 @@ void AddSettings(CLI::App* create, ChannelOptions* options) {
       ->required();
   AddChoice<v1::ChannelSettings::RecordFormat>(
       create, "--records",
-      "json: a line each, others are refused; text: a line each; bytes: one "
-      "behind the other",
+      "json (default) or text: one line each, and other records are rejected; "
+      "bytes: unchanged, without separators",
       {{"json", v1::ChannelSettings::JSON},
        {"text", v1::ChannelSettings::STRING},
        {"bytes", v1::ChannelSettings::BYTE_ARRAY}},
@@ -156,6 +275,16 @@ void AddSettings(CLI::App* create, ChannelOptions* options) {
        {"gzip", v1::ChannelSettings::GZIP},
        {"zstd", v1::ChannelSettings::ZSTD}},
       [settings](auto packing) { settings->set_compression(packing); });
+  AddChoice<v1::ChannelSettings::Decompression>(
+      create, "--decompress", "decompress records that have this format",
+      {{"none", v1::ChannelSettings::DECOMPRESS_NONE},
+       {"gzip", v1::ChannelSettings::DECOMPRESS_GZIP},
+       {"zstd", v1::ChannelSettings::DECOMPRESS_ZSTD}},
+      [settings](auto format) { settings->set_decompression(format); });
+  create
+      ->add_option("--from", options->from,
+                   "where to start: latest, trim-horizon or a time")
+      ->capture_default_str();
   create->add_flag_callback(
       "--with-metadata", [settings] { settings->set_with_metadata(true); },
       "each record as a line of JSON, with its key, number and time");
@@ -167,9 +296,25 @@ void AddSettings(CLI::App* create, ChannelOptions* options) {
   add_text("--key-template", settings->mutable_key_template(),
            "of objects, as Kinesis has it: lake/!{yyyy}/!{MM}/!{extension}");
   add_text("--error-bucket", settings->mutable_error_bucket(),
-           "where records go that are refused; else the same");
+           "the bucket for rejected records; default: --bucket");
   add_text("--error-prefix", settings->mutable_error_prefix(),
-           "of the keys of these");
+           "the prefix of their keys");
+}
+
+// Both `create` and `update` have these.
+void AddChangeableOptions(CLI::App* command, ChannelOptions* options) {
+  command->add_option("--freshness", options->freshness_s,
+                      "seconds until a record is delivered, from 1 to 900; "
+                      "300 for a new channel");
+  CLI::Option* const schema = command->add_option(
+      "--schema", options->schema,
+      "Parquet columns: a list such as 'id bigint, name string', an Avro "
+      "schema or a JSON Schema; or file://PATH");
+  command
+      ->add_option(
+          "--registry-schema", options->registry_schema,
+          "take the columns from the latest version of [REGISTRY/]NAME")
+      ->excludes(schema);
 }
 
 }  // namespace
@@ -183,6 +328,7 @@ Examples:
   trireme channel create lake --stream orders --bucket lake --compression zstd
   trireme channel create tables --stream orders --bucket lake --parquet
   trireme channel list
+  trireme channel redeliver tables
 )");
   const auto options = std::make_shared<ChannelOptions>();
   const auto add = [&, options](const char* name, const char* help,
@@ -208,16 +354,15 @@ Examples:
   add("list", "list channels", ListAll)
       ->add_option("--stream", options->stream, "only those of this stream");
   add_named("describe", "show a channel", Describe);
-  CLI::App* const update =
-      add_named("update", "change how soon it delivers", Update);
+  AddChangeableOptions(create, options.get());
+  AddChangeableOptions(
+      add_named("update", "change the freshness, or add Parquet columns",
+                Update),
+      options.get());
+  add_named("redeliver", "send rejected records through the channel again",
+            Redeliver)
+      ->add_flag("--no-wait", options->no_wait, "do not wait for the end");
   add_named("delete", "delete a channel; its objects stay", Delete);
-  for (CLI::App* const command : {create, update}) {
-    command
-        ->add_option("--freshness", options->freshness_s,
-                     "seconds until a record is delivered; 1 to 900")
-        ->capture_default_str()
-        ->required(command == update);
-  }
 }
 
 }  // namespace trireme::cli

@@ -83,8 +83,8 @@ trireme_find_pkg(CLI11 CLI11 2.1 libcli11-dev)
 # The database that client/examples/order_enrichment writes to, and nothing else
 # (public domain).
 trireme_find_pkg(SQLITE sqlite3 3.40 libsqlite3-dev)
-# DuckDB (MIT) is no library here: nodes run its program, if it is there, to write
-# Parquet files (docs/channels.md).
+# DuckDB (MIT) is no library here: nodes run its program to write Parquet files.
+# deploy/fetch_duckdb pins the version that the packages include.
 if(BUILD_TESTING)
   # Unit tests (BSD-3-Clause).
   trireme_find(GTest 1.12 "libgtest-dev libgmock-dev" CONFIG)

@@ -87,6 +87,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Queue {{ $labels.queue }} has {{ $value }} dead letters; restore or acknowledge them'
+      - alert: TriremeChannelBehind
+        expr: max by (channel) (trireme_channel_behind_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Channel {{ $labels.channel }} is {{ $value }} s behind; `trireme channel list` says why'
+      - alert: TriremeChannelFailing
+        expr: max by (channel) (trireme_channel_failing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Channel {{ $labels.channel }} cannot deliver; `trireme channel list` says why'
+      - alert: TriremeChannelRejectsRecords
+        expr: sum by (channel) (increase(trireme_channel_records_total{outcome="refused"}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Channel {{ $labels.channel }} rejects records; its error objects say why'
+      - alert: TriremeChannelLostRecords
+        expr: sum by (channel) (increase(trireme_channel_records_total{outcome="expired"}[1h])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'Records expire before channel {{ $labels.channel }} delivers them; raise the retention'
       - alert: TriremeQuotaNearlyFull
         expr: max by (quota) (trireme_quota_used / trireme_quota_limit) > 0.8
         for: 5m

@@ -103,6 +103,9 @@ constexpr ApiOperation kOperations[] = {
     {"kinesis:UpdateChannel", kChannel},
     {"kinesis:DeleteChannel", kChannel},
     {"kinesis:DescribeChannel", kChannel},
+    {.action = "kinesis:RedeliverChannel",
+     .acts_on = kChannel,
+     .delivers_records = true},
 
     // Schemas.
     {.action = "glue:CreateRegistry",

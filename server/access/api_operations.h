@@ -36,7 +36,7 @@ enum class ActsOn {
   kTableArn,
   kBatchTables,
   kTransactionTables,  // Each part needs the permission of its own operation.
-  // server/schemas/schema_access.cc resolves these.
+  // server/broker/schema_access.cc resolves these.
   kRegistry,
   kRegistryOrAll,
   kSchema,

@@ -3,9 +3,11 @@
 #define TRIREME_SERVER_API_CHANNEL_API_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "server/api/outlets.h"
 #include "server/api/resource_names.h"
 #include "storage/catalog/catalog.h"
@@ -33,6 +35,9 @@ struct Channel {
   RecordFormat format() const {
     return static_cast<RecordFormat>(row.format());
   }
+  Packing decompression() const {
+    return static_cast<Packing>(row.decompression());
+  }
   Packing packing() const {
     return static_cast<Packing>(row.destination().packing());
   }
@@ -44,6 +49,25 @@ struct CreateChannelRequest {
   StreamAddress stream;
   v1::ChannelRow settings;  // Its format, destination, freshness and role.
   Tags tags;
+  // Nothing: the channel delivers the records that are put after the call.
+  std::optional<absl::Time> start;
+  // Of its Parquet files. Nothing: the columns are inferred.
+  std::optional<std::string> schema;
+};
+
+// What is not set stays as it is.
+struct UpdateChannelRequest {
+  std::optional<uint32_t> freshness_s;
+  std::optional<v1::ChannelLogs> logs;
+  std::optional<std::string> schema;  // Its new columns are added.
+};
+
+struct ChannelProgress {
+  // Why records wait, or that some have expired. Empty: all is well.
+  std::string problem;
+  uint64_t delivered = 0;
+  uint64_t rejected = 0;
+  uint64_t expired = 0;
 };
 
 }  // namespace trireme

@@ -4,6 +4,10 @@
 #include "server/api/tags.h"
 #include "server/channels/object_key.h"
 #include "server/channels/object_programs.h"
+#include "server/channels/record_line.h"
+#include "server/parquet/column_list.h"
+#include "server/parquet/duckdb_command.h"
+#include "server/parquet/schema_columns.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
@@ -14,6 +18,35 @@ namespace {
 constexpr uint32_t kFreshnessSecondsMax = 900;
 // Of Kinesis.
 constexpr uint32_t kFreshnessSecondsMin = 300;
+
+// The status mentions expired records for so long.
+constexpr absl::Duration kExpiryReported = absl::Hours(24);
+// The clocks of a client and a node may differ by so much.
+constexpr absl::Duration kStartAheadMax = absl::Seconds(1);
+constexpr uint32_t kChannelFeaturesLevel = 3;
+
+absl::Status AddSchema(absl::string_view definition, v1::ChannelRow* row) {
+  const auto add = [&]() -> absl::Status {
+    if (!row->parquet())
+      return absl::InvalidArgumentError("Only Parquet channels have a schema.");
+    ASSIGN_OR_RETURN(Column added, ColumnsOfSchema(definition));
+    if (added.fields().empty())
+      return absl::InvalidArgumentError("The schema has no columns.");
+    if (row->with_metadata() && row->transformer().empty()) {
+      if (row->format() != static_cast<uint32_t>(RecordFormat::kJson))
+        return absl::InvalidArgumentError("Only JSON records have a schema.");
+      added = ColumnsWithMetadata(&added);
+    }
+    ASSIGN_OR_RETURN(Column columns, ParseColumnList(row->columns()));
+    RETURN_IF_ERROR(AddColumns(added, &columns));
+    row->set_columns(ToColumnList(columns));
+    // The metadata adds a level, which may be one too many.
+    return ParseColumnList(row->columns()).status();
+  };
+  absl::Status added = add();
+  if (added.ok()) return added;
+  return MakeError(ErrorReason::kInvalidArgument, std::string(added.message()));
+}
 
 absl::Status CheckFreshness(uint32_t seconds, bool is_limited) {
   const uint32_t least = is_limited ? kFreshnessSecondsMin : 1;
@@ -39,7 +72,8 @@ absl::Status ChannelOperations::Check(
   RETURN_IF_ERROR(violations.ToStatus());
   RETURN_IF_ERROR(CheckTagTexts(request.tags));
   const v1::ChannelDestination& destination = settings.destination();
-  RETURN_IF_ERROR(CheckKeyTemplate(destination.key_template(), request.name));
+  RETURN_IF_ERROR(
+      CheckKeyTemplate(destination.key_template(), request.name, "s"));
   RETURN_IF_ERROR(CheckKeyPrefix(destination.error_prefix()));
   if (places_.buckets.empty()) {
     return refuse(
@@ -61,7 +95,7 @@ absl::Status ChannelOperations::Check(
         "Parquet files are made of records in JSON, or of others with their "
         "metadata.");
   }
-  const auto writer = FindParquetWriter(Packing::kNone);
+  const auto writer = FindDuckdb();
   return writer.ok() ? absl::OkStatus() : refuse(writer.status().message());
 }
 
@@ -70,29 +104,71 @@ bool ChannelOperations::IsLimited(StreamId stream) const {
   return found != nullptr && limits_.LimitsStream(found->name);
 }
 
-std::string ChannelOperations::ProblemOf(const Channel& channel) const {
+absl::Status ChannelOperations::CheckNewFeatures(
+    const CreateChannelRequest& request) const {
+  if (request.start > clock_->WallNow() + kStartAheadMax) {
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("The start time ",
+                     absl::FormatTime(*request.start, absl::UTCTimeZone()),
+                     " is in the future."));
+  }
+  const v1::ChannelRow& row = request.settings;
+  if (!request.start && !request.schema && row.decompression() == 0 &&
+      !HasNewKeyVariables(row.destination().key_template()))
+    return gate_->Check("have channels");
+  return gate_->Check(
+      "deliver channels with a start time, a schema, decompression or this key "
+      "template",
+      kChannelFeaturesLevel);
+}
+
+ChannelProgress ChannelOperations::ProgressOf(const Channel& channel) const {
   const StreamPtr stream =
       router_->catalog().Find(StreamId(channel.row.stream_id()));
-  if (stream == nullptr) return "";
-  for (const Shard& shard : stream->shards) {
-    std::string problem = positions_.Get(channel, shard.index).problem();
-    if (!problem.empty()) return problem;
+  if (stream == nullptr) return {};
+  ChannelProgress progress;
+  bool has_expired_lately = false;
+  for (const auto& [shard, row] : positions_.All(channel)) {
+    progress.delivered += row.delivered_records();
+    progress.rejected += row.rejected_records();
+    progress.expired += row.expired_records();
+    if (clock_->WallNow() - absl::FromUnixMillis(row.expired_ms()) <
+        kExpiryReported)
+      has_expired_lately = true;
+    // A closed shard leaves the stream when its last record has expired.
+    if (stream->FindShard(shard) == nullptr) {
+      progress.expired += BacklogCount(row).records();
+    } else if (progress.problem.empty()) {
+      progress.problem = row.problem();
+    }
   }
-  return "";
+  if (has_expired_lately) {
+    absl::StrAppend(&progress.problem, progress.problem.empty() ? "" : "; ",
+                    "at least ", progress.expired,
+                    " records have expired before their delivery");
+  }
+  return progress;
 }
 
 void ChannelOperations::Create(const CreateChannelRequest& request,
                                absl::Duration timeout,
                                Done<FoundChannel> done) {
   absl::Status checked = Check(request);
-  if (checked.ok()) checked = gate_->Check("have channels");
+  if (checked.ok()) checked = CheckNewFeatures(request);
+  Channel channel{NewOutletId(), request.settings};
+  if (checked.ok() && request.schema)
+    checked = AddSchema(*request.schema, &channel.row);
   if (!checked.ok()) return done(std::move(checked));
 
-  Channel channel{NewOutletId(), request.settings};
   channel.row.set_name(std::string(request.name));
+  channel.row.set_has_fixed_columns(request.schema.has_value());
+  channel.row.set_keeps_zstd_frames(true);
+  if (request.start)
+    channel.row.set_start_ms(absl::ToUnixMillis(*request.start));
   for (const auto& [key, value] : request.tags)
     (*channel.row.mutable_tags())[key] = value;
-  const auto check = [this, seconds = request.settings.freshness_s()](
+  const auto check = [this, row = channel.row](
                          const Stream& stream,
                          const std::vector<Channel>& channels) {
     if (channels.size() >= kChannelsMax) {
@@ -107,25 +183,47 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
                                     " is provisioned; channels are for "
                                     "on-demand streams."));
     }
-    return CheckFreshness(seconds, is_limited);
+    RETURN_IF_ERROR(CheckKeyTemplate(row.destination().key_template(),
+                                     row.name(), stream.name));
+    return CheckFreshness(row.freshness_s(), is_limited);
   };
-  Add(std::move(channel), request.stream, /*only_new_records=*/true, check,
-      timeout, std::move(done));
+  Add(std::move(channel), request.stream, /*only_new_records=*/!request.start,
+      check, timeout, std::move(done));
 }
 
 void ChannelOperations::Update(absl::string_view arn,
-                               std::optional<uint32_t> freshness_s,
-                               const std::optional<v1::ChannelLogs>& logs,
+                               const UpdateChannelRequest& request,
                                absl::Duration timeout,
                                Done<FoundChannel> done) {
+  if (request.schema) {
+    const absl::Status allowed =
+        gate_->Check("deliver channels with a schema", kChannelFeaturesLevel);
+    if (!allowed.ok()) return done(allowed);
+  }
   Change(
       arn,
-      [this, freshness_s, logs](v1::ChannelRow* row) {
-        if (logs.has_value()) *row->mutable_logs() = *logs;
-        if (!freshness_s.has_value()) return absl::OkStatus();
-        row->set_freshness_s(*freshness_s);
-        return CheckFreshness(*freshness_s,
+      [this, request](v1::ChannelRow* row) {
+        if (request.logs) *row->mutable_logs() = *request.logs;
+        if (request.schema) RETURN_IF_ERROR(AddSchema(*request.schema, row));
+        if (!request.freshness_s) return absl::OkStatus();
+        row->set_freshness_s(*request.freshness_s);
+        return CheckFreshness(*request.freshness_s,
                               IsLimited(StreamId(row->stream_id())));
+      },
+      timeout, std::move(done));
+}
+
+void ChannelOperations::Redeliver(absl::string_view arn, absl::Duration timeout,
+                                  Done<FoundChannel> done) {
+  const absl::Status allowed =
+      gate_->Check("redeliver rejected records", kChannelFeaturesLevel);
+  if (!allowed.ok()) return done(allowed);
+  Change(
+      arn,
+      [](v1::ChannelRow* row) {
+        if (!row->redelivery().running()) row->clear_redelivery();
+        row->mutable_redelivery()->set_running(true);
+        return absl::OkStatus();
       },
       timeout, std::move(done));
 }

@@ -33,18 +33,20 @@ class ChannelOperations : public OutletOperations<Channel> {
 
   void Create(const CreateChannelRequest& request, absl::Duration timeout,
               Done<FoundChannel> done);
-  // Nothing: it stays as it is.
-  void Update(absl::string_view arn, std::optional<uint32_t> freshness_s,
-              const std::optional<v1::ChannelLogs>& logs,
+  void Update(absl::string_view arn, const UpdateChannelRequest& request,
               absl::Duration timeout, Done<FoundChannel> done);
+  // The meta group's leader then does the work.
+  void Redeliver(absl::string_view arn, absl::Duration timeout,
+                 Done<FoundChannel> done);
   size_t Count() const { return outlets_->List().size(); }
-  // Why records of it wait; empty: they do not, or not for long.
-  std::string ProblemOf(const Channel& channel) const;
+  // As this node knows it.
+  ChannelProgress ProgressOf(const Channel& channel) const;
   // What it cannot be, whatever its stream is.
   absl::Status Check(const CreateChannelRequest& request) const;
 
  private:
   bool IsLimited(StreamId stream) const;
+  absl::Status CheckNewFeatures(const CreateChannelRequest& request) const;
 
   // Set at construction.
   const FeatureGate* const gate_;

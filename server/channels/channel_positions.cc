@@ -1,21 +1,20 @@
 #include "server/channels/channel_positions.h"
 
+#include <cstddef>
 #include <optional>
-#include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "server/api/await.h"
-#include "storage/base/errors.h"
-#include "storage/base/logging.h"
+#include "server/tables/outlet_table.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
 
 constexpr absl::Duration kPositionTimeout = absl::Seconds(10);
-constexpr size_t kProblemBytesMax = 1'000;
-constexpr size_t kShardsMax = 100'000;
+constexpr size_t kPositionsPerCommand = 500;
 
 std::string KeyOf(const Channel& channel, ShardIndex shard) {
   return absl::StrFormat("%s%010u", ChannelPositionPrefix(channel.id),
@@ -30,6 +29,21 @@ v1::ChannelPositionRow RowOf(const std::optional<StoredItem>& item) {
 
 }  // namespace
 
+PositionChange ChangeFor(ShardProgress progress, absl::Time now) {
+  return [progress = std::move(progress), now](v1::ChannelPositionRow* row) {
+    if (row->next() < progress.from || row->next() >= progress.next) return;
+    // If another node has delivered some of them, they have not expired.
+    if (progress.expired > 0 && row->next() == progress.from) {
+      row->set_expired_records(row->expired_records() + progress.expired);
+      row->set_expired_ms(absl::ToUnixMillis(now));
+    }
+    row->set_delivered_records(row->delivered_records() + progress.delivered);
+    row->set_rejected_records(row->rejected_records() + progress.rejected);
+    row->set_next(progress.next);
+    progress.backlog.StoreIn(row);
+  };
+}
+
 v1::ChannelPositionRow ChannelPositions::Get(const Channel& channel,
                                              ShardIndex shard) const {
   const auto table = tables_->Find(kChannelKind.table);
@@ -37,75 +51,70 @@ v1::ChannelPositionRow ChannelPositions::Get(const Channel& channel,
                : v1::ChannelPositionRow();
 }
 
+PositionRows ChannelPositions::All(const Channel& channel) const {
+  PositionRows rows;
+  for (const FoundItem& found : ItemsOf(channel)) {
+    uint32_t index = 0;
+    if (absl::SimpleAtoi(found.key.substr(found.key.rfind('/') + 1), &index))
+      rows.emplace_hint(rows.end(), ShardIndex(index), RowOf(found.item));
+  }
+  return rows;
+}
+
 std::vector<std::string> ChannelPositions::KeysOf(
     const Channel& channel) const {
-  const auto table = tables_->Find(kChannelKind.table);
-  if (!table) return {};
-  ItemRange range;
-  range.table = table->number;
-  range.from = absl::StrCat("position/", channel.id, "/");
-  range.to = absl::StrCat("position/", channel.id, "0");  // Follows '/'.
-  range.items_max = kShardsMax;
-  range.bytes_max = UINT64_MAX;
   std::vector<std::string> keys;
-  for (FoundItem& row : tables_->List(range).items)
-    keys.push_back(std::move(row.key));
+  for (FoundItem& found : ItemsOf(channel))
+    keys.push_back(std::move(found.key));
   return keys;
 }
 
-absl::Status ChannelPositions::Advance(const Channel& channel, ShardIndex shard,
-                                       Counter from, Counter next) const {
-  return Change(channel, shard, [from, next](v1::ChannelPositionRow* row) {
-    if (row->next() != from) {
-      return MakeError(ErrorReason::kResourceInUse,
-                       "another node has delivered it meanwhile");
-    }
-    row->set_next(next);
-    row->clear_problem();
-    return absl::OkStatus();
-  });
+std::vector<FoundItem> ChannelPositions::ItemsOf(const Channel& channel) const {
+  return ChannelTable(tables_).ItemsBelow(ChannelPositionPrefix(channel.id));
 }
 
-void ChannelPositions::NoteProblem(const Channel& channel, ShardIndex shard,
-                                   absl::string_view problem) const {
-  const absl::Status noted =
-      Change(channel, shard,
-             [problem = std::string(problem.substr(0, kProblemBytesMax))](
-                 v1::ChannelPositionRow* row) {
-               row->set_problem(problem);
-               return absl::OkStatus();
-             });
-  if (!noted.ok()) {
-    LogWarning(absl::StrCat("channel ", channel.row.name(),
-                            " does not tell that: ", noted.message()));
+absl::Status ChannelPositions::Change(const Channel& channel,
+                                      const PositionChanges& changes) const {
+  for (size_t done = 0; done < changes.size(); done += kPositionsPerCommand) {
+    const auto part =
+        absl::MakeConstSpan(changes).subspan(done, kPositionsPerCommand);
+    auto plan = [this, channel,
+                 part = PositionChanges(part.begin(), part.end())](
+                    const FoundTable& table) {
+      return Plan(table.number, channel, part);
+    };
+    RETURN_IF_ERROR(Await<absl::Status>([&](auto answer) {
+      tables_->ChangeOwn(kChannelKind.table, std::move(plan), kPositionTimeout,
+                         std::move(answer));
+    }));
   }
+  return absl::OkStatus();
 }
 
-absl::Status ChannelPositions::Change(const Channel& channel, ShardIndex shard,
-                                      ChangeRow change) const {
-  const auto plan =
-      [this, key = KeyOf(channel, shard),
-       owner_key = absl::StrCat(kChannelKind.resource, channel.id),
-       change = std::move(change)](
-          const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
-    const std::optional<StoredItem> owner =
-        tables_->Get(table.number, owner_key);
-    if (!owner) return OutletNotFound(kChannelKind, owner_key);
-    const std::optional<StoredItem> before = tables_->Get(table.number, key);
+absl::StatusOr<std::vector<TableWrite>> ChannelPositions::Plan(
+    TableNumber table, const Channel& channel,
+    const PositionChanges& changes) const {
+  const std::string owner_key = absl::StrCat(kChannelKind.resource, channel.id);
+  const std::optional<StoredItem> owner = tables_->Get(table, owner_key);
+  // A restored channel has the same ID, but another stream.
+  v1::ChannelRow current;
+  if (!owner || !current.ParseFromString(*owner->bytes) ||
+      current.stream_id() != channel.row.stream_id())
+    return OutletNotFound(kChannelKind, channel.row.name());
+  std::vector<TableWrite> writes;
+  for (const auto& [shard, change] : changes) {
+    std::string key = KeyOf(channel, shard);
+    const std::optional<StoredItem> before = tables_->Get(table, key);
     v1::ChannelPositionRow row = RowOf(before);
-    const std::string bytes = row.SerializeAsString();
-    RETURN_IF_ERROR(change(&row));
-    if (before && row.SerializeAsString() == bytes)
-      return std::vector<TableWrite>();
-    return std::vector<TableWrite>{
-        {0, owner_key, owner->version, WriteAction::kCheck, ""},
-        {0, key, before ? before->version : 0, WriteAction::kPut,
-         row.SerializeAsString()}};
-  };
-  return Await<absl::Status>([&](auto done) {
-    tables_->ChangeOwn(kChannelKind.table, plan, kPositionTimeout,
-                       std::move(done));
-  });
+    change(&row);
+    std::string bytes = row.SerializeAsString();
+    if (before ? bytes == *before->bytes : bytes.empty()) continue;
+    writes.push_back({0, std::move(key), before ? before->version : 0,
+                      WriteAction::kPut, std::move(bytes)});
+  }
+  if (!writes.empty())
+    writes.push_back({0, owner_key, owner->version, WriteAction::kCheck, ""});
+  return writes;
 }
 
 }  // namespace trireme

@@ -1,44 +1,65 @@
-// ChannelPositions tells how far the shards of channels are delivered, as this
-// node has applied it (docs/storage-format.md#channels), and changes that.
+// ChannelPositions reads and changes how far the shards of a channel are
+// delivered (docs/storage-format.md#channels). It reads what this node has
+// applied.
 //
-// Holds nothing; the tables must outlive it. Thread-safe.
+// It holds nothing, and the tables must outlive it. Thread-safe.
 #ifndef TRIREME_SERVER_CHANNELS_CHANNEL_POSITIONS_H_
 #define TRIREME_SERVER_CHANNELS_CHANNEL_POSITIONS_H_
 
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "server/api/channel_api.h"
+#include "server/channels/backlog_count.h"
 #include "server/tables/table_operations.h"
 #include "storage/base/ids.h"
 #include "trireme/internal/channel_rows.pb.h"
 
 namespace trireme {
 
+using PositionRows = std::map<ShardIndex, v1::ChannelPositionRow>;
+// It may be applied more than once, to a row that others have changed.
+using PositionChange = std::function<void(v1::ChannelPositionRow*)>;
+using PositionChanges = std::vector<std::pair<ShardIndex, PositionChange>>;
+
+// What has become of a shard's records from one counter up to another.
+struct ShardProgress {
+  Counter from = 0;
+  Counter next = 0;
+  uint64_t delivered = 0;
+  uint64_t rejected = 0;
+  uint64_t expired = 0;
+  BacklogCount backlog;  // From `next` on.
+};
+// It never moves a position back, and applying it twice changes nothing.
+PositionChange ChangeFor(ShardProgress progress, absl::Time now);
+
 class ChannelPositions {
  public:
   explicit ChannelPositions(TableOperations* tables) : tables_(tables) {}
 
+  // A shard without a row is delivered from its start.
   v1::ChannelPositionRow Get(const Channel& channel, ShardIndex shard) const;
+  PositionRows All(const Channel& channel) const;
   std::vector<std::string> KeysOf(const Channel& channel) const;
 
-  // These block. Errors: kResourceInUse when it is not at `from` any more;
-  // kResourceNotFound when the channel is gone.
-  absl::Status Advance(const Channel& channel, ShardIndex shard, Counter from,
-                       Counter next) const;
-  // Empty: there is none any more.
-  void NoteProblem(const Channel& channel, ShardIndex shard,
-                   absl::string_view problem) const;
+  // Blocks. After an error, some of the changes may have been made. Errors:
+  // kResourceNotFound if the channel is gone.
+  absl::Status Change(const Channel& channel,
+                      const PositionChanges& changes) const;
 
  private:
-  // Changes the row; an error instead keeps it as it is.
-  using ChangeRow = std::function<absl::Status(v1::ChannelPositionRow*)>;
-
-  absl::Status Change(const Channel& channel, ShardIndex shard,
-                      ChangeRow change) const;
+  std::vector<FoundItem> ItemsOf(const Channel& channel) const;
+  absl::StatusOr<std::vector<TableWrite>> Plan(
+      TableNumber table, const Channel& channel,
+      const PositionChanges& changes) const;
 
   TableOperations* const tables_;
 };

@@ -5,6 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
@@ -17,6 +18,9 @@ namespace {
 
 constexpr absl::string_view kOpens = "!{";
 constexpr absl::string_view kExtension = "!{extension}";
+constexpr absl::string_view kOwnExtension = "!{extension:";
+// The rest of a key's 1,024 characters is for the suffix.
+constexpr size_t kExpandedCharactersMax = 986;
 
 // Nothing: there is no such part.
 std::optional<std::string> PartOf(absl::string_view name,
@@ -27,6 +31,8 @@ std::optional<std::string> PartOf(absl::string_view name,
   if (name == "channel-name") return std::string(key.channel_name);
   if (name == "channel-id") return std::string(key.channel_id);
   if (name == "extension") return std::string(key.extension);
+  if (name == "stream-name") return std::string(key.stream_name);
+  if (name == "yy") return time("%y");
   if (name == "yyyy") return time("%Y");
   if (name == "MM") return time("%m");
   if (name == "dd") return time("%d");
@@ -51,20 +57,42 @@ absl::StatusOr<std::string> Expand(absl::string_view text,
       return MakeError(
           ErrorReason::kInvalidArgument,
           absl::StrCat("The key template has '!{", name.substr(0, 40),
-                       "'; there are !{channel-name}, !{channel-id}, !{yyyy}, "
-                       "!{MM}, !{dd}, !{HH}, !{mm} and !{extension}."));
+                       "'. The variables are !{channel-name}, !{channel-id}, "
+                       "!{stream-name}, !{yyyy}, !{yy}, !{MM}, !{dd}, !{HH}, "
+                       "!{mm} and !{extension}. "
+                       "The template may end with an extension of lowercase "
+                       "letters and periods, "
+                       "such as !{extension:.json.gz}."));
     }
     absl::StrAppend(&expanded, *part);
     text.remove_prefix(closes + 1);
   }
 }
 
-absl::Status CheckFolders(absl::string_view what, absl::string_view key) {
+// Removes an extension from the end of the template, and returns it.
+absl::string_view ConsumeExtension(absl::string_view* text,
+                                   absl::string_view standard) {
+  if (absl::ConsumeSuffix(text, kExtension)) return standard;
+  const size_t start = text->rfind(kOwnExtension);
+  if (start == absl::string_view::npos) return "";
+  absl::string_view own = text->substr(start + kOwnExtension.size());
+  if (!absl::ConsumeSuffix(&own, "}") || own.size() < 2 || own[0] != '.' ||
+      own.find_first_not_of(".abcdefghijklmnopqrstuvwxyz") !=
+          absl::string_view::npos)
+    return "";
+  *text = text->substr(0, start);
+  return own;
+}
+
+// `key` is what `text` expands to.
+absl::Status CheckFolders(absl::string_view what, absl::string_view text,
+                          absl::string_view key) {
   for (const absl::string_view folder : absl::StrSplit(key, '/')) {
     if (!folder.empty() && folder != "." && folder != "..") continue;
     return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("The ", what, " '", key, "' has '", folder,
-                                  "' between slashes, which is no folder."));
+                     absl::StrCat("The ", what, " '", text, "' has '", folder,
+                                  "' between slashes or at its start, which is "
+                                  "not a directory's name."));
   }
   return absl::OkStatus();
 }
@@ -80,7 +108,8 @@ absl::Status CheckLength(absl::string_view what, absl::string_view text,
 absl::Status RefuseCharacters(absl::string_view what, absl::string_view text) {
   return MakeError(ErrorReason::kInvalidArgument,
                    absl::StrCat("The ", what, " '", text.substr(0, 100),
-                                "' has characters that keys cannot have."));
+                                "' may have only ASCII letters, digits and "
+                                "!-_'.*()/, and a template also =:{}."));
 }
 
 }  // namespace
@@ -97,16 +126,19 @@ bool IsKeyTemplate(absl::string_view text) {
 bool IsKeyPrefix(absl::string_view text) { return IsOf(text, "!-_'.*()/"); }
 
 absl::Status CheckKeyTemplate(absl::string_view text,
-                              absl::string_view channel_name) {
+                              absl::string_view channel_name,
+                              absl::string_view stream_name) {
   if (text.empty()) text = kObjectKeyTemplate;
   if (!IsKeyTemplate(text)) return RefuseCharacters("key template", text);
   RETURN_IF_ERROR(CheckLength("key template", text, kKeyCharactersMax));
-  ObjectKey key;
-  key.channel_name = channel_name;
-  key.channel_id = "id";
-  key.extension = ".json";
-  ASSIGN_OR_RETURN(const std::string expanded, Expand(text, key));
-  return CheckFolders("key template", expanded);
+  ASSIGN_OR_RETURN(const std::string key,
+                   ExpandKeyTemplate(text, {.channel_name = channel_name,
+                                            .channel_id = "0123456789abcdef",
+                                            .stream_name = stream_name,
+                                            .extension = ".json.zst",
+                                            .suffix = "s"}));
+  return CheckLength("expanded key template", key.substr(1),
+                     kExpandedCharactersMax);
 }
 
 absl::Status CheckKeyPrefix(absl::string_view prefix) {
@@ -114,15 +146,31 @@ absl::Status CheckKeyPrefix(absl::string_view prefix) {
   if (!IsKeyPrefix(prefix)) return RefuseCharacters("error prefix", prefix);
   RETURN_IF_ERROR(CheckLength("error prefix", prefix, kPrefixCharactersMax));
   // What follows goes on with its last part.
-  return CheckFolders("error prefix", absl::StrCat(prefix, "x"));
+  return CheckFolders("error prefix", prefix, absl::StrCat(prefix, "x"));
 }
 
-std::string ExpandKeyTemplate(absl::string_view text, const ObjectKey& key) {
-  const bool has_extension = absl::ConsumeSuffix(&text, kExtension);
-  const std::string begin = Expand(text, key).value_or(std::string(text));
-  const bool is_named = !begin.empty() && begin.back() != '/';
-  return absl::StrCat(begin, is_named ? "-" : "", key.suffix,
-                      has_extension ? key.extension : "");
+absl::StatusOr<std::string> ExpandKeyTemplate(absl::string_view text,
+                                              const ObjectKey& key) {
+  if (text.empty()) text = kObjectKeyTemplate;
+  const absl::string_view whole = text;
+  const absl::string_view extension = ConsumeExtension(&text, key.extension);
+  ASSIGN_OR_RETURN(std::string expanded, Expand(text, key));
+  const bool is_named = !expanded.empty() && expanded.back() != '/';
+  absl::StrAppend(&expanded, is_named ? "-" : "", key.suffix, extension);
+  RETURN_IF_ERROR(CheckFolders("key template", whole, expanded));
+  return expanded;
+}
+
+absl::Duration DirectoryPeriodOf(absl::string_view text) {
+  const size_t minute = text.find("!{mm}");
+  const bool is_directory = text.find('/', minute) != absl::string_view::npos;
+  return is_directory ? absl::Minutes(1) : absl::Hours(1);
+}
+
+bool HasNewKeyVariables(absl::string_view text) {
+  return absl::StrContains(text, "!{stream-name}") ||
+         absl::StrContains(text, "!{yy}") ||
+         absl::StrContains(text, kOwnExtension);
 }
 
 }  // namespace trireme

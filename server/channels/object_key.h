@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 
@@ -19,6 +20,7 @@ inline constexpr absl::string_view kObjectKeyTemplate =
 struct ObjectKey {
   absl::string_view channel_name;
   absl::string_view channel_id;
+  absl::string_view stream_name;
   absl::Time time;              // UTC is told.
   absl::string_view extension;  // ".json.gz"
   absl::string_view suffix;     // No other object has it.
@@ -32,14 +34,22 @@ bool IsBucketName(absl::string_view text);
 bool IsKeyTemplate(absl::string_view text);
 bool IsKeyPrefix(absl::string_view text);
 
-// InvalidArgumentException for a part that there is not, and for a key that
-// leads out of its bucket where that is a folder. Empty is the standard one.
+// InvalidArgumentException for an unknown variable, for a key that is too long,
+// and for one that would lead out of a directory. An empty template stands for
+// the default.
 absl::Status CheckKeyTemplate(absl::string_view text,
-                              absl::string_view channel_name);
+                              absl::string_view channel_name,
+                              absl::string_view stream_name);
 absl::Status CheckKeyPrefix(absl::string_view prefix);
-// Of a template that is right. The suffix stands before an extension at the
-// end, else there.
-std::string ExpandKeyTemplate(absl::string_view text, const ObjectKey& key);
+// The suffix goes before an extension at the end, or else at the end. Errors:
+// those of CheckKeyTemplate, except for the length.
+absl::StatusOr<std::string> ExpandKeyTemplate(absl::string_view text,
+                                              const ObjectKey& key);
+
+// How long one directory of the template lasts, but at most an hour.
+absl::Duration DirectoryPeriodOf(absl::string_view text);
+// It has a variable that release 0.2 lacks.
+bool HasNewKeyVariables(absl::string_view text);
 
 }  // namespace trireme
 

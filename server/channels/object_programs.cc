@@ -2,30 +2,13 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
+#include "server/channels/piped_object.h"
+#include "server/parquet/duckdb_command.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 #include "storage/processes/child_process.h"
 
 namespace trireme {
-namespace {
-
-// The columns are those of all lines, in the order in which they come. One
-// thread: records are on their way beside it.
-constexpr char kWriteParquet[] =
-    "SET threads = 1; SET memory_limit = '512MB'; SET temp_directory = ''; "
-    "SET autoinstall_known_extensions = false; "
-    "COPY (SELECT * FROM read_json('/dev/stdin', "
-    "format = 'newline_delimited', sample_size = -1, "
-    "map_inference_threshold = -1)) "
-    "TO '/dev/stdout' (FORMAT parquet, COMPRESSION %s)";
-
-absl::string_view CodecOf(Packing packing) {
-  if (packing == Packing::kGzip) return "gzip";
-  return packing == Packing::kZstd ? "zstd" : "uncompressed";
-}
-
-}  // namespace
 
 absl::StatusOr<ProgramCommand> FindTransformer(const std::string& folder,
                                                absl::string_view name) {
@@ -42,16 +25,12 @@ absl::StatusOr<ProgramCommand> FindTransformer(const std::string& folder,
   return ProgramCommand{std::move(path)};
 }
 
-absl::StatusOr<ProgramCommand> FindParquetWriter(Packing packing) {
-  absl::StatusOr<std::string> path = FindProgram("duckdb");
-  if (!path.ok()) {
-    return absl::NotFoundError(
-        "Parquet files are written by duckdb, which is not in this node's "
-        "PATH");
-  }
-  // What its user has set up is not for us.
-  return ProgramCommand{*std::move(path), "-init", "/dev/null", "-c",
-                        absl::StrFormat(kWriteParquet, CodecOf(packing))};
+absl::StatusOr<std::string> FindParquetWriter(const DeliveryTools& tools) {
+  ASSIGN_OR_RETURN(std::string path, FindDuckdb());
+  ASSIGN_OR_RETURN(const std::string version,
+                   RunProgram({path, "--version"}, "", tools));
+  RETURN_IF_ERROR(CheckDuckdbVersion(path, version));
+  return path;
 }
 
 }  // namespace trireme

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "server/api/channel_api.h"
+#include "server/channels/delivery_tools.h"
 
 namespace trireme {
 
@@ -18,8 +18,8 @@ using ProgramCommand = std::vector<std::string>;
 // `name`: of a file in `folder`, which whoever runs the nodes has filled.
 absl::StatusOr<ProgramCommand> FindTransformer(const std::string& folder,
                                                absl::string_view name);
-// Lines of JSON in, a Parquet file out.
-absl::StatusOr<ProgramCommand> FindParquetWriter(Packing packing);
+// The path of a DuckDB whose version is right. It blocks while that runs.
+absl::StatusOr<std::string> FindParquetWriter(const DeliveryTools& tools);
 
 }  // namespace trireme
 

@@ -1,10 +1,13 @@
 #include "server/channels/piped_object.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
+#include "storage/base/clock.h"
+#include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -12,9 +15,30 @@ namespace {
 
 constexpr char kFailureMark[] = "trireme/program-failure";
 constexpr size_t kGatheredBytesMax = 64u << 10;
-// Between two looks whether it has ended, or all stops.
-constexpr absl::Duration kWait = absl::Milliseconds(50);
+// The limits of one wait for the program.
+constexpr absl::Duration kWaitMin = absl::Milliseconds(1);
+constexpr absl::Duration kWaitMax = absl::Milliseconds(50);
+constexpr absl::Duration kIdleReported = absl::Seconds(10);
 constexpr absl::Duration kIdleMax = absl::Minutes(5);
+constexpr size_t kCapturedBytesMax = 64U << 20;
+// EX_TEMPFAIL, and a shell's codes for a command that it cannot run.
+constexpr int kExitCodesOfOutage[] = {75, 126, 127};
+
+class CapturedOutput : public ObjectWriter {
+ public:
+  explicit CapturedOutput(std::string* bytes) : bytes_(bytes) {}
+
+  absl::Status Write(absl::string_view bytes) override {
+    absl::StrAppend(bytes_, bytes);
+    if (bytes_->size() <= kCapturedBytesMax) return absl::OkStatus();
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "a program printed more than ", kCapturedBytesMax, " bytes"));
+  }
+  absl::Status Finish() override { return absl::OkStatus(); }
+
+ private:
+  std::string* const bytes_;
+};
 
 }  // namespace
 
@@ -22,15 +46,34 @@ bool IsProgramFailure(const absl::Status& status) {
   return status.GetPayload(kFailureMark).has_value();
 }
 
+absl::StatusOr<std::string> RunProgram(const std::vector<std::string>& command,
+                                       absl::string_view input,
+                                       const DeliveryTools& tools) {
+  std::string printed;
+  ASSIGN_OR_RETURN(
+      const std::unique_ptr<ObjectWriter> program,
+      PipedObject::Begin(command, std::make_unique<CapturedOutput>(&printed),
+                         tools));
+  RETURN_IF_ERROR(program->Write(input));
+  RETURN_IF_ERROR(program->Finish());
+  return printed;
+}
+
 absl::StatusOr<std::unique_ptr<ObjectWriter>> PipedObject::Begin(
     const std::vector<std::string>& command,
-    std::unique_ptr<ObjectWriter> object, std::function<bool()> stops) {
-  ASSIGN_OR_RETURN(std::unique_ptr<ChildProcess> program,
-                   ChildProcess::Start(command, {}));
+    std::unique_ptr<ObjectWriter> object, const DeliveryTools& tools) {
+  absl::StatusOr<std::unique_ptr<ChildProcess>> program =
+      ChildProcess::Start(command, {});
+  // The caller has found the file, so its interpreter is the usual cause.
+  if (!program.ok()) {
+    return absl::UnavailableError(absl::StrCat(
+        program.status().message(),
+        "; if it is a script, check its #! line, which must not end in CRLF"));
+  }
   const std::string& path = command.front();
   return std::unique_ptr<ObjectWriter>(
-      new PipedObject(path.substr(path.rfind('/') + 1), std::move(program),
-                      std::move(object), std::move(stops)));
+      new PipedObject(path.substr(path.rfind('/') + 1), *std::move(program),
+                      std::move(object), tools));
 }
 
 absl::Status PipedObject::Write(absl::string_view bytes) {
@@ -58,7 +101,7 @@ absl::Status PipedObject::Feed() {
     const size_t taken = program_->Write({rest});
     rest.remove_prefix(taken);
     if (taken > 0) {
-      busy_ = absl::Now();
+      idle_ = absl::ZeroDuration();
       continue;
     }
     if (const auto end = program_->End()) return EndedTooSoon(*end);
@@ -71,25 +114,34 @@ absl::Status PipedObject::Feed() {
 absl::Status PipedObject::Drain() {
   program_->Read(&printed_);
   if (printed_.empty()) return absl::OkStatus();
-  busy_ = absl::Now();
+  if (tools_.stops()) return absl::CancelledError("the delivery was cancelled");
+  idle_ = absl::ZeroDuration();
   absl::Status written = object_->Write(printed_);
   printed_.clear();
   return written;
 }
 
 absl::Status PipedObject::Await(bool to_write) {
-  if (stops_()) return absl::CancelledError("the node stops");
-  if (absl::Now() - busy_ > kIdleMax) {
-    return Failed(absl::StrCat("it has done nothing for ",
-                               absl::FormatDuration(kIdleMax)));
-  }
-  program_->Await(to_write, kWait);
+  if (tools_.stops()) return absl::CancelledError("the delivery was cancelled");
+  const auto idle_for = [this](absl::Duration time) {
+    return Failed(absl::StrCat("it has read and printed nothing for ",
+                               absl::FormatDuration(time)));
+  };
+  if (idle_ > kIdleMax) return idle_for(kIdleMax);
+  if (idle_ > kIdleReported) tools_.report(idle_for(kIdleReported).message());
+  Clock* const clock = Machine::Current().clock();
+  const absl::Duration start = clock->MonotonicNow();
+  // The end of the program does not end the wait, so the first waits are short.
+  program_->Await(to_write, std::clamp(idle_, kWaitMin, kWaitMax));
+  idle_ += clock->MonotonicNow() - start;
   return absl::OkStatus();
 }
 
 absl::Status PipedObject::EndedTooSoon(const ProcessEnd& end) const {
-  return Failed(end.ok() ? "it did not read all records"
-                         : absl::StrCat("it ended with ", end.ToString()));
+  if (end.ok()) return Failed("it did not read all records");
+  absl::Status failed = Failed(absl::StrCat("it ended with ", end.ToString()));
+  if (!absl::c_linear_search(kExitCodesOfOutage, end.exit_code)) return failed;
+  return absl::UnavailableError(failed.message());
 }
 
 absl::Status PipedObject::Failed(absl::string_view why) const {

@@ -5,7 +5,6 @@
 #ifndef TRIREME_SERVER_CHANNELS_PIPED_OBJECT_H_
 #define TRIREME_SERVER_CHANNELS_PIPED_OBJECT_H_
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,35 +13,41 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "server/channels/delivery_tools.h"
 #include "storage/objects/object_store.h"
 #include "storage/processes/child_process.h"
 
 namespace trireme {
 
-// The program ran, and did not do its part: what it was given may be why.
+// The program ran and failed, and its input may be the reason.
 bool IsProgramFailure(const absl::Status& status);
+
+// Runs a program to its end and returns what it printed, up to 64 MiB. Errors:
+// those of PipedObject.
+absl::StatusOr<std::string> RunProgram(const std::vector<std::string>& command,
+                                       absl::string_view input,
+                                       const DeliveryTools& tools);
 
 class PipedObject : public ObjectWriter {
  public:
-  // `command` begins with the program's path. `stops`: true once nobody waits
-  // for the object. Errors, of all calls: one that IsProgramFailure; Cancelled
-  // when all stops.
+  // `command` begins with the program's path. `tools` must outlive the object.
+  // Errors of all calls: one that IsProgramFailure; Unavailable if the program
+  // could not run or asks for a retry; Cancelled; those of `object`.
   static absl::StatusOr<std::unique_ptr<ObjectWriter>> Begin(
       const std::vector<std::string>& command,
-      std::unique_ptr<ObjectWriter> object, std::function<bool()> stops);
+      std::unique_ptr<ObjectWriter> object, const DeliveryTools& tools);
 
   absl::Status Write(absl::string_view bytes) override;
   absl::Status Finish() override;
 
  private:
   PipedObject(std::string name, std::unique_ptr<ChildProcess> program,
-              std::unique_ptr<ObjectWriter> object, std::function<bool()> stops)
+              std::unique_ptr<ObjectWriter> object, const DeliveryTools& tools)
       : name_(std::move(name)),
         program_(std::move(program)),
         object_(std::move(object)),
-        stops_(std::move(stops)) {}
+        tools_(tools) {}
 
   // Gives the program what has gathered.
   absl::Status Feed();
@@ -56,11 +61,12 @@ class PipedObject : public ObjectWriter {
   const std::string name_;
   const std::unique_ptr<ChildProcess> program_;
   const std::unique_ptr<ObjectWriter> object_;
-  const std::function<bool()> stops_;
+  const DeliveryTools& tools_;
 
   std::string gathered_;  // Not given to the program yet.
   std::string printed_;
-  absl::Time busy_ = absl::Now();  // It read or printed something.
+  // How long it has been waited for since it last read or printed something.
+  absl::Duration idle_;
 };
 
 }  // namespace trireme

@@ -1,135 +1,212 @@
 #include "server/channels/record_line.h"
 
-#include <algorithm>
-#include <nlohmann/json.hpp>
+#include <cstddef>
+#include <utility>
 
-#include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "rapidjson/memorystream.h"
+#include "client/internal/format/compression.h"
+#include "rapidjson/error/en.h"
 #include "rapidjson/reader.h"
+#include "server/channels/avro_decoder.h"
+#include "server/parquet/json_tree.h"
+#include "storage/base/status_macros.h"
 #include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
 
 constexpr absl::string_view kByteOrderMark = "\xEF\xBB\xBF";
+constexpr absl::string_view kGzipMagic = "\x1F\x8B";
+// A Glue header is its version, a compression byte and the ID of a schema
+// version.
+constexpr char kGlueHeaderVersion = 3;
+constexpr char kGlueZlib = 5;
+constexpr size_t kGlueHeaderBytes = 18;
+constexpr size_t kEventsMax = 100'000;
+constexpr absl::string_view kNotUtf8 = "It is binary, or has another encoding.";
 
-std::string Quote(absl::string_view text) {
-  return nlohmann::json(std::string(text))
-      .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+bool HasGlueHeader(absl::string_view data) {
+  return data.size() >= kGlueHeaderBytes && data[0] == kGlueHeaderVersion &&
+         (data[1] == 0 || data[1] == kGlueZlib);
 }
 
-// An object's members, but for its braces.
-std::string MetadataOf(const client::UserRecord& record) {
-  std::string members = absl::StrCat(
-      "\"partitionKey\":", Quote(record.partition_key),
-      ",\"sequenceNumber\":", Quote(record.position.sequence_number));
-  if (record.aggregated) {
-    absl::StrAppend(&members, ",\"subSequenceNumber\":",
-                    record.position.sub_sequence_number);
+std::string UuidText(absl::string_view bytes) {
+  std::string text = absl::BytesToHexString(bytes);
+  for (const size_t dash : {8U, 13U, 18U, 23U}) text.insert(dash, 1, '-');
+  return text;
+}
+
+absl::Status NotOfFormat(absl::string_view format, absl::string_view data,
+                         absl::string_view reason) {
+  if (absl::StartsWith(data, kGzipMagic)) {
+    reason =
+        "It is compressed with gzip, which needs a channel with `--decompress "
+        "gzip`.";
   }
-  absl::StrAppend(&members, ",\"approximateArrivalTimestamp\":\"",
-                  absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ",
-                                   record.approximate_arrival_timestamp,
-                                   absl::UTCTimeZone()),
-                  "\"");
-  return members;
-}
-
-bool IsJson(absl::string_view text) {
-  constexpr unsigned kWhole = rapidjson::kParseIterativeFlag |
-                              rapidjson::kParseValidateEncodingFlag |
-                              rapidjson::kParseNumbersAsStringsFlag;
-  rapidjson::MemoryStream in(text.data(), text.size());
-  rapidjson::BaseReaderHandler<> nobody;
-  // A zero byte is the end to it.
-  return !rapidjson::Reader().Parse<kWhole>(in, nobody).IsError() &&
-         in.Tell() == text.size();
-}
-
-// On one line: between values any space will do.
-absl::StatusOr<std::string> JsonIn(absl::string_view data) {
-  absl::ConsumePrefix(&data, kByteOrderMark);
-  if (!IsJson(data))
-    return absl::InvalidArgumentError("The record is no JSON.");
-  std::string json(absl::StripAsciiWhitespace(data));
-  std::replace(json.begin(), json.end(), '\n', ' ');
-  std::replace(json.begin(), json.end(), '\r', ' ');
-  return json;
-}
-
-// The value that stands for the record beside its key.
-absl::StatusOr<std::string> ValueOf(absl::string_view data,
-                                    RecordFormat format) {
-  if (format == RecordFormat::kJson) return JsonIn(data);
-  if (format == RecordFormat::kByteArray)
-    return absl::StrCat("\"", absl::Base64Escape(data), "\"");
-  if (!IsUtf8(data))
-    return absl::InvalidArgumentError("The record is no text in UTF-8.");
-  return Quote(data);
-}
-
-// Where the string that begins at `from` ends, behind its quote.
-size_t EndOfString(absl::string_view json, size_t from) {
-  size_t end = from + 1;
-  while (json[end] != '"') end += json[end] == '\\' ? 2 : 1;
-  return end + 1;
+  return absl::InvalidArgumentError(
+      absl::StrCat("The record is not ", format, ". ", reason));
 }
 
 }  // namespace
 
-std::string WithPlainNames(absl::string_view json) {
-  std::string plain;
-  plain.reserve(json.size());
-  size_t at = 0;
-  while (at < json.size()) {
-    const size_t quote = std::min(json.find('"', at), json.size());
-    absl::StrAppend(&plain, json.substr(at, quote - at));
-    if (quote == json.size()) break;
-    at = EndOfString(json, quote);
-    const size_t next = json.find_first_not_of(" \t\r\n", at);
-    const size_t begin = plain.size();
-    absl::StrAppend(&plain, json.substr(quote, at - quote));
-    if (next == absl::string_view::npos || json[next] != ':') continue;
-    for (size_t i = begin + 1; i + 1 < plain.size(); ++i) {
-      const auto byte = static_cast<unsigned char>(plain[i]);
-      if (!absl::ascii_isalnum(byte) && absl::ascii_isascii(byte))
-        plain[i] = '_';
+absl::StatusOr<absl::Span<const RecordLine>> RecordLines::Of(
+    const ChannelRecord& record) {
+  schema_columns_ = nullptr;
+  ASSIGN_OR_RETURN(const absl::string_view data, Decode(record.data));
+  events_.clear();
+  if (channel_->format() == RecordFormat::kJson) {
+    RETURN_IF_ERROR(SplitEvents(data));
+  } else if (channel_->format() == RecordFormat::kString &&
+             (!IsUtf8(data) || absl::StrContains(data, '\0'))) {
+    return NotOfFormat("UTF-8 text", data,
+                       IsUtf8(data) ? "It has a NUL byte." : kNotUtf8);
+  } else {
+    events_.push_back(data);
+  }
+  lines_.resize(events_.size());
+  for (size_t i = 0; i < events_.size(); ++i) {
+    lines_[i].text.clear();
+    Format(record, events_[i], &lines_[i].text);
+    lines_[i].event = events_.size() > 1 ? std::string(events_[i]) : "";
+  }
+  return absl::MakeConstSpan(lines_);
+}
+
+absl::StatusOr<absl::string_view> RecordLines::Decode(absl::string_view data) {
+  if (channel_->decompression() == Packing::kGzip &&
+      absl::StartsWith(data, kGzipMagic)) {
+    ASSIGN_OR_RETURN(data, Inflate(CompressedFormat::kGzip, data));
+  }
+  if (channel_->format() == RecordFormat::kJson && HasGlueHeader(data))
+    return DecodeGlue(data);
+  return data;
+}
+
+absl::StatusOr<absl::string_view> RecordLines::DecodeGlue(
+    absl::string_view data) {
+  ASSIGN_OR_RETURN(
+      const GlueSchema* const schema,
+      schemas_->Find(UuidText(data.substr(2, kGlueHeaderBytes - 2))));
+  if (schema->columns.has_value()) schema_columns_ = &*schema->columns;
+  absl::string_view payload = data.substr(kGlueHeaderBytes);
+  if (data[1] == kGlueZlib) {
+    ASSIGN_OR_RETURN(payload, Inflate(CompressedFormat::kDeflate, payload));
+  }
+  if (!schema->avro.has_value()) return payload;
+  ASSIGN_OR_RETURN(decoded_, AvroToJson(schema->avro->root(), payload));
+  return absl::string_view(decoded_);
+}
+
+absl::StatusOr<absl::string_view> RecordLines::Inflate(CompressedFormat format,
+                                                       absl::string_view data) {
+  absl::StatusOr<std::string> plain =
+      Decompress(format, data, client::kDecompressedBytesMax);
+  if (absl::IsResourceExhausted(plain.status())) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("The record has more than ", client::kDecompressedBytesMax,
+                     " bytes when it is decompressed."));
+  }
+  if (!plain.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "The record's compressed data is ", plain.status().message(), "."));
+  }
+  decoded_ = *std::move(plain);
+  return absl::string_view(decoded_);
+}
+
+// A record is one value of any kind, or several objects or arrays in a row.
+absl::Status RecordLines::SplitEvents(absl::string_view json) {
+  constexpr unsigned kFlags =
+      rapidjson::kParseInsituFlag | rapidjson::kParseIterativeFlag |
+      rapidjson::kParseNumbersAsStringsFlag | rapidjson::kParseStopWhenDoneFlag;
+  absl::ConsumePrefix(&json, kByteOrderMark);
+  if (!IsUtf8(json)) return NotOfFormat("JSON", json, kNotUtf8);
+  parsed_.assign(json.data(), json.size());
+  rapidjson::InsituStringStream in(parsed_.data());
+  rapidjson::Reader reader;
+  rapidjson::BaseReaderHandler<> nobody;
+  bool has_scalar = false;
+  do {
+    rapidjson::SkipWhitespace(in);
+    const size_t start = in.Tell();
+    const rapidjson::ParseResult parsed = reader.Parse<kFlags>(in, nobody);
+    if (parsed.IsError()) {
+      return NotOfFormat(
+          "JSON", json,
+          absl::StrCat("At byte ", parsed.Offset(), ": ",
+                       rapidjson::GetParseError_En(parsed.Code())));
     }
-    if (plain.size() == begin + 2) plain.insert(begin + 1, 1, '_');
-  }
-  return plain;
+    events_.push_back(absl::StripTrailingAsciiWhitespace(
+        json.substr(start, in.Tell() - start)));
+    has_scalar = has_scalar || (json[start] != '{' && json[start] != '[');
+    rapidjson::SkipWhitespace(in);
+    if (events_.size() > kEventsMax) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "The record holds more than ", kEventsMax, " JSON values."));
+    }
+  } while (in.Tell() < json.size());
+  if (!has_scalar || events_.size() == 1) return absl::OkStatus();
+  return NotOfFormat("JSON", json,
+                     "Only objects and arrays may follow each other.");
 }
 
-absl::StatusOr<std::string> LineOf(const client::UserRecord& record,
-                                   const v1::ChannelRow& channel) {
-  const auto format = static_cast<RecordFormat>(channel.format());
-  if (!channel.with_metadata() && format == RecordFormat::kByteArray)
-    return record.data;
-  if (!channel.with_metadata() && format == RecordFormat::kString)
-    return absl::StrCat(record.data,
-                        absl::EndsWith(record.data, "\n") ? "" : "\n");
-  absl::StatusOr<std::string> value = ValueOf(record.data, format);
-  if (!value.ok()) return value.status();
-  if (channel.parquet()) {
-    if (!channel.with_metadata() && value->front() != '{')
-      return absl::InvalidArgumentError("The record is no JSON object.");
-    *value = WithPlainNames(*value);
+void RecordLines::Format(const ChannelRecord& record, absl::string_view value,
+                         std::string* line) const {
+  const bool with_metadata = channel_->row.with_metadata();
+  if (with_metadata) {
+    line->push_back('{');
+    AppendRecordMetadata(record, line);
+    line->append(",\"data\":");
   }
-  if (!channel.with_metadata()) return absl::StrCat(*value, "\n");
-  return absl::StrCat("{", MetadataOf(record), ",\"data\":", *value, "}\n");
+  if (channel_->format() == RecordFormat::kJson) {
+    line->append(value.data(), value.size());
+    // JSON has line breaks only between tokens, where a space does as well.
+    for (const char line_break : {'\n', '\r'}) {
+      for (size_t at = line->find(line_break); at != std::string::npos;
+           at = line->find(line_break, at))
+        (*line)[at] = ' ';
+    }
+  } else if (!with_metadata) {
+    line->append(value.data(), value.size());
+    if (channel_->format() == RecordFormat::kByteArray ||
+        absl::EndsWith(value, "\n"))
+      return;
+  } else if (channel_->format() == RecordFormat::kString) {
+    AppendJsonString(value, line);
+  } else {
+    AppendJsonString(absl::Base64Escape(value), line);
+  }
+  line->append(with_metadata ? "}\n" : "\n");
 }
 
-std::string ErrorLineOf(const client::UserRecord& record,
-                        absl::string_view problem) {
-  return absl::StrCat("{\"errorMessage\":", Quote(problem), ",",
-                      MetadataOf(record), ",\"data\":\"",
-                      absl::Base64Escape(record.data), "\"}\n");
+void AppendRecordMetadata(const ChannelRecord& record, std::string* out) {
+  out->append("\"partitionKey\":");
+  AppendJsonString(ToUtf8(record.partition_key), out);
+  out->append(",\"sequenceNumber\":");
+  AppendJsonString(record.sequence_number, out);
+  if (record.sub_sequence_number.has_value())
+    absl::StrAppend(out,
+                    ",\"subSequenceNumber\":", *record.sub_sequence_number);
+  absl::StrAppend(out, ",\"approximateArrivalTimestamp\":\"",
+                  absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ",
+                                   absl::FromUnixMillis(record.arrival_ms),
+                                   absl::UTCTimeZone()),
+                  "\"");
+}
+
+Column ColumnsWithMetadata(const Column* data) {
+  Column columns;
+  columns.Add("partitionKey", Column(Column::Type::kString));
+  columns.Add("sequenceNumber", Column(Column::Type::kString));
+  columns.Add("subSequenceNumber", Column(Column::Type::kBigint));
+  columns.Add("approximateArrivalTimestamp", Column(Column::Type::kTimestamp));
+  if (data != nullptr) columns.Add("data", *data);
+  return columns;
 }
 
 }  // namespace trireme

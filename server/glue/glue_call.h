@@ -18,7 +18,7 @@
 #include "server/aws/message_writer.h"
 #include "server/aws/shape.h"
 #include "server/broker/broker.h"
-#include "server/schemas/schema_access.h"
+#include "server/broker/schema_access.h"
 #include "server/schemas/schema_registry.h"
 
 namespace trireme {

@@ -11,7 +11,7 @@
 #include "server/access/address_range.h"
 #include "server/access/authorizer.h"
 #include "server/access/nearest_word.h"
-#include "server/schemas/schema_access.h"
+#include "server/broker/schema_access.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 

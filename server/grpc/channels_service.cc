@@ -39,6 +39,17 @@ void ToMessage(const v1::ChannelRow& row, v1::ChannelSettings* message) {
   message->set_freshness_seconds(row.freshness_s());
   message->set_error_bucket(BucketOf(destination.error_bucket_arn()));
   message->set_error_prefix(destination.error_prefix());
+  message->set_decompression(
+      static_cast<v1::ChannelSettings::Decompression>(row.decompression()));
+}
+
+void ToMessage(const v1::RedeliveryRow& row, v1::ChannelRedelivery* message) {
+  message->set_running(row.running());
+  message->set_error_objects(row.error_objects());
+  message->set_processed_objects(row.processed_objects());
+  message->set_delivered_records(row.delivered_records());
+  message->set_rejected_records(row.rejected_records());
+  message->set_problem(row.problem());
 }
 
 void ToMessage(const FoundChannel& found, Broker& broker,
@@ -48,7 +59,14 @@ void ToMessage(const FoundChannel& found, Broker& broker,
   message->set_channel_arn(
       OutletArn(kChannelKind, broker.account(), found.outlet.id));
   message->set_channel_status(static_cast<v1::Channel::Status>(row.status()));
-  message->set_channel_status_reason(broker.channels().ProblemOf(found.outlet));
+  const ChannelProgress progress = broker.channels().ProgressOf(found.outlet);
+  message->set_channel_status_reason(progress.problem);
+  message->set_delivered_records(progress.delivered);
+  message->set_rejected_records(progress.rejected);
+  message->set_expired_records(progress.expired);
+  message->set_columns(row.columns());
+  if (row.has_redelivery())
+    ToMessage(row.redelivery(), message->mutable_redelivery());
   ToTimestamp(absl::FromUnixMillis(row.created_ms()),
               message->mutable_channel_creation_timestamp());
   message->set_stream_name(found.stream_name);
@@ -78,6 +96,9 @@ absl::Status CheckSettings(const v1::ChannelSettings& settings) {
   if (!v1::ChannelSettings::Compression_IsValid(settings.compression()))
     return Refuse("compression", absl::StrCat(settings.compression()),
                   "there is no such compression.");
+  if (!v1::ChannelSettings::Decompression_IsValid(settings.decompression()))
+    return Refuse("decompression", absl::StrCat(settings.decompression()),
+                  "there is no such compression.");
   return absl::OkStatus();
 }
 
@@ -87,6 +108,7 @@ v1::ChannelRow RowOf(const v1::ChannelSettings& settings) {
   row.set_with_metadata(settings.with_metadata());
   row.set_transformer(settings.transformer());
   row.set_parquet(settings.parquet());
+  row.set_decompression(static_cast<uint32_t>(settings.decompression()));
   row.set_freshness_s(settings.has_freshness_seconds()
                           ? settings.freshness_seconds()
                           : kFreshnessSeconds);
@@ -128,6 +150,12 @@ void OnCreateChannel(
   create.stream.name = request.stream_name();
   create.settings = RowOf(request.settings());
   create.tags = Tags(request.tags().begin(), request.tags().end());
+  if (request.from_trim_horizon()) create.start = absl::UnixEpoch();
+  if (request.has_from_timestamp()) {
+    create.start = absl::FromUnixSeconds(request.from_timestamp().seconds()) +
+                   absl::Nanoseconds(request.from_timestamp().nanos());
+  }
+  if (request.has_schema()) create.schema = request.schema().definition();
   ChannelOperations& channels = call->broker().channels();
   channels.Create(create, timeout,
                   ReplyWithChannel<v1::CreateChannelResponse>(std::move(call)));
@@ -138,11 +166,29 @@ void OnUpdateChannel(
     absl::Duration timeout) {
   OfChannel(std::move(call), timeout,
             [](auto found, const std::string& arn, absl::Duration left) {
-              const uint32_t freshness_s = found->request().freshness_seconds();
+              const v1::UpdateChannelRequest& request = found->request();
+              UpdateChannelRequest update;
+              if (request.has_schema())
+                update.schema = request.schema().definition();
+              if (!request.has_schema() || request.freshness_seconds() != 0)
+                update.freshness_s = request.freshness_seconds();
               ChannelOperations& channels = found->broker().channels();
-              channels.Update(arn, freshness_s, std::nullopt, left,
+              channels.Update(arn, update, left,
                               ReplyWithChannel<v1::UpdateChannelResponse>(
                                   std::move(found)));
+            });
+}
+
+void OnRedeliverChannel(
+    UnaryCallPtr<v1::RedeliverChannelRequest, v1::RedeliverChannelResponse>
+        call,
+    absl::Duration timeout) {
+  OfChannel(std::move(call), timeout,
+            [](auto found, const std::string& arn, absl::Duration left) {
+              ChannelOperations& channels = found->broker().channels();
+              channels.Redeliver(arn, left,
+                                 ReplyWithChannel<v1::RedeliverChannelResponse>(
+                                     std::move(found)));
             });
 }
 
@@ -197,6 +243,7 @@ ChannelsService::ChannelsService(const ServedBroker* served)
   Serve("DeleteChannel", OnDeleteChannel);
   Serve("DescribeChannel", OnDescribeChannel);
   Serve("ListChannels", OnListChannels);
+  Serve("RedeliverChannel", OnRedeliverChannel);
 }
 
 }  // namespace trireme

@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "server/schemas/schema_access.h"
+#include "server/broker/schema_access.h"
 
 namespace trireme {
 

@@ -78,7 +78,8 @@ void WriteChannelHead(const Channel& channel, KinesisCall& call,
       .String(OutletArn(kChannelKind, call.account(), channel.id));
   writer->Key("ChannelId").String(channel.id);
   writer->Key("ChannelStatus").String(OutletStatusName(channel.status()));
-  const std::string problem = call.broker().channels().ProblemOf(channel);
+  const std::string problem =
+      call.broker().channels().ProgressOf(channel).problem;
   if (!problem.empty()) writer->Key("ChannelStatusReason").String(problem);
   writer->Key("ChannelCreationTimestamp")
       .Time(absl::FromUnixMillis(channel.row.created_ms()));
@@ -128,8 +129,6 @@ void WriteChannel(const FoundChannel& found, KinesisCall& call,
   const v1::ChannelRow& row = found.outlet.row;
   writer->Key("ChannelDescription").BeginMap();
   WriteChannelHead(found.outlet, call, writer);
-  const std::string problem = call.broker().channels().ProblemOf(found.outlet);
-  if (!problem.empty()) writer->Key("ChannelStatusReason").String(problem);
   writer->Key("ServiceExecutionRoleARN").String(row.role_arn());
   writer->Key("StreamConfigurationList").BeginList();
   writer->BeginMap();
@@ -244,7 +243,8 @@ void UpdateChannel(KinesisCallPtr call) {
     logs = LogsOf(given);
   ChannelOperations& channels = call->broker().channels();
   const absl::string_view arn = call->target().outlet;
-  channels.Update(arn, freshness_s, logs, kKinesisCallTimeout,
+  channels.Update(arn, {.freshness_s = freshness_s, .logs = logs},
+                  kKinesisCallTimeout,
                   ReplyWith(std::move(call), WriteChannel));
 }
 

@@ -266,25 +266,34 @@ void AddQueues(Broker& broker, MetricText* text) {
 
 // Of the shards that this node delivers.
 void AddChannels(Broker& broker, MetricText* text) {
-  const auto counts = broker.kept_channels().CountsById();
-  text->Begin("trireme_channel_waiting_seconds", Kind::kGauge,
-              "How long the oldest record that a channel has not delivered has "
-              "waited for that.");
-  for (const auto& [id, count] : counts) {
-    const std::string channel = broker.channels().NameOf(id);
-    if (channel.empty()) continue;  // It has been deleted.
-    text->Add({{"channel", channel}}, absl::ToDoubleSeconds(count.waiting));
+  std::map<std::string, DeliveryCounts> channels;
+  for (const auto& [id, counts] : broker.kept_channels().CountsById()) {
+    std::string name = broker.channels().NameOf(id);
+    if (!name.empty()) channels[std::move(name)] = counts;
   }
-  text->Begin(
-      "trireme_channel_records_total", Kind::kCounter,
-      "Records that a channel has delivered, and those it has refused.");
-  for (const auto& [id, count] : counts) {
-    const std::string channel = broker.channels().NameOf(id);
-    if (channel.empty()) continue;
-    text->Add({{"channel", channel}, {"outcome", "delivered"}},
-              double(count.delivered - count.refused));
-    text->Add({{"channel", channel}, {"outcome", "refused"}},
-              double(count.refused));
+  text->Begin("trireme_channel_waiting_seconds", Kind::kGauge,
+              "The age of the oldest record that a channel has not delivered.");
+  for (const auto& [name, counts] : channels)
+    text->Add({{"channel", name}}, absl::ToDoubleSeconds(counts.waiting));
+  text->Begin("trireme_channel_behind_seconds", Kind::kGauge,
+              "By how much that age exceeds the channel's freshness.");
+  for (const auto& [name, counts] : channels)
+    text->Add({{"channel", name}}, absl::ToDoubleSeconds(counts.behind));
+  text->Begin("trireme_channel_failing", Kind::kGauge,
+              "1 while an error keeps a channel from delivering.");
+  for (const auto& [name, counts] : channels)
+    text->Add({{"channel", name}}, counts.is_failing ? 1 : 0);
+  text->Begin("trireme_channel_records_total", Kind::kCounter,
+              "Records that a channel has delivered or rejected, or that "
+              "expired before their delivery.");
+  for (const auto& [name, counts] : channels) {
+    for (const auto& [outcome, records] :
+         {std::pair("delivered", counts.delivered),
+          std::pair("refused", counts.rejected),
+          std::pair("expired", counts.expired)}) {
+      text->Add({{"channel", name}, {"outcome", outcome}},
+                static_cast<double>(records));
+    }
   }
 }
 

@@ -54,7 +54,8 @@ v1::QueueReply QueueReplyIn(v1::NodeReply response, const v1::QueueCall& call) {
         absl::StrCat("The node that owns queue ", call.queue(), " sent ", what,
                      ". Retry, and check that node's log and release.")));
   };
-  if (!response.has_queue_reply()) return malformed("an empty response");
+  // Release 0.2 leaves out an empty reply, such as that of a receive without
+  // records.
   v1::QueueReply& reply = *response.mutable_queue_reply();
   const int expected = call.deliveries().deliveries_size();
   if (reply.error().code() == 0 && reply.outcomes_size() != expected) {

@@ -49,6 +49,7 @@ add_executable(cluster_bench
   producer_load.cc
   producer_rows.cc
   push_rows.cc
+  channel_row.cc
   queue_row.cc
   replay_rows.cc
   report.cc

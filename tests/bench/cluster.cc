@@ -117,7 +117,8 @@ void Cluster::Configure(size_t process, const std::string& peers) {
       << "cluster: bench\nnode: " << process + 1 << "\nzone: zone-"
       << process % kZones << "\ndata_dir: " << directory_ << "/data-" << process
       << "\nlisten: " << addresses_[process]
-      << "\npeer_listen: " << peer_addresses_[process] << "\n"
+      << "\npeer_listen: " << peer_addresses_[process]
+      << "\nchannels: " << buckets() << "\n"
       << tls << peers;
 }
 

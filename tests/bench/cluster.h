@@ -56,6 +56,8 @@ class Cluster {
   }
   // Where AWS's clients are served. Of one process only.
   const std::string& kinesis_address() const { return kinesis_address_; }
+  // The directory that has the buckets of channels.
+  std::string buckets() const { return directory_ + "/data/buckets"; }
   // Of all its processes together.
   double CpuMilliseconds() const { return Sum(&Process::CpuMilliseconds); }
   double ResidentBytes() const { return Sum(&Process::ResidentBytes); }

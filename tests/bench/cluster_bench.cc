@@ -42,6 +42,7 @@ const std::vector<NamedRow>& AllRows() {
       {"push", MeasurePush, true},
       {"fanout", MeasureFanOut},
       {"queue", MeasureQueue},
+      {"channel", MeasureChannel},
       {"kinesis", MeasureKinesisPut},
       {"kinesis", MeasureKinesisSmallBatches},
       {"kinesis", MeasureKinesisBatches},

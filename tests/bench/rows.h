@@ -49,6 +49,9 @@ Row MeasureFanOut(const Scale& scale);
 // queue_row.cc
 Row MeasureQueue(const Scale& scale);
 
+// channel_row.cc
+Row MeasureChannel(const Scale& scale);
+
 // kinesis_rows.cc
 Row MeasureKinesisPut(const Scale& scale);
 Row MeasureKinesisSmallBatches(const Scale& scale);

@@ -54,6 +54,11 @@ add_test(NAME compat_channels
   COMMAND ${here}/isolated ${here}/channels ${python} ${CMAKE_BINARY_DIR})
 set_tests_properties(compat_channels PROPERTIES
   LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77)
+add_test(NAME compat_parquet
+  COMMAND ${here}/isolated ${python} -B ${here}/python/parquet.py -v)
+set_tests_properties(compat_parquet PROPERTIES
+  LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
+  "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production:${compat_build}/python")
 trireme_compat_test(javascript_h2c COMMAND node ${compat_build}/js/client.js)
 trireme_compat_test(javascript_tls ${production} COMMAND
   node ${compat_build}/js/client.js tls)

@@ -1,34 +1,93 @@
-// Records in all the forms that channels write them: a line is one, and what
-// says that it is JSON is read as such by others.
+// Records in all the forms that channels write: a line is one line, other
+// parsers accept what is declared to be JSON, and error lines lose nothing.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <string>
 
+#include "server/channels/avro_decoder.h"
+#include "server/channels/error_line.h"
 #include "server/channels/record_line.h"
+#include "server/parquet/column_inference.h"
+#include "server/parquet/column_list.h"
+#include "server/parquet/row_encoding.h"
+#include "server/parquet/schema_columns.h"
 #include "storage/base/check.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
-  using namespace trireme;
-  client::UserRecord record;
-  record.position.sequence_number = "49";
-  record.approximate_arrival_timestamp = absl::UnixEpoch();
-  record.data.assign(reinterpret_cast<const char*>(bytes), size);
-  record.partition_key = record.data.substr(0, size / 2);
-  const auto check = [](const std::string& line) {
-    CHECK(line.back() == '\n');
-    CHECK(std::count(line.begin(), line.end(), '\n') == 1);
-    CHECK(nlohmann::json::accept(line));
-  };
-  check(ErrorLineOf(record, record.partition_key));
-  for (uint32_t form = 0; form < 12; ++form) {
-    v1::ChannelRow channel;
-    channel.set_format(form % 3);
-    channel.set_with_metadata(form / 3 % 2 == 1);
-    channel.set_parquet(form >= 6);
-    const absl::StatusOr<std::string> line = LineOf(record, channel);
-    const bool is_json = channel.format() == 0 || channel.with_metadata();
-    if (line.ok() && is_json) check(*line);
+namespace trireme {
+namespace {
+
+void CheckJsonLine(const std::string& line) {
+  CHECK(line.back() == '\n');
+  CHECK(std::count(line.begin(), line.end(), '\n') == 1);
+  CHECK(nlohmann::json::accept(line));
+}
+
+// A channel stores its columns as text, and reads them back.
+void CheckColumnList(const Column& columns) {
+  const std::string list = ToColumnList(columns);
+  const absl::StatusOr<Column> parsed = ParseColumnList(list);
+  CHECK(parsed.ok() && ToColumnList(*parsed) == list);
+}
+
+void CheckParquetRow(const std::string& json) {
+  JsonTree tree;
+  if (!tree.Parse(json).ok()) return;
+  ColumnInference inference((Column()));
+  inference.Observe(tree.root());
+  const Column columns = inference.Result();
+  CheckColumnList(columns);
+  std::string row;
+  if (AppendRow(tree.root(), columns, &row).ok()) CheckJsonLine(row);
+}
+
+void CheckAvro(const std::string& data) {
+  static const auto schema = AvroSchema::Parse(nlohmann::json::parse(R"(
+      {"type": "record", "name": "R", "fields": [{"name": "v", "type": [
+        "null", "boolean", "long", "float", "double", "string", "R",
+        {"type": "int", "logicalType": "date"},
+        {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2},
+        {"type": "enum", "name": "E", "symbols": ["A", "B"]},
+        {"type": "array", "items": "R"}, {"type": "map", "values": "R"}]}]})"));
+  CHECK(schema.ok());
+  const absl::StatusOr<std::string> json = AvroToJson(schema->root(), data);
+  if (json.ok()) CheckJsonLine(*json + "\n");
+}
+
+void CheckRecord(const std::string& data) {
+  const std::string key = data.substr(0, data.size() / 2);
+  const ChannelRecord record{
+      .partition_key = key, .sequence_number = "49", .data = data};
+  const std::string error = ErrorLineOf(ErrorFieldsOf(record), key);
+  CheckJsonLine(error);
+  const absl::StatusOr<RejectedRecord> rejected = ParseErrorLine(error);
+  CHECK(rejected.ok() && rejected->data == data);
+  ParseErrorLine(data).IgnoreError();
+  for (uint32_t form = 0; form < 6; ++form) {
+    Channel channel;
+    channel.row.set_format(form % 3);
+    channel.row.set_with_metadata(form >= 3);
+    channel.row.set_decompression(static_cast<uint32_t>(Packing::kGzip));
+    GlueSchemas schemas(nullptr);
+    RecordLines lines(&channel, &schemas);
+    const auto found = lines.Of(record);
+    if (!found.ok() || form == 1 || form == 2) continue;
+    for (const RecordLine& line : *found) {
+      CheckJsonLine(line.text);
+      CheckParquetRow(line.text);
+    }
   }
+}
+
+}  // namespace
+}  // namespace trireme
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
+  const std::string data(reinterpret_cast<const char*>(bytes), size);
+  trireme::CheckRecord(data);
+  trireme::CheckAvro(data);
+  const auto columns = trireme::ColumnsOfSchema(data);
+  if (columns.ok()) trireme::CheckColumnList(*columns);
   return 0;
 }

@@ -26,7 +26,11 @@ STREAMING = (
     "BackupGroup",
     "RestoreStream",
 )
-NOT_ON_AWS = {"kinesis:ListScalingDecisions", "dynamodb:ConditionCheckItem"}
+NOT_ON_AWS = {
+    "kinesis:ListScalingDecisions",
+    "kinesis:RedeliverChannel",
+    "dynamodb:ConditionCheckItem",
+}
 NEED_NO_PERMISSION = {"trireme:GetCallerIdentity", "sts:GetCallerIdentity"}
 # These have no action of their own. Their parts in tenant.py need these actions.
 PARTS_OF_TRANSACTIONS = {

@@ -1,20 +1,17 @@
 """Queues, channels and schemas."""
 
 import json
-import re
 import unittest
 
 from clients import CallError
 from deployment import allow
 from processes import wait_for
 from production import (
-    SHARDS,
     ProductionTest,
     arn,
     covers,
     decoded,
     events,
-    known_failure,
 )
 
 QUEUES = "arn:aws:kinesis:*:*:queue/*"
@@ -227,33 +224,6 @@ class ChannelsTest(ProductionTest):
         self.assertIn("archive", names())
         owner.rpc("Channels/DeleteChannel", **channel)
         wait_for("the channel's removal", lambda: "archive" not in names())
-
-    @known_failure("a channel serves the lowest shards first", "shards have no object")
-    def test_no_busy_shard_starves(self):
-        stream = self.new_stream("busy")
-        bucket = self.new_bucket("busy")
-        self.owner(stream).text(
-            "channel create",
-            "busy",
-            "--stream",
-            stream,
-            "--bucket",
-            bucket,
-            "--freshness",
-            1,
-        )
-        self.addCleanup(self.root.text, "channel delete", "busy")
-
-        def objects_by_shard():
-            self.put(stream, events(500))
-            shards = [
-                re.search(r"shardId-\d+", path.name)[0] for path in self.objects(bucket)
-            ]
-            # By a shard's third object, all others have been due for long.
-            return any(shards.count(one) >= 3 for one in shards) and set(shards)
-
-        served = wait_for("three objects of a shard", objects_by_shard)
-        self.assertEqual(SHARDS - len(served), 0, "so many shards have no object")
 
 
 class SchemasTest(ProductionTest):

@@ -175,12 +175,12 @@ trireme_test(queues_test SOURCES
   server/reading/lagging_replica_test.cc
   LIBRARIES trireme_queues trireme_leader trireme_api_proto)
 trireme_test(channels_test SOURCES
+  server/channels/channel_delivery_test.cc
+  server/channels/failure_isolation_test.cc
   server/channels/object_key_test.cc
-  server/channels/portion_test.cc
   server/channels/record_line_test.cc
-  server/channels/shard_delivery_test.cc
-  LIBRARIES trireme_broker trireme_content_encoding trireme_leader
-            trireme_api_proto)
+  server/parquet/columns_test.cc
+  LIBRARIES trireme_broker trireme_leader trireme_api_proto)
 trireme_test(schemas_test SOURCES
   server/schemas/avro_rules_test.cc
   server/schemas/json_schema_rules_test.cc

@@ -21,9 +21,25 @@ absl::StatusOr<v1::Channel> Client::UpdateChannel(absl::string_view channel,
   v1::UpdateChannelRequest request;
   request.set_channel(std::string(channel));
   request.set_freshness_seconds(freshness_seconds);
+  return UpdateChannel(request);
+}
+
+absl::StatusOr<v1::Channel> Client::UpdateChannel(
+    const v1::UpdateChannelRequest& request) {
   v1::UpdateChannelResponse response;
   CLIENT_RETURN_IF_ERROR(Call("UpdateChannel", Repeat::kFreely,
                               &v1::Channels::Stub::UpdateChannel, request,
+                              &response));
+  return std::move(*response.mutable_channel());
+}
+
+absl::StatusOr<v1::Channel> Client::RedeliverChannel(
+    absl::string_view channel) {
+  v1::RedeliverChannelRequest request;
+  request.set_channel(std::string(channel));
+  v1::RedeliverChannelResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("RedeliverChannel", Repeat::kFreely,
+                              &v1::Channels::Stub::RedeliverChannel, request,
                               &response));
   return std::move(*response.mutable_channel());
 }

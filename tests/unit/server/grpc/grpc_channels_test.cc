@@ -47,12 +47,11 @@ class GrpcChannelsTest : public GrpcCommandTest {
         << err_;
     return nlohmann::json::parse(out_)["Channels"];
   }
-  // Channels are looked after once a second. What is delivered takes real time,
-  // as a call does: else the records would be too old before that.
+  // Channels work in real time, but measure ages on the test's clock.
   template <typename Condition>
   void AwaitLook(Condition condition) {
     while (!condition()) {
-      node_.clock.Advance(absl::Seconds(1));
+      node_.clock.Advance(absl::Milliseconds(100));
       node_.timers.RunDue();
       Channels();
     }

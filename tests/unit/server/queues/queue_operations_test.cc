@@ -6,14 +6,13 @@
 namespace trireme {
 namespace {
 
-TEST(QueueOperationsTest, APeersResponseWithoutAReplyIsAnError) {
+TEST(QueueOperationsTest, AnEmptyResponseFitsAReceiveButNoAcknowledgement) {
   v1::QueueCall call;
   call.mutable_receive();
-  v1::NodeReply response;
-  EXPECT_THAT(QueueReplyIn(response, call).error().message(),
-              ::testing::HasSubstr("an empty response"));
-  response.mutable_queue_reply();
-  EXPECT_EQ(QueueReplyIn(response, call).error().code(), 0u);
+  EXPECT_EQ(QueueReplyIn(v1::NodeReply(), call).error().code(), 0u);
+  call.mutable_deliveries()->add_deliveries();
+  EXPECT_THAT(QueueReplyIn(v1::NodeReply(), call).error().message(),
+              ::testing::HasSubstr("0 outcomes for 1 receipt handles"));
 }
 
 TEST(QueueOperationsTest, APeerMustReportOneOutcomeForEachHandle) {

@@ -1,4 +1,4 @@
-#include "server/schemas/schema_access.h"
+#include "server/broker/schema_access.h"
 
 #include <memory>
 #include <optional>

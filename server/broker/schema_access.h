@@ -1,6 +1,6 @@
 // Authorization of operations on schemas, for Glue and for gRPC.
-#ifndef TRIREME_SERVER_SCHEMAS_SCHEMA_ACCESS_H_
-#define TRIREME_SERVER_SCHEMAS_SCHEMA_ACCESS_H_
+#ifndef TRIREME_SERVER_BROKER_SCHEMA_ACCESS_H_
+#define TRIREME_SERVER_BROKER_SCHEMA_ACCESS_H_
 
 #include <string>
 
@@ -39,4 +39,4 @@ void CheckSchemaAccess(Broker& broker, const Caller& caller,
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_SCHEMAS_SCHEMA_ACCESS_H_
+#endif  // TRIREME_SERVER_BROKER_SCHEMA_ACCESS_H_

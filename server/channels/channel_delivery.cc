@@ -1,0 +1,319 @@
+#include "server/channels/channel_delivery.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "server/channels/object_batch.h"
+#include "storage/base/errors.h"
+#include "storage/base/logging.h"
+#include "storage/base/status_macros.h"
+#include "storage/text/utf8.h"
+
+namespace trireme {
+namespace {
+
+// A channel that is later than this says so in its status.
+constexpr absl::Duration kBehindReported = absl::Seconds(30);
+constexpr absl::Duration kCountPeriod = absl::Seconds(2);
+constexpr int64_t kCountedBytesPerPeriod = 128 << 20;
+constexpr absl::Duration kStorePause = absl::Seconds(1);
+constexpr size_t kProblemBytesMax = 1'000;
+
+absl::StatusOr<std::string> SwapColumns(const DeliveryParts& parts,
+                                        const std::string& id,
+                                        const std::string& expected,
+                                        const std::string& grown) {
+  const auto stored = std::make_shared<std::string>();
+  RETURN_IF_ERROR(parts.Update(id, [=](v1::ChannelRow* row) {
+    if (row->columns() == expected) row->set_columns(grown);
+    *stored = row->columns();
+    return absl::OkStatus();
+  }));
+  return *stored;
+}
+
+const v1::ChannelPositionRow& PositionIn(const PositionRows& rows,
+                                         ShardIndex shard) {
+  const auto found = rows.find(shard);
+  return found == rows.end() ? v1::ChannelPositionRow::default_instance()
+                             : found->second;
+}
+
+PositionChange SetProblem(std::string problem) {
+  return [problem = std::move(problem)](v1::ChannelPositionRow* row) {
+    row->set_problem(problem);
+  };
+}
+
+}  // namespace
+
+ChannelDelivery::ChannelDelivery(const DeliveryParts* parts,
+                                 const Channel& channel)
+    : parts_(*parts),
+      id_(channel.id),
+      stream_id_(channel.row.stream_id()),
+      positions_(parts->tables),
+      tools_{.places = parts->places,
+             .makes_buckets = parts->is_alone,
+             .tables = parts->tables,
+             .stops = [this] { return is_cancelled_.load(); },
+             .report =
+                 [this](absl::string_view problem) { health_.Report(problem); },
+             .swap_columns =
+                 [this](const std::string& expected, const std::string& grown) {
+                   return SwapColumns(parts_, id_, expected, grown);
+                 }},
+      last_step_(parts->clock->MonotonicNow()) {}
+
+ChannelDelivery::~ChannelDelivery() { Cancel(); }
+
+void ChannelDelivery::Cancel() {
+  is_cancelled_ = true;
+  cancelled_.Set();
+}
+
+void ChannelDelivery::Join() {
+  for (BackgroundJob& worker : workers_) worker.Join();
+}
+
+DeliveryCounts ChannelDelivery::counts() const {
+  const absl::MutexLock lock(&mu_);
+  return counts_;
+}
+
+void ChannelDelivery::Step(const Channel& channel, const Stream& stream,
+                           const LogLoads& loads) {
+  const PositionRows positions = positions_.All(channel);
+  const std::set<ShardIndex> shards = Survey(channel, stream, positions);
+  if (is_cancelled_) return;
+  StartWorker(channel, stream, loads, shards);
+  Publish(channel, stream, positions);
+  CountBacklog(channel, stream, positions, shards);
+}
+
+// Returns the shards of this node that have undelivered records.
+std::set<ShardIndex> ChannelDelivery::Survey(const Channel& channel,
+                                             const Stream& stream,
+                                             const PositionRows& positions) {
+  const ShardFeed feed(parts_.reader, &stream, parts_.clock);
+  const absl::Time now = parts_.clock->WallNow();
+  std::set<ShardIndex> shards;
+  PositionChanges skips;
+  ShardProgress skipped{.backlog = BacklogCount({})};
+  for (const Shard& shard : stream.shards) {
+    if (is_cancelled_ || !parts_.Leads(shard.NewestExtent().group)) continue;
+    const v1::ChannelPositionRow& position = PositionIn(positions, shard.index);
+    if (position.next() >= parts_.reader->StateOf(stream, shard).next) continue;
+    shards.insert(shard.index);
+    const std::optional<WaitingShard> known = waiting_.Find(shard.index);
+    const bool is_current = known && known->position >= position.next() &&
+                            known->arrival_ms >= stream.TrimHorizonMs(now);
+    if (is_current || waiting_.IsClaimed(shard.index)) continue;
+    FedShard peeked = feed.Peek(shard, position, known ? &*known : nullptr);
+    if (peeked.rest) waiting_.Put(*std::move(peeked.rest));
+    if (peeked.progress.next == position.next()) continue;
+    skipped.expired += peeked.progress.expired;
+    skips.emplace_back(shard.index, ChangeFor(std::move(peeked.progress), now));
+  }
+  waiting_.KeepOnly(shards);
+  // After an error, the next survey finds the same.
+  if (positions_.Change(channel, skips).ok()) AddToCounts(skipped);
+  return shards;
+}
+
+void ChannelDelivery::StartWorker(const Channel& channel, const Stream& stream,
+                                  const LogLoads& loads,
+                                  const std::set<ShardIndex>& shards) {
+  const absl::Duration now = parts_.clock->MonotonicNow();
+  const double seconds =
+      absl::ToDoubleSeconds(now - std::exchange(last_step_, now));
+  for (const Shard& shard : stream.shards) {
+    const auto load = loads.find(ShardKey{stream.id, shard.NewestExtent().log});
+    if (load != loads.end() && shards.contains(shard.index))
+      bytes_not_due_ += load->second * seconds;
+  }
+  const absl::Duration age = now - waiting_.Summarize(now).not_due_since;
+  if (age >= absl::Seconds(channel.row.freshness_s()) ||
+      bytes_not_due_ >= kBatchBytesMax) {
+    waiting_.MakeAllDue();
+    bytes_not_due_ = 0;
+  }
+  if (!health_.MayTry(now) || !waiting_.Summarize(now).can_claim) return;
+  // One a step, so the second starts only if the first leaves shards waiting.
+  // It would not help a channel that fails.
+  const size_t allowed = health_.problem().empty() ? kWorkersMax : 1;
+  if (static_cast<size_t>(absl::c_count_if(
+          workers_, std::mem_fn(&BackgroundJob::is_running))) >= allowed)
+    return;
+  absl::c_find_if_not(workers_, std::mem_fn(&BackgroundJob::is_running))
+      ->Start("deliver", [this] { Work(); });
+}
+
+// One shard's row carries this node's problem, which DescribeChannel reads.
+void ChannelDelivery::Publish(const Channel& channel, const Stream& stream,
+                              const PositionRows& positions) {
+  const absl::Duration now = parts_.clock->MonotonicNow();
+  const WaitingShards::Summary summary = waiting_.Summarize(now);
+  if (!summary.oldest) health_.Report("");
+  std::string problem = health_.problem();
+  if (problem.empty() && summary.troubled) problem = summary.troubled->problem;
+  const absl::Duration waiting =
+      summary.oldest ? now - summary.oldest->since : absl::ZeroDuration();
+  const absl::Duration behind = std::max(
+      waiting - absl::Seconds(channel.row.freshness_s()), absl::ZeroDuration());
+  {
+    const absl::MutexLock lock(&mu_);
+    counts_.waiting = waiting;
+    counts_.behind = behind;
+    counts_.is_failing = !problem.empty();
+  }
+  if (std::exchange(logged_problem_, problem) != problem && !problem.empty()) {
+    LogWarning(absl::StrCat("channel ", channel.row.name(),
+                            " cannot deliver yet: ", problem));
+  }
+  problem = std::string(Utf8Prefix(ToUtf8(problem), kProblemBytesMax));
+  if (behind > kBehindReported) {
+    absl::StrAppend(
+        &problem, problem.empty() ? "" : "; ",
+        "delivery is behind: the oldest undelivered record arrived at ",
+        absl::FormatTime("%Y-%m-%d %H:%M UTC",
+                         absl::FromUnixMillis(summary.oldest->arrival_ms),
+                         absl::UTCTimeZone()));
+  }
+  PositionChanges changes;
+  for (const Shard& shard : stream.shards) {
+    const bool carries = summary.oldest && summary.oldest->index == shard.index;
+    const absl::string_view wanted = carries ? problem : absl::string_view();
+    if (PositionIn(positions, shard.index).problem() != wanted &&
+        parts_.Leads(shard.NewestExtent().group))
+      changes.emplace_back(shard.index, SetProblem(std::string(wanted)));
+  }
+  positions_.Change(channel, changes).IgnoreError();  // The next step retries.
+}
+
+// Counting reads the backlog a second time. That would slow down a channel that
+// is catching up, so it is done only if records are in danger.
+void ChannelDelivery::CountBacklog(const Channel& channel, const Stream& stream,
+                                   const PositionRows& positions,
+                                   const std::set<ShardIndex>& shards) {
+  const DeliveryCounts current = counts();
+  const absl::Duration now = parts_.clock->MonotonicNow();
+  const bool is_in_danger =
+      current.is_failing ||
+      current.waiting > absl::Hours(stream.retention_hours) / 2;
+  if (!is_in_danger || now < next_count_) return;
+  next_count_ = now + kCountPeriod;
+  const ShardFeed feed(parts_.reader, &stream, parts_.clock);
+  int64_t bytes_left = kCountedBytesPerPeriod;
+  PositionChanges changes;
+  for (const ShardIndex index : shards) {
+    if (is_cancelled_) return;
+    const v1::ChannelPositionRow& position = PositionIn(positions, index);
+    const BacklogCount count =
+        feed.Count(*stream.FindShard(index), position, &bytes_left);
+    if (count.end() == BacklogCount(position).end()) continue;
+    changes.emplace_back(
+        index, [count, from = position.next()](v1::ChannelPositionRow* row) {
+          if (row->next() == from) count.StoreIn(row);
+        });
+  }
+  positions_.Change(channel, changes).IgnoreError();  // They are counted again.
+}
+
+void ChannelDelivery::Work() {
+  while (!is_cancelled_ && health_.MayTry(parts_.clock->MonotonicNow())) {
+    std::vector<WaitingShard> claimed;
+    const absl::StatusOr<bool> had_work = DeliverBatch(&claimed);
+    if (had_work.ok() && *had_work) continue;
+    if (!had_work.ok())
+      health_.Failed(parts_.clock->MonotonicNow(), had_work.status());
+    for (WaitingShard& shard : claimed) waiting_.Return(std::move(shard));
+    return;
+  }
+}
+
+absl::StatusOr<bool> ChannelDelivery::DeliverBatch(
+    std::vector<WaitingShard>* claimed) {
+  if (!waiting_.Summarize(parts_.clock->MonotonicNow()).can_claim) return false;
+  // Old positions would repeat records, and old columns would split the table.
+  RETURN_IF_ERROR(parts_.Refresh());
+  const std::optional<Channel> channel = parts_.channels->Find(id_);
+  const StreamPtr stream = parts_.catalog->Find(stream_id_);
+  if (!channel || stream == nullptr ||
+      channel->status() == OutletStatus::kDeleting ||
+      channel->row.stream_id() != stream_id_.value())
+    return false;
+  ObjectBatch batch(*channel, stream->name, tools_, health_.NextUse());
+  const ShardFeed feed(parts_.reader, stream.get(), parts_.clock);
+  std::vector<FedShard> fed;
+  const auto takes = [&](int64_t arrival_ms) {
+    return batch.Takes(arrival_ms);
+  };
+  while (auto next = waiting_.Claim(parts_.clock->MonotonicNow(), takes)) {
+    const Shard* const shard = stream->FindShard(next->index);
+    if (shard == nullptr || !parts_.Leads(shard->NewestExtent().group)) {
+      waiting_.Finish(next->index, next->position);
+      continue;
+    }
+    claimed->push_back(*std::move(next));
+    ASSIGN_OR_RETURN(FedShard one,
+                     feed.Feed(*shard, positions_.Get(*channel, shard->index),
+                               claimed->back(), tools_.stops, &batch));
+    fed.push_back(std::move(one));
+  }
+  RETURN_IF_ERROR(batch.Finish());
+  // The totals are sums over the shards, so one shard can carry the batch's.
+  const auto carrier = absl::c_find_if(fed, [](const FedShard& one) {
+    return one.progress.next > one.progress.from;
+  });
+  if (carrier != fed.end()) {
+    carrier->progress.delivered = batch.delivered();
+    carrier->progress.rejected = batch.rejected();
+  }
+  RETURN_IF_ERROR(Store(*channel, fed, *claimed));
+  if (batch.delivered() + batch.rejected() > 0) {
+    health_.Succeeded(parts_.clock->MonotonicNow(), batch.witness(),
+                      batch.blamed_on_records() > 0);
+  }
+  return !fed.empty();
+}
+
+// The objects exist, so it keeps trying instead of writing them again.
+absl::Status ChannelDelivery::Store(const Channel& channel,
+                                    const std::vector<FedShard>& fed,
+                                    const std::vector<WaitingShard>& claimed) {
+  PositionChanges changes;
+  for (size_t i = 0; i < fed.size(); ++i) {
+    changes.emplace_back(claimed[i].index,
+                         ChangeFor(fed[i].progress, parts_.clock->WallNow()));
+  }
+  for (absl::Status stored;
+       !(stored = positions_.Change(channel, changes)).ok();) {
+    if (ReasonOf(stored) == ErrorReason::kResourceNotFound) return stored;
+    health_.Report(stored.message());
+    if (cancelled_.WaitFor(kStorePause)) return stored;
+  }
+  for (size_t i = 0; i < fed.size(); ++i) {
+    AddToCounts(fed[i].progress);
+    if (fed[i].rest) {
+      waiting_.Return(*fed[i].rest);
+    } else {
+      waiting_.Finish(claimed[i].index, fed[i].progress.next);
+    }
+  }
+  return absl::OkStatus();
+}
+
+void ChannelDelivery::AddToCounts(const ShardProgress& progress) {
+  const absl::MutexLock lock(&mu_);
+  counts_.delivered += progress.delivered;
+  counts_.rejected += progress.rejected;
+  counts_.expired += progress.expired;
+}
+
+}  // namespace trireme

@@ -1,0 +1,114 @@
+// ChannelDelivery delivers those shards of one channel whose groups this node
+// leads. A position is stored after its object, so a crash may repeat records
+// but loses none.
+//
+// One thread calls Step and destroys it. Up to two more threads write batches.
+// Cancel and counts are thread-safe. Nothing survives a crash.
+#ifndef TRIREME_SERVER_CHANNELS_CHANNEL_DELIVERY_H_
+#define TRIREME_SERVER_CHANNELS_CHANNEL_DELIVERY_H_
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "server/channels/background_job.h"
+#include "server/channels/channel_positions.h"
+#include "server/channels/delivery_health.h"
+#include "server/channels/delivery_parts.h"
+#include "server/channels/delivery_tools.h"
+#include "server/channels/shard_feed.h"
+#include "server/channels/waiting_shards.h"
+#include "storage/base/monotonic_event.h"
+
+namespace trireme {
+
+// What a node knows of the shards that it delivers.
+struct DeliveryCounts {
+  absl::Duration waiting;  // The age of the oldest undelivered record.
+  absl::Duration behind;   // By how much that exceeds the freshness.
+  bool is_failing = false;
+  // Records since the node started.
+  uint64_t delivered = 0;
+  uint64_t rejected = 0;
+  uint64_t expired = 0;
+};
+
+// Bytes a second, by log.
+using LogLoads = absl::flat_hash_map<ShardKey, double>;
+
+class ChannelDelivery {
+ public:
+  // `parts` must outlive it.
+  ChannelDelivery(const DeliveryParts* parts, const Channel& channel);
+  ~ChannelDelivery();
+
+  // Finds the shards that have records, starts workers if they are due, and
+  // stores the reason if they wait. Call it every second. It blocks.
+  void Step(const Channel& channel, const Stream& stream,
+            const LogLoads& loads);
+  // Running batches end soon.
+  void Cancel();
+  // Waits for the workers. Call it from the thread of Step.
+  void Join();
+
+  DeliveryCounts counts() const;
+  // For other batches of the channel.
+  const DeliveryTools& tools() const { return tools_; }
+  std::string witness() const { return health_.NextUse().witness; }
+
+ private:
+  static constexpr size_t kWorkersMax = 2;
+
+  // The thread of Step:
+  std::set<ShardIndex> Survey(const Channel& channel, const Stream& stream,
+                              const PositionRows& positions);
+  void StartWorker(const Channel& channel, const Stream& stream,
+                   const LogLoads& loads, const std::set<ShardIndex>& shards);
+  void CountBacklog(const Channel& channel, const Stream& stream,
+                    const PositionRows& positions,
+                    const std::set<ShardIndex>& shards);
+  void Publish(const Channel& channel, const Stream& stream,
+               const PositionRows& positions);
+
+  // A worker's thread. Returns whether there was anything to deliver.
+  absl::StatusOr<bool> DeliverBatch(std::vector<WaitingShard>* claimed);
+  void Work();
+  absl::Status Store(const Channel& channel, const std::vector<FedShard>& fed,
+                     const std::vector<WaitingShard>& claimed);
+  void AddToCounts(const ShardProgress& progress);
+
+  // Set at construction.
+  const DeliveryParts& parts_;
+  const std::string id_;
+  const StreamId stream_id_;
+  const ChannelPositions positions_;
+  const DeliveryTools tools_;
+
+  std::atomic<bool> is_cancelled_ = false;
+  MonotonicEvent cancelled_;
+  WaitingShards waiting_;
+  DeliveryHealth health_;
+  mutable absl::Mutex mu_;
+  DeliveryCounts counts_ ABSL_GUARDED_BY(mu_);
+
+  // Only the thread of Step uses these.
+  absl::Duration last_step_;
+  absl::Duration next_count_;
+  double bytes_not_due_ = 0;  // An estimate.
+  std::string logged_problem_;
+  std::array<BackgroundJob, kWorkersMax> workers_;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_CHANNELS_CHANNEL_DELIVERY_H_

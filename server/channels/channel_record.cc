@@ -1,0 +1,58 @@
+#include "server/channels/channel_record.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "client/internal/format/compression.h"
+#include "client/unpack.h"
+#include "storage/base/status_macros.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::string_view kKplMagic = "\xF3\x89\x9A\xC2";
+
+// A Producer's frame of one record looks like a frame that the user made.
+bool KeepsPlainFrames(const Channel& channel) {
+  return channel.format() == RecordFormat::kByteArray &&
+         channel.row.keeps_zstd_frames() &&
+         channel.decompression() != Packing::kZstd;
+}
+
+}  // namespace
+
+absl::Status UnpackForChannel(const EncodedRecord& stored,
+                              const Channel& channel, TakeChannelRecord take) {
+  ChannelRecord record{.partition_key = stored.partition_key,
+                       .sequence_number = stored.sequence_number,
+                       .arrival_ms = stored.arrival_ms,
+                       .data = stored.data};
+  if (!client::MayBeCompressed(stored.data) &&
+      !absl::StartsWith(stored.data, kKplMagic))
+    return take(record, "");
+  v1::Record message;
+  message.set_partition_key(std::string(stored.partition_key));
+  message.set_data(std::string(stored.data));
+  std::vector<client::UserRecord> members;
+  // Members that belong to another shard are delivered too. If their producer
+  // puts them again, they are delivered twice.
+  const absl::Status unpacked =
+      client::Unpack(std::move(message), /*range=*/nullptr, &members);
+  const bool is_plain = members.size() == 1 && !members[0].aggregated;
+  // A Producer makes no frame that is too large to unpack.
+  if (KeepsPlainFrames(channel) && (is_plain || !unpacked.ok()))
+    return take(record, "");
+  if (!unpacked.ok()) return take(record, unpacked.message());
+  for (const client::UserRecord& member : members) {
+    record.partition_key = member.partition_key;
+    record.data = member.data;
+    if (member.aggregated)
+      record.sub_sequence_number = member.position.sub_sequence_number;
+    RETURN_IF_ERROR(take(record, ""));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace trireme

@@ -1,0 +1,57 @@
+// DeliveryParts is what the delivery of channels stands on.
+#ifndef TRIREME_SERVER_CHANNELS_DELIVERY_PARTS_H_
+#define TRIREME_SERVER_CHANNELS_DELIVERY_PARTS_H_
+
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "replication/replicas.h"
+#include "server/api/await.h"
+#include "server/api/channel_places.h"
+#include "server/limits/write_meter.h"
+#include "server/reading/shard_reader.h"
+#include "server/tables/outlet_table.h"
+#include "server/tables/table_operations.h"
+#include "storage/base/clock.h"
+#include "storage/catalog/catalog.h"
+
+namespace trireme {
+
+// All of them outlive the delivery.
+struct DeliveryParts {
+  const ChannelTable* channels = nullptr;
+  TableOperations* tables = nullptr;
+  Replicas* replicas = nullptr;
+  const Catalog* catalog = nullptr;
+  const ShardReader* reader = nullptr;
+  const WriteMeter* written = nullptr;  // May be null.
+  Clock* clock = nullptr;
+  ChannelPlaces places;
+  // No other node takes calls, so this one delivers everything.
+  bool is_alone = false;
+
+  bool Leads(GroupId group) const {
+    return is_alone || (replicas->HasGroup(group) &&
+                        replicas->LeaderOf(group) == replicas->self());
+  }
+
+  // These block.
+  absl::Status Refresh() const {
+    return Await<absl::Status>(
+        [this](auto done) { tables->Refresh(kTimeout, std::move(done)); });
+  }
+  absl::Status Update(const std::string& id,
+                      ChannelTable::Change change) const {
+    return Await<absl::Status>([&](auto done) {
+      channels->Update(id, std::move(change), kTimeout, std::move(done));
+    });
+  }
+
+  static constexpr absl::Duration kTimeout = absl::Seconds(10);
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_CHANNELS_DELIVERY_PARTS_H_

@@ -1,0 +1,38 @@
+// DeliveryTools is what a channel's delivery needs from its node.
+#ifndef TRIREME_SERVER_CHANNELS_DELIVERY_TOOLS_H_
+#define TRIREME_SERVER_CHANNELS_DELIVERY_TOOLS_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "server/api/channel_places.h"
+#include "server/tables/table_operations.h"
+#include "storage/objects/object_store.h"
+
+namespace trireme {
+
+struct DeliveryTools {
+  ChannelPlaces places;
+  // A bucket that is missing from a directory is created.
+  bool makes_buckets = false;
+  TableOperations* tables = nullptr;  // For the schema registry.
+  // True once the channel is deleted or the node stops.
+  std::function<bool()> stops;
+  // Receives the reason why a call that is still running makes no progress.
+  std::function<void(absl::string_view)> report;
+  // Stores the Parquet columns `grown` if the channel still has `expected`, and
+  // returns the columns that it has afterwards.
+  std::function<absl::StatusOr<std::string>(const std::string& expected,
+                                            const std::string& grown)>
+      swap_columns;
+
+  absl::StatusOr<std::unique_ptr<ObjectStore>> OpenBucket(
+      const std::string& bucket_arn) const;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_CHANNELS_DELIVERY_TOOLS_H_

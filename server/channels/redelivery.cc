@@ -1,0 +1,115 @@
+#include "server/channels/redelivery.h"
+
+#include <cstddef>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "server/channels/error_line.h"
+#include "server/channels/line_splitter.h"
+#include "server/channels/piped_object.h"
+#include "server/channels/staged_objects.h"
+#include "storage/base/status_macros.h"
+#include "storage/text/utf8.h"
+
+namespace trireme {
+namespace {
+
+// The directories of the year, the month, the day and the hour.
+constexpr int kErrorDirectoryDepth = 4;
+// The next redelivery takes the rest.
+constexpr size_t kErrorObjectsMax = 100'000;
+
+}  // namespace
+
+void Redelivery::Run(const Publish& publish) {
+  progress_.set_running(true);
+  const absl::Status ended = RunAll(publish);
+  if (absl::IsCancelled(ended)) return;
+  if (!ended.ok()) progress_.set_problem(ToUtf8(ended.message()));
+  progress_.set_running(false);
+  publish(progress_).IgnoreError();  // Then the redelivery runs again.
+}
+
+absl::Status Redelivery::RunAll(const Publish& publish) {
+  ASSIGN_OR_RETURN(errors_, tools_.OpenBucket(ErrorBucketOf(channel_)));
+  // They are listed first, because records that fail again make new objects.
+  std::vector<std::string> keys;
+  RETURN_IF_ERROR(ListObjects(ErrorDirectoryOf(channel_), 0, &keys));
+  progress_.set_error_objects(keys.size());
+  absl::Status skipped;
+  for (const std::string& key : keys) {
+    if (tools_.stops() || !publish(progress_).ok())
+      return absl::CancelledError("the redelivery was cancelled");
+    const absl::Status done = RedeliverObject(key);
+    batch_.reset();
+    progress_.set_processed_objects(progress_.processed_objects() + 1);
+    if (done.ok()) continue;
+    absl::Status failure(done.code(),
+                         absl::StrCat(errors_->PathOf(key),
+                                      " was left as it is: ", done.message()));
+    // Other failures would hit the remaining objects too.
+    if (!absl::IsDataLoss(done) && !IsProgramFailure(done)) return failure;
+    skipped.Update(failure);
+  }
+  if (keys.size() < kErrorObjectsMax) return skipped;
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "one redelivery takes ", kErrorObjectsMax, " objects; start another"));
+}
+
+absl::Status Redelivery::ListObjects(const std::string& directory, int depth,
+                                     std::vector<std::string>* keys) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                   errors_->List(directory));
+  for (const std::string& name : names) {
+    if (keys->size() == kErrorObjectsMax) break;
+    if (absl::EndsWith(name, "/") && depth < kErrorDirectoryDepth) {
+      RETURN_IF_ERROR(ListObjects(name, depth + 1, keys));
+    } else if (absl::EndsWith(name, ".json")) {
+      keys->push_back(name);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Redelivery::RedeliverObject(const std::string& key) {
+  LineSplitter lines;
+  const auto add = [this](absl::string_view line) { return AddLine(line); };
+  RETURN_IF_ERROR(errors_->Read(
+      key, [&](absl::string_view bytes) { return lines.Add(bytes, add); }));
+  RETURN_IF_ERROR(lines.Finish(add));
+  RETURN_IF_ERROR(FinishBatch());
+  return errors_->Remove(key);
+}
+
+absl::Status Redelivery::AddLine(absl::string_view line) {
+  ASSIGN_OR_RETURN(const RejectedRecord record, ParseErrorLine(line));
+  if (batch_ != nullptr && !batch_->Takes(record.arrival_ms))
+    RETURN_IF_ERROR(FinishBatch());
+  if (batch_ == nullptr) {
+    // Swapping the columns for themselves reads the current ones.
+    Channel current = channel_;
+    if (current.row.parquet()) {
+      ASSIGN_OR_RETURN(*current.row.mutable_columns(),
+                       tools_.swap_columns("", ""));
+    }
+    batch_ = std::make_unique<ObjectBatch>(
+        std::move(current), stream_name_, tools_,
+        TransformerUse{.isolates = true, .witness = witness_});
+  }
+  return record.is_transformed ? batch_->AddTransformed(record.view())
+                               : batch_->Add(record.view());
+}
+
+absl::Status Redelivery::FinishBatch() {
+  const std::unique_ptr<ObjectBatch> batch = std::move(batch_);
+  if (batch == nullptr) return absl::OkStatus();
+  RETURN_IF_ERROR(batch->Finish());
+  witness_ = batch->witness();
+  progress_.set_delivered_records(progress_.delivered_records() +
+                                  batch->delivered());
+  progress_.set_rejected_records(progress_.rejected_records() +
+                                 batch->rejected());
+  return absl::OkStatus();
+}
+
+}  // namespace trireme

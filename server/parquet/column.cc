@@ -1,0 +1,112 @@
+#include "server/parquet/column.h"
+
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+
+namespace trireme {
+namespace {
+
+std::string PlainName(absl::string_view field) {
+  std::string name(field.empty() ? "_" : field);
+  for (char& c : name) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (absl::ascii_isascii(byte) && !absl::ascii_isalnum(byte)) c = '_';
+  }
+  return name;
+}
+
+absl::Status MergeColumn(const Column& added, const std::string& path,
+                         Column* column) {
+  if (added.type() != column->type() || added.scale() != column->scale() ||
+      added.precision() != column->precision()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "Column ", path, " has another type already, which cannot change."));
+  }
+  if (added.type() != Column::Type::kStruct) {
+    return added.fields().empty()
+               ? absl::OkStatus()
+               : MergeColumn(added.element(), path, &column->element());
+  }
+  absl::Status merged;
+  for (const Column& field : added.fields()) {
+    Column* const known = column->Find(field.field());
+    if (known == nullptr) {
+      column->Add(field.field(), field);
+      continue;
+    }
+    merged.Update(MergeColumn(
+        field, absl::StrCat(path, path.empty() ? "" : ".", field.field()),
+        known));
+  }
+  return merged;
+}
+
+std::string_view StandardView(absl::string_view text) {
+  return {text.data(), text.size()};
+}
+
+}  // namespace
+
+Column Column::Decimal(int precision, int scale) {
+  Column column(Type::kDecimal);
+  column.precision_ = precision;
+  column.scale_ = scale;
+  return column;
+}
+
+Column Column::Of(Type type, Column element) {
+  Column column(type);
+  column.children_.push_back(std::move(element));
+  return column;
+}
+
+Column::Size Column::size() const {
+  Size total;
+  for (const Column& child : children_) {
+    const Size below = child.size();
+    total.columns += 1 + below.columns;
+    total.name_bytes += child.field_.size() + below.name_bytes;
+  }
+  return total;
+}
+
+const Column* Column::Find(absl::string_view field) const {
+  const auto found = index_by_field_.find(StandardView(field));
+  return found == index_by_field_.end() ? nullptr : &children_[found->second];
+}
+
+Column* Column::Find(absl::string_view field) {
+  const auto found = index_by_field_.find(StandardView(field));
+  return found == index_by_field_.end() ? nullptr : &children_[found->second];
+}
+
+void Column::Add(absl::string_view field, Column column) {
+  const std::string plain = PlainName(field);
+  column.field_ = std::string(field);
+  column.name_ = plain;
+  for (int number = 2;
+       !lowercase_names_.insert(absl::AsciiStrToLower(column.name_)).second;
+       ++number)
+    column.name_ = absl::StrCat(plain, "_", number);
+  index_by_field_[column.field_] = children_.size();
+  children_.push_back(std::move(column));
+}
+
+absl::Status AddColumns(const Column& added, Column* columns) {
+  Column result = *columns;
+  absl::Status merged = MergeColumn(added, "", &result);
+  const Column::Size size = result.size();
+  if (!size.IsWithinLimits()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("There would be ", size.columns, " columns with ",
+                     size.name_bytes, " bytes of names; the limits are ",
+                     kColumnsMax, " and ", kColumnNameBytesMax, "."));
+  }
+  *columns = std::move(result);
+  return merged;
+}
+
+}  // namespace trireme

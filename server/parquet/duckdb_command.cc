@@ -1,0 +1,105 @@
+#include "server/parquet/duckdb_command.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <filesystem>
+#include <system_error>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "server/parquet/column_list.h"
+#include "server/parquet/row_encoding.h"
+#include "storage/processes/child_process.h"
+#include "storage/text/utf8.h"
+
+namespace trireme {
+namespace {
+
+// A row group is held in memory, so wide tables get fewer rows in each.
+constexpr size_t kRowGroupValues = 2'000'000;
+constexpr size_t kRowGroupRowsMin = 2'048;
+constexpr size_t kRowGroupRowsMax = 122'880;
+constexpr size_t kShownVersionBytesMax = 40;
+
+// One thread leaves the other cores to the node.
+constexpr char kCopyStatement[] =
+    "SET threads = 1; SET memory_limit = '1GB'; SET temp_directory = ''; "
+    "SET autoinstall_known_extensions = false; "
+    "COPY (SELECT * FROM read_json('/dev/stdin', "
+    "format = 'newline_delimited', records = true, auto_detect = false, "
+    "maximum_object_size = %d, columns = {%s})) "
+    "TO '/dev/stdout' (FORMAT parquet, COMPRESSION %s, ROW_GROUP_SIZE %d)";
+
+// The names of columns have no quotes (Column::Add), so they need no escaping.
+std::string SqlType(const Column& column) {
+  switch (column.type()) {
+    case Column::Type::kString:
+    case Column::Type::kJson:
+      return "VARCHAR";
+    case Column::Type::kArray:
+      return absl::StrCat(SqlType(column.element()), "[]");
+    case Column::Type::kMap:
+      return absl::StrCat("MAP(VARCHAR,", SqlType(column.element()), ")");
+    case Column::Type::kStruct: {
+      const auto append = [](std::string* out, const Column& field) {
+        absl::StrAppend(out, "\"", field.name(), "\" ", SqlType(field));
+      };
+      return absl::StrCat("STRUCT(",
+                          absl::StrJoin(column.fields(), ",", append), ")");
+    }
+    default:
+      return TypeText(column);
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> FindDuckdb() {
+  std::error_code error;
+  const std::filesystem::path prefix =
+      std::filesystem::read_symlink("/proc/self/exe", error)
+          .parent_path()
+          .parent_path();
+  absl::StatusOr<std::string> path =
+      FindProgram(prefix / "lib" / "trireme" / "duckdb");
+  if (error || !path.ok()) path = FindProgram("duckdb");
+  if (path.ok()) return path;
+  return absl::NotFoundError(absl::StrCat(
+      "Parquet files are written by duckdb, which is not in this node's PATH. "
+      "Install it with `pip install duckdb-cli==",
+      kDuckdbVersion, "`."));
+}
+
+absl::Status CheckDuckdbVersion(const std::string& path,
+                                absl::string_view printed) {
+  const absl::string_view series =
+      kDuckdbVersion.substr(0, kDuckdbVersion.rfind('.') + 1);
+  if (absl::StartsWith(printed, absl::StrCat("v", series)))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      path, " reports the version '",
+      ToUtf8(
+          absl::StripAsciiWhitespace(printed.substr(0, kShownVersionBytesMax))),
+      "', but Parquet files need DuckDB ", series,
+      "x. Install it with `pip install duckdb-cli==", kDuckdbVersion, "`."));
+}
+
+std::vector<std::string> DuckdbCommand(const std::string& path,
+                                       const Column& columns,
+                                       absl::string_view codec) {
+  const auto append = [](std::string* out, const Column& column) {
+    absl::StrAppend(out, "\"", column.name(), "\":'", SqlType(column), "'");
+  };
+  const size_t rows = std::clamp(kRowGroupValues / (columns.size().columns + 1),
+                                 kRowGroupRowsMin, kRowGroupRowsMax);
+  // The user's own start-up file must not apply.
+  return {path, "-init", "/dev/null", "-c",
+          absl::StrFormat(kCopyStatement, kRowBytesMax + 1,
+                          absl::StrJoin(columns.fields(), ",", append), codec,
+                          rows)};
+}
+
+}  // namespace trireme

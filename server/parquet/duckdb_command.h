@@ -1,0 +1,36 @@
+// DuckDB's command line program writes the Parquet files. It is told every
+// type, so it guesses nothing
+// (docs/decisions/0019-trireme-decides-the-columns.md).
+#ifndef TRIREME_SERVER_PARQUET_DUCKDB_COMMAND_H_
+#define TRIREME_SERVER_PARQUET_DUCKDB_COMMAND_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "server/parquet/column.h"
+
+namespace trireme {
+
+// The packages bring this version (deploy/fetch_duckdb). Other patch releases
+// are accepted too.
+inline constexpr absl::string_view kDuckdbVersion = "2.0.1";
+
+// The copy that is installed with the daemon, or else the one on the PATH.
+// Errors: NotFound.
+absl::StatusOr<std::string> FindDuckdb();
+// `printed` is the output of `duckdb --version`. Errors: FailedPrecondition.
+absl::Status CheckDuckdbVersion(const std::string& path,
+                                absl::string_view printed);
+
+// The command reads the lines of AppendRow and prints a Parquet file. `codec`
+// is "uncompressed", "gzip" or "zstd".
+std::vector<std::string> DuckdbCommand(const std::string& path,
+                                       const Column& columns,
+                                       absl::string_view codec);
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_PARQUET_DUCKDB_COMMAND_H_

@@ -1,0 +1,255 @@
+#include "server/channels/channel_delivery.h"
+
+#include <atomic>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <sstream>
+#include <string>
+#include <thread>
+
+#include "client/internal/format/aggregation.h"
+#include "client/internal/format/compression.h"
+#include "gmock/gmock.h"
+#include "server/channels/channel_operations.h"
+#include "server/channels/redelivery.h"
+#include "tests/unit/server/broker/broker_fixture.h"
+
+namespace trireme {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Pair;
+using ::testing::SizeIs;
+using ::testing::StartsWith;
+
+namespace fs = std::filesystem;
+
+// The clock starts at 22:13:20 UTC.
+class ChannelDeliveryTest : public ::testing::Test {
+ protected:
+  ChannelDeliveryTest() : table_(&node_.broker.tables()) {
+    fs::create_directories(Bucket("good"));
+    fs::create_directories(Bucket("bad"));
+    channel_.id = "0123";
+    channel_.row.set_name("lake");
+    channel_.row.set_status(static_cast<uint32_t>(OutletStatus::kActive));
+    channel_.row.set_freshness_s(5);
+    channel_.row.set_keeps_zstd_frames(true);
+    v1::ChannelDestination& destination = *channel_.row.mutable_destination();
+    destination.set_bucket_arn("arn:aws:s3:::good");
+    destination.set_error_bucket_arn("arn:aws:s3:::bad");
+    destination.set_key_template("!{HH}/!{extension}");
+  }
+  ~ChannelDeliveryTest() override { fs::remove_all(Bucket("")); }
+
+  void Start(int shards = 1) {
+    channel_.row.set_stream_id(node_.CreateActive("s", shards)->id.value());
+    table_.Add(
+        channel_, [](const auto&) { return absl::OkStatus(); },
+        absl::Seconds(1), [](const absl::Status& added) { EXPECT_OK(added); });
+    node_.Settle();
+    parts_ = {.channels = &table_,
+              .tables = &node_.broker.tables(),
+              .replicas = &node_.replicas,
+              .catalog = &node_.broker.catalog(),
+              .reader = &node_.broker.reader(),
+              .clock = &node_.clock,
+              .places = {Bucket(""), Bucket("")}};
+    Restart();
+  }
+  void Restart() { delivery_.emplace(&parts_, channel_); }
+
+  // The node's pools run here, while `work` blocks on them.
+  void RunBlocking(const std::function<void()>& work) {
+    std::atomic<bool> is_done = false;
+    std::thread thread([&] {
+      work();
+      is_done = true;
+    });
+    for (; !is_done; std::this_thread::yield()) node_.Settle();
+    thread.join();
+  }
+  // The second step publishes what the workers of the first have done.
+  void StepAfter(absl::Duration time) {
+    node_.Advance(time);
+    for (int i = 0; i < 2; ++i) {
+      RunBlocking([this] {
+        delivery_->Step(channel_, *parts_.catalog->Find("s"), {});
+        delivery_->Join();
+      });
+    }
+  }
+  void Put(const std::string& data, const std::string& key = "k") {
+    ASSERT_OK(node_.Put("s", key, data));
+  }
+  void SetTransformer(const std::string& script) {
+    std::ofstream(Bucket("program")) << "#!/bin/sh\n" << script << "\n";
+    fs::permissions(Bucket("program"), fs::perms::owner_all);
+    channel_.row.set_transformer("program");
+  }
+
+  std::string Bucket(const std::string& name) const {
+    return node_.replica.path() + ".buckets/" + name;
+  }
+  std::map<std::string, std::string> ObjectsIn(const std::string& bucket) {
+    std::map<std::string, std::string> objects;
+    for (const auto& entry : fs::recursive_directory_iterator(Bucket(bucket))) {
+      if (!entry.is_regular_file()) continue;
+      std::ostringstream bytes;
+      bytes << std::ifstream(entry.path(), std::ios::binary).rdbuf();
+      objects[fs::relative(entry.path(), Bucket(bucket))] = bytes.str();
+    }
+    return objects;
+  }
+  std::string Delivered() {
+    std::string all;
+    for (const auto& [key, bytes] : ObjectsIn("good")) all += bytes;
+    return all;
+  }
+  ChannelProgress Progress() {
+    return node_.broker.channels().ProgressOf(channel_);
+  }
+
+  TestNode node_;
+  ChannelTable table_;
+  Channel channel_;
+  DeliveryParts parts_;
+  std::optional<ChannelDelivery> delivery_;
+};
+
+TEST_F(ChannelDeliveryTest, AllShardsShareOneObjectWhenTheOldestIsDue) {
+  Start(64);
+  Put("0", "first");
+  StepAfter(absl::Seconds(4));
+  for (int i = 1; i < 500; ++i) Put(std::to_string(i), std::to_string(i));
+  StepAfter(absl::Milliseconds(500));
+  EXPECT_THAT(ObjectsIn("good"), IsEmpty());
+  StepAfter(absl::Milliseconds(500));
+  ASSERT_THAT(ObjectsIn("good"), SizeIs(1));
+  EXPECT_THAT(Delivered(), StartsWith("0\n"));
+  EXPECT_EQ(absl::c_count(Delivered(), '\n'), 500);
+  EXPECT_EQ(Progress().delivered, 500U);
+
+  Restart();
+  StepAfter(absl::Seconds(10));
+  EXPECT_THAT(ObjectsIn("good"), SizeIs(1));
+  EXPECT_EQ(delivery_->counts().waiting, absl::ZeroDuration());
+}
+
+TEST_F(ChannelDeliveryTest, AHighRateIsDueBySize) {
+  Start();
+  Put("1");
+  node_.Advance(absl::Seconds(1));
+  const StreamPtr stream = parts_.catalog->Find("s");
+  const ShardKey log{stream->id, stream->shards[0].NewestExtent().log};
+  RunBlocking([&] {
+    delivery_->Step(channel_, *stream, {{log, 200e6}});
+    delivery_->Join();
+  });
+  EXPECT_EQ(Delivered(), "1\n");
+}
+
+TEST_F(ChannelDeliveryTest, AfterAnOutageEachRecordIsInItsOwnHour) {
+  Start();
+  fs::remove(Bucket("good"));
+  for (const char* data : {"22", "23", "0"}) {
+    Put(data);
+    StepAfter(absl::Hours(1));
+  }
+  EXPECT_THAT(Progress().problem, HasSubstr("there is no folder"));
+  EXPECT_THAT(Progress().problem, HasSubstr("arrived at 2023-11-14 22:13 UTC"));
+  EXPECT_EQ(delivery_->counts().behind, absl::Hours(3) - absl::Seconds(5));
+
+  fs::create_directories(Bucket("good"));
+  StepAfter(absl::Seconds(10));
+  EXPECT_THAT(ObjectsIn("good"), ElementsAre(Pair(StartsWith("00/"), "0\n"),
+                                             Pair(StartsWith("22/"), "22\n"),
+                                             Pair(StartsWith("23/"), "23\n")));
+  EXPECT_EQ(Progress().problem, "");
+}
+
+TEST_F(ChannelDeliveryTest, ExpiredRecordsAreCountedAcrossARestart) {
+  Start();
+  fs::remove(Bucket("good"));
+  for (int i = 0; i < 7; ++i) Put("1");
+  node_.Advance(absl::Hours(2));
+  Put("2");
+  StepAfter(absl::Seconds(5));
+  Restart();
+  fs::create_directories(Bucket("good"));
+  StepAfter(absl::Hours(23));
+  EXPECT_EQ(Delivered(), "2\n");
+  EXPECT_EQ(Progress().expired, 7U);
+  EXPECT_EQ(delivery_->counts().expired, 7U);
+  EXPECT_EQ(Progress().problem,
+            "at least 7 records have expired before their delivery");
+}
+
+TEST_F(ChannelDeliveryTest, AnUncountedBacklogIsNoticedWhenItHasExpired) {
+  Start();
+  Put("1");
+  StepAfter(absl::Hours(25));
+  EXPECT_EQ(Progress().expired, 1U);
+}
+
+TEST_F(ChannelDeliveryTest, OnlyAggregatesAreUnpackedForBytes) {
+  channel_.row.set_format(static_cast<uint32_t>(RecordFormat::kByteArray));
+  Start();
+  client::Aggregate aggregate;
+  for (const char c : {'a', 'b'}) aggregate.Add({"k", std::string(100, c)});
+  client::Compressor zstd(1);
+  const std::string own_frame =
+      zstd.Compress(std::string(100, 'c')).value_or("");
+  ASSERT_FALSE(own_frame.empty());
+  Put(zstd.Compress(aggregate.Encode()).value_or(""));
+  Put(own_frame);
+  StepAfter(absl::Seconds(5));
+  EXPECT_EQ(Delivered(),
+            std::string(100, 'a') + std::string(100, 'b') + own_frame);
+}
+
+TEST_F(ChannelDeliveryTest, ABrokenTransformerRejectsNothing) {
+  SetTransformer("exit 1");
+  Start();
+  for (const char* data : {"1", "2"}) Put(data);
+  for (int i = 0; i < 10; ++i) StepAfter(absl::Seconds(10));
+  EXPECT_THAT(Progress().problem,
+              HasSubstr("program program: it ended with exit code 1"));
+  SetTransformer("sed s/1/3/");
+  StepAfter(absl::Seconds(10));
+  EXPECT_EQ(Delivered(), "3\n2\n");
+  EXPECT_THAT(ObjectsIn("bad"), IsEmpty());
+}
+
+TEST_F(ChannelDeliveryTest, RejectedRecordsCanBeRedelivered) {
+  SetTransformer("awk '/2/ { exit 3 } { print }'");
+  Start();
+  for (const char* data : {"1", "2", "{", "3"}) Put(data);
+  for (int i = 0; i < 5; ++i) StepAfter(absl::Seconds(10));
+  EXPECT_EQ(Delivered(), "1\n3\n");
+  EXPECT_EQ(Progress().rejected, 2U);
+
+  SetTransformer("cat");
+  v1::RedeliveryRow last;
+  Redelivery(channel_, "s", delivery_->tools(), "")
+      .Run([&](const v1::RedeliveryRow& progress) {
+        last = progress;
+        return absl::OkStatus();
+      });
+  EXPECT_FALSE(last.running());
+  EXPECT_EQ(last.problem(), "");
+  EXPECT_EQ(last.delivered_records(), 1U);
+  EXPECT_EQ(last.rejected_records(), 1U);
+  EXPECT_THAT(Delivered(), HasSubstr("2\n"));
+  const auto errors = ObjectsIn("bad");
+  ASSERT_THAT(errors, SizeIs(1));
+  EXPECT_THAT(errors.begin()->second,
+              StartsWith(R"({"errorMessage":"The record is not JSON.)"));
+  EXPECT_EQ(absl::c_count(errors.begin()->second, '\n'), 1);
+}
+
+}  // namespace
+}  // namespace trireme
