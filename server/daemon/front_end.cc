@@ -151,17 +151,17 @@ void FrontEnd::Attach(Node* node) {
 void FrontEnd::ReplaceMasterKeys(const MasterKeys& keys) {
   data_keys_.BeginCatchUp();
   data_keys_.ReplaceMasterKeys(keys);
-  CatchUpWithDataKeys();
+  AfterCatchUp([this] { data_keys_.EndCatchUp(); });
   access_.ReplaceMasterKeys(keys);
   ChangeKeyReport(
       [&](KeyReport& report) { report.master_key_id = keys.current_id(); });
 }
 
-void FrontEnd::CatchUpWithDataKeys() {
+void FrontEnd::AfterCatchUp(const std::function<void()>& then) {
   node_->loop().ReadBarrier(
-      {kMetaGroup, kHearTimeout, [this](const absl::Status& heard) {
-         if (heard.ok()) return data_keys_.EndCatchUp();
-         timers_.After(kHearPause, [this] { CatchUpWithDataKeys(); });
+      {kMetaGroup, kHearTimeout, [this, then](const absl::Status& heard) {
+         if (heard.ok()) return then();
+         timers_.After(kHearPause, [this, then] { AfterCatchUp(then); });
        }});
 }
 
@@ -183,21 +183,6 @@ void FrontEnd::ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change) {
   absl::MutexLock lock(&key_report_mu_);
   change(key_report_);
   node_->loop().DescribeKeys(key_report_);
-}
-
-// Until this node has applied what the meta group had committed when it
-// started.
-void FrontEnd::HearOfAccess(Replicas* replicas) {
-  replicas->ReadBarrier(
-      {kMetaGroup, kHearTimeout, [this, replicas](const absl::Status& heard) {
-         if (!heard.ok()) {
-           return timers_.After(kHearPause,
-                                [this, replicas] { HearOfAccess(replicas); });
-         }
-         data_keys_.EndCatchUp();
-         access_.SetCurrent(true);
-         if (options_.access.closed) CloseCluster();
-       }});
 }
 
 // A cluster that has asked who calls goes on to, when the daemons' own keys are
@@ -290,7 +275,11 @@ void FrontEnd::Serve(Node* node) {
     cell_former_.emplace(&broker_->group_growth(), &node->loop(), &timers_);
     cell_former_->Start();
   }
-  HearOfAccess(&node->loop());
+  AfterCatchUp([this] {
+    data_keys_.EndCatchUp();
+    access_.SetCurrent(true);
+    if (options_.access.closed) CloseCluster();
+  });
   WatchAccess(/*known=*/nullptr);
   WatchMasterKeys();
   RunEverySecond(0);

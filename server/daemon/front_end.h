@@ -7,6 +7,7 @@
 #ifndef TRIREME_SERVER_DAEMON_FRONT_END_H_
 #define TRIREME_SERVER_DAEMON_FRONT_END_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -135,8 +136,8 @@ class FrontEnd {
   }
 
  private:
-  void HearOfAccess(Replicas* replicas);
-  void CatchUpWithDataKeys();
+  // Once this node has applied what the meta group has committed by now.
+  void AfterCatchUp(const std::function<void()>& then);
   void CloseCluster();
   void ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change);
   void ReportLockedSecrets(const AccessDirectory& known);

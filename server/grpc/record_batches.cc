@@ -13,6 +13,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -38,7 +39,7 @@ absl::Status CheckTotal(const v1::RecordBatch& batch, const Lengths& lengths,
 // The text is whole characters; a part of it is, too, unless it begins within
 // one.
 bool BeginsWithinCharacter(absl::string_view text) {
-  return !text.empty() && (text.front() & 0xc0) == 0x80;
+  return !text.empty() && ContinuesUtf8Character(text.front());
 }
 
 // Each was written behind the one before it.
