@@ -157,9 +157,8 @@ target_link_libraries(trireme_cli
          absl::str_format
   PRIVATE trireme_warnings trireme_backup trireme_processes trireme_text
           OpenSSL::Crypto)
-# Options and texts take most of it, and records pass through the library: -O1
-# is quicker to build.
-target_compile_options(trireme_cli PRIVATE $<$<CONFIG:Release>:-O1>)
+# It is mostly options and texts; records pass through the library.
+trireme_seldom_called(trireme_cli)
 target_compile_definitions(trireme_cli
   PRIVATE TRIREME_VERSION="${PROJECT_VERSION}")
 

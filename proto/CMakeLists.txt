@@ -6,7 +6,7 @@ file(MAKE_DIRECTORY ${PROTO_GENERATED})
 # For the messages that hold records. Sanitizer builds have -O1 throughout, and
 # GCC 12 crashes on headers that were precompiled with less optimization.
 if(NOT TRIREME_SANITIZE)
-  set(hot_options $<$<CONFIG:Release>:-O2>)
+  set(hot_options "$<$<CONFIG:Release>:-O2;-g1>")
 endif()
 
 function(trireme_protos target)
@@ -28,15 +28,24 @@ function(trireme_protos target)
       DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${file}
       VERBATIM)
     list(APPEND sources ${outputs})
-    # Each has names that all of its kind have.
-    set_source_files_properties(${PROTO_GENERATED}/${stem}.pb.cc PROPERTIES
-      SKIP_UNITY_BUILD_INCLUSION ON)
   endforeach()
   add_custom_target(${target}_sources DEPENDS ${sources})
   add_dependencies(trireme_generated ${target}_sources)
   add_library(${target} STATIC ${sources})
-  # Quicker to build; what holds records has -O2 (below).
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+  # Every generated file defines these two names, so a unity build gives each
+  # file its own. Other versions of protoc may define more.
+  set_target_properties(${target} PROPERTIES
+    UNITY_BUILD_UNIQUE_ID UNIT
+    UNITY_BUILD_CODE_BEFORE_INCLUDE "
+#define PASTE_NAME(name, unit) name##unit
+#define NAME_IN(name, unit) PASTE_NAME(name, unit)
+#define schemas NAME_IN(schemas_, UNIT)
+#define file_default_instances NAME_IN(instances_, UNIT)")
+  if(NOT Protobuf_VERSION MATCHES "^3\\.21\\.")
+    set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
+  endif()
+  # The messages that hold records are an exception (below).
+  trireme_seldom_called(${target})
   target_include_directories(${target} SYSTEM PUBLIC
     $<BUILD_INTERFACE:${PROTO_GENERATED}>)
   target_link_libraries(${target} PUBLIC protobuf::libprotobuf)

@@ -651,8 +651,6 @@ add_executable(triremed
 target_link_libraries(triremed PRIVATE trireme_warnings trireme_backup
                       trireme_front_end spdlog::spdlog OpenSSL::Crypto)
 
-# Seldom called: -O1 is quicker to build.
-foreach(target trireme_config trireme_dynamodb trireme_endpoint trireme_leader
-        trireme_front_end triremed)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
-endforeach()
+trireme_seldom_called(trireme_cluster trireme_config trireme_dynamodb
+  trireme_endpoint trireme_front_end trireme_glue trireme_leader trireme_node
+  trireme_operations trireme_schemas trireme_sts trireme_tables triremed)

@@ -1,5 +1,8 @@
 include(GoogleTest)
 
+# Tests change often, so their units are smaller.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
+
 option(TRIREME_ALL_TESTS
        "Also the tests that need more than the build packages (./test --all)" OFF)
 

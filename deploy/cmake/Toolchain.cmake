@@ -46,7 +46,7 @@ endif()
 # name of a constant or function.
 option(TRIREME_UNITY "Compile several files of a target together" ON)
 set(CMAKE_UNITY_BUILD ${TRIREME_UNITY})
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)  # The whole target.
 
 option(TRIREME_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 # Each version of GCC sees other variables as maybe not initialized.
@@ -55,6 +55,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND
    CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
   set(gcc_guesses -Wno-error=maybe-uninitialized)
 endif()
+# For code that no record passes through. It is quicker to build.
+function(trireme_seldom_called)
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0>")
+  endforeach()
+endfunction()
+
 # Applied to our own targets only: generated and foreign code is not ours.
 add_library(trireme_warnings INTERFACE)
 # Members have default initializers: leaving some out is meant.
