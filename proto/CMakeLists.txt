@@ -56,6 +56,7 @@ endfunction()
 
 # What clients see.
 trireme_protos(trireme_api_proto GRPC FILES
+  google/rpc/status.proto
   google/rpc/error_details.proto
   trireme/v1/access.proto
   grpc/health/v1/health.proto
