@@ -1,6 +1,6 @@
 // What a program implements to work on a shard's records batch by batch
 // (client/batch_processor.h), as a stream function does
-// (docs/batch-processing.md).
+// (docs/guides/batch-processing.md).
 #ifndef TRIREME_CLIENT_BATCH_FUNCTION_H_
 #define TRIREME_CLIENT_BATCH_FUNCTION_H_
 

@@ -1,8 +1,8 @@
 // Batches of records with the semantics of stream functions, on top of a
 // consumer group's record processors: batch size and window, retries,
 // bisecting, partial failures, discarding to a failure destination, parallel
-// batches, filters, tumbling windows. docs/batch-processing.md explains them;
-// the settings are in client/batch_options.h.
+// batches, filters, tumbling windows. docs/guides/batch-processing.md explains
+// them; the settings are in client/batch_options.h.
 #ifndef TRIREME_CLIENT_BATCH_PROCESSOR_H_
 #define TRIREME_CLIENT_BATCH_PROCESSOR_H_
 

@@ -1,7 +1,8 @@
 // Consumes a stream as one worker of a consumer group: joins it, keeps the
 // leases of the shards that the cluster gives it alive, reads each of them in
 // order on a thread of its own, and hands the records to a RecordProcessor
-// (client/record_processor.h). docs/consumer-groups.md tells the whole story.
+// (client/record_processor.h). docs/guides/consumer-groups.md tells the whole
+// story.
 //
 // At least once: a record is given again, to this worker or another, unless a
 // checkpoint behind it was accepted. Parents are read to their ends before

@@ -36,9 +36,9 @@ struct DiscardedBatch {
   absl::Span<const UserRecord> records;  // One at least.
 };
 
-// The failure record of docs/batch-processing.md#the-failure-destination as
-// JSON; docs/ batch-processing.md shows one. `with_records` adds the records
-// themselves as `payload`, their data in base64.
+// The failure record of docs/guides/batch-processing.md#the-failure-destination
+// as JSON; docs/guides/batch-processing.md shows one. `with_records` adds the
+// records themselves as `payload`, their data in base64.
 std::string FailureRecordJson(const DiscardedBatch& batch, bool with_records);
 
 // Called by the threads of many shards at once.

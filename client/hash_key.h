@@ -1,5 +1,5 @@
 // Where records lie in a stream: the hashes of their keys, and the ranges of
-// these that shards have (docs/contract.md#hash-keys).
+// these that shards have (docs/reference/contract.md#hash-keys).
 #ifndef TRIREME_CLIENT_HASH_KEY_H_
 #define TRIREME_CLIENT_HASH_KEY_H_
 

@@ -31,7 +31,7 @@
 // Put waits, TryPut refuses. Put and Flush from any thread. Callbacks run on
 // the lanes' threads and must not call Put, Flush or Close.
 //
-// Aggregation, compression and all the rest: docs/producers.md.
+// Aggregation, compression and all the rest: docs/guides/producing.md.
 #ifndef TRIREME_CLIENT_PRODUCER_H_
 #define TRIREME_CLIENT_PRODUCER_H_
 

@@ -1,5 +1,5 @@
 // The user records in a record that was received from a queue
-// (docs/queues.md#aggregated-and-compressed-records).
+// (docs/guides/queues.md#aggregated-and-compressed-records).
 #ifndef TRIREME_CLIENT_UNPACK_QUEUE_RECORD_H_
 #define TRIREME_CLIENT_UNPACK_QUEUE_RECORD_H_
 

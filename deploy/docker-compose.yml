@@ -18,7 +18,7 @@ x-node: &node
     context: ..
     dockerfile: deploy/Dockerfile
   restart: unless-stopped
-  # SIGTERM hands leaderships over first; see docs/operations.md.
+  # SIGTERM hands leaderships over first; see docs/operate/production.md.
   stop_grace_period: 15s
   healthcheck:
     # This node takes calls and has caught up, so the next may be restarted.

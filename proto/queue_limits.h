@@ -1,5 +1,5 @@
 // The limits of the queue API that both the server and the command line use
-// (docs/contract.md#queues).
+// (docs/reference/contract.md#queues).
 #ifndef TRIREME_PROTO_QUEUE_LIMITS_H_
 #define TRIREME_PROTO_QUEUE_LIMITS_H_
 

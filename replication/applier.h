@@ -78,8 +78,8 @@ class Applier {
  public:
   // `observer` may be null. `on_fatal` is called with the first error of the
   // state, after which nothing more is applied: the node must stop
-  // (docs/replication.md#when-the-disk-fails). A full disk (kDiskFull) is none:
-  // the entry is kept and applied once OnTick finds space.
+  // (docs/internals/replication.md#when-the-disk-fails). A full disk
+  // (kDiskFull) is none: the entry is kept and applied once OnTick finds space.
   Applier(ReplicatedState* state, AppliedObserver* observer,
           absl::AnyInvocable<void(absl::Status)> on_fatal);
 

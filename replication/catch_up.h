@@ -1,7 +1,7 @@
 // CatchUp pulls a group's state from a peer when this replica is too far
-// behind the leader's log, or empty (docs/replication.md#catch-up): only what
-// is missing, at a bounded rate, resumable. A peer that fails is followed by
-// the next one.
+// behind the leader's log, or empty (docs/internals/replication.md#catch-up):
+// only what is missing, at a bounded rate, resumable. A peer that fails is
+// followed by the next one.
 //
 // Owned by a Node. Start is called by the loop, RunOnce by the catch-up
 // thread (or the simulator).
@@ -30,7 +30,8 @@ class CatchUp {
  public:
   // At most about `bytes_per_second` is pulled; 0: no limit. `on_fatal` is
   // called with the first failure of our own disk, after which nothing more is
-  // pulled: the node must stop (docs/replication.md#when-the-disk-fails).
+  // pulled: the node must stop
+  // (docs/internals/replication.md#when-the-disk-fails).
   CatchUp(ReplicatedState* state, Transport* transport, Clock* clock,
           uint64_t bytes_per_second,
           absl::AnyInvocable<void(absl::Status)> on_fatal)

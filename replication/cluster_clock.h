@@ -2,7 +2,7 @@
 // nodes' wall clocks, so that one clock that is wrong, by an hour or by a day,
 // moves nothing beyond where the two others stand. All that is decided by the
 // time of day goes by it: stamps, retention, how old tokens are
-// (docs/architecture.md, "Time").
+// (docs/internals/architecture.md, "Time").
 //
 // Owned by a GroupLoop, which tells it what peers say in every envelope.
 // Thread-safe. Nothing survives a crash.

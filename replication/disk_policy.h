@@ -1,6 +1,6 @@
 // DiskPolicy decides what a node does when disks fill up: which groups reject
 // puts, and which batch of the log waits for space
-// (docs/replication.md#when-the-disk-fails).
+// (docs/internals/replication.md#when-the-disk-fails).
 //
 // Owned by the GroupLoop, for its turns. Nothing survives a crash.
 #ifndef TRIREME_REPLICATION_DISK_POLICY_H_

@@ -2,7 +2,7 @@
 // parts of. Nobody may hold more than is left free (the dynamic threshold of
 // shared-memory switches): of n who want all they can get, each comes to hold
 // 1/(n+1), and whoever comes next finds room, however much the others want
-// (docs/operations.md#limits).
+// (docs/reference/limits.md).
 //
 // Holders are known by a hash; the few that share a slot share one part.
 // Thread-safe, without a lock: next to a bound, two at once may both be

@@ -1,6 +1,7 @@
 // Formation decides whether a node with a new disk founds the cluster or
-// rejoins it (docs/replication.md, "Forming a cluster"): an empty disk that
-// once was a member's must not vote as if it had never promised anything.
+// rejoins it (docs/internals/replication.md, "Forming a cluster"): an empty
+// disk that once was a member's must not vote as if it had never promised
+// anything.
 //
 // Owned by who starts a node. Describe is thread-safe; Round is called
 // by one thread. The outcome survives a crash in the identity file.

@@ -1,9 +1,9 @@
 // Forwarding holds the proposals of this node that some other node must
 // append: those on their way to a leader and those that wait for one to be
-// known (docs/replication.md#forwarding). Every one is answered exactly once,
-// and a group's proposals keep the order in which this node took them: nothing
-// goes to a new leader while older ones may still be taken, or bounced, by
-// another.
+// known (docs/internals/replication.md#forwarding). Every one is answered
+// exactly once, and a group's proposals keep the order in which this node took
+// them: nothing goes to a new leader while older ones may still be taken, or
+// bounced, by another.
 //
 // Owned by the GroupLoop, for its turns. Nothing survives a crash.
 #ifndef TRIREME_REPLICATION_FORWARDING_H_

@@ -402,7 +402,7 @@ void GroupLoop::ProposeWaiting(RaftGroup& group) {
 
 // By the cluster's clock, and never below what is applied: the entries that
 // tell may be trimmed, and time may have gone back since
-// (docs/architecture.md#time).
+// (docs/internals/architecture.md#time).
 int64_t GroupLoop::StampFor(GroupId group) const {
   return std::max(absl::ToUnixMillis(cluster_clock_.WallNow()),
                   state_->Applied(group).stamp_ms);

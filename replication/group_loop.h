@@ -1,8 +1,8 @@
 // GroupLoop owns all replication groups of a node and turns "propose" into
-// "committed" (docs/design.md#one-loop-for-all-groups, docs/replication.md).
-// Each turn takes what arrived, steps the groups, starts one write of the
-// segment log for all of them, sends, and hands committed entries to the
-// applier.
+// "committed" (docs/internals/design.md#one-event-loop,
+// docs/internals/replication.md). Each turn takes what arrived, steps the
+// groups, starts one write of the segment log for all of them, sends, and hands
+// committed entries to the applier.
 //
 // Owned by a Node. The public methods under "Any thread" are thread-safe and
 // never block; RunOnce belongs to one thread at a time of the node's crew (or
@@ -58,7 +58,7 @@ struct GroupLoopOptions {
   std::vector<NodeId> nodes;  // That formed the cluster, one a zone, ascending.
   // Of a node that came later: its own cell, self included, ascending.
   std::vector<NodeId> cell = {};
-  uint64_t incarnation = 0;   // Of this node's disk.
+  uint64_t incarnation = 0;  // Of this node's disk.
   // With which the cluster was formed, the meta group included.
   uint32_t group_count = 9;
   std::vector<AddedGroups> added_groups;  // As the state has them.
@@ -327,8 +327,8 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   bool writing_ = false;
   absl::Duration write_started_;
   absl::Duration write_ended_;
-  bool log_marked_ = false;          // The last batch written was a mark.
-  absl::Duration log_write_time_;    // A moving average.
+  bool log_marked_ = false;        // The last batch written was a mark.
+  absl::Duration log_write_time_;  // A moving average.
   LogBatch next_batch_;
   uint64_t next_batch_bytes_ = 0;  // Of its payloads.
   Sends writing_sends_;
@@ -337,7 +337,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   absl::Duration next_tick_;
   absl::Duration spares_due_ = absl::InfiniteDuration();
   absl::Duration next_report_;
-  bool reported_room_ = true;  // What the last report said of the disk.
+  bool reported_room_ = true;    // What the last report said of the disk.
   uint64_t reported_terms_ = 0;  // The same: those that it leads in, summed up.
 
   mutable absl::Mutex mu_;

@@ -1,5 +1,6 @@
 // A node's identity: the small file that says whose disk this is, and whether
-// the cluster has been formed (docs/replication.md, "Forming a cluster").
+// the cluster has been formed (docs/internals/replication.md, "Forming a
+// cluster").
 #ifndef TRIREME_REPLICATION_IDENTITY_H_
 #define TRIREME_REPLICATION_IDENTITY_H_
 
@@ -19,8 +20,8 @@ namespace trireme {
 // Another node, as this one knows it.
 struct KnownPeer {
   std::string zone;
-  std::string address;  // HOST:PORT for other nodes.
-  uint32_t cell = 0;    // The first; later ones came to it.
+  std::string address;       // HOST:PORT for other nodes.
+  uint32_t cell = 0;         // The first; later ones came to it.
   uint64_t incarnation = 0;  // Of the disk with which it came to a later one.
   // Of an answer: the highest that the answering node has heard from it.
   uint64_t newest_incarnation = 0;

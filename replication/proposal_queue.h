@@ -1,7 +1,7 @@
 // ProposalQueue is what waits to be packed into entries of one group: the puts
 // of each stream in their order, the streams in turn, by bytes (deficit round
 // robin). So a stream that floods the group delays the others by a turn, not
-// by all that it has waiting (docs/operations.md#limits). Commands take their
+// by all that it has waiting (docs/reference/limits.md). Commands take their
 // turn like one more stream.
 //
 // Owned by a RaftGroup.

@@ -138,7 +138,8 @@ void RaftGroup::AddWaiters(std::vector<PendingProposal> proposals,
 
 void RaftGroup::RaiseStamp(int64_t now_ms) {
   // A new leader's stamps go on from the newest one in its log, which another
-  // leader with another clock may have made (docs/architecture.md#time).
+  // leader with another clock may have made
+  // (docs/internals/architecture.md#time).
   for (LogIndex index = core_.last_index();
        stamp_term_ != core_.term() && index > core_.base_index(); --index) {
     const raft::Entry& entry = core_.EntryAt(index);

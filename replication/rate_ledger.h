@@ -30,7 +30,7 @@ class RateLedger {
   struct Account {
     TokenBucket bucket;
     // More was taken after the fact than it held: nothing passes until it is
-    // full again, as after a read of 10 MiB (docs/operations.md#limits).
+    // full again, as after a read of 10 MiB (docs/reference/limits.md).
     bool overdrawn = false;
   };
 

@@ -1,7 +1,7 @@
 // What a node goes on from after a restart: each group's part of the replayed
-// log made to meet the state that was built from it (docs/replication.md,
-// "Restart"), and whether the disk still holds everything the node has vouched
-// for.
+// log made to meet the state that was built from it
+// (docs/internals/replication.md, "Restart"), and whether the disk still holds
+// everything the node has vouched for.
 #ifndef TRIREME_REPLICATION_RESTORE_H_
 #define TRIREME_REPLICATION_RESTORE_H_
 

@@ -26,7 +26,7 @@
 namespace trireme {
 
 // A proposal taken by a node that does not lead the group
-// (docs/replication.md#forwarding).
+// (docs/internals/replication.md#forwarding).
 struct ForwardedProposal {
   uint64_t request = 0;  // The sender's number for it.
   GroupId group;

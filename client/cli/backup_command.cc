@@ -84,7 +84,7 @@ void AddBackupCommands(CLI::App& app, Session& session) {
       "\nPLACE is a directory or s3://BUCKET/PREFIX. The credentials and the "
       "endpoint for S3 come from the AWS variables and profile. "
       "TRIREME_S3_ACCESS_KEY_ID, TRIREME_S3_SECRET_ACCESS_KEY and "
-      "AWS_ENDPOINT_URL_S3 take precedence (docs/object-stores.md).\n"
+      "AWS_ENDPOINT_URL_S3 take precedence (docs/operate/object-stores.md).\n"
       "\nTo restore a whole cluster, start three new nodes with `triremed "
       "--config FILE --restore PLACE`. Add `--drill DIRECTORY` to rehearse "
       "that in scratch space.\n"

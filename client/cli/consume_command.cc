@@ -319,7 +319,7 @@ With --ack read all that PROGRAM has read counts as processed, and all that it
 prints goes to standard output.
 
 Ctrl-C lets the programs finish and gives their shards to other workers; a
-second one ends at once. docs/consumer-groups.md tells the whole story.
+second one ends at once. docs/guides/consumer-groups.md tells the whole story.
 
 Examples:
   trireme consume orders --group billing -- ./worker.py

@@ -75,7 +75,8 @@ int Main(int argc, char** argv) {
   StandardOutput output;
   // gRPC's threads may still use OpenSSL after main has returned.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
-  // Debian's Abseil would look for cycles at each lock (docs/producers.md).
+  // Debian's Abseil would look for cycles at each lock
+  // (docs/guides/producing.md).
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   client::Cancellation interrupt;
   SignalThread signals(interrupt);

@@ -1,5 +1,5 @@
 // `trireme queue work`: runs a program for each job of a queue
-// (docs/queues.md#run-a-program-for-each-job).
+// (docs/guides/queues.md#run-a-program-for-each-job).
 #ifndef TRIREME_CLIENT_CLI_QUEUE_WORKER_H_
 #define TRIREME_CLIENT_CLI_QUEUE_WORKER_H_
 

@@ -1,5 +1,5 @@
 // Policies for the usual cases, so that nobody has to write JSON to let a
-// program put records (docs/access.md#built-in-policies).
+// program put records (docs/reference/policies.md#built-in-policies).
 #ifndef TRIREME_CLIENT_CLI_ROLE_POLICY_H_
 #define TRIREME_CLIENT_CLI_ROLE_POLICY_H_
 

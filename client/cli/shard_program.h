@@ -1,7 +1,7 @@
 // Has a program process a shard: gives it the records as lines of JSON, and
-// checkpoints what it acknowledges (docs/consumer-groups.md). The program runs
-// as long as the lease is held; one that ends before is started anew, and gets
-// what it had not acknowledged.
+// checkpoints what it acknowledges (docs/guides/consumer-groups.md). The
+// program runs as long as the lease is held; one that ends before is started
+// anew, and gets what it had not acknowledged.
 //
 // Owned by a ShardConsumer, whose thread does everything: each call writes,
 // reads and looks after the program, and NextWakeUp asks for the next one soon.

@@ -3,7 +3,7 @@
 # Clients: zone a 7420, b 7430, c 7440; AWS clients: 4567, 4577, 4587. Nodes
 # among themselves: 7425, 7435, 7445. In a real cluster the addresses differ by
 # machine and tls and peer_tls are set; everything else is the same.
-# docs/operations.md has every key.
+# docs/reference/configuration.md has every key.
 
 cluster: local             # The same on all nodes; checked when they meet.
 node: 3                    # 1..65535, different on each node.

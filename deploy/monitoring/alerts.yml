@@ -1,4 +1,4 @@
-# What to be told of. docs/operations.md#when-things-break says what to do.
+# What to be told of. docs/operate/failures.md says what to do.
 groups:
   - name: trireme
     rules:

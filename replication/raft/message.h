@@ -37,7 +37,8 @@ struct HardState {
   Term term = 0;
   NodeId vote;  // Value 0: no vote in this term.
   // True while this replica has lost its disk and has not yet caught up: it
-  // neither votes nor vouches for entries (docs/replication.md, "Recovery").
+  // neither votes nor vouches for entries (docs/internals/replication.md,
+  // "Recovery").
   bool recovering = false;
 
   friend bool operator==(const HardState&, const HardState&) = default;

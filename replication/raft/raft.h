@@ -1,6 +1,6 @@
 // Raft is the consensus core of one replica of one replication group: a pure
 // state machine in etcd/raft's shape
-// (docs/design.md#a-consensus-core-of-our-own, docs/replication.md).
+// (docs/internals/design.md#the-consensus-core, docs/internals/replication.md).
 //
 // It has no clock, thread, disk or socket. In go ticks, messages, proposals
 // and "persisted up to"; out come entries to persist, messages to send and the
@@ -336,7 +336,7 @@ class Raft {
   bool holds_back_ = false;
   LogIndex race_from_ = 0;  // Answers for earlier entries make nobody a spare.
   bool commit_may_wait_ = false;  // Here, as a follower.
-  NodeId transfer_target_;  // Value 0: no transfer going on.
+  NodeId transfer_target_;        // Value 0: no transfer going on.
   int transfer_elapsed_ = 0;
 
   // What a follower wants that needs a snapshot.

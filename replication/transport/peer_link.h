@@ -1,6 +1,6 @@
 // A link carries the envelopes of one Exchange stream on a connection beside
 // it, to the same port: a small message costs gRPC several times what both
-// nodes do with it (docs/replication.md#links).
+// nodes do with it (docs/internals/replication.md#links).
 //
 // The stream stays open: it has shown who calls and brings the link's offer.
 // Each of the two ends the other. Who is offered none, or cannot make the

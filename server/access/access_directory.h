@@ -1,6 +1,6 @@
 // AccessDirectory is who may call, as it stands at one moment: the access keys
 // of the daemon's file, and the users and keys that the cluster keeps in a
-// table of the meta group (docs/storage-format.md#access). Immutable.
+// table of the meta group (docs/internals/storage-format.md#access). Immutable.
 #ifndef TRIREME_SERVER_ACCESS_ACCESS_DIRECTORY_H_
 #define TRIREME_SERVER_ACCESS_ACCESS_DIRECTORY_H_
 

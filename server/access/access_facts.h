@@ -1,5 +1,5 @@
 // What a call is, as policies may ask of it: who wants to do what to which
-// resource, from where, when (docs/access.md#conditions).
+// resource, from where, when (docs/reference/policies.md#conditions).
 #ifndef TRIREME_SERVER_ACCESS_ACCESS_FACTS_H_
 #define TRIREME_SERVER_ACCESS_ACCESS_FACTS_H_
 

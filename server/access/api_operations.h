@@ -1,6 +1,6 @@
 // The permissions that each operation needs, declared once for all front ends
-// (docs/access.md#actions-and-resources). A front end cannot serve an operation
-// that is not declared here.
+// (docs/reference/policies.md#actions-and-resources). A front end cannot serve
+// an operation that is not declared here.
 #ifndef TRIREME_SERVER_ACCESS_API_OPERATIONS_H_
 #define TRIREME_SERVER_ACCESS_API_OPERATIONS_H_
 

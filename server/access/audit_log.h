@@ -1,5 +1,6 @@
-// AuditLog keeps who did what (docs/access.md#audit-log): a line of JSON for
-// each call that changes something but records, and for each that was refused.
+// AuditLog keeps who did what (docs/operate/security.md#audit-log): a line of
+// JSON for each call that changes something but records, and for each that was
+// refused.
 //
 // Owned by the FrontEnd; thread-safe. Lines go to a file, which is followed by
 // a new one when it is full, or among those of the daemon's own log.

@@ -1,6 +1,6 @@
 // Authorizer admits or rejects each call, and writes the audit log. Every front
 // end gives it the declared operation and the parsed request before the
-// operation does anything (docs/access.md#actions-and-resources).
+// operation does anything (docs/reference/policies.md#actions-and-resources).
 //
 // Owned by the Broker; thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_ACCESS_AUTHORIZER_H_

@@ -1,5 +1,5 @@
 // Policy says who may do what, in the language of AWS's IAM
-// (docs/access.md#policies): of a user, what he may do; of a stream or a
+// (docs/reference/policies.md): of a user, what he may do; of a stream or a
 // consumer, who may do what to it. Immutable.
 #ifndef TRIREME_SERVER_ACCESS_POLICY_H_
 #define TRIREME_SERVER_ACCESS_POLICY_H_

@@ -1,6 +1,6 @@
 // PolicyConditions is the Condition of a policy's statement: operators, the
 // keys they look at, and the values they compare with
-// (docs/access.md#conditions). All of them must hold.
+// (docs/reference/policies.md#conditions). All of them must hold.
 #ifndef TRIREME_SERVER_ACCESS_POLICY_CONDITIONS_H_
 #define TRIREME_SERVER_ACCESS_POLICY_CONDITIONS_H_
 

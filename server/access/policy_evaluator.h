@@ -1,6 +1,6 @@
 // PolicyEvaluator decides whether a user may run an operation on a resource
-// (docs/access.md#policies). An explicit Deny in any policy wins. Otherwise the
-// user's policy or the resource's policy must allow the operation.
+// (docs/reference/policies.md). An explicit Deny in any policy wins. Otherwise
+// the user's policy or the resource's policy must allow the operation.
 //
 // Owned by the Authorizer; thread-safe.
 #ifndef TRIREME_SERVER_ACCESS_POLICY_EVALUATOR_H_

@@ -1,5 +1,5 @@
-// Temporary credentials (docs/access.md#temporary-credentials). The session
-// token describes the session, and the access key is derived from that
+// Temporary credentials (docs/operate/security.md#temporary-credentials). The
+// session token describes the session, and the access key is derived from that
 // description and the role's secret. So any node can verify a session, and a
 // login writes nothing.
 #ifndef TRIREME_SERVER_ACCESS_ROLE_SESSION_H_

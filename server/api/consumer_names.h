@@ -1,6 +1,6 @@
 // How requests name registered consumers: by ARN, or by stream and name
-// (docs/contract.md#names-and-values); and what is said of one that is not
-// there.
+// (docs/reference/contract.md#names-and-values); and what is said of one that
+// is not there.
 #ifndef TRIREME_SERVER_API_CONSUMER_NAMES_H_
 #define TRIREME_SERVER_API_CONSUMER_NAMES_H_
 

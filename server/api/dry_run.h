@@ -1,5 +1,5 @@
 // What a call that only asks whether it would succeed is answered when it would
-// (docs/contract.md#dry-runs).
+// (docs/reference/contract.md#dry-runs).
 #ifndef TRIREME_SERVER_API_DRY_RUN_H_
 #define TRIREME_SERVER_API_DRY_RUN_H_
 

@@ -1,6 +1,7 @@
 // The one table from our errors to what clients see: a canonical code, the
 // service's name for it, whether and when to try again
-// (docs/contract.md#refusals). Front ends only put this into their own form.
+// (docs/reference/contract.md#validation). Front ends only put this into their
+// own form.
 #ifndef TRIREME_SERVER_API_ERROR_MAP_H_
 #define TRIREME_SERVER_API_ERROR_MAP_H_
 

@@ -1,5 +1,5 @@
 // FeatureGate says whether every node can handle a feature. What an older node
-// could not read must wait until then (docs/compatibility.md).
+// could not read must wait until then (docs/operate/upgrading.md).
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_API_FEATURE_GATE_H_

@@ -1,8 +1,9 @@
 // PutSequence keeps the puts of one caller, many of which are under way, in
-// their order while their stream is resharded (docs/decisions/0005). Puts that
-// are routed by the same set of shards keep their order by themselves: each
-// shard's group writes them as they are proposed. One that a seal refused is
-// proposed again, by other shards, and must not be overtaken then.
+// their order while their stream is resharded (docs/internals/decisions/0005).
+// Puts that are routed by the same set of shards keep their order by
+// themselves: each shard's group writes them as they are proposed. One that a
+// seal refused is proposed again, by other shards, and must not be overtaken
+// then.
 //
 // Shared by the puts; thread-safe. Proposals run without its lock, one at a
 // time when they had to wait.

@@ -1,9 +1,9 @@
 // RateLimits holds calls to the rates of the limits profile
-// (docs/operations.md#limits). It asks the leader that counts: of a
+// (docs/reference/limits.md). It asks the leader that counts: of a
 // shard's group for what concerns the shard, of the meta group for the rest;
 // so a rate holds for the cluster, whichever node is called
-// (docs/decisions/0008). Puts are not asked for: their leader counts them
-// anyway.
+// (docs/internals/decisions/0008). Puts are not asked for: their leader counts
+// them anyway.
 //
 // A leader that cannot be asked soon limits nobody: the call goes on, and meets
 // the outage itself if it needs the leader.

@@ -1,5 +1,6 @@
 // How requests name streams: by name, ARN or id, under an account
-// (docs/contract.md#names-and-values); and what is said when one is not found.
+// (docs/reference/contract.md#names-and-values); and what is said when one is
+// not found.
 #ifndef TRIREME_SERVER_API_RESOURCE_NAMES_H_
 #define TRIREME_SERVER_API_RESOURCE_NAMES_H_
 
@@ -59,7 +60,7 @@ absl::Status CheckNamesAgree(const StreamRef& ref,
                              absl::string_view stream_name);
 
 // 20 and 3 of [a-z0-9], with a - between them
-// (docs/contract.md#names-and-values).
+// (docs/reference/contract.md#names-and-values).
 std::string StreamIdToString(StreamId id);
 
 std::string StreamArn(const Account& account, absl::string_view stream_name);

@@ -1,6 +1,6 @@
 // Router finds streams: in this node's catalogue, or, because this replica of
 // it may lag, there again after a read barrier on the meta group
-// (docs/replication.md#forwarding: any node takes any request).
+// (docs/internals/replication.md#forwarding: any node takes any request).
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_API_ROUTER_H_

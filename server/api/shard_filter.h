@@ -1,5 +1,5 @@
-// Which shards ListShards shows (docs/contract.md#streams): every filter by
-// time is a window on when shards began and ended.
+// Which shards ListShards shows (docs/reference/contract.md#streams): every
+// filter by time is a window on when shards began and ended.
 #ifndef TRIREME_SERVER_API_SHARD_FILTER_H_
 #define TRIREME_SERVER_API_SHARD_FILTER_H_
 

@@ -1,6 +1,6 @@
-// Tables of items in C++ terms (docs/decisions/0012): what front ends that
-// offer tables translate to and from. An item is bytes under a key of bytes,
-// and has a version; what the bytes mean is the front end's.
+// Tables of items in C++ terms (docs/internals/decisions/0012): what front ends
+// that offer tables translate to and from. An item is bytes under a key of
+// bytes, and has a version; what the bytes mean is the front end's.
 #ifndef TRIREME_SERVER_API_TABLE_API_H_
 #define TRIREME_SERVER_API_TABLE_API_H_
 

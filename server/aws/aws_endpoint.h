@@ -1,7 +1,7 @@
 // AwsEndpoint answers what AWS clients send to a service's address: it finds
 // out which operation of which service is meant, checks the signature, and
 // hands the call on. The order of checks and what is said are the services'
-// own (docs/contract.md#refusals).
+// own (docs/reference/contract.md#validation).
 #ifndef TRIREME_SERVER_AWS_AWS_ENDPOINT_H_
 #define TRIREME_SERVER_AWS_AWS_ENDPOINT_H_
 

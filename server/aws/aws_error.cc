@@ -37,7 +37,8 @@ std::string EncodeError(MessageFormat format, const AwsError& error) {
   writer.BeginMap();
   writer.Key("__type").String(error.code);
   if (!error.message.empty()) {
-    // These have it with a capital letter (docs/contract.md#refusals).
+    // These have it with a capital letter
+    // (docs/reference/contract.md#validation).
     writer.Key(error.code == "SerializationException" ? "Message" : "message")
         .String(ToUtf8(error.message));
   }

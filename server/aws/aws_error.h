@@ -1,5 +1,5 @@
 // An error in AWS's own terms: what a failed call is answered
-// (docs/contract.md#messages). What the Broker itself says is an
+// (docs/reference/contract.md#messages). What the Broker itself says is an
 // absl::Status (storage/base/errors.h).
 #ifndef TRIREME_SERVER_AWS_AWS_ERROR_H_
 #define TRIREME_SERVER_AWS_AWS_ERROR_H_

@@ -1,4 +1,5 @@
-// Bytes in JSON: base64 as the service takes it (docs/contract.md#messages).
+// Bytes in JSON: base64 as the service takes it
+// (docs/reference/contract.md#messages).
 #ifndef TRIREME_SERVER_AWS_BASE64_H_
 #define TRIREME_SERVER_AWS_BASE64_H_
 

@@ -1,6 +1,6 @@
 // Messages of AWS's event stream, application/vnd.amazon.eventstream: what
-// SubscribeToShard answers with (docs/contract.md#event-streams, with the
-// layout).
+// SubscribeToShard answers with (docs/reference/contract.md#event-streams, with
+// the layout).
 //
 // Encoding shares the payload's memory. Decoding is for tests and our own load
 // generator, and trusts nothing.

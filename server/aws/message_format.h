@@ -1,6 +1,6 @@
 // The two encodings of a message: AWS JSON 1.1 and AWS CBOR 1.1
-// (docs/contract.md#messages). Both have the same members; they differ in
-// how bytes and times are written.
+// (docs/reference/contract.md#messages). Both have the same members; they
+// differ in how bytes and times are written.
 #ifndef TRIREME_SERVER_AWS_MESSAGE_FORMAT_H_
 #define TRIREME_SERVER_AWS_MESSAGE_FORMAT_H_
 

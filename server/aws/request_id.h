@@ -1,4 +1,5 @@
-// The ids that every answer of a service carries (docs/contract.md#messages).
+// The ids that every answer of a service carries
+// (docs/reference/contract.md#messages).
 #ifndef TRIREME_SERVER_AWS_REQUEST_ID_H_
 #define TRIREME_SERVER_AWS_REQUEST_ID_H_
 

@@ -1,6 +1,6 @@
 // Shapes: what the members of a request are and may be, declared once per
 // operation, and the two checks that come before the operation runs
-// (docs/contract.md#refusals): of types, then of constraints.
+// (docs/reference/contract.md#validation): of types, then of constraints.
 //
 //   const Shape shape = Structure({
 //       {"StreamName", String().Required().Matching(kNamePattern).Length(1,

@@ -1,7 +1,7 @@
 // AutoPlacement says which shards the records of one put go to when the service
-// decides that (docs/contract.md#writing, AUTO): runs of them to one open shard
-// after the other. A small put goes to one shard as a whole, which costs one
-// batch; a large one is spread.
+// decides that (docs/reference/contract.md#writing, AUTO): runs of them to one
+// open shard after the other. A small put goes to one shard as a whole, which
+// costs one batch; a large one is spread.
 //
 // Lives as long as a put is routed; the stream must outlive it.
 #ifndef TRIREME_SERVER_BROKER_AUTO_PLACEMENT_H_

@@ -1,6 +1,6 @@
 // ConsumerGroupOperations is what workers of consumer groups and those who look
-// after them ask of the meta group (docs/decisions/0010): every change is a
-// command whose conditions the state machine checks.
+// after them ask of the meta group (docs/internals/decisions/0010): every
+// change is a command whose conditions the state machine checks.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_CONSUMER_GROUP_OPERATIONS_H_

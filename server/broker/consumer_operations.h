@@ -1,8 +1,8 @@
 // ConsumerOperations is the part of the control plane about registered
-// consumers (docs/contract.md#registered-consumers). A registration is one
-// entry of the meta group and takes effect with it: there is no work left to do
-// while a consumer would be CREATING or DELETING, so none is ever found in
-// these states.
+// consumers (docs/reference/contract.md#registered-consumers). A registration
+// is one entry of the meta group and takes effect with it: there is no work
+// left to do while a consumer would be CREATING or DELETING, so none is ever
+// found in these states.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_CONSUMER_OPERATIONS_H_

@@ -1,8 +1,8 @@
 // Heartbeats gathers the heartbeats of consumer groups' workers that reach this
 // node, of all groups, for 50 ms, proposes them to the meta group as one
 // command, and answers them together, from what this node has applied by then
-// (docs/decisions/0010): a thousand workers cost twenty entries and twenty
-// walks over the leases a second, not hundreds.
+// (docs/internals/decisions/0010): a thousand workers cost twenty entries and
+// twenty walks over the leases a second, not hundreds.
 //
 // Owned by ConsumerGroupOperations; thread-safe. Its timer must be stopped, and
 // Replicas answer no more, before it goes.

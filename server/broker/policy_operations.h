@@ -1,6 +1,6 @@
 // PolicyOperations keeps the policies of resources
-// (docs/contract.md#settings-tags-and-policies): JSON that is given back as it
-// came. The Authorizer goes by them.
+// (docs/reference/contract.md#settings-tags-and-policies): JSON that is given
+// back as it came. The Authorizer goes by them.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_POLICY_OPERATIONS_H_

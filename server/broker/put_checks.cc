@@ -16,7 +16,7 @@
 namespace trireme {
 namespace {
 
-// Less than 2^124 (docs/contract.md#sequence-numbers).
+// Less than 2^124 (docs/reference/contract.md#sequence-numbers).
 constexpr size_t kOldNumberDigitsMax = 37;
 // Between who gave a number and this node.
 constexpr absl::Duration kClockDifferenceMax = absl::Minutes(1);

@@ -1,6 +1,7 @@
 // PutOperations writes records: checks them, encodes them once into a batch a
 // shard, proposes each replication group's batches together, and makes the
-// sequence numbers from where they came to stand (docs/write-path.md).
+// sequence numbers from where they came to stand
+// (docs/internals/write-path.md).
 //
 // Owned by the Broker; thread-safe. A put lives in a PutCall held by the
 // callbacks it waits for; nothing survives a crash.

@@ -1,7 +1,7 @@
 // ReshardOperations is the part of the control plane that changes which shards
-// a stream has (docs/contract.md#resharding). An operation is answered when
-// the reshard is under way: the stream is UPDATING, and StreamLifecycle drives
-// it on (docs/decisions/0005).
+// a stream has (docs/reference/contract.md#resharding). An operation is
+// answered when the reshard is under way: the stream is UPDATING, and
+// StreamLifecycle drives it on (docs/internals/decisions/0005).
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_RESHARD_OPERATIONS_H_

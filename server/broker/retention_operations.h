@@ -1,6 +1,6 @@
 // RetentionOperations are IncreaseStreamRetentionPeriod and
-// DecreaseStreamRetentionPeriod (docs/contract.md#retention): they check
-// the request and begin the change; StreamLifecycle drives it to its end.
+// DecreaseStreamRetentionPeriod (docs/reference/contract.md#retention): they
+// check the request and begin the change; StreamLifecycle drives it to its end.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_RETENTION_OPERATIONS_H_

@@ -1,8 +1,9 @@
 // SettingsOperations is the part of the control plane that changes what is
-// noted of a stream: its tags and its settings (docs/contract.md#streams,
-// docs/contract.md#settings-tags-and-policies). What they change holds as soon
-// as they are answered; a stream whose encryption changes is UPDATING for a
-// moment.
+// noted of a stream: its tags and its settings
+// (docs/reference/contract.md#streams,
+// docs/reference/contract.md#settings-tags-and-policies). What they change
+// holds as soon as they are answered; a stream whose encryption changes is
+// UPDATING for a moment.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_SETTINGS_OPERATIONS_H_

@@ -1,6 +1,7 @@
 // SubscribeOperations is SubscribeToShard before its first event: whose stream
 // and position is meant, and, for a registered consumer, whether the shard may
-// be its own (docs/contract.md#registered-consumers, docs/decisions/0007).
+// be its own (docs/reference/contract.md#registered-consumers,
+// docs/internals/decisions/0007).
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_SUBSCRIBE_OPERATIONS_H_
@@ -29,8 +30,7 @@ class SubscribeOperations {
   // All pointers must outlive this.
   SubscribeOperations(Router* router, ReadOperations* reads,
                       Subscriptions* subscriptions, ShardClaims* claims,
-                      Replicas* replicas, const RateLimits* rates,
-                      Clock* clock)
+                      Replicas* replicas, const RateLimits* rates, Clock* clock)
       : router_(router),
         reads_(reads),
         subscriptions_(subscriptions),

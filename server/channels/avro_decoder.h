@@ -1,4 +1,5 @@
-// Decodes Avro's binary encoding to JSON (docs/channels.md#glue-schemas).
+// Decodes Avro's binary encoding to JSON
+// (docs/guides/channels.md#glue-schemas).
 #ifndef TRIREME_SERVER_CHANNELS_AVRO_DECODER_H_
 #define TRIREME_SERVER_CHANNELS_AVRO_DECODER_H_
 

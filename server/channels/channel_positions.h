@@ -1,6 +1,6 @@
 // ChannelPositions reads and changes how far the shards of a channel are
-// delivered (docs/storage-format.md#channels). It reads what this node has
-// applied.
+// delivered (docs/internals/storage-format.md#channels). It reads what this
+// node has applied.
 //
 // It holds nothing, and the tables must outlive it. Thread-safe.
 #ifndef TRIREME_SERVER_CHANNELS_CHANNEL_POSITIONS_H_

@@ -27,7 +27,7 @@ using TakeChannelRecord = absl::FunctionRef<absl::Status(
     const ChannelRecord& record, absl::string_view problem)>;
 
 // Undoes what a Producer or the KPL did to the records, and passes on each of
-// them (docs/channels.md#what-an-object-contains). Returns the errors of
+// them (docs/guides/channels.md#what-an-object-contains). Returns the errors of
 // `take`.
 absl::Status UnpackForChannel(const EncodedRecord& stored,
                               const Channel& channel, TakeChannelRecord take);

@@ -1,6 +1,6 @@
 // DeliveryHealth remembers how a channel's recent batches have ended on this
 // node. It decides when to retry, and when to look for the records that a
-// transformer fails on (docs/channels.md#transformers).
+// transformer fails on (docs/guides/channels.md#transformers).
 //
 // Thread-safe. Times are on the monotonic clock.
 #ifndef TRIREME_SERVER_CHANNELS_DELIVERY_HEALTH_H_

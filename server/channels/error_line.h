@@ -1,4 +1,4 @@
-// The lines of error objects (docs/channels.md#rejected-records).
+// The lines of error objects (docs/guides/channels.md#rejected-records).
 #ifndef TRIREME_SERVER_CHANNELS_ERROR_LINE_H_
 #define TRIREME_SERVER_CHANNELS_ERROR_LINE_H_
 

@@ -1,7 +1,7 @@
 // FailureIsolation finds the records that a transformer fails on, by bisection.
 // It blames a record only if the transformer succeeds on another record just
 // before and just after, so an outage rejects nothing
-// (docs/channels.md#transformers).
+// (docs/guides/channels.md#transformers).
 //
 // One thread. Run blocks on the transformer.
 #ifndef TRIREME_SERVER_CHANNELS_FAILURE_ISOLATION_H_

@@ -1,6 +1,6 @@
 // RecordLines turns a record into what an object contains: it decompresses and
 // decodes the record, checks its format, and adds its metadata
-// (docs/channels.md#what-an-object-contains).
+// (docs/guides/channels.md#what-an-object-contains).
 //
 // One thread.
 #ifndef TRIREME_SERVER_CHANNELS_RECORD_LINE_H_

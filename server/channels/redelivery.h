@@ -1,6 +1,6 @@
 // Redelivery sends the records of a channel's error objects through the channel
-// again (docs/channels.md#rejected-records). An error object is removed only
-// when all of its records are in other objects.
+// again (docs/guides/channels.md#rejected-records). An error object is removed
+// only when all of its records are in other objects.
 //
 // One thread. Run blocks.
 #ifndef TRIREME_SERVER_CHANNELS_REDELIVERY_H_

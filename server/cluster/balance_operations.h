@@ -1,5 +1,5 @@
 // BalanceOperations evens out what the replication groups take: busy shards go
-// on in groups that take less (docs/decisions/0013).
+// on in groups that take less (docs/internals/decisions/0013).
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_CLUSTER_BALANCE_OPERATIONS_H_

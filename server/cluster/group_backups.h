@@ -1,6 +1,6 @@
 // GroupBackups reads what a replication group holds, for a backup: what a
 // replica that is empty, or was left behind, would be sent
-// (docs/storage-format.md#catch-up-chunks).
+// (docs/internals/storage-format.md#catch-up-chunks).
 //
 // Owned by the FrontEnd; thread-safe.
 #ifndef TRIREME_SERVER_CLUSTER_GROUP_BACKUPS_H_

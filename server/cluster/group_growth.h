@@ -1,7 +1,7 @@
 // GroupGrowth adds replication groups to a cluster that serves: to its first
-// cell, or with three nodes that come with them (docs/decisions/0014); and has
-// such a cell go. Busy shards go where there is room when the cluster is
-// balanced, new ones by themselves.
+// cell, or with three nodes that come with them
+// (docs/internals/decisions/0014); and has such a cell go. Busy shards go where
+// there is room when the cluster is balanced, new ones by themselves.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_CLUSTER_GROUP_GROWTH_H_

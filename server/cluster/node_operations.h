@@ -1,5 +1,5 @@
 // NodeOperations keeps in a table of the meta group what operators say of the
-// nodes (docs/storage-format.md#nodes).
+// nodes (docs/internals/storage-format.md#nodes).
 //
 // Owned by the Broker; thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_CLUSTER_NODE_OPERATIONS_H_

@@ -1,7 +1,7 @@
 // ReplicaVerifier compares what the replicas of a group hold, while they serve:
 // digests of the same moment, taken on each node at a bounded rate. Where one
 // node alone differs from the others it can have it replace its state
-// (docs/replication.md, "Comparing replicas").
+// (docs/internals/replication.md, "Comparing replicas").
 //
 // Owned by a FrontEnd. Thread-safe; keeps no thread of its own. Nothing
 // survives a crash.

@@ -1,6 +1,6 @@
 // StreamRestore makes a stream of a backup anew in a cluster that serves: its
 // records with their sequence numbers and times, and the checkpoints of its
-// consumer groups, its queues and its channels (docs/recovery.md).
+// consumer groups, its queues and its channels (docs/operate/backups.md).
 //
 // A value of one call, on that call's thread; blocks.
 #ifndef TRIREME_SERVER_CLUSTER_STREAM_RESTORE_H_

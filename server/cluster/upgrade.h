@@ -1,5 +1,5 @@
 // Upgrade records the format level of this release once all nodes run it
-// (docs/compatibility.md). Nodes that are down later then block no feature.
+// (docs/operate/upgrading.md). Nodes that are down later then block no feature.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_CLUSTER_UPGRADE_H_

@@ -1,6 +1,6 @@
 // The configuration of one node: a YAML file (deploy/config/ has examples,
-// docs/operations.md describes every key). Unknown keys and wrong values are
-// errors that name the key, its line and what is allowed.
+// docs/reference/configuration.md describes every key). Unknown keys and wrong
+// values are errors that name the key, its line and what is allowed.
 #ifndef TRIREME_SERVER_CONFIG_CONFIG_H_
 #define TRIREME_SERVER_CONFIG_CONFIG_H_
 
@@ -29,7 +29,7 @@ struct PeerConfig {
   std::string address;  // Of its peer_listen, as seen from here.
 };
 
-// The endpoint for AWS clients (docs/kinesis-endpoint.md).
+// The endpoint for AWS clients (docs/guides/aws-clients.md).
 struct KinesisConfig {
   std::string listen;
   std::optional<TlsFiles> tls;
@@ -54,19 +54,19 @@ struct NodeConfig {
   NodeId node;
   std::string zone;  // May be empty beside `join`: the cluster knows it then.
   std::string data_dir;
-  std::string listen;       // For clients.
-  std::string advertise;    // Where clients reach it; `listen` by default.
-  std::string peer_listen;  // For the other nodes.
+  std::string listen;          // For clients.
+  std::string advertise;       // Where clients reach it; `listen` by default.
+  std::string peer_listen;     // For the other nodes.
   std::string peer_advertise;  // Where they reach it; `peer_listen` by default.
   std::vector<PeerConfig> peers;  // The other two; none: `join` is asked.
-  std::string join;  // HOST:PORT of any other node's peer_listen.
+  std::string join;               // HOST:PORT of any other node's peer_listen.
   // Data groups; the meta group is one more. 0: as many as the cluster that is
   // joined was formed with.
   uint32_t groups = 8;
-  uint32_t shards_together = 8;   // See BrokerOptions.
-  bool auto_balance = true;       // Of what the groups take.
-  bool auto_cells = true;         // Of nodes that wait to be taken in.
-  bool peer_links = true;         // False: all traffic between nodes uses gRPC.
+  uint32_t shards_together = 8;  // See BrokerOptions.
+  bool auto_balance = true;      // Of what the groups take.
+  bool auto_cells = true;        // Of nodes that wait to be taken in.
+  bool peer_links = true;        // False: all traffic between nodes uses gRPC.
   ReadFrom read = ReadFrom::kLeader;
   LimitsOptions limits;
   ChannelPlaces channels;
@@ -103,7 +103,7 @@ absl::StatusOr<NodeConfig> LoadNodeConfig(const std::string& path,
                                           bool insecure = false);
 
 // Refuses an address that others can reach without TLS, unless `insecure`
-// (docs/operations.md#configuration). `key` is the address's name in the
+// (docs/reference/configuration.md). `key` is the address's name in the
 // message.
 absl::Status CheckExposure(absl::string_view key, absl::string_view address,
                            bool has_tls, bool insecure);

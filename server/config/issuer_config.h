@@ -1,4 +1,5 @@
-// An issuer of OpenID Connect tokens (docs/access.md#temporary-credentials).
+// An issuer of OpenID Connect tokens
+// (docs/operate/security.md#temporary-credentials).
 #ifndef TRIREME_SERVER_CONFIG_ISSUER_CONFIG_H_
 #define TRIREME_SERVER_CONFIG_ISSUER_CONFIG_H_
 

@@ -1,5 +1,5 @@
 // DevCluster is a real three-zone cluster in one process
-// (docs/design.md#one-process-runs-a-real-cluster): three nodes with their own
+// (docs/internals/design.md#development-mode): three nodes with their own
 // disks, groups and fsyncs, connected by direct calls.
 //
 // Used by triremed --dev and by tests.

@@ -1,5 +1,5 @@
 // Keeps the node's files from other users of the machine
-// (docs/access.md#secrets-on-disk).
+// (docs/operate/security.md#secrets-on-disk).
 #ifndef TRIREME_SERVER_DAEMON_FILE_MODES_H_
 #define TRIREME_SERVER_DAEMON_FILE_MODES_H_
 

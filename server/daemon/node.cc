@@ -129,8 +129,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   std::unique_ptr<Node> node(new Node(options, identity, transport));
   FileSystem* log_files = node->machine_.files();
   if (options.disk_bytes_max > 0) {
-    node->folder_limit_ = std::make_shared<FolderLimit>(
-        options.data_directory, options.disk_bytes_max);
+    node->folder_limit_ = std::make_shared<FolderLimit>(options.data_directory,
+                                                        options.disk_bytes_max);
     node->limited_files_ =
         std::make_unique<LimitedFileSystem>(log_files, node->folder_limit_);
     log_files = node->limited_files_.get();
@@ -142,10 +142,9 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   ASSIGN_OR_RETURN(node->state_,
                    StateMachine::Open(StorePath(options), state_options));
   Replay replay;
-  ASSIGN_OR_RETURN(
-      node->log_,
-      SegmentLog::Open(log_files, options.data_directory + "/log", options.log,
-                       &replay));
+  ASSIGN_OR_RETURN(node->log_,
+                   SegmentLog::Open(log_files, options.data_directory + "/log",
+                                    options.log, &replay));
   replay.damage = CheckDisk(identity, replay, *node->state_);
   if (!replay.damage.ok()) {
     LogError(absl::StrCat("node ", identity.node.value(), ": ",
@@ -378,10 +377,10 @@ absl::Status Node::CheckReplaceable() const {
   }
   ASSIGN_OR_RETURN(const FolderLimit::Room disk, LookAtDisk());
   if (disk.free < state_->bytes_on_disk()) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "a new store needs ", state_->bytes_on_disk(),
-        " bytes and the disk of ", options_.data_directory, " has ",
-        disk.free));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("a new store needs ", state_->bytes_on_disk(),
+                     " bytes and the disk of ", options_.data_directory,
+                     " has ", disk.free));
   }
   return absl::OkStatus();
 }
@@ -412,7 +411,7 @@ void Node::ReplaceDamagedStore() {
 
 // By the cluster's clock, and never ahead of the newest stamp in the logs: a
 // node that has just started may have heard no clock but its own, and that one
-// may be wrong (docs/architecture.md#time).
+// may be wrong (docs/internals/architecture.md#time).
 int64_t Node::ExpiryTimeMs() const {
   int64_t newest_stamp_ms = 0;
   for (uint32_t i = 0; i < state_->catalog().group_count(); ++i) {
@@ -457,8 +456,9 @@ void Node::DescribeDisk() {
 void Node::OnFatal(const absl::Status& why) const {
   if (stopping_) return;
   // A disk that failed once may have lost what it confirmed before; nothing
-  // more may be promised on it (docs/replication.md#when-the-disk-fails). No
-  // destructors: they would write.
+  // more may be promised on it
+  // (docs/internals/replication.md#when-the-disk-fails). No destructors: they
+  // would write.
   LogCritical(absl::StrCat("stopping at once: ", why.ToString()));
   machine_.Halt();
 }

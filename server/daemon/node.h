@@ -1,6 +1,6 @@
 // Node is one daemon's share of the cluster without its front ends: storage,
 // the segment log, the loop and the threads that run them
-// (docs/architecture.md, "Threads").
+// (docs/internals/architecture.md, "Threads").
 //
 // Built by main (one a process) or by DevCluster (three). Open, then Start,
 // then Stop; not restartable. What survives a crash is its data directory.

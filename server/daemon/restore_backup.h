@@ -1,5 +1,6 @@
-// Fills a new node's disk from a backup (docs/storage-format.md#backups). The
-// node begins as if it had caught up with peers that had the restored state.
+// Fills a new node's disk from a backup
+// (docs/internals/storage-format.md#backups). The node begins as if it had
+// caught up with peers that had the restored state.
 #ifndef TRIREME_SERVER_DAEMON_RESTORE_BACKUP_H_
 #define TRIREME_SERVER_DAEMON_RESTORE_BACKUP_H_
 

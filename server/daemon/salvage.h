@@ -1,6 +1,6 @@
 // Salvage writes the disk of a stopped node as a run of a backup, when its
 // cluster has lost its quorum for good
-// (docs/recovery.md#recover-from-the-loss-of-two-zones).
+// (docs/operate/backups.md#recover-from-the-loss-of-two-zones).
 #ifndef TRIREME_SERVER_DAEMON_SALVAGE_H_
 #define TRIREME_SERVER_DAEMON_SALVAGE_H_
 

@@ -1,6 +1,7 @@
 // DynamoDb answers calls of DynamoDB's API, of the subset that KCL applications
-// use (docs/contract.md#dynamodb, docs/decisions/0012): JSON in, JSON out, of
-// content type application/x-amz-json-1.0. Knows no transport.
+// use (docs/reference/contract.md#dynamodb, docs/internals/decisions/0012):
+// JSON in, JSON out, of content type application/x-amz-json-1.0. Knows no
+// transport.
 //
 // Holds nothing: it may go before the answer comes; the tables must not. Any
 // thread; nothing blocks.

@@ -1,5 +1,5 @@
 // DynamoDbApi is the DynamoDB of an endpoint: the part of it that the KCL needs
-// (docs/decisions/0012-tables-for-kcl.md).
+// (docs/internals/decisions/0012).
 #ifndef TRIREME_SERVER_DYNAMODB_DYNAMODB_API_H_
 #define TRIREME_SERVER_DYNAMODB_DYNAMODB_API_H_
 

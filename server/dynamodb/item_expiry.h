@@ -1,5 +1,6 @@
-// Deletes the items whose time to live has passed (docs/contract.md#dynamodb).
-// The meta group's leader does it periodically.
+// Deletes the items whose time to live has passed
+// (docs/reference/contract.md#dynamodb). The meta group's leader does it
+// periodically.
 #ifndef TRIREME_SERVER_DYNAMODB_ITEM_EXPIRY_H_
 #define TRIREME_SERVER_DYNAMODB_ITEM_EXPIRY_H_
 

@@ -1,8 +1,9 @@
 // ItemWriter carries planned writes out, all or none: it evaluates them against
 // the items as this node knows them, and commits what comes of it by a
-// compare-and-set of the items' versions (docs/decisions/0012). Whoever loses a
-// race is told the items as they are and evaluates again. A condition that does
-// not hold of what this node knows is evaluated again on what is fresh.
+// compare-and-set of the items' versions (docs/internals/decisions/0012).
+// Whoever loses a race is told the items as they are and evaluates again. A
+// condition that does not hold of what this node knows is evaluated again on
+// what is fresh.
 //
 // With a token the writes happen once, however often they are asked for: a
 // repetition is answered as if all of them had just been carried out.

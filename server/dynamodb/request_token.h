@@ -1,7 +1,7 @@
 // RequestToken is a transaction's ClientRequestToken: however often it is asked
-// for, the transaction happens once (docs/decisions/0012). It is remembered for
-// ten minutes at least as an item that is written with those of the
-// transaction, in a table that clients do not see.
+// for, the transaction happens once (docs/internals/decisions/0012). It is
+// remembered for ten minutes at least as an item that is written with those of
+// the transaction, in a table that clients do not see.
 #ifndef TRIREME_SERVER_DYNAMODB_REQUEST_TOKEN_H_
 #define TRIREME_SERVER_DYNAMODB_REQUEST_TOKEN_H_
 

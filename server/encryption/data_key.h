@@ -1,6 +1,7 @@
 // DataKey encrypts records of one stream, each by itself, so that everything
 // between who puts and who reads passes them on as they are: logs, stores,
-// peers (docs/storage-format.md#sealed-records). Immutable; thread-safe.
+// peers (docs/internals/storage-format.md#encrypted-records). Immutable;
+// thread-safe.
 #ifndef TRIREME_SERVER_ENCRYPTION_DATA_KEY_H_
 #define TRIREME_SERVER_ENCRYPTION_DATA_KEY_H_
 

@@ -1,6 +1,7 @@
 // DataKeys are the keys that the records of streams are encrypted with, as this
 // node knows them: they lie in a table of the meta group, wrapped by master
-// keys (docs/storage-format.md#data-keys). Each stream gets a new one a day.
+// keys (docs/internals/storage-format.md#data-keys). Each stream gets a new one
+// a day.
 //
 // Owned by the FrontEnd; thread-safe. Nothing of it survives a crash.
 #ifndef TRIREME_SERVER_ENCRYPTION_DATA_KEYS_H_

@@ -1,5 +1,5 @@
 // AwsServer is the Kinesis front end: one address where AWS clients find
-// the services that they need (docs/kinesis-endpoint.md).
+// the services that they need (docs/guides/aws-clients.md).
 //
 // Owned by the FrontEnd. Nothing of it survives a crash.
 #ifndef TRIREME_SERVER_ENDPOINT_AWS_SERVER_H_

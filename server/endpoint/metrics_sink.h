@@ -1,6 +1,6 @@
 // MetricsSink takes the metrics that the KCL and the KPL send to CloudWatch, so
 // that they need no other service, and keeps them for Prometheus
-// (docs/monitoring.md). PutMetricData is answered in each of the three
+// (docs/operate/monitoring.md). PutMetricData is answered in each of the three
 // protocols that CloudWatch's clients speak.
 #ifndef TRIREME_SERVER_ENDPOINT_METRICS_SINK_H_
 #define TRIREME_SERVER_ENDPOINT_METRICS_SINK_H_

@@ -1,5 +1,5 @@
 // GlueApi is the AWS Glue of an endpoint: its schema registry, as far as AWS's
-// serialisers and those who manage schemas need it (docs/schemas.md).
+// serialisers and those who manage schemas need it (docs/guides/schemas.md).
 #ifndef TRIREME_SERVER_GLUE_GLUE_API_H_
 #define TRIREME_SERVER_GLUE_GLUE_API_H_
 

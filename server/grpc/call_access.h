@@ -1,6 +1,6 @@
 // CallAccess is who makes a gRPC call, and whether he may: by the token in its
-// `authorization`, or by his certificate (docs/access.md). Part of the call; a
-// long one asks again as it goes on.
+// `authorization`, or by his certificate (docs/operate/security.md). Part of
+// the call; a long one asks again as it goes on.
 #ifndef TRIREME_SERVER_GRPC_CALL_ACCESS_H_
 #define TRIREME_SERVER_GRPC_CALL_ACCESS_H_
 

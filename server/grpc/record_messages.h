@@ -1,6 +1,6 @@
 // Between the messages of records.proto and the Broker's structs. What is
 // pushed or read in bulk becomes a ByteBuffer of shared slices: the records
-// are encoded once for everyone who gets them (docs/decisions/0001).
+// are encoded once for everyone who gets them (docs/internals/decisions/0001).
 #ifndef TRIREME_SERVER_GRPC_RECORD_MESSAGES_H_
 #define TRIREME_SERVER_GRPC_RECORD_MESSAGES_H_
 

@@ -1,7 +1,7 @@
 // IntakeBody finds the records in the body of a request to put them by plain
 // HTTP. What the headers say counts: Content-Encoding is undone, and
 // Content-Type says if the body is one record or holds several
-// (docs/kinesis-endpoint.md, "Plain HTTP").
+// (docs/guides/http.md).
 #ifndef TRIREME_SERVER_INTAKE_INTAKE_BODY_H_
 #define TRIREME_SERVER_INTAKE_INTAKE_BODY_H_
 

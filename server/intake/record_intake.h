@@ -1,6 +1,6 @@
 // RecordIntake takes records by plain HTTP, for webhooks and curl:
 // `POST /streams/{name}/records` with any body, answered when the records are
-// committed (docs/kinesis-endpoint.md, "Plain HTTP").
+// committed (docs/guides/http.md).
 //
 // intake_body.h finds the records, intake_keys.h their partition keys, and
 // intake_put.h writes them.

@@ -1,6 +1,6 @@
 // Parts of requests and answers that several operations share
-// (docs/contract.md#names-and-values). Each Write adds members to the map that
-// is open.
+// (docs/reference/contract.md#names-and-values). Each Write adds members to the
+// map that is open.
 #ifndef TRIREME_SERVER_KINESIS_DESCRIPTIONS_H_
 #define TRIREME_SERVER_KINESIS_DESCRIPTIONS_H_
 

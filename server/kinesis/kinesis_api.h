@@ -1,6 +1,6 @@
 // KinesisApi is the Kinesis Data Streams API of an endpoint: it finds a call's
 // operation, checks its input against the operation's shape, and runs it
-// (docs/contract.md).
+// (docs/reference/contract.md).
 #ifndef TRIREME_SERVER_KINESIS_KINESIS_API_H_
 #define TRIREME_SERVER_KINESIS_KINESIS_API_H_
 

@@ -1,5 +1,5 @@
-// The operations of the Kinesis API that the Broker has (docs/contract.md),
-// each in the file of its name.
+// The operations of the Kinesis API that the Broker has
+// (docs/reference/contract.md), each in the file of its name.
 #ifndef TRIREME_SERVER_KINESIS_OPERATIONS_H_
 #define TRIREME_SERVER_KINESIS_OPERATIONS_H_
 

@@ -1,5 +1,5 @@
 // The shapes that members of several operations share
-// (docs/contract.md#names-and-values).
+// (docs/reference/contract.md#names-and-values).
 #ifndef TRIREME_SERVER_KINESIS_SHAPES_H_
 #define TRIREME_SERVER_KINESIS_SHAPES_H_
 

@@ -1,5 +1,5 @@
 // Where reading begins, in GetShardIterator and SubscribeToShard
-// (docs/contract.md#names-and-values).
+// (docs/reference/contract.md#names-and-values).
 #ifndef TRIREME_SERVER_KINESIS_STARTING_POSITION_H_
 #define TRIREME_SERVER_KINESIS_STARTING_POSITION_H_
 

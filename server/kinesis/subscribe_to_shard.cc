@@ -32,7 +32,7 @@ size_t EventJsonBytes(const RecordRun& records) {
 }
 
 // Its payload is JSON whatever the request was: all clients read that
-// (docs/contract.md#messages).
+// (docs/reference/contract.md#messages).
 absl::Cord EncodeEvent(const SubscriptionEvent& event) {
   MessageWriter writer(MessageFormat::kJson, EventJsonBytes(event.records));
   writer.BeginMap();

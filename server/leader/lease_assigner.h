@@ -1,9 +1,9 @@
 // LeaseAssigner keeps the leases of all consumer groups assigned, on the meta
-// group's leader (docs/decisions/0010): it expires workers whose heartbeats
-// stopped, shares out leases (lease_plan.h) and forces hand-offs that take too
-// long. Time is this node's monotonic clock, from when it saw something or
-// became the leader; what comes of it goes through the log, on the condition
-// that nothing changed meanwhile.
+// group's leader (docs/internals/decisions/0010): it expires workers whose
+// heartbeats stopped, shares out leases (lease_plan.h) and forces hand-offs
+// that take too long. Time is this node's monotonic clock, from when it saw
+// something or became the leader; what comes of it goes through the log, on the
+// condition that nothing changed meanwhile.
 //
 // What it watches is lost with its leadership. Owned by a LifecycleDriver; must
 // outlive the callbacks of Replicas.

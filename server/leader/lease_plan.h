@@ -1,5 +1,5 @@
 // Which worker of a consumer group is to have which lease
-// (docs/decisions/0010): a pure function.
+// (docs/internals/decisions/0010): a pure function.
 #ifndef TRIREME_SERVER_LEADER_LEASE_PLAN_H_
 #define TRIREME_SERVER_LEADER_LEASE_PLAN_H_
 

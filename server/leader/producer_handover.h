@@ -1,6 +1,6 @@
 // ProducerHandover tells the children of sealed shards what those knew of their
 // producers, before anything is put to them: so a record that is sent again
-// after a reshard is still written once (docs/decisions/0009).
+// after a reshard is still written once (docs/internals/decisions/0009).
 //
 // Owned by a StreamLifecycle; keeps nothing between two runs. What is told
 // again changes nothing.

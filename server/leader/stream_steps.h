@@ -1,6 +1,6 @@
 // What has to happen, in commands to replication groups, before a stream
-// leaves the state it is in (docs/decisions/0005). Pure functions: whoever
-// drives a stream finds the same steps in its row, again and again.
+// leaves the state it is in (docs/internals/decisions/0005). Pure functions:
+// whoever drives a stream finds the same steps in its row, again and again.
 #ifndef TRIREME_SERVER_LEADER_STREAM_STEPS_H_
 #define TRIREME_SERVER_LEADER_STREAM_STEPS_H_
 

@@ -1,7 +1,7 @@
 // Admission bounds what a node holds for its callers: how many calls, how many
 // bytes; and of that each stream's part, so that the callers of one leave room
 // for those of another. Beyond it a call is refused at once with Overloaded,
-// never queued (docs/operations.md#limits).
+// never queued (docs/reference/limits.md).
 //
 // Thread-safe; owned by the Broker, outlives every Ticket.
 #ifndef TRIREME_SERVER_LIMITS_ADMISSION_H_

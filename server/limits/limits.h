@@ -1,5 +1,5 @@
-// The limits of docs/contract.md in one place; the rates of calls are in
-// rate_limits.cc. A message that reports one names the value and the limit.
+// The limits of docs/reference/contract.md in one place; the rates of calls are
+// in rate_limits.cc. A message that reports one names the value and the limit.
 #ifndef TRIREME_SERVER_LIMITS_LIMITS_H_
 #define TRIREME_SERVER_LIMITS_LIMITS_H_
 

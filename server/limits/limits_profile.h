@@ -1,4 +1,4 @@
-// Which rates a node holds its callers to (docs/operations.md#limits): none of
+// Which rates a node holds its callers to (docs/reference/limits.md): none of
 // its own, or those of Kinesis. The same on every node of a cluster.
 #ifndef TRIREME_SERVER_LIMITS_LIMITS_PROFILE_H_
 #define TRIREME_SERVER_LIMITS_LIMITS_PROFILE_H_

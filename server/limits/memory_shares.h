@@ -1,5 +1,5 @@
 // How a node shares out the memory that its configuration allows (`memory`,
-// docs/operations.md#memory-and-disk): every bound on what it holds, in one
+// docs/operate/sizing.md): every bound on what it holds, in one
 // place.
 #ifndef TRIREME_SERVER_LIMITS_MEMORY_SHARES_H_
 #define TRIREME_SERVER_LIMITS_MEMORY_SHARES_H_

@@ -22,7 +22,8 @@ class WriteMeter : public AppliedObserver {
  public:
   // Loads are of one to two of them.
   static constexpr absl::Duration kPeriod = absl::Seconds(30);
-  // What a record costs besides its bytes, in bytes (docs/performance.md).
+  // What a record costs besides its bytes, in bytes
+  // (docs/reference/performance.md).
   static constexpr uint64_t kRecordCost = 300;
 
   // By log, a second; those that took nothing are not in it. `now_ms` in Unix

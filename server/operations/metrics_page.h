@@ -1,6 +1,6 @@
-// MetricsPage is what Prometheus reads of a node (docs/monitoring.md): its own
-// part of the cluster, and the calls that it took itself, so that sums over all
-// nodes are right.
+// MetricsPage is what Prometheus reads of a node (docs/operate/monitoring.md):
+// its own part of the cluster, and the calls that it took itself, so that sums
+// over all nodes are right.
 #ifndef TRIREME_SERVER_OPERATIONS_METRICS_PAGE_H_
 #define TRIREME_SERVER_OPERATIONS_METRICS_PAGE_H_
 

@@ -1,6 +1,6 @@
-// OperationsServer is the port for those who run a node (docs/monitoring.md):
-// metrics for Prometheus, probes, the console in a browser, and the API in JSON
-// behind it.
+// OperationsServer is the port for those who run a node
+// (docs/operate/monitoring.md): metrics for Prometheus, probes, the console in
+// a browser, and the API in JSON behind it.
 //
 // Owned by the FrontEnd. Thread-safe.
 #ifndef TRIREME_SERVER_OPERATIONS_OPERATIONS_SERVER_H_

@@ -1,6 +1,6 @@
 // StreamHistory knows what was written to each stream over the last hour, and
-// how far its readers were behind (docs/monitoring.md#the-last-hour): it counts
-// what this node applies, and is told the rest.
+// how far its readers were behind (docs/operate/monitoring.md#metrics-history):
+// it counts what this node applies, and is told the rest.
 //
 // Owned by the FrontEnd; thread-safe. Nothing survives a crash.
 #ifndef TRIREME_SERVER_OPERATIONS_STREAM_HISTORY_H_

@@ -1,5 +1,5 @@
 // Column is a column of Parquet files with its type. The columns of a whole
-// file are the fields of one struct (docs/channels.md#parquet).
+// file are the fields of one struct (docs/guides/channels.md#parquet).
 #ifndef TRIREME_SERVER_PARQUET_COLUMN_H_
 #define TRIREME_SERVER_PARQUET_COLUMN_H_
 

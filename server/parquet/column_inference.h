@@ -1,6 +1,6 @@
 // ColumnInference finds columns for the fields of records that have none yet.
 // It chooses types that change no value, and it never changes a column that
-// exists (docs/channels.md#inferred-columns).
+// exists (docs/guides/channels.md#inferred-columns).
 //
 // One thread.
 #ifndef TRIREME_SERVER_PARQUET_COLUMN_INFERENCE_H_

@@ -2,7 +2,8 @@
 //
 //   id bigint, price decimal(10,2), `ship to` struct<city:string>
 //
-// Users write it, and channels store it (docs/storage-format.md#channels).
+// Users write it, and channels store it
+// (docs/internals/storage-format.md#channels).
 #ifndef TRIREME_SERVER_PARQUET_COLUMN_LIST_H_
 #define TRIREME_SERVER_PARQUET_COLUMN_LIST_H_
 

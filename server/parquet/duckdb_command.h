@@ -1,6 +1,6 @@
 // DuckDB's command line program writes the Parquet files. It is told every
 // type, so it guesses nothing
-// (docs/decisions/0019-trireme-decides-the-columns.md).
+// (docs/internals/decisions/0019).
 #ifndef TRIREME_SERVER_PARQUET_DUCKDB_COMMAND_H_
 #define TRIREME_SERVER_PARQUET_DUCKDB_COMMAND_H_
 

@@ -1,4 +1,4 @@
-// Turns a schema into Parquet columns (docs/channels.md#parquet).
+// Turns a schema into Parquet columns (docs/guides/channels.md#parquet).
 #ifndef TRIREME_SERVER_PARQUET_SCHEMA_COLUMNS_H_
 #define TRIREME_SERVER_PARQUET_SCHEMA_COLUMNS_H_
 

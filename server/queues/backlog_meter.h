@@ -1,6 +1,6 @@
 // BacklogMeter measures the backlog of one queue from the queue's state and
 // the logs of its stream, so the result does not depend on any receiver
-// (docs/queues.md#monitor-the-backlog).
+// (docs/guides/queues.md#monitor-the-backlog).
 //
 // Owned by KeptQueues while this node owns the queue. Thread-safe; nothing
 // survives a crash, and the next owner counts again.

@@ -1,7 +1,7 @@
 // QueueKeeper hands a queue's records out, one to one receiver at a time, and
 // hears what became of them. It is on one node, the leader of the group that
 // has the queue's journal; nothing is said before it stands there
-// (docs/decisions/0015).
+// (docs/internals/decisions/0015).
 //
 // Owned by Queues. Thread-safe; nothing blocks. After a crash, or a change of
 // the leader, another goes on from the journal.

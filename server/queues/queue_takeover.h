@@ -1,7 +1,8 @@
 // TakeQueueOver makes this node the keeper of a queue
-// (docs/decisions/0015): it begins a new journal, seals the one before, so that
-// whoever kept the queue can promise nothing any more, and goes on from what
-// that says. If two nodes try it at once, one of them is the keeper.
+// (docs/internals/decisions/0015): it begins a new journal, seals the one
+// before, so that whoever kept the queue can promise nothing any more, and goes
+// on from what that says. If two nodes try it at once, one of them is the
+// keeper.
 #ifndef TRIREME_SERVER_QUEUES_QUEUE_TAKEOVER_H_
 #define TRIREME_SERVER_QUEUES_QUEUE_TAKEOVER_H_
 

@@ -1,7 +1,7 @@
 // EventRoom bounds the memory of the events that are on their way to
 // subscribers. The fuller it is, the smaller new events are. When it is full,
 // subscriptions wait, and those whose subscribers have stopped reading are
-// closed to make room (docs/read-path.md#slow-subscribers).
+// closed to make room (docs/internals/read-path.md#slow-subscribers).
 //
 // Owned by the Broker; outlives the subscriptions. Thread-safe.
 #ifndef TRIREME_SERVER_READING_EVENT_ROOM_H_

@@ -1,6 +1,6 @@
 // ReadOperations finds positions in shards and reads records from them: after
-// a read barrier on the shard's group (docs/decisions/0001), unless the node is
-// configured to serve what its own replica has (`read: nearest`).
+// a read barrier on the shard's group (docs/internals/decisions/0001), unless
+// the node is configured to serve what its own replica has (`read: nearest`).
 //
 // Owned by the Broker; thread-safe; nothing survives a crash.
 #ifndef TRIREME_SERVER_READING_READ_OPERATIONS_H_

@@ -1,8 +1,8 @@
 // RemoteLogs asks the nodes of other cells about logs that this node does not
-// have (docs/decisions/0014): where they stand, and their records. It keeps
-// what it was told of each last. While somebody follows a log its new records
-// are put into the tails, as the applier does with those of the logs here; so
-// however many read it at this node, it is sent here once.
+// have (docs/internals/decisions/0014): where they stand, and their records. It
+// keeps what it was told of each last. While somebody follows a log its new
+// records are put into the tails, as the applier does with those of the logs
+// here; so however many read it at this node, it is sent here once.
 //
 // Owned by a FrontEnd, which is stopped after the transport. Thread-safe.
 // Nothing survives a crash.

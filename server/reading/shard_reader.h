@@ -1,6 +1,7 @@
 // ShardReader reads committed records of a shard: from the tail in memory or
-// from the shard log (docs/decisions/0001), wherever that is. One that was
-// moved is read on from extent to extent. Owned by the Broker; thread-safe.
+// from the shard log (docs/internals/decisions/0001), wherever that is. One
+// that was moved is read on from extent to extent. Owned by the Broker;
+// thread-safe.
 #ifndef TRIREME_SERVER_READING_SHARD_READER_H_
 #define TRIREME_SERVER_READING_SHARD_READER_H_
 
@@ -21,7 +22,7 @@ namespace trireme {
 
 // What a read found at its position. The absence of records on this replica
 // never means that they have expired or that the shard has ended: only the
-// catalog decides that (docs/read-path.md#what-a-read-returns).
+// catalog decides that (docs/internals/read-path.md#what-a-read-returns).
 enum class ReadOutcome {
   // The run has at least one record.
   kRecords,

@@ -1,8 +1,8 @@
 // ShardTails keeps the newest records of the shards that are read at this node
 // in memory, encoded once for all who read them, and wakes those who wait for
-// more (docs/decisions/0001). It bounds its bytes over all shards by letting
-// the oldest block go first. A shard counts as read from when somebody looks or
-// waits for its records, until a block goes that nobody has asked for.
+// more (docs/internals/decisions/0001). It bounds its bytes over all shards by
+// letting the oldest block go first. A shard counts as read from when somebody
+// looks or waits for its records, until a block goes that nobody has asked for.
 //
 // It goes by logs and their counters (storage/catalog/extent.h): a `ShardKey`
 // here has the log of a shard's newest extent.

@@ -1,5 +1,5 @@
 // Where a queue or a channel begins in each shard of its stream
-// (docs/storage-format.md#queues).
+// (docs/internals/storage-format.md#queues).
 #ifndef TRIREME_SERVER_READING_START_POSITIONS_H_
 #define TRIREME_SERVER_READING_START_POSITIONS_H_
 

@@ -459,7 +459,7 @@ void Subscription::End(absl::Status status) {
 std::string Subscription::Continuation(const ShardRead& read) const {
   // Subscribing AFTER it goes on at run.next. Without records the counter
   // stays and the time moves, so that progress is seen
-  // (docs/contract.md#registered-consumers).
+  // (docs/reference/contract.md#registered-consumers).
   const Shard& shard = *position_->shard;
   const Counter counter = read.run.next == 0 ? 0 : read.run.next - 1;
   const int64_t event_ms = read.run.record_count > 0

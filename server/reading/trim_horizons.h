@@ -1,7 +1,7 @@
 // TrimHorizons says which records of a stream have expired. The catalog on this
 // node may lack a longer retention period that has been set meanwhile, so a
 // record counts as expired only if it had expired when the catalog was last
-// known to be current (docs/read-path.md#what-a-read-returns).
+// known to be current (docs/internals/read-path.md#what-a-read-returns).
 //
 // Owned by a ShardReader. Thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_READING_TRIM_HORIZONS_H_

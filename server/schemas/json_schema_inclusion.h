@@ -1,6 +1,6 @@
 // Proves that a reader's JSON Schema accepts every value that a writer's schema
 // accepts. What cannot be proved counts as incompatible. The proof makes one
-// assumption, which docs/schemas.md#adding-a-property describes.
+// assumption, which docs/guides/schemas.md#adding-a-property describes.
 //
 // JsonSchemaInclusion handles the logic: references, combinations and
 // recursion. JsonKeywordInclusion handles the keywords of each kind of value.

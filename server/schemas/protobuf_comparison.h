@@ -1,4 +1,4 @@
-// Compares two versions of a .proto file (docs/schemas.md#protobuf).
+// Compares two versions of a .proto file (docs/guides/schemas.md#protobuf).
 #ifndef TRIREME_SERVER_SCHEMAS_PROTOBUF_COMPARISON_H_
 #define TRIREME_SERVER_SCHEMAS_PROTOBUF_COMPARISON_H_
 

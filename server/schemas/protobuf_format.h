@@ -11,7 +11,7 @@ class ProtobufFormat : public SchemaFormat {
   absl::StatusOr<std::string> Normalize(
       absl::string_view definition) const override;
   absl::Status Validate(absl::string_view definition) const override;
-  // The rules are in docs/schemas.md#protobuf.
+  // The rules are in docs/guides/schemas.md#protobuf.
   absl::Status CheckReads(absl::string_view reader,
                           absl::string_view writer) const override;
 };

@@ -1,5 +1,5 @@
 // Which versions of a schema must be able to read what others wrote: the modes
-// of AWS Glue (docs/schemas.md#compatibility).
+// of AWS Glue (docs/guides/schemas.md#compatibility).
 #ifndef TRIREME_SERVER_SCHEMAS_SCHEMA_COMPATIBILITY_H_
 #define TRIREME_SERVER_SCHEMAS_SCHEMA_COMPATIBILITY_H_
 

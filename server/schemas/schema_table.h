@@ -1,5 +1,6 @@
 // SchemaTable shows what the cluster keeps of schemas, in a table of the meta
-// group (docs/storage-format.md#schemas), as this node has applied it.
+// group (docs/internals/storage-format.md#schemas), as this node has applied
+// it.
 #ifndef TRIREME_SERVER_SCHEMAS_SCHEMA_TABLE_H_
 #define TRIREME_SERVER_SCHEMAS_SCHEMA_TABLE_H_
 

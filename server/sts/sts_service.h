@@ -1,6 +1,6 @@
 // StsService is the part of AWS STS that clients need to log in:
 // GetCallerIdentity and AssumeRoleWithWebIdentity
-// (docs/access.md#temporary-credentials).
+// (docs/operate/security.md#temporary-credentials).
 //
 // Owned by the AwsServer; thread-safe. Logins run on a thread of their own,
 // because they may wait for an issuer.

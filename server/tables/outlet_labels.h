@@ -1,6 +1,6 @@
 // OutletLabelOperations keeps the tags and the policies of queues and channels
-// (docs/contract.md#settings-tags-and-policies). As those of streams they say
-// who may do what; so the Authorizer looks here too.
+// (docs/reference/contract.md#settings-tags-and-policies). As those of streams
+// they say who may do what; so the Authorizer looks here too.
 //
 // Owned by the Broker; thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_TABLES_OUTLET_LABELS_H_

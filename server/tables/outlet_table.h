@@ -1,6 +1,6 @@
 // OutletTable shows the queues, or the channels, that the cluster keeps, in a
-// table of the meta group (docs/storage-format.md#queues), as this node has
-// applied it; and changes a row of it.
+// table of the meta group (docs/internals/storage-format.md#queues), as this
+// node has applied it; and changes a row of it.
 //
 // Holds nothing; the tables must outlive it. Thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_TABLES_OUTLET_TABLE_H_

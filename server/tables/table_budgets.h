@@ -1,5 +1,5 @@
 // Which budget each table of the meta group counts against
-// (docs/operations.md#limits). The cluster's own tables never share a budget
+// (docs/reference/limits.md). The cluster's own tables never share a budget
 // with the tables of applications.
 #ifndef TRIREME_SERVER_TABLES_TABLE_BUDGETS_H_
 #define TRIREME_SERVER_TABLES_TABLE_BUDGETS_H_

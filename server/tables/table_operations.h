@@ -1,7 +1,7 @@
 // TableOperations keeps tables of items in the meta group
-// (docs/decisions/0012). What is read here is what this node has applied: after
-// Refresh, all that had been acknowledged anywhere before. Every change is a
-// command that can name the versions it was planned on.
+// (docs/internals/decisions/0012). What is read here is what this node has
+// applied: after Refresh, all that had been acknowledged anywhere before. Every
+// change is a command that can name the versions it was planned on.
 //
 // Owned by the Broker; thread-safe; nothing blocks. Callbacks come on the
 // broker's pool.

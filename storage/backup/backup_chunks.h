@@ -1,5 +1,5 @@
 // The objects of a backup: chunks of a replication group's state, each after
-// its size (docs/storage-format.md#backups).
+// its size (docs/internals/storage-format.md#backups).
 #ifndef TRIREME_STORAGE_BACKUP_BACKUP_CHUNKS_H_
 #define TRIREME_STORAGE_BACKUP_BACKUP_CHUNKS_H_
 

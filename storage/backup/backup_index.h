@@ -1,5 +1,5 @@
 // BackupIndex is what backup.json says of a backup: whose it is, and its runs
-// (docs/storage-format.md#backups).
+// (docs/internals/storage-format.md#backups).
 #ifndef TRIREME_STORAGE_BACKUP_BACKUP_INDEX_H_
 #define TRIREME_STORAGE_BACKUP_BACKUP_INDEX_H_
 

@@ -1,6 +1,6 @@
 // Turns the journals of a run's queues into rows of its catalog, from which
 // each queue begins its first journal after a restore
-// (docs/storage-format.md#queues).
+// (docs/internals/storage-format.md#queues).
 #ifndef TRIREME_STORAGE_BACKUP_QUEUE_PROGRESS_H_
 #define TRIREME_STORAGE_BACKUP_QUEUE_PROGRESS_H_
 

@@ -1,7 +1,7 @@
 // RestorePoint is the consistent state that one run of a backup restores to.
 // The run's catalog decides which logs exist and which are open, and the data
 // groups supply their records
-// (docs/decisions/0018-a-backup-is-cut-at-its-catalog.md).
+// (docs/internals/decisions/0018).
 //
 // The same run gives the same chunks on every machine.
 #ifndef TRIREME_STORAGE_BACKUP_RESTORE_POINT_H_

@@ -1,6 +1,6 @@
 // RestoredCatalog is the meta group as a run restores it: as it was when the
 // run began, without the operations that were in flight then
-// (docs/decisions/0018-a-backup-is-cut-at-its-catalog.md).
+// (docs/internals/decisions/0018).
 #ifndef TRIREME_STORAGE_BACKUP_RESTORED_CATALOG_H_
 #define TRIREME_STORAGE_BACKUP_RESTORED_CATALOG_H_
 

@@ -1,6 +1,6 @@
-// Adds a run to a backup (docs/storage-format.md#backups). It continues from
-// what an interrupted attempt has stored, and then removes that attempt's
-// leftovers.
+// Adds a run to a backup (docs/internals/storage-format.md#backups). It
+// continues from what an interrupted attempt has stored, and then removes that
+// attempt's leftovers.
 #ifndef TRIREME_STORAGE_BACKUP_RUN_WRITER_H_
 #define TRIREME_STORAGE_BACKUP_RUN_WRITER_H_
 

@@ -1,5 +1,5 @@
 // CHECK: a broken invariant of ours stops the process, in release builds too
-// (docs/architecture.md, "Errors: three kinds, three answers").
+// (docs/internals/architecture.md#error-handling).
 #ifndef TRIREME_STORAGE_BASE_CHECK_H_
 #define TRIREME_STORAGE_BASE_CHECK_H_
 

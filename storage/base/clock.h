@@ -1,6 +1,6 @@
 // The clock seam: the product reads the machine's clocks, the simulator its
 // own. Time enters replicated state only through the log
-// (docs/architecture.md#time).
+// (docs/internals/architecture.md#time).
 #ifndef TRIREME_STORAGE_BASE_CLOCK_H_
 #define TRIREME_STORAGE_BASE_CLOCK_H_
 

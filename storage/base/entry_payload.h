@@ -1,6 +1,6 @@
-// What a replication group's entries hold (docs/storage-format.md, "Entry
-// payload"): either records of many shards, with the stamps of their producers
-// if any have some, or one command.
+// What a replication group's entries hold (docs/internals/storage-format.md,
+// "Entry payload"): either records of many shards, with the stamps of their
+// producers if any have some, or one command.
 //
 //   payload  = kind u8 | version u8 (1) | zero u16 | batch_count u32 |
 //              stamp_ms i64 | body
@@ -11,7 +11,7 @@
 //   command:   body = a serialized trireme.v1.Command
 // Integers are little-endian. `stamp_ms` is the leader's wall clock in Unix
 // milliseconds, never less than the group's previous one
-// (docs/architecture.md#time): the arrival time of the records.
+// (docs/internals/architecture.md#time): the arrival time of the records.
 #ifndef TRIREME_STORAGE_BASE_ENTRY_PAYLOAD_H_
 #define TRIREME_STORAGE_BASE_ENTRY_PAYLOAD_H_
 

@@ -1,5 +1,6 @@
 // Typed errors: an absl::Status that also says which of the service's errors
-// it is (docs/contract.md#refusals), so that every front end reports the same.
+// it is (docs/reference/contract.md#validation), so that every front end
+// reports the same.
 #ifndef TRIREME_STORAGE_BASE_ERRORS_H_
 #define TRIREME_STORAGE_BASE_ERRORS_H_
 

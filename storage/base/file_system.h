@@ -27,7 +27,7 @@ class File {
   virtual ~File() = default;
   // Writes `pieces` one after another from `offset`, in as few system calls
   // as possible. An error leaves the range undefined: the caller must stop
-  // (docs/replication.md#when-the-disk-fails).
+  // (docs/internals/replication.md#when-the-disk-fails).
   virtual absl::Status WriteAt(uint64_t offset,
                                std::span<const absl::string_view> pieces) = 0;
   // Makes all completed writes durable (fdatasync). Never retry a failure.

@@ -1,7 +1,7 @@
 // FolderLimit is what a node's folder may take of its disk altogether
-// (`disk`, docs/operations.md#memory-and-disk). What would need more finds no
+// (`disk`, docs/operate/sizing.md). What would need more finds no
 // space, as on a full disk, and waits for it in the same way
-// (docs/replication.md#when-the-disk-fails).
+// (docs/internals/replication.md#when-the-disk-fails).
 //
 // Owned by a Node and its store; thread-safe. Counts what is written as it is
 // written, and what was deleted, or came from elsewhere, when it looks at the

@@ -1,5 +1,5 @@
 // The 128-bit space that shards divide among themselves: MD5 of a partition
-// key, or an explicit hash key (docs/contract.md#hash-keys).
+// key, or an explicit hash key (docs/reference/contract.md#hash-keys).
 #ifndef TRIREME_STORAGE_BASE_HASH_KEY_H_
 #define TRIREME_STORAGE_BASE_HASH_KEY_H_
 

@@ -69,8 +69,8 @@ using Term = uint64_t;      // 0 = before the first election.
 using LogIndex = uint64_t;  // The first entry of a group has index 1.
 
 // Where a record stands in its shard's log: log index << 16 | position in the
-// entry (docs/contract.md#sequence-numbers). Increasing, unique per shard, not
-// dense, 63 bits.
+// entry (docs/reference/contract.md#sequence-numbers). Increasing, unique per
+// shard, not dense, 63 bits.
 using Counter = uint64_t;
 inline constexpr int kCounterPositionBits = 16;
 inline constexpr uint32_t kEntryPositionsMax = 1u << kCounterPositionBits;

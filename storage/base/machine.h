@@ -1,7 +1,7 @@
 // Machine is the seam between a node and the computer that it runs on: clocks,
 // files, threads, blocking waits and randomness. The product uses the operating
 // system. The simulator runs many machines on one thread and on virtual time
-// (docs/testing.md#the-node-simulator).
+// (docs/internals/testing.md#the-node-simulator).
 //
 // Code that the simulator runs must start threads and block only through this
 // class or through MonotonicEvent. Thread-safe.

@@ -2,7 +2,7 @@
 // time that the monotonic clock measures. Timeouts of absl::Mutex follow the
 // wall clock (in the version of Debian 12): when that is set back an hour
 // during a wait of half a second, the wait takes an hour
-// (docs/architecture.md#time).
+// (docs/internals/architecture.md#time).
 //
 // Thread-safe.
 #ifndef TRIREME_STORAGE_BASE_MONOTONIC_EVENT_H_

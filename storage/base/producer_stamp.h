@@ -1,5 +1,6 @@
 // What a producer says of records that it puts exactly once
-// (docs/decisions/0009): who it is, and the number it gave each of them.
+// (docs/internals/decisions/0009): who it is, and the number it gave each of
+// them.
 #ifndef TRIREME_STORAGE_BASE_PRODUCER_STAMP_H_
 #define TRIREME_STORAGE_BASE_PRODUCER_STAMP_H_
 

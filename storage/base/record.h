@@ -1,6 +1,6 @@
 // Records as Trireme stores them: encoded once where they enter, the same
 // bytes in the entry, in every node's shard log and in the tail buffer
-// (docs/storage-format.md, "Record batch").
+// (docs/internals/storage-format.md, "Record batch").
 //
 //   batch  = record*
 //   record = key_bytes u16 | flags u16 | data_bytes u32 | key | data

@@ -1,6 +1,7 @@
 // Sequence numbers as clients see them: 56 decimal digits in Kinesis's layout
-// version 2 (docs/contract.md#sequence-numbers), made from a shard's identity
-// and a record's counter (docs/contract.md#sequence-numbers).
+// version 2 (docs/reference/contract.md#sequence-numbers), made from a shard's
+// identity and a record's counter
+// (docs/reference/contract.md#sequence-numbers).
 #ifndef TRIREME_STORAGE_BASE_SEQUENCE_NUMBER_H_
 #define TRIREME_STORAGE_BASE_SEQUENCE_NUMBER_H_
 

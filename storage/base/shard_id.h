@@ -1,6 +1,6 @@
 // A shard's id as clients write it ("shardId-000000000007"): only another
-// spelling of its index (docs/contract.md#names-and-values,
-// docs/contract.md#hash-keys).
+// spelling of its index (docs/reference/contract.md#names-and-values,
+// docs/reference/contract.md#hash-keys).
 #ifndef TRIREME_STORAGE_BASE_SHARD_ID_H_
 #define TRIREME_STORAGE_BASE_SHARD_ID_H_
 

@@ -1,7 +1,7 @@
 // What members of requests may be, and how it is told when they are not: in the
-// service's words, all of a request's at once (docs/contract.md#refusals,
-// ValidationException). The members travel with the status, for front ends that
-// report them one by one.
+// service's words, all of a request's at once
+// (docs/reference/contract.md#validation, ValidationException). The members
+// travel with the status, for front ends that report them one by one.
 #ifndef TRIREME_STORAGE_BASE_VALIDATION_H_
 #define TRIREME_STORAGE_BASE_VALIDATION_H_
 

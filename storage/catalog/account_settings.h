@@ -1,4 +1,4 @@
-// What is set for all streams together (docs/contract.md#capacity,
+// What is set for all streams together (docs/reference/contract.md#capacity,
 // DescribeAccountSettings), as the catalogue keeps it.
 #ifndef TRIREME_STORAGE_CATALOG_ACCOUNT_SETTINGS_H_
 #define TRIREME_STORAGE_CATALOG_ACCOUNT_SETTINGS_H_

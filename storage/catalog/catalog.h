@@ -3,7 +3,8 @@
 //
 // Owned by the StateMachine, written as it applies, read by anyone:
 // a found stream is an immutable value that stays as it was when found.
-// Survives a crash through the store and the log; see docs/architecture.md.
+// Survives a crash through the store and the log; see
+// docs/internals/architecture.md.
 #ifndef TRIREME_STORAGE_CATALOG_CATALOG_H_
 #define TRIREME_STORAGE_CATALOG_CATALOG_H_
 
@@ -97,8 +98,8 @@ struct ScalingDecision {
 inline constexpr size_t kScalingDecisionsKept = 100;
 
 // One shard, or two neighbours, that end, and the shards that take over their
-// range: a split or a merge under way (docs/decisions/0005). Or a move: the
-// only child is the parent itself, as it goes on in another group.
+// range: a split or a merge under way (docs/internals/decisions/0005). Or a
+// move: the only child is the parent itself, as it goes on in another group.
 struct Reshard {
   std::vector<ShardIndex> parents;  // Of a merge, the first is ShardToMerge.
   std::vector<Shard> children;      // By range; not in Stream::shards yet.
@@ -118,9 +119,9 @@ struct Stream {
   // do not come back.
   int64_t trimmed_until_ms = 0;
   uint64_t record_bytes_max = 1u << 20;
-  std::vector<Shard> shards;        // By index, ascending.
-  std::vector<uint32_t> open;       // Positions in `shards` of the open ones,
-                                    // by start of their hash key range.
+  std::vector<Shard> shards;   // By index, ascending.
+  std::vector<uint32_t> open;  // Positions in `shards` of the open ones,
+                               // by start of their hash key range.
   // Under way together: moves while ACTIVE, others while UPDATING.
   std::vector<Reshard> reshards;
   uint32_t moves_begun = 0;  // The next one's number.

@@ -166,7 +166,8 @@ CatalogDecision Remove(const CatalogState& state,
                   absl::StrCat("Stream ", stream->name, " is not DELETING"));
   }
   // Sequence numbers tell a stream from a later one of its name by the second
-  // of their creation (docs/contract.md#sequence-numbers), so it must be over.
+  // of their creation (docs/reference/contract.md#sequence-numbers), so it must
+  // be over.
   const uint64_t now_s = UnixSecondOf(stamp_ms);
   const auto is_of_this_second = [now_s](const Shard& shard) {
     return shard.created_s >= now_s;

@@ -1,5 +1,5 @@
 // A cell is three nodes, one a zone, that share replication groups. A cluster
-// is formed as one and grows by more (docs/decisions/0014).
+// is formed as one and grows by more (docs/internals/decisions/0014).
 #ifndef TRIREME_STORAGE_CATALOG_CELLS_H_
 #define TRIREME_STORAGE_CATALOG_CELLS_H_
 

@@ -1,5 +1,6 @@
 // The consumers registered for a stream
-// (docs/contract.md#registered-consumers), as part of its row in the catalogue.
+// (docs/reference/contract.md#registered-consumers), as part of its row in the
+// catalogue.
 #ifndef TRIREME_STORAGE_CATALOG_CONSUMERS_H_
 #define TRIREME_STORAGE_CATALOG_CONSUMERS_H_
 

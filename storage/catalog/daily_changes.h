@@ -1,7 +1,7 @@
 // Changes of a stream of which Kinesis allows so many in any 24 hours
-// (docs/operations.md#limits). They are counted in the catalogue, by the
-// stamps of the commands that make them (docs/architecture.md#time), and only
-// while a limit is asked for.
+// (docs/reference/limits.md). They are counted in the catalogue, by the
+// stamps of the commands that make them (docs/internals/architecture.md#time),
+// and only while a limit is asked for.
 #ifndef TRIREME_STORAGE_CATALOG_DAILY_CHANGES_H_
 #define TRIREME_STORAGE_CATALOG_DAILY_CHANGES_H_
 

@@ -1,6 +1,6 @@
 // An extent is one log of a shard, in one replication group. A shard begins
 // with one. When it is moved it goes on with another, in another group; the
-// records that it has stay where they are (docs/decisions/0013).
+// records that it has stay where they are (docs/internals/decisions/0013).
 #ifndef TRIREME_STORAGE_CATALOG_EXTENT_H_
 #define TRIREME_STORAGE_CATALOG_EXTENT_H_
 

@@ -1,5 +1,5 @@
 // What the commands that reshard a stream do to the catalogue, as pure
-// functions like all of catalog_commands.h (docs/decisions/0005).
+// functions like all of catalog_commands.h (docs/internals/decisions/0005).
 #ifndef TRIREME_STORAGE_CATALOG_RESHARD_COMMANDS_H_
 #define TRIREME_STORAGE_CATALOG_RESHARD_COMMANDS_H_
 

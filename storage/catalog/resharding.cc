@@ -180,7 +180,7 @@ void BeginReshards(std::vector<Reshard> reshards, uint64_t now_s,
   uint32_t next = stream->shards.back().index.value() + 1;
   for (Reshard& reshard : reshards) {
     // Sequence numbers begin with this second: those of the children must be
-    // above their parents' (docs/contract.md#sequence-numbers).
+    // above their parents' (docs/reference/contract.md#sequence-numbers).
     uint64_t created_s = now_s;
     for (const ShardIndex parent : reshard.parents) {
       created_s = std::max(created_s, stream->FindShard(parent)->created_s + 1);

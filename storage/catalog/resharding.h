@@ -1,6 +1,6 @@
 // Which shards end and which begin when a stream is resharded, as pure
-// functions of the stream (docs/contract.md#resharding;
-// docs/decisions/0005).
+// functions of the stream (docs/reference/contract.md#resharding;
+// docs/internals/decisions/0005).
 #ifndef TRIREME_STORAGE_CATALOG_RESHARDING_H_
 #define TRIREME_STORAGE_CATALOG_RESHARDING_H_
 

@@ -1,7 +1,7 @@
 // ShardPlaces chooses the replication groups of new shards: always one with
-// the fewest shards (docs/design.md#few-groups-many-shards), in a cell that
-// serves. Every replica of the meta group chooses by itself, whatever its
-// release: what is chosen for a given call must never change.
+// the fewest shards (docs/internals/design.md#few-groups-many-shards), in a
+// cell that serves. Every replica of the meta group chooses by itself, whatever
+// its release: what is chosen for a given call must never change.
 #ifndef TRIREME_STORAGE_CATALOG_SHARD_PLACES_H_
 #define TRIREME_STORAGE_CATALOG_SHARD_PLACES_H_
 

@@ -1,5 +1,5 @@
 // A consumer group shares a stream's shards among its workers by leases
-// (docs/decisions/0010): what the meta group knows of one.
+// (docs/internals/decisions/0010): what the meta group knows of one.
 #ifndef TRIREME_STORAGE_CONSUMER_GROUPS_CONSUMER_GROUP_H_
 #define TRIREME_STORAGE_CONSUMER_GROUPS_CONSUMER_GROUP_H_
 

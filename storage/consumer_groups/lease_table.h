@@ -1,6 +1,6 @@
 // LeaseTable holds the consumer groups of the meta group in memory: their
-// workers and leases (docs/decisions/0010). The same stands in rows of the
-// store, written in the same batches.
+// workers and leases (docs/internals/decisions/0010). The same stands in rows
+// of the store, written in the same batches.
 //
 // Thread-safe. Owned by the StateMachine, which publishes a change here after
 // it was written to the store.

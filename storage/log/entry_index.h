@@ -1,6 +1,6 @@
 // Where each entry of each replication group lies in the segment log: kept in
 // memory, rebuilt by replay, changed by the same rules in both
-// (docs/storage-format.md, "Replay"). Not thread-safe.
+// (docs/internals/storage-format.md, "Replay"). Not thread-safe.
 #ifndef TRIREME_STORAGE_LOG_ENTRY_INDEX_H_
 #define TRIREME_STORAGE_LOG_ENTRY_INDEX_H_
 

@@ -1,6 +1,6 @@
 // What the write-ahead log is given: entries, hard states and cuts of many
 // replication groups, made durable together
-// (docs/design.md#one-log-for-a-whole-node).
+// (docs/internals/design.md#one-log-per-node).
 #ifndef TRIREME_STORAGE_LOG_LOG_BATCH_H_
 #define TRIREME_STORAGE_LOG_LOG_BATCH_H_
 

@@ -1,5 +1,5 @@
 // The bytes of the segment log: what a frame, a segment's first frame and a
-// batch look like on disk (docs/storage-format.md, "Segment log").
+// batch look like on disk (docs/internals/storage-format.md, "Segment log").
 //
 // Pure functions and values; no files, no threads. Every integer is
 // little-endian, encoded and decoded explicitly.

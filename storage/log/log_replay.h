@@ -1,7 +1,7 @@
 // Replays the segment log: finds the whole batches that hang together, tells
 // a torn tail from damage, and says where writing goes on
-// (docs/storage-format.md, "Replay"). Reads only; SegmentLog acts on the
-// result.
+// (docs/internals/storage-format.md, "Replay"). Reads only; SegmentLog acts on
+// the result.
 #ifndef TRIREME_STORAGE_LOG_LOG_REPLAY_H_
 #define TRIREME_STORAGE_LOG_LOG_REPLAY_H_
 

@@ -1,5 +1,5 @@
 // The files of the segment log's directory: their names, the spares kept for
-// reuse, and what is put aside (docs/storage-format.md, "Files").
+// reuse, and what is put aside (docs/internals/storage-format.md, "Files").
 //
 // Owned by SegmentLog; used by one thread at a time. A segment gets its name
 // by a rename of a file that has its full size: no crash leaves half of one.

@@ -1,7 +1,7 @@
 // SegmentLog is the write-ahead log of one node: the entries and hard states
 // of all its replication groups in one stream of frames over preallocated,
-// recycled 64 MiB files (docs/design.md#one-log-for-a-whole-node,
-// docs/storage-format.md).
+// recycled 64 MiB files (docs/internals/design.md#one-log-per-node,
+// docs/internals/storage-format.md).
 //
 // Owned by a Node. Write() and PrepareNextSegment() are called by the log
 // writer, all else by the loop, Read() beside a running Write() included. After

@@ -1,5 +1,5 @@
 // The settings that AWS's tools share: environment variables, and a profile in
-// the files of `aws configure` (docs/object-stores.md).
+// the files of `aws configure` (docs/operate/object-stores.md).
 #ifndef TRIREME_STORAGE_OBJECTS_AWS_SETTINGS_H_
 #define TRIREME_STORAGE_OBJECTS_AWS_SETTINGS_H_
 

@@ -185,7 +185,7 @@ FoundSource S3CredentialSource::Find(const AwsSettings& settings,
   return absl::InvalidArgumentError(
       "no credentials are configured; set TRIREME_S3_ACCESS_KEY_ID and "
       "TRIREME_S3_SECRET_ACCESS_KEY, run `aws configure`, or use a role "
-      "(docs/object-stores.md)");
+      "(docs/operate/object-stores.md)");
 }
 
 absl::StatusOr<std::vector<std::string>> SplitCredentialCommand(

@@ -1,5 +1,5 @@
 // Selects the source of the credentials for S3 from the settings, without
-// contacting it (docs/object-stores.md#credentials).
+// contacting it (docs/operate/object-stores.md#credentials).
 #ifndef TRIREME_STORAGE_OBJECTS_S3_CREDENTIAL_SOURCE_H_
 #define TRIREME_STORAGE_OBJECTS_S3_CREDENTIAL_SOURCE_H_
 

@@ -1,5 +1,5 @@
 // S3Place is an s3://BUCKET/PREFIX with its endpoint, region and source of
-// credentials (docs/object-stores.md).
+// credentials (docs/operate/object-stores.md).
 #ifndef TRIREME_STORAGE_OBJECTS_S3_PLACE_H_
 #define TRIREME_STORAGE_OBJECTS_S3_PLACE_H_
 

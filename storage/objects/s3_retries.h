@@ -1,5 +1,5 @@
 // How the caller of the S3 client watches and cancels its retries
-// (docs/object-stores.md#retries-and-timeouts).
+// (docs/operate/object-stores.md#retries-and-timeouts).
 #ifndef TRIREME_STORAGE_OBJECTS_S3_RETRIES_H_
 #define TRIREME_STORAGE_OBJECTS_S3_RETRIES_H_
 

@@ -1,5 +1,5 @@
 // JournalReplay rebuilds a queue's state from the records of one journal
-// (docs/storage-format.md#queues).
+// (docs/internals/storage-format.md#queues).
 #ifndef TRIREME_STORAGE_QUEUES_JOURNAL_REPLAY_H_
 #define TRIREME_STORAGE_QUEUES_JOURNAL_REPLAY_H_
 

@@ -1,6 +1,7 @@
 // A block's bytes in the store: what one entry brought to one shard, under a
 // checksum that also covers the key, so that a block can neither change nor
-// stand in another's place unnoticed (docs/storage-format.md, "Block").
+// stand in another's place unnoticed (docs/internals/storage-format.md,
+// "Block").
 //
 //   block = crc32c u32 | version u8 (1) | zero u8 u16 | record_count u32 |
 //           arrival_ms i64 | batch

@@ -1,6 +1,6 @@
 // Claims are how one subscription at a time gets a shard for a registered
-// consumer, over the whole cluster (docs/decisions/0007): what a data group
-// knows of the newest, and what a command does to it, as a pure function.
+// consumer, over the whole cluster (docs/internals/decisions/0007): what a data
+// group knows of the newest, and what a command does to it, as a pure function.
 #ifndef TRIREME_STORAGE_SHARDS_CLAIMS_H_
 #define TRIREME_STORAGE_SHARDS_CLAIMS_H_
 

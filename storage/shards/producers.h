@@ -1,7 +1,8 @@
 // Producers is what a data group knows of those who put to its shards exactly
-// once (docs/decisions/0009): of each producer and shard its epoch and which of
-// the numbers that it may still send again are written, and where. So a record
-// that is sent again is written once, whichever node or leader takes it.
+// once (docs/internals/decisions/0009): of each producer and shard its epoch
+// and which of the numbers that it may still send again are written, and where.
+// So a record that is sent again is written once, whichever node or leader
+// takes it.
 //
 // A value, built from rows (producer_row.h) in the order in which they came,
 // and the same again from those that are left. Not thread-safe.

@@ -1,6 +1,6 @@
 // ShardLog reads committed records of shards back from the store's time
 // partitions: from a position, from a time, to the tip
-// (docs/design.md#records-in-partitions-of-time).
+// (docs/internals/design.md#time-partitions).
 //
 // A shard whose retention was changed has blocks in partitions of several
 // classes; a reader merges them.

@@ -1,6 +1,6 @@
 // TimePartitions cuts the node's blocks of one retention class into column
 // families by time of arrival, so that retention drops whole families
-// (docs/design.md#records-in-partitions-of-time). It knows the log indexes each
+// (docs/internals/design.md#time-partitions). It knows the log indexes each
 // partition holds of each group and, by the second, where in the log a time
 // begins.
 //

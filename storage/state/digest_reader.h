@@ -58,7 +58,7 @@ class DigestReader {
   // Goes on in the current scan until `bytes` make a step.
   absl::Status Read(uint64_t* bytes);
   // True of a block that was copied to partitions of another class, and counts
-  // there; its old partition is about to go (docs/decisions/0006).
+  // there; its old partition is about to go (docs/internals/decisions/0006).
   bool IsCopied(const ShardRecord& shard, Counter first) const;
 
   absl::Status AddPosition(absl::string_view key, absl::string_view row);

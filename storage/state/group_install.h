@@ -1,5 +1,5 @@
 // Reads the chunks of a replication group's state, and says what a replica
-// already holds (docs/storage-format.md#catch-up-chunks).
+// already holds (docs/internals/storage-format.md#catch-up-chunks).
 #ifndef TRIREME_STORAGE_STATE_GROUP_INSTALL_H_
 #define TRIREME_STORAGE_STATE_GROUP_INSTALL_H_
 

@@ -63,8 +63,8 @@ struct AppliedPosition {
 };
 
 // Streams one group's state to a replica that is too far behind
-// (docs/replication.md#catch-up). Holds a consistent view of the moment it was
-// opened.
+// (docs/internals/replication.md#catch-up). Holds a consistent view of the
+// moment it was opened.
 class StateSource {
  public:
   virtual ~StateSource() = default;

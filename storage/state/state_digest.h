@@ -1,6 +1,7 @@
 // Digests of what a replica holds of a group: small enough to be sent, and
 // equal when the content is, wherever and in whatever order it lies on a disk
-// and however it came there (docs/replication.md, "Comparing replicas").
+// and however it came there (docs/internals/replication.md, "Comparing
+// replicas").
 #ifndef TRIREME_STORAGE_STATE_STATE_DIGEST_H_
 #define TRIREME_STORAGE_STATE_STATE_DIGEST_H_
 

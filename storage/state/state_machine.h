@@ -1,6 +1,6 @@
 // StateMachine applies committed entries to the node's RocksDB: records to
 // shard logs, commands to the catalogue and the groups' shard tables, each
-// atomically with its group's applied index (docs/storage-format.md).
+// atomically with its group's applied index (docs/internals/storage-format.md).
 //
 // Owned by a Node. Apply is called by the applier; reading is thread-safe.
 // After a crash the store holds every group's state at its durable index, and
@@ -59,13 +59,13 @@ struct StateMachineOptions {
   // is being flushed and what arrives meanwhile fit.
   uint64_t memtable_bytes_max = 256u << 20;
   uint64_t cache_bytes = 64u << 20;
-  bool cache_holds_indexes = false;           // See StoreOptions.
-  std::shared_ptr<FolderLimit> folder_limit;  // The same.
+  bool cache_holds_indexes = false;                  // See StoreOptions.
+  std::shared_ptr<FolderLimit> folder_limit;         // The same.
   std::shared_ptr<rocksdb::FileSystem> file_system;  // The same.
   // Asked while Open waits for space on a full disk; once true, Open fails.
   std::function<bool()> stop_opening;
   // Time partitions of streams with up to a day of retention
-  // (docs/design.md#records-in-partitions-of-time).
+  // (docs/internals/design.md#time-partitions).
   int64_t partition_ms = 15 * 60 * 1000;
   uint64_t partition_bytes_max = 4ull << 30;
 };

@@ -1,5 +1,5 @@
 // StateMachine's side of consumer groups: their rows, in the store and in
-// memory (docs/decisions/0010).
+// memory (docs/internals/decisions/0010).
 #include <utility>
 
 #include "storage/base/status_macros.h"

@@ -1,5 +1,6 @@
 // StateMachine's side of comparing replicas: digests of a group's state right
-// after an entry that the one who compares chooses (docs/replication.md).
+// after an entry that the one who compares chooses
+// (docs/internals/replication.md).
 #include <utility>
 
 #include "absl/strings/str_cat.h"

@@ -1,5 +1,5 @@
 // StateMachine's retention: partitions go when nobody wants a record of them
-// any more (docs/design.md#records-in-partitions-of-time). What is wanted
+// any more (docs/internals/design.md#time-partitions). What is wanted
 // longer than its partition was made for, since the retention was raised, moves
 // to partitions that are longer.
 #include <algorithm>

@@ -1,5 +1,5 @@
 // StateMachine's side of exactly-once puts: the rows of producers, in the store
-// and in memory (docs/decisions/0009).
+// and in memory (docs/internals/decisions/0009).
 #include <utility>
 
 #include "storage/base/status_macros.h"

@@ -1,5 +1,5 @@
 // StateMachine's side of tables of items: their rows, in the store and in
-// memory (docs/decisions/0012).
+// memory (docs/internals/decisions/0012).
 #include <utility>
 
 #include "storage/state/state_machine.h"

@@ -1,5 +1,6 @@
 // StateMachine's side of catch-up: giving a group's state to a replica that is
-// too far behind, and taking it from one (docs/replication.md#catch-up).
+// too far behind, and taking it from one
+// (docs/internals/replication.md#catch-up).
 #include <algorithm>
 #include <array>
 #include <utility>

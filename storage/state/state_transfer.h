@@ -1,6 +1,6 @@
 // What a replica that is too far behind pulls from another: the source that
 // makes chunks from one moment's view of the store
-// (docs/replication.md#catch-up). group_install.h reads them.
+// (docs/internals/replication.md#catch-up). group_install.h reads them.
 #ifndef TRIREME_STORAGE_STATE_STATE_TRANSFER_H_
 #define TRIREME_STORAGE_STATE_STATE_TRANSFER_H_
 

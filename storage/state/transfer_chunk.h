@@ -1,5 +1,5 @@
 // TransferChunk writes one chunk of a replication group's state, for catch-up
-// and for backups (docs/storage-format.md#catch-up-chunks).
+// and for backups (docs/internals/storage-format.md#catch-up-chunks).
 #ifndef TRIREME_STORAGE_STATE_TRANSFER_CHUNK_H_
 #define TRIREME_STORAGE_STATE_TRANSFER_CHUNK_H_
 

@@ -1,7 +1,7 @@
 // HeldBlocks is blocks of records that RocksDB has not been given yet. Their
 // bytes are still those of their entries: whoever waits for an entry is
 // answered before they are copied, and small ones share a write
-// (docs/storage-format.md#rows-that-wait).
+// (docs/internals/storage-format.md#buffered-rows).
 //
 // A value, owned by the Store or by one of its batches.
 #ifndef TRIREME_STORAGE_STORE_HELD_BLOCKS_H_

@@ -1,7 +1,7 @@
 // HeldRows is changes of rows that RocksDB has not been given yet. Each entry
 // rewrites the rows of its group, its shards and their producers, and nobody
 // reads them until the next flush: only the last change of each is worth
-// writing (docs/storage-format.md#rows-that-wait).
+// writing (docs/internals/storage-format.md#buffered-rows).
 //
 // A value, owned by the Store.
 #ifndef TRIREME_STORAGE_STORE_HELD_ROWS_H_

@@ -1,6 +1,6 @@
 // Every key of the store: one enum, one encode/decode pair each
-// (docs/storage-format.md, "Keys"). Integers are big-endian, so that the order
-// of keys is the order of what they name.
+// (docs/internals/storage-format.md, "Keys"). Integers are big-endian, so that
+// the order of keys is the order of what they name.
 #ifndef TRIREME_STORAGE_STORE_KEYS_H_
 #define TRIREME_STORAGE_STORE_KEYS_H_
 
@@ -41,7 +41,7 @@ enum class KeyKind : uint8_t {
 };
 
 // Whose blocks a time partition holds, by the retention of their streams when
-// they were written (docs/design.md#records-in-partitions-of-time). The last
+// they were written (docs/internals/design.md#time-partitions). The last
 // two take what outlived a partition of kDay or kWeek, since the retention was
 // raised. Written to disk; never renumber.
 enum class RetentionClass : uint8_t {

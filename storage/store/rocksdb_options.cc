@@ -78,7 +78,7 @@ rocksdb::ColumnFamilyOptions PartitionOptions(uint64_t write_buffer_bytes,
   rocksdb::ColumnFamilyOptions options =
       CommonOptions(write_buffer_bytes, tables);
   // Records are written once and dropped with their partition
-  // (docs/design.md#records-in-partitions-of-time).
+  // (docs/internals/design.md#time-partitions).
   options.disable_auto_compactions = true;
   options.level0_file_num_compaction_trigger = 1 << 30;
   options.level0_slowdown_writes_trigger = 1 << 30;
@@ -140,7 +140,7 @@ rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io) {
   options.env = env;
   options.info_log = std::make_shared<StoreLog>();
   // A write that failed is not tried again behind our back
-  // (docs/replication.md#when-the-disk-fails).
+  // (docs/internals/replication.md#when-the-disk-fails).
   options.max_bgerror_resume_count = 0;
   options.create_if_missing = true;
   // They are not kept in files (store_files.cc), which newer versions of

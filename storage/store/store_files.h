@@ -2,7 +2,7 @@
 // that what finds no space, or no descriptor, waits for it. RocksDB must not
 // hear of a full disk: after one failed flush it takes no more writes, and when
 // it is resumed its Flush() returns OK for what is not on disk
-// (docs/decisions/0004).
+// (docs/internals/decisions/0004).
 //
 // Owned by a Store; thread-safe. Any other failed write or sync is final, and
 // kept for the owner to see.

@@ -2,7 +2,7 @@
 // hold for a while: rows that the next entry replaces (HeldRows), and blocks
 // until their producers are answered (HeldBlocks). Nobody can tell: a reader
 // first has it hand over what he may look for, and a flush finds whole batches
-// (docs/storage-format.md#rows-that-wait).
+// (docs/internals/storage-format.md#buffered-rows).
 //
 // Owned by the Store; thread-safe. After a write that fails all others do.
 #ifndef TRIREME_STORAGE_STORE_STORE_WRITER_H_

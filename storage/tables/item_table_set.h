@@ -1,6 +1,6 @@
 // ItemTableSet holds the meta group's tables of items in memory
-// (docs/decisions/0012). The same stands in rows of the store, written in the
-// same batches.
+// (docs/internals/decisions/0012). The same stands in rows of the store,
+// written in the same batches.
 //
 // Thread-safe. Owned by the StateMachine, which publishes a change here after
 // it was written to the store.

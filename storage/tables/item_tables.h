@@ -1,6 +1,6 @@
 // Tables of items: what the meta group keeps for front ends that offer tables
-// (docs/decisions/0012). An item is bytes under a key of bytes; keys are in
-// the order of their bytes. What they mean is the front end's.
+// (docs/internals/decisions/0012). An item is bytes under a key of bytes; keys
+// are in the order of their bytes. What they mean is the front end's.
 #ifndef TRIREME_STORAGE_TABLES_ITEM_TABLES_H_
 #define TRIREME_STORAGE_TABLES_ITEM_TABLES_H_
 

@@ -1,5 +1,5 @@
 // The names and keys of the meta group's own tables that backups look into
-// (docs/storage-format.md).
+// (docs/internals/storage-format.md).
 #ifndef TRIREME_STORAGE_TABLES_SYSTEM_TABLES_H_
 #define TRIREME_STORAGE_TABLES_SYSTEM_TABLES_H_
 

@@ -1,5 +1,5 @@
-// What a benchmark found: one row per promise (docs/testing.md), printed as a
-// table with a bar per row and as JSON. One thread.
+// What a benchmark found: one row per promise (docs/internals/testing.md),
+// printed as a table with a bar per row and as JSON. One thread.
 #ifndef TRIREME_TESTS_BENCH_REPORT_H_
 #define TRIREME_TESTS_BENCH_REPORT_H_
 

@@ -1,4 +1,5 @@
-// The rows of docs/testing.md, each measured beside its floor. Main thread.
+// The rows of docs/internals/testing.md, each measured beside its floor. Main
+// thread.
 #ifndef TRIREME_TESTS_BENCH_ROWS_H_
 #define TRIREME_TESTS_BENCH_ROWS_H_
 

@@ -31,7 +31,7 @@ class DiskLimitTest : public ClusterTest {
  protected:
   static constexpr uint64_t kDiskBytes = 1024 * kMiB;
   static constexpr uint64_t kOthersBytes = 560 * kMiB;
-  // docs/operations.md: what small files may take beyond it.
+  // docs/operate/sizing.md: what small files may take beyond it.
   static constexpr uint64_t kMarginBytes = 64 * kMiB;
 
   void SetUp() override {

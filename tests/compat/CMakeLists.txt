@@ -80,4 +80,4 @@ trireme_compat_test(flink BUSY SERVERS --cells COMMAND
   ${python} ${here}/flink/reads_on.py ${compat_build}/java/flink)
 trireme_compat_test(flink_windows BUSY SERVERS --production COMMAND
   ${python} ${here}/flink/windows.py ${compat_build}/java/flink
-    ${PROJECT_SOURCE_DIR}/docs/integrations/flink.md)
+    ${PROJECT_SOURCE_DIR}/docs/guides/integrations/flink.md)

@@ -1,7 +1,7 @@
 // Builds two similar JSON Schemas from the input. If the registry says that one
 // reads the other, no sample value may be valid for the writer alone. Every
 // `properties` keyword covers all names, so that the comparison never assumes
-// a property to be absent (docs/schemas.md#adding-a-property).
+// a property to be absent (docs/guides/schemas.md#adding-a-property).
 #include <cstdint>
 #include <string>
 #include <vector>

@@ -97,7 +97,7 @@ void AppendBlock(Input& input, GroupId group, std::string* chunk) {
   AppendSized(std::string(header.data(), header.size()) + batch, chunk);
 }
 
-// docs/storage-format.md, "Catch-up chunks".
+// docs/internals/storage-format.md, "Catch-up chunks".
 void AppendItem(Input& input, GroupId group, std::string* chunk) {
   const auto item = static_cast<uint8_t>(1 + input.Below(11));
   AppendLittle(item, chunk);

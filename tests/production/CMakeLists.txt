@@ -1,5 +1,5 @@
 # Every command and every public RPC against a cluster that is configured for
-# production (docs/testing.md#the-production-profile).
+# production (docs/internals/testing.md#the-production-profile).
 add_executable(rpc_call rpc_call.cc)
 target_link_libraries(rpc_call PRIVATE trireme_warnings trireme_storage
                       gRPC::grpc++ protobuf::libprotobuf)

@@ -53,7 +53,7 @@ class Key:
     session_token: str = ""
 
     def token(self):
-        """As docs/access.md#tokens specifies it."""
+        """As docs/operate/security.md#tokens specifies it."""
         text = f"trireme-v1.{self.id}.{int(time.time())}.600"
         mac = hmac.new(self.secret.encode(), text.encode(), hashlib.sha256)
         session = self.session_token and f"~{self.session_token}"

@@ -2,7 +2,7 @@
 
 Three processes with TLS on every port and between them, authentication, a
 master key, limits for memory and disk, and a delay between the zones
-(docs/testing.md#the-production-profile).
+(docs/internals/testing.md#the-production-profile).
 """
 
 import base64

@@ -9,7 +9,7 @@ from production import ProductionTest, decoded, events
 
 
 def counter_of(record):
-    """The part of a sequence number that counts (docs/contract.md)."""
+    """The part of a sequence number that counts (docs/reference/contract.md)."""
     return int(record["SequenceNumber"]) >> 80 & (2**64 - 1)
 
 

@@ -1,7 +1,8 @@
 // RaftSwarm runs one group of simulated replicas through one random schedule:
 // a worse network and worse disks than any real ones
-// (docs/testing.md#what-the-simulators-check), all promises checked at each
-// step; then everything is healed and must commit on all replicas within 20 s.
+// (docs/internals/testing.md#what-the-simulators-check), all promises checked
+// at each step; then everything is healed and must commit on all replicas
+// within 20 s.
 //
 // One thread, one seed, virtual time in microseconds: the same seed gives the
 // same schedule, event by event (trace_hash).

@@ -163,13 +163,14 @@ TEST(TidyTest, FoldersIncludeOnlyWhatTheyMay) {
   }
 }
 
-// The folders in the tables of docs/architecture.md, such as "server/api/",
-// each with the number of its row.
+// The folders in the tables of docs/internals/architecture.md, such as
+// "server/api/", each with the number of its row.
 std::map<std::string, size_t> FolderRows() {
   const std::regex heading(R"(^\| `(\w+/)` \| \|$)");
   const std::regex folder("`([a-z_]+/)`");
   std::map<std::string, size_t> rows;
-  std::ifstream in(fs::path(TRIREME_SOURCE_DIR) / "docs/architecture.md");
+  std::ifstream in(fs::path(TRIREME_SOURCE_DIR) /
+                   "docs/internals/architecture.md");
   std::string top;
   size_t row = 0;
   for (std::string line; std::getline(in, line); ++row) {
@@ -311,7 +312,7 @@ std::set<std::string> Pages() {
     const std::string page = fs::relative(entry.path(), top);
     if (entry.path().extension() != ".md") continue;
     found.insert(page);
-    if (StartsWith(page, "docs/decisions/")) found.insert(page.substr(0, 19));
+    if (StartsWith(page, "docs/decisions/")) found.insert(page.substr(0, 29));
     std::ifstream in(entry.path());
     for (std::string line; std::getline(in, line);) {
       const size_t text = line.find_first_not_of('#');

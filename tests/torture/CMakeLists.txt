@@ -1,5 +1,5 @@
 # The torture test, which tests/cluster/torture starts
-# (docs/testing.md#the-torture-test).
+# (docs/internals/testing.md#the-torture-test).
 add_library(fault_shim MODULE fault_shim.cc)
 target_link_libraries(fault_shim PRIVATE trireme_warnings ${CMAKE_DL_LIBS})
 set_target_properties(fault_shim PROPERTIES

@@ -1,4 +1,4 @@
-"""Checks a history against the promises of docs/guarantees.md.
+"""Checks a history against the promises of docs/reference/guarantees.md.
 
 Usage: checker.py HISTORY
 

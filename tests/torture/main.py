@@ -1,4 +1,4 @@
-"""Runs one seed of the torture test (docs/testing.md#the-torture-test).
+"""Runs one seed of the torture test (docs/internals/testing.md#the-torture-test).
 
 tests/cluster/torture starts it in namespaces of its own. The seed decides the
 order of the scenarios and their choices, but not the timing.

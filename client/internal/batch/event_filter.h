@@ -22,8 +22,8 @@
 // JSON, or deeper than kDepthMax, does not match. A list under `data` is
 // matched with the data as one text.
 //
-// Immutable; any thread. Described in docs/batch-processing.md and
-// docs/batch-processing.md#filters.
+// Immutable; any thread. Described in docs/guides/batch-processing.md and
+// docs/guides/batch-processing.md#filters.
 #ifndef TRIREME_CLIENT_INTERNAL_BATCH_EVENT_FILTER_H_
 #define TRIREME_CLIENT_INTERNAL_BATCH_EVENT_FILTER_H_
 

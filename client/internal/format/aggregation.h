@@ -1,5 +1,5 @@
 // The aggregated record of Kinesis's producer library: several user records in
-// one record of a stream (docs/contract.md#aggregated-records,
+// one record of a stream (docs/reference/contract.md#aggregated-records,
 // proto/trireme/v1/aggregated_record.proto).
 #ifndef TRIREME_CLIENT_INTERNAL_FORMAT_AGGREGATION_H_
 #define TRIREME_CLIENT_INTERNAL_FORMAT_AGGREGATION_H_

@@ -1,4 +1,5 @@
-# Zone b of deploy/docker-compose.tls.yml. docs/operations.md has every key.
+# Zone b of deploy/docker-compose.tls.yml. docs/reference/configuration.md has
+# every key.
 cluster: compose
 node: 2
 zone: zone-b

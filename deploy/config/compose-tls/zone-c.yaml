@@ -1,4 +1,5 @@
-# Zone c of deploy/docker-compose.tls.yml. docs/operations.md has every key.
+# Zone c of deploy/docker-compose.tls.yml. docs/reference/configuration.md has
+# every key.
 cluster: compose
 node: 3
 zone: zone-c

@@ -1,4 +1,5 @@
-# Zone a of deploy/docker-compose.yml. docs/operations.md has every key.
+# Zone a of deploy/docker-compose.yml. docs/reference/configuration.md has every
+# key.
 cluster: compose
 node: 1
 zone: zone-a

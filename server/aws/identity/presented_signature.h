@@ -24,7 +24,7 @@ struct PresentedSignature {
 
 // Errors: MissingAuthenticationTokenException, IncompleteSignatureException,
 // InvalidSignatureException for a request signed in both ways
-// (docs/contract.md#signatures).
+// (docs/reference/contract.md#signatures).
 AwsOr<PresentedSignature> ReadPresentedSignature(const HttpRequest& request);
 
 }  // namespace trireme

@@ -1,7 +1,7 @@
 // Verification of AWS Signature Version 4: that a request comes from who has
 // the secret of its access key, and is what they signed
-// (docs/contract.md#signatures). Both the Authorization header and presigned
-// queries.
+// (docs/reference/contract.md#signatures). Both the Authorization header and
+// presigned queries.
 //
 // What is stricter than AWS, or undocumented there:
 //  * The body is always under the signature: UNSIGNED-PAYLOAD is refused, in

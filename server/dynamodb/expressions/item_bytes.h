@@ -1,4 +1,4 @@
-// Items as bytes, as they are kept in a table (docs/decisions/0012):
+// Items as bytes, as they are kept in a table (docs/internals/decisions/0012):
 //
 //   item  = (size u32 | name | size u32 | value)*   attributes by name
 //   value = type u8 | body                          AttributeType

@@ -1,4 +1,4 @@
-"""Runs the job of docs/integrations/flink.md as it stands there, with this
+"""Runs the job of docs/guides/integrations/flink.md as it stands there, with this
 server's address, and compares each window with what was put.
 
     windows.py FOLDER PAGE

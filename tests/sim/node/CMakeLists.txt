@@ -1,5 +1,5 @@
 # The node simulator: whole servers on simulated machines
-# (docs/testing.md#the-node-simulator).
+# (docs/internals/testing.md#the-node-simulator).
 add_library(trireme_node_sim STATIC
   sim_buckets.cc
   sim_machine.cc

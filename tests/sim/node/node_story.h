@@ -1,5 +1,5 @@
 // What one seed of the node simulator does
-// (docs/testing.md#the-node-simulator).
+// (docs/internals/testing.md#the-node-simulator).
 #ifndef TRIREME_TESTS_SIM_NODE_NODE_STORY_H_
 #define TRIREME_TESTS_SIM_NODE_NODE_STORY_H_
 

@@ -1,5 +1,5 @@
 // node_swarm runs seeds of the node simulator and reports those that fail
-// (docs/testing.md#the-node-simulator).
+// (docs/internals/testing.md#the-node-simulator).
 #include <algorithm>
 #include <cinttypes>
 #include <cstdio>

@@ -7,7 +7,7 @@
 namespace trireme::client {
 namespace {
 
-// docs/contract.md#aggregated-records.
+// docs/reference/contract.md#aggregated-records.
 constexpr char kVector[] =
     "f3899ac20a026b310a026b321a0508001a01411a0508011a0142233eeb3ceb54a5bad3249e"
     "423d1c1547";

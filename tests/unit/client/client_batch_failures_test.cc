@@ -1,5 +1,5 @@
 // Batches that fail: the scenarios recorded in
-// docs/batch-processing.md#the-failure-destination.
+// docs/guides/batch-processing.md#the-failure-destination.
 #include <string>
 #include <vector>
 

@@ -22,7 +22,7 @@ ShardMap MapOf(const std::vector<v1::Shard>& shards) {
   return ShardMap(listed);
 }
 
-// The three shards of docs/contract.md#hash-keys.
+// The three shards of docs/reference/contract.md#hash-keys.
 ShardMap ThreeShards() {
   return MapOf({Shard("0", "113427455640312821154458202477256070484", 4),
                 Shard("113427455640312821154458202477256070485",

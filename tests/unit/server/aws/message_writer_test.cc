@@ -31,7 +31,8 @@ TEST(MessageWriterTest, WritesJsonWithBase64AndSeconds) {
 }
 
 TEST(MessageWriterTest, WritesCborWithBytesAndTaggedMilliseconds) {
-  // The time is the vector of docs/contract.md#messages; the rest is RFC 8949.
+  // The time is the vector of docs/reference/contract.md#messages; the rest is
+  // RFC 8949.
   EXPECT_EQ(absl::BytesToHexString(WriteAll(MessageFormat::kCbor)),
             "bf644e616d6566612262"
             "0ac3a9"

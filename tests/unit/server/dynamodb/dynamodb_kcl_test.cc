@@ -1,5 +1,5 @@
 // What KCL 1.x, 2.x and 3.x do with their tables, call by call
-// (docs/contract.md#dynamodb).
+// (docs/reference/contract.md#dynamodb).
 #include <set>
 
 #include "gmock/gmock.h"

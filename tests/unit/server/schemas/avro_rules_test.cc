@@ -1,4 +1,5 @@
-// The Avro rules of docs/schemas.md#avro that go beyond the underlying types.
+// The Avro rules of docs/guides/schemas.md#avro that go beyond the underlying
+// types.
 #include <string>
 
 #include "absl/strings/str_cat.h"

@@ -1,4 +1,4 @@
-// The rules of docs/schemas.md#json-schema.
+// The rules of docs/guides/schemas.md#json-schema.
 #include <string>
 
 #include "absl/strings/str_cat.h"

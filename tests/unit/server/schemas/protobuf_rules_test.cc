@@ -1,4 +1,4 @@
-// The rules of docs/schemas.md#protobuf.
+// The rules of docs/guides/schemas.md#protobuf.
 #include <string>
 
 #include "absl/strings/escaping.h"
