@@ -1,4 +1,4 @@
-// trireme access close | open | status | simulate
+// trireme auth enable | disable | status | simulate
 #include <memory>
 #include <string>
 #include <utility>
@@ -17,9 +17,9 @@ int SetMode(Session& session, client::Client& client, v1::AccessMode mode) {
       session, client.UpdateAccessMode(mode),
       {{"AccessMode", v1::AccessMode_Name(mode)}},
       mode == v1::CLOSED
-          ? "every node asks who calls, on every port"
-          : "who shows no access key may do everything, where the nodes' own "
-            "configuration does not ask");
+          ? "authentication is enabled on every port of every node"
+          : "authentication is disabled: unauthenticated clients have full "
+            "access, except where a node's configuration requires access keys");
 }
 
 int ShowMode(Session& session, client::Client& client) {
@@ -30,7 +30,9 @@ int ShowMode(Session& session, client::Client& client) {
       session, absl::OkStatus(),
       {{"AccessMode", mode}, {"UserCount", users->users_size()}},
       absl::StrCat(
-          mode, ", ",
+          users->mode() == v1::CLOSED ? "authentication is enabled ("
+                                      : "authentication is disabled (",
+          mode, "), ",
           Counted(static_cast<uint64_t>(users->users_size()), "user")));
 }
 
@@ -53,9 +55,9 @@ std::string DecisionText(const v1::SimulateAccessResponse& decided) {
         decided.policy_of(), is_allowed ? " allows" : " denies", " it:\n",
         Dump(Json::parse(decided.statement(), nullptr, false), true));
   }
-  if (is_allowed) return head + "It needs no policy.";
+  if (is_allowed) return head + "No policy is needed to allow it.";
   return head + (decided.decision() == Response::UNREADABLE_POLICY
-                     ? "The resource's policy cannot be read."
+                     ? "The resource policy cannot be parsed."
                      : "No statement allows it.");
 }
 
@@ -88,40 +90,43 @@ int Simulate(Session& session, client::Client& client,
 }
 
 void AddSimulateCommand(CLI::App& access, Session& session) {
-  CLI::App* const simulate = access.add_subcommand(
-      "simulate",
-      "show whether a call would be allowed, and by which statement");
+  CLI::App* const simulate =
+      access.add_subcommand("simulate",
+                            "Show whether a call would be allowed, and which "
+                            "policy statement decides");
   simulate->footer(R"(
 Examples:
-  trireme access simulate ingest kinesis:PutRecords orders
-  trireme access simulate worker kinesis:ReceiveQueueRecords work --check
-  trireme access simulate app dynamodb:Query app/index/LeaseOwnerToLeaseKeyIndex
+  trireme auth simulate ingest kinesis:PutRecords orders
+  trireme auth simulate worker kinesis:ReceiveQueueRecords work --check
+  trireme auth simulate app dynamodb:Query app/index/LeaseOwnerToLeaseKeyIndex
 )");
   const auto options = std::make_shared<SimulateOptions>();
   v1::SimulateAccessRequest& request = options->request;
-  simulate->add_option("USER", *request.mutable_user_name(), "a user or a role")
+  simulate
+      ->add_option("USER", *request.mutable_user_name(),
+                   "Name of the user or role")
       ->required();
   simulate
       ->add_option("ACTION", *request.mutable_action(),
-                   "such as kinesis:PutRecord")
+                   "Action to test, such as kinesis:PutRecord")
       ->required();
   simulate
       ->add_option(
           "RESOURCE", *request.mutable_resource(),
-          "an ARN, '*', or the name of a stream, queue, channel or table")
+          "An ARN, '*', or the name of a stream, queue, channel or table")
       ->required();
   simulate->add_option("--stream", *request.mutable_stream_name(),
-                       "for kinesis:CreateQueue, the stream of the new queue");
+                       "Stream of the new queue, for kinesis:CreateQueue");
   simulate->add_option("--source-ip", *request.mutable_source_ip(),
-                       "the caller's address");
+                       "IP address of the caller");
   simulate
       ->add_option("--tag", options->tags,
-                   "KEY=VALUE that the call sets; may be repeated")
+                   "Tag that the call sets, as KEY=VALUE. May be repeated")
       ->allow_extra_args(false);
   simulate->add_flag("--plaintext", options->plaintext,
-                     "the call does not use TLS");
+                     "Simulate a call without TLS");
   simulate->add_flag("--check", options->check,
-                     "exit 1 if the call would be denied");
+                     "Exit with 1 if the call would be denied");
   RunWithClient(*simulate, session,
                 [&session, options](client::Client& client) {
                   return Simulate(session, client, *options);
@@ -132,27 +137,45 @@ Examples:
 
 void AddAccessCommands(CLI::App& app, Session& session) {
   CLI::App* const access = app.add_subcommand(
-      "access", "switch authentication on or off, and test policies");
+      "auth", "Enable or disable authentication, and test policies");
+  access->alias("access");
   access->require_subcommand(1);
-  access->footer(
-      "\nExamples:\n  trireme key create admin --role admin\n"
-      "  trireme access close\n");
+  access->footer(R"(
+Examples:
+  trireme key create admin --role admin
+  trireme auth enable
+)");
   CLI::App* const close = access->add_subcommand(
-      "close", "from now on every port of every node asks who calls");
-  close->footer(
-      "\nRefused while nobody could change users afterwards.\n"
-      "\nExamples:\n  trireme access close\n");
+      "enable", "Require authentication on every port of every node");
+  close->alias("close");
+  close->footer(R"(
+Create an administrator's access key first. To prevent a lockout, the command
+fails if nobody would be able to manage users afterwards.
+
+Examples:
+  trireme key create admin --role admin
+  trireme auth enable
+)");
   RunWithClient(*close, session, [&session](client::Client& client) {
     return SetMode(session, client, v1::CLOSED);
   });
-  CLI::App* const open =
-      access->add_subcommand("open", "take calls without an access key again");
-  open->footer("\nExamples:\n  trireme access open\n");
+  CLI::App* const open = access->add_subcommand(
+      "disable", "Give unauthenticated clients full access");
+  open->alias("open");
+  open->footer(R"(
+Any client that can reach a node can then read, write and delete everything.
+A node with `access_keys` in its configuration still requires authentication,
+and enables it again for the whole cluster when it restarts.
+
+Examples:
+  trireme auth disable
+)");
   RunWithClient(*open, session, [&session](client::Client& client) {
     return SetMode(session, client, v1::OPEN);
   });
-  CLI::App* const status = access->add_subcommand("status", "which it is");
-  status->footer("\nExamples:\n  trireme access status\n");
+  CLI::App* const status = access->add_subcommand(
+      "status", "Show whether authentication is enabled");
+  status->footer("\nExamples:\n  trireme auth status\n");
   RunWithClient(*status, session, [&session](client::Client& client) {
     return ShowMode(session, client);
   });

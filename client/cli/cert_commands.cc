@@ -1,4 +1,4 @@
-// trireme cert authority | node | client
+// trireme cert ca | node | client
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -43,8 +43,10 @@ absl::StatusOr<std::string> ReadAll(const std::string& path) {
   std::ostringstream text;
   text << file.rdbuf();
   if (file) return text.str();
-  return absl::NotFoundError(absl::StrCat(
-      "cannot read ", path, "; `trireme cert authority` makes an authority"));
+  return absl::NotFoundError(
+      absl::StrCat("cannot read ", path,
+                   "; create a certificate authority with `trireme cert ca`, "
+                   "or give its directory with --dir"));
 }
 
 int Write(Session& session, const CertOptions& options, const std::string& name,
@@ -58,7 +60,7 @@ int Write(Session& session, const CertOptions& options, const std::string& name,
   }
   return Conclude(session, written,
                   {{"Certificate", certificate}, {"Key", key}},
-                  absl::StrCat(certificate, " and ", key, ": ", told));
+                  absl::StrCat("wrote ", certificate, " and ", key, told));
 }
 
 int MakeOwnAuthority(Session& session, const CertOptions& options) {
@@ -66,14 +68,14 @@ int MakeOwnAuthority(Session& session, const CertOptions& options) {
   std::filesystem::create_directories(options.directory, ignored);
   const std::string key = PathIn(options, kAuthorityFile, ".key");
   if (std::filesystem::exists(key, ignored)) {
-    return session.Fail(absl::AlreadyExistsError(
-        absl::StrCat(key,
-                     " is there already; a new authority would make all of its "
-                     "certificates void")));
+    return session.Fail(absl::AlreadyExistsError(absl::StrCat(
+        key,
+        " already exists, and replacing it would invalidate every certificate "
+        "that it has signed; choose another directory with --dir")));
   }
   return Write(session, options, kAuthorityFile,
                MakeAuthority("Trireme authority", Days(options.authority_days)),
-               "keep the key away from the nodes");
+               "; keep the key safe, and do not copy it to the nodes");
 }
 
 int Issue(Session& session, const CertOptions& options,
@@ -81,14 +83,16 @@ int Issue(Session& session, const CertOptions& options,
   if (options.name == kAuthorityFile ||
       options.name.find('/') != std::string::npos) {
     return session.FailUsage(
-        absl::StrCat("'", options.name, "' cannot be a file's name here"));
+        absl::StrCat("cannot name a certificate '", options.name,
+                     "': the name must not be 'ca' or contain '/'"));
   }
   const std::string path = PathIn(options, options.name, ".crt");
   const auto before = ReadAll(path);
   if (before.ok() && NamesAddresses(*before) == addresses.empty()) {
     return session.Fail(absl::AlreadyExistsError(absl::StrCat(
-        path, " is ", addresses.empty() ? "a node's" : "a client's",
-        " certificate; choose another name, or another folder with --dir")));
+        path, " already exists and is a ",
+        addresses.empty() ? "node" : "client",
+        " certificate; choose another name, or another directory with --dir")));
   }
   const auto certificate = ReadAll(PathIn(options, kAuthorityFile, ".crt"));
   if (!certificate.ok()) return session.Fail(certificate.status());
@@ -104,24 +108,26 @@ int IssueToNode(Session& session, const CertOptions& options) {
   std::vector<std::string> addresses = options.addresses;
   addresses.insert(addresses.end(), kLocalAddresses.begin(),
                    kLocalAddresses.end());
-  return Issue(
-      session, options, addresses,
-      absl::StrCat("of the node at ", absl::StrJoin(options.addresses, ", ")));
+  return Issue(session, options, addresses,
+               absl::StrCat(" for the node at ",
+                            absl::StrJoin(options.addresses, ", ")));
 }
 
 int IssueToClient(Session& session, const CertOptions& options) {
   return Issue(session, options, {},
-               absl::StrCat("for calls of the user ", options.name));
+               absl::StrCat(" for the user ", options.name));
 }
 
 }  // namespace
 
 void AddCertCommands(CLI::App& app, Session& session) {
   CLI::App* const cert = app.add_subcommand(
-      "cert", "certificates for TLS: an authority, nodes, clients");
+      "cert", "Create a certificate authority and TLS certificates");
   cert->require_subcommand(1);
   cert->footer(
-      "\nExamples:\n  trireme cert authority\n"
+      "\n"
+      "Examples:\n"
+      "  trireme cert ca\n"
       "  trireme cert node zone-a a.example.com 10.0.0.1\n"
       "  trireme cert client ann\n");
   const auto options = std::make_shared<CertOptions>();
@@ -131,8 +137,9 @@ void AddCertCommands(CLI::App& app, Session& session) {
     CLI::App* const added = cert->add_subcommand(name, help);
     added->footer(
         absl::StrCat("\nExamples:\n  trireme cert ", name, example, "\n"));
-    added->add_option("--dir", options->directory,
-                      "where the files lie [default: certs]");
+    added->add_option(
+        "--dir", options->directory,
+        "Directory of the certificates and keys [default: certs]");
     added->callback([&session, options, run] {
       session.command = [&session, options, run] {
         return run(session, *options);
@@ -142,25 +149,32 @@ void AddCertCommands(CLI::App& app, Session& session) {
   };
   const auto add_days = [](CLI::App* command, int& days) {
     command
-        ->add_option("--days", days,
-                     absl::StrCat("how long it is valid [default: ", days, "]"))
+        ->add_option(
+            "--days", days,
+            absl::StrCat("Validity period in days [default: ", days, "]"))
         ->check(InRange(1, 36'500));
   };
-  add_days(add("authority", "make the authority that vouches for all others",
-               "", MakeOwnAuthority),
+  add_days(add("ca",
+               "Create the certificate authority (CA) that signs the other "
+               "certificates",
+               "", MakeOwnAuthority)
+               ->alias("authority"),
            options->authority_days);
-  CLI::App* const node =
-      add("node", "make a node's certificate, or a new one in its place",
-          " zone-a a.example.com 10.0.0.1", IssueToNode);
-  node->add_option("NAME", options->name, "of its files")->required();
-  node->add_option("ADDRESS", options->addresses,
-                   "host names and IP addresses where clients and nodes reach "
-                   "it; localhost is added")
+  CLI::App* const node = add("node", "Create or renew a node certificate",
+                             " zone-a a.example.com 10.0.0.1", IssueToNode);
+  node->add_option("NAME", options->name,
+                   "Base name of the files NAME.crt and NAME.key")
+      ->required();
+  node->add_option(
+          "ADDRESS", options->addresses,
+          "Host names and IP addresses at which clients and other nodes reach "
+          "the node. localhost, 127.0.0.1 and ::1 are always added")
       ->required();
   add_days(node, options->days);
-  CLI::App* const client = add("client", "make a certificate that is a user's",
-                               " ann", IssueToClient);
-  client->add_option("USER", options->name, "his name in the cluster")
+  CLI::App* const client =
+      add("client", "Create a client certificate that authenticates a user",
+          " ann", IssueToClient);
+  client->add_option("USER", options->name, "Name of the user in the cluster")
       ->required();
   add_days(client, options->days);
 }

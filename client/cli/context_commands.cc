@@ -1,4 +1,4 @@
-// trireme context save | list | select | delete; trireme login
+// trireme context save | list | use | delete; trireme login
 #include <termios.h>
 #include <unistd.h>
 
@@ -52,10 +52,10 @@ absl::Status NoSuchContext(const Contexts& contexts, const std::string& name) {
       absl::StrJoin(contexts.all, ", ", [](std::string* out, const auto& one) {
         absl::StrAppend(out, one.first);
       });
-  return absl::NotFoundError(
-      absl::StrCat("there is no context '", name, "'",
-                   known.empty() ? "; `trireme context save` makes one"
-                                 : absl::StrCat("; there are ", known)));
+  return absl::NotFoundError(absl::StrCat(
+      "context '", name, "' does not exist",
+      known.empty() ? "; create it with `trireme context save`"
+                    : absl::StrCat("; the saved contexts are ", known)));
 }
 
 // The value of a line as `trireme key create` prints it, or the line itself.
@@ -68,7 +68,7 @@ std::string ValueOf(absl::string_view line, absl::string_view variable) {
 // Asks for an id and a secret; takes the file that `trireme key create` or
 // `trireme key generate` has made, too.
 client::AccessKey AskForKey(Console& console) {
-  const std::string first = Ask(console, "Access key id: ");
+  const std::string first = Ask(console, "Access key ID: ");
   const std::pair<std::string, std::string> both =
       absl::StrSplit(first, absl::MaxSplits(' ', 1));
   if (!both.second.empty() && both.first != "export") {
@@ -96,12 +96,12 @@ int SaveContext(Session& session, const std::string& name) {
   if (!session.endpoints.empty()) context.endpoints = session.endpoints;
   if (session.tls().has_value()) context.tls = Located(*session.tls());
   if (context.endpoints.empty()) {
-    return session.FailUsage("a context needs --endpoint");
+    return session.FailUsage("a new context needs --endpoint HOST:PORT");
   }
   contexts->selected = name;
   return Conclude(session, contexts->Save(path),
                   {{"Context", name}, {"Endpoints", context.endpoints}},
-                  absl::StrCat("context ", name, " is saved, and selected"));
+                  absl::StrCat("saved and selected context ", name));
 }
 
 int ListContexts(Session& session) {
@@ -139,7 +139,7 @@ int SelectContext(Session& session, const std::string& name) {
   }
   contexts->selected = name;
   return Conclude(session, contexts->Save(path), {{"Context", name}},
-                  absl::StrCat("context ", name, " is selected"));
+                  absl::StrCat("selected context ", name));
 }
 
 int DeleteContext(Session& session, const std::string& name) {
@@ -151,7 +151,7 @@ int DeleteContext(Session& session, const std::string& name) {
   }
   if (contexts->selected == name) contexts->selected.clear();
   return Conclude(session, contexts->Save(path), {{"Context", name}},
-                  absl::StrCat("context ", name, " is deleted"));
+                  absl::StrCat("deleted context ", name));
 }
 
 int Login(Session& session) {
@@ -160,7 +160,8 @@ int Login(Session& session) {
   if (console.err_is_terminal) console.err << "\n";
   if (key.id.empty() || key.secret.empty()) {
     return session.FailUsage(
-        "two lines are needed: an access key's id, and its secret");
+        "cannot log in: expected two lines of input, the access key ID and the "
+        "secret");
   }
   session.access_key = key;
   const auto client = session.client();
@@ -168,8 +169,8 @@ int Login(Session& session) {
   const auto identity = (*client)->GetCallerIdentity();
   if (!identity.ok()) return session.Fail(identity.status());
   if (identity->access_key_id() != key.id) {
-    return session.Fail(absl::UnauthenticatedError(
-        absl::StrCat("this cluster does not know the access key ", key.id)));
+    return session.Fail(absl::UnauthenticatedError(absl::StrCat(
+        "cannot log in: the cluster does not recognize access key ", key.id)));
   }
   const std::string path = Contexts::DefaultPath();
   absl::StatusOr<Contexts> contexts = Contexts::Load(path);
@@ -185,7 +186,7 @@ int Login(Session& session) {
   return Conclude(
       session, contexts->Save(path),
       {{"Context", name}, {"Arn", identity->arn()}},
-      absl::StrCat("you are ", identity->arn(), " in context ", name));
+      absl::StrCat("logged in as ", identity->arn(), " in context ", name));
 }
 
 int WhoAmI(Session& session, client::Client& client) {
@@ -195,49 +196,63 @@ int WhoAmI(Session& session, client::Client& client) {
                   {{"Arn", arn},
                    {"AccessKeyId",
                     identity.ok() ? identity->access_key_id() : std::string()}},
-                  arn.empty() ? "nobody: this cluster does not ask" : arn);
+                  arn.empty() ? "anonymous (authentication is disabled)" : arn);
 }
 
 }  // namespace
 
 void AddContextCommands(CLI::App& app, Session& session) {
-  CLI::App* const context =
-      app.add_subcommand("context", "clusters that are known by name");
+  CLI::App* const context = app.add_subcommand(
+      "context", "Manage contexts, which are saved connection settings");
   context->require_subcommand(1);
-  context->footer(
-      "\nKept in ~/.config/trireme/contexts.json ($TRIREME_CONTEXTS).\n"
-      "\nExamples:\n  trireme context save prod --endpoint https://a:7420 "
-      "--tls-ca ca.crt\n  trireme --context prod stream list\n");
+  context->footer(R"(
+A context holds a cluster's endpoints, TLS files and access key. Contexts are
+stored in ~/.config/trireme/contexts.json, or in the file $TRIREME_CONTEXTS.
+
+Examples:
+  trireme context save prod --endpoint https://a:7420 --tls-ca ca.crt
+  trireme --context prod stream list
+)");
   const auto name = std::make_shared<std::string>();
   const auto add = [&, name](const char* command, const char* help,
                              const char* example, auto run) {
     CLI::App* const added = context->add_subcommand(command, help);
     added->footer(absl::StrCat("\nExamples:\n  trireme context ", command, " ",
                                example, "\n"));
-    added->add_option("NAME", *name, "its name")->required();
+    added->add_option("NAME", *name, "Name of the context")->required();
     added->callback([&session, name, run] {
       session.command = [&session, name, run] { return run(session, *name); };
     });
+    return added;
   };
-  add("save", "keep --endpoint and --tls-... under a name, and select it",
-      "prod --endpoint https://a:7420,https://b:7420 --tls-ca ca.crt",
-      SaveContext);
-  add("select", "use it when nothing else is said", "prod", SelectContext);
-  add("delete", "forget it, with its access key", "prod", DeleteContext);
-  CLI::App* const list = context->add_subcommand("list", "show all of them");
+  add("save", "Save --endpoint and the TLS options as a context, and select it",
+      "prod --endpoint https://a:7420 --tls-ca ca.crt", SaveContext);
+  add("use", "Select the context that commands use by default", "prod",
+      SelectContext)
+      ->alias("select");
+  add("delete", "Delete a context and the access key saved in it", "prod",
+      DeleteContext);
+  CLI::App* const list = context->add_subcommand("list", "List the contexts");
   list->footer("\nExamples:\n  trireme context list\n");
   list->callback([&session] {
     session.command = [&session] { return ListContexts(session); };
   });
 
   CLI::App* const login = app.add_subcommand(
-      "login", "check an access key, and keep it for the calls that follow");
-  login->footer(
-      "\nAsks for the key's id and its secret, or reads them as two lines.\n"
-      "\nExamples:\n  trireme login\n  trireme --context prod login < key\n");
+      "login", "Verify an access key and save it in a context");
+  login->footer(R"(
+The command prompts for the access key ID and the secret, or reads them from
+standard input. It also accepts the output of `trireme key create` and
+`trireme key generate`.
+
+Examples:
+  trireme login
+  trireme --context prod login < admin-key
+)");
   login->callback(
       [&session] { session.command = [&session] { return Login(session); }; });
-  CLI::App* const who = app.add_subcommand("whoami", "whose calls these are");
+  CLI::App* const who =
+      app.add_subcommand("whoami", "Show the identity that the cluster sees");
   who->footer("\nExamples:\n  trireme whoami\n");
   RunWithClient(*who, session, [&session](client::Client& client) {
     return WhoAmI(session, client);

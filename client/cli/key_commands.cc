@@ -8,6 +8,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "client/cli/commands.h"
 #include "client/cli/conclude.h"
@@ -67,11 +68,10 @@ int Create(Session& session, client::Client& client,
         continue;
       }
       return session.FailUsage(absl::StrCat(
-          "the user ", options.name,
-          " is there already, and may do other things: `trireme key policy ",
-          options.name,
-          "` shows and changes them, and without --role and "
-          "--policy he gets one more key"));
+          "user '", options.name,
+          "' already exists with a different policy; change it with `trireme "
+          "key policy ",
+          options.name, "`, or omit --role and --policy to add another key"));
     }
     const absl::Status put = PutUser(session, client, options.name, *policy);
     if (!put.ok()) return session.Fail(put);
@@ -79,12 +79,13 @@ int Create(Session& session, client::Client& client,
   const auto key = client.CreateAccessKey(options.name);
   if (absl::IsNotFound(key.status()) && policy->empty()) {
     return session.FailUsage(
-        absl::StrCat("there is no user ", options.name,
-                     " yet: say what he may do with --role or --policy"));
+        absl::StrCat("user '", options.name,
+                     "' does not exist; to create it, give its permissions "
+                     "with --role or --policy"));
   }
   if (!key.ok()) return session.Fail(key.status());
   return ShowKey(session, options.name, *key,
-                 "the secret is shown this once only");
+                 "save the secret now, because it cannot be shown again");
 }
 
 int Rotate(Session& session, client::Client& client,
@@ -100,16 +101,16 @@ int Rotate(Session& session, client::Client& client,
       if (!old.disabled()) others.push_back(old.access_key_id());
     }
   }
-  std::string note = "the secret is shown this once only";
+  std::string note = "save the secret now, because it cannot be shown again";
   for (const std::string& id : others) {
     if (options.disable_others) {
       const absl::Status disabled = client.UpdateAccessKey(id, true);
       if (!disabled.ok()) return session.Fail(disabled);
-      absl::StrAppend(&note, "; ", id, " is disabled now");
+      absl::StrAppend(&note, "; disabled the old key ", id);
     } else {
       absl::StrAppend(&note,
-                      "; once nobody uses it any more: `trireme key "
-                      "disable ",
+                      "; when clients have switched to the new key, run "
+                      "`trireme key disable ",
                       id, "`");
     }
   }
@@ -131,11 +132,12 @@ int ListKeys(Session& session, client::Client& client,
       keys.push_back({{"AccessKeyId", key.access_key_id()},
                       {"Status", status},
                       {"Created", created}});
-      table.AddRow({user.user_name(), key.access_key_id(), status, created});
+      table.AddRow({user.user_name(), key.access_key_id(), status,
+                    key.has_created() ? created : "(access_keys file)"});
     }
     if (keys.empty())
       table.AddRow({user.user_name(),
-                    user.trust_rules().empty() ? "none" : "none (a role)"});
+                    user.trust_rules().empty() ? "none" : "none (role)"});
     json["Users"].push_back({{"UserName", user.user_name()},
                              {"Arn", user.arn()},
                              {"AccessKeys", keys}});
@@ -154,22 +156,22 @@ int SetDisabled(Session& session, client::Client& client,
                 const KeyOptions& options) {
   return Conclude(session, client.UpdateAccessKey(options.name, kDisabled),
                   {{"AccessKeyId", options.name}, {"Disabled", kDisabled}},
-                  absl::StrCat("access key ", options.name, " is ",
-                               kDisabled ? "disabled" : "enabled"));
+                  absl::StrCat(kDisabled ? "disabled" : "enabled",
+                               " access key ", options.name));
 }
 
 int DeleteKey(Session& session, client::Client& client,
               const KeyOptions& options) {
   return Conclude(session, client.DeleteAccessKey(options.name),
                   {{"AccessKeyId", options.name}},
-                  absl::StrCat("access key ", options.name, " is deleted"));
+                  absl::StrCat("deleted access key ", options.name));
 }
 
 int DeleteUser(Session& session, client::Client& client,
                const KeyOptions& options) {
   return Conclude(
       session, client.DeleteUser(options.name), {{"UserName", options.name}},
-      absl::StrCat("user ", options.name, " is deleted, with his access keys"));
+      absl::StrCat("deleted user ", options.name, " and its access keys"));
 }
 
 // Shows it, or replaces it when another one is given.
@@ -184,15 +186,15 @@ int UserPolicy(Session& session, client::Client& client,
     if (policy->empty()) {
       return Conclude(
           session, absl::OkStatus(), {{"Policy", user.policy()}},
-          user.is_root() ? "root may do everything" : user.policy());
+          user.is_root() ? "root has all permissions" : user.policy());
     }
-    return Conclude(
-        session, PutUser(session, client, options.name, *policy),
-        {{"UserName", options.name}, {"Policy", *policy}},
-        absl::StrCat("user ", options.name, " has this policy now"));
+    return Conclude(session, PutUser(session, client, options.name, *policy),
+                    {{"UserName", options.name}, {"Policy", *policy}},
+                    absl::StrCat("replaced the policy of user ", options.name));
   }
-  return session.Fail(
-      absl::NotFoundError(absl::StrCat("there is no user ", options.name)));
+  return session.Fail(absl::NotFoundError(
+      absl::StrCat("user '", options.name,
+                   "' does not exist; `trireme key list` lists the users")));
 }
 
 // For the file of a cluster that is still to be formed.
@@ -200,7 +202,8 @@ int Generate(Session& session) {
   std::string bytes(35, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()),
                  static_cast<int>(bytes.size())) != 1) {
-    return session.Fail(absl::InternalError("no random numbers are to be had"));
+    return session.Fail(absl::InternalError(
+        "cannot generate a key: OpenSSL's random number generator failed"));
   }
   const std::string id =
       "TR" + absl::AsciiStrToUpper(absl::BytesToHexString(bytes.substr(0, 9)));
@@ -214,19 +217,34 @@ int Token(Session& session, client::Client& client, const KeyOptions& options) {
   const auto& key = client.options().access_key;
   if (!key.has_value()) {
     return session.FailUsage(
-        "no access key is known: see `trireme login`, or set "
-        "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+        "cannot create a token without an access key; run `trireme login`, or "
+        "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
   }
   const std::string token =
       client::MakeKeyToken(*key, absl::Now(), options.life);
   return Conclude(session, absl::OkStatus(), {{"Token", token}}, token);
 }
 
+void AddGenerateKeyCommand(CLI::App& key, Session& session) {
+  CLI::App* const generate = key.add_subcommand(
+      "generate", "Generate a root key for the nodes' `access_keys` file");
+  generate->footer(R"(
+The command prints one line with an ID and a secret, and does not contact a
+cluster. The keys in the `access_keys` file have all permissions.
+
+Examples:
+  (umask 077; trireme key generate > access-keys)
+)");
+  generate->callback([&session] {
+    session.command = [&session] { return Generate(session); };
+  });
+}
+
 }  // namespace
 
 void AddKeyCommands(CLI::App& app, Session& session) {
-  CLI::App* const key =
-      app.add_subcommand("key", "access keys, and what their users may do");
+  CLI::App* const key = app.add_subcommand(
+      "key", "Manage users, their access keys and their policies");
   key->require_subcommand(1);
   key->footer(
       "\nExamples:\n  trireme key create ingest --role 'produce:orders*'\n"
@@ -239,7 +257,11 @@ void AddKeyCommands(CLI::App& app, Session& session) {
     added->footer(
         absl::StrCat("\nExamples:\n  trireme key ", name, example, "\n"));
     if (*argument != '\0') {
-      added->add_option(argument, options->name, "whose, or which")->required();
+      const bool is_user = absl::string_view(argument) == "USER";
+      added
+          ->add_option(argument, options->name,
+                       is_user ? "Name of the user" : "ID of the access key")
+          ->required();
     }
     RunWithClient(*added, session,
                   [&session, options, run](client::Client& client) {
@@ -247,35 +269,34 @@ void AddKeyCommands(CLI::App& app, Session& session) {
                   });
     return added;
   };
-  AddPolicyOptions(add("create", "make a key, and its user if he is new",
+  AddPolicyOptions(add("create", "Create an access key, and its user if needed",
                        "USER", " ingest --role 'produce:orders*'", Create),
                    options->policy);
-  add("list", "show users and the ids of their keys", "", "", ListKeys);
-  add("rotate", "make one more key of a user, to take the others' place",
-      "USER", " ingest --disable-others", Rotate)
+  add("list", "List users and their access key IDs", "", "", ListKeys);
+  add("rotate", "Create a new access key to replace a user's keys", "USER",
+      " ingest --disable-others", Rotate)
       ->add_flag("--disable-others", options->disable_others,
-                 "at once; else they go on until they are disabled");
-  add("disable", "refuse calls with a key, everywhere and at once", "KEY-ID",
-      " TR...", SetDisabled<true>);
-  add("enable", "take them again", "KEY-ID", " TR...", SetDisabled<false>);
-  add("delete", "forget a key", "KEY-ID", " TR...", DeleteKey);
-  AddPolicyOptions(add("policy", "show or replace what a user may do", "USER",
+                 "Disable the old keys now. Otherwise they work until you "
+                 "disable them");
+  add("disable", "Disable an access key on all nodes", "KEY-ID",
+      " TR4F0C9A21D7B36E58C1", SetDisabled<true>);
+  add("enable", "Enable a disabled access key", "KEY-ID",
+      " TR4F0C9A21D7B36E58C1", SetDisabled<false>);
+  add("delete", "Delete an access key", "KEY-ID", " TR4F0C9A21D7B36E58C1",
+      DeleteKey);
+  AddPolicyOptions(add("policy", "Show or replace a user's policy", "USER",
                        " ingest --policy file://policy.json", UserPolicy),
                    options->policy);
-  add("delete-user", "forget a user and his keys", "USER", " ingest",
+  add("delete-user", "Delete a user and its access keys", "USER", " ingest",
       DeleteUser);
   AddDurationOption(*add("token",
-                         "print a token for other gRPC programs, which send it "
-                         "as `authorization: Bearer TOKEN`",
-                         "", " --for 10m", Token),
-                    "--for", options->life, "how long it is good [default: 1h]",
+                         "Print a token that a gRPC client can send as "
+                         "`authorization: Bearer TOKEN`",
+                         "", " --duration 10m", Token),
+                    "--duration,--for", options->life,
+                    "Lifetime of the token, up to 12h [default: 1h]",
                     {absl::Seconds(1), kTokenLifeMax});
-  CLI::App* const generate = key->add_subcommand(
-      "generate", "print a new line for a daemon's file of access keys");
-  generate->footer("\nExamples:\n  trireme key generate > access-keys\n");
-  generate->callback([&session] {
-    session.command = [&session] { return Generate(session); };
-  });
+  AddGenerateKeyCommand(*key, session);
 }
 
 }  // namespace trireme::cli

@@ -97,7 +97,7 @@ class AccessTest(ProductionTest):
         user = self.user(allow("ListStreams"))
         self.assertEqual(user.cli("whoami")["AccessKeyId"], user.key.id)
         bearer = self.holder(None)
-        bearer.token = user.cli("key token", "--for", "5m")["Token"]
+        bearer.token = user.cli("key token", "--duration", "5m")["Token"]
         self.assertEqual(bearer.rpc("Access/GetCallerIdentity")["user_name"], user.name)
 
         line = user.local("key generate")
@@ -108,7 +108,7 @@ class AccessTest(ProductionTest):
         wait_for("the reload", lambda: "user/root" in root.attempt("whoami").stdout)
 
     @covers(
-        *(f"context {one}" for one in ("save", "select", "list", "delete")), "login"
+        *(f"context {one}" for one in ("save", "use", "list", "delete")), "login"
     )
     def test_a_context_keeps_the_endpoint_and_the_key(self):
         user = self.user(allow("ListStreams"))
@@ -119,7 +119,7 @@ class AccessTest(ProductionTest):
                 *(name, "--endpoint", f"https://{node.address}"),
                 *("--tls-ca", self.cluster.authority),
             )
-        user.local("context select", "prod")
+        user.local("context use", "prod")
         user.local("login", stdin=f"{key.id}\n{key.secret}\n")
         self.assertIn(f"user/{user.name}", user.local("whoami"))
         user.local("context delete", "prod")
@@ -174,9 +174,33 @@ class AccessTest(ProductionTest):
         wait_for("the key to arrive", lambda: user.https(*requests[2])[0] == 200)
 
 
+class CommandAliasTest(ProductionTest):
+    """Scripts that use the names of release 0.2 keep working."""
+
+    def test_both_names_create_a_certificate_authority(self):
+        for name in ("ca", "authority"):
+            directory = self.cluster.directory / f"made-by-{name}"
+            self.root.local(f"cert {name}", "--dir", directory)
+            self.assertIn("BEGIN CERTIFICATE", (directory / "ca.crt").read_text())
+
+    def test_both_names_select_a_context(self):
+        for name in ("use", "select"):
+            self.root.text("context save", f"for-{name}")
+        for name in ("use", "select"):
+            self.root.local(f"context {name}", f"for-{name}")
+            contexts = self.root.cli("context list")["Contexts"]
+            selected = [one["Name"] for one in contexts if one["Selected"]]
+            self.assertEqual(selected, [f"for-{name}"])
+
+    def test_both_names_set_the_lifetime_of_a_token(self):
+        for option in ("--duration", "--for"):
+            token = self.root.cli("key token", option, "5m")["Token"]
+            self.assertEqual(token.split(".")[3], "300")
+
+
 class AuthenticationModeTest(ProductionTest):
-    @covers("access open", "access close", "access status", "Access/UpdateAccessMode")
-    @covers("cert authority", "cert node", "cert client")
+    @covers("auth disable", "auth enable", "auth status", "Access/UpdateAccessMode")
+    @covers("cert ca", "cert node", "cert client")
     def test_authentication_is_switched_and_certificates_identify_users(self):
         cluster = self.cluster
         node = cluster.nodes[1]
@@ -196,6 +220,12 @@ class AuthenticationModeTest(ProductionTest):
             return anonymous.attempt("stream list").returncode == 0
 
         self.assertFalse(admits_anonymous())
+        user.text("auth disable")
+        self.assertEqual(user.cli("auth status")["AccessMode"], "OPEN")
+        self.assertTrue(admits_anonymous())
+        user.text("auth enable")
+        self.assertFalse(admits_anonymous())
+        # The names of release 0.2 do the same.
         user.text("access open")
         self.assertEqual(user.cli("access status")["AccessMode"], "OPEN")
         self.assertTrue(admits_anonymous())
@@ -206,7 +236,7 @@ class AuthenticationModeTest(ProductionTest):
         user.rpc("Access/UpdateAccessMode", mode="CLOSED")
 
         issued = cluster.directory / "issued"
-        user.local("cert authority", "--dir", issued)
+        user.local("cert ca", "--dir", issued)
         user.local("cert node", "server", "127.0.0.1", "--dir", issued)
         user.local("cert client", user.name, "--dir", issued)
         cluster.settings["tls"] = {

@@ -257,7 +257,7 @@ class PoliciesTest(ProductionTest):
                 Policy='{"Statements": []}',
             )
 
-    @covers("access simulate", "Access/SimulateAccess")
+    @covers("auth simulate", "Access/SimulateAccess")
     def test_a_simulation_names_the_deciding_statement(self):
         self.new_queue("simulated")
         office = {"NotIpAddress": {"aws:SourceIp": "10.0.0.0/8"}}
@@ -271,7 +271,7 @@ class PoliciesTest(ProductionTest):
         admin = self.user(allow("trireme:SimulateAccess"))
 
         def simulate(*arguments):
-            decided = admin.cli("access simulate", name, *arguments)
+            decided = admin.cli("auth simulate", name, *arguments)
             return decided["Decision"], decided["Action"], decided.get("Statement")
 
         receive = "kinesis:ReceiveQueueRecords"
@@ -292,7 +292,7 @@ class PoliciesTest(ProductionTest):
         )
         self.assertEqual(
             admin.attempt(
-                "access simulate", name, "kinesis:ListStreams", "*", "--check"
+                "auth simulate", name, "kinesis:ListStreams", "*", "--check"
             ).returncode,
             1,
         )
