@@ -2,8 +2,10 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "client/cli/backup_meter.h"
 #include "client/cli/commands.h"
@@ -61,32 +63,66 @@ std::string ReadersText(absl::string_view kind,
   for (const v1::RestoredReader& reader : readers) {
     absl::StrAppend(
         &text, "\n", kind, " ", reader.name(),
-        reader.error().empty() ? " is restored" : " is NOT restored: ",
+        reader.error().empty() ? " was restored" : " was NOT restored: ",
         reader.error());
   }
   return text;
+}
+
+// A node of release 0.2 neither restores nor reports queues and channels.
+bool IgnoredReaders(const RestorePoint& point,
+                    const v1::RestoredStream& restored) {
+  return restored.queues().empty() && restored.channels().empty() &&
+         point.catalog().HasReaders();
+}
+
+// Fails if the restore left out something that the user asked for.
+absl::Status CheckRestoreIsComplete(const v1::RestoreStreamRequest& request,
+                                    const RestorePoint& point,
+                                    const v1::RestoredStream& restored) {
+  std::vector<std::string> gaps;
+  if (!point.losses().empty())
+    gaps.push_back(
+        absl::StrCat("run ", point.run().name, " is missing records"));
+  const auto add_failed = [&gaps](absl::string_view kind,
+                                  const RestoredReaders& readers) {
+    for (const v1::RestoredReader& reader : readers) {
+      if (reader.error().empty()) continue;
+      gaps.push_back(
+          absl::StrCat(kind, " '", reader.name(), "' was not restored"));
+    }
+  };
+  // A copy under another name is not meant to have queues or channels.
+  if (request.stream_name() == request.backup_stream_name()) {
+    add_failed("queue", restored.queues());
+    add_failed("channel", restored.channels());
+    if (IgnoredReaders(point, restored))
+      gaps.push_back("its queues and channels were not restored");
+  }
+  if (gaps.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "stream '", request.stream_name(),
+      "' was only partly restored: ", absl::StrJoin(gaps, ", "),
+      "; the stream is usable, but delete it first if you want to try again"));
 }
 
 void WarnOfRestore(Session& session, const BackupIndex& index,
                    const ChosenStream& chosen, const RestorePoint& point,
                    const v1::RestoredStream& restored) {
   for (const std::string& loss : point.losses())
-    Warn(session, absl::StrCat("The backup is incomplete: ", loss));
+    Warn(session, absl::StrCat("the backup is incomplete: ", loss));
   for (const std::string& warning : point.warnings()) Warn(session, warning);
-  // A node of release 0.2 says nothing about them.
-  if (restored.queues().empty() && restored.channels().empty() &&
-      point.catalog().HasReaders())
-    Warn(session, "The stream's queues and channels are not restored.");
+  if (IgnoredReaders(point, restored))
+    Warn(session, "the stream's queues and channels were not restored");
   if (!chosen.namesake.has_value()) return;
   const StreamInRun& other = *chosen.namesake;
   Warn(session,
        absl::StrCat(
-           "The backup also has ",
+           "the backup also has ",
            other.created < chosen.stream.created ? "an older" : "a newer",
-           " stream of this name, created ", TimeText(other.created),
+           " stream with this name, created ", TimeText(other.created),
            other.has_records ? "" : ", without records",
-           ". To restore that one, use --run ", index.runs[other.run].name,
-           "."));
+           "; to restore that one, use --run ", index.runs[other.run].name));
 }
 
 int RestoreStream(Session& session, client::Client& client,
@@ -107,7 +143,7 @@ int RestoreStream(Session& session, client::Client& client,
   if (!restored.ok()) return session.Fail(restored.status());
   WarnOfRestore(session, backup->index, *chosen, *point, *restored);
   const uint64_t expired = restored->expired_record_count();
-  return Conclude(
+  const int code = Conclude(
       session, absl::OkStatus(),
       {{"StreamName", options.request.stream_name()},
        {"Records", restored->record_count()},
@@ -115,42 +151,63 @@ int RestoreStream(Session& session, client::Client& client,
        {"Run", point->run().name},
        {"Queues", ReadersJson(restored->queues())},
        {"Channels", ReadersJson(restored->channels())}},
-      absl::StrCat(options.request.stream_name(), " has ",
-                   Counted(restored->record_count(), "record"),
-                   " again, from run ", point->run().name,
-                   expired == 0
-                       ? ""
-                       : absl::StrCat("; ", expired,
-                                      " more have expired, which "
-                                      "--retention-period-hours restores too"),
-                   ReadersText("queue", restored->queues()),
-                   ReadersText("channel", restored->channels())));
+      absl::StrCat(
+          "restored ", Counted(restored->record_count(), "record"),
+          " to stream ", options.request.stream_name(), " from run ",
+          point->run().name,
+          expired == 0
+              ? ""
+              : absl::StrCat(
+                    "; skipped ", Counted(expired, "expired record"),
+                    ", which a larger --retention-period-hours would restore"),
+          ReadersText("queue", restored->queues()),
+          ReadersText("channel", restored->channels())));
+  const absl::Status complete =
+      CheckRestoreIsComplete(options.request, *point, *restored);
+  if (complete.ok()) return code;
+  // Unlike after a failure, the stream exists. The exit code says so.
+  session.Fail(complete);
+  return kExitPartial;
 }
 
 }  // namespace
 
 void AddRestoreCommand(CLI::App& backup, Session& session) {
   CLI::App* const restore = backup.add_subcommand(
-      "restore", "restore one stream into the running cluster");
-  restore->footer(
-      "\nWithout --run and --at, it uses the newest run that has the stream.\n"
-      "\nExamples:\n  trireme backup restore /mnt/backup orders\n"
-      "  trireme backup restore /mnt/backup orders --at 2026-11-23T17:00:00Z "
-      "--as orders-of-monday\n");
+      "restore", "Restore one stream into the running cluster");
+  restore->footer(R"(
+By default, the command uses the newest run that contains the stream. It also
+restores the stream's consumer groups, queues and channels.
+
+Exit code 5 means a partial restore. The stream exists, but the run is missing
+records, or a queue or channel could not be restored. Expired records, and the
+queues and channels that --as skips, do not make a restore partial.
+
+Examples:
+  trireme backup restore /mnt/backup orders
+  trireme backup restore /mnt/backup orders --at 2026-11-23T17:00:00Z \
+    --as orders-of-monday
+)");
   const auto options = std::make_shared<RestoreOptions>();
-  restore->add_option("PLACE", options->place, "the backup's location")
+  restore
+      ->add_option("PLACE", options->place,
+                   "Location of the backup: a directory or s3://BUCKET/PREFIX")
       ->required();
   const auto stream = std::make_shared<std::string>();
   const auto name = std::make_shared<std::string>();
   const auto hours = std::make_shared<int>(0);
-  restore->add_option("STREAM", *stream, "its name in the backup")->required();
-  restore->add_option("--as", *name, "another name for it");
+  restore->add_option("STREAM", *stream, "Name of the stream in the backup")
+      ->required();
+  restore->add_option("--as", *name,
+                      "New name for the restored stream. Queues and channels "
+                      "are not restored under a new name");
   restore->add_option("--hours,--retention-period-hours", *hours,
-                      "how long it keeps records (default: as it did)");
+                      "Retention period of the restored stream in hours "
+                      "[default: the period in the backup]");
   CLI::Option* const run =
       restore
           ->add_option("--run", options->run.name,
-                       "use this run; `backup list` shows them")
+                       "Run to restore from, as `trireme backup list` names it")
           ->check([](const std::string& text) {
             return text.empty() ? "must not be empty" : "";
           });
@@ -161,10 +218,12 @@ void AddRestoreCommand(CLI::App& backup, Session& session) {
             options->run.at = ParseTimeText(text, absl::Now());
             if (options->run.at.has_value()) return;
             throw CLI::ValidationError(
-                "--at", absl::StrCat("'", text, "' is not a time (",
-                                     kTimeExamples, ")"));
+                "--at",
+                absl::StrCat("'", text, "' is not a valid time (examples: ",
+                             kTimeExamples, ")"));
           },
-          "use the newest run that had begun by this time and has the stream")
+          "Restore from the newest run that had started by this time and "
+          "contains the stream")
       ->type_name("TIME")
       ->excludes(run);
   RunWithClient(*restore, session, [=, &session](client::Client& client) {

@@ -1,5 +1,6 @@
 """Backups restore to a point in time, and say which master keys they need."""
 
+import json
 import signal
 import time
 import unittest
@@ -79,13 +80,20 @@ class PointInTimeTest(BackupTestCase):
             lambda: self.root.attempt("stream describe", stream).returncode == 3,
         )
 
-        # It says why it leaves them out.
+        # It says why it leaves them out. That is expected of a copy, but otherwise
+        # the restore is partial.
         limited = self.user(RESTORING)
-        for options, why in ((("--as", "copy"), "another name"), ((), "authorized")):
-            restored = limited.cli("backup restore", self.place, stream, *options)
+        for options, why, exit_code in (
+            (("--as", "copy"), "another name", 0),
+            ((), "authorized", 5),
+        ):
+            done = limited.attempt("backup restore", self.place, stream, *options)
+            self.assertEqual(done.returncode, exit_code, done.stderr)
+            restored = json.loads(done.stdout)
             for reader in restored["Queues"] + restored["Channels"]:
                 self.assertFalse(reader["Restored"])
                 self.assertIn(why, reader["Reason"])
+        self.assertRegex(done.stderr, "partly restored: queue 'work'.*channel 'lake'")
         self.delete(stream)
 
         restored = self.root.cli("backup restore", self.place, stream)
