@@ -49,13 +49,13 @@ int CreateBackup(Session& session, client::Client& client,
   const BackupRun& run = added->run;
   if (!added->cleanup.ok())
     Warn(session,
-         absl::StrCat("Cannot remove leftovers: ", added->cleanup.message()));
+         absl::StrCat("cannot remove leftover objects from the backup: ",
+                      added->cleanup.message()));
   if (const absl::Status recorded = client.RecordBackup(run.name);
       !recorded.ok()) {
-    Warn(session,
-         absl::StrCat("The run is complete, but the cluster's status and "
-                      "metrics do not show it: ",
-                      recorded.message()));
+    Warn(session, absl::StrCat("the run is complete, but cannot be recorded in "
+                               "the cluster's status and metrics: ",
+                               recorded.message()));
   }
   return Conclude(
       session, absl::OkStatus(),
@@ -64,9 +64,10 @@ int CreateBackup(Session& session, client::Client& client,
        {"IsIncremental", added->is_incremental},
        {"ResumedBytes", added->resumed_bytes}},
       absl::StrCat(
-          (*store)->PathOf(run.name), " has ", FormatBytes(run.bytes()),
-          added->is_incremental ? ", what has come since the run before"
-                                : ", as the first run of a new backup",
+          "backed up ", FormatBytes(run.bytes()), " to ",
+          (*store)->PathOf(run.name),
+          added->is_incremental ? " (incremental)"
+                                : " (full, the first run of a new backup)",
           added->resumed_bytes == 0
               ? ""
               : absl::StrCat("; an interrupted run had already copied ",
@@ -78,26 +79,38 @@ int CreateBackup(Session& session, client::Client& client,
 void AddBackupCommands(CLI::App& app, Session& session) {
   CLI::App* const backup = app.add_subcommand(
       "backup",
-      "back up the cluster to a directory or to S3, and restore streams");
+      "Back up the cluster to a directory or to S3, and restore streams");
   backup->require_subcommand(1);
-  backup->footer(
-      "\nPLACE is a directory or s3://BUCKET/PREFIX. The credentials and the "
-      "endpoint for S3 come from the AWS variables and profile. "
-      "TRIREME_S3_ACCESS_KEY_ID, TRIREME_S3_SECRET_ACCESS_KEY and "
-      "AWS_ENDPOINT_URL_S3 take precedence (docs/operate/object-stores.md).\n"
-      "\nTo restore a whole cluster, start three new nodes with `triremed "
-      "--config FILE --restore PLACE`. Add `--drill DIRECTORY` to rehearse "
-      "that in scratch space.\n"
-      "\nExamples:\n"
-      "  trireme backup create /mnt/backup\n"
-      "  trireme backup create s3://backups/trireme\n");
+  backup->footer(R"(
+A backup consists of runs. The first run is a full copy, and each later run is
+incremental.
+
+PLACE is a directory or s3://BUCKET/PREFIX. The credentials and the endpoint for
+S3 come from the AWS environment variables and profile. These take precedence:
+TRIREME_S3_ACCESS_KEY_ID, TRIREME_S3_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL_S3.
+See docs/operate/object-stores.md.
+
+To restore a whole cluster, start three new nodes with
+`triremed --config FILE --restore PLACE`. Add `--drill DIRECTORY` to rehearse
+that in a scratch directory.
+
+Examples:
+  trireme backup create /mnt/backup
+  trireme backup create s3://backups/trireme
+)");
   const auto place = std::make_shared<std::string>();
   CLI::App* const create = backup->add_subcommand(
-      "create", "add a run with everything that is new since the last one");
-  create->footer(
-      "\nIt resumes an interrupted run.\n"
-      "\nExamples:\n  trireme backup create /mnt/backup\n");
-  create->add_option("PLACE", *place, "the backup's location")->required();
+      "create", "Back up everything that is new since the last run");
+  create->footer(R"(
+If the previous run was interrupted, the command resumes it.
+
+Examples:
+  trireme backup create /mnt/backup
+)");
+  create
+      ->add_option("PLACE", *place,
+                   "Location of the backup: a directory or s3://BUCKET/PREFIX")
+      ->required();
   RunWithClient(*create, session, [&session, place](client::Client& client) {
     return CreateBackup(session, client, *place);
   });

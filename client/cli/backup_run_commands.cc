@@ -79,7 +79,7 @@ int ListRuns(Session& session, const ListRunsOptions& options) {
     runs.push_back(std::move(json));
   }
   if (runs.empty())
-    Warn(session, "No run has a stream " + options.stream + ".");
+    Warn(session, "no run contains a stream named '" + options.stream + "'");
   Console& console = session.console();
   if (session.json()) {
     console.out << Dump({{"Cluster", backup->index.cluster}, {"Runs", runs}},
@@ -127,42 +127,50 @@ int PruneRuns(Session& session, const PruneOptions& options) {
       absl::StrCat(
           options.is_dry_run ? "would remove " : "removed ",
           Counted(count, "run"), " from before ", TimeText(now - options.keep),
-          "; the oldest that stays is ", oldest,
-          options.is_dry_run
-              ? ""
-              : absl::StrCat("; the backup had ", FormatBytes(before),
-                             " and has ", FormatBytes(BytesOf(index)))));
+          "; the oldest remaining run is ", oldest,
+          options.is_dry_run ? ""
+                             : absl::StrCat("; the backup's size went from ",
+                                            FormatBytes(before), " to ",
+                                            FormatBytes(BytesOf(index)))));
 }
 
 }  // namespace
 
 void AddBackupRunCommands(CLI::App& backup, Session& session) {
   CLI::App* const list =
-      backup.add_subcommand("list", "list the runs, oldest first");
+      backup.add_subcommand("list", "List the runs of a backup, oldest first");
   list->footer(
       "\nExamples:\n  trireme backup list /mnt/backup\n"
       "  trireme backup list /mnt/backup --stream orders\n");
   const auto listed = std::make_shared<ListRunsOptions>();
-  list->add_option("PLACE", listed->place, "the backup's location")->required();
+  list->add_option("PLACE", listed->place,
+                   "Location of the backup: a directory or s3://BUCKET/PREFIX")
+      ->required();
   list->add_flag("--streams", listed->with_streams,
-                 "also list each run's streams");
+                 "Also list the streams in each run");
   list->add_option("--stream", listed->stream,
-                   "only the runs that have this stream");
+                   "List only the runs that contain this stream");
   list->callback([&session, listed] {
     session.command = [&session, listed] { return ListRuns(session, *listed); };
   });
 
-  CLI::App* const prune = backup.add_subcommand("prune", "remove old runs");
-  prune->footer(
-      "\nThe newest run always stays. The oldest run that stays is rewritten "
-      "with the records that it still needs, which takes free space for "
-      "them. A concurrent `backup create` fails.\n"
-      "\nExamples:\n  trireme backup prune /mnt/backup --keep 30d\n");
+  CLI::App* const prune =
+      backup.add_subcommand("prune", "Remove old runs from a backup");
+  prune->footer(R"(
+The newest run is always kept. The oldest remaining run is rewritten to include
+the records that it needs from the removed runs, so PLACE needs free space for
+them. A concurrent `trireme backup create` fails.
+
+Examples:
+  trireme backup prune /mnt/backup --keep 30d
+)");
   const auto pruned = std::make_shared<PruneOptions>();
-  prune->add_option("PLACE", pruned->place, "the backup's location")
+  prune
+      ->add_option("PLACE", pruned->place,
+                   "Location of the backup: a directory or s3://BUCKET/PREFIX")
       ->required();
   AddDurationOption(*prune, "--keep", pruned->keep,
-                    "keep the runs of this period, such as 30d or 12h")
+                    "Age of the oldest runs to keep, such as 30d or 12h")
       ->check([](const std::string& text) {
         const bool has_unit = !text.empty() && absl::ascii_isalpha(text.back());
         return has_unit ? ""
@@ -170,7 +178,7 @@ void AddBackupRunCommands(CLI::App& backup, Session& session) {
       })
       ->required();
   prune->add_flag("--dry-run", pruned->is_dry_run,
-                  "only say which runs would be removed");
+                  "Show what would be removed without removing it");
   prune->callback([&session, pruned] {
     session.command = [&session, pruned] {
       return PruneRuns(session, *pruned);

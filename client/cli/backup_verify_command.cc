@@ -36,7 +36,8 @@ absl::StatusOr<std::vector<std::string>> MasterKeysOfCluster(
                      "', not '", cluster, "'"));
   }
   if (!status.has_master_keys())
-    return absl::UnimplementedError("the node runs an earlier release");
+    return absl::UnimplementedError(
+        "the node runs an older release, which does not report them");
   return std::vector<std::string>(status.master_keys().ids().begin(),
                                   status.master_keys().ids().end());
 }
@@ -45,7 +46,7 @@ struct BackupFindings {
   // `available` is null if the cluster's keys are not known.
   void Add(const BackupRun& run, const RunCheck& check, bool is_newest,
            const std::vector<std::string>* available) {
-    const std::string name = absl::StrCat("Run ", run.name);
+    const std::string name = absl::StrCat("run ", run.name);
     // A salvage has reported its losses, and nothing can repair them.
     for (const std::string& loss : check.losses)
       (run.is_salvaged ? warnings : problems)
@@ -57,10 +58,10 @@ struct BackupFindings {
       if (absl::c_linear_search(*available, id)) continue;
       problems.push_back(absl::StrCat(
           name, " needs the master key ", id,
-          ", which the cluster no longer has. ",
-          is_newest ? "Run `trireme backup create` again, or add the key to "
-                      "`master_keys`."
-                    : "Add the key to `master_keys`, or prune this run."));
+          ", which the cluster no longer has; ",
+          is_newest ? "run `trireme backup create` again, or add the key to "
+                      "`master_keys`"
+                    : "add the key to `master_keys`, or prune this run"));
     }
     for (const std::string& id : check.master_keys.for_access) {
       if (absl::c_linear_search(*available, id) ||
@@ -70,7 +71,7 @@ struct BackupFindings {
       (is_newest ? problems : warnings)
           .push_back(absl::StrCat(name,
                                   " has access keys that need the master key ",
-                                  id, ", which the cluster no longer has."));
+                                  id, ", which the cluster no longer has"));
     }
   }
 
@@ -85,7 +86,7 @@ absl::Status FailureOf(std::vector<std::string> problems) {
   std::reverse(problems.begin(), problems.end());
   problems.resize(std::min(count, kProblemsPrinted));
   return absl::FailedPreconditionError(absl::StrCat(
-      "the backup cannot be restored whole (", Counted(count, "problem"),
+      "the backup cannot be fully restored (", Counted(count, "problem"),
       "):\n  ", absl::StrJoin(problems, "\n  "),
       count > problems.size() ? "\n  ...\n" : "\n"));
 }
@@ -117,15 +118,15 @@ int VerifyBackup(Session& session, const std::string& place) {
   for (size_t i = 1; available.ok() && i < available->size(); ++i) {
     if (!needed.contains((*available)[i])) continue;
     findings.warnings.push_back(
-        absl::StrCat("The backup still needs the master key ", (*available)[i],
-                     ", which is not the current one. Do not destroy it."));
+        absl::StrCat("the backup still needs the master key ", (*available)[i],
+                     ", which is not the current one; do not destroy it"));
   }
   if (!available.ok()) {
     findings.warnings.push_back(
-        absl::StrCat("Cannot check that the cluster has the master keys: ",
+        absl::StrCat("cannot check that the cluster has the master keys: ",
                      available.status().message(),
-                     ". `triremed --restore PLACE --drill DIRECTORY` checks "
-                     "them without a cluster."));
+                     "; `triremed --config FILE --restore PLACE --drill "
+                     "DIRECTORY` checks them without a cluster"));
   }
   for (const std::string& warning : findings.warnings) Warn(session, warning);
   return Conclude(
@@ -134,26 +135,32 @@ int VerifyBackup(Session& session, const std::string& place) {
        {"Bytes", bytes},
        {"MasterKeyIds", needed},
        {"MasterKeysChecked", available.ok()}},
-      absl::StrCat(Counted(runs.size(), "run"), " with ", FormatBytes(bytes),
-                   ", all as written and consistent",
-                   needed.empty()
-                       ? ""
-                       : absl::StrCat("\nmaster keys that a restore needs: ",
-                                      absl::StrJoin(needed, ", "))));
+      absl::StrCat(
+          "verified ", Counted(runs.size(), "run"), " (", FormatBytes(bytes),
+          "): the checksums match and the data is consistent",
+          needed.empty() ? ""
+                         : absl::StrCat("\nmaster keys that a restore needs: ",
+                                        absl::StrJoin(needed, ", "))));
 }
 
 }  // namespace
 
 void AddBackupVerifyCommand(CLI::App& backup, Session& session) {
-  CLI::App* const verify =
-      backup.add_subcommand("verify", "check that every run can be restored");
-  verify->footer(
-      "\nIt reads every object, and compares each run's streams with its "
-      "logs and data keys. If the backup needs master keys, it asks the "
-      "cluster whether it still has them.\n"
-      "\nExamples:\n  trireme backup verify /mnt/backup\n");
+  CLI::App* const verify = backup.add_subcommand(
+      "verify", "Check that every run of a backup can be restored");
+  verify->footer(R"(
+The command reads every object, verifies its checksum, and checks that each run
+has the logs and data keys of its streams. If the backup needs master keys, it
+asks the cluster whether it still has them.
+
+Examples:
+  trireme backup verify /mnt/backup
+)");
   const auto place = std::make_shared<std::string>();
-  verify->add_option("PLACE", *place, "the backup's location")->required();
+  verify
+      ->add_option("PLACE", *place,
+                   "Location of the backup: a directory or s3://BUCKET/PREFIX")
+      ->required();
   verify->callback([&session, place] {
     session.command = [&session, place] {
       return VerifyBackup(session, *place);

@@ -42,8 +42,8 @@ std::string PerSecond(uint64_t load) {
 void PrintText(const v1::BalanceGroupsResponse& balanced, bool dry_run,
                Console& console) {
   Table groups({{"GROUP", Align::kRight},
-                {"TAKES", Align::kRight},
-                {"THEN", Align::kRight}});
+                {"LOAD BEFORE", Align::kRight},
+                {"LOAD AFTER", Align::kRight}});
   for (const v1::GroupLoad& group : balanced.groups()) {
     groups.AddRow({absl::StrCat(group.group_id()),
                    PerSecond(group.load_before()),
@@ -52,14 +52,14 @@ void PrintText(const v1::BalanceGroupsResponse& balanced, bool dry_run,
   groups.Print(console.out, console.out_is_terminal);
   console.out << "\n";
   if (balanced.moved_shards().empty()) {
-    console.out << "no shard has to move\n";
+    console.out << "no shards need to move\n";
     return;
   }
   Table moves({{"STREAM"},
                {"SHARD"},
-               {"TAKES", Align::kRight},
-               {"FROM", Align::kRight},
-               {"TO", Align::kRight}});
+               {"LOAD", Align::kRight},
+               {"FROM GROUP", Align::kRight},
+               {"TO GROUP", Align::kRight}});
   for (const v1::MovedShard& moved : balanced.moved_shards()) {
     moves.AddRow({moved.stream_name(), moved.shard_id(),
                   PerSecond(moved.load()), absl::StrCat(moved.from_group_id()),
@@ -78,7 +78,8 @@ absl::StatusOr<v1::ShardPlacement> ParseMove(const std::string& text) {
   uint32_t group = 0;
   if (parts.size() != 3 || !absl::SimpleAtoi(parts[2], &group)) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "--move takes STREAM:SHARD:GROUP, as orders:0:3, and got ", text));
+        "--move must be STREAM:SHARD:GROUP, such as orders:0:3, not '", text,
+        "'"));
   }
   placement.set_stream_name(parts[0]);
   placement.set_shard_id(parts[1]);
@@ -108,23 +109,24 @@ int Balance(Session& session, client::Client& client, bool dry_run,
 int AddGroups(Session& session, client::Client& client, uint32_t count) {
   const auto groups = client.AddGroups(count);
   if (!groups.ok()) return session.Fail(groups.status());
-  return Conclude(session, absl::OkStatus(), {{"GroupCount", *groups}},
-                  absl::StrCat("there are ", *groups,
-                               " replication groups for shards now; `trireme "
-                               "cluster balance` moves busy ones there"));
+  return Conclude(
+      session, absl::OkStatus(), {{"GroupCount", *groups}},
+      absl::StrCat("the cluster now has ", *groups,
+                   " replication groups for shards; run `trireme cluster "
+                   "balance` to move busy shards to the new ones"));
 }
 
 void AddGroupsCommand(CLI::App& cluster, Session& session) {
   CLI::App* const add = cluster.add_subcommand(
-      "add-groups", "have more replication groups, for more busy shards");
+      "add-groups", "Add replication groups to spread busy shards over");
   add->footer(R"(
-All nodes must be up. Groups are not taken away again.
+All nodes must be up. Replication groups cannot be removed later.
 
 Examples:
   trireme cluster add-groups 8 && trireme cluster balance
 )");
   const auto count = std::make_shared<uint32_t>(0);
-  add->add_option("COUNT", *count, "how many more")->required();
+  add->add_option("COUNT", *count, "Number of groups to add")->required();
   RunWithClient(*add, session, [=, &session](client::Client& client) {
     return AddGroups(session, client, *count);
   });
@@ -132,11 +134,13 @@ Examples:
 
 void AddBalanceCommand(CLI::App& cluster, Session& session) {
   CLI::App* const balance = cluster.add_subcommand(
-      "balance", "have busy shards go on in groups that take less");
+      "balance", "Move busy shards to replication groups with less load");
   balance->footer(R"(
-Records that are there stay where they are; producers and readers notice
-nothing. TAKES is what was written in the last minute, at most: bytes a second,
-and 300 for each record.
+A moved shard writes its new records to the new group. Existing records are not
+copied, and producers and consumers continue as before.
+
+LOAD is the write rate over the last minute or less, in bytes per second. Each
+record counts as 300 bytes more than its size.
 
 Examples:
   trireme cluster balance --dry-run
@@ -145,10 +149,11 @@ Examples:
 )");
   const auto dry_run = std::make_shared<bool>(false);
   const auto moves = std::make_shared<std::vector<std::string>>();
-  balance->add_flag("--dry-run", *dry_run, "only say what would be done");
+  balance->add_flag("--dry-run", *dry_run,
+                    "Show the moves without making them");
   balance->add_option("--move", *moves,
-                      "STREAM:SHARD:GROUP where a shard is to go on, whatever "
-                      "the loads are; may be repeated");
+                      "Move only this shard, regardless of load, given as "
+                      "STREAM:SHARD:GROUP. May be repeated");
   RunWithClient(*balance, session, [=, &session](client::Client& client) {
     return Balance(session, client, *dry_run, *moves);
   });

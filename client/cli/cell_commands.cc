@@ -19,27 +19,28 @@ int AddCell(Session& session, client::Client& client, uint32_t groups) {
   if (!count.ok()) return session.Fail(count.status());
   return Conclude(
       session, absl::OkStatus(), {{"GroupCount", *count}},
-      absl::StrCat(
-          "three nodes are taken in; there are ", *count,
-          " replication groups for shards now. `trireme cluster status "
-          "--wait` says when all serve, `trireme cluster balance` "
-          "moves busy shards there"));
+      absl::StrCat("added a cell of three nodes; the cluster now has ", *count,
+                   " replication groups for shards\n"
+                   "run `trireme cluster status --wait` to wait for them, and "
+                   "then `trireme cluster balance` to move busy shards there"));
 }
 
 void AddCellCommand(CLI::App& cluster, Session& session) {
   CLI::App* const add = cluster.add_subcommand(
-      "add-cell", "take three more nodes into the cluster");
+      "add-cell", "Add a cell of three new nodes to the cluster");
   add->footer(R"(
-The nodes run and wait, one in each zone: `join` in their configurations names
-any node of the cluster. They share replication groups of their own; what is
-there stays where it is, and new shards are placed with them.
+First start three new nodes, one in each zone, with the peer address of any
+existing node as `join` in their configuration. The new cell gets replication
+groups of its own. New shards are placed there, and no records are copied.
 
 Examples:
   trireme cluster add-cell && trireme cluster status --wait
 )");
   const auto groups = std::make_shared<uint32_t>(8);
-  add->add_option("--groups", *groups, "replication groups that they bring")
-      ->capture_default_str();
+  add->add_option(
+      "--groups", *groups,
+      absl::StrCat("Number of replication groups in the new cell [default: ",
+                   *groups, "]"));
   RunWithClient(*add, session, [=, &session](client::Client& client) {
     return AddCell(session, client, *groups);
   });
@@ -56,7 +57,7 @@ absl::StatusOr<uint32_t> HandOver(Session& session, client::Client& client,
     if (!left.ok() || *left == 0 || absl::Now() + kPause >= deadline)
       return left;
     progress.Update(
-        0, absl::StrCat(Counted(*left, "replication group"), " to hand over"));
+        0, absl::StrCat(Counted(*left, "replication group"), " left to move"));
     if (!session.interrupt().WaitFor(kPause)) return left;
   }
 }
@@ -69,24 +70,26 @@ int RemoveCell(Session& session, client::Client& client, uint32_t cell,
     removed = left.status();
     if (left.ok() && *left > 0) {
       removed = absl::DeadlineExceededError(absl::StrCat(
-          "cell ", cell, " has ", Counted(*left, "replication group"),
-          " yet; they go on to be handed over, and the same command ends it"));
+          "cell ", cell, " still has ", Counted(*left, "replication group"),
+          " to move; the move continues, so run the same command again to "
+          "finish"));
     }
   } else {
     removed = client.RemoveCell(cell);
   }
   return Conclude(
       session, removed, {{"Cell", cell}, {"Removed", true}},
-      absl::StrCat("cell ", cell, " is no more: its nodes can be stopped"));
+      absl::StrCat("removed cell ", cell, "; you can stop its nodes"));
 }
 
 void AddRemoveCellCommand(CLI::App& cluster, Session& session) {
-  CLI::App* const remove = cluster.add_subcommand(
-      "remove-cell", "end a cell that is not needed any more");
+  CLI::App* const remove =
+      cluster.add_subcommand("remove-cell", "Remove a cell from the cluster");
   remove->footer(R"(
-Its nodes can be stopped then. Refused while it has shards, or records that live
-on: `trireme cluster drain --cell` says until when. With --move-data the nodes
-of the first cell take over all it has, while everything serves.
+The command fails while the cell has open shards or unexpired records. Run
+`trireme cluster drain --cell` first, which prints when the last record expires.
+To avoid the wait, use --move-data: the first cell then takes over all of the
+cell's data while the cluster keeps serving. The first cell cannot be removed.
 
 Examples:
   trireme cluster remove-cell 2
@@ -94,9 +97,9 @@ Examples:
 )");
   const auto cell = std::make_shared<uint32_t>(0);
   const auto moves_data = std::make_shared<bool>(false);
-  remove->add_option("CELL", *cell, "its number")->required();
+  remove->add_option("CELL", *cell, "Number of the cell")->required();
   remove->add_flag("--move-data", *moves_data,
-                   "copy what it has to the nodes of the first cell");
+                   "Move the cell's shards and records to the first cell");
   RunWithClient(*remove, session, [=, &session](client::Client& client) {
     return RemoveCell(session, client, *cell, *moves_data);
   });
@@ -122,27 +125,27 @@ int DrainCell(Session& session, client::Client& client, uint32_t cell) {
         if (shards == 0) return "";
         const auto moved = client.BalanceGroups(v1::BalanceGroupsRequest());
         if (!moved.ok()) return std::string(moved.status().message());
-        return absl::StrCat(Counted(shards, "shard"), " to move");
+        return absl::StrCat(Counted(shards, "shard"), " left to move");
       });
   if (!cluster.missing.empty()) {
     return session.Fail(absl::FailedPreconditionError(absl::StrCat(
-        "cell ", cell,
-        " gets no new shards, but has some yet: ", cluster.missing)));
+        "cell ", cell, " gets no new shards, but is not fully drained yet: ",
+        cluster.missing)));
   }
   const int64_t until_ms = FindCell(*cluster.status, cell).closed_until_ms();
   return Conclude(
       session, absl::OkStatus(),
       {{"Cell", cell}, {"Drained", true}, {"NeededUntilMillis", until_ms}},
-      until_ms == 0 ? absl::StrCat("cell ", cell,
-                                   " has nothing any more; `trireme "
-                                   "cluster remove-cell ",
-                                   cell, "` ends it")
-                    : absl::StrCat("cell ", cell,
-                                   " has no open shards any more; its "
-                                   "records live on until ",
-                                   TimeText(absl::FromUnixMillis(until_ms)),
-                                   ", and `trireme cluster remove-cell ", cell,
-                                   "` ends it then"));
+      until_ms == 0
+          ? absl::StrCat("cell ", cell,
+                         " is drained and holds no records; remove it with "
+                         "`trireme cluster remove-cell ",
+                         cell, "`")
+          : absl::StrCat(
+                "cell ", cell, " is drained, but holds records until ",
+                TimeText(absl::FromUnixMillis(until_ms)),
+                "; after that, remove it with `trireme cluster remove-cell ",
+                cell, "`"));
 }
 
 void AddCellCommands(CLI::App& app, Session& session) {

@@ -38,7 +38,7 @@ using ExtensionPtr =
 using BioPtr = std::unique_ptr<BIO, FreeWith<BIO_free>>;
 
 absl::Status OpenSslFailed() {
-  return absl::InternalError("OpenSSL could not make the certificate");
+  return absl::InternalError("OpenSSL could not create the certificate");
 }
 
 BioPtr ReadFrom(const std::string& pem) {
@@ -122,10 +122,9 @@ absl::StatusOr<std::string> AlternativeNames(
   std::string names;
   for (const std::string& address : addresses) {
     if (!IsIp(address) && !IsHostName(address)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", address,
-                       "' is neither a host name nor an IP address; leave the "
-                       "port out"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", address,
+          "' is neither a host name nor an IP address; do not include a port"));
     }
     absl::StrAppend(&names, names.empty() ? "" : ",",
                     IsIp(address) ? "IP:" : "DNS:", address);
@@ -163,8 +162,8 @@ absl::StatusOr<Credential> MakeCertificate(
   if (issuer == nullptr || issuer_key == nullptr ||
       X509_check_private_key(issuer.get(), issuer_key.get()) != 1) {
     return absl::InvalidArgumentError(
-        "the authority's certificate and key cannot be read, or do not belong "
-        "together");
+        "cannot use the certificate authority: ca.crt or ca.key is not valid "
+        "PEM, or the key does not match the certificate");
   }
   const absl::StatusOr<std::string> names = AlternativeNames(addresses);
   if (!names.ok()) return names.status();

@@ -52,18 +52,18 @@ void PrintCells(const v1::GetClusterStatusResponse& status, Console& console) {
   }
   Table table({{"CELL", Align::kRight},
                {"GROUPS", Align::kRight},
-               {"LED", Align::kRight},
+               {"WITH LEADER", Align::kRight},
                {"OPEN SHARDS", Align::kRight},
-               {"LAG (entries)", Align::kRight},
+               {"MAX LAG (entries)", Align::kRight},
                {"STATE"}});
   for (const v1::CellStatus& cell : status.cells()) {
     const Groups& groups = of_cells[cell.cell()];
     table.AddRow({absl::StrCat(cell.cell()), absl::StrCat(groups.count),
                   absl::StrCat(groups.led),
                   FormatCount(cell.open_shard_count()), FormatCount(groups.lag),
-                  cell.leaving()   ? "hands over what it has"
+                  cell.leaving()   ? "moving data out"
                   : cell.drained() ? "drained"
-                                   : "serves"});
+                                   : "active"});
   }
   table.Print(console.out, console.out_is_terminal);
 }
@@ -246,22 +246,26 @@ int Status(Session& session, const StatusOptions& options) {
                   << "\n";
     }
     if (status->lets_strangers_in()) {
-      console.out << "ANYBODY who reaches node " << status->answered_by()
-                  << " may read, write and delete everything; `trireme access "
-                     "close` ends that\n";
+      console.out << "warning: authentication is disabled, so anyone who can "
+                     "reach node "
+                  << status->answered_by()
+                  << " can read, write and delete everything; run `trireme "
+                     "auth enable`\n";
     }
     for (const v1::NodeStatus& node : status->nodes()) {
       if (!node.drained()) continue;
       console.out << "node " << node.node_id()
-                  << " is drained: it leads nothing\n";
+                  << " is drained and will not lead any group; to undo this, "
+                     "run `trireme cluster drain "
+                  << node.node_id() << " --undo`\n";
     }
     for (const v1::WaitingNodeStatus& waiting : status->waiting_nodes()) {
       console.out << "node " << waiting.node_id() << " in " << waiting.zone()
-                  << " waits to be taken in; `trireme cluster add-cell` takes "
-                     "three\n";
+                  << " is waiting to join; `trireme cluster add-cell` adds "
+                     "three waiting nodes, one per zone\n";
     }
     for (const std::string& trouble : troubles) {
-      console.out << "trouble: " << trouble << "\n";
+      console.out << "problem: " << trouble << "\n";
     }
   }
   const bool must_be_healthy = options.check || options.wait;
@@ -293,7 +297,7 @@ void PrintNodes(const v1::GetClusterStatusResponse& status, Console& console) {
                {"ADDRESS"},
                {"HEALTH"},
                {"GROUPS LED", Align::kRight},
-               {"UP", Align::kRight},
+               {"UPTIME", Align::kRight},
                {"DISK USED", Align::kRight},
                {"DISK FREE", Align::kRight},
                {"VERSION"}});
@@ -327,57 +331,71 @@ int RewrapKeys(Session& session, client::Client& client) {
        {"RewrappedSecretCount", rewrapped->rewrapped_secret_count()},
        {"MasterKeyId", master_key}},
       absl::StrCat(
-          Counted(rewrapped->rewrapped_count(), "key"), " and ",
-          Counted(rewrapped->rewrapped_secret_count(), "access secret"),
-          " rewrapped; ",
+          "rewrapped ", Counted(rewrapped->rewrapped_count(), "data key"),
+          " and ",
+          Counted(rewrapped->rewrapped_secret_count(), "access key secret"),
+          "; ",
           master_key.empty()
-              ? "no master key is configured: they lie bare"
-              : absl::StrCat("all are under the master key ", master_key)));
+              ? "no master key is configured, so they are stored unencrypted"
+              : absl::StrCat("all are now encrypted with master key ",
+                             master_key)));
 }
 
 void AddClusterCommands(CLI::App& app, Session& session) {
-  CLI::App* cluster = app.add_subcommand(
-      "cluster",
-      "status, verify, balance, add-groups, add-cell, remove-cell, drain, "
-      "replace, finalize-upgrade, rewrap-keys");
+  CLI::App* cluster =
+      app.add_subcommand("cluster", "Inspect, scale and maintain the cluster");
   cluster->require_subcommand(1);
   cluster->footer(
       "\nExamples:\n  trireme cluster status\n  trireme cluster verify\n");
-  CLI::App* status =
-      cluster->add_subcommand("status", "zones, nodes and replication groups");
+  CLI::App* status = cluster->add_subcommand(
+      "status", "Show the health of the nodes and replication groups");
   status->footer(R"(
-Exits 0 whenever a node answers; with --check only when all is well, else 1:
-every node is up, has room on its disk and reaches the others, every group has
-a leader, and no replica recovers or lags. --wait waits for that, as long as
---timeout says. With --self only the node that answers counts, as the health
-check of one container should have it.
+The cluster is healthy when all of these hold. Each one that does not is
+printed on a line that starts with "problem:".
+  - Every node is up, can reach the others, and has enough free disk space.
+  - No node has an expired certificate or lacks the master key of an access key.
+  - Every replication group has a leader.
+  - No replica is recovering, or lags by more than --max-lag.
+
+Without --check or --wait, the exit code is 0 whenever a node responds.
 
 Examples:
   trireme cluster status
-  trireme cluster status --check --timeout 2s && echo all is well
+  trireme cluster status --check --timeout 2s && echo healthy
   triremed --dev & trireme cluster status --wait
   trireme cluster status --output json | jq '.Nodes[].Health'
 )");
   const auto options = std::make_shared<StatusOptions>();
-  status->add_flag("--check", options->check, "exit 1 unless all is healthy");
+  status->add_flag("--check", options->check,
+                   "Exit with 1 unless the cluster is healthy");
   status->add_flag("--wait", options->wait,
-                   "until all is healthy; exit 1 when it is not in time");
+                   "Wait until the cluster is healthy, and exit with 1 if it "
+                   "is not within --timeout");
   status->add_flag("--self", options->scope.only_answering,
-                   "look at the node that answers, not at the others");
-  status->add_flag("--groups", options->groups,
-                   "each group, also where there are several cells");
-  status
-      ->add_option("--max-lag", options->scope.lag_max,
-                   "entries that a replica may be behind")
-      ->capture_default_str();
+                   "Check only the responding node, and that every group has a "
+                   "leader. Use it for a container's health check");
+  status->add_flag(
+      "--groups", options->groups,
+      "List every replication group, even if the cluster has several cells");
+  status->add_option(
+      "--max-lag", options->scope.lag_max,
+      absl::StrCat("Log entries by which a healthy replica may lag [default: ",
+                   options->scope.lag_max, "]"));
   status->callback([&session, options] {
     session.command = [&session, options] { return Status(session, *options); };
   });
-  CLI::App* const rewrap = cluster->add_subcommand(
-      "rewrap-keys",
-      "wrap data keys and access secrets with the newest master key, so that "
-      "older ones can be removed");
-  rewrap->footer("\nExamples:\n  trireme cluster rewrap-keys\n");
+  CLI::App* const rewrap =
+      cluster->add_subcommand("rewrap-keys",
+                              "Re-encrypt data keys and access key secrets "
+                              "with the current master key");
+  rewrap->footer(R"(
+Run it after you have made a new key the first line of `master_keys`, and before
+you remove the old key. Backups may still need the old key, which
+`trireme backup verify` shows.
+
+Examples:
+  trireme cluster rewrap-keys
+)");
   RunWithClient(*rewrap, session, [&session](client::Client& client) {
     return RewrapKeys(session, client);
   });

@@ -43,8 +43,8 @@ std::string LastReport(const v1::NodeStatus& node) {
   if (node.health() != v1::UNREACHABLE) return "";
   const absl::Duration age = absl::Milliseconds(node.last_report_age_ms());
   // It has not reported since the asked node runs.
-  if (age > absl::Hours(24 * 365)) return ", not heard of yet";
-  return absl::StrCat(", last heard of ", DurationText(age), " ago");
+  if (age > absl::Hours(24 * 365)) return " (no report received yet)";
+  return absl::StrCat(" (last report ", DurationText(age), " ago)");
 }
 
 // Beside those that all know to be unreachable: a name that does not resolve
@@ -56,7 +56,7 @@ void AddLostConnections(const v1::GetClusterStatusResponse& status,
   for (const v1::UnreachablePeer& peer : node.unreachable_peers()) {
     if (IsUnreachable(status, peer.node_id())) continue;
     troubles->push_back(absl::StrCat("node ", node.node_id(), " in ",
-                                     node.zone(), " does not reach node ",
+                                     node.zone(), " cannot reach node ",
                                      peer.node_id(), ": ", peer.why()));
   }
 }
@@ -73,18 +73,20 @@ void AddTroublesOf(const v1::GetClusterStatusResponse& status,
   }
   if (node.disk_full() && node.health() != v1::UNREACHABLE) {
     troubles->push_back(absl::StrCat(
-        name, " has no room on its disk: ", FormatBytes(node.disk_free_bytes()),
-        " are free"));
+        name, " is low on disk space (", FormatBytes(node.disk_free_bytes()),
+        " free) and cannot lead groups; free some space"));
   }
   if (node.locked_secret_count() > 0) {
     troubles->push_back(
         absl::StrCat(name, " lacks the master key of ",
-                     Counted(node.locked_secret_count(), "access secret")));
+                     Counted(node.locked_secret_count(), "access key secret"),
+                     "; add it to `master_keys` and send SIGHUP"));
   }
   for (const v1::CertificateStatus& certificate : node.certificates()) {
     if (absl::FromUnixMillis(certificate.expires_ms()) > absl::Now()) continue;
     troubles->push_back(absl::StrCat("the certificate ", certificate.name(),
-                                     " of ", name, " has expired"));
+                                     " of ", name,
+                                     " has expired; replace the file"));
   }
 }
 
@@ -93,14 +95,17 @@ void AddTroublesOf(const v1::GetClusterStatusResponse& status,
                    const v1::ReplicaStatus& replica, uint64_t lag_max,
                    std::vector<std::string>* troubles) {
   const std::string name =
-      absl::StrCat("group ", group.group_id(), " on node ", replica.node_id());
+      absl::StrCat("the replica of group ", group.group_id(), " on node ",
+                   replica.node_id());
   if (replica.recovering()) {
-    troubles->push_back(absl::StrCat(name, " is recovering"));
+    troubles->push_back(
+        absl::StrCat(name, " is recovering from the other nodes"));
   }
   const std::optional<uint64_t> lag = ReplicaLag(status, group, replica);
   if (lag.value_or(0) <= lag_max) return;
   troubles->push_back(absl::StrCat(name, " is ", *lag,
-                                   " entries behind; the limit is ", lag_max));
+                                   " entries behind the leader; the limit is ",
+                                   lag_max));
 }
 
 }  // namespace
@@ -122,9 +127,12 @@ std::vector<std::string> ClusterTroubles(
     return !scope.only_answering || node_id == status.answered_by();
   };
   std::vector<std::string> troubles;
-  if (status.nodes().empty()) troubles.push_back("no node is known");
+  if (status.nodes().empty())
+    troubles.push_back("the responding node reports no nodes");
   if (scope.only_answering && status.answered_by() == 0) {
-    troubles.push_back("an earlier version answers; it does not say who it is");
+    troubles.push_back(
+        "the responding node runs an older release, which does not support "
+        "--self");
   }
   for (const v1::NodeStatus& node : status.nodes()) {
     if (counts(node.node_id())) AddTroublesOf(status, node, &troubles);
@@ -134,11 +142,13 @@ std::vector<std::string> ClusterTroubles(
       AddLostConnections(status, node, &troubles);
     }
   }
-  if (status.groups().empty()) troubles.push_back("no group is known");
+  if (status.groups().empty())
+    troubles.push_back("the responding node reports no replication groups");
   for (const v1::GroupStatus& group : status.groups()) {
     if (group.leader() == 0) {
-      troubles.push_back(
-          absl::StrCat("group ", group.group_id(), " has no leader"));
+      troubles.push_back(absl::StrCat(
+          "group ", group.group_id(),
+          " has no leader; electing one needs a quorum of its replicas"));
     }
     for (const v1::ReplicaStatus& replica : group.replicas()) {
       if (!counts(replica.node_id())) continue;

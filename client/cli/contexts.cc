@@ -71,8 +71,8 @@ absl::StatusOr<Contexts> Contexts::Load(const std::string& path) {
     }
   } catch (const Json::exception& error) {
     return absl::InvalidArgumentError(absl::StrCat(
-        path, " is no file of contexts: ", error.what(),
-        "; delete it, and make them anew with `trireme context save`"));
+        "cannot parse the contexts file ", path, ": ", error.what(),
+        "; fix it, or delete it and run `trireme context save` again"));
   }
   return contexts;
 }

@@ -82,13 +82,16 @@ int Debug(Session& session, client::Client& client) {
 }  // namespace
 
 void AddDebugCommand(CLI::App& app, Session& session) {
-  CLI::App* const debug = app.add_subcommand(
-      "debug",
-      "print what a bug report needs, as JSON; no records, tags or "
-      "keys");
-  debug->footer(
-      "\nAdd the logs of the nodes, which hold no secrets either.\n"
-      "\nExamples:\n  trireme debug > report.json\n");
+  CLI::App* const debug =
+      app.add_subcommand("debug", "Print diagnostics for a bug report as JSON");
+  debug->footer(R"(
+The report describes the cluster, its streams, shards and consumer groups. It
+contains no records, tags or keys. Attach the nodes' logs too, which contain no
+secrets either.
+
+Examples:
+  trireme debug > report.json
+)");
   RunWithClient(*debug, session, [&session](client::Client& client) {
     return Debug(session, client);
   });

@@ -37,25 +37,28 @@ int Drain(Session& session, client::Client& client, uint32_t node_id) {
   if (!cluster.missing.empty()) {
     return session.Fail(absl::FailedPreconditionError(
         absl::StrCat("node ", node_id,
-                     " is drained, but must not go yet: ", cluster.missing)));
+                     " is marked as drained, but is not safe to stop yet: ",
+                     cluster.missing)));
   }
   return Conclude(session, absl::OkStatus(),
                   {{"NodeId", node_id}, {"Drained", true}},
                   absl::StrCat("node ", node_id,
-                               " leads nothing, and may go: the others have "
-                               "all that it has"));
+                               " is drained and safe to stop: it leads no "
+                               "groups, and the cluster is healthy"));
 }
 
 void AddDrainCommand(CLI::App& cluster, Session& session) {
   CLI::App* const drain = cluster.add_subcommand(
-      "drain", "move what a node leads to the others, before it goes");
+      "drain", "Move leadership off a node, or shards off a cell");
   drain->footer(R"(
-Waits until the node leads nothing and the others are well, as long as --timeout
-says; exits 1 when it must not be stopped yet. It goes on to follow and to
-answer, and leads nothing until --undo.
+For a node, the command waits up to --timeout until the node leads no groups and
+the cluster is healthy. It exits with 1 if the node is not safe to stop by then.
+A drained node still replicates and serves clients, but leads no groups until
+you run the command with --undo.
 
-Of a cell: waits until its shards go on in others. Their records are read where
-they are until they expire; `trireme cluster remove-cell` ends the cell then.
+For a cell, it waits until the open shards have moved to other cells. Existing
+records stay in the cell until they expire. After that, remove the cell with
+`trireme cluster remove-cell`.
 
 Examples:
   trireme cluster drain 2 --timeout 1m
@@ -65,32 +68,39 @@ Examples:
   const auto node = std::make_shared<uint32_t>(0);
   const auto cell = std::make_shared<uint32_t>(0);
   const auto undo = std::make_shared<bool>(false);
-  CLI::Option_group* const what = drain->add_option_group("what");
-  what->add_option("NODE", *node, "its id")->check(InRange(1, 65'535));
-  what->add_option("--cell", *cell, "a whole cell, by its number")
+  CLI::Option_group* const what = drain->add_option_group("Target");
+  what->add_option("NODE", *node, "ID of the node")->check(InRange(1, 65'535));
+  what->add_option("--cell", *cell,
+                   "Number of the cell to drain instead of a node")
       ->check(InRange(1, 1'000));
   what->require_option(1);
-  drain->add_flag("--undo", *undo, "it may lead, or get shards, again");
+  drain->add_flag("--undo", *undo,
+                  "Let the node lead groups, or the cell get shards, again");
   RunWithClient(*drain, session, [=, &session](client::Client& client) {
     if (*cell != 0 && !*undo) return DrainCell(session, client, *cell);
     if (*cell != 0) {
-      return Conclude(session, client.DrainCell(*cell, /*undo=*/true),
-                      {{"Cell", *cell}, {"Drained", false}},
-                      absl::StrCat("cell ", *cell, " gets shards again"));
+      return Conclude(
+          session, client.DrainCell(*cell, /*undo=*/true),
+          {{"Cell", *cell}, {"Drained", false}},
+          absl::StrCat("cell ", *cell,
+                       " is no longer drained and can get shards again"));
     }
     if (!*undo) return Drain(session, client, *node);
-    return Conclude(session, client.DrainNode(*node, /*undo=*/true),
-                    {{"NodeId", *node}, {"Drained", false}},
-                    absl::StrCat("node ", *node, " may lead again"));
+    return Conclude(
+        session, client.DrainNode(*node, /*undo=*/true),
+        {{"NodeId", *node}, {"Drained", false}},
+        absl::StrCat("node ", *node,
+                     " is no longer drained and can lead groups again"));
   });
 }
 
 void AddReplaceCommand(CLI::App& cluster, Session& session) {
   CLI::App* const replace = cluster.add_subcommand(
-      "replace", "tell where another machine stands in for a node");
+      "replace", "Replace a node's machine, or change its peer address");
   replace->footer(R"(
-The node must be gone, or stopped. Start the new machine with its id, before or
-after: its disk is empty, and it copies what it holds from the other nodes.
+The old node must be stopped or lost. Start the new machine with the same node
+ID and an empty data directory, before or after you run this command. It then
+copies its data from the other nodes.
 
 Examples:
   trireme cluster replace 2 --address node-d:7425
@@ -98,32 +108,36 @@ Examples:
 )");
   const auto node = std::make_shared<uint32_t>(0);
   const auto address = std::make_shared<std::string>();
-  replace->add_option("NODE", *node, "its id")->required();
+  replace->add_option("NODE", *node, "ID of the node")->required();
   replace
-      ->add_option("--address", *address,
-                   "HOST:PORT where the other nodes reach it")
+      ->add_option(
+          "--address", *address,
+          "New peer address (HOST:PORT) at which the other nodes reach it")
       ->required();
   RunWithClient(*replace, session, [=, &session](client::Client& client) {
     return Conclude(session, client.ReplaceNode(*node, *address),
                     {{"NodeId", *node}, {"PeerAddress", *address}},
-                    absl::StrCat("the others look for node ", *node, " at ",
-                                 *address, " from now on"));
+                    absl::StrCat("the other nodes now connect to node ", *node,
+                                 " at ", *address));
   });
 }
 
 void AddFinalizeCommand(CLI::App& cluster, Session& session) {
   CLI::App* const finalize = cluster.add_subcommand(
-      "finalize-upgrade", "write what the release of all nodes adds");
+      "finalize-upgrade",
+      "Enable the new release's features once every node runs it");
   finalize->footer(R"(
-The cluster does so by itself within seconds of the last node's upgrade. Refused
-while a node is older, or has not answered: its name is in the error.
+The cluster does this automatically within seconds after the last node is
+upgraded. The command fails, and names the node, if a node still runs an older
+release or has not responded.
 
 Examples:
   trireme cluster finalize-upgrade
 )");
   RunWithClient(*finalize, session, [&session](client::Client& client) {
     return Conclude(session, client.FinalizeUpgrade(), {{"Finalized", true}},
-                    "all nodes run this release, and what it adds may be used");
+                    "the upgrade is finalized: all nodes run this release, and "
+                    "its features are enabled");
   });
 }
 

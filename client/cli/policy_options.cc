@@ -8,15 +8,16 @@ namespace trireme::cli {
 void AddPolicyOptions(CLI::App* command, PolicyOptions& options) {
   CLI::Option* const policy =
       command
-          ->add_option("--policy", options.policy,
-                       "an IAM policy in JSON, or file://PATH")
+          ->add_option(
+              "--policy", options.policy,
+              "IAM policy as JSON, or file://PATH to read it from a file")
           ->type_name("JSON");
   command
       ->add_option(
           "--role", options.roles,
-          "a built-in policy: admin, view, schemas[:REGISTRY], produce:STREAM, "
-          "consume:STREAM, receive:QUEUE or kcl:APPLICATION; names "
-          "may have wildcards; may be repeated")
+          "Built-in policy: admin, view, schemas[:REGISTRY], produce:STREAM, "
+          "consume:STREAM, receive:QUEUE or kcl:APPLICATION. Names may contain "
+          "wildcards. May be repeated")
       ->excludes(policy)
       ->allow_extra_args(false);
 }

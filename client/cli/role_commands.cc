@@ -26,7 +26,7 @@ int PutRole(Session& session, client::Client& client,
   if (!policy.ok()) return session.Fail(policy.status());
   if (policy->empty())
     return session.FailUsage(
-        "give the role's permissions with --role or --policy");
+        "the role needs permissions; give them with --role or --policy");
   v1::PutRoleRequest request;
   request.set_user_name(options.name);
   request.set_policy(*policy);
@@ -77,43 +77,48 @@ int DeleteRole(Session& session, client::Client& client,
   if (!users.ok()) return session.Fail(users.status());
   for (const v1::User& user : users->users()) {
     if (user.user_name() != name || user.trust_rules().empty()) continue;
-    return Conclude(session, client.DeleteUser(name), {{"RoleName", name}},
-                    absl::StrCat("role ", name,
-                                 " is deleted, and its sessions have ended"));
+    return Conclude(
+        session, client.DeleteUser(name), {{"RoleName", name}},
+        absl::StrCat("deleted role ", name, " and ended its sessions"));
   }
-  return session.Fail(
-      absl::NotFoundError(absl::StrCat("there is no role ", name)));
+  return session.Fail(absl::NotFoundError(
+      absl::StrCat("role '", name,
+                   "' does not exist; `trireme role list` lists the roles")));
 }
 
 }  // namespace
 
 void AddRoleCommands(CLI::App& app, Session& session) {
-  CLI::App* const role = app.add_subcommand(
-      "role",
-      "roles, which give temporary credentials for OpenID Connect tokens");
+  CLI::App* const role =
+      app.add_subcommand("role",
+                         "Manage roles, which exchange OpenID Connect tokens "
+                         "for temporary credentials");
   role->require_subcommand(1);
   role->footer("\nExamples:\n  trireme role list\n");
   const auto options = std::make_shared<RoleOptions>();
 
   CLI::App* const put = role->add_subcommand(
-      "put", "create a role, or replace its policy and trust rules");
+      "put", "Create a role, or replace its policy and trust rules");
   put->footer(R"(
 The issuer must be in `oidc_issuers` of every node's configuration. The command
-prints the role's ARN, which clients take as AWS_ROLE_ARN.
+prints the role's ARN, which clients use as AWS_ROLE_ARN.
 
 Examples:
   trireme role put ingest --role produce:orders \
     --issuer https://kubernetes.default.svc.cluster.local --audience trireme \
     --subject system:serviceaccount:shop:ingest
 )");
-  put->add_option("ROLE", options->name, "the role's name")->required();
+  put->add_option("ROLE", options->name, "Name of the role")->required();
   AddPolicyOptions(put, options->policy);
-  put->add_option("--issuer", options->issuer, "the token's iss claim")
+  put->add_option("--issuer", options->issuer,
+                  "Issuer that a token must have (its iss claim)")
       ->required();
-  put->add_option("--audience", options->audience, "the token's aud claim")
+  put->add_option("--audience", options->audience,
+                  "Audience that a token must have (its aud claim)")
       ->required();
   put->add_option("--subject", options->subjects,
-                  "the token's sub claim; may have wildcards; may be repeated")
+                  "Subject that a token must have (its sub claim). May contain "
+                  "wildcards, and may be repeated")
       ->required()
       ->allow_extra_args(false);
   RunWithClient(*put, session, [&session, options](client::Client& client) {
@@ -121,16 +126,16 @@ Examples:
   });
 
   CLI::App* const list =
-      role->add_subcommand("list", "show roles and their trust rules");
+      role->add_subcommand("list", "List roles and their trust rules");
   list->footer("\nExamples:\n  trireme role list\n");
   RunWithClient(*list, session, [&session](client::Client& client) {
     return ListRoles(session, client);
   });
 
   CLI::App* const remove =
-      role->add_subcommand("delete", "delete a role and end its sessions");
+      role->add_subcommand("delete", "Delete a role and end its sessions");
   remove->footer("\nExamples:\n  trireme role delete ingest\n");
-  remove->add_option("ROLE", options->name, "the role's name")->required();
+  remove->add_option("ROLE", options->name, "Name of the role")->required();
   RunWithClient(*remove, session, [&session, options](client::Client& client) {
     return DeleteRole(session, client, options->name);
   });

@@ -109,15 +109,15 @@ absl::StatusOr<std::string> PolicyOfRoles(
     } else if (name == "kcl" && !of.empty()) {
       statements.push_back(AllowKclTables(of));
     } else {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "'", role,
-          "' is no role; there are admin, view, schemas[:REGISTRY], "
-          "produce:STREAM, consume:STREAM, receive:QUEUE and "
-          "kcl:APPLICATION"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", role,
+                       "' is not a built-in policy; --role accepts admin, "
+                       "view, schemas[:REGISTRY], produce:STREAM, "
+                       "consume:STREAM, receive:QUEUE and kcl:APPLICATION"));
     }
   }
   if (statements.empty()) {
-    return absl::InvalidArgumentError("no role is given");
+    return absl::InvalidArgumentError("at least one --role is required");
   }
   statements.push_back(AllowAsking());
   return Dump({{"Version", "2012-10-17"}, {"Statement", statements}}, true);

@@ -37,11 +37,11 @@ struct Verification {
 std::string ResultText(const v1::GroupVerification& group) {
   switch (group.result()) {
     case v1::SAME:
-      return "the same everywhere";
+      return "all replicas match";
     case v1::ONE_DIFFERS:
       return absl::StrCat("node ", group.differing_node(), " differs");
     case v1::ALL_DIFFER:
-      return "all differ";
+      return "all replicas differ";
     default:
       return absl::StrCat("not compared: ", group.reason());
   }
@@ -64,12 +64,13 @@ std::string DifferenceText(const v1::StateDifference& difference) {
 
 void PrintDifferences(const v1::GroupVerification& group, Console& console) {
   if (group.differences().empty()) return;
-  console.out << "\ngroup " << group.group_id() << ": "
-              << (group.result() == v1::ONE_DIFFERS
-                      ? absl::StrCat("node ", group.differing_node(),
-                                     " differs from the others")
-                      : "all replicas differ, and nobody can tell who is right")
-              << "\n";
+  console.out
+      << "\ngroup " << group.group_id() << ": "
+      << (group.result() == v1::ONE_DIFFERS
+              ? absl::StrCat("node ", group.differing_node(),
+                             " differs from the others")
+              : "all replicas differ, so there is no majority to repair from")
+      << "\n";
   for (const v1::StateDifference& difference : group.differences()) {
     console.out << "  " << DifferenceText(difference) << "\n";
   }
@@ -82,7 +83,7 @@ void PrintDifferences(const v1::GroupVerification& group, Console& console) {
 
 void PrintReplicas(const Verification& found, Console& console) {
   Table table({{"GROUP"},
-               {"ENTRY", Align::kRight},
+               {"LOG INDEX", Align::kRight},
                {"RECORDS", Align::kRight},
                {"DATA", Align::kRight},
                {"RESULT"}});
@@ -175,14 +176,15 @@ int Verify(Session& session, client::Client& client,
 
 void AddVerifyCommand(CLI::App& app, Session& session) {
   CLI::App* verify = app.get_subcommand("cluster")->add_subcommand(
-      "verify", "whether all replicas hold the same");
+      "verify", "Check that all replicas hold the same data");
   verify->footer(R"(
-Compares checksums of what each node holds, as it was after the same entry,
-while the cluster serves. Each node reads all its records once, at 100 MiB/s.
-Exits 0 only when all replicas of all groups were compared and agree, else 1.
+The nodes compare checksums of their data at the same log index while the
+cluster keeps serving. Each node reads all of its records once, at up to
+100 MiB/s. The exit code is 0 if every replica was compared and they all match,
+and 1 otherwise.
 
-With --repair, a node that alone differs from the two others keeps its store
-aside and stops; started again, it copies their state.
+With --repair, a node that differs from the other two renames its store to
+store.damaged and stops. When you restart it, it copies the data from them.
 
 Examples:
   trireme cluster verify
@@ -193,13 +195,16 @@ Examples:
   const auto options = std::make_shared<VerifyOptions>();
   CLI::Option* const group =
       verify
-          ->add_option("--group", options->groups, "only this one; repeatable")
+          ->add_option(
+              "--group", options->groups,
+              "Replication group to check. May be repeated [default: all]")
           ->type_name("NUMBER")
           ->check(InRange(0, UINT32_MAX))
           ->allow_extra_args(false);
   verify
-      ->add_flag("--repair", options->repair,
-                 "replace what a node holds that alone differs")
+      ->add_flag(
+          "--repair", options->repair,
+          "Rebuild a node from the others if it is the only one that differs")
       ->excludes(group);
   RunWithClient(*verify, session, [&session, options](client::Client& client) {
     return Verify(session, client, *options);

@@ -55,7 +55,7 @@ client::ConsumerOptions ReadingFromNow(const std::string& stream,
                               const absl::Status& status) {
     std::fprintf(stderr, "%s\n",
                  absl::StrCat(stream, " ", shard, ": ", status.ToString(),
-                              " (tried again)")
+                              " (will retry if possible)")
                      .c_str());
   };
   return options;

@@ -36,8 +36,9 @@ class StreamRemover {
     const absl::Status status =
         client.ok() ? (*client)->DeleteStream(stream_) : client.status();
     if (!status.ok()) {
-      session_.console().err << "trireme: could not delete stream " << stream_
-                             << ": " << std::string(status.message()) << "\n";
+      session_.console().err << "trireme: cannot delete the demo stream "
+                             << stream_ << ": " << std::string(status.message())
+                             << "\n";
     }
   }
   void Keep() { stream_.clear(); }
@@ -89,10 +90,10 @@ class Demo {
     absl::BitGen random;
     result_.stream =
         absl::StrFormat("demo-%08x", absl::Uniform<uint32_t>(random));
-    Say(absl::StrCat(Counted(bulk_.records, "line"), " (",
-                     FormatMegabytes(static_cast<double>(bulk_.bytes)), ") of ",
-                     Counted(bulk_.keys.size(), "file"), "; stream ",
-                     result_.stream, " with ",
+    Say(absl::StrCat("writing ", Counted(bulk_.records, "line"), " (",
+                     FormatMegabytes(static_cast<double>(bulk_.bytes)),
+                     ") from ", Counted(bulk_.keys.size(), "file"),
+                     " to the new stream ", result_.stream, " with ",
                      Counted(options_.shards, "shard")));
     return client_.CreateStream(result_.stream, options_.shards);
   }
@@ -132,8 +133,8 @@ class Demo {
     for (const KeyedLines& key : bulk_.keys) {
       for (size_t i = 0; i < key.lines.size(); ++i) {
         CLIENT_RETURN_IF_ERROR(Put(producer, key, i));
-        progress.Update(++put,
-                        absl::StrCat(FormatCount(pushed.records()), " pushed"));
+        progress.Update(
+            ++put, absl::StrCat(FormatCount(pushed.records()), " received"));
       }
     }
     producer.Flush();
@@ -146,8 +147,8 @@ class Demo {
   absl::Status WritePaced(client::Producer& producer, PushedRecords& pushed) {
     if (paced_.records == 0) return absl::OkStatus();
     Progress progress(session_.console(),
-                      absl::StrCat("demo: ", options_.paced_records_per_s,
-                                   " records/s for latency"),
+                      absl::StrCat("demo: measure latency at ",
+                                   options_.paced_records_per_s, " records/s"),
                       paced_.records, Progress::WithoutTerminal::kLines);
     const absl::Duration interval =
         absl::Seconds(1) / options_.paced_records_per_s;
@@ -184,7 +185,7 @@ class Demo {
   absl::Status AwaitPushed(PushedRecords& pushed, uint64_t records,
                            Progress& progress) {
     pushed.WaitFor(records, kPatience, [&](uint64_t seen) {
-      progress.Update(seen, absl::StrCat(FormatCount(seen), " pushed"));
+      progress.Update(seen, absl::StrCat(FormatCount(seen), " received"));
     });
     return client_.cancellation().cancelled() ? absl::CancelledError()
                                               : absl::OkStatus();
@@ -242,14 +243,16 @@ absl::StatusOr<DemoResult> RunDemo(Session& session,
 
 void AddDemoCommand(CLI::App& app, Session& session) {
   CLI::App* demo = app.add_subcommand(
-      "demo", "stream real files through the cluster and check every line");
+      "demo", "Stream local files through the cluster and verify every line");
   demo->footer(R"(
-Each line of each file is a record; its partition key is the file's name (a
-package's). One subscriber per shard gets the records pushed while they are
-written; afterwards all are read again with iterators. Both are compared with
-the files: every line exactly once, each key's lines in order. Then exits 0,
-else 1. A phase at a moderate rate, compared in the same way, gives the push
-latency of a system that is not saturated. The stream is deleted at the end.
+The demo creates a stream and writes each line of each file as a record, with
+the file's name as the partition key. It first writes at full speed, and then at
+a paced rate to measure the latency of a cluster that is not saturated.
+
+One subscriber per shard receives the records as they are written. Afterwards,
+the demo reads them all again with shard iterators. It exits with 0 if both ways
+returned every line exactly once, and each key's lines in order, and with 1
+otherwise. It deletes the stream at the end.
 
 Examples:
   trireme demo
@@ -257,18 +260,19 @@ Examples:
   trireme demo --keep && trireme stream list
 )");
   const auto options = std::make_shared<DemoOptions>();
-  demo->add_option("--shards", options->shards, "of the stream [default: 4]")
+  demo->add_option("--shards", options->shards,
+                   "Number of shards in the demo stream [default: 4]")
       ->check(InRange(1, 10'000));
   demo->add_option("--input", options->input,
-                   "a folder or a glob of text files "
-                   "[default: /var/lib/dpkg/info]")
-      ->type_name("FOLDER|GLOB");
+                   "Directory or glob pattern of text files [default: "
+                   "/var/lib/dpkg/info]")
+      ->type_name("DIRECTORY|GLOB");
   AddDurationOption(*demo, "--paced", options->paced,
-                    "how long the moderate phase takes [default: 5s]");
+                    "Duration of the paced phase [default: 5s]");
   demo->add_option("--rate", options->paced_records_per_s,
-                   "its records per second [default: 1000]")
+                   "Records per second in the paced phase [default: 1000]")
       ->check(InRange(1, 100'000));
-  demo->add_flag("--keep", options->keep, "do not delete the stream");
+  demo->add_flag("--keep", options->keep, "Keep the stream afterwards");
   demo->callback([&session, options] {
     session.command = [&session, options] {
       return RunAndPrint(session, *options);

@@ -43,16 +43,18 @@ void CompareKey(const std::string& key, const std::vector<std::string>& written,
       verdict.unexpected += count;
       wrong += count;
     }
-    AddExample(verdict,
-               absl::StrCat(key, ": ", count < 0 ? "missing" : "too often",
-                            " (", std::abs(count), "x): ", line));
+    AddExample(
+        verdict,
+        absl::StrCat(key, ": ", count < 0 ? "missing" : "duplicated or unknown",
+                     " (", std::abs(count), "x): ", line));
   }
   if (complete) {
     for (size_t i = 0; i < written.size(); ++i) {
       if (written[i] == received[i]) continue;
       if (wrong++ == 0) {
-        AddExample(verdict, absl::StrCat(key, ": out of order from line ",
-                                         i + 1, " on: ", received[i]));
+        AddExample(verdict,
+                   absl::StrCat(key, ": out of order starting at line ", i + 1,
+                                ": ", received[i]));
       }
     }
     verdict.out_of_order += wrong;
@@ -90,12 +92,13 @@ Verdict Compare(const std::vector<const DemoInput*>& written,
   for (const auto& [key, of_key] : received.by_key()) {
     if (known.contains(key)) continue;
     verdict.unexpected += of_key.lines.size();
-    AddExample(verdict, absl::StrCat("nobody wrote key ", key));
+    AddExample(verdict,
+               absl::StrCat("received key ", key, ", which was never written"));
   }
   if (verdict.on_other_shards > 0) {
     AddExample(verdict, absl::StrCat(verdict.on_other_shards,
-                                     " records are on another shard than the "
-                                     "first of their key"));
+                                     " records are on a different shard than "
+                                     "the first record with their key"));
   }
   return verdict;
 }

@@ -74,8 +74,8 @@ absl::StatusOr<DemoInput> ReadDemoInput(const std::string& where) {
   }
   if (input.records == 0) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "no line to stream in ", where,
-        "; name other text files with --input 'GLOB' or --input FOLDER"));
+        "found no lines of text in ", where,
+        "; choose other files with --input 'GLOB' or --input DIRECTORY"));
   }
   return input;
 }

@@ -35,7 +35,7 @@ uint64_t RecordsReread(const DemoResult& result) {
 void PrintRates(const DemoResult& result, Console& console) {
   Table table({{"PHASE"},
                {"RECORDS", Align::kRight},
-               {"TOOK", Align::kRight},
+               {"TIME", Align::kRight},
                {"RECORDS/S", Align::kRight},
                {"MB/S", Align::kRight}});
   const auto row = [&](const std::string& phase, uint64_t records,
@@ -46,9 +46,9 @@ void PrintRates(const DemoResult& result, Console& console) {
              PerSecond(static_cast<double>(records), took))),
          FormatDecimals(PerSecond(static_cast<double>(bytes), took) / 1e6, 1)});
   };
-  row("write, answered", result.bulk_records, result.bulk_bytes,
+  row("write, until acknowledged", result.bulk_records, result.bulk_bytes,
       result.write_took);
-  row("write until pushed", result.bulk_records, result.bulk_bytes,
+  row("write, until received", result.bulk_records, result.bulk_bytes,
       result.pushed_took);
   row("read again", RecordsReread(result), BytesReread(result),
       result.reread_took);
@@ -69,11 +69,11 @@ void PrintLatencies(const DemoResult& result, Console& console) {
   };
   row("at full speed", result.bulk_latency);
   if (result.paced_records > 0) {
-    row("at a moderate rate", result.paced_latency);
+    row("at the paced rate", result.paced_latency);
   }
   table.Print(console.out, console.out_is_terminal);
-  console.out << "(from just before a record's put was sent until its "
-                 "subscriber had it)\n";
+  console.out
+      << "(measured from sending a record until its subscriber received it)\n";
   const bool paced = result.paced_records > 0;
   (paced ? result.paced_latency : result.bulk_latency)
       .PrintHistogram(console.out, console.out_is_terminal);
@@ -84,7 +84,7 @@ void PrintShards(const DemoResult& result,
                  Console& console) {
   std::map<uint32_t, std::string> zones = LeaderZones(cluster);
   Table table({{"SHARD"},
-               {"LED IN ZONE"},
+               {"LEADER ZONE"},
                {"HASH RANGE", Align::kRight},
                {"RECORDS", Align::kRight},
                {"BYTES", Align::kRight}});
@@ -101,7 +101,7 @@ void PrintWrong(const std::string& how, const Verdict& verdict,
                 std::ostream& out) {
   if (verdict.ok()) return;
   out << how << ": " << FormatCount(verdict.right) << " of "
-      << FormatCount(verdict.expected) << " right; "
+      << FormatCount(verdict.expected) << " correct; "
       << FormatCount(verdict.missing) << " missing, "
       << FormatCount(verdict.unexpected) << " duplicated or unknown, "
       << FormatCount(verdict.out_of_order) << " out of order, "
@@ -117,7 +117,8 @@ void PrintVerdict(const DemoResult& result, Console& console) {
   PrintWrong("pushed", result.pushed, console.out);
   PrintWrong("read again", result.reread, console.out);
   if (result.put_failures > 0) {
-    console.out << Counted(result.put_failures, "put") << " failed, the first: "
+    console.out << Counted(result.put_failures, "put")
+                << " failed; the first error was: "
                 << std::string(result.first_put_failure.message()) << "\n";
   }
   const uint64_t right = std::min(result.pushed.right, result.reread.right);
@@ -189,10 +190,10 @@ void PrintDemoResult(const DemoResult& result,
   console.out << "\n";
   PrintNodes(cluster, console);
   console.out << "\n"
-              << Counted(result.bulk_records, "line") << " of "
-              << Counted(result.files, "file") << " and "
+              << "wrote " << Counted(result.bulk_records, "line") << " from "
+              << Counted(result.files, "file") << " at full speed, and "
               << Counted(result.paced_records, "record")
-              << " at a moderate rate\n";
+              << " at the paced rate\n";
   PrintVerdict(result, console);
 }
 

@@ -132,10 +132,10 @@ absl::Status Compare(const Conversions& found, const Conversions& answer) {
   for (const auto& [minute, ads] : answer) ratios += ads.size();
   if (found != answer) {
     return absl::DataLossError(
-        absl::StrCat("wrong: these are not the ", ratios,
-                     " ratios that the traffic was made with"));
+        absl::StrCat("check failed: the results differ from the ", ratios,
+                     " expected ratios"));
   }
-  std::printf("\nright: all %zu ratios are those the traffic was made with\n",
+  std::printf("\ncheck passed: all %zu ratios match the generated traffic\n",
               ratios);
   return absl::OkStatus();
 }
@@ -149,13 +149,14 @@ absl::Status Run(const Flags& flags) {
   traffic.minute_takes = absl::Seconds(flags.minute_takes_s);
   Pipeline pipeline(*client, flags, traffic.run);
   CLIENT_RETURN_IF_ERROR(pipeline.Start());
-  std::printf("run %s: %d minutes of traffic for %d ads to %s and %s\n",
+  std::printf("run %s: writing %d minutes of traffic for %d ads to %s and %s\n",
               traffic.run.c_str(), traffic.minutes, traffic.ads,
               flags.clicks.c_str(), flags.orders.c_str());
   CLIENT_ASSIGN_OR_RETURN(const Conversions answer,
                           PutTraffic(*client, traffic));
-  std::printf("counted in windows of %d s; waiting for the last to end\n",
-              flags.window_s);
+  std::printf(
+      "counting in windows of %d s; waiting for the last window to close\n",
+      flags.window_s);
   std::fflush(stdout);
   const bool complete = pipeline.board().Await(
       static_cast<size_t>(traffic.ads) * static_cast<size_t>(traffic.minutes),
@@ -163,45 +164,51 @@ absl::Status Run(const Flags& flags) {
   const Conversions found = pipeline.board().all();
   CLIENT_RETURN_IF_ERROR(pipeline.End());
   Print(found);
-  if (!complete) return absl::DeadlineExceededError("no more ratios came");
+  if (!complete)
+    return absl::DeadlineExceededError(
+        "timed out before all ratios had arrived");
   return Compare(found, answer);
 }
 
 int Main(int argc, char** argv) {
   Flags flags;
   CLI::App app(
-      "Joins clicks and orders into the share of clicks that lead to an "
-      "order, by ad and minute.");
+      "Join clicks with orders to compute the conversion rate of each ad, "
+      "minute by minute");
   app.option_defaults()->always_capture_default();
   app.add_option("--endpoint", flags.endpoints,
-                 "HOST:PORT of a node, several separated by commas "
-                 "[127.0.0.1:7420]")
+                 "HOST:PORT of a node, or a comma-separated list [default: "
+                 "127.0.0.1:7420]")
       ->delimiter(',');
   app.add_option("--clicks-stream", flags.clicks, "Stream of clicks");
   app.add_option("--orders-stream", flags.orders, "Stream of orders");
   app.add_option("--counts-stream", flags.counts,
-                 "Stream of what is counted in a window; has one shard");
+                 "Stream of the counts per window. It must have one shard");
   app.add_option("--conversions-stream", flags.conversions,
-                 "Stream of the ratios");
-  app.add_option("--shards", flags.shards, "Of streams that are made")
+                 "Stream of the conversion ratios");
+  app.add_option("--shards", flags.shards,
+                 "Number of shards in the streams that it creates")
       ->check(CLI::Range(1, 64));
-  app.add_option("--window", flags.window_s, "Seconds of a tumbling window")
+  app.add_option("--window", flags.window_s,
+                 "Length of a tumbling window in seconds")
       ->check(CLI::Range(1, 900));
-  app.add_option("--ads", flags.traffic.ads)->check(CLI::Range(1, 16));
-  app.add_option("--minutes", flags.traffic.minutes, "Of traffic")
+  app.add_option("--ads", flags.traffic.ads, "Number of ads")
+      ->check(CLI::Range(1, 16));
+  app.add_option("--minutes", flags.traffic.minutes,
+                 "Minutes of traffic to generate")
       ->check(CLI::Range(1, 1440));
   app.add_option("--clicks", flags.traffic.clicks,
-                 "Of an ad and minute; some minutes have twice or three times "
-                 "as many")
+                 "Clicks per ad and minute. Some minutes have two or three "
+                 "times as many")
       ->check(CLI::Range(1, 100'000));
   app.add_option("--minute-takes", flags.minute_takes_s,
-                 "Seconds in which a minute of traffic is put; 60 is real "
-                 "time, 0 as fast as it goes")
+                 "Seconds to spend on writing one minute of traffic. 60 is "
+                 "real time, and 0 is full speed")
       ->check(CLI::Range(0.0, 60.0));
   app.footer(
       "Examples, with `triremed --dev` running:\n"
       "  ad_conversion --window 2\n"
-      "  ad_conversion --minutes 3 --minute-takes 60    in real time");
+      "  ad_conversion --minutes 3 --minute-takes 60    # in real time");
   CLI11_PARSE(app, argc, argv);
   const absl::Status status = Run(flags);
   if (status.ok()) return 0;

@@ -85,9 +85,9 @@ class Workers {
       }
       if (each && held >= shards.size()) return absl::OkStatus();
     }
-    return absl::DeadlineExceededError(
-        absl::StrCat(shards.size(), " shards are not shared out among ",
-                     workers_.size(), " workers"));
+    return absl::DeadlineExceededError(absl::StrCat(
+        "timed out waiting for ", shards.size(), " shards to be assigned to ",
+        workers_.size(), " workers; each worker needs at least one shard"));
   }
 
   void PrintShares() const {
@@ -116,35 +116,37 @@ class Workers {
 void Print(const LatencySummary& latency, size_t items, absl::Time start,
            absl::Duration put_took) {
   const double seconds = absl::ToDoubleSeconds(latency.last_commit - start);
-  std::printf("%zu items committed in %.2f s: %.0f a second; put in %.2f s\n",
+  std::printf("committed %zu items in %.2f s (%.0f/s); the puts took %.2f s\n",
               items, seconds, static_cast<double>(items) / seconds,
               absl::ToDoubleSeconds(put_took));
   if (latency.repeated > 0) {
-    std::printf("  %zu were given again, and ignored\n", latency.repeated);
+    std::printf("  ignored %zu redelivered items\n", latency.repeated);
   }
   std::printf(
-      "from put to committed: mean %.1f ms, p50 %.1f ms, p99 %.1f ms, "
-      "max %.1f ms\n",
+      "latency from put to commit: mean %.1f ms, p50 %.1f ms, p99 %.1f ms, max "
+      "%.1f ms\n",
       latency.mean_ms, latency.p50_ms, latency.p99_ms, latency.max_ms);
   std::printf(
-      "  the mean is %.3f of the %.0f ms that are published for a pipeline\n"
-      "  like this: of another system on other machines, not run side by "
-      "side\n",
+      "  the mean is %.3f times the %.0f ms published for a similar pipeline\n"
+      "  (another system on other machines, so this is not a benchmark)\n",
       latency.mean_ms / kPublishedMeanMs, kPublishedMeanMs);
 }
 
 absl::Status Compare(EnrichedItems& database, const std::string& run,
                      const Shop& shop) {
   CLIENT_ASSIGN_OR_RETURN(const auto found, database.CentsByCountry(run));
-  std::printf("\n%-10s%16s\n", "country", "turnover");
+  std::printf("\n%-10s%16s\n", "country", "revenue");
   for (const auto& [country, cents] : found) {
     std::printf("%-10s%16.2f\n", country.c_str(),
                 static_cast<double>(cents) / 100);
   }
   if (found != shop.CentsByCountry()) {
-    return absl::DataLossError("wrong: this is not the turnover of the shop");
+    return absl::DataLossError(
+        "check failed: the revenue differs from the generated orders");
   }
-  std::printf("\nright: to the cent what the shop sold\n");
+  std::printf(
+      "\n"
+      "check passed: the revenue matches the generated orders exactly\n");
   return absl::OkStatus();
 }
 
@@ -159,8 +161,8 @@ absl::Status Run(const Flags& flags) {
   CLIENT_RETURN_IF_ERROR(shop.PutTables(*client, flags.streams));
   CLIENT_ASSIGN_OR_RETURN(const LookupTables tables,
                           LoadTables(*client, flags.streams));
-  std::printf("run %s: %zu orders and %zu products to look up\n", run.c_str(),
-              tables.orders.size(), tables.products.size());
+  std::printf("run %s: loaded %zu orders and %zu products for lookups\n",
+              run.c_str(), tables.orders.size(), tables.products.size());
   CLIENT_ASSIGN_OR_RETURN(const auto database,
                           EnrichedItems::Open(flags.database));
   CommitLatencies latencies;
@@ -179,41 +181,48 @@ absl::Status Run(const Flags& flags) {
   workers.PrintShares();
   Print(latencies.Summarize(), latencies.items(), start, put_took);
   CLIENT_RETURN_IF_ERROR(workers.End());
-  if (!complete) return absl::DeadlineExceededError("no more items came");
+  if (!complete)
+    return absl::DeadlineExceededError(
+        "timed out before all items were committed");
   return Compare(*database, run, shop);
 }
 
 int Main(int argc, char** argv) {
   Flags flags;
   CLI::App app(
-      "Enriches the items of orders with their orders and products, writes "
-      "them to SQLite, and tells how long each took.");
+      "Enrich order items with their orders and products, write them to "
+      "SQLite, and report the latency");
   app.option_defaults()->always_capture_default();
   app.add_option("--endpoint", flags.endpoints,
-                 "HOST:PORT of a node, several separated by commas "
-                 "[127.0.0.1:7420]")
+                 "HOST:PORT of a node, or a comma-separated list [default: "
+                 "127.0.0.1:7420]")
       ->delimiter(',');
-  app.add_option("--items-stream", flags.streams.items);
-  app.add_option("--orders-stream", flags.streams.orders);
-  app.add_option("--products-stream", flags.streams.products);
-  app.add_option("--shards", flags.shards, "Of streams that are made")
+  app.add_option("--items-stream", flags.streams.items,
+                 "Stream of order items");
+  app.add_option("--orders-stream", flags.streams.orders, "Stream of orders");
+  app.add_option("--products-stream", flags.streams.products,
+                 "Stream of products");
+  app.add_option("--shards", flags.shards,
+                 "Number of shards in the streams that it creates")
       ->check(CLI::Range(1, 64));
-  app.add_option("--workers", flags.workers,
-                 "Of the consumer group; not more than the stream has shards")
+  app.add_option(
+         "--workers", flags.workers,
+         "Number of workers in the consumer group, at most one per shard")
       ->check(CLI::Range(1, 64));
-  app.add_option("--items", flags.items)
+  app.add_option("--items", flags.items, "Number of items to generate")
       ->check(CLI::Range(int64_t{1}, int64_t{100'000'000}));
   app.add_option("--rate", flags.rate,
-                 "Items put in a second; 0: as fast as it goes")
+                 "Items to write per second, or 0 for full speed")
       ->check(CLI::Range(int64_t{0}, int64_t{10'000'000}));
   app.add_option("--batch-size", flags.batch_size,
-                 "Items of a transaction, at most")
+                 "Maximum number of items in a transaction")
       ->check(CLI::Range(1, 10'000));
-  app.add_option("--database", flags.database, "The SQLite file");
+  app.add_option("--database", flags.database, "Path of the SQLite database");
   app.footer(
       "Examples, with `triremed --dev` running:\n"
-      "  order_enrichment                     10,000 items a second for 10 s\n"
-      "  order_enrichment --rate 0            as fast as it goes");
+      "  order_enrichment                     # 10,000 items per second for 10 "
+      "s\n"
+      "  order_enrichment --rate 0            # at full speed");
   CLI11_PARSE(app, argc, argv);
   const absl::Status status = Run(flags);
   if (status.ok()) return 0;

@@ -186,7 +186,7 @@ std::optional<BatchLane::Failure> BatchLane::FailureOf(
   }
   if (window_.has_value() && !final_due_ && !result.state.has_value()) {
     failure.error = absl::FailedPreconditionError(
-        "the result has no state; with tumbling windows it must have one");
+        "the batch function returned no state, which tumbling windows require");
     return failure;
   }
   if (result.failed.empty()) return std::nullopt;

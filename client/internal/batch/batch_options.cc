@@ -37,7 +37,7 @@ absl::Status CheckTumblingWindow(const BatchOptions& options) {
   if (length != absl::Trunc(length, absl::Seconds(1))) {
     return Refuse(absl::StrCat("tumbling_window is ",
                                absl::FormatDuration(length),
-                               "; it must be whole seconds"));
+                               "; it must be a whole number of seconds"));
   }
   if (length > absl::ZeroDuration() && options.parallelization_factor > 1) {
     return Refuse(absl::StrCat("parallelization_factor is ",
@@ -72,7 +72,9 @@ absl::Status Validate(const BatchOptions& options) {
   CLIENT_RETURN_IF_ERROR(CheckNumber("max_retry_attempts",
                                      options.max_retry_attempts, -1,
                                      BatchOptions::kRetryAttemptsMax));
-  if (!options.now) return Refuse("now is not set; it must tell the time");
+  if (!options.now)
+    return Refuse(
+        "now is not set; it must be a function that returns the current time");
   return CheckTumblingWindow(options);
 }
 

@@ -16,9 +16,10 @@ absl::StatusOr<RecordProcessorFactory> MakeBatchProcessorFactory(
   CLIENT_ASSIGN_OR_RETURN(EventFilter filter,
                           EventFilter::Parse(options.filters));
   if (!functions) {
-    return MakeError(absl::StatusCode::kInvalidArgument,
-                     "InvalidArgumentException", "MakeBatchProcessorFactory",
-                     "functions is not set; it must make a function");
+    return MakeError(
+        absl::StatusCode::kInvalidArgument, "InvalidArgumentException",
+        "MakeBatchProcessorFactory",
+        "functions is not set; it must be a factory of BatchFunction objects");
   }
   return [options, filter = std::move(filter),
           functions = std::move(functions)](const ShardLease& lease) {

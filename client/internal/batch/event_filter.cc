@@ -49,14 +49,14 @@ absl::StatusOr<Json> ReadJson(const std::string& text) {
     return Json::parse(text);
   } catch (const Json::parse_error& error) {
     return RefuseFilter(
-        absl::StrCat("is not JSON from byte ", error.byte, " on"));
+        absl::StrCat("is not valid JSON: syntax error at byte ", error.byte));
   } catch (const Json::exception& error) {
-    return RefuseFilter(absl::StrCat("is not JSON: ", error.what()));
+    return RefuseFilter(absl::StrCat("is not valid JSON: ", error.what()));
   }
 }
 
 absl::StatusOr<EventPattern> ReadPattern(const std::string& text) {
-  if (!IsUtf8(text)) return RefuseFilter("is not UTF-8");
+  if (!IsUtf8(text)) return RefuseFilter("is not valid UTF-8");
   if (const size_t characters = Utf8Characters(text);
       characters > EventFilter::kCharactersMax) {
     return RefuseFilter(

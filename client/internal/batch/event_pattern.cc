@@ -74,10 +74,10 @@ absl::StatusOr<Fields::Field> ReadField(const std::string& name,
                                         const Json& value,
                                         const std::string& place, bool top) {
   if (top && !IsRecordField(name)) {
-    return BadPattern(place,
-                      "is no field of a record; those are partitionKey, "
-                      "sequenceNumber, subSequenceNumber, "
-                      "approximateArrivalTimestamp, data");
+    return BadPattern(
+        place,
+        "is not a record field; use partitionKey, sequenceNumber, "
+        "subSequenceNumber, approximateArrivalTimestamp or data");
   }
   Fields::Field field = {name};
   field.required = top;
@@ -88,7 +88,8 @@ absl::StatusOr<Fields::Field> ReadField(const std::string& name,
   if (!value.is_array()) {
     return BadPattern(place, "must be a list of values, or an object");
   }
-  if (value.empty()) return BadPattern(place, "is empty; nothing matches it");
+  if (value.empty())
+    return BadPattern(place, "is an empty list, which matches nothing");
   if (top && name == kData) field.name = EventPattern::kDataText;
   for (size_t i = 0; i < value.size(); ++i) {
     CLIENT_ASSIGN_OR_RETURN(ValueTest test,
@@ -102,7 +103,7 @@ absl::StatusOr<SharedFields> ReadFields(const Json& pattern,
                                         const std::string& place, bool top) {
   const std::string shown = place.empty() ? "pattern" : place;
   if (!pattern.is_object()) return BadPattern(shown, "must be an object");
-  if (pattern.empty()) return BadPattern(shown, "is empty; it names no field");
+  if (pattern.empty()) return BadPattern(shown, "must have at least one field");
   auto fields = std::make_shared<Fields>();
   for (const auto& [name, value] : pattern.items()) {
     const std::string inside = Inside(place, name);

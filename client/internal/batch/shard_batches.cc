@@ -61,7 +61,7 @@ absl::Status ShardBatches::Process(const RecordBatch& batch,
   if (takes) return absl::OkStatus();
   return absl::UnavailableError(
       absl::StrCat("shard ", lease_.shard_id,
-                   " takes no more records until a batch that failed is done"));
+                   " is paused until a failed batch succeeds or is discarded"));
 }
 
 void ShardBatches::WorkAll() {
@@ -250,8 +250,8 @@ absl::Status ShardBatches::OnShardEnd(Checkpointer& checkpointer) {
   if (idle) StopLanes();
   MaybeCheckpoint();
   if (idle) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat("shard ", lease_.shard_id,
-                                             " has batches that are not done"));
+  return absl::UnavailableError(
+      absl::StrCat("shard ", lease_.shard_id, " still has unfinished batches"));
 }
 
 void ShardBatches::OnHandOff(Checkpointer& checkpointer) {

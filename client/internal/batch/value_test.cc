@@ -32,12 +32,14 @@ absl::Status BadPattern(absl::string_view place, absl::string_view message) {
 absl::StatusOr<ValueTest> ValueTest::Parse(const Json& element,
                                            const std::string& place) {
   if (element.is_array()) {
-    return BadPattern(place, "a list in a list; it must be a value or a test");
+    return BadPattern(place,
+                      "must be a value or an operator, not a nested list");
   }
   if (!element.is_object()) return ValueTest(Equals{element});
   if (element.size() != 1) {
     return BadPattern(
-        place, absl::StrCat("has ", element.size(), " names; a test has one"));
+        place, absl::StrCat("has ", element.size(),
+                            " fields; an operator must have exactly one"));
   }
   const std::string& name = element.begin().key();
   const Json& value = element.begin().value();
@@ -50,8 +52,8 @@ absl::StatusOr<ValueTest> ValueTest::Parse(const Json& element,
     return BadPattern(inside, "must be true or false");
   }
   return BadPattern(inside,
-                    "is no test; those are prefix, suffix, anything-but, "
-                    "numeric, exists, equals-ignore-case");
+                    "is not an operator; use prefix, suffix, anything-but, "
+                    "numeric, exists or equals-ignore-case");
 }
 
 absl::StatusOr<ValueTest> ValueTest::ParseText(const std::string& name,
@@ -67,7 +69,7 @@ absl::StatusOr<ValueTest> ValueTest::ParseText(const std::string& name,
     test.ignore_case = true;
     text = &value.begin().value();
   }
-  if (!text->is_string()) return BadPattern(place, "must be a text");
+  if (!text->is_string()) return BadPattern(place, "must be a string");
   test.text = text->get<std::string>();
   return ValueTest(std::move(test));
 }
@@ -105,24 +107,23 @@ absl::StatusOr<ValueTest> ValueTest::ParseAnythingBut(
   const Json* excluded = &value;
   if (value.is_object()) {
     if (value.size() != 1 || !IsTextTest(value.begin().key())) {
-      return BadPattern(
-          place,
-          "must be a text, a number, a list of them, or one of prefix, suffix, "
-          "equals-ignore-case");
+      return BadPattern(place,
+                        "must be a string, a number, a list of them, or one of "
+                        "the operators prefix, suffix and equals-ignore-case");
     }
     name = value.begin().key();
     inside = absl::StrCat(place, ".", name);
     excluded = &value.begin().value();
   }
   const Json list = excluded->is_array() ? *excluded : Json::array({*excluded});
-  if (list.empty()) return BadPattern(inside, "is empty");
+  if (list.empty()) return BadPattern(inside, "must not be an empty list");
   for (size_t i = 0; i < list.size(); ++i) {
     const std::string at = excluded->is_array() ? ElementAt(inside, i) : inside;
     if (!name.empty()) {
       CLIENT_ASSIGN_OR_RETURN(ValueTest text, ParseText(name, list[i], at));
       test.excluded.push_back(std::move(text));
     } else if (list[i].is_structured()) {
-      return BadPattern(at, "must be a text or a number");
+      return BadPattern(at, "must be a string or a number");
     } else {
       test.excluded.push_back(ValueTest(Equals{list[i]}));
     }

@@ -29,9 +29,9 @@ uint64_t BytesMax(uint64_t compressed_bytes) {
 absl::Status TooLarge(uint64_t compressed_bytes) {
   return MakeError(
       absl::StatusCode::kResourceExhausted, kDecompressedTooLarge, "Decompress",
-      absl::StrCat("a record of ", compressed_bytes, " bytes is more than ",
-                   BytesMax(compressed_bytes),
-                   " bytes when it is decompressed"));
+      absl::StrCat("cannot decompress a record of ", compressed_bytes,
+                   " bytes: the result exceeds the limit of ",
+                   BytesMax(compressed_bytes), " bytes"));
 }
 
 // Grows with what is there, up to the limit. None: not one whole frame.

@@ -82,7 +82,8 @@ absl::Status AsOutcomeUnknown(const absl::Status& status) {
   if (Reason(status) == kOutcomeUnknown) return status;
   absl::Status unknown = MakeError(
       absl::StatusCode::kDeadlineExceeded, kOutcomeUnknown, FailedCall(status),
-      absl::StrCat("it may or may not have been done: ", status.message()));
+      absl::StrCat("the request may or may not have taken effect: ",
+                   status.message()));
   if (const auto request = status.GetPayload(kRequestUrl)) {
     unknown.SetPayload(kRequestUrl, *request);
   }

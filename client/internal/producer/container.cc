@@ -21,7 +21,8 @@ absl::Status GivenUp(const Member& member, const absl::Status& why) {
   }
   if (!why.ok()) return why;
   return MakeError(absl::StatusCode::kDeadlineExceeded, kNotConnected,
-                   kPutStreamCall, "the record was not sent in time");
+                   kPutStreamCall,
+                   "the record could not be sent within the delivery timeout");
 }
 
 const std::shared_ptr<const Container::ShardName>& NoShard() {

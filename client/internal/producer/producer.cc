@@ -40,7 +40,7 @@ constexpr int kBusyRequests = 2;
 absl::Status CheckRecord(const ProducerRecord& record, bool key_is_optional) {
   if (!IsUtf8(record.partition_key)) {
     return MakeError(absl::StatusCode::kInvalidArgument, "ValidationException",
-                     "PutRecords", "the partition key is not UTF-8");
+                     "PutRecords", "the partition key is not valid UTF-8");
   }
   const size_t characters = Utf8Characters(record.partition_key);
   const size_t characters_min = key_is_optional ? 0 : 1;
@@ -48,7 +48,7 @@ absl::Status CheckRecord(const ProducerRecord& record, bool key_is_optional) {
     return MakeError(absl::StatusCode::kInvalidArgument, "ValidationException",
                      "PutRecords",
                      absl::StrCat("the partition key has ", characters,
-                                  " characters; allowed are ", characters_min,
+                                  " characters; it must have ", characters_min,
                                   " to ", kKeyCharactersMax));
   }
   if (!record.explicit_hash_key.empty() &&
@@ -58,14 +58,15 @@ absl::Status CheckRecord(const ProducerRecord& record, bool key_is_optional) {
         "PutRecords",
         absl::StrCat("the explicit hash key is '",
                      absl::CHexEscape(record.explicit_hash_key.substr(0, 50)),
-                     "'; allowed are 0 to 2^128 - 1 in decimal digits"));
+                     "'; it must be a decimal number from 0 to 2^128 - 1"));
   }
   const uint64_t bytes = record.bytes();
   if (bytes > kRecordBytesMax) {
     return MakeError(
         absl::StatusCode::kInvalidArgument, "ValidationException", "PutRecords",
-        absl::StrCat("the record is ", bytes, " bytes with its key; the limit ",
-                     "is ", kRecordBytesMax));
+        absl::StrCat("the record is ", bytes,
+                     " bytes including its partition key; the limit is ",
+                     kRecordBytesMax));
   }
   return absl::OkStatus();
 }
@@ -99,38 +100,41 @@ ProducerOptions Completed(ProducerOptions options) {
 absl::Status CheckIdentity(const ProducerIdentity& identity) {
   if (!identity.id.empty() && identity.epoch > 0 && identity.first_number > 0)
     return absl::OkStatus();
-  return BadOption(absl::StrCat(
-      "a producer's identity needs an id, an epoch and a first "
-      "number of 1 or more; they are '",
-      identity.id, "', ", identity.epoch, " and ", identity.first_number));
+  return BadOption(absl::StrCat("invalid producer identity (id '", identity.id,
+                                "', epoch ", identity.epoch, ", first_number ",
+                                identity.first_number,
+                                "): id must not be empty, and epoch and "
+                                "first_number must be at least 1"));
 }
 
 absl::Status CheckAggregation(const ProducerOptions& options) {
   const AggregationOptions& aggregation = *options.aggregation;
   if (options.identity.has_value()) {
     return BadOption(
-        "aggregation excludes an identity: its numbers mean one user record "
-        "each, and are given to whole aggregates");
+        "cannot use aggregation with a producer identity: an identity numbers "
+        "each user record, but an aggregated record has only one number");
   }
   if (options.keys_optional) {
     return BadOption(
-        "aggregation excludes keys_optional: a stream whose record "
-        "distribution strategy is AUTO takes no aggregates");
+        "cannot use aggregation with keys_optional: a stream whose record "
+        "distribution strategy is AUTO does not support aggregated records");
   }
   if (aggregation.aggregate_bytes_max < kAggregateBytesMin ||
       aggregation.aggregate_bytes_max >= kRecordBytesMax) {
     return BadOption(absl::StrCat(
         "aggregate_bytes_max is ", aggregation.aggregate_bytes_max,
-        "; allowed are ", kAggregateBytesMin, " to ", kRecordBytesMax - 1));
+        "; it must be ", kAggregateBytesMin, " to ", kRecordBytesMax - 1));
   }
   if (aggregation.aggregate_records_max < 1 ||
       aggregation.aggregate_records_max > kAggregateRecordsMax) {
     return BadOption(absl::StrCat("aggregate_records_max is ",
                                   aggregation.aggregate_records_max,
-                                  "; allowed are 1 to ", kAggregateRecordsMax));
+                                  "; it must be 1 to ", kAggregateRecordsMax));
   }
   if (!Md5("").has_value()) {
-    return BadOption("aggregation needs MD5, which OpenSSL refuses here");
+    return BadOption(
+        "cannot use aggregation: it needs MD5, which is disabled in this "
+        "system's OpenSSL");
   }
   return absl::OkStatus();
 }
@@ -149,7 +153,7 @@ absl::Status CheckRequests(const ProducerOptions& options) {
               kRequestsInFlightMax}}) {
     if (range.value >= 1 && range.value <= range.max) continue;
     return BadOption(absl::StrCat(range.name, " is ", range.value,
-                                  "; allowed are 1 to ", range.max));
+                                  "; it must be 1 to ", range.max));
   }
   return absl::OkStatus();
 }
@@ -167,16 +171,16 @@ absl::Status CheckOptions(const ProducerOptions& options) {
   if (Compressor::kLevelMin <= level && level <= Compressor::kLevelMax) {
     return absl::OkStatus();
   }
-  return BadOption(absl::StrCat("the compression's level is ", level,
-                                "; allowed are ", Compressor::kLevelMin, " to ",
+  return BadOption(absl::StrCat("the compression level is ", level,
+                                "; it must be ", Compressor::kLevelMin, " to ",
                                 Compressor::kLevelMax));
 }
 
 absl::Status Full() {
   return MakeError(absl::StatusCode::kResourceExhausted, kProducerFull,
                    "PutRecords",
-                   "the producer is full of records that are not answered; "
-                   "wait for room");
+                   "the producer's buffer is full of unacknowledged records; "
+                   "call WaitForRoom, or use Put, which blocks");
 }
 
 UserPut MakePut(ProducerRecord& moved, PutCallback& done, ByteBudget::Half half,
@@ -273,7 +277,8 @@ absl::Status Producer::WaitForRoom(absl::Time deadline) {
     return shared_.budget.closed() ? Closed() : absl::OkStatus();
   }
   return MakeError(absl::StatusCode::kDeadlineExceeded, kProducerFull,
-                   "PutRecords", "the producer is still full");
+                   "PutRecords",
+                   "the producer's buffer is still full at the deadline");
 }
 
 absl::Status Producer::Enqueue(ProducerRecord& record, PutCallback& done,

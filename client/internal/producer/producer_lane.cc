@@ -16,8 +16,9 @@ constexpr absl::Duration kSweepPauseMin = absl::Milliseconds(20);
 constexpr uint64_t kGatheredBytes = 64 << 10;
 
 absl::Status Cancelled() {
-  return MakeError(absl::StatusCode::kCancelled, kCancelled, kPutStreamCall,
-                   "the producer was ended before the record was answered");
+  return MakeError(
+      absl::StatusCode::kCancelled, kCancelled, kPutStreamCall,
+      "the producer was stopped before the record was acknowledged");
 }
 
 }  // namespace

@@ -259,11 +259,10 @@ void ProducerLane::OnWritten(Strand& strand, Container& container,
   }
   container.misplaced = std::make_unique<PutOutcome>(outcome);
   container.may_be_written = true;
-  container.last_error = AsOutcomeUnknown(
-      MakeError(absl::StatusCode::kUnavailable, "", kPutStreamCall,
-                absl::StrCat("its aggregate was written to ", outcome.shard_id,
-                             ", and it is not known which hash keys belong "
-                             "there")));
+  container.last_error = AsOutcomeUnknown(MakeError(
+      absl::StatusCode::kUnavailable, "", kPutStreamCall,
+      absl::StrCat("the aggregated record was written to ", outcome.shard_id,
+                   ", whose hash key range is not known")));
   Repeat(strand, std::move(container));
 }
 

@@ -16,9 +16,9 @@ absl::Status NotByHashKey(absl::string_view shard_id) {
   return MakeError(
       absl::StatusCode::kInvalidArgument, "InvalidArgumentException",
       "PutRecordsStream",
-      absl::StrCat("the stream put an aggregate into ", shard_id,
-                   ", which does not have its hash key: a stream whose record "
-                   "distribution strategy is AUTO takes no aggregates"));
+      absl::StrCat("an aggregated record was written to ", shard_id,
+                   ", which does not own its hash key; disable aggregation for "
+                   "a stream whose record distribution strategy is AUTO"));
 }
 
 std::optional<HashKey> HashKeyOf(const ProducerRecord& record) {

@@ -20,7 +20,7 @@ constexpr int kReadBytesMax = 10 << 20;
 
 absl::Status Cancelled(absl::string_view call) {
   return MakeError(absl::StatusCode::kCancelled, kCancelled, call,
-                   "the client was cancelled");
+                   "the client was canceled");
 }
 
 // Takes https:// and http:// off the endpoints; whether it was the first.
@@ -37,7 +37,8 @@ absl::StatusOr<bool> TakeSchemes(std::vector<std::string>* endpoints) {
   }
   if (secure == 0 || secure == endpoints->size()) return secure > 0;
   return absl::InvalidArgumentError(
-      "some endpoints are https:// and others are not; all must be");
+      "cannot mix TLS and plaintext endpoints; use https:// for all of them or "
+      "for none");
 }
 
 bool IsUnreachable(const absl::Status& status) {
@@ -281,7 +282,11 @@ absl::StatusOr<v1::StreamDescriptionSummary> Client::DescribeStreamSummary(
 }
 
 absl::StatusOr<std::vector<v1::StreamSummary>> Client::ListStreams() {
-  v1::ListStreamsRequest request;
+  return ListStreams(v1::ListStreamsRequest());
+}
+
+absl::StatusOr<std::vector<v1::StreamSummary>> Client::ListStreams(
+    v1::ListStreamsRequest request) {
   std::vector<v1::StreamSummary> all;
   for (;;) {
     v1::ListStreamsResponse response;
@@ -291,6 +296,7 @@ absl::StatusOr<std::vector<v1::StreamSummary>> Client::ListStreams() {
     all.insert(all.end(), response.stream_summaries().begin(),
                response.stream_summaries().end());
     if (!response.has_more_streams() || response.stream_names().empty()) break;
+    request.clear_next_token();
     request.set_exclusive_start_stream_name(*response.stream_names().rbegin());
   }
   return all;
@@ -341,10 +347,10 @@ absl::Status Client::WaitUntilActive(absl::string_view name,
     CLIENT_ASSIGN_OR_RETURN(const auto summary, DescribeStreamSummary(name));
     if (summary.stream_status() == v1::ACTIVE) return absl::OkStatus();
     if (absl::Now() >= deadline) {
-      return absl::DeadlineExceededError(absl::StrCat(
-          "stream ", name, " is ",
-          v1::StreamStatus_Name(summary.stream_status()), " after ",
-          absl::FormatDuration(timeout), ", not ACTIVE"));
+      return absl::DeadlineExceededError(
+          absl::StrCat("stream '", name, "' did not become ACTIVE within ",
+                       absl::FormatDuration(timeout), "; it is still ",
+                       v1::StreamStatus_Name(summary.stream_status())));
     }
     if (!cancellation_.WaitFor(backoff.Next())) return Cancelled("wait");
   }
@@ -360,7 +366,7 @@ absl::Status Client::WaitUntilGone(absl::string_view name,
     CLIENT_RETURN_IF_ERROR(summary.status());
     if (absl::Now() >= deadline) {
       return absl::DeadlineExceededError(
-          absl::StrCat("stream ", name, " is still there after ",
+          absl::StrCat("stream '", name, "' still exists after ",
                        absl::FormatDuration(timeout)));
     }
     if (!cancellation_.WaitFor(backoff.Next())) return Cancelled("wait");

@@ -213,7 +213,10 @@ absl::StatusOr<v1::GroupPosition> Client::BackupGroup(
         return reader->Finish();
       });
   CLIENT_RETURN_IF_ERROR(status);
-  if (!end.has_value()) return absl::DataLossError("the backup has no end");
+  if (!end.has_value())
+    return absl::DataLossError(
+        "the node ended the backup call before it had sent all data; run the "
+        "backup again");
   return *end;
 }
 
@@ -254,7 +257,9 @@ absl::StatusOr<v1::RestoredStream> Client::RestoreStream(
   CLIENT_RETURN_IF_ERROR(source);
   CLIENT_RETURN_IF_ERROR(status);
   if (!restored.has_value()) {
-    return absl::DataLossError("the restore has no end");
+    return absl::DataLossError(
+        "the node ended the restore call without a result; check whether the "
+        "stream exists before you try again");
   }
   return *restored;
 }

@@ -61,7 +61,8 @@ absl::StatusOr<v1::DescribeQueueResponse> Client::DescribeQueueWithBacklog(
                               &v1::Queues::Stub::DescribeQueue, request,
                               &response));
   if (!response.has_backlog() && response.backlog_error().empty())
-    response.set_backlog_error("the node runs a release that cannot report it");
+    response.set_backlog_error(
+        "the node runs an older release, which does not report the backlog");
   return response;
 }
 

@@ -39,8 +39,8 @@ absl::Status CheckAddress(const std::string& address) {
       !absl::SimpleAtoi(address.substr(colon + 1), &port) || port < 1 ||
       port > 65535) {
     return absl::InvalidArgumentError(
-        absl::StrCat("endpoint '", address,
-                     "' is not HOST:PORT, for example 127.0.0.1:7420"));
+        absl::StrCat("invalid endpoint '", address,
+                     "': expected HOST:PORT, such as 127.0.0.1:7420"));
   }
   return absl::OkStatus();
 }
@@ -120,7 +120,7 @@ absl::StatusOr<std::unique_ptr<Endpoints>> Endpoints::Create(
     std::shared_ptr<grpc::ChannelCredentials> credentials,
     std::shared_ptr<KeyTokens> tokens) {
   if (addresses.empty()) {
-    return absl::InvalidArgumentError("no endpoint is given");
+    return absl::InvalidArgumentError("at least one endpoint is required");
   }
   std::unique_ptr<Endpoints> result(
       new Endpoints(std::move(credentials), std::move(tokens)));

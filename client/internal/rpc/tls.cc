@@ -33,10 +33,11 @@ absl::StatusOr<std::shared_ptr<grpc::ChannelCredentials>> MakeTlsCredentials(
     const TlsOptions& options) {
   if (options.certificate.empty() != options.key.empty()) {
     return absl::InvalidArgumentError(
-        "a TLS certificate needs its key, and a key its certificate");
+        "a TLS client certificate and its key must be given together");
   }
   grpc::SslCredentialsOptions ssl;
-  CLIENT_ASSIGN_OR_RETURN(ssl.pem_root_certs, ReadPemFile(options.ca, "ca"));
+  CLIENT_ASSIGN_OR_RETURN(ssl.pem_root_certs,
+                          ReadPemFile(options.ca, "CA certificate"));
   CLIENT_ASSIGN_OR_RETURN(ssl.pem_cert_chain,
                           ReadPemFile(options.certificate, "certificate"));
   CLIENT_ASSIGN_OR_RETURN(ssl.pem_private_key, ReadPemFile(options.key, "key"));
