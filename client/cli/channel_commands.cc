@@ -1,4 +1,5 @@
 // trireme channel create | list | describe | update | redeliver | delete
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -87,7 +88,7 @@ int TellAll(Session& session, const std::vector<v1::Channel>& channels) {
   Table table({{"CHANNEL"},
                {"STREAM"},
                {"BUCKET"},
-               {"OBJECTS"},
+               {"FORMAT"},
                {"STATUS"},
                {"FRESHNESS", Align::kRight},
                {"DELIVERED", Align::kRight},
@@ -142,8 +143,10 @@ absl::Status AddSchema(client::Client& client, const ChannelOptions& options,
     CLIENT_ASSIGN_OR_RETURN(const v1::SchemaVersion version,
                             client.GetSchemaVersion(wanted));
     if (version.data_format() == "PROTOBUF") {
-      return absl::InvalidArgumentError(absl::StrCat(
-          name, " is a Protobuf schema; columns need Avro or JSON Schema"));
+      return absl::InvalidArgumentError(
+          absl::StrCat(name,
+                       " is a Protobuf schema; Parquet columns require Avro or "
+                       "JSON Schema"));
     }
     request->mutable_schema()->set_definition(version.schema_definition());
   }
@@ -175,8 +178,9 @@ int Create(Session& session, client::Client& client,
 
 int ListAll(Session& session, client::Client& client,
             const ChannelOptions& options) {
-  const auto channels = client.ListChannels(options.stream);
+  auto channels = client.ListChannels(options.stream);
   if (!channels.ok()) return session.Fail(channels.status());
+  std::ranges::sort(*channels, {}, &v1::Channel::channel_name);
   return TellAll(session, *channels);
 }
 
@@ -194,7 +198,9 @@ int Describe(Session& session, client::Client& client,
 int Update(Session& session, client::Client& client,
            const ChannelOptions& options) {
   if (!options.freshness_s && !options.schema && !options.registry_schema)
-    return session.FailUsage("give --freshness, --schema or --registry-schema");
+    return session.FailUsage(
+        "nothing to update; specify --freshness, --schema or "
+        "--registry-schema");
   if (options.freshness_s == 0U)
     return session.FailUsage("--freshness is 0; it must be 1 to 900");
   v1::UpdateChannelRequest request;
@@ -202,20 +208,21 @@ int Update(Session& session, client::Client& client,
   request.set_freshness_seconds(options.freshness_s.value_or(0));
   const absl::Status added = AddSchema(client, options, &request);
   if (!added.ok()) return session.Fail(added);
-  return Tell(session, client.UpdateChannel(request), "is updated");
+  return Tell(session, client.UpdateChannel(request), "was updated");
 }
 
 std::string ProgressText(const v1::ChannelRedelivery& redelivery) {
   return absl::StrCat(
       redelivery.processed_objects(), " of ", redelivery.error_objects(),
-      " error objects: ", redelivery.delivered_records(),
+      " error objects processed: ", redelivery.delivered_records(),
       " records delivered, ", redelivery.rejected_records(), " rejected again");
 }
 
 int Redeliver(Session& session, client::Client& client,
               const ChannelOptions& options) {
   absl::StatusOr<v1::Channel> channel = client.RedeliverChannel(options.name);
-  if (options.no_wait) return Tell(session, channel, "redelivers its records");
+  if (options.no_wait)
+    return Tell(session, channel, "is redelivering its rejected records");
   uint64_t shown = 0;
   while (channel.ok() && channel->redelivery().running()) {
     const v1::ChannelRedelivery& progress = channel->redelivery();
@@ -259,77 +266,118 @@ void AddSettings(CLI::App* create, ChannelOptions* options) {
                                  const char* help) {
     return create->add_option(name, *value, help);
   };
-  add_text("--bucket", settings->mutable_bucket(), "where objects go")
+  add_text("--bucket", settings->mutable_bucket(),
+           "Bucket to write the objects to")
       ->required();
   AddChoice<v1::ChannelSettings::RecordFormat>(
       create, "--records",
-      "json (default) or text: one line each, and other records are rejected; "
-      "bytes: unchanged, without separators",
+      "Format of the records. json and text write one record per line and "
+      "reject records in another format; bytes writes them unchanged, without "
+      "separators [default: json]",
       {{"json", v1::ChannelSettings::JSON},
        {"text", v1::ChannelSettings::STRING},
        {"bytes", v1::ChannelSettings::BYTE_ARRAY}},
       [settings](auto format) { settings->set_record_format(format); });
   AddChoice<v1::ChannelSettings::Compression>(
-      create, "--compression", "of objects: none, gzip or zstd",
+      create, "--compression", "Compression of the objects [default: none]",
       {{"none", v1::ChannelSettings::NONE},
        {"gzip", v1::ChannelSettings::GZIP},
        {"zstd", v1::ChannelSettings::ZSTD}},
       [settings](auto packing) { settings->set_compression(packing); });
   AddChoice<v1::ChannelSettings::Decompression>(
-      create, "--decompress", "decompress records that have this format",
+      create, "--decompress",
+      "Decompress the records that are in this format [default: none]",
       {{"none", v1::ChannelSettings::DECOMPRESS_NONE},
        {"gzip", v1::ChannelSettings::DECOMPRESS_GZIP},
        {"zstd", v1::ChannelSettings::DECOMPRESS_ZSTD}},
       [settings](auto format) { settings->set_decompression(format); });
   create
       ->add_option("--from", options->from,
-                   "where to start: latest, trim-horizon or a time")
-      ->capture_default_str();
+                   "Where the channel starts: latest, trim-horizon, or a past "
+                   "time such as 2026-11-23T17:00:00Z or 10m for ten minutes "
+                   "ago [default: latest]")
+      ->type_name("POSITION");
   create->add_flag_callback(
       "--with-metadata", [settings] { settings->set_with_metadata(true); },
-      "each record as a line of JSON, with its key, number and time");
+      "Write each record as a line of JSON with its partition key, sequence "
+      "number and arrival time");
   create->add_flag_callback(
       "--parquet", [settings] { settings->set_parquet(true); },
-      "objects are Parquet files");
+      "Write Parquet files");
   add_text("--transformer", settings->mutable_transformer(),
-           "a program of the nodes that all records go through");
+           "Program in the nodes' transformer directory that filters or "
+           "changes the records");
   add_text("--key-template", settings->mutable_key_template(),
-           "of objects, as Kinesis has it: lake/!{yyyy}/!{MM}/!{extension}");
+           "Template for the object keys, in Kinesis's syntax, such as "
+           "'lake/!{yyyy}/!{MM}/!{extension}'");
   add_text("--error-bucket", settings->mutable_error_bucket(),
-           "the bucket for rejected records; default: --bucket");
+           "Bucket for rejected records [default: the same as --bucket]");
   add_text("--error-prefix", settings->mutable_error_prefix(),
-           "the prefix of their keys");
+           "Key prefix for rejected records, including its final slash "
+           "[default: kinesis-channel-errors/]");
 }
 
 // Both `create` and `update` have these.
 void AddChangeableOptions(CLI::App* command, ChannelOptions* options) {
   command->add_option("--freshness", options->freshness_s,
-                      "seconds until a record is delivered, from 1 to 900; "
-                      "300 for a new channel");
+                      "Seconds that a record waits before it is delivered, "
+                      "from 1 to 900, or from 300 to 900 with `limits: "
+                      "kinesis` [default: 300 for a new channel]");
   CLI::Option* const schema = command->add_option(
       "--schema", options->schema,
-      "Parquet columns: a list such as 'id bigint, name string', an Avro "
-      "schema or a JSON Schema; or file://PATH");
+      "Parquet columns, as a list such as 'id bigint, name string', an Avro "
+      "schema or a JSON Schema. file://PATH reads them from a file");
   command
-      ->add_option(
-          "--registry-schema", options->registry_schema,
-          "take the columns from the latest version of [REGISTRY/]NAME")
+      ->add_option("--registry-schema", options->registry_schema,
+                   "Copy the Parquet columns from the latest version of the "
+                   "schema [REGISTRY/]NAME")
       ->excludes(schema);
 }
+
+constexpr char kChannelFooter[] = R"(
+A channel writes the records of a stream to objects in a bucket, at least once.
+
+Examples:
+  trireme channel create lake --stream orders --bucket lake --compression zstd
+  trireme channel list
+  trireme channel redeliver lake
+)";
+constexpr char kChannelCreateFooter[] = R"(
+The bucket is a directory or an S3 bucket, depending on `channels` in the nodes'
+configuration. `triremed --dev` keeps buckets in its data directory.
+
+Examples:
+  trireme channel create lake --stream orders --bucket lake --compression zstd
+  trireme channel create tables --stream orders --bucket lake --parquet \
+    --schema 'id bigint, price decimal(10,2)' --from trim-horizon
+)";
+constexpr char kChannelUpdateFooter[] = R"(
+Examples:
+  trireme channel update lake --freshness 60
+  trireme channel update tables --schema 'coupon string'
+)";
+constexpr char kChannelRedeliverFooter[] = R"(
+Fix the cause first. Records that are rejected again go to new error objects.
+The redelivery continues if you interrupt this command.
+
+Examples:
+  trireme channel redeliver tables
+)";
+constexpr char kChannelDeleteFooter[] = R"(
+The channel does not deliver its backlog first. To flush the backlog, run
+`trireme channel update CHANNEL --freshness 1` and wait for the delivery.
+
+Examples:
+  trireme channel delete lake
+)";
 
 }  // namespace
 
 void AddChannelCommands(CLI::App& app, Session& session) {
   CLI::App* const channel = app.add_subcommand(
-      "channel", "channels: the records of a stream, as objects in a bucket");
+      "channel", "Manage channels, which deliver records to buckets");
   channel->require_subcommand(1);
-  channel->footer(R"(
-Examples:
-  trireme channel create lake --stream orders --bucket lake --compression zstd
-  trireme channel create tables --stream orders --bucket lake --parquet
-  trireme channel list
-  trireme channel redeliver tables
-)");
+  channel->footer(kChannelFooter);
   const auto options = std::make_shared<ChannelOptions>();
   const auto add = [&, options](const char* name, const char* help,
                                 ChannelRun run) {
@@ -343,26 +391,36 @@ Examples:
   const auto add_named = [&](const char* name, const char* help,
                              ChannelRun run) {
     CLI::App* const added = add(name, help, run);
-    added->add_option("CHANNEL", options->name, "its name, or its ARN")
+    added
+        ->add_option("CHANNEL", options->name,
+                     absl::string_view(name) == "create"
+                         ? "Channel name"
+                         : "Channel name or ARN")
         ->required();
     return added;
   };
-  CLI::App* const create = add_named("create", "make a channel", Create);
-  create->add_option("--stream", options->stream, "whose records it delivers")
-      ->required();
+  CLI::App* const create = add_named("create", "Create a channel", Create);
+  create->footer(kChannelCreateFooter);
+  create->add_option("--stream", options->stream, "Stream to read")->required();
   AddSettings(create, options.get());
-  add("list", "list channels", ListAll)
-      ->add_option("--stream", options->stream, "only those of this stream");
-  add_named("describe", "show a channel", Describe);
+  add("list", "List channels", ListAll)
+      ->footer("\nExamples:\n  trireme channel list --stream orders\n")
+      ->add_option("--stream", options->stream,
+                   "List only this stream's channels");
+  add_named("describe", "Show a channel's status and columns", Describe)
+      ->footer("\nExamples:\n  trireme channel describe lake\n");
   AddChangeableOptions(create, options.get());
-  AddChangeableOptions(
-      add_named("update", "change the freshness, or add Parquet columns",
-                Update),
-      options.get());
-  add_named("redeliver", "send rejected records through the channel again",
+  CLI::App* const update = add_named(
+      "update", "Change a channel's freshness, or add Parquet columns", Update);
+  update->footer(kChannelUpdateFooter);
+  AddChangeableOptions(update, options.get());
+  add_named("redeliver", "Send rejected records through the channel again",
             Redeliver)
-      ->add_flag("--no-wait", options->no_wait, "do not wait for the end");
-  add_named("delete", "delete a channel; its objects stay", Delete);
+      ->footer(kChannelRedeliverFooter)
+      ->add_flag("--no-wait", options->no_wait,
+                 "Return without waiting for the redelivery to finish");
+  add_named("delete", "Delete a channel, but not its objects", Delete)
+      ->footer(kChannelDeleteFooter);
 }
 
 }  // namespace trireme::cli

@@ -1,5 +1,6 @@
 // trireme queue create | list | describe | update | delete | receive |
 // acknowledge | restore | work
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -77,8 +78,8 @@ int TellAll(Session& session, const std::vector<v1::Queue>& queues) {
   Table table({{"QUEUE"},
                {"STREAM"},
                {"STATUS"},
-               {"TIMEOUT", Align::kRight},
-               {"RECEIVES", Align::kRight},
+               {"VISIBILITY TIMEOUT", Align::kRight},
+               {"MAX RECEIVES", Align::kRight},
                {"ARN"}});
   for (const v1::Queue& queue : queues) {
     all.push_back(JsonOf(queue));
@@ -86,7 +87,7 @@ int TellAll(Session& session, const std::vector<v1::Queue>& queues) {
                   v1::Queue::Status_Name(queue.queue_status()),
                   absl::StrCat(queue.visibility_timeout_seconds(), " s"),
                   queue.max_receive_count() == 0
-                      ? "any"
+                      ? "unlimited"
                       : absl::StrCat(queue.max_receive_count()),
                   queue.queue_arn()});
   }
@@ -110,19 +111,26 @@ int Create(Session& session, client::Client& client,
   v1::CreateQueueRequest request;
   request.set_queue_name(options.name);
   request.set_stream_name(options.stream);
-  if (options.from == "trim-horizon")
+  const absl::StatusOr<v1::StartingPosition> from = ParseFrom(options.from);
+  if (!from.ok()) return session.Fail(from.status());
+  if (from->type() == v1::TRIM_HORIZON)
     request.set_start(v1::CreateQueueRequest::TRIM_HORIZON);
+  if (from->has_timestamp()) {
+    request.set_start(v1::CreateQueueRequest::AT_TIMESTAMP);
+    *request.mutable_timestamp() = from->timestamp();
+  }
   if (options.visibility_timeout_s)
     request.set_visibility_timeout_seconds(*options.visibility_timeout_s);
   if (options.max_receives)
     request.set_max_receive_count(*options.max_receives);
-  return Tell(session, client.CreateQueue(request), "is being made");
+  return Tell(session, client.CreateQueue(request), "is being created");
 }
 
 int ListAll(Session& session, client::Client& client,
             const QueueOptions& options) {
-  const auto queues = client.ListQueues(options.stream);
+  auto queues = client.ListQueues(options.stream);
   if (!queues.ok()) return session.Fail(queues.status());
+  std::ranges::sort(*queues, {}, &v1::Queue::queue_name);
   return TellAll(session, *queues);
 }
 
@@ -145,7 +153,7 @@ int Describe(Session& session, client::Client& client,
   if (described->has_backlog()) {
     PrintBacklog(described->backlog(), out);
   } else {
-    Warn(session, "the backlog is unknown: " + described->backlog_error());
+    Warn(session, "cannot measure the backlog: " + described->backlog_error());
   }
   return kExitOk;
 }
@@ -158,7 +166,7 @@ int Update(Session& session, client::Client& client,
     request.set_visibility_timeout_seconds(*options.visibility_timeout_s);
   if (options.max_receives)
     request.set_max_receive_count(*options.max_receives);
-  return Tell(session, client.UpdateQueue(request), "is updated");
+  return Tell(session, client.UpdateQueue(request), "was updated");
 }
 
 int Delete(Session& session, client::Client& client,
@@ -215,9 +223,10 @@ void PrintReceived(Session& session, const v1::QueueRecord& record,
         PrintJob(session, record, job);
       return;
     }
-    Warn(session, absl::StrCat("record ", record.sequence_number(),
-                               " is printed as it is stored: ",
-                               jobs.status().message()));
+    Warn(session,
+         absl::StrCat(
+             "cannot unpack record ", record.sequence_number(),
+             ", so it is printed as stored: ", jobs.status().message()));
   }
   client::UserRecord stored;
   stored.partition_key = record.partition_key();
@@ -272,20 +281,21 @@ int Restore(Session& session, client::Client& client,
             const QueueOptions& options) {
   return TellFailed(session,
                     client.RestoreDeadLetterQueueRecords(SettleOf(options)),
-                    "they are given to receivers again");
+                    "restored to the queue");
 }
 
 void AddReceiveOptions(CLI::App* receive, QueueOptions* options) {
-  receive->add_option("--limit", options->limit, "records at most; 1 to 10")
-      ->capture_default_str();
-  receive
-      ->add_option("--wait", options->wait_s,
-                   "seconds to wait for the first; 0 to 20")
-      ->capture_default_str();
+  receive->add_option(
+      "--limit", options->limit,
+      "Maximum number of records to receive, from 1 to 10 [default: 10]");
+  receive->add_option(
+      "--wait", options->wait_s,
+      "Seconds to wait for the first record, from 0 to 20 [default: 9]");
   receive->add_option("--visibility-timeout", options->visibility_timeout_s,
-                      "seconds that nobody else gets them; else the queue's");
+                      "Seconds for which the records are hidden from other "
+                      "receivers [default: the queue's setting]");
   receive->add_flag("--acknowledge", options->acknowledge,
-                    "they are done once they are printed");
+                    "Acknowledge the records after printing them");
   AddDeaggregateFlag(*receive, options->deaggregate);
 }
 
@@ -293,8 +303,8 @@ constexpr char kQueueWorkFooter[] = R"(
 trireme queue work QUEUE [OPTIONS] -- PROGRAM [ARGUMENTS...]
 
 Starts PROGRAM once for each job, with the job's data on standard input. Exit
-code 0 acknowledges the job. After any other end the job is retried, until it
-becomes a dead letter. The job stays invisible to other workers while it runs.
+code 0 acknowledges the job. Otherwise the job is retried until it becomes a
+dead letter. The job is hidden from other workers while it runs.
 
 Each user record of an aggregated record is a job. If one of them fails, all
 jobs of that record are retried.
@@ -303,7 +313,7 @@ The environment has TRIREME_QUEUE, TRIREME_PARTITION_KEY, TRIREME_RECEIVE_COUNT,
 TRIREME_SEQUENCE_NUMBER and TRIREME_SUB_SEQUENCE_NUMBER. The output of PROGRAM
 goes to standard output.
 
-Ctrl-C finishes the jobs that were received. A second Ctrl-C ends immediately.
+Ctrl-C finishes the jobs that were received. A second Ctrl-C exits immediately.
 
 Examples:
   trireme queue work thumbnails --concurrency 8 -- ./resize.py
@@ -312,29 +322,29 @@ Examples:
 
 void AddQueueWorkCommand(CLI::App& queue, Session& session) {
   CLI::App* const work =
-      queue.add_subcommand("work", "run a program for each job of a queue");
+      queue.add_subcommand("work", "Run a program for each job in a queue");
   work->footer(kQueueWorkFooter);
   const auto options = std::make_shared<QueueWorkOptions>();
-  work->add_option("QUEUE", options->queue, "its name, or its ARN")->required();
-  work->add_option("--concurrency", options->concurrency,
-                   "how many jobs run at the same time; 1 to 256")
-      ->check(InRange(1, kConcurrentJobsMax))
-      ->capture_default_str();
+  work->add_option("QUEUE", options->queue, "Queue name or ARN")->required();
+  work->add_option(
+          "--concurrency", options->concurrency,
+          "Number of jobs to run concurrently, from 1 to 256 [default: 1]")
+      ->check(InRange(1, kConcurrentJobsMax));
   work->add_option("--visibility-timeout", options->visibility_timeout_s,
-                   "seconds until other workers get the jobs if this one dies "
-                   "[default: the queue's, at least 3]")
+                   "Seconds until other workers receive this worker's jobs if "
+                   "it dies [default: the queue's setting, at least 3]")
       ->check(InRange(1, kQueueVisibilitySecondsMax));
   work->add_option("--retry-delay", options->retry_delay_s,
-                   "seconds until a failed job is delivered again [default: "
+                   "Seconds until a failed job is delivered again [default: "
                    "the visibility timeout]")
       ->check(InRange(0, kQueueVisibilitySecondsMax));
   AddDurationOption(*work, "--job-timeout", options->job_timeout,
-                    "stop a job that runs longer, and count it as failed "
-                    "[default: no limit]");
+                    "Time limit for one job. A job that runs longer is stopped "
+                    "and counts as failed [default: no limit]");
   AddDurationOption(*work, "--idle-exit", options->idle_exit,
-                    "exit when there has been no job for this long");
+                    "Exit after this long without a job [default: never]");
   work->add_flag("--raw", options->raw,
-                 "do not decompress or deaggregate records");
+                 "Do not decompress or deaggregate records");
   work->callback([&session, options] {
     session.command = [&session, options] {
       return RunQueueWorker(session, *options);
@@ -342,19 +352,67 @@ void AddQueueWorkCommand(CLI::App& queue, Session& session) {
   });
 }
 
+void AddQueueSettingOptions(CLI::App* command, QueueOptions* options,
+                            bool is_new) {
+  command->add_option(
+      "--visibility-timeout", options->visibility_timeout_s,
+      absl::StrCat("Seconds for which a received record is hidden from other "
+                   "receivers, from 0 to 43200",
+                   is_new ? " [default: 30]" : ""));
+  command->add_option(
+      "--max-receives", options->max_receives,
+      absl::StrCat("Number of receives after which an unacknowledged record "
+                   "becomes a dead letter, up to 1000. 0 disables dead letters",
+                   is_new ? " [default: 6]" : ""));
+}
+
+constexpr char kQueueFooter[] = R"(
+A queue delivers each record of a stream to one receiver at a time, until the
+record is acknowledged. It does not preserve order.
+
+Examples:
+  trireme queue create jobs --stream orders
+  trireme queue work jobs --concurrency 4 -- ./job.py
+  trireme queue receive jobs --acknowledge
+  trireme queue describe jobs
+)";
+constexpr char kQueueCreateFooter[] = R"(
+By default, the queue delivers the records that are put after this command
+returns. With a time, it delivers every record that arrived at or after it.
+
+Examples:
+  trireme queue create jobs --stream orders
+  trireme queue create replay --stream orders --from 2h
+  trireme queue create backfill --stream orders --from trim-horizon
+)";
+constexpr char kQueueReceiveFooter[] = R"(
+Without --acknowledge, the records are delivered again when their visibility
+timeout ends. Use --output json to see their receipt handles.
+
+Examples:
+  trireme queue receive jobs --acknowledge
+  trireme queue receive jobs --dead-letters --output json
+)";
+constexpr char kQueueAcknowledgeFooter[] = R"help(
+Examples:
+  handle=$(trireme queue receive jobs --limit 1 --output json |
+    jq -r .ReceiptHandle)
+  trireme queue acknowledge jobs "$handle"
+)help";
+constexpr char kQueueRestoreFooter[] = R"help(
+Examples:
+  handle=$(trireme queue receive jobs --dead-letters --limit 1 --output json |
+    jq -r .ReceiptHandle)
+  trireme queue restore jobs "$handle"
+)help";
+
 }  // namespace
 
 void AddQueueCommands(CLI::App& app, Session& session) {
-  CLI::App* const queue = app.add_subcommand(
-      "queue", "queues over streams: each record to one receiver at a time");
+  CLI::App* const queue =
+      app.add_subcommand("queue", "Manage queues and receive their records");
   queue->require_subcommand(1);
-  queue->footer(R"(
-Examples:
-  trireme queue create work --stream orders
-  trireme queue work jobs --concurrency 4 -- ./job.py
-  trireme queue receive work --acknowledge
-  trireme queue receive work --dead-letters --output json
-)");
+  queue->footer(kQueueFooter);
   const auto options = std::make_shared<QueueOptions>();
   const auto add = [&, options](const char* name, const char* help,
                                 QueueRun run) {
@@ -367,48 +425,54 @@ Examples:
   };
   const auto add_named = [&](const char* name, const char* help, QueueRun run) {
     CLI::App* const added = add(name, help, run);
-    added->add_option("QUEUE", options->name, "its name, or its ARN")
+    added
+        ->add_option("QUEUE", options->name,
+                     absl::string_view(name) == "create" ? "Queue name"
+                                                         : "Queue name or ARN")
         ->required();
     return added;
   };
-  const auto add_settings = [&options](CLI::App* command) {
-    command->add_option("--visibility-timeout", options->visibility_timeout_s,
-                        "seconds that nobody else gets a record; 0 to 43200");
-    command->add_option("--max-receives", options->max_receives,
-                        "then a record is a dead letter; 0: never");
-  };
-  CLI::App* const create = add_named("create", "make a queue", Create);
-  create->add_option("--stream", options->stream, "whose records it has")
-      ->required();
-  create
-      ->add_option(
-          "--from", options->from,
-          "latest: what is put from now on; trim-horizon: all there is")
-      ->check(CLI::IsMember({"latest", "trim-horizon"}))
-      ->capture_default_str();
-  add_settings(create);
-  add("list", "list queues", ListAll)
-      ->add_option("--stream", options->stream, "only those of this stream");
-  add_named("describe", "show a queue and its backlog", Describe);
-  add_settings(add_named("update", "change its settings", Update));
-  add_named("delete", "delete a queue; its stream keeps the records", Delete);
+  CLI::App* const create = add_named("create", "Create a queue", Create);
+  create->footer(kQueueCreateFooter);
+  create->add_option("--stream", options->stream, "Stream to read")->required();
+  CLI::Option* const from =
+      AddGroupFromOption(*create, options->from, "Where the queue starts");
+  from->description(from->get_description() + " [default: latest]");
+  AddQueueSettingOptions(create, options.get(), /*is_new=*/true);
+  add("list", "List queues", ListAll)
+      ->footer("\nExamples:\n  trireme queue list --stream orders\n")
+      ->add_option("--stream", options->stream,
+                   "List only this stream's queues");
+  add_named("describe", "Show a queue's settings and backlog", Describe)
+      ->footer("\nExamples:\n  trireme queue describe jobs\n");
+  CLI::App* const update =
+      add_named("update", "Change a queue's settings", Update);
+  update->footer("\nExamples:\n  trireme queue update jobs --max-receives 3\n");
+  AddQueueSettingOptions(update, options.get(), /*is_new=*/false);
+  add_named("delete", "Delete a queue, but not the stream's records", Delete)
+      ->footer("\nExamples:\n  trireme queue delete jobs\n");
   CLI::App* const receive =
-      add_named("receive", "print records, and keep them from others", Receive);
+      add_named("receive", "Receive and print records", Receive);
+  receive->footer(kQueueReceiveFooter);
   AddReceiveOptions(receive, options.get());
   CLI::App* const acknowledge =
-      add_named("acknowledge", "records are done", Acknowledge);
-  CLI::App* const restore = add_named(
-      "restore", "dead letters are given to receivers again", Restore);
+      add_named("acknowledge", "Acknowledge received records", Acknowledge);
+  acknowledge->footer(kQueueAcknowledgeFooter);
+  CLI::App* const restore =
+      add_named("restore", "Return dead letters to the queue", Restore);
+  restore->footer(kQueueRestoreFooter);
   for (CLI::App* const command : {acknowledge, restore}) {
     command
-        ->add_option("RECEIPT-HANDLE", options->handles,
-                     "as `receive --output json` has them; 1 to 10")
+        ->add_option(
+            "RECEIPT-HANDLE", options->handles,
+            "1 to 10 receipt handles from `queue receive --output json`")
         ->required();
   }
-  for (CLI::App* const command : {receive, acknowledge}) {
-    command->add_flag("--dead-letters", options->dead_letters,
-                      "those that were received too often");
-  }
+  receive->add_flag("--dead-letters", options->dead_letters,
+                    "Receive dead letters instead of ordinary records");
+  acknowledge->add_flag(
+      "--dead-letters", options->dead_letters,
+      "Acknowledge records that were received as dead letters");
   AddQueueWorkCommand(*queue, session);
 }
 

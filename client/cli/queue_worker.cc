@@ -123,7 +123,7 @@ class QueueWorker {
         return Abort(records.status());
       const std::string problem(records.status().message());
       if (std::exchange(reported, problem) != problem)
-        Report(absl::StrCat("cannot receive, and will retry: ", problem));
+        Report(absl::StrCat("cannot receive records: ", problem, "; retrying"));
       stop.WaitFor(kReceiveRetryPause);
     }
   }
@@ -312,7 +312,8 @@ class QueueWorker {
 int RunQueueWorker(Session& session, const QueueWorkOptions& options) {
   if (session.program.empty()) {
     return session.FailUsage(
-        "the program is missing: trireme queue work QUEUE -- PROGRAM ...");
+        "no program was given; use `trireme queue work QUEUE -- PROGRAM "
+        "[ARGUMENTS...]`");
   }
   std::vector<std::string> command = session.program;
   const auto program = FindProgram(command.front());

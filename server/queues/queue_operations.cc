@@ -18,6 +18,8 @@ namespace {
 constexpr absl::Duration kKeeperPatience = absl::Seconds(10);
 constexpr absl::Duration kKeeperPause = absl::Milliseconds(20);
 constexpr absl::string_view kHandleKind = "queue-receipt";
+// The clocks of a client and a node may differ by so much.
+constexpr absl::Duration kQueueStartAheadMax = absl::Seconds(1);
 
 absl::Status FromMessage(const v1::QueueError& error) {
   if (error.code() == 0) return absl::OkStatus();
@@ -40,9 +42,22 @@ absl::Status CheckRoom(const std::vector<Queue>& queues, const Stream& stream,
   if (readers < readers_max) return absl::OkStatus();
   return MakeError(
       ErrorReason::kLimitExceeded,
-      absl::StrCat("Stream ", stream.name, " has ", readers,
-                   " registered consumers and queues; the limit is ",
-                   readers_max, ". Delete one that is not needed."));
+      absl::StrCat("cannot create the queue: stream '", stream.name, "' has ",
+                   readers,
+                   " registered consumers and queues, and the limit is ",
+                   readers_max, "; delete one first"));
+}
+
+// A queue finds its position in each shard once, when it is created. With a
+// time in the future, it would also deliver the records before that time.
+absl::Status CheckQueueStart(absl::Time start, absl::Time now) {
+  if (start <= now + kQueueStartAheadMax) return absl::OkStatus();
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("cannot create the queue: the start time ",
+                                absl::FormatTime(start, absl::UTCTimeZone()),
+                                " is in the future; the cluster's time is ",
+                                absl::FormatTime(absl::RFC3339_sec, now,
+                                                 absl::UTCTimeZone())));
 }
 
 }  // namespace
@@ -51,8 +66,8 @@ v1::QueueReply QueueReplyIn(v1::NodeReply response, const v1::QueueCall& call) {
   const auto malformed = [&call](absl::string_view what) {
     return QueueErrorReply(MakeError(
         ErrorReason::kInternalFailure,
-        absl::StrCat("The node that owns queue ", call.queue(), " sent ", what,
-                     ". Retry, and check that node's log and release.")));
+        absl::StrCat("the node that owns queue ", call.queue(), " sent ", what,
+                     "; retry, and check that node's log and version")));
   };
   // Release 0.2 leaves out an empty reply, such as that of a receive without
   // records.
@@ -83,10 +98,12 @@ void QueueOperations::Create(const CreateQueueRequest& request,
   if (checked.ok() && request.timestamp.has_value() !=
                           (request.start == QueueStartKind::kAtTimestamp)) {
     checked = MakeError(ErrorReason::kValidation,
-                        "Timestamp is for the type AT_TIMESTAMP, and only for "
-                        "that.");
+                        "the starting position AT_TIMESTAMP requires a "
+                        "timestamp, and the other positions do not allow one");
   }
-  if (checked.ok()) checked = parts_.gate->Check("keep queues");
+  if (checked.ok() && request.timestamp.has_value())
+    checked = CheckQueueStart(*request.timestamp, parts_.clock->WallNow());
+  if (checked.ok()) checked = parts_.gate->Check("serve queues");
   if (!checked.ok()) return done(std::move(checked));
 
   Queue queue{NewOutletId(), {}};
@@ -103,10 +120,11 @@ void QueueOperations::Create(const CreateQueueRequest& request,
                             const std::vector<Queue>& queues) {
     if (parts_.limits.LimitsStream(stream.name) &&
         stream.mode != StreamMode::kOnDemand) {
-      return MakeError(ErrorReason::kInvalidArgument,
-                       absl::StrCat("Stream ", stream.name,
-                                    " is provisioned; queues are for on-demand "
-                                    "streams."));
+      return MakeError(
+          ErrorReason::kInvalidArgument,
+          absl::StrCat("cannot create the queue: stream '", stream.name,
+                       "' is provisioned, and `limits: kinesis` allows queues "
+                       "only on on-demand streams"));
     }
     const bool has_commitment =
         IsOn(router_->catalog().account().commitment, parts_.clock->WallNow());
@@ -147,8 +165,11 @@ absl::StatusOr<v1::Delivery> QueueOperations::ReadHandle(
       entry.receipt_handle);
   v1::Delivery delivery;
   if (!opened || !delivery.ParseFromString(*opened)) {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     "The receipt handle is not one of this queue's.");
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        dead ? "the receipt handle is not valid for this queue's dead letters"
+             : "the receipt handle is not valid for this queue, or belongs to "
+               "a dead letter");
   }
   delivery.set_visibility_timeout_s(entry.visibility_timeout_s);
   return delivery;
@@ -247,7 +268,8 @@ void QueueOperations::MeasureBacklog(absl::string_view arn,
     if (!failed.ok()) return done(std::move(failed));
     if (!reply.has_backlog()) {
       return done(absl::UnimplementedError(
-          "the node that owns the queue runs a release that cannot report it"));
+          "the node that owns the queue runs a release that cannot report a "
+          "backlog; upgrade that node"));
     }
     done(std::move(*reply.mutable_backlog()));
   };

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
+#include "client/cli/format.h"
 #include "client/client.h"
 #include "gmock/gmock.h"
 #include "server/queues/kept_queues.h"
@@ -95,6 +97,44 @@ TEST_F(GrpcQueuesTest, WhatNobodyGotIsGivenToOthersAtOnce) {
 
   MustPut("hello");
   EXPECT_EQ(AwaitRecord()["ReceiveCount"], 1);
+}
+
+TEST_F(GrpcQueuesTest, AQueueStartsWithTheFirstRecordAtItsStartTime) {
+  MustPut("before");
+  node_.clock.Advance(absl::Milliseconds(1));
+  const std::string start = cli::TimeText(node_.clock.WallNow());
+  MustPut("at");
+  node_.clock.Advance(absl::Seconds(10));
+  MustPut("after");
+  MakeQueue({"--from", start});
+  for (const char* data : {"at", "after"})
+    EXPECT_EQ(AwaitRecord({"--limit", "1"})["Data"], absl::Base64Escape(data));
+  EXPECT_TRUE(Receive().is_null());
+}
+
+TEST_F(GrpcQueuesTest, TheServerRejectsAStartTimeInTheFuture) {
+  v1::CreateQueueRequest request;
+  request.set_queue_name("work");
+  request.set_stream_name("s");
+  request.set_start(v1::CreateQueueRequest::AT_TIMESTAMP);
+  request.mutable_timestamp()->set_seconds(
+      absl::ToUnixSeconds(node_.clock.WallNow() + absl::Minutes(1)));
+  grpc::ClientContext context;
+  v1::CreateQueueResponse response;
+  const grpc::Status created =
+      v1::Queues::NewStub(channel_)->CreateQueue(&context, request, &response);
+  EXPECT_EQ(created.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
+  EXPECT_THAT(created.error_message(), HasSubstr("is in the future"));
+}
+
+// Nodes of release 0.2 accept a future time, so the command checks it too.
+TEST_F(GrpcQueuesTest, TheCommandRejectsAFutureTimeOrASequenceNumber) {
+  for (const char* from : {"2999-01-01T00:00:00Z", "12345", "yesterday"}) {
+    EXPECT_EQ(Run({"queue", "create", "work", "--stream", "s", "--from", from}),
+              cli::kExitUsage)
+        << from;
+  }
+  EXPECT_EQ(Run({"queue", "describe", "work"}), cli::kExitNotFound);
 }
 
 TEST_F(GrpcQueuesTest, QueuesAreFoundByNameAndByArn) {
