@@ -80,11 +80,11 @@ class AvroDecoder {
   explicit AvroDecoder(absl::string_view data) : rest_(data) {}
 
   absl::StatusOr<std::string> Run(const AvroType& type) {
-    if (Value(type, 0) && (rest_.empty() || Fail("is followed by more bytes")))
+    if (Value(type, 0) && (rest_.empty() || Fail("is followed by extra bytes")))
       return std::move(json_);
     return absl::InvalidArgumentError(
-        absl::StrCat("The Avro value ", field_.empty() ? "" : "of field ",
-                     field_, field_.empty() ? "" : " ", problem_, "."));
+        absl::StrCat("the Avro value ", field_.empty() ? "" : "of field ",
+                     field_, field_.empty() ? "" : " ", problem_));
   }
 
  private:
@@ -149,7 +149,8 @@ class AvroDecoder {
     static_assert(std::endian::native == std::endian::little);
     Number value = 0;
     std::memcpy(&value, bytes.data(), sizeof(value));
-    if (!std::isfinite(value)) return Fail("is not finite, so JSON lacks it");
+    if (!std::isfinite(value))
+      return Fail("is NaN or infinite, which JSON cannot represent");
     std::array<char, 32> buffer = {};
     const char* const end =
         std::to_chars(buffer.begin(), buffer.end(), value).ptr;
@@ -231,10 +232,12 @@ class AvroDecoder {
     int64_t value = 0;
     if (!ReadLong(&value)) return false;
     *index = static_cast<size_t>(value);
-    return *index < count || Fail("selects a choice that its schema lacks");
+    return *index < count || Fail(
+                                 "has a union branch or enum symbol that its "
+                                 "schema does not define");
   }
   bool Read(int64_t size, absl::string_view* bytes) {
-    if (static_cast<uint64_t>(size) > rest_.size()) return Fail("is cut off");
+    if (static_cast<uint64_t>(size) > rest_.size()) return Fail("is truncated");
     *bytes = rest_.substr(0, static_cast<size_t>(size));
     rest_.remove_prefix(bytes->size());
     return true;

@@ -28,13 +28,15 @@ constexpr uint32_t kChannelFeaturesLevel = 3;
 absl::Status AddSchema(absl::string_view definition, v1::ChannelRow* row) {
   const auto add = [&]() -> absl::Status {
     if (!row->parquet())
-      return absl::InvalidArgumentError("Only Parquet channels have a schema.");
+      return absl::InvalidArgumentError(
+          "a schema requires a Parquet channel (--parquet)");
     ASSIGN_OR_RETURN(Column added, ColumnsOfSchema(definition));
     if (added.fields().empty())
-      return absl::InvalidArgumentError("The schema has no columns.");
+      return absl::InvalidArgumentError("the schema defines no columns");
     if (row->with_metadata() && row->transformer().empty()) {
       if (row->format() != static_cast<uint32_t>(RecordFormat::kJson))
-        return absl::InvalidArgumentError("Only JSON records have a schema.");
+        return absl::InvalidArgumentError(
+            "a schema requires JSON records (--records json)");
       added = ColumnsWithMetadata(&added);
     }
     ASSIGN_OR_RETURN(Column columns, ParseColumnList(row->columns()));
@@ -54,8 +56,9 @@ absl::Status CheckFreshness(uint32_t seconds, bool is_limited) {
     return absl::OkStatus();
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat("DataFreshnessInSeconds is ", seconds, "; it must be ",
-                   least, " to ", kFreshnessSecondsMax, "."));
+      absl::StrCat("the freshness (DataFreshnessInSeconds) is ", seconds,
+                   "; it must be ", least, " to ", kFreshnessSecondsMax,
+                   " seconds", is_limited ? " with `limits: kinesis`" : ""));
 }
 
 }  // namespace
@@ -77,23 +80,24 @@ absl::Status ChannelOperations::Check(
   RETURN_IF_ERROR(CheckKeyPrefix(destination.error_prefix()));
   if (places_.buckets.empty()) {
     return refuse(
-        "This cluster has no place for objects: name one with `channels` in "
-        "the configuration of its nodes.");
+        "cannot create the channel: no object store is configured; set "
+        "`channels` to a directory or to s3 in each node's configuration");
   }
   if (!settings.transformer().empty()) {
     const auto program =
         FindTransformer(places_.transformers, settings.transformer());
     if (!program.ok()) {
-      return refuse(absl::StrCat("Transformer ", settings.transformer(), ": ",
-                                 program.status().message()));
+      return refuse(absl::StrCat("cannot use transformer '",
+                                 settings.transformer(),
+                                 "': ", program.status().message()));
     }
   }
   if (!settings.parquet()) return absl::OkStatus();
   if (!settings.with_metadata() &&
       settings.format() != static_cast<uint32_t>(RecordFormat::kJson)) {
     return refuse(
-        "Parquet files are made of records in JSON, or of others with their "
-        "metadata.");
+        "a Parquet channel requires JSON records; for text or bytes, add "
+        "--with-metadata");
   }
   const auto writer = FindDuckdb();
   return writer.ok() ? absl::OkStatus() : refuse(writer.status().message());
@@ -109,16 +113,16 @@ absl::Status ChannelOperations::CheckNewFeatures(
   if (request.start > clock_->WallNow() + kStartAheadMax) {
     return MakeError(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("The start time ",
+        absl::StrCat("cannot create the channel: the start time ",
                      absl::FormatTime(*request.start, absl::UTCTimeZone()),
-                     " is in the future."));
+                     " is in the future"));
   }
   const v1::ChannelRow& row = request.settings;
   if (!request.start && !request.schema && row.decompression() == 0 &&
       !HasNewKeyVariables(row.destination().key_template()))
-    return gate_->Check("have channels");
+    return gate_->Check("run channels");
   return gate_->Check(
-      "deliver channels with a start time, a schema, decompression or this key "
+      "run channels with a start time, a schema, decompression or this key "
       "template",
       kChannelFeaturesLevel);
 }
@@ -146,7 +150,7 @@ ChannelProgress ChannelOperations::ProgressOf(const Channel& channel) const {
   if (has_expired_lately) {
     absl::StrAppend(&progress.problem, progress.problem.empty() ? "" : "; ",
                     "at least ", progress.expired,
-                    " records have expired before their delivery");
+                    " records expired before they were delivered");
   }
   return progress;
 }
@@ -172,16 +176,19 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
                          const Stream& stream,
                          const std::vector<Channel>& channels) {
     if (channels.size() >= kChannelsMax) {
-      return MakeError(ErrorReason::kLimitExceeded,
-                       absl::StrCat("There are ", channels.size(),
-                                    " channels, which is the limit."));
+      return MakeError(
+          ErrorReason::kLimitExceeded,
+          absl::StrCat("cannot create the channel: the cluster has reached the "
+                       "limit of ",
+                       kChannelsMax, " channels; delete one first"));
     }
     const bool is_limited = limits_.LimitsStream(stream.name);
     if (is_limited && stream.mode != StreamMode::kOnDemand) {
-      return MakeError(ErrorReason::kInvalidArgument,
-                       absl::StrCat("Stream ", stream.name,
-                                    " is provisioned; channels are for "
-                                    "on-demand streams."));
+      return MakeError(
+          ErrorReason::kInvalidArgument,
+          absl::StrCat("cannot create the channel: stream '", stream.name,
+                       "' is provisioned, and `limits: kinesis` allows "
+                       "channels only on on-demand streams"));
     }
     RETURN_IF_ERROR(CheckKeyTemplate(row.destination().key_template(),
                                      row.name(), stream.name));
@@ -197,7 +204,7 @@ void ChannelOperations::Update(absl::string_view arn,
                                Done<FoundChannel> done) {
   if (request.schema) {
     const absl::Status allowed =
-        gate_->Check("deliver channels with a schema", kChannelFeaturesLevel);
+        gate_->Check("run channels with a schema", kChannelFeaturesLevel);
     if (!allowed.ok()) return done(allowed);
   }
   Change(

@@ -10,7 +10,8 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> DeliveryTools::OpenBucket(
   if (places.open != nullptr) return places.open(bucket_arn);
   if (places.buckets.empty()) {
     return absl::FailedPreconditionError(
-        "a node has no `channels` in its configuration");
+        "a node has no object store; set `channels` in every node's "
+        "configuration");
   }
   const std::string bucket = bucket_arn.substr(bucket_arn.rfind(':') + 1);
   return ObjectStore::Open(

@@ -34,7 +34,7 @@ std::string ErrorLineOf(absl::string_view fields, absl::string_view reason) {
 
 absl::StatusOr<RejectedRecord> ParseErrorLine(absl::string_view line) {
   const absl::Status foreign =
-      absl::DataLossError("it has a line that no channel wrote");
+      absl::DataLossError("it contains a line that is not a rejected record");
   JsonTree tree;
   if (!tree.Parse(line).ok()) return foreign;
   const JsonNode* const key = tree.root().Find("partitionKey");

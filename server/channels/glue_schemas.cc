@@ -33,7 +33,7 @@ absl::StatusOr<const GlueSchema*> GlueSchemas::Find(
   }
   if (!schema.ok()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("The record's Glue header names the schema version ",
+        absl::StrCat("cannot decode the record with Glue schema version ",
                      version_id, ": ", schema.status().message()));
   }
   return &schemas_.emplace(version_id, *std::move(schema)).first->second;
@@ -42,7 +42,7 @@ absl::StatusOr<const GlueSchema*> GlueSchemas::Find(
 absl::StatusOr<GlueSchema> GlueSchemas::Load(
     const std::string& version_id) const {
   const absl::Status unknown =
-      absl::NotFoundError("the registry has no such version.");
+      absl::NotFoundError("the version is not in the schema registry");
   const auto found = tables_ ? tables_->Find(kSchemaTable) : std::nullopt;
   if (!found) return unknown;
   const SchemaTable table(tables_, found->number);
@@ -59,7 +59,7 @@ absl::StatusOr<GlueSchema> GlueSchemas::Load(
     ASSIGN_OR_RETURN(schema.avro, AvroSchema::Parse(json));
   } else if (format != "JSON") {
     return absl::InvalidArgumentError(absl::StrCat(
-        "its format is ", format, ", but channels decode only AVRO and JSON."));
+        "its format is ", format, ", but channels decode only AVRO and JSON"));
   }
   // Records of a schema that gives no columns get inferred ones.
   absl::StatusOr<Column> columns = ColumnsOfSchema(definition);

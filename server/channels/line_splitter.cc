@@ -11,8 +11,8 @@ absl::Status LineSplitter::Add(absl::string_view bytes, TakeLine take) {
     const size_t end = bytes.find('\n');
     absl::StrAppend(&unfinished_, bytes.substr(0, end));
     if (unfinished_.size() > kLineBytesMax) {
-      return absl::ResourceExhaustedError(
-          absl::StrCat("a line has more than ", kLineBytesMax, " bytes"));
+      return absl::ResourceExhaustedError(absl::StrCat(
+          "a line exceeds the limit of ", kLineBytesMax, " bytes"));
     }
     if (end == absl::string_view::npos) return absl::OkStatus();
     if (!absl::StripAsciiWhitespace(unfinished_).empty())

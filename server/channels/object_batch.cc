@@ -104,7 +104,9 @@ absl::Status ObjectBatch::Reject(const ChannelRecord& record,
 absl::Status ObjectBatch::AddTransformed(const ChannelRecord& record) {
   RETURN_IF_ERROR(Admit(record));
   if (parquet_ == nullptr)
-    return absl::DataLossError("it has a line of another kind of channel");
+    return absl::DataLossError(
+        "it contains transformed rows, which only a Parquet channel can "
+        "redeliver");
   ++events_;
   bytes_ += record.data.size();
   return AddTransformedRow(record.data);

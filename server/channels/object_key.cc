@@ -56,13 +56,12 @@ absl::StatusOr<std::string> Expand(absl::string_view text,
     if (closes == absl::string_view::npos || !part.has_value()) {
       return MakeError(
           ErrorReason::kInvalidArgument,
-          absl::StrCat("The key template has '!{", name.substr(0, 40),
-                       "'. The variables are !{channel-name}, !{channel-id}, "
-                       "!{stream-name}, !{yyyy}, !{yy}, !{MM}, !{dd}, !{HH}, "
-                       "!{mm} and !{extension}. "
-                       "The template may end with an extension of lowercase "
-                       "letters and periods, "
-                       "such as !{extension:.json.gz}."));
+          absl::StrCat("the key template has an invalid variable at '!{",
+                       name.substr(0, 40),
+                       "'; use !{channel-name}, !{channel-id}, !{stream-name}, "
+                       "!{yyyy}, !{yy}, !{MM}, !{dd}, !{HH} or !{mm}, and at "
+                       "the end !{extension} or a lowercase extension such as "
+                       "!{extension:.json.gz}"));
     }
     absl::StrAppend(&expanded, *part);
     text.remove_prefix(closes + 1);
@@ -90,9 +89,9 @@ absl::Status CheckFolders(absl::string_view what, absl::string_view text,
   for (const absl::string_view folder : absl::StrSplit(key, '/')) {
     if (!folder.empty() && folder != "." && folder != "..") continue;
     return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("The ", what, " '", text, "' has '", folder,
-                                  "' between slashes or at its start, which is "
-                                  "not a directory's name."));
+                     absl::StrCat("the ", what, " '", text,
+                                  "' has the invalid path segment '", folder,
+                                  "'; a segment cannot be empty, '.' or '..'"));
   }
   return absl::OkStatus();
 }
@@ -101,15 +100,16 @@ absl::Status CheckLength(absl::string_view what, absl::string_view text,
                          size_t max) {
   if (text.size() <= max) return absl::OkStatus();
   return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("The ", what, " has ", text.size(),
-                                " characters; ", max, " is the limit."));
+                   absl::StrCat("the ", what, " has ", text.size(),
+                                " characters; the limit is ", max));
 }
 
 absl::Status RefuseCharacters(absl::string_view what, absl::string_view text) {
-  return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("The ", what, " '", text.substr(0, 100),
-                                "' may have only ASCII letters, digits and "
-                                "!-_'.*()/, and a template also =:{}."));
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat("the ", what, " '", text.substr(0, 100),
+                   "' has an invalid character; use ASCII letters, digits and "
+                   "!-_'.*()/ (a key template may also contain =:{})"));
 }
 
 }  // namespace

@@ -14,12 +14,15 @@ absl::StatusOr<ProgramCommand> FindTransformer(const std::string& folder,
                                                absl::string_view name) {
   if (folder.empty()) {
     return absl::NotFoundError(
-        "this node has no programs for channels: name their folder with "
-        "`transformers` in its configuration");
+        "this node has no transformer directory; set `transformers` in its "
+        "configuration, or --transformers with --dev");
   }
   // So it is in the folder.
   if (!IsResourceName(name) || name == "." || name == "..")
-    return absl::NotFoundError(absl::StrCat("no program is called ", name));
+    return absl::NotFoundError(
+        absl::StrCat("'", name,
+                     "' is not a valid transformer name; use the name of a "
+                     "file in the `transformers` directory"));
   ASSIGN_OR_RETURN(std::string path,
                    FindProgram(absl::StrCat(folder, "/", name)));
   return ProgramCommand{std::move(path)};

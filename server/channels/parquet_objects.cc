@@ -42,7 +42,7 @@ class CheckedParquetFile : public ObjectWriter {
   absl::Status Finish() override {
     if (start_ != kParquetMagic || end_ != kParquetMagic ||
         bytes_ <= 2 * kParquetMagic.size())
-      return absl::InternalError("duckdb did not print a whole Parquet file");
+      return absl::InternalError("duckdb wrote an incomplete Parquet file");
     return object_->Finish();
   }
 
@@ -134,8 +134,8 @@ absl::Status ParquetObjects::WriteHeld() {
     const absl::Status encoded = Encode(line.text);
     const absl::string_view hint =
         absl::IsNotFound(encoded)
-            ? " The channel has too many columns to add it, or the records use "
-              "IDs as field names."
+            ? "; either the channel has reached its column limit, or the field "
+              "names look like IDs"
             : "";
     RETURN_IF_ERROR(
         encoded.ok() ? WriteRow()

@@ -124,8 +124,9 @@ absl::Status PipedObject::Drain() {
 absl::Status PipedObject::Await(bool to_write) {
   if (tools_.stops()) return absl::CancelledError("the delivery was cancelled");
   const auto idle_for = [this](absl::Duration time) {
-    return Failed(absl::StrCat("it has read and printed nothing for ",
-                               absl::FormatDuration(time)));
+    return Failed(
+        absl::StrCat("it has neither read input nor written output for ",
+                     absl::FormatDuration(time)));
   };
   if (idle_ > kIdleMax) return idle_for(kIdleMax);
   if (idle_ > kIdleReported) tools_.report(idle_for(kIdleReported).message());
@@ -138,7 +139,7 @@ absl::Status PipedObject::Await(bool to_write) {
 }
 
 absl::Status PipedObject::EndedTooSoon(const ProcessEnd& end) const {
-  if (end.ok()) return Failed("it did not read all records");
+  if (end.ok()) return Failed("it exited before it had read all records");
   absl::Status failed = Failed(absl::StrCat("it ended with ", end.ToString()));
   if (!absl::c_linear_search(kExitCodesOfOutage, end.exit_code)) return failed;
   return absl::UnavailableError(failed.message());

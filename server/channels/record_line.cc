@@ -28,7 +28,8 @@ constexpr char kGlueHeaderVersion = 3;
 constexpr char kGlueZlib = 5;
 constexpr size_t kGlueHeaderBytes = 18;
 constexpr size_t kEventsMax = 100'000;
-constexpr absl::string_view kNotUtf8 = "It is binary, or has another encoding.";
+constexpr absl::string_view kNotUtf8 =
+    "it is binary data, or its encoding is not UTF-8";
 
 bool HasGlueHeader(absl::string_view data) {
   return data.size() >= kGlueHeaderBytes && data[0] == kGlueHeaderVersion &&
@@ -45,11 +46,11 @@ absl::Status NotOfFormat(absl::string_view format, absl::string_view data,
                          absl::string_view reason) {
   if (absl::StartsWith(data, kGzipMagic)) {
     reason =
-        "It is compressed with gzip, which needs a channel with `--decompress "
-        "gzip`.";
+        "it is compressed with gzip; create the channel with `--decompress "
+        "gzip`";
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("The record is not ", format, ". ", reason));
+      absl::StrCat("the record is not ", format, ": ", reason));
 }
 
 }  // namespace
@@ -64,7 +65,7 @@ absl::StatusOr<absl::Span<const RecordLine>> RecordLines::Of(
   } else if (channel_->format() == RecordFormat::kString &&
              (!IsUtf8(data) || absl::StrContains(data, '\0'))) {
     return NotOfFormat("UTF-8 text", data,
-                       IsUtf8(data) ? "It has a NUL byte." : kNotUtf8);
+                       IsUtf8(data) ? "it contains a NUL byte" : kNotUtf8);
   } else {
     events_.push_back(data);
   }
@@ -108,12 +109,12 @@ absl::StatusOr<absl::string_view> RecordLines::Inflate(CompressedFormat format,
       Decompress(format, data, client::kDecompressedBytesMax);
   if (absl::IsResourceExhausted(plain.status())) {
     return absl::InvalidArgumentError(
-        absl::StrCat("The record has more than ", client::kDecompressedBytesMax,
-                     " bytes when it is decompressed."));
+        absl::StrCat("the decompressed record exceeds the limit of ",
+                     client::kDecompressedBytesMax, " bytes"));
   }
   if (!plain.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "The record's compressed data is ", plain.status().message(), "."));
+        "the record's compressed data is ", plain.status().message()));
   }
   decoded_ = *std::move(plain);
   return absl::string_view(decoded_);
@@ -138,7 +139,7 @@ absl::Status RecordLines::SplitEvents(absl::string_view json) {
     if (parsed.IsError()) {
       return NotOfFormat(
           "JSON", json,
-          absl::StrCat("At byte ", parsed.Offset(), ": ",
+          absl::StrCat("at byte ", parsed.Offset(), ": ",
                        rapidjson::GetParseError_En(parsed.Code())));
     }
     events_.push_back(absl::StripTrailingAsciiWhitespace(
@@ -147,12 +148,13 @@ absl::Status RecordLines::SplitEvents(absl::string_view json) {
     rapidjson::SkipWhitespace(in);
     if (events_.size() > kEventsMax) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "The record holds more than ", kEventsMax, " JSON values."));
+          "the record exceeds the limit of ", kEventsMax, " JSON values"));
     }
   } while (in.Tell() < json.size());
   if (!has_scalar || events_.size() == 1) return absl::OkStatus();
-  return NotOfFormat("JSON", json,
-                     "Only objects and arrays may follow each other.");
+  return NotOfFormat(
+      "JSON", json,
+      "it has several values, and not all of them are objects or arrays");
 }
 
 void RecordLines::Format(const ChannelRecord& record, absl::string_view value,

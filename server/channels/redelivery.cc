@@ -44,16 +44,18 @@ absl::Status Redelivery::RunAll(const Publish& publish) {
     batch_.reset();
     progress_.set_processed_objects(progress_.processed_objects() + 1);
     if (done.ok()) continue;
-    absl::Status failure(done.code(),
-                         absl::StrCat(errors_->PathOf(key),
-                                      " was left as it is: ", done.message()));
+    absl::Status failure(
+        done.code(),
+        absl::StrCat("cannot redeliver ", errors_->PathOf(key),
+                     ", which was left in place: ", done.message()));
     // Other failures would hit the remaining objects too.
     if (!absl::IsDataLoss(done) && !IsProgramFailure(done)) return failure;
     skipped.Update(failure);
   }
   if (keys.size() < kErrorObjectsMax) return skipped;
-  return absl::ResourceExhaustedError(absl::StrCat(
-      "one redelivery takes ", kErrorObjectsMax, " objects; start another"));
+  return absl::ResourceExhaustedError(
+      absl::StrCat("a redelivery processes at most ", kErrorObjectsMax,
+                   " error objects; redeliver again for the rest"));
 }
 
 absl::Status Redelivery::ListObjects(const std::string& directory, int depth,

@@ -21,8 +21,9 @@ GlueApi::GlueApi(const ServedBroker* served) : served_(served) {
 }
 
 std::string GlueApi::WhyNot(absl::string_view operation) const {
-  return absl::StrCat("Of AWS Glue, Trireme has the schema registry, and not ",
-                      operation, ".");
+  return absl::StrCat(
+      "the Glue operation ", operation,
+      " is not supported; Trireme implements only Glue's schema registry");
 }
 
 void GlueApi::Run(std::shared_ptr<AwsCall> call) {

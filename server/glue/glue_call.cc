@@ -49,7 +49,7 @@ absl::StatusOr<SchemaId> GlueCall::Schema() const {
     return ParseArn(named->String("SchemaArn"));
   if (!named || !named->Has("SchemaName")) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     "SchemaId must have a SchemaArn, or a SchemaName.");
+                     "SchemaId must contain either SchemaArn or SchemaName");
   }
   const absl::string_view registry = named->Has("RegistryName")
                                          ? named->String("RegistryName")

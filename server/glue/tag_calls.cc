@@ -17,8 +17,9 @@ void OnGetTags(const GlueCallPtr& call) {
         table.Get<v1::SchemaRegistryRow>(RegistryKey(id.registry));
     const auto schema = table.Get<v1::SchemaRow>(SchemaKey(id));
     if (!registry.exists() || (!id.name.empty() && !schema.exists())) {
-      return MakeError(ErrorReason::kResourceNotFound,
-                       "There is nothing of that ResourceArn.");
+      return MakeError(
+          ErrorReason::kResourceNotFound,
+          "the registry or schema that ResourceArn names does not exist");
     }
     writer->Key("Tags").BeginMap();
     for (const auto& [key, value] :

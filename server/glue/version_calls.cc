@@ -106,10 +106,11 @@ void OnDeleteVersions(const GlueCallPtr& call) {
   uint32_t last = 0;
   if (ends.size() > 2 || !absl::SimpleAtoi(ends.front(), &first) ||
       !absl::SimpleAtoi(ends.back(), &last) || first == 0) {
-    return call->Fail(MakeError(
-        ErrorReason::kInvalidArgument,
-        absl::StrCat("Versions is '", versions,
-                     "'; it must be a number, or two with - between them.")));
+    return call->Fail(
+        MakeError(ErrorReason::kInvalidArgument,
+                  absl::StrCat("Versions is '", versions,
+                               "'; it must be a version number such as 3, or a "
+                               "range such as 3-7")));
   }
   const auto missing = std::make_shared<std::vector<uint32_t>>();
   call->Change(
@@ -124,7 +125,9 @@ void OnDeleteVersions(const GlueCallPtr& call) {
           writer->Key("ErrorDetails").BeginMap();
           writer->Key("ErrorCode").String("EntityNotFoundException");
           writer->Key("ErrorMessage")
-              .String("There is no such version, or it is the checkpoint.");
+              .String(
+                  "the version does not exist, or it is the checkpoint, which "
+                  "cannot be deleted");
           writer->EndMap();
           writer->EndMap();
         }
@@ -154,10 +157,9 @@ absl::StatusOr<VersionRow> FindVersionOf(const GlueCall& call,
     return table.FindVersion(in.String("SchemaVersionId"));
   const auto number = in.Structure("SchemaVersionNumber");
   if (!in.Has("SchemaId") || !number) {
-    return MakeError(
-        ErrorReason::kInvalidArgument,
-        "A version is named by its SchemaVersionId, or by SchemaId "
-        "and SchemaVersionNumber.");
+    return MakeError(ErrorReason::kInvalidArgument,
+                     "specify either SchemaVersionId, or both SchemaId and "
+                     "SchemaVersionNumber");
   }
   ASSIGN_OR_RETURN(const SchemaId id, call.Schema());
   if (number->Has("VersionNumber")) {

@@ -22,8 +22,10 @@ absl::Status MergeColumn(const Column& added, const std::string& path,
                          Column* column) {
   if (added.type() != column->type() || added.scale() != column->scale() ||
       added.precision() != column->precision()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "Column ", path, " has another type already, which cannot change."));
+    return absl::InvalidArgumentError(
+        absl::StrCat("column ", path,
+                     " already exists with a different type, and a column's "
+                     "type cannot change"));
   }
   if (added.type() != Column::Type::kStruct) {
     return added.fields().empty()
@@ -100,10 +102,10 @@ absl::Status AddColumns(const Column& added, Column* columns) {
   absl::Status merged = MergeColumn(added, "", &result);
   const Column::Size size = result.size();
   if (!size.IsWithinLimits()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("There would be ", size.columns, " columns with ",
-                     size.name_bytes, " bytes of names; the limits are ",
-                     kColumnsMax, " and ", kColumnNameBytesMax, "."));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the channel would have ", size.columns, " columns with ",
+        size.name_bytes, " bytes of names; the limits are ", kColumnsMax,
+        " columns and ", kColumnNameBytesMax, " bytes"));
   }
   *columns = std::move(result);
   return merged;

@@ -56,10 +56,10 @@ class ColumnListParser {
   }
   absl::Status Expected(absl::string_view what) const {
     return absl::InvalidArgumentError(absl::StrCat(
-        "The column list needs ", what,
+        "invalid column list: expected ", what,
         rest_.empty()
-            ? " at its end."
-            : absl::StrCat(" at '", Utf8Prefix(rest_, kQuotedBytesMax), "'.")));
+            ? " at the end"
+            : absl::StrCat(" at '", Utf8Prefix(rest_, kQuotedBytesMax), "'")));
   }
   absl::string_view PeekWord() {
     size_t bytes = 0;
@@ -89,8 +89,8 @@ class ColumnListParser {
     do {
       ASSIGN_OR_RETURN(const std::string name, ParseName());
       if (parent->Find(name) != nullptr) {
-        return absl::InvalidArgumentError(
-            absl::StrCat("The column list names '", name, "' twice."));
+        return absl::InvalidArgumentError(absl::StrCat(
+            "invalid column list: column '", name, "' appears twice"));
       }
       Take(":");
       ASSIGN_OR_RETURN(Column column, ParseType(depth + 1));
@@ -120,7 +120,7 @@ class ColumnListParser {
 
   absl::StatusOr<Column> ParseType(int depth) {
     if (++count_ > kColumnsMax)
-      return Expected(absl::StrCat("to end after ", kColumnsMax, " columns"));
+      return Expected(absl::StrCat("no more than ", kColumnsMax, " columns"));
     const std::string word = absl::AsciiStrToLower(PeekWord());
     const auto* const found = absl::c_find(kTypeNames, word);
     if (found == std::end(kTypeNames)) {
@@ -129,7 +129,8 @@ class ColumnListParser {
     }
     const auto type = static_cast<Column::Type>(found - kTypeNames);
     if (type >= Column::Type::kArray && depth >= kColumnDepthMax) {
-      return Expected(absl::StrCat("a simple type at level ", kColumnDepthMax));
+      return Expected(absl::StrCat("a simple type (the nesting limit is ",
+                                   kColumnDepthMax, " levels)"));
     }
     rest_.remove_prefix(word.size());
     if (type == Column::Type::kDecimal) return ParseDecimal();
@@ -172,7 +173,8 @@ std::string FieldList(const Column& parent, absl::string_view before_type,
 
 absl::StatusOr<Column> ParseColumnList(absl::string_view text) {
   if (!IsUtf8(text))
-    return absl::InvalidArgumentError("The column list is not UTF-8 text.");
+    return absl::InvalidArgumentError(
+        "invalid column list: it is not UTF-8 text");
   return ColumnListParser(text).ParseAll();
 }
 

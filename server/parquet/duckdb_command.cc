@@ -67,10 +67,10 @@ absl::StatusOr<std::string> FindDuckdb() {
       FindProgram(prefix / "lib" / "trireme" / "duckdb");
   if (error || !path.ok()) path = FindProgram("duckdb");
   if (path.ok()) return path;
-  return absl::NotFoundError(absl::StrCat(
-      "Parquet files are written by duckdb, which is not in this node's PATH. "
-      "Install it with `pip install duckdb-cli==",
-      kDuckdbVersion, "`."));
+  return absl::NotFoundError(
+      absl::StrCat("Parquet channels need duckdb, which is not in this node's "
+                   "PATH; install it with `pip install duckdb-cli==",
+                   kDuckdbVersion, "`"));
 }
 
 absl::Status CheckDuckdbVersion(const std::string& path,
@@ -84,7 +84,7 @@ absl::Status CheckDuckdbVersion(const std::string& path,
       ToUtf8(
           absl::StripAsciiWhitespace(printed.substr(0, kShownVersionBytesMax))),
       "', but Parquet files need DuckDB ", series,
-      "x. Install it with `pip install duckdb-cli==", kDuckdbVersion, "`."));
+      "x; install it with `pip install duckdb-cli==", kDuckdbVersion, "`"));
 }
 
 std::vector<std::string> DuckdbCommand(const std::string& path,

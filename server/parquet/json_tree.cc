@@ -42,13 +42,13 @@ class TreeBuilder
   // An escape can also stand for half of a surrogate pair.
   bool IsText(absl::string_view text) {
     if (IsUtf8(text)) return true;
-    problem_ = "A string of the record is not valid Unicode.";
+    problem_ = "the record contains a string that is not valid Unicode";
     return false;
   }
   bool Add(JsonNode::Kind kind, absl::string_view text) {
     if (nodes_->size() == JsonTree::kValuesMax) {
-      problem_ = absl::StrCat("The record has more than ", JsonTree::kValuesMax,
-                              " values.");
+      problem_ = absl::StrCat("the record has more than ", JsonTree::kValuesMax,
+                              " values");
       return false;
     }
     nodes_->push_back({kind, 1, std::exchange(key_, {}), text});
@@ -56,8 +56,8 @@ class TreeBuilder
   }
   bool Open(JsonNode::Kind kind) {
     if (depth_ == JsonTree::kDepthMax) {
-      problem_ = absl::StrCat("The record is nested more than ",
-                              JsonTree::kDepthMax, " levels deep.");
+      problem_ = absl::StrCat("the record is nested more than ",
+                              JsonTree::kDepthMax, " levels deep");
       return false;
     }
     open_[depth_++] = nodes_->size();
@@ -97,7 +97,7 @@ absl::Status JsonTree::Parse(absl::string_view json) {
       in.Tell() == json.size())
     return absl::OkStatus();
   return absl::InvalidArgumentError(builder.problem().empty()
-                                        ? "The record is not valid JSON."
+                                        ? "the record is not valid JSON"
                                         : builder.problem());
 }
 

@@ -96,8 +96,8 @@ class RowEncoder {
   }
 
   absl::Status error() const {
-    return {code_, absl::StrCat("Field ", absl::StripPrefix(path_, "."), " ",
-                                problem_, ".")};
+    return {code_, absl::StrCat("field ", absl::StripPrefix(path_, "."), " ",
+                                problem_)};
   }
 
  private:
@@ -215,19 +215,19 @@ class RowEncoder {
 absl::Status AppendRow(const JsonNode& record, const Column& columns,
                        std::string* rows) {
   if (record.kind != JsonNode::Kind::kObject)
-    return absl::InvalidArgumentError("The record is not a JSON object.");
+    return absl::InvalidArgumentError("the record is not a JSON object");
   const size_t before = rows->size();
   RowEncoder encoder(rows);
   absl::Status appended =
       encoder.Append(record, columns) ? absl::OkStatus() : encoder.error();
   if (appended.ok() && columns.fields().empty()) {
     appended = absl::InvalidArgumentError(
-        "The record has no values, and there are no columns yet.");
+        "the record has no values, and the channel has no columns yet");
   }
   if (appended.ok() && rows->size() - before > kRowBytesMax) {
     appended = absl::InvalidArgumentError(
-        absl::StrCat("The row has ", rows->size() - before,
-                     " bytes; the limit is ", kRowBytesMax, "."));
+        absl::StrCat("the row has ", rows->size() - before,
+                     " bytes; the limit is ", kRowBytesMax));
   }
   if (appended.ok()) {
     rows->push_back('\n');

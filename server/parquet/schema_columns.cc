@@ -207,13 +207,13 @@ absl::StatusOr<Column> ColumnsOfSchema(absl::string_view definition) {
     found = walk.OfJsonSchema(tree.root(), tree.root());
   }
   if (walk.is_too_large()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("The schema has more than ", kColumnsMax, " columns."));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the schema exceeds the limit of ", kColumnsMax, " columns"));
   }
   if (found.type() != Column::Type::kStruct) {
     return absl::InvalidArgumentError(
-        "The schema is neither an Avro record with fields nor a JSON Schema of "
-        "an object with properties.");
+        "the schema must be an Avro record with fields, or a JSON Schema of an "
+        "object with properties");
   }
   Column columns;
   RETURN_IF_ERROR(AddColumns(found, &columns));

@@ -70,7 +70,9 @@ absl::StatusOr<v1::MeasuredBacklog> BacklogMeter::MeasureNow(
   Round round;
   round.stream = logs_->catalog().Find(stream_);
   if (round.stream == nullptr)
-    return MakeError(ErrorReason::kNoLeader, "the queue's stream is not here");
+    return MakeError(ErrorReason::kNoLeader,
+                     "cannot measure the queue's backlog: this node does not "
+                     "know its stream");
   round.horizon_ms = round.stream->TrimHorizonMs(clock_->WallNow());
   round.bytes_left =
       purpose == Purpose::kRequest ? kRequestReadBytes : kMetricsReadBytes;

@@ -29,9 +29,9 @@ constexpr absl::Duration kTakeoverPauseMax = absl::Seconds(3);
 absl::Status JournalDiskFull(GroupId group) {
   return MakeError(
       ErrorReason::kDiskFull,
-      absl::StrCat("The queue cannot record deliveries because the disks of "
-                   "replication group ",
-                   group.value(), " are full. Free some space and retry."));
+      absl::StrCat(
+          "the queue cannot record deliveries: the disks of replication group ",
+          group.value(), " are full; free some space and retry"));
 }
 
 // The rows with the state that a restore has given the queue.
@@ -209,21 +209,22 @@ void KeptQueues::NoteTakeover(const Queue& queue, const absl::Status& outcome) {
                      kTakeoverPauseMax);
   if (!std::has_single_bit(++failure.attempts)) return;
   LogWarning(absl::StrCat("queue ", queue.row.name(),
-                          " is not served yet: ", outcome.message()));
+                          " is not available yet: ", outcome.message()));
 }
 
 absl::Status KeptQueues::WhyNotServed(const std::string& id) const {
   absl::MutexLock lock(&mu_);
   const auto failure = failures_.find(id);
   if (failure == failures_.end()) {
-    return MakeError(ErrorReason::kNoLeader,
-                     absl::StrCat("queue ", id, " is not kept here"));
+    return MakeError(
+        ErrorReason::kNoLeader,
+        absl::StrCat("queue ", id, " is not owned by this node; retry"));
   }
   const absl::Status& why = failure->second.status;
   if (ReasonOf(why) == ErrorReason::kDiskFull) return why;
   return MakeError(
       ErrorReason::kNoLeader,
-      absl::StrCat("queue ", id, " is not served yet: ", why.message()));
+      absl::StrCat("queue ", id, " is not available yet: ", why.message()));
 }
 
 std::vector<std::string> KeptQueues::Unserved() const {

@@ -16,7 +16,8 @@ constexpr absl::Duration kWriteTimeout = absl::Seconds(5);
 absl::Status StatusOf(const ProposalOutcome& outcome) {
   if (!outcome.status.ok()) return outcome.status;
   if (outcome.places.empty())
-    return absl::InternalError("an entry has no place");
+    return absl::InternalError(
+        "a write to the queue's journal returned no position");
   if (outcome.places[0].status.ok()) return absl::OkStatus();
   // The journal was sealed or dropped, but the queue itself is still there.
   return MakeError(ErrorReason::kNoLeader,

@@ -376,20 +376,22 @@ absl::Status QueueKeeper::Check(const v1::DeliveriesCall& call,
     if (acknowledges && place.counter < state_.NextOf(place.shard).value_or(0))
       return absl::OkStatus();
     return MakeError(ErrorReason::kResourceNotFound,
-                     "The record was acknowledged, or has expired.");
+                     "the record is no longer in the queue: it was "
+                     "acknowledged or has expired");
   }
   if (call.dead() && !record->is_dead) {
     if (call.kind() == v1::DeliveriesCall::KIND_RESTORE)
       return absl::OkStatus();
     return MakeError(ErrorReason::kResourceNotFound,
-                     "The record has been restored and is no longer a dead "
-                     "letter.");
+                     "the record has been restored to the queue and is no "
+                     "longer a dead letter");
   }
   // The work is done, however late, even if the record is a dead letter by now.
   if (acknowledges || record->receives == delivery.receive())
     return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidArgument,
-                   "The record was received again since.");
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      "the receipt handle is out of date: the record has been received again");
 }
 
 void QueueKeeper::AnswerLate(absl::Duration now) {
@@ -397,9 +399,10 @@ void QueueKeeper::AnswerLate(absl::Duration now) {
     std::deque<Waiting> left;
     for (Waiting& waiting : line) {
       if (has_ended_) {
-        waiting.done(QueueErrorReply(MakeError(
-            ErrorReason::kNoLeader,
-            absl::StrCat("queue ", name_, " is kept by another node"))));
+        waiting.done(QueueErrorReply(
+            MakeError(ErrorReason::kNoLeader,
+                      absl::StrCat("queue ", name_,
+                                   " is moving to another node; retry"))));
       } else if (waiting.until <= now) {
         waiting.done(v1::QueueReply());
       } else {

@@ -67,7 +67,8 @@ class QueueSource::Feed : public SubscriptionSink,
       subscription = subscription_;
     }
     if (subscription == nullptr) return;
-    subscription->Stop(absl::CancelledError("the queue is not kept here"));
+    subscription->Stop(
+        absl::CancelledError("the queue has stopped reading on this node"));
     Abandon();
   }
 

@@ -47,7 +47,7 @@ absl::Status QueueSteps::Read(const LogPlace& place, TakeBatch take) {
     // Without its seal, the end of what is here need not be the journal's end.
     if (!at.exists || !at.end.has_value()) {
       return MakeError(ErrorReason::kNoLeader,
-                       "this node does not have the queue's whole journal");
+                       "this node's copy of the queue's journal is incomplete");
     }
     if (!is_whole) continue;
     if (blocks.empty()) return absl::OkStatus();

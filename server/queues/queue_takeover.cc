@@ -80,7 +80,7 @@ absl::Status NoteJournal(TakeoverSteps* steps,
     if (last >= 0 && row->journals(last).log() >= place.log()) {
       return MakeError(
           ErrorReason::kResourceInUse,
-          absl::StrCat("another node takes queue ", row->name(), " over"));
+          absl::StrCat("another node is taking over queue ", row->name()));
     }
     *row->add_journals() = place;
     return absl::OkStatus();

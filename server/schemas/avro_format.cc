@@ -151,7 +151,7 @@ class AvroReading {
       for (const std::string& symbol : writer.symbols) {
         if (reader.has_default || known.contains(symbol)) continue;
         return absl::StrCat(at, " may have been written as ", symbol,
-                            ", which the reader does not know");
+                            ", which the reader's enum does not have");
       }
       return "";
     }
@@ -174,7 +174,8 @@ class AvroReading {
       }
       if (!is_written && !field.has_default) {
         return absl::StrCat(place,
-                            " was not written, and has no default to be read");
+                            " is missing from the writer's schema, and has no "
+                            "default in the reader's");
       }
     }
     return "";

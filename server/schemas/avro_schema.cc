@@ -82,7 +82,8 @@ class AvroReader {
   absl::StatusOr<const AvroType*> Read(const json& type,
                                        const std::string& space) {
     if (depth_ == kSchemaDepthMax)
-      return Wrong("its types are more than ", kSchemaDepthMax, " deep");
+      return Wrong("its types are nested more than ", kSchemaDepthMax,
+                   " levels deep");
     ++depth_;
     absl::StatusOr<const AvroType*> read = ReadAny(type, space);
     --depth_;
@@ -118,7 +119,8 @@ class AvroReader {
     if (type.is_string()) return ReadName(type.get<std::string>(), space);
     if (type.is_array()) return ReadUnion(type, space);
     if (!type.is_object())
-      return Wrong("a type is a name, an object or a list, not ", type.dump());
+      return Wrong("a type must be a name, an object or an array, not ",
+                   type.dump());
     const auto inner = type.find("type");
     if (inner == type.end()) return Wrong("a type has no `type`");
     if (!inner->is_string()) return Read(*inner, space);
@@ -141,7 +143,7 @@ class AvroReader {
     auto found = named_.find(FullName(name, space));
     if (found == named_.end()) found = named_.find(name);
     if (found != named_.end()) return found->second;
-    return Wrong("there is no type '", name, "'");
+    return Wrong("the type '", name, "' is not defined");
   }
 
   absl::StatusOr<const AvroType*> ReadUnion(const json& types,
@@ -151,7 +153,7 @@ class AvroReader {
     for (const json& type : types) {
       ASSIGN_OR_RETURN(const AvroType* const part, Read(type, space));
       if (part->kind == Kind::kUnion)
-        return Wrong("a union holds another union");
+        return Wrong("a union cannot contain another union");
       if (!seen.emplace(part->kind, part->name).second)
         return Wrong("a union has ", DescribeAvroType(*part), " twice");
       added->parts.push_back(part);
@@ -164,7 +166,8 @@ class AvroReader {
                                             const char* member) {
     const auto part = type.find(member);
     if (part == type.end())
-      return Wrong("an ", TextAt(type, "type"), " has no `", member, "`");
+      return Wrong(kind == Kind::kMap ? "a map" : "an array", " has no `",
+                   member, "`");
     AvroType* const added = Add(kind);
     ASSIGN_OR_RETURN(const AvroType* const read, Read(*part, space));
     added->parts = {read};
@@ -185,7 +188,7 @@ class AvroReader {
       if (json.is_object()) field.name = TextAt(json, "name");
       if (!IsName(field.name) || !json.contains("type")) {
         return Wrong("a field of ", record->name,
-                     " has no `type`, or no `name` that is one");
+                     " has no `type` or no valid `name`");
       }
       if (!names.insert(field.name).second)
         return Wrong(record->name, " has the field ", field.name, " twice");
@@ -258,7 +261,7 @@ class AvroReader {
         name, own != type.end() && own->is_string() ? own->get<std::string>()
                                                     : space);
     for (const absl::string_view part : absl::StrSplit(full, '.')) {
-      if (!IsName(part)) return Wrong("'", name, "' is no name of a type");
+      if (!IsName(part)) return Wrong("'", name, "' is not a valid type name");
     }
     AvroType* const added = Add(kind);
     added->name = full;

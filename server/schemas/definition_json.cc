@@ -34,12 +34,12 @@ absl::StatusOr<nlohmann::json> ParseDefinitionJson(
     absl::string_view definition) {
   if (IsNestedTooDeeply(definition)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("it is nested more than ", kNestingMax, " deep"));
+        absl::StrCat("it is nested more than ", kNestingMax, " levels deep"));
   }
   nlohmann::json parsed = nlohmann::json::parse(definition, nullptr,
                                                 /*allow_exceptions=*/false);
   if (parsed.is_discarded())
-    return absl::InvalidArgumentError("it is not JSON");
+    return absl::InvalidArgumentError("it is not valid JSON");
   return parsed;
 }
 

@@ -157,8 +157,8 @@ const pb::FileDescriptor* FindWellKnownFile(const std::string& name) {
 absl::StatusOr<pb::FileDescriptorProto> ParseProtobufSyntax(
     absl::string_view definition) {
   if (MeasureNesting(definition).braces > kBracesDepthMax) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("it is nested more than ", kBracesDepthMax, " deep"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "it is nested more than ", kBracesDepthMax, " levels deep"));
   }
   const pb::LogSilencer quiet;  // The parser warns if `syntax` is missing.
   FirstSyntaxError error;
@@ -171,7 +171,7 @@ absl::StatusOr<pb::FileDescriptorProto> ParseProtobufSyntax(
   if (!parser.Parse(&tokenizer, &file) || !error.text().empty())
     return absl::InvalidArgumentError(error.text());
   if (file.message_type().empty())
-    return absl::InvalidArgumentError("it has no message");
+    return absl::InvalidArgumentError("it defines no message");
   file.clear_source_code_info();
   return file;
 }
@@ -239,7 +239,7 @@ absl::Status ProtobufFile::CheckUnresolvedTypes() const {
       if (!IsUnresolved(field) || absl::StrContains(TypeNameOf(field), '.'))
         continue;
       return absl::InvalidArgumentError(absl::StrCat(
-          field.full_name(), ": \"", TypeNameOf(field), "\" is not defined."));
+          field.full_name(), ": \"", TypeNameOf(field), "\" is not defined"));
     }
   }
   return absl::OkStatus();

@@ -54,9 +54,10 @@ absl::StatusOr<FoundRow<v1::SchemaRegistryRow>> FindRegistry(
 
 absl::Status CheckMode(absl::string_view mode) {
   if (absl::c_linear_search(kCompatibilityModes, mode)) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("'", mode, "' is no compatibility; there are ",
-                                absl::StrJoin(kCompatibilityModes, ", ")));
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat("'", mode, "' is not a compatibility mode; use one of ",
+                   absl::StrJoin(kCompatibilityModes, ", ")));
 }
 
 absl::Status CheckNew(const SchemaId& id, const v1::SchemaRow& schema) {
@@ -65,15 +66,15 @@ absl::Status CheckNew(const SchemaId& id, const v1::SchemaRow& schema) {
     return MakeError(
         ErrorReason::kInvalidArgument,
         absl::StrCat("'", name,
-                     "' is no name of a schema or "
-                     "registry: 1 to ",
-                     kSchemaNameCharactersMax, " letters, digits and -_$#."));
+                     "' is not a valid schema or registry name; use 1 to ",
+                     kSchemaNameCharactersMax,
+                     " letters, digits or the characters '-_$#.'"));
   }
   if (SchemaFormatNamed(schema.data_format()) == nullptr) {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("'", schema.data_format(),
-                                  "' is no data format; there are AVRO, JSON "
-                                  "and PROTOBUF"));
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("'", schema.data_format(),
+                     "' is not a data format; use AVRO, JSON or PROTOBUF"));
   }
   return CheckMode(schema.compatibility());
 }
@@ -88,9 +89,11 @@ absl::Status AddVersion(const SchemaId& id, const NewVersion& version,
                    format->Normalize(version.definition));
   const uint32_t number = std::max(schema->row.next_version(), 1u);
   if (number > kSchemaVersionsMax) {
-    return MakeError(ErrorReason::kLimitExceeded,
-                     absl::StrCat("A schema may have ", kSchemaVersionsMax,
-                                  " versions. ", DescribeSchema(id)));
+    return MakeError(
+        ErrorReason::kLimitExceeded,
+        absl::StrCat("the schema has reached the limit of ", kSchemaVersionsMax,
+                     " versions (", DescribeSchema(id),
+                     "); create a new schema"));
   }
   FoundRow<v1::SchemaVersionRow> row{SchemaVersionKey(id, number), 0, {}};
   row.row.set_id(version.version_id);
@@ -286,15 +289,17 @@ absl::StatusOr<TableWrites> PutMetadata(
   FoundRow<v1::SchemaVersionRow> changed = version;
   for (const v1::SchemaMetadataRow& metadata : version.row.metadata()) {
     if (metadata.key() != key || metadata.value() != value) continue;
-    return MakeError(ErrorReason::kResourceInUse,
-                     absl::StrCat("The version has that metadata already. "
-                                  "MetadataKey: ",
-                                  key, ", MetadataValue: ", value));
+    return MakeError(
+        ErrorReason::kResourceInUse,
+        absl::StrCat("the schema version already has the metadata key '", key,
+                     "' with the value '", value, "'"));
   }
   if (version.row.metadata_size() >= static_cast<int>(kMetadataPerVersionMax)) {
-    return MakeError(ErrorReason::kLimitExceeded,
-                     absl::StrCat("A version may have ", kMetadataPerVersionMax,
-                                  " pairs of metadata."));
+    return MakeError(
+        ErrorReason::kLimitExceeded,
+        absl::StrCat("the schema version has reached the limit of ",
+                     kMetadataPerVersionMax,
+                     " metadata pairs; remove one first"));
   }
   v1::SchemaMetadataRow& added = *changed.row.add_metadata();
   added.set_key(key);
@@ -314,9 +319,8 @@ absl::StatusOr<TableWrites> RemoveMetadata(
       });
   if (rest == all.end()) {
     return MakeError(ErrorReason::kResourceNotFound,
-                     absl::StrCat("The version has no such metadata. "
-                                  "MetadataKey: ",
-                                  key, ", MetadataValue: ", value));
+                     absl::StrCat("the schema version has no metadata key '",
+                                  key, "' with the value '", value, "'"));
   }
   all.erase(rest, all.end());
   return TableWrites{Put(changed)};

@@ -12,13 +12,13 @@ absl::Status InvalidEarlierVersion(absl::string_view mode, uint32_t number,
   return MakeError(
       ErrorReason::kInvalidArgument,
       absl::StrCat(
-          "The compatibility is ", mode, ", but version ", number,
+          "the compatibility is ", mode, ", but version ", number,
           " is invalid and cannot be compared (", reason.message(),
-          "). Set the compatibility to NONE, register a valid version, ",
+          "); set the compatibility to NONE, register a valid version, ",
           absl::EndsWith(mode, "_ALL")
               ? "make it the checkpoint with Glue's UpdateSchema, "
               : "",
-          "and set the compatibility to ", mode, " again."));
+          "and set the compatibility to ", mode, " again"));
 }
 
 }  // namespace
@@ -27,9 +27,10 @@ absl::Status CheckMayFollow(const SchemaFormat& format, absl::string_view mode,
                             absl::string_view definition,
                             const std::map<uint32_t, std::string>& earlier) {
   if (mode == "DISABLED") {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     "The schema's compatibility is DISABLED: it takes no "
-                     "other version.");
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        "cannot register a new version: the schema's compatibility is "
+        "DISABLED; change the compatibility first");
   }
   const bool is_full = absl::StartsWith(mode, "FULL");
   const bool is_backward = is_full || absl::StartsWith(mode, "BACKWARD");
@@ -47,7 +48,7 @@ absl::Status CheckMayFollow(const SchemaFormat& format, absl::string_view mode,
       return MakeError(
           ErrorReason::kInvalidArgument,
           absl::StrCat(
-              "The compatibility is ", mode, ", but ",
+              "the compatibility is ", mode, ", but ",
               breaks_backward
                   ? absl::StrCat("this version cannot read what "
                                  "version ",

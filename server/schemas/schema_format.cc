@@ -12,7 +12,7 @@ absl::Status SchemaFormat::AsValidity(absl::string_view format_name,
                                       const absl::Status& parsed) {
   if (parsed.ok()) return parsed;
   return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("The definition is not a valid ", format_name,
+                   absl::StrCat("the definition is not a valid ", format_name,
                                 ": ", parsed.message()));
 }
 

@@ -177,7 +177,7 @@ absl::StatusOr<S3Answer> CurlConnection::Send(const CurlRequest& request,
   CURL* const curl = handles_->curl;
   CURLM* const multi = handles_->multi;
   if (curl == nullptr || multi == nullptr) {
-    return absl::InternalError("libcurl cannot start");
+    return absl::InternalError("cannot initialize libcurl");
   }
   std::unique_ptr<curl_slist, FreeHeaders> headers;
   for (const std::string& header : request.headers)

@@ -161,7 +161,7 @@ absl::Status FolderStore::Replace(const std::string& name,
   if (!now.ok()) return now.status();
   if (now->version != version) {
     return absl::AbortedError(
-        absl::StrCat(PathOf(name), " was changed by somebody else"));
+        absl::StrCat(PathOf(name), " was changed by another process"));
   }
   const std::string path = PathOf(name);
   absl::Status written = WritePrivateFile(path, bytes);

@@ -21,19 +21,20 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
     const std::string& place, ObjectStoreOptions options) {
   if (place.empty()) {
     return absl::InvalidArgumentError(
-        "the place is empty; name a directory or s3://BUCKET/PREFIX");
+        "the location is empty; specify a directory or s3://BUCKET/PREFIX");
   }
   if (!S3Place::IsMeantBy(place)) {
     if (!absl::StrContains(place, "://")) {
       std::error_code error;
       if (options.must_exist && !std::filesystem::is_directory(place, error)) {
-        return absl::UnavailableError(
-            absl::StrCat("there is no folder ", place));
+        return absl::UnavailableError(absl::StrCat(
+            "directory ", place, " does not exist; create or mount it"));
       }
       return std::make_unique<FolderStore>(place, options.for_group);
     }
     return absl::InvalidArgumentError(
-        absl::StrCat(place, " is neither a folder nor an s3://BUCKET/PREFIX"));
+        absl::StrCat("unsupported location '", place,
+                     "'; specify a directory or s3://BUCKET/PREFIX"));
   }
   absl::StatusOr<S3Place> found = S3Place::Parse(place, S3Place::VariableHere);
   if (!found.ok()) return found.status();
@@ -50,7 +51,8 @@ absl::Status ObjectStore::Gather(
     return bytes->size() <= SmallObject::kBytesMax
                ? absl::OkStatus()
                : absl::FailedPreconditionError(
-                     absl::StrCat(PathOf(name), " is too large"));
+                     absl::StrCat(PathOf(name), " exceeds the limit of ",
+                                  SmallObject::kBytesMax, " bytes"));
   });
 }
 

@@ -87,7 +87,9 @@ absl::StatusOr<S3Place> S3Place::Parse(absl::string_view place,
   path.remove_prefix(has_scheme ? kScheme.size() : path.size());
   found.bucket = std::string(path.substr(0, path.find('/')));
   if (!IsValidBucket(found.bucket)) {
-    return refuse("name a bucket and a prefix, as s3://BUCKET/PREFIX");
+    return refuse(
+        "the bucket name is missing or invalid; use the form "
+        "s3://BUCKET/PREFIX");
   }
   if (found.bucket.size() < path.size()) {
     found.prefix = absl::StrCat(path.substr(found.bucket.size() + 1), "/");

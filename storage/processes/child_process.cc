@@ -114,7 +114,7 @@ absl::StatusOr<std::string> FindProgram(const std::string& name) {
   if (absl::StrContains(name, '/')) {
     if (IsProgram(name)) return name;
     return absl::NotFoundError(
-        absl::StrCat(name, " is not a file that can be run"));
+        absl::StrCat(name, " does not exist or is not an executable file"));
   }
   const char* const path = std::getenv("PATH");
   for (absl::string_view folder :
@@ -122,7 +122,8 @@ absl::StatusOr<std::string> FindProgram(const std::string& name) {
     std::string file = absl::StrCat(folder.empty() ? "." : folder, "/", name);
     if (IsProgram(file)) return file;
   }
-  return absl::NotFoundError(absl::StrCat("no program ", name, " in PATH"));
+  return absl::NotFoundError(
+      absl::StrCat("cannot find the program '", name, "' in PATH"));
 }
 
 absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Start(

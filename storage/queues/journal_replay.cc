@@ -8,7 +8,7 @@ namespace trireme {
 namespace {
 
 absl::Status MalformedJournal() {
-  return absl::DataLossError("an entry of a queue's journal is malformed");
+  return absl::DataLossError("a queue's journal has a corrupt entry");
 }
 
 }  // namespace
