@@ -37,7 +37,7 @@ std::string LagText(const client::ConsumerMetrics& metrics) {
   for (const client::ShardProgress& shard : metrics.shards) {
     behind = std::max(behind, shard.behind_latest);
   }
-  if (behind == absl::InfiniteDuration()) return ", lag not known yet";
+  if (behind == absl::InfiniteDuration()) return ", lag unknown";
   return behind < kUpToDate ? ", up to date"
                             : ", " + DurationText(behind) + " behind";
 }
@@ -140,7 +140,8 @@ class Consumption {
     const absl::Status written = FlushOutput(session_.console().out);
     if (written.ok()) return written;
     return absl::AbortedError(absl::StrCat(
-        written.message(), "; what was printed there is not checkpointed"));
+        written.message(),
+        "; records whose output was not written are not checkpointed"));
   }
   void Tell(absl::string_view shard, const std::string& message) {
     absl::MutexLock lock(&mu_);
@@ -161,7 +162,7 @@ class Consumption {
     std::string& told = told_[std::string(shard)];
     if (told == status.message()) return;
     told = std::string(status.message());
-    Write(shard, told + "; trying again");
+    Write(shard, told + "; retrying");
   }
   void Write(absl::string_view shard, const std::string& message)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
@@ -201,7 +202,7 @@ class Consumption {
       return;
     }
     err << "trireme: worker " << metrics.worker_id
-        << " is done: " << Counted(acknowledged_, "record")
+        << " stopped: " << Counted(acknowledged_, "record")
         << " acknowledged in " << DurationText(took);
     if (not_checkpointed_ > 0) {
       err << " (" << not_checkpointed_ << " of them not checkpointed)";
@@ -242,29 +243,32 @@ void WarnOfIgnored(const ConsumeOptions& options, client::Client& client,
   if (!group.ok()) return;  // It is new; what else is wrong, joining will tell.
   const v1::ConsumerGroupSettings& has = group->settings();
   const auto warn = [&](absl::string_view option, absl::string_view instead) {
-    err << "trireme: " << option << " is of a new group, and ignored: group "
-        << wanted.group_name << " " << instead << std::endl;
+    err << "trireme: " << option
+        << " is ignored because it applies only to a new group: group '"
+        << wanted.group_name << "' " << instead << std::endl;
   };
   const auto check = [&](const CLI::Option* option, absl::Duration wants,
                          int64_t has_ms) {
     if (option->empty() || wants == absl::Milliseconds(has_ms)) return;
-    warn(option->get_name(), "has " + DurationText(absl::Milliseconds(has_ms)));
+    warn(option->get_name(),
+         "uses " + DurationText(absl::Milliseconds(has_ms)));
   };
   check(asked.lease_duration, wanted.lease_duration, has.lease_duration_ms());
   check(asked.hand_off_timeout, wanted.hand_off_timeout,
         has.hand_off_timeout_ms());
   if (!asked.from->empty() &&
       wanted.from.type() != has.starting_position().type()) {
-    warn(asked.from->get_name(),
-         "goes on from its checkpoints (trireme group reset changes them)");
+    warn(
+        asked.from->get_name(),
+        "resumes from its checkpoints; use `trireme group reset` to move them");
   }
 }
 
 int Consume(Session& session, ConsumeOptions& options) {
   if (session.program.empty()) {
     return session.FailUsage(
-        "the program is missing: trireme consume STREAM --group GROUP -- "
-        "PROGRAM ...");
+        "no program to run; name it after --, as in `trireme consume STREAM "
+        "--group GROUP -- PROGRAM`");
   }
   const auto program = FindProgram(session.program.front());
   if (!program.ok()) {
@@ -303,23 +307,24 @@ int Consume(Session& session, ConsumeOptions& options) {
 constexpr char kFooter[] = R"(
 trireme consume STREAM --group GROUP [OPTIONS] -- PROGRAM [ARGUMENTS...]
 
-Runs PROGRAM as a worker of the group, once for each shard that the group gives
-it. The records of the shard come on its standard input, a JSON object a line:
+Runs one copy of PROGRAM for each shard that the group assigns to this worker.
+PROGRAM reads the shard's records from standard input, one JSON object per line:
   {"ShardId":"…","SequenceNumber":"…","ApproximateArrivalTimestamp":"…",
    "Data":"BASE64","PartitionKey":"…"}
-with SubSequenceNumber for those that a producer aggregated. PROGRAM prints the
-SequenceNumber of what it has processed, alone on a line, or as
-{"SequenceNumber":"…","SubSequenceNumber":N}: all up to that record is done, and
-nobody gets it again. Its other lines go to standard output. It should end when
-its input ends; should it end before, it is started again, and gets what it had
-not acknowledged. TRIREME_STREAM, TRIREME_GROUP, TRIREME_WORKER_ID and
-TRIREME_SHARD_ID are in its environment.
+Records from an aggregated record also have a SubSequenceNumber.
 
-With --ack read all that PROGRAM has read counts as processed, and all that it
-prints goes to standard output.
+To acknowledge a record and all earlier ones, PROGRAM prints a line with its
+SequenceNumber, or {"SequenceNumber":"…","SubSequenceNumber":N}, and flushes.
+Acknowledgments are checkpointed every second. Other lines are copied to
+standard output. With --ack read, a record counts as processed once PROGRAM has
+read it, and all output is copied.
 
-Ctrl-C lets the programs finish and gives their shards to other workers; a
-second one ends at once. docs/guides/consumer-groups.md tells the whole story.
+PROGRAM should exit at the end of its input. If it exits earlier, it is
+restarted with the unacknowledged records. Its environment has TRIREME_STREAM,
+TRIREME_GROUP, TRIREME_WORKER_ID and TRIREME_SHARD_ID.
+
+Ctrl-C lets the programs finish and hands their shards to other workers. A
+second Ctrl-C exits immediately. See docs/guides/consumer-groups.md.
 
 Examples:
   trireme consume orders --group billing -- ./worker.py
@@ -331,53 +336,57 @@ Examples:
 
 void AddConsumeCommand(CLI::App& app, Session& session) {
   CLI::App* consume = app.add_subcommand(
-      "consume", "process records with a program, as a worker of a group");
+      "consume", "Run a program as a worker of a consumer group");
   consume->footer(kFooter);
   const auto options = std::make_shared<ConsumeOptions>();
   client::ConsumerOptions& consumer = options->consumer;
-  consume->add_option("STREAM", consumer.stream_name, "the stream's name")
+  consume->add_option("STREAM", consumer.stream_name, "Name of the stream")
       ->required();
   consume
-      ->add_option("--group", consumer.group_name,
-                   "the group's name; its first worker makes it")
+      ->add_option(
+          "--group", consumer.group_name,
+          "Name of the consumer group. The first worker creates the group")
       ->required();
   consume->add_option("--worker-id", consumer.worker_id,
-                      "one process's at a time [default: a random one]");
+                      "ID of this worker. A worker that joins with the same ID "
+                      "replaces it [default: random]");
   NewGroupOptions& of_new_group = options->of_new_group;
-  of_new_group.from =
-      AddGroupFromOption(*consume, options->from,
-                         "where a new group begins, unless at trim-horizon");
+  of_new_group.from = AddGroupFromOption(*consume, options->from,
+                                         "Starting position of a new group");
+  of_new_group.from->description(of_new_group.from->get_description() +
+                                 " [default: trim-horizon]");
   of_new_group.lease_duration = AddDurationOption(
       *consume, "--lease-duration", consumer.lease_duration,
-      "of a new group: a worker that is not heard for so long loses its "
-      "shards; 1s to 1h [default: 10s]",
+      "Time without a heartbeat after which a worker loses its shards, 1s to "
+      "1h. Applies only to a new group [default: 10s]",
       {absl::Seconds(1), absl::Hours(1)});
   of_new_group.hand_off_timeout = AddDurationOption(
       *consume, "--hand-off-timeout", consumer.hand_off_timeout,
-      "how long a program may take to finish when its shard is given up; of a "
-      "new group, too; up to 1h [default: 30s]",
+      "Time that a program has to finish when this worker releases its shard, "
+      "up to 1h. Also sets the hand-off timeout of a new group [default: 30s]",
       {absl::Milliseconds(1), absl::Hours(1)});
   consume
       ->add_option("--ack", options->ack,
-                   "lines: the program prints what it has processed; read: "
-                   "what it has read [default: lines]")
+                   "When a record counts as processed: once the program prints "
+                   "its sequence number (lines), or once the program has read "
+                   "it (read) [default: lines]")
       ->check(CLI::IsMember({"lines", "read"}));
   consume
-      ->add_option("--batch", options->program.records_max,
-                   "records a program is given before it acknowledges any "
-                   "[default: 1000]")
+      ->add_option(
+          "--batch", options->program.records_max,
+          "Maximum number of unacknowledged records per shard [default: 1000]")
       ->check(InRange(1, 1'000'000));
   consume
       ->add_option("--max-restarts", options->restarts_max,
-                   "give up when a program ends after so many restarts in a "
-                   "row without acknowledging anything [default: never]")
+                   "Number of consecutive restarts without an acknowledgment "
+                   "after which the worker fails [default: unlimited]")
       ->check(InRange(0, 1'000'000));
   consume->add_flag("--poll", options->poll,
-                    "ask for records every second, instead of having them "
-                    "pushed");
-  consume->add_flag("--raw", options->raw,
-                    "records as they are stored: neither decompressed nor "
-                    "taken apart");
+                    "Poll with GetRecords instead of subscribing. An idle "
+                    "shard is polled once a second");
+  consume->add_flag(
+      "--raw", options->raw,
+      "Deliver records as stored, without decompressing or deaggregating them");
   consume->callback([&session, options] {
     session.command = [&session, options] {
       return Consume(session, *options);

@@ -91,18 +91,19 @@ Sum SumOf(const v1::DescribeConsumerGroupResponse& group) {
 void PrintSum(const v1::DescribeConsumerGroupResponse& group, const Sum& sum,
               std::ostream& out) {
   const v1::ConsumerGroupSettings& settings = group.settings();
-  out << "group " << group.group_name() << " of " << group.stream_name() << ": "
-      << Counted(static_cast<uint64_t>(group.workers_size()), "worker") << ", "
-      << Counted(sum.leases, "lease") << ", " << sum.free << " free, ";
+  out << "group " << group.group_name() << " on stream " << group.stream_name()
+      << ": " << Counted(static_cast<uint64_t>(group.workers_size()), "worker")
+      << ", " << Counted(sum.leases, "lease") << ", " << sum.free << " free, ";
   if (sum.handing_off > 0) out << sum.handing_off << " handing off, ";
   if (sum.waiting > 0) {
     out << Counted(sum.waiting, "shard") << " waiting for parents, ";
   }
-  out << "worst lag " << MillisText(sum.worst_millis) << ", "
+  out << "max lag " << MillisText(sum.worst_millis) << ", "
       << RateText(sum.bytes_per_second) << "\n"
       << "lease duration " << MillisText(settings.lease_duration_ms())
       << ", hand-off timeout " << MillisText(settings.hand_off_timeout_ms())
-      << ", begins at " << StartText(settings.starting_position()) << "\n";
+      << ", starting position " << StartText(settings.starting_position())
+      << "\n";
 }
 
 void PrintWorkers(const v1::DescribeConsumerGroupResponse& group, bool boxed,
@@ -135,9 +136,9 @@ void PrintLeases(const v1::DescribeConsumerGroupResponse& group,
                                         {"STATE"},
                                         {"OWNER"},
                                         {"CHECKPOINT"},
-                                        {"BEHIND", Align::kRight},
+                                        {"LAG", Align::kRight},
                                         {"RATE", Align::kRight}};
-  if (picture.bars) columns.push_back({"LAG"});
+  if (picture.bars) columns.push_back({"RELATIVE LAG"});
   Table table(std::move(columns));
   for (size_t i = 0; i < shown; ++i) {
     const Lease& lease = *leases[i];
@@ -153,24 +154,12 @@ void PrintLeases(const v1::DescribeConsumerGroupResponse& group,
   table.Print(out, picture.boxed);
   if (shown < leases.size()) {
     out << Counted(leases.size() - shown, "more shard")
-        << ", which are less behind\n";
+        << " with less lag not shown\n";
   }
   if (sum.ended > 0 && !picture.ended_shards) {
-    out << Counted(sum.ended, "shard")
-        << " read to the end; --all shows them too\n";
+    out << Counted(sum.ended, "ended shard")
+        << " not shown; use --all to show every shard\n";
   }
-}
-
-Json PositionJson(const v1::ShardPosition& position) {
-  Json json{{"Kind", v1::ShardPosition::Kind_Name(position.kind())}};
-  if (position.has_timestamp()) {
-    json["Timestamp"] = FormatTime(position.timestamp());
-  }
-  if (!position.sequence_number().empty()) {
-    json["SequenceNumber"] = position.sequence_number();
-    json["SubSequenceNumber"] = position.sub_sequence_number();
-  }
-  return json;
 }
 
 Json LeaseJson(const Lease& lease) {
@@ -204,6 +193,18 @@ void PrintGroup(const v1::DescribeConsumerGroupResponse& group,
   PrintLeases(group, picture, sum, out);
 }
 
+Json PositionJson(const v1::ShardPosition& position) {
+  Json json{{"Kind", v1::ShardPosition::Kind_Name(position.kind())}};
+  if (position.has_timestamp()) {
+    json["Timestamp"] = FormatTime(position.timestamp());
+  }
+  if (!position.sequence_number().empty()) {
+    json["SequenceNumber"] = position.sequence_number();
+    json["SubSequenceNumber"] = position.sub_sequence_number();
+  }
+  return json;
+}
+
 Json ConsumerGroupJson(const v1::DescribeConsumerGroupResponse& group) {
   Json json{{"GroupName", group.group_name()},
             {"StreamName", group.stream_name()}};
@@ -230,6 +231,10 @@ Json ConsumerGroupJson(const v1::DescribeConsumerGroupResponse& group) {
 }
 
 std::string StartText(const v1::StartingPosition& from) {
+  if (from.type() == v1::AT_SEQUENCE_NUMBER) return from.sequence_number();
+  if (from.type() == v1::AFTER_SEQUENCE_NUMBER) {
+    return "after:" + from.sequence_number();
+  }
   if (!from.has_timestamp()) return v1::ShardIteratorType_Name(from.type());
   return FormatTime(from.timestamp());
 }

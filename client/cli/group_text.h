@@ -23,9 +23,10 @@ struct GroupPicture {
 // A line that sums the group up, its settings, its workers and its leases.
 void PrintGroup(const v1::DescribeConsumerGroupResponse& group,
                 const GroupPicture& picture, std::ostream& out);
+Json PositionJson(const v1::ShardPosition& position);
 Json ConsumerGroupJson(const v1::DescribeConsumerGroupResponse& group);
 
-// "TRIM_HORIZON" or a time.
+// "TRIM_HORIZON", a time, a sequence number, or "after:" and one.
 std::string StartText(const v1::StartingPosition& from);
 // "TRIM_HORIZON", "…001234567890/3", "end".
 std::string CheckpointText(const v1::ShardPosition& position);

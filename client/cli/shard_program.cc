@@ -37,7 +37,7 @@ std::vector<std::string> EnvironmentOf(const client::ShardLease& lease) {
 }
 
 absl::Status Interrupted() {
-  return absl::CancelledError("the shard is to be given up");
+  return absl::CancelledError("the worker is releasing the shard");
 }
 
 }  // namespace
@@ -101,8 +101,8 @@ absl::Status ShardProgram::OnShardEnd(Checkpointer& checkpointer) {
     if (!Turn(checkpointer, kTick)) return Interrupted();
     if (!told && absl::Now() >= told_at && !given_.empty()) {
       told = true;
-      hooks_.tell(shard_id_, absl::StrCat("the shard has ended; the program "
-                                          "has not acknowledged its last ",
+      hooks_.tell(shard_id_, absl::StrCat("the shard is closed; still waiting "
+                                          "for the program to acknowledge ",
                                           Counted(given_.size(), "record")));
     }
   }
@@ -154,8 +154,8 @@ bool ShardProgram::StartProgram(absl::Duration wait) {
   }
   auto started = ChildProcess::Start(options_.command, environment_);
   if (!started.ok()) {
-    Restart(absl::StrCat("the program cannot be started: ",
-                         started.status().message()));
+    Restart(
+        absl::StrCat("cannot start the program: ", started.status().message()));
     return false;
   }
   program_ = *std::move(started);
@@ -251,9 +251,10 @@ void ShardProgram::Acknowledge(const Acknowledgement& ack) {
           (count > 0 && given_[count - 1].position == to);
   if (known) return AcknowledgeFirst(count);
   if (std::exchange(told_unknown_, true)) return;
-  hooks_.tell(shard_id_,
-              absl::StrCat("the program acknowledged ", ack.sequence_number,
-                           ", which it was not given; ignored"));
+  hooks_.tell(
+      shard_id_,
+      absl::StrCat("ignoring the acknowledgment of ", ack.sequence_number,
+                   ": the program has not received that record"));
 }
 
 void ShardProgram::AcknowledgeRead() {
@@ -298,18 +299,18 @@ void ShardProgram::MaybeCheckpoint(Checkpointer& checkpointer,
   } else if (checkpointer.holds_lease() &&
              checkpoint_error_ != status.message()) {
     checkpoint_error_ = std::string(status.message());
-    hooks_.tell(shard_id_, absl::StrCat("checkpoint: ", checkpoint_error_,
-                                        "; trying again"));
+    hooks_.tell(
+        shard_id_,
+        absl::StrCat("checkpoint failed: ", checkpoint_error_, "; retrying"));
   }
 }
 
 void ShardProgram::TellNotCheckpointed() {
   if (not_checkpointed_ == 0) return;
-  hooks_.tell(
-      shard_id_,
-      absl::StrCat(Counted(not_checkpointed_, "record"),
-                   " that the program acknowledged could not be checkpointed "
-                   "and will be given again"));
+  hooks_.tell(shard_id_,
+              absl::StrCat(Counted(not_checkpointed_, "record"),
+                           " that the program acknowledged could not be "
+                           "checkpointed and will be delivered again"));
   hooks_.on_not_checkpointed(not_checkpointed_);
 }
 
@@ -331,9 +332,9 @@ void ShardProgram::OnEnd(const ProcessEnd& end) {
   if (end.ok() && unacknowledged == 0) return;
   std::string message = absl::StrCat("the program ended with ", end.ToString());
   if (unacknowledged > 0) {
-    absl::StrAppend(&message, " and did not acknowledge the last ",
-                    Counted(unacknowledged, "record"),
-                    " that it was given, to be given again");
+    absl::StrAppend(&message, "; ",
+                    Counted(unacknowledged, "unacknowledged record"),
+                    " will be delivered again");
   }
   hooks_.tell(shard_id_, message);
 }
@@ -342,19 +343,19 @@ void ShardProgram::Restart(const std::string& why) {
   if (options_.restarts_max.has_value() &&
       restarts_ >= *options_.restarts_max) {
     return GiveUp(absl::AbortedError(
-        absl::StrCat(shard_id_, ": ", why, "; it was started ",
-                     Counted(static_cast<uint64_t>(restarts_) + 1, "time"),
-                     " in a row and acknowledged nothing")));
+        absl::StrCat(shard_id_, ": ", why, "; giving up after ",
+                     Counted(static_cast<uint64_t>(restarts_), "restart"),
+                     " without an acknowledgment (see --max-restarts)")));
   }
   ++restarts_;
   hooks_.on_restart();
   const absl::Duration pause = pause_.Next();
   start_at_ = absl::Now() + pause;
   std::string message =
-      absl::StrCat(why, "; a new one is started in ", DurationText(pause));
+      absl::StrCat(why, "; restarting it in ", DurationText(pause));
   if (!given_.empty()) {
-    absl::StrAppend(&message, " and gets ", Counted(given_.size(), "record"),
-                    " again");
+    absl::StrAppend(&message, " with ",
+                    Counted(given_.size(), "unacknowledged record"));
   }
   hooks_.tell(shard_id_, message);
 }
@@ -377,7 +378,7 @@ void ShardProgram::EndProgram(absl::Time by, Checkpointer* checkpointer) {
   program_->Signal(SIGTERM);
   await_end(absl::Now() + options_.kill_after, false);
   if (program_ == nullptr) return;
-  hooks_.tell(shard_id_, "the program did not end; it is killed");
+  hooks_.tell(shard_id_, "the program did not exit after SIGTERM; killing it");
   program_.reset();
 }
 

@@ -65,6 +65,8 @@ constexpr ApiOperation kOperations[] = {
     {"trireme:ListConsumerGroups", kStream},
     {"trireme:DescribeConsumerGroup", kStream},
     {"trireme:ResetConsumerGroup", kStream},
+    // A policy that allows or denies resetting a group covers its shards too.
+    {"trireme:ResetConsumerGroupShard", kStream, "trireme:ResetConsumerGroup"},
     {"trireme:DeleteConsumerGroup", kStream},
     {"trireme:Heartbeat", kWorkerStream},
     {"trireme:Checkpoint", kWorkerStream},

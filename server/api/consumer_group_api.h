@@ -87,6 +87,21 @@ struct LeaseAssignment {
   absl::string_view worker_id;
 };
 
+struct ResetShardRequest {
+  ConsumerGroupAddress group;
+  absl::string_view shard_id;  // Empty: the shard of the sequence number.
+  StartingPosition from;
+  // Selects one user record of the aggregated record that `from` names.
+  std::optional<uint64_t> sub_sequence;
+  bool include_children = false;
+};
+struct ResetShardResponse {
+  Shard shard;
+  LeasePosition checkpoint;
+  LeasePosition previous;
+  std::vector<ShardIndex> children;  // Descendants that lost their checkpoints.
+};
+
 struct ConsumerGroupSummary {
   std::string name;
   size_t worker_count = 0;

@@ -39,9 +39,10 @@ const std::pair<const ConsumerGroupId, ConsumerGroup>* FindGroup(
 absl::Status ConsumerGroupNotFound(absl::string_view name,
                                    absl::string_view stream,
                                    const Account& account) {
-  return MakeError(ErrorReason::kResourceNotFound,
-                   absl::StrCat("Consumer group ", name, " of stream ", stream,
-                                " under account ", account.id, " not found."));
+  return MakeError(
+      ErrorReason::kResourceNotFound,
+      absl::StrCat("consumer group '", name, "' not found on stream '", stream,
+                   "' in account ", account.id));
 }
 
 struct ConsumerGroupDescription::Call {
@@ -87,7 +88,8 @@ void ConsumerGroupDescription::Describe(const DescribeGroupRequest& request,
             (from->stream != (*stream)->id || from->name != call->name)) {
           return call->done(
               MakeError(ErrorReason::kInvalidArgument,
-                        "The NextToken belongs to another consumer group."));
+                        "the NextToken belongs to another consumer group; "
+                        "start again without a token"));
         }
         call->response.stream = *std::move(stream);
         if (ReadGroup(call.get())) return AwaitShards(call);
@@ -168,9 +170,8 @@ void ConsumerGroupDescription::AwaitShards(std::shared_ptr<Call> call) {
 absl::Status ConsumerGroupDescription::ReadLags(Call* call) const {
   for (DescribeGroupResponse::Row& row : call->response.rows) {
     if (!row.found.lease.has_value()) continue;
-    absl::StatusOr<std::optional<int64_t>> behind =
-        MillisBehind(*call->response.stream, *row.found.shard,
-                     row.found.lease->checkpoint);
+    absl::StatusOr<std::optional<int64_t>> behind = MillisBehind(
+        *call->response.stream, *row.found.shard, row.found.lease->checkpoint);
     RETURN_IF_ERROR(behind.status());
     row.millis_behind = *behind;
   }
@@ -232,8 +233,7 @@ absl::StatusOr<std::optional<int64_t>> ConsumerGroupDescription::MillisBehind(
   ASSIGN_OR_RETURN(std::optional<ShardRead> read,
                    reader_->ReadMemory(stream, shard, next, kOneRecord));
   if (!read.has_value()) {
-    ASSIGN_OR_RETURN(read,
-                     reader_->ReadLog(stream, shard, next, kOneRecord));
+    ASSIGN_OR_RETURN(read, reader_->ReadLog(stream, shard, next, kOneRecord));
   }
   if (read->outcome == ReadOutcome::kNotHereYet) return std::nullopt;
   if (read->outcome != ReadOutcome::kRecords) return 0;

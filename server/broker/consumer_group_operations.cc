@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/api/feature_gate.h"
 #include "server/api/type_names.h"
+#include "server/broker/consumer_group_reset.h"
 #include "server/limits/limits.h"
 #include "server/reading/read_checks.h"
 #include "storage/base/errors.h"
@@ -59,11 +61,12 @@ absl::StatusOr<LeasePosition> StartOf(const StartingPosition& from,
                            absl::ToUnixMillis(*from.timestamp)};
     default:
       // A sequence number is of one shard; a group begins in all of them.
-      return MakeError(
-          ErrorReason::kInvalidArgument,
-          absl::StrCat("A consumer group begins at TRIM_HORIZON, LATEST or "
-                       "AT_TIMESTAMP, not ",
-                       ShardIteratorTypeName(from.type), "."));
+      return MakeError(ErrorReason::kInvalidArgument,
+                       absl::StrCat("a consumer group starts at TRIM_HORIZON, "
+                                    "LATEST or AT_TIMESTAMP, not ",
+                                    ShardIteratorTypeName(from.type),
+                                    "; use ResetConsumerGroupShard to move one "
+                                    "shard to a sequence number"));
   }
 }
 
@@ -90,22 +93,27 @@ absl::Status ResultOf(v1::LeaseOutcomes::Outcome outcome,
       return absl::OkStatus();
     case v1::LeaseOutcomes::OUTCOME_BEHIND:
       // Taken, it would have records processed again that are done.
-      return MakeError(ErrorReason::kInvalidArgument,
-                       absl::StrCat("The checkpoint of ", shard_id,
-                                    " lies before the one there is."));
-    case v1::LeaseOutcomes::OUTCOME_NOT_CLOSED:
       return MakeError(
           ErrorReason::kInvalidArgument,
-          absl::StrCat(shard_id, " is open: it has not come to its end."));
+          absl::StrCat("cannot checkpoint ", shard_id,
+                       ": the position is before the current checkpoint; only "
+                       "a reset moves a checkpoint backward"));
+    case v1::LeaseOutcomes::OUTCOME_NOT_CLOSED:
+      return MakeError(ErrorReason::kInvalidArgument,
+                       absl::StrCat("cannot checkpoint ", shard_id,
+                                    " at SHARD_END: the shard is still open"));
     case v1::LeaseOutcomes::OUTCOME_NO_ROOM:
-      return MakeError(ErrorReason::kLimitExceeded,
-                       absl::StrCat("With the pending state of ", shard_id,
-                                    " those of the group would be more than ",
-                                    kPendingStatesBytesMax, " bytes."));
+      return MakeError(
+          ErrorReason::kLimitExceeded,
+          absl::StrCat(
+              "cannot store the pending state of ", shard_id,
+              ": the group's pending states would exceed the limit of ",
+              kPendingStatesBytesMax, " bytes"));
     default:
-      return MakeError(ErrorReason::kLeaseLost,
-                       absl::StrCat("The worker does not have the lease of ",
-                                    shard_id, " by that counter."));
+      return MakeError(
+          ErrorReason::kLeaseLost,
+          absl::StrCat("this worker does not hold the lease on ", shard_id,
+                       " with that lease counter; stop processing the shard"));
   }
 }
 
@@ -145,7 +153,8 @@ struct ConsumerGroupOperations::Selection {
     v1::LeaseOutcomes outcomes;
     if (!outcomes.ParseFromString(*reply) ||
         outcomes.outcomes_size() != static_cast<int>(asked.size())) {
-      return absl::DataLossError("the reply about leases is malformed");
+      return absl::DataLossError(
+          "the meta group returned a malformed reply about leases");
     }
     for (size_t i = 0; i < asked.size(); ++i) {
       const size_t place = asked[i];
@@ -159,6 +168,14 @@ struct ConsumerGroupOperations::Selection {
 struct ConsumerGroupOperations::PlannedCheckpoints {
   v1::GroupCommand command;
   Selection selection;
+};
+
+struct ConsumerGroupOperations::ShardReset {
+  ResetShardRequest request;
+  std::string shard_id;
+  absl::Duration deadline;  // Monotonic.
+  ConsumerGroupId group;
+  Done<ResetShardResponse> done;
 };
 
 void ConsumerGroupOperations::Join(const JoinGroupRequest& request,
@@ -216,7 +233,7 @@ void ConsumerGroupOperations::Join(const JoinGroupRequest& request,
                   }
                   if (!settings.has_value()) {
                     return done(absl::DataLossError(
-                        "the reply to a worker's joining is malformed"));
+                        "the meta group returned a malformed reply to a join"));
                   }
                   done(JoinedGroup{{{id, joined.group()}, joined.worker()},
                                    *settings});
@@ -230,8 +247,8 @@ void ConsumerGroupOperations::Heartbeat(const HeartbeatRequest& request,
   if (request.leases.size() > kLeasesPerHeartbeatMax) {
     return done(MakeError(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("The heartbeat names ", request.leases.size(),
-                     " leases; the limit is ", kLeasesPerHeartbeatMax, ".")));
+        absl::StrCat("the heartbeat lists ", request.leases.size(),
+                     " leases; the limit is ", kLeasesPerHeartbeatMax)));
   }
   heartbeats_.Send(request, timeout, std::move(done));
 }
@@ -274,9 +291,9 @@ ConsumerGroupOperations::PlanCheckpoints(
     if (one.pending_state.size() > kPendingStateBytesMax) {
       return MakeError(
           ErrorReason::kInvalidArgument,
-          absl::StrCat("The pending state of ", one.lease.shard_id, " has ",
+          absl::StrCat("the pending state of ", one.lease.shard_id, " is ",
                        one.pending_state.size(), " bytes; the limit is ",
-                       kPendingStateBytesMax, "."));
+                       kPendingStateBytesMax));
     }
     const Shard* shard = nullptr;
     if (stream != nullptr) {
@@ -373,10 +390,10 @@ void ConsumerGroupOperations::Assign(
               lease->second.checkpoint.at_end()) {
             return MakeError(
                 ErrorReason::kInvalidArgument,
-                absl::StrCat("Consumer group ", found.group.name,
-                             " has no lease of ", one.shard_id,
-                             ": it waits for its parents, or is read to its "
-                             "end."));
+                absl::StrCat(
+                    "cannot assign ", one.shard_id, ": consumer group '",
+                    found.group.name,
+                    "' has finished it, or has not finished its parents"));
           }
           const auto worker =
               std::find_if(found.group.workers.begin(),
@@ -386,8 +403,8 @@ void ConsumerGroupOperations::Assign(
           if (worker == found.group.workers.end()) {
             return MakeError(
                 ErrorReason::kResourceNotFound,
-                absl::StrCat("Consumer group ", found.group.name,
-                             " has no worker ", one.worker_id, "."));
+                absl::StrCat("consumer group '", found.group.name,
+                             "' has no worker '", one.worker_id, "'"));
           }
           v1::Assignment& assignment =
               *command.mutable_assign()->add_assignments();
@@ -441,6 +458,53 @@ void ConsumerGroupOperations::Reset(const ConsumerGroupAddress& address,
         return command;
       },
       std::move(done));
+}
+
+void ConsumerGroupOperations::ResetShard(const ResetShardRequest& request,
+                                         absl::Duration timeout,
+                                         Done<ResetShardResponse> done) {
+  const auto shard_id = ShardIdToReset(request, clock_->WallNow());
+  if (!shard_id.ok()) return done(shard_id.status());
+  const absl::Status allowed =
+      gate_->Check("reset one shard of a consumer group", /*level=*/3);
+  if (!allowed.ok()) return done(allowed);
+  const auto reset =
+      std::make_shared<ShardReset>(ShardReset{request,
+                                              *shard_id,
+                                              clock_->MonotonicNow() + timeout,
+                                              {},
+                                              std::move(done)});
+  Find(request.group, timeout, [this, reset](absl::StatusOr<Found> found) {
+    if (!found.ok()) return reset->done(found.status());
+    reset->group = found->id;
+    reads_->FindPosition({reset->request.group.stream,
+                          reset->shard_id,
+                          {ShardIteratorType::kLatest}},
+                         kGetShardIteratorNames,
+                         reset->deadline - clock_->MonotonicNow(),
+                         [this, reset](absl::StatusOr<ShardPosition> tip) {
+                           if (!tip.ok()) return reset->done(tip.status());
+                           ProposeShardReset(reset, *tip);
+                         });
+  });
+}
+
+void ConsumerGroupOperations::ProposeShardReset(
+    const std::shared_ptr<ShardReset>& reset, const ShardPosition& tip) {
+  const absl::StatusOr<LeasePosition> checkpoint = CheckpointOfReset(
+      reset->request, tip, router_->account(), clock_->WallNow());
+  if (!checkpoint.ok()) return reset->done(checkpoint.status());
+  v1::GroupCommand command;
+  v1::ResetLeaseCommand& lease = *command.mutable_reset_lease();
+  *lease.mutable_group() = RefTo(reset->group);
+  lease.set_shard(tip.shard->index.value());
+  EncodePosition(*checkpoint, lease.mutable_checkpoint());
+  lease.set_include_children(reset->request.include_children);
+  Propose(std::move(command), reset->deadline - clock_->MonotonicNow(),
+          [reset, shard = *tip.shard](absl::StatusOr<std::string> reply) {
+            if (!reply.ok()) return reset->done(reply.status());
+            reset->done(ParseResetReply(shard, *reply));
+          });
 }
 
 void ConsumerGroupOperations::Delete(const ConsumerGroupAddress& address,

@@ -6,6 +6,7 @@
 #ifndef TRIREME_SERVER_BROKER_CONSUMER_GROUP_OPERATIONS_H_
 #define TRIREME_SERVER_BROKER_CONSUMER_GROUP_OPERATIONS_H_
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,9 @@ namespace trireme {
 namespace v1 {
 class GroupCommand;
 }
+class FeatureGate;
+class ReadOperations;
+struct ShardPosition;
 
 // What they stand on; all must outlive them.
 struct ConsumerGroupParts {
@@ -37,6 +41,8 @@ struct ConsumerGroupParts {
   WorkPool* pool = nullptr;
   Timers* timers = nullptr;
   Clock* clock = nullptr;
+  ReadOperations* reads = nullptr;
+  const FeatureGate* gate = nullptr;
 };
 
 class ConsumerGroupOperations {
@@ -50,6 +56,8 @@ class ConsumerGroupOperations {
         router_(parts.router),
         replicas_(parts.replicas),
         clock_(parts.clock),
+        reads_(parts.reads),
+        gate_(parts.gate),
         heartbeats_(parts.leases, parts.router, parts.replicas, parts.timers,
                     parts.clock),
         description_(parts.leases, parts.router, parts.replicas, parts.reader,
@@ -82,6 +90,9 @@ class ConsumerGroupOperations {
   }
   void Reset(const ConsumerGroupAddress& address, const StartingPosition& from,
              absl::Duration timeout, StatusDone done);
+  // Errors: as ResetConsumerGroupShard of consumer_groups.proto.
+  void ResetShard(const ResetShardRequest& request, absl::Duration timeout,
+                  Done<ResetShardResponse> done);
   void Delete(const ConsumerGroupAddress& address, absl::Duration timeout,
               StatusDone done);
 
@@ -93,6 +104,7 @@ class ConsumerGroupOperations {
   };
   struct Selection;
   struct PlannedCheckpoints;
+  struct ShardReset;
   using Replied = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
 
   // After a barrier.
@@ -109,6 +121,8 @@ class ConsumerGroupOperations {
       const std::vector<ShardCheckpoint>& checkpoints) const;
   void Send(PlannedCheckpoints planned, absl::Duration timeout,
             Done<Results> done);
+  void ProposeShardReset(const std::shared_ptr<ShardReset>& reset,
+                         const ShardPosition& tip);
   void Propose(v1::GroupCommand command, absl::Duration timeout, Replied done);
 
   // Set at construction.
@@ -116,6 +130,8 @@ class ConsumerGroupOperations {
   Router* const router_;
   Replicas* const replicas_;
   Clock* const clock_;
+  ReadOperations* const reads_;
+  const FeatureGate* const gate_;
 
   // Thread-safe.
   Heartbeats heartbeats_;

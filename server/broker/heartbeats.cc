@@ -109,7 +109,8 @@ void Heartbeats::OnApplied(const BatchPtr& batch,
   std::vector<Waiting>& all = batch->heartbeats;
   if (status.ok() && (!reply.ParseFromString(outcome.reply) ||
                       reply.known_size() != static_cast<int>(all.size()))) {
-    status = absl::DataLossError("the reply to heartbeats is malformed");
+    status = absl::DataLossError(
+        "the meta group returned a malformed reply to heartbeats");
   }
   if (!status.ok()) {
     for (Waiting& waiting : all) waiting.done(status);
@@ -189,16 +190,18 @@ absl::Status Heartbeats::WhyUnknown(const ConsumerGroups& groups,
   if (replaced) {
     return MakeError(
         ErrorReason::kWorkerReplaced,
-        absl::StrCat("another worker joined consumer group ",
-                     group->second.name, " as ", heartbeat.worker_id,
-                     ": an id is one process's at a time"));
+        absl::StrCat(
+            "another process joined consumer group '", group->second.name,
+            "' as worker '", heartbeat.worker_id,
+            "' and replaced this one; give each process its own worker ID"));
   }
   return MakeError(
       ErrorReason::kWorkerExpired,
-      absl::StrCat("the consumer group has no worker ", heartbeat.worker_id,
-                   " (number ", heartbeat.worker.worker,
-                   ") any more: it was not heard for the lease time, or left, "
-                   "or the group is gone"));
+      absl::StrCat(
+          "worker '", heartbeat.worker_id, "' (number ",
+          heartbeat.worker.worker,
+          ") is no longer in the consumer group: its heartbeats timed out, it "
+          "left, or the group was deleted; it must join again"));
 }
 
 }  // namespace trireme

@@ -217,6 +217,17 @@ void ToMessage(const DescribeGroupResponse& found,
   message->set_next_token(found.next_token);
 }
 
+void ToMessage(const ResetShardResponse& reset,
+               v1::ResetConsumerGroupShardResponse* message) {
+  message->set_shard_id(ShardIdToString(reset.shard.index));
+  ToMessage(reset.checkpoint, reset.shard, message->mutable_checkpoint());
+  ToMessage(reset.previous, reset.shard,
+            message->mutable_previous_checkpoint());
+  for (const ShardIndex child : reset.children) {
+    message->add_child_shard_ids(ShardIdToString(child));
+  }
+}
+
 // --- calls ---
 
 // Ends a call with what ToMessage makes of the result.
@@ -342,6 +353,21 @@ void OnReset(
       Acknowledge(std::move(call)));
 }
 
+void OnResetShard(UnaryCallPtr<v1::ResetConsumerGroupShardRequest,
+                               v1::ResetConsumerGroupShardResponse>
+                      call,
+                  absl::Duration timeout) {
+  const v1::ResetConsumerGroupShardRequest& message = call->request();
+  ResetShardRequest request{GroupOf(message), message.shard_id(),
+                            FromMessage(message.starting_position()),
+                            std::nullopt, message.include_children()};
+  if (message.has_sub_sequence_number()) {
+    request.sub_sequence = message.sub_sequence_number();
+  }
+  call->broker().consumer_groups().ResetShard(request, timeout,
+                                              Answer(std::move(call)));
+}
+
 void OnDelete(UnaryCallPtr<v1::DeleteConsumerGroupRequest,
                            v1::DeleteConsumerGroupResponse>
                   call,
@@ -364,6 +390,7 @@ ConsumerGroupsService::ConsumerGroupsService(const ServedBroker* served)
   Serve("ListConsumerGroups", OnList);
   Serve("DescribeConsumerGroup", OnDescribe);
   Serve("ResetConsumerGroup", OnReset);
+  Serve("ResetConsumerGroupShard", OnResetShard);
   Serve("DeleteConsumerGroup", OnDelete);
 }
 

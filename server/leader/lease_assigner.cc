@@ -122,9 +122,10 @@ bool LeaseAssigner::ExpireWorkers(const ConsumerGroupId& id,
                                   const Watch& watch, absl::Duration now) {
   const std::vector<WorkerNumber> silent = Silent(watch, group, now);
   for (const WorkerNumber number : silent) {
-    LogInfo(absl::StrCat("worker ", group.workers.at(number).name,
-                         " of consumer group ", group.name,
-                         " is not heard any more"));
+    LogInfo(absl::StrCat("removing worker '", group.workers.at(number).name,
+                         "' from consumer group '", group.name,
+                         "': no heartbeat for ", group.settings.lease_ms,
+                         " ms"));
     v1::Command command;
     v1::RemoveWorkerCommand& remove =
         *command.mutable_consumer_groups()->mutable_remove_worker();

@@ -5,14 +5,13 @@
 #include <optional>
 #include <utility>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
-#include "storage/shards/retention.h"
+#include "storage/consumer_groups/lease_lineage.h"
 #include "trireme/internal/group_commands.pb.h"
 
 namespace trireme {
@@ -27,11 +26,6 @@ ConsumerGroupsDecision Decide(ConsumerGroupChange change) {
   return {absl::OkStatus(), "", {std::move(change)}};
 }
 
-// A group that a command is about, and what it makes of it.
-struct Found {
-  const ConsumerGroup& group;
-  ConsumerGroupChange change;
-};
 absl::StatusOr<Found> Find(const ConsumerGroupsState& state,
                            const v1::GroupRef& ref) {
   const ConsumerGroupId id{StreamId(ref.stream_id()), ref.group()};
@@ -39,8 +33,9 @@ absl::StatusOr<Found> Find(const ConsumerGroupsState& state,
   if (found != state.groups.end()) return Found{found->second, {id}};
   return MakeError(
       ErrorReason::kResourceNotFound,
-      absl::StrCat("consumer group number ", ref.group(), " of stream number ",
-                   ref.stream_id(), " not found"));
+      absl::StrCat("consumer group not found (group number ", ref.group(),
+                   ", stream number ", ref.stream_id(),
+                   "); the group or its stream may have been deleted"));
 }
 
 // Null when the stream is gone, or about to be.
@@ -53,6 +48,12 @@ std::shared_ptr<const Stream> LivingStream(const Catalog& catalog,
   return stream;
 }
 
+absl::Status StreamOfGroupIsDeleted(const ConsumerGroup& group) {
+  return MakeError(ErrorReason::kResourceNotFound,
+                   absl::StrCat("cannot reset consumer group '", group.name,
+                                "': its stream is being deleted"));
+}
+
 // Where a group may begin.
 absl::StatusOr<LeasePosition> ParseStart(const v1::LeasePosition& message) {
   const auto position = ParsePosition(message);
@@ -62,8 +63,9 @@ absl::StatusOr<LeasePosition> ParseStart(const v1::LeasePosition& message) {
   }
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat("a consumer group cannot begin at a position of kind ",
-                   message.kind()));
+      absl::StrCat("a consumer group cannot start at position kind ",
+                   message.kind(),
+                   "; use TRIM_HORIZON, LATEST or AT_TIMESTAMP"));
 }
 
 absl::Status CheckRange(absl::string_view what, int64_t value, int64_t min,
@@ -95,62 +97,6 @@ void Give(WorkerNumber owner, LogIndex index, Lease* lease) {
   lease->bytes_per_second = 0;  // The former owner's word.
 }
 
-template <typename Predicate>
-bool AnyParent(const Shard& shard, const Predicate& is) {
-  return (shard.parent.has_value() && is(*shard.parent)) ||
-         (shard.adjacent_parent.has_value() && is(*shard.adjacent_parent));
-}
-
-Lease LeaseAt(const LeasePosition& position, LogIndex index) {
-  Lease lease;
-  lease.counter = index;
-  lease.checkpoint = position;
-  return lease;
-}
-
-// Whether the shard may hold records that lie behind the position. Its own log
-// and the meta group's, which tells when it was closed, are stamped by clocks
-// that differ by kExpirySlackMs at most.
-bool Reaches(const Shard& shard, const LeasePosition& from) {
-  if (!shard.end.has_value()) return true;
-  switch (from.kind) {
-    case LeasePositionKind::kLatest:
-      return false;
-    case LeasePositionKind::kAtTimestamp:
-      return static_cast<int64_t>(shard.closed_s + 1) * 1000 + kExpirySlackMs >
-             from.timestamp_ms;
-    default:
-      return true;
-  }
-}
-
-// Those from which nothing is to be read are done from the start. So a shard
-// without a lease is always one that waits for its parents.
-void MakeFirstLeases(const Stream& stream, const LeasePosition& from,
-                     LogIndex index, ConsumerGroupChange* change) {
-  const LeasePosition end{LeasePositionKind::kShardEnd};
-  absl::flat_hash_set<ShardIndex> unread;
-  for (const Shard& shard : stream.shards) {  // Parents before children.
-    const bool waits = AnyParent(
-        shard, [&](ShardIndex parent) { return unread.contains(parent); });
-    const bool reaches = Reaches(shard, from);
-    if (waits || reaches) unread.insert(shard.index);
-    if (!waits) {
-      change->leases[shard.index] = LeaseAt(reaches ? from : end, index);
-    }
-  }
-}
-
-// A lease as the command leaves it so far; null when there is none.
-const Lease* FindLease(const Found& found, ShardIndex shard) {
-  const auto changed = found.change.leases.find(shard);
-  if (changed != found.change.leases.end()) {
-    return changed->second.has_value() ? &*changed->second : nullptr;
-  }
-  const auto lease = found.group.leases.find(shard);
-  return lease == found.group.leases.end() ? nullptr : &lease->second;
-}
-
 // Null unless the worker holds it.
 const Lease* FindHeld(const Found& found, WorkerNumber worker,
                       const v1::HeldLease& held) {
@@ -158,31 +104,6 @@ const Lease* FindHeld(const Found& found, WorkerNumber worker,
   const bool holds = lease != nullptr && worker != 0 &&
                      lease->owner == worker && lease->counter == held.counter();
   return holds ? lease : nullptr;
-}
-
-// Gives the shard a lease if it has none and all of its parents are read to
-// their ends, or have left the stream: with their last records.
-void MakeLeaseIfDue(const Stream& stream, const Shard& shard, LogIndex index,
-                    Found* found) {
-  const bool waits = AnyParent(shard, [&](ShardIndex parent) {
-    if (stream.FindShard(parent) == nullptr) return false;
-    const Lease* const lease = FindLease(*found, parent);
-    return lease == nullptr || !lease->checkpoint.at_end();
-  });
-  if (waits || FindLease(*found, shard.index) != nullptr) return;
-  const LeasePosition& from = found->group.settings.from;
-  found->change.leases[shard.index] = LeaseAt(
-      from.kind == LeasePositionKind::kAtTimestamp ? from : LeasePosition(),
-      index);
-}
-
-void MakeLeasesOfChildren(const Stream& stream, ShardIndex parent,
-                          LogIndex index, Found* found) {
-  for (const Shard& shard : stream.shards) {
-    const bool is_child = AnyParent(
-        shard, [parent](ShardIndex other) { return other == parent; });
-    if (is_child) MakeLeaseIfDue(stream, shard, index, found);
-  }
 }
 
 // --- commands ---
@@ -194,13 +115,14 @@ absl::Status CheckJoin(const ConsumerGroupsState& state,
   if (bytes < 1 || bytes > kWorkerNameBytesMax) {
     return MakeError(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("workerId has ", bytes, " bytes; it must have 1 to ",
-                     kWorkerNameBytesMax));
+        absl::StrCat("workerId is ", bytes, " bytes long; it must be 1 to ",
+                     kWorkerNameBytesMax, " bytes"));
   }
   if (LivingStream(state.catalog, StreamId(command.stream_id())) == nullptr) {
     return MakeError(
         ErrorReason::kResourceNotFound,
-        absl::StrCat("stream number ", command.stream_id(), " not found"));
+        absl::StrCat("cannot join consumer group '", command.group_name(),
+                     "': its stream has been deleted"));
   }
   return absl::OkStatus();
 }
@@ -219,15 +141,19 @@ absl::StatusOr<ConsumerGroupChange> FindOrMake(
       });
   if (named.has_value()) return ConsumerGroupChange{*named};
   if (command.existing_only()) {
-    return MakeError(ErrorReason::kResourceNotFound,
-                     absl::StrCat("consumer group ", command.group_name(),
-                                  " is not there any more"));
+    return MakeError(
+        ErrorReason::kResourceNotFound,
+        absl::StrCat("cannot rejoin consumer group '", command.group_name(),
+                     "': it has been deleted; restart the worker to create a "
+                     "new group"));
   }
   if (command.groups_max() > 0 && count >= command.groups_max()) {
     return MakeError(
         ErrorReason::kLimitExceeded,
-        absl::StrCat("the stream has ", count,
-                     " consumer groups; the limit is ", command.groups_max()));
+        absl::StrCat("cannot create consumer group '", command.group_name(),
+                     "': the stream has ", count,
+                     " consumer groups and the limit is ", command.groups_max(),
+                     "; delete an unused group"));
   }
   ConsumerGroupChange change{{stream, state.index}};
   change.made.emplace();
@@ -279,8 +205,9 @@ ConsumerGroupsDecision Join(const ConsumerGroupsState& state,
   if (command.workers_max() > 0 && others >= command.workers_max()) {
     return RefuseConsumerGroups(MakeError(
         ErrorReason::kLimitExceeded,
-        absl::StrCat("consumer group ", command.group_name(),
-                     " has its limit of workers: ", command.workers_max())));
+        absl::StrCat("cannot join consumer group '", command.group_name(),
+                     "': it has reached its worker limit of ",
+                     command.workers_max(), "; stop another worker first")));
   }
   found.change.workers[worker] = Worker{command.worker_name()};
   v1::JoinGroupReply reply;
@@ -468,10 +395,11 @@ absl::Status CheckIdle(const ConsumerGroup& group) {
   if (group.workers.empty()) return absl::OkStatus();
   return MakeError(
       ErrorReason::kResourceInUse,
-      absl::StrCat("consumer group ", group.name, " has workers (",
-                   group.workers.size(),
-                   "); stop them first (one that was killed counts until the "
-                   "lease duration is over)"));
+      absl::StrCat(
+          "consumer group '", group.name, "' has ", group.workers.size(),
+          group.workers.size() == 1 ? " active worker" : " active workers",
+          "; stop all workers first (a killed worker counts as active for the "
+          "lease duration)"));
 }
 
 ConsumerGroupsDecision Reset(const ConsumerGroupsState& state,
@@ -485,9 +413,7 @@ ConsumerGroupsDecision Reset(const ConsumerGroupsState& state,
   if (!from.ok()) return RefuseConsumerGroups(from.status());
   const auto stream = LivingStream(state.catalog, found->change.id.stream);
   if (stream == nullptr) {
-    return RefuseConsumerGroups(
-        MakeError(ErrorReason::kResourceNotFound,
-                  "the consumer group's stream is being deleted"));
+    return RefuseConsumerGroups(StreamOfGroupIsDeleted(found->group));
   }
   // Made anew, so that children begin where the group now does.
   found->change.made.emplace();
@@ -496,6 +422,25 @@ ConsumerGroupsDecision Reset(const ConsumerGroupsState& state,
   found->change.made->settings.from = *from;
   MakeFirstLeases(*stream, *from, state.index, &found->change);
   return Decide(std::move(found->change));
+}
+
+ConsumerGroupsDecision ResetOneLease(const ConsumerGroupsState& state,
+                                     const v1::ResetLeaseCommand& command) {
+  absl::StatusOr<Found> found = Find(state, command.group());
+  if (!found.ok()) return RefuseConsumerGroups(found.status());
+  if (absl::Status idle = CheckIdle(found->group); !idle.ok()) {
+    return RefuseConsumerGroups(std::move(idle));
+  }
+  const auto stream = LivingStream(state.catalog, found->change.id.stream);
+  if (stream == nullptr) {
+    return RefuseConsumerGroups(StreamOfGroupIsDeleted(found->group));
+  }
+  const absl::StatusOr<v1::ResetLeaseReply> reply =
+      ResetLease(*stream, command, state.index, &*found);
+  if (!reply.ok()) return RefuseConsumerGroups(reply.status());
+  ConsumerGroupsDecision decision = Decide(std::move(found->change));
+  decision.reply = reply->SerializeAsString();
+  return decision;
 }
 
 ConsumerGroupsDecision Delete(const ConsumerGroupsState& state,
@@ -580,14 +525,15 @@ ConsumerGroupsDecision DecideConsumerGroups(const ConsumerGroupsState& state,
       return Checkpoint(state, command.checkpoint());
     case v1::GroupCommand::kResetGroup:
       return Reset(state, command.reset_group());
+    case v1::GroupCommand::kResetLease:
+      return ResetOneLease(state, command.reset_lease());
     case v1::GroupCommand::kDeleteGroup:
       return Delete(state, command.delete_group());
     case v1::GroupCommand::COMMAND_NOT_SET:
       break;
   }
-  return RefuseConsumerGroups(
-      MakeError(ErrorReason::kInvalidArgument,
-                "a consumer group command that is not known"));
+  return RefuseConsumerGroups(MakeError(ErrorReason::kInvalidArgument,
+                                        "unknown consumer group command"));
 }
 
 }  // namespace trireme

@@ -11,7 +11,7 @@ namespace trireme {
 namespace {
 
 absl::Status Malformed() {
-  return absl::DataLossError("malformed row of a consumer group");
+  return absl::DataLossError("a stored consumer group row is corrupt");
 }
 
 std::string KeyOf(const ConsumerGroupId& id, ConsumerGroupPart part,

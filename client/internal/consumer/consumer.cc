@@ -147,10 +147,10 @@ absl::Status Consumer::Validate() const {
                                "; it must be 1 to ", kRecordsMax));
   }
   if (reading.poll_interval <= absl::ZeroDuration()) {
-    return refuse("poll_interval must be more than nothing");
+    return refuse("poll_interval must be greater than zero");
   }
   if (reading.checkpoint_interval <= absl::ZeroDuration()) {
-    return refuse("checkpoint_interval must be more than nothing");
+    return refuse("checkpoint_interval must be greater than zero");
   }
   return absl::OkStatus();
 }

@@ -215,7 +215,7 @@ absl::StatusOr<std::string> FindTip(Client& client, const std::string& stream,
   if (!mu.AwaitWithTimeout(absl::Condition(&known), TimeTo(until))) {
     return MakeError(absl::StatusCode::kDeadlineExceeded, "",
                      "SubscribeToShard",
-                     "nobody told where the shard's next record will come");
+                     "timed out while finding the shard's latest position");
   }
   if (tip.has_value()) return *std::move(tip);
   return *std::move(end);

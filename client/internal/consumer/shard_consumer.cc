@@ -24,10 +24,10 @@ constexpr absl::Duration kTipTimeout = absl::Seconds(5);
 constexpr double kLoadChangeMin = 0.1;
 
 absl::Status LeaseLost(absl::string_view shard_id) {
-  return MakeError(absl::StatusCode::kFailedPrecondition, kLeaseLost,
-                   kCheckpointCall,
-                   absl::StrCat("another worker has the lease of ", shard_id,
-                                ", or may have by now"));
+  return MakeError(
+      absl::StatusCode::kFailedPrecondition, kLeaseLost, kCheckpointCall,
+      absl::StrCat("the lease on ", shard_id,
+                   " was lost or has expired; another worker may hold it now"));
 }
 
 std::optional<RecordPosition> PositionOf(const v1::ShardPosition& position) {
@@ -465,13 +465,14 @@ absl::Status ShardConsumer::CheckMayCheckpoint(
   if (given_.has_value() && position <= *given_) return absl::OkStatus();
   return MakeError(
       absl::StatusCode::kInvalidArgument, kInvalidArgument, kCheckpointCall,
-      absl::StrCat("position ", position.sequence_number, "/",
-                   position.sub_sequence_number, " of ", lease_.shard_id,
-                   " comes after the last record that was given",
-                   given_.has_value()
-                       ? absl::StrCat(", ", given_->sequence_number, "/",
-                                      given_->sub_sequence_number)
-                       : "; none was"));
+      absl::StrCat(
+          "cannot checkpoint ", lease_.shard_id, " at ",
+          position.sequence_number, "/", position.sub_sequence_number,
+          given_.has_value()
+              ? absl::StrCat(": it is after the last delivered record, ",
+                             given_->sequence_number, "/",
+                             given_->sub_sequence_number)
+              : ": no record has been delivered yet"));
 }
 
 absl::Status ShardConsumer::Checkpoint(const RecordPosition& position) {
@@ -525,7 +526,8 @@ absl::Status ShardConsumer::Send(v1::ShardCheckpoint checkpoint) {
   CLIENT_ASSIGN_OR_RETURN(const v1::CheckpointResponse response,
                           context_->client.Checkpoint(request));
   if (response.results_size() != 1) {
-    return absl::InternalError("a checkpoint was answered without its result");
+    return absl::InternalError(
+        "the Checkpoint response does not have exactly one result");
   }
   const absl::Status status = StatusOf(response.results(0), lease_.shard_id);
   if (Reason(status) == kLeaseLost) {

@@ -59,8 +59,9 @@ class Subscription {
     call_->Finish(&status, this);
     Complete(absl::InfiniteDuration());
     if (silent_) {
-      return MakeError(absl::StatusCode::kUnavailable, "", kSubscribeCall,
-                       "no event came for too long");
+      return MakeError(
+          absl::StatusCode::kUnavailable, "", kSubscribeCall,
+          "the subscription timed out: the node stopped sending events");
     }
     return FromGrpc(status, kSubscribeCall);
   }

@@ -1,6 +1,7 @@
 // Client: consumer groups.
 #include <utility>
 
+#include "client/error.h"
 #include "client/internal/rpc/client_calls.h"
 #include "client/status_macros.h"
 
@@ -107,6 +108,23 @@ absl::Status Client::ResetConsumerGroup(absl::string_view stream,
   return Call("ResetConsumerGroup", Repeat::kWhenNotDone,
               &v1::ConsumerGroups::Stub::ResetConsumerGroup, request,
               &response);
+}
+
+absl::StatusOr<v1::ResetConsumerGroupShardResponse>
+Client::ResetConsumerGroupShard(
+    const v1::ResetConsumerGroupShardRequest& request) {
+  constexpr char kName[] = "ResetConsumerGroupShard";
+  v1::ResetConsumerGroupShardResponse response;
+  const absl::Status status = Call(
+      kName, Repeat::kWhenNotDone,
+      &v1::ConsumerGroups::Stub::ResetConsumerGroupShard, request, &response);
+  if (absl::IsUnimplemented(status)) {
+    return MakeError(status.code(), "", kName,
+                     "the node runs an older release, which cannot reset one "
+                     "shard; upgrade all nodes first");
+  }
+  CLIENT_RETURN_IF_ERROR(status);
+  return response;
 }
 
 absl::Status Client::DeleteConsumerGroup(absl::string_view stream,

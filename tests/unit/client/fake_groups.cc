@@ -149,6 +149,22 @@ class FakeTrireme::GroupsService : public v1::ConsumerGroups::Service {
     return CheckUnused(in->stream_name(), in->group_name());
   }
 
+  // The shard was finished and has one child. Its new checkpoint is the start.
+  Status ResetConsumerGroupShard(
+      grpc::ServerContext*, const v1::ResetConsumerGroupShardRequest* in,
+      v1::ResetConsumerGroupShardResponse* out) override {
+    absl::MutexLock lock(&fake_.mu_);
+    if (Status s = fake_.Enter("ResetConsumerGroupShard"); !s.ok()) return s;
+    fake_.request_ = in->ShortDebugString();
+    out->set_shard_id(in->shard_id().empty() ? "shardId-000000000000"
+                                             : in->shard_id());
+    out->mutable_checkpoint()->set_kind(v1::ShardPosition::TRIM_HORIZON);
+    out->mutable_previous_checkpoint()->set_kind(v1::ShardPosition::SHARD_END);
+    if (in->include_children())
+      out->add_child_shard_ids("shardId-000000000007");
+    return CheckUnused(in->stream_name(), in->group_name());
+  }
+
   Status DeleteConsumerGroup(grpc::ServerContext*,
                              const v1::DeleteConsumerGroupRequest* in,
                              v1::DeleteConsumerGroupResponse*) override {

@@ -152,5 +152,67 @@ TEST_F(CliTest, AGroupIsResetAndDeletedWithoutWorkersOnly) {
   EXPECT_THAT(err_, HasSubstr("trireme group list"));
 }
 
+v1::DescribeConsumerGroupResponse IdleBilling() {
+  v1::DescribeConsumerGroupResponse group = Billing();
+  group.clear_workers();
+  return group;
+}
+
+TEST_F(CliTest, OneShardOfAGroupIsReset) {
+  fake_.SetGroup(IdleBilling());
+  ASSERT_EQ(Run({"group", "reset", "s", "billing", "--shard", "3", "--from",
+                 "trim-horizon", "--include-children"}),
+            kExitOk)
+      << err_;
+  EXPECT_THAT(out_,
+              AllOf(HasSubstr("reset shardId-000000000003 of group billing"),
+                    HasSubstr("previous checkpoint: end"),
+                    HasSubstr("read again: shardId-000000000007")));
+  ASSERT_EQ(Run({"group", "reset", "s", "billing", "--shard", "3", "--from",
+                 "trim-horizon", "--output", "json"}),
+            kExitOk);
+  const Json reset = Json::parse(out_);
+  EXPECT_EQ(reset["ShardId"], "shardId-000000000003");
+  EXPECT_EQ(reset["Checkpoint"]["Kind"], "TRIM_HORIZON");
+  EXPECT_EQ(reset["PreviousCheckpoint"]["Kind"], "SHARD_END");
+  EXPECT_EQ(reset["ChildShardIds"], Json::array());
+}
+
+TEST_F(CliTest, ASequenceNumberResetsAGroupWithoutNamingTheShard) {
+  fake_.SetGroup(IdleBilling());
+  const std::string number(56, '4');
+  ASSERT_EQ(Run({"group", "reset", "s", "billing", "--from", number}), kExitOk)
+      << err_;
+  EXPECT_THAT(
+      fake_.request(),
+      AllOf(HasSubstr("AT_SEQUENCE_NUMBER"), HasSubstr(number),
+            Not(HasSubstr("shard_id")), Not(HasSubstr("sub_sequence_number"))));
+  ASSERT_EQ(Run({"group", "reset", "s", "billing", "--from", "after:" + number,
+                 "--sub-sequence", "0"}),
+            kExitOk);
+  EXPECT_THAT(fake_.request(), AllOf(HasSubstr("AFTER_SEQUENCE_NUMBER"),
+                                     HasSubstr("sub_sequence_number: 0")));
+}
+
+TEST_F(CliTest, OptionsForOneShardNeverResetTheWholeGroup) {
+  fake_.SetGroup(IdleBilling());
+  EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "latest",
+                 "--include-children"}),
+            kExitUsage);
+  EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "latest",
+                 "--sub-sequence", "1"}),
+            kExitUsage);
+  EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "latest",
+                 "--shard", ""}),
+            kExitUsage);
+  fake_.FailNext("ResetConsumerGroupShard",
+                 grpc::Status(grpc::StatusCode::UNIMPLEMENTED, ""));
+  EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "latest",
+                 "--shard", "0"}),
+            kExitFailed);
+  EXPECT_THAT(err_, HasSubstr("upgrade all nodes first"));
+  EXPECT_THAT(fake_.request(), Not(HasSubstr("LATEST")));
+}
+
 }  // namespace
 }  // namespace trireme::cli

@@ -368,5 +368,158 @@ TEST_F(ConsumerGroupOperationsTest, JoiningSaysWhatTheGroupIsSetTo) {
             ErrorReason::kResourceNotFound);
 }
 
+class ResetShardTest : public ConsumerGroupOperationsTest {
+ protected:
+  static constexpr auto kAt = ShardIteratorType::kAtSequenceNumber;
+  static constexpr auto kAfter = ShardIteratorType::kAfterSequenceNumber;
+  static constexpr auto kLatest = ShardIteratorType::kLatest;
+
+  void SetUp() override { ASSERT_OK(Leave(Join("w").value().worker)); }
+
+  absl::StatusOr<ResetShardResponse> Reset(
+      absl::string_view shard_id, const StartingPosition& from,
+      std::optional<uint64_t> sub_sequence = std::nullopt) {
+    TestNode::Answer<ResetShardResponse> answer;
+    groups().ResetShard({{{"s"}, "g"}, shard_id, from, sub_sequence},
+                        TestNode::kTimeout, answer.Callback());
+    return node_.Take(answer);
+  }
+  std::string ErrorOf(absl::string_view shard_id, const StartingPosition& from,
+                      std::optional<uint64_t> sub_sequence = std::nullopt) {
+    const absl::Status status = Reset(shard_id, from, sub_sequence).status();
+    EXPECT_EQ(ReasonOf(status), ErrorReason::kInvalidArgument) << status;
+    return std::string(status.message());
+  }
+  // Returns the sequence numbers of records with consecutive counters.
+  std::vector<std::string> PutThree() {
+    EXPECT_OK(
+        node_.PutAll("s", {{"a", "k", ""}, {"b", "k", ""}, {"c", "k", ""}}));
+    return Stored();
+  }
+  std::vector<std::string> Stored() {
+    const auto read =
+        node_.Get(node_.Iterator("s", kShard0, kTrimHorizon).value());
+    v1::GetRecordsResponse message;
+    EXPECT_TRUE(message.ParseFromString(BytesOf(read.value().records)));
+    std::vector<std::string> numbers;
+    for (const v1::Record& record : message.records()) {
+      numbers.push_back(record.sequence_number());
+    }
+    return numbers;
+  }
+  // The user records that a worker would deliver, if each stored record had
+  // two: "b1" is the second user record of the second record.
+  std::string Unprocessed() {
+    const DescribeGroupResponse group = Describe().value();
+    const Shard& shard = *group.rows[0].found.shard;
+    const LeasePosition& at = group.rows[0].found.lease->checkpoint;
+    const std::pair checkpoint(
+        SequenceNumber{shard.created_s, shard.index, at.counter, at.record_s}
+            .ToString(),
+        at.sub_sequence);
+    std::string delivered;
+    char name = 'a';
+    for (const std::string& number : Stored()) {
+      for (const uint64_t sub_sequence : {0u, 1u}) {
+        if (std::pair(number, sub_sequence) <= checkpoint) continue;
+        absl::StrAppend(&delivered, std::string(1, name), sub_sequence);
+      }
+      ++name;
+    }
+    return delivered;
+  }
+  void SplitFirstShard() {
+    ASSERT_OK(node_.Split("s", kShard0, kHalf));
+    node_.lifecycle.RunOnce();
+    node_.Settle();
+  }
+};
+
+TEST_F(ResetShardTest, ASequenceNumberStandsForAWholeAggregatedRecord) {
+  const std::vector<std::string> numbers = PutThree();
+  ASSERT_OK(Reset("", {kAt, numbers[1]}));
+  EXPECT_EQ(Unprocessed(), "b0b1c0c1");
+  ASSERT_OK(Reset(kShard0, {kAfter, numbers[1]}));
+  EXPECT_EQ(Unprocessed(), "c0c1");
+  ASSERT_OK(Reset("", {kAfter, numbers[2]}));
+  EXPECT_EQ(Unprocessed(), "");
+  ASSERT_OK(Reset("", {kAt, numbers[0]}));
+  EXPECT_EQ(Unprocessed(), "a0a1b0b1c0c1");
+}
+
+TEST_F(ResetShardTest, ASubSequenceNumberSelectsOneUserRecord) {
+  const std::vector<std::string> numbers = PutThree();
+  ASSERT_OK(Reset("", {kAt, numbers[1]}, 0));
+  EXPECT_EQ(Unprocessed(), "b0b1c0c1");
+  ASSERT_OK(Reset("", {kAt, numbers[1]}, 1));
+  EXPECT_EQ(Unprocessed(), "b1c0c1");
+  ASSERT_OK(Reset("", {kAfter, numbers[0]}, 0));
+  EXPECT_EQ(Unprocessed(), "a1b0b1c0c1");
+}
+
+TEST_F(ResetShardTest, LatestSkipsOnlyTheRecordsThatExistAtTheReset) {
+  ASSERT_OK(Reset(kShard0, {kLatest}));
+  PutThree();
+  EXPECT_EQ(Unprocessed(), "a0a1b0b1c0c1");
+  ASSERT_OK(Reset(kShard0, {kLatest}));
+  Put("k");
+  EXPECT_EQ(Unprocessed(), "d0d1");
+}
+
+TEST_F(ResetShardTest, AClosedShardIsSkippedOrRewoundByTheEndsOfItsRange) {
+  PutThree();
+  SplitFirstShard();
+  const auto skipped = Reset(kShard0, {kLatest});
+  ASSERT_OK(skipped);
+  EXPECT_TRUE(skipped->checkpoint.at_end());
+  EXPECT_EQ(skipped->previous, LeasePosition());
+  EXPECT_TRUE(Describe()->rows[1].found.lease.has_value());
+  const auto ended = Reset("", {kAfter, EndingSequenceNumber(skipped->shard)});
+  ASSERT_OK(ended);
+  EXPECT_TRUE(ended->checkpoint.at_end());
+  EXPECT_THAT(ErrorOf("", {kAt, StartingSequenceNumber(skipped->shard)}),
+              HasSubstr("--include-children"));
+}
+
+TEST_F(ResetShardTest, ASequenceNumberMustBeARetainedPositionOfTheShard) {
+  const std::string text = Put("k");
+  SequenceNumber beyond = SequenceNumber::Parse(text).value();
+  ++beyond.counter;
+  EXPECT_THAT(ErrorOf("", {kAfter, beyond.ToString()}),
+              HasSubstr("after the shard's newest record"));
+  beyond.counter = kCounterMax;
+  EXPECT_THAT(ErrorOf("", {kAt, beyond.ToString()}),
+              HasSubstr("after the shard's newest record"));
+  SequenceNumber foreign = SequenceNumber::Parse(text).value();
+  --foreign.shard_created_s;
+  EXPECT_THAT(ErrorOf("", {kAt, foreign.ToString()}),
+              HasSubstr("did not come from this stream"));
+  SplitFirstShard();
+  EXPECT_THAT(ErrorOf(kShard1, {kAt, text}), HasSubstr(kShard0));
+  node_.clock.JumpWall(absl::Hours(23));
+  EXPECT_OK(Reset("", {kAt, text}));
+  node_.clock.JumpWall(absl::Hours(2));
+  EXPECT_THAT(ErrorOf("", {kAt, text}), HasSubstr("has expired"));
+}
+
+TEST_F(ResetShardTest, IncompleteRequestsAreRejected) {
+  EXPECT_THAT(ErrorOf("", {kLatest}), HasSubstr("shardId is required"));
+  EXPECT_THAT(ErrorOf(kShard0, {kLatest}, 1), HasSubstr("subSequenceNumber"));
+  EXPECT_THAT(ErrorOf("", {kAt, "17"}), HasSubstr("17"));
+  EXPECT_EQ(ReasonOf(Reset(kShard0, {}).status()), ErrorReason::kValidation);
+  EXPECT_EQ(ReasonOf(Reset(kShard1, {kLatest}).status()),
+            ErrorReason::kResourceNotFound);
+}
+
+TEST_F(ResetShardTest, NothingIsProposedWhileANodeRunsAnOlderRelease) {
+  node_.replicas.known[1].report.format_level = 2;
+  const size_t proposed = node_.replicas.proposals.size();
+  EXPECT_EQ(ReasonOf(Reset(kShard0, {kLatest}).status()),
+            ErrorReason::kResourceInUse);
+  EXPECT_THAT(node_.replicas.proposals, SizeIs(proposed));
+  node_.replicas.known[1].report.format_level = 3;
+  EXPECT_OK(Reset(kShard0, {kLatest}));
+}
+
 }  // namespace
 }  // namespace trireme

@@ -1,0 +1,204 @@
+#include "storage/consumer_groups/lease_lineage.h"
+
+#include <optional>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/str_cat.h"
+#include "storage/base/errors.h"
+#include "storage/base/shard_id.h"
+#include "storage/base/status_macros.h"
+#include "storage/consumer_groups/consumer_group_rows.h"
+#include "storage/shards/retention.h"
+#include "trireme/internal/group_commands.pb.h"
+
+namespace trireme {
+namespace {
+
+template <typename Predicate>
+bool AnyParent(const Shard& shard, const Predicate& is) {
+  return (shard.parent.has_value() && is(*shard.parent)) ||
+         (shard.adjacent_parent.has_value() && is(*shard.adjacent_parent));
+}
+
+Lease LeaseAt(const LeasePosition& position, LogIndex index) {
+  Lease lease;
+  lease.counter = index;
+  lease.checkpoint = position;
+  return lease;
+}
+
+// Whether the shard may hold records that lie behind the position. Its own log
+// and the meta group's, which tells when it was closed, are stamped by clocks
+// that differ by kExpirySlackMs at most.
+bool Reaches(const Shard& shard, const LeasePosition& from) {
+  if (!shard.end.has_value()) return true;
+  switch (from.kind) {
+    case LeasePositionKind::kLatest:
+      return false;
+    case LeasePositionKind::kAtTimestamp:
+      return static_cast<int64_t>(shard.closed_s + 1) * 1000 + kExpirySlackMs >
+             from.timestamp_ms;
+    default:
+      return true;
+  }
+}
+
+absl::Status CannotResetLease(const Shard& shard, const ConsumerGroup& group,
+                              absl::string_view why) {
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat("cannot reset ", ShardIdToString(shard.index),
+                   " of consumer group '", group.name, "': ", why));
+}
+
+absl::StatusOr<LeasePosition> ParseResetPosition(
+    const v1::LeasePosition& message, const Shard& shard,
+    const ConsumerGroup& group) {
+  const std::optional<LeasePosition> position = ParsePosition(message);
+  // The proposer resolves LATEST. A lease at kLatest would also skip whatever
+  // arrives until a worker takes it.
+  if (!position.has_value() || position->kind == LeasePositionKind::kLatest) {
+    return CannotResetLease(
+        shard, group,
+        absl::StrCat("position kind ", message.kind(), " is not allowed"));
+  }
+  if (position->at_end() && !shard.end.has_value()) {
+    return CannotResetLease(shard, group,
+                            "the shard is open, so it has no end yet");
+  }
+  if (Reaches(shard, *position)) return *position;
+  return LeasePosition{LeasePositionKind::kShardEnd};
+}
+
+std::vector<ShardIndex> LeasedDescendants(const Stream& stream,
+                                          const ConsumerGroup& group,
+                                          ShardIndex ancestor) {
+  absl::flat_hash_set<ShardIndex> lineage = {ancestor};
+  std::vector<ShardIndex> leased;
+  for (const Shard& shard : stream.shards) {  // Parents before children.
+    const bool descends = AnyParent(
+        shard, [&](ShardIndex parent) { return lineage.contains(parent); });
+    if (!descends) continue;
+    lineage.insert(shard.index);
+    if (group.leases.contains(shard.index)) leased.push_back(shard.index);
+  }
+  return leased;
+}
+
+// In a group that starts at a time, children start at that time too. If they
+// may have older records, those would be a gap after the rewound parent, so the
+// group starts at the trim horizon from now on.
+void StartChildrenAtFirstRecord(const Shard& parent, Found* found) {
+  const LeasePosition& from = found->group.settings.from;
+  const int64_t closed_ms = static_cast<int64_t>(parent.closed_s) * 1000;
+  if (!parent.end.has_value() || from.kind != LeasePositionKind::kAtTimestamp ||
+      closed_ms - kExpirySlackMs >= from.timestamp_ms) {
+    return;
+  }
+  // Settings change only by making the group again, with all of its leases.
+  ConsumerGroup& made = found->change.made.emplace();
+  made.name = found->group.name;
+  made.settings = found->group.settings;
+  made.settings.from = LeasePosition();
+  for (const auto& [shard, lease] : found->group.leases) {
+    found->change.leases.try_emplace(shard, lease);
+  }
+}
+
+}  // namespace
+
+void MakeFirstLeases(const Stream& stream, const LeasePosition& from,
+                     LogIndex index, ConsumerGroupChange* change) {
+  const LeasePosition end{LeasePositionKind::kShardEnd};
+  absl::flat_hash_set<ShardIndex> unread;
+  for (const Shard& shard : stream.shards) {  // Parents before children.
+    const bool waits = AnyParent(
+        shard, [&](ShardIndex parent) { return unread.contains(parent); });
+    const bool reaches = Reaches(shard, from);
+    if (waits || reaches) unread.insert(shard.index);
+    if (!waits) {
+      change->leases[shard.index] = LeaseAt(reaches ? from : end, index);
+    }
+  }
+}
+
+const Lease* FindLease(const Found& found, ShardIndex shard) {
+  const auto changed = found.change.leases.find(shard);
+  if (changed != found.change.leases.end()) {
+    return changed->second.has_value() ? &*changed->second : nullptr;
+  }
+  const auto lease = found.group.leases.find(shard);
+  return lease == found.group.leases.end() ? nullptr : &lease->second;
+}
+
+void MakeLeaseIfDue(const Stream& stream, const Shard& shard, LogIndex index,
+                    Found* found) {
+  const bool waits = AnyParent(shard, [&](ShardIndex parent) {
+    if (stream.FindShard(parent) == nullptr) return false;
+    const Lease* const lease = FindLease(*found, parent);
+    return lease == nullptr || !lease->checkpoint.at_end();
+  });
+  if (waits || FindLease(*found, shard.index) != nullptr) return;
+  const LeasePosition& from = found->group.settings.from;
+  found->change.leases[shard.index] = LeaseAt(
+      from.kind == LeasePositionKind::kAtTimestamp ? from : LeasePosition(),
+      index);
+}
+
+void MakeLeasesOfChildren(const Stream& stream, ShardIndex parent,
+                          LogIndex index, Found* found) {
+  for (const Shard& shard : stream.shards) {
+    const bool is_child = AnyParent(
+        shard, [parent](ShardIndex other) { return other == parent; });
+    if (is_child) MakeLeaseIfDue(stream, shard, index, found);
+  }
+}
+
+absl::StatusOr<v1::ResetLeaseReply> ResetLease(
+    const Stream& stream, const v1::ResetLeaseCommand& command, LogIndex index,
+    Found* found) {
+  const ConsumerGroup& group = found->group;
+  const Shard* const shard = stream.FindShard(ShardIndex(command.shard()));
+  if (shard == nullptr) {
+    return MakeError(
+        ErrorReason::kResourceNotFound,
+        absl::StrCat("stream '", stream.name, "' has no shard ",
+                     ShardIdToString(ShardIndex(command.shard()))));
+  }
+  ASSIGN_OR_RETURN(const LeasePosition position,
+                   ParseResetPosition(command.checkpoint(), *shard, group));
+  const auto previous = group.leases.find(shard->index);
+  if (previous == group.leases.end()) {
+    return CannotResetLease(
+        *shard, group,
+        "the group has not finished the shard's parents; process them first, "
+        "or skip them by resetting them to LATEST");
+  }
+  v1::ResetLeaseReply reply;
+  EncodePosition(position, reply.mutable_checkpoint());
+  EncodePosition(previous->second.checkpoint, reply.mutable_previous());
+  found->change.leases[shard->index] = LeaseAt(position, index);
+  if (position.at_end()) {
+    MakeLeasesOfChildren(stream, shard->index, index, found);
+    return reply;
+  }
+  for (const ShardIndex child :
+       LeasedDescendants(stream, group, shard->index)) {
+    if (!command.include_children()) {
+      return CannotResetLease(
+          *shard, group,
+          absl::StrCat("the group has moved on to its child ",
+                       ShardIdToString(child),
+                       "; to read the children again too, which keeps each "
+                       "partition key in order, use --include-children "
+                       "(include_children in the API)"));
+    }
+    found->change.leases[child] = std::nullopt;
+    reply.add_children(child.value());
+  }
+  StartChildrenAtFirstRecord(*shard, found);
+  return reply;
+}
+
+}  // namespace trireme

@@ -1,0 +1,122 @@
+"""Resetting one shard of a consumer group, judged by the records that come out."""
+
+import unittest
+
+from clients import CallError
+from deployment import allow, deny
+from production import ProductionTest, arn, covers, encoded, events, shard_id
+
+GROUP = "billing"
+
+
+class GroupResetTest(ProductionTest):
+    def start(self, name):
+        self.stream = self.new_stream(name)
+        self.worker = self.user(roles=[f"consume:{name}"])
+        self.operator = self.user(allow("trireme:ResetConsumerGroup", on=arn(name)))
+
+    def put_to(self, hash_key, *texts):
+        """Puts the records in one request, and returns their sequence numbers."""
+        records = [
+            {"partition_key": "k", "explicit_hash_key": hash_key, "data": encoded(text)}
+            for text in texts
+        ]
+        put = self.root.rpc(
+            "Records/PutRecords", stream_name=self.stream, records=records
+        )
+        return [one["sequence_number"] for one in put["records"]]
+
+    def reset(self, *options):
+        return self.operator.cli("group reset", self.stream, GROUP, *options)
+
+    def checkpoints(self):
+        group = self.worker.cli("group describe", self.stream, GROUP)
+        leases = group["ConsumerGroupDescription"]["Leases"]
+        return {one["ShardId"]: one["Checkpoint"] for one in leases}
+
+    def processed(self, count):
+        return self.consume(self.worker, self.stream, GROUP, count)
+
+    @covers("ConsumerGroups/ResetConsumerGroupShard")
+    def test_one_shard_is_replayed_or_skipped_and_the_others_are_untouched(self):
+        self.start("one")
+        numbers = self.put_to("0", "a", "b", "c")
+        self.put_to(str(2**128 - 1), "other")
+        self.assertCountEqual(self.processed(4), ["a", "b", "c", "other"])
+        before = self.checkpoints()
+
+        reset = self.reset("--from", numbers[1])
+        self.assertEqual(reset["PreviousCheckpoint"], before[shard_id(0)])
+        self.assertEqual(
+            self.checkpoints(), {**before, shard_id(0): reset["Checkpoint"]}
+        )
+        self.assertEqual(self.processed(2), ["b", "c"])
+        self.reset("--from", f"after:{numbers[1]}")
+        self.assertEqual(self.processed(1), ["c"])
+
+        request = {
+            "stream_name": self.stream,
+            "group_name": GROUP,
+            "shard_id": shard_id(0),
+            "starting_position": {"type": "TRIM_HORIZON"},
+        }
+        self.operator.rpc("ConsumerGroups/ResetConsumerGroupShard", **request)
+        self.assertEqual(self.processed(3), ["a", "b", "c"])
+
+        self.put_to("0", "skipped")
+        self.reset("--shard", 0, "--from", "latest")
+        self.put_to("0", "after the reset")
+        self.assertEqual(self.processed(1), ["after the reset"])
+
+        with self.assertRaisesRegex(CallError, "InvalidArgumentException"):
+            self.reset("--shard", 1, "--from", numbers[0])
+        denied = self.user(allow("trireme:*"), deny("trireme:ResetConsumerGroup"))
+        for user in (self.worker, denied):
+            with self.assertRaisesRegex(CallError, "^PERMISSION_DENIED"):
+                user.rpc("ConsumerGroups/ResetConsumerGroupShard", **request)
+
+    def test_a_rewound_parent_is_replayed_before_its_children(self):
+        self.start("split")
+        numbers = self.put_to("0", "parent 1", "parent 2")
+        self.root.text("shard split", self.stream, 0, "--wait")
+        (in_child,) = self.put_to("0", "child")
+        self.assertEqual(self.processed(3), ["parent 1", "parent 2", "child"])
+
+        with self.assertRaisesRegex(CallError, "--include-children"):
+            self.reset("--from", numbers[1])
+        reset = self.reset("--from", numbers[1], "--include-children")
+        self.assertEqual(reset["ChildShardIds"], [shard_id(64), shard_id(65)])
+        with self.assertRaisesRegex(CallError, "has not finished the shard's parents"):
+            self.reset("--from", in_child)
+        self.assertEqual(self.processed(2), ["parent 2", "child"])
+
+        self.reset("--shard", 0, "--from", "trim-horizon", "--include-children")
+        self.reset("--shard", 0, "--from", "latest")
+        self.assertEqual(self.processed(1), ["child"])
+
+    def test_a_position_can_be_inside_or_after_an_aggregated_record(self):
+        self.start("packed")
+        lines = events(20)
+        options = ("--aggregate", "--key", "k", "--lines", "-")
+        self.root.text("put", self.stream, *options, stdin="\n".join(lines))
+        self.root.text("put", self.stream, "--key", "k", "--data", "last")
+        lines.append("last")
+        self.assertEqual(self.processed(len(lines)), lines)
+        records = self.root.lines("get", self.stream, "--deaggregate")
+        # The producer decides where an aggregate begins and ends.
+        second = [one.get("SubSequenceNumber") for one in records].index(1)
+        number = records[second]["SequenceNumber"]
+        end = second - 1 + sum(one["SequenceNumber"] == number for one in records)
+        for position, first in (
+            ([number], second - 1),
+            ([number, "--sub-sequence", 1], second),
+            ([f"after:{number}", "--sub-sequence", 1], second + 1),
+            ([f"after:{number}"], end),
+        ):
+            with self.subTest(position):
+                self.reset("--from", *position)
+                self.assertEqual(self.processed(len(lines) - first), lines[first:])
+
+
+if __name__ == "__main__":
+    unittest.main()
