@@ -15,7 +15,7 @@ namespace {
 
 absl::Status RefuseToken(absl::string_view why) {
   return MakeError(ErrorReason::kUnauthenticated,
-                   absl::StrCat("the token of this call ", why));
+                   absl::StrCat("the bearer token ", why));
 }
 
 std::shared_ptr<const AccessDirectory> MakeDirectory(
@@ -23,25 +23,25 @@ std::shared_ptr<const AccessDirectory> MakeDirectory(
     const MasterKeys& master_keys) {
   auto made = AccessDirectory::Make(keys, closed, table, master_keys);
   if (made.ok()) return *std::move(made);
-  LogError(absl::StrCat("only the keys of the daemon's file count: ",
-                        made.status().message()));
+  LogError(
+      absl::StrCat("cannot load the cluster's users and access keys, so only "
+                   "the keys in this node's key file are accepted: ",
+                   made.status().message()));
   return *AccessDirectory::Make(keys, /*closed=*/true, nullptr, master_keys);
 }
 
 }  // namespace
 
 absl::Status AccessNotCurrent() {
-  return MakeError(
-      ErrorReason::kNodeStarting,
-      "The node is starting and has not received the cluster's "
-      "current access keys and policies. Nothing was done; retry.");
+  return MakeError(ErrorReason::kNodeStarting,
+                   "this node is starting and has not received the current "
+                   "access keys and policies; nothing was done, so retry");
 }
 
 absl::Status LockedSecret(const StoredSecret& secret) {
   return absl::UnavailableError(absl::StrCat(
-      "This node cannot verify the credentials, because it lacks the master "
-      "key ",
-      secret.master_key, ". Nothing was done; retry on another node."));
+      "cannot verify the credentials: this node does not have master key ",
+      secret.master_key, "; nothing was done, so retry on another node"));
 }
 
 Access::Access(AccessOptions options)
@@ -136,7 +136,8 @@ absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
   const std::pair<absl::string_view, absl::string_view> parts =
       absl::StrSplit(text, absl::MaxSplits('~', 1));
   const std::optional<KeyToken> token = KeyToken::Parse(parts.first);
-  if (!token.has_value()) return RefuseToken("is malformed");
+  if (!token.has_value())
+    return RefuseToken("is malformed; create one with `trireme key token`");
   RoleSessionPtr session;
   const UserKey* const key = known->FindKey(token->key_id);
   if (key == nullptr && !parts.second.empty()) {
@@ -147,19 +148,19 @@ absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
   } else if (key == nullptr) {
     if (!known->closed()) return absl::OkStatus();
     if (!was_current) return AccessNotCurrent();
-    return RefuseToken("is of an access key that is not known here");
+    return RefuseToken("names an unknown access key; check the access key ID");
   } else if (key->is_locked()) {
     return LockedSecret(key->stored);
   }
   if (!token->IsSignedWith(key == nullptr ? session->key.secret
                                           : key->secret)) {
-    return RefuseToken("was made with another secret than its access key has");
+    return RefuseToken("has an invalid signature; check the secret access key");
   }
   if (!token->HoldsAt(now)) {
-    return RefuseToken(absl::StrCat("held from ", absl::FormatTime(token->made),
-                                    " to ", absl::FormatTime(token->until),
-                                    "; it is ", absl::FormatTime(now),
-                                    " here: are the clocks right?"));
+    return RefuseToken(absl::StrCat(
+        "is valid from ", absl::FormatTime(token->made), " to ",
+        absl::FormatTime(token->until), ", but this node's time is ",
+        absl::FormatTime(now), "; create a new token, or check the clocks"));
   }
   caller->access_key_id = std::string(token->key_id);
   caller->session = session;

@@ -13,7 +13,7 @@ namespace {
 
 absl::Status MalformedAccessRow(absl::string_view key) {
   return absl::DataLossError(
-      absl::StrCat("malformed row '", key, "' of the table ", kAccessTable));
+      absl::StrCat("malformed row '", key, "' in table ", kAccessTable));
 }
 
 }  // namespace

@@ -56,18 +56,20 @@ absl::StatusOr<AccessKeys> AccessKeys::Parse(absl::string_view text,
         words.size() == 2
             ? made.Add({words[0], words[1]})
             : absl::InvalidArgumentError(absl::StrCat(
-                  words.size(), " words; write ID SECRET, a blank between"));
+                  "expected 2 fields (ID SECRET), but found ", words.size()));
     if (!added.ok()) {
       return Annotate(absl::StrCat(source_name, ":", lines.number(), ": "),
                       added);
     }
   }
   if (const absl::Status decoded = decoder.Finish(); !decoded.ok()) {
-    return Annotate(absl::StrCat(source_name, ": "), decoded);
+    return Annotate(absl::StrCat(source_name, ": the file "), decoded);
   }
   if (made.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        source_name, ": has no access key; write lines of ID SECRET"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(source_name,
+                     ": the file contains no access keys; add one with "
+                     "`trireme key generate`"));
   }
   return made;
 }
@@ -81,7 +83,7 @@ absl::Status AccessKeys::Add(AccessKey key) {
   if (key.id.size() < kIdCharactersMin || key.id.size() > kIdCharactersMax ||
       !absl::c_all_of(key.id, IsIdCharacter)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the id must be ", kIdCharactersMin, " to ",
+        absl::StrCat("the access key ID must be ", kIdCharactersMin, " to ",
                      kIdCharactersMax, " letters, digits and underscores"));
   }
   if (key.secret.size() < kSecretCharactersMin ||
@@ -89,14 +91,14 @@ absl::Status AccessKeys::Add(AccessKey key) {
       !absl::c_all_of(key.secret, IsSecretCharacter)) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the secret must be ", kSecretCharactersMin, " to ",
-        kSecretCharactersMax, " printable ASCII characters without blanks"));
+        kSecretCharactersMax, " printable ASCII characters without spaces"));
   }
   if (secrets_.contains(key.id)) {
-    return absl::InvalidArgumentError("the id is there already");
+    return absl::InvalidArgumentError("duplicate access key ID");
   }
   if (secrets_.size() == kKeysMax) {
     return absl::InvalidArgumentError(
-        absl::StrCat("more than ", kKeysMax, " access keys"));
+        absl::StrCat("too many access keys; the limit is ", kKeysMax));
   }
   secrets_.emplace(std::move(key.id), std::move(key.secret));
   return absl::OkStatus();

@@ -40,23 +40,26 @@ absl::Status RefuseStranger(const AccessDirectory& known,
                             const Caller& caller) {
   const UserKey* const key = known.FindKey(caller.access_key_id);
   if (key != nullptr) {
-    return MakeError(
-        ErrorReason::kUnauthenticated,
-        absl::StrCat("the access key ", caller.access_key_id, " is disabled"));
+    return MakeError(ErrorReason::kUnauthenticated,
+                     absl::StrCat("access key ", caller.access_key_id,
+                                  " is disabled; use another key, or ask an "
+                                  "administrator to enable it"));
   }
   if (!caller.access_key_id.empty()) {
-    return MakeError(
-        ErrorReason::kUnauthenticated,
-        "the access key of this call is not known here, or not any more");
+    return MakeError(ErrorReason::kUnauthenticated,
+                     "unknown access key: it does not exist in this cluster, "
+                     "or it has been deleted");
   }
   if (!caller.certificate_name.empty()) {
     return MakeError(
         ErrorReason::kUnauthenticated,
-        absl::StrCat("the certificate is of '", caller.certificate_name,
-                     "', who is no user of this cluster"));
+        absl::StrCat("the client certificate names '", caller.certificate_name,
+                     "', which is not a user of this cluster; create the user, "
+                     "or use an access key"));
   }
   return MakeError(ErrorReason::kUnauthenticated,
-                   "this cluster asks who calls: show an access key");
+                   "authentication is required, but the request has no "
+                   "credentials; use an access key");
 }
 
 // In AWS's words.
@@ -136,8 +139,8 @@ absl::Status Authorizer::CheckKnown(const Caller& caller,
   if (MayBeAnybody(*known, caller)) {
     if (is_current || action == kStatus) return absl::OkStatus();
     return MakeError(ErrorReason::kNodeStarting,
-                     "the node is starting: it has not heard yet whether this "
-                     "cluster asks who calls; nothing was done");
+                     "this node is starting and does not know yet whether "
+                     "authentication is enabled; nothing was done, so retry");
   }
   const bool has_identity =
       !caller.access_key_id.empty() || !caller.certificate_name.empty();

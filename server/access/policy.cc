@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "nlohmann/json.hpp"
-#include "server/access/nearest_word.h"
 #include "server/access/policy_json.h"
 #include "server/access/policy_values.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/closest_word.h"
 
 namespace trireme {
 namespace {
@@ -28,7 +28,7 @@ absl::Status CheckMembers(const json& object, absl::string_view what,
   for (const auto& [name, value] : object.items()) {
     if (absl::c_linear_search(known, name)) continue;
     return absl::InvalidArgumentError(absl::StrCat(
-        what, " has no member ", json(name).dump(), "; did you mean \"",
+        "unknown field ", json(name).dump(), " in ", what, "; did you mean \"",
         FindNearestWord(name, known).word, "\"?"));
   }
   return absl::OkStatus();
@@ -75,10 +75,10 @@ absl::StatusOr<std::vector<PolicyText>> ReadPrincipals(
       if (name.written() == "*") return ReadPrincipals("*", path);
       if (!absl::StartsWith(name.written(), "arn:aws") &&
           !absl::c_all_of(name.written(), absl::ascii_isdigit)) {
-        return absl::InvalidArgumentError(absl::StrCat(
-            path, ".AWS is ", json(name.written()).dump(),
-            R"(; it must be "*", an account's number or an ARN, as in )"
-            R"("arn:aws:iam::000000000000:user/ann")"));
+        return absl::InvalidArgumentError(
+            absl::StrCat(path, ".AWS is ", json(name.written()).dump(),
+                         R"(; it must be "*", an account ID or an ARN, as in )"
+                         R"("arn:aws:iam::000000000000:user/ann")"));
       }
       principals.push_back(name);
     }
@@ -197,10 +197,10 @@ absl::StatusOr<Policy> Policy::Parse(absl::string_view text, Kind kind) {
 absl::StatusOr<Policy::Statement> Policy::ParseStatement(const json& object,
                                                          Kind kind) {
   if (!object.is_object()) {
-    return absl::InvalidArgumentError("is no object");
+    return absl::InvalidArgumentError("a statement must be a JSON object");
   }
   RETURN_IF_ERROR(
-      CheckMembers(object, "a statement",
+      CheckMembers(object, "the statement",
                    {"Sid", "Effect", "Action", "NotAction", "Resource",
                     "NotResource", kPrincipal, "NotPrincipal", "Condition"}));
   Statement statement;
@@ -214,20 +214,21 @@ absl::StatusOr<Policy::Statement> Policy::ParseStatement(const json& object,
   statement.allows = effect == "Allow";
   ASSIGN_OR_RETURN(std::optional<Texts> actions, ParseTexts(object, "Action"));
   if (!actions.has_value()) {
-    return absl::InvalidArgumentError("has no Action");
+    return absl::InvalidArgumentError("Action or NotAction is required");
   }
   statement.actions = *std::move(actions);
   ASSIGN_OR_RETURN(statement.resources, ParseTexts(object, "Resource"));
   ASSIGN_OR_RETURN(statement.principals, ParseTexts(object, kPrincipal));
   if (kind == Kind::kOfUser && statement.principals.has_value()) {
     return absl::InvalidArgumentError(
-        "has a Principal, which only policies of resources have");
+        "Principal and NotPrincipal are allowed only in resource policies");
   }
   if (kind == Kind::kOfUser && !statement.resources.has_value()) {
-    return absl::InvalidArgumentError("has no Resource");
+    return absl::InvalidArgumentError("Resource or NotResource is required");
   }
   if (kind == Kind::kOfResource && !statement.principals.has_value()) {
-    return absl::InvalidArgumentError("has no Principal");
+    return absl::InvalidArgumentError(
+        "Principal or NotPrincipal is required in a resource policy");
   }
   if (const auto block = object.find("Condition"); block != object.end()) {
     ASSIGN_OR_RETURN(statement.conditions, PolicyConditions::Parse(*block));
@@ -240,7 +241,7 @@ absl::StatusOr<std::optional<Policy::Texts>> Policy::ParseTexts(
   const std::string negated = absl::StrCat("Not", name);
   if (statement.contains(name) && statement.contains(negated)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("has both ", name, " and ", negated));
+        absl::StrCat(name, " and ", negated, " cannot be used together"));
   }
   Texts texts;
   texts.negated = statement.contains(negated);

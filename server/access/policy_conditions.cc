@@ -10,9 +10,9 @@
 #include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
 #include "server/access/address_range.h"
-#include "server/access/nearest_word.h"
 #include "server/access/policy_values.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/closest_word.h"
 
 namespace trireme {
 
@@ -149,9 +149,9 @@ absl::StatusOr<PolicyConditions::Condition> PolicyConditions::ParseOperator(
   const auto* const found = absl::c_find_if(
       kOperators, [rest](const auto& known) { return known.name == rest; });
   if (found == std::end(kOperators)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "Condition has the operator '", name,
-        "', which is not known; did you mean ", NearestOperator(rest), "?"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("unknown condition operator '", name, "'; did you mean ",
+                     NearestOperator(rest), "?"));
   }
   condition.compare = found;
   return condition;
@@ -161,13 +161,15 @@ absl::StatusOr<PolicyConditions> PolicyConditions::Parse(
     const nlohmann::json& block) {
   PolicyConditions parsed;
   if (!block.is_object()) {
-    return absl::InvalidArgumentError("Condition is no object of operators");
+    return absl::InvalidArgumentError(
+        "Condition must be a JSON object whose fields are operators");
   }
   for (const auto& [name, keys] : block.items()) {
     ASSIGN_OR_RETURN(const Condition condition, ParseOperator(name));
     if (!keys.is_object()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("Condition.", name, " is no object of keys"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "Condition.", name,
+          " must be a JSON object whose fields are condition keys"));
     }
     for (const auto& [key, values] : keys.items()) {
       const std::string path = absl::StrCat("Condition.", name, ".", key);
@@ -182,8 +184,9 @@ absl::StatusOr<PolicyConditions> PolicyConditions::Parse(
           condition.compare == nullptr ? IsBool : condition.compare->is_value;
       for (const PolicyText& wanted : added.wanted) {
         if (is_value == nullptr || is_value(wanted.written())) continue;
-        return absl::InvalidArgumentError(absl::StrCat(
-            path, " is '", wanted.written(), "', no value for ", name));
+        return absl::InvalidArgumentError(
+            absl::StrCat(path, " is '", wanted.written(),
+                         "', which is not a valid value for ", name));
       }
     }
   }

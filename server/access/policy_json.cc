@@ -23,7 +23,7 @@ absl::StatusOr<json> ReadPolicyJson(absl::string_view text) {
   absl::Status wrong;
   const auto look = [&](int depth, json::parse_event_t event, json& parsed) {
     if (depth > kPolicyDepthMax) {
-      wrong = absl::InvalidArgumentError("the policy is too deep");
+      wrong = absl::InvalidArgumentError("the policy is nested too deeply");
       return false;
     }
     if (event == json::parse_event_t::object_start) members.emplace_back();
@@ -31,7 +31,7 @@ absl::StatusOr<json> ReadPolicyJson(absl::string_view text) {
     if (event == json::parse_event_t::key &&
         !members.back().insert(parsed.get<std::string>()).second) {
       wrong = absl::InvalidArgumentError(
-          absl::StrCat("the policy has two members ", parsed.dump()));
+          absl::StrCat("the policy has a duplicate field ", parsed.dump()));
     }
     return true;
   };
@@ -40,11 +40,12 @@ absl::StatusOr<json> ReadPolicyJson(absl::string_view text) {
   try {
     policy = json::parse(text.begin(), text.end(), look);
   } catch (const json::parse_error& error) {
-    wrong.Update(absl::InvalidArgumentError(absl::StrCat(
-        "the policy is not JSON: see ", PlaceIn(text, error.byte - 1))));
+    wrong.Update(absl::InvalidArgumentError(
+        absl::StrCat("the policy is not valid JSON: syntax error at ",
+                     PlaceIn(text, error.byte - 1))));
   } catch (const json::out_of_range&) {
-    wrong.Update(
-        absl::InvalidArgumentError("the policy has a number out of range"));
+    wrong.Update(absl::InvalidArgumentError(
+        "the policy contains a number that is out of range"));
   }
   if (!wrong.ok()) return wrong;
   if (!policy.is_object()) {

@@ -104,17 +104,18 @@ absl::StatusOr<PolicyText> PolicyText::Parse(absl::string_view text,
   for (size_t at = 0; at < text.size(); ++at) {
     const char c = text[at];
     if (IsControl(c)) {
-      return absl::InvalidArgumentError("has a control character");
+      return absl::InvalidArgumentError("contains a control character");
     }
     if (text.substr(at, 2) == "${") {
       const size_t end = text.find('}', at);
       if (end == absl::string_view::npos) {
-        return absl::InvalidArgumentError("has a variable without its '}'");
+        return absl::InvalidArgumentError(
+            "contains a variable with no closing '}'");
       }
       const absl::string_view name = text.substr(at + 2, end - at - 2);
       const Variable variable = ParseVariable(name);
       if (!absl::c_none_of(name, IsControl)) {
-        return absl::InvalidArgumentError("has a control character");
+        return absl::InvalidArgumentError("contains a control character");
       }
       if (name == "*" || name == "?" || name == "$") {
         absl::StrAppend(&pattern, name);
@@ -126,7 +127,7 @@ absl::StatusOr<PolicyText> PolicyText::Parse(absl::string_view text,
         parsed.has_variables_ = true;
       } else {
         return absl::InvalidArgumentError(
-            absl::StrCat("has the variable ${", name, "}, which is not known"));
+            absl::StrCat("contains the unknown variable ${", name, "}"));
       }
       at = end;
     } else if (wildcards == Wildcards::kAllowed && (c == '*' || c == '?')) {

@@ -13,7 +13,7 @@ absl::StatusOr<PolicyText> ReadText(const nlohmann::json& value,
                                     Wildcards wildcards) {
   if (value.is_structured() || value.is_null()) {
     return absl::InvalidArgumentError(
-        absl::StrCat(path, " must be a text, or a list of texts"));
+        absl::StrCat(path, " must be a string or a list of strings"));
   }
   absl::StatusOr<PolicyText> text = PolicyText::Parse(
       value.is_string() ? value.get_ref<const std::string&>() : value.dump(),
@@ -39,7 +39,8 @@ absl::StatusOr<std::vector<PolicyText>> ReadPolicyTexts(
     return texts;
   }
   if (value.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(path, " is empty"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, " must not be an empty list"));
   }
   for (const nlohmann::json& one : value) {
     if (absl::Status added = add(one); !added.ok()) return added;

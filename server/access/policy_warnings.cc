@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "nlohmann/json.hpp"
 #include "server/access/api_operations.h"
-#include "server/access/nearest_word.h"
+#include "storage/text/closest_word.h"
 
 namespace trireme {
 namespace {
@@ -93,7 +93,7 @@ Problem CheckName(absl::string_view arn, absl::string_view path) {
       continue;
     return absl::StrCat("the resource \"", arn,
                         "\" matches nothing, because \"", segments[1],
-                        "\" has a character that no name has");
+                        "\" contains a character that is not allowed in names");
   }
   return std::nullopt;
 }
@@ -204,7 +204,7 @@ Problem CheckPrincipalKinds(const Policy::Statement& statement) {
   if (!principals.is_object()) return std::nullopt;
   for (const auto& [kind, names] : principals.items()) {
     if (absl::c_linear_search(kinds, kind)) continue;
-    return absl::StrCat("the kind of principal \"", kind, "\" matches nobody; ",
+    return absl::StrCat("the principal type \"", kind, "\" matches nobody; ",
                         Suggest(kind, kinds));
   }
   return std::nullopt;

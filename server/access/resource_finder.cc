@@ -106,7 +106,8 @@ absl::StatusOr<AccessedResource> ResourceFinder::OfStream(StreamId id) const {
     return OfStream(stream->name, stream);
   if (catalog_->newest_id() < id) {
     return absl::UnavailableError(
-        "this node does not know the stream yet; nothing was done");
+        "this node has not received the stream's metadata yet; nothing was "
+        "done, so retry");
   }
   return StreamNotFound(StreamIdToString(id), account_);
 }

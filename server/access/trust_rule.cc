@@ -16,15 +16,16 @@ absl::Status TrustRule::Check() const {
     if (!value->empty() && value->size() <= kFieldBytesMax) continue;
     return MakeError(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("The ", name, " of a trust rule has ", value->size(),
-                     " bytes; it must have 1 to ", kFieldBytesMax, "."));
+        absl::StrCat("the ", name, " of a trust rule is ", value->size(),
+                     " bytes long; it must be 1 to ", kFieldBytesMax,
+                     " bytes"));
   }
   const absl::Status pattern =
       PolicyText::Parse(subject, Wildcards::kAllowed).status();
   if (pattern.ok()) return absl::OkStatus();
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat("The subject of a trust rule ", pattern.message(), "."));
+      absl::StrCat("the subject of a trust rule ", pattern.message()));
 }
 
 bool TrustRule::Matches(const WebIdentity& identity) const {

@@ -20,7 +20,8 @@ namespace trireme {
 template <typename Result>
 Result Await(absl::FunctionRef<void(absl::AnyInvocable<void(Result)>)> begin) {
   Result result;
-  const absl::Status dropped = absl::UnavailableError("the node is stopping");
+  const absl::Status dropped =
+      absl::UnavailableError("this node is shutting down");
   if constexpr (std::is_same_v<Result, absl::Status>) {
     result = dropped;
   } else {

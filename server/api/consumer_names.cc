@@ -64,9 +64,9 @@ absl::StatusOr<ConsumerName> ResolveByArn(const ConsumerAddress& address,
 absl::Status Disagree(const ConsumerAddress& address) {
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat("ConsumerARN ", address.arn, " is not of the ",
+      absl::StrCat("ConsumerARN ", address.arn, " does not match the ",
                    address.name.empty() ? "stream" : "stream and ConsumerName",
-                   " that are given with it; give one or the other."));
+                   " in the request; specify only the ARN, or only the names"));
 }
 
 }  // namespace

@@ -80,10 +80,10 @@ absl::StatusOr<std::string> UnpackWith(Decoder decoder,
     step = decoder.Run(packed, content.data() + bytes, content.size() - bytes);
     packed.remove_prefix(step.read);
     bytes += step.written;
-    if (step.is_damaged) return absl::InvalidArgumentError("damaged");
+    if (step.is_damaged) return absl::InvalidArgumentError("corrupt");
     if (bytes > bytes_max) return absl::ResourceExhaustedError("too large");
   }
-  if (!step.is_whole) return absl::OutOfRangeError("cut off");
+  if (!step.is_whole) return absl::OutOfRangeError("truncated");
   content.resize(bytes);
   return content;
 }

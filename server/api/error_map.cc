@@ -37,13 +37,13 @@ std::string WithholdInternals(const absl::Status& status,
       absl::ToInt64Seconds(SystemClock::Get()->MonotonicNow());
   if (logged_s.exchange(now_s) != now_s) {
     LogError(absl::StrCat(
-        "a call failed: ", status.ToString(),
+        "request failed with an internal error: ", status.ToString(),
         request_id.empty() ? "" : absl::StrCat("; request ", request_id)));
   }
   return absl::StrCat(absl::IsDataLoss(status)
-                          ? "what this node has of it is damaged"
-                          : "this node failed to do it",
-                      "; its log says more, and another node may be able to");
+                          ? "this node's copy of the data is corrupt"
+                          : "internal error on this node",
+                      "; see the node's log for details, or try another node");
 }
 
 // Errors that carry no reason of ours: of a library, of the caller's leaving.

@@ -29,16 +29,15 @@ absl::Status FeatureGate::Check(absl::string_view do_what,
       return MakeError(
           ErrorReason::kResourceInUse,
           absl::StrCat("node ", member.node.value(),
-                       " has not answered yet: it may run a version that "
-                       "cannot ",
-                       do_what));
+                       " has not reported its version, so it may be unable to ",
+                       do_what, "; make sure that it is running, then retry"));
     }
     if (FormatLevelOf(node->report) >= level) continue;
     return MakeError(
         ErrorReason::kResourceInUse,
         absl::StrCat("node ", member.node.value(), " runs version ",
                      node->report.version, ", which cannot ", do_what,
-                     ": upgrade it first"));
+                     "; upgrade that node first"));
   }
   return absl::OkStatus();
 }

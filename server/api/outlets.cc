@@ -1,5 +1,6 @@
 #include "server/api/outlets.h"
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -59,7 +60,8 @@ absl::StatusOr<absl::string_view> ResolveOutlet(const OutletKind& kind,
 
 absl::Status OutletNotFound(const OutletKind& kind, absl::string_view name) {
   return MakeError(ErrorReason::kResourceNotFound,
-                   absl::StrCat(kind.title, " ", name, " not found."));
+                   absl::StrCat(absl::AsciiStrToLower(kind.title), " '", name,
+                                "' not found"));
 }
 
 }  // namespace trireme

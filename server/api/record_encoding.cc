@@ -148,7 +148,9 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
   std::string opened;
   while (reader.Next(&record)) {
     if (record.is_sealed) {
-      if (keys == nullptr) return absl::DataLossError("nobody has its key");
+      if (keys == nullptr)
+        return absl::DataLossError(
+            "cannot decrypt a record: no data keys are available");
       ASSIGN_OR_RETURN(record, keys->Open(origin.stream, record, &opened));
     }
     number_text.clear();

@@ -93,7 +93,7 @@ absl::StatusOr<absl::string_view> ResolveArn(const StreamAddress& address,
         ErrorReason::kInvalidArgument,
         absl::StrCat("StreamName ", address.name, " and StreamARN ",
                      address.arn,
-                     " name different streams; give one of them."));
+                     " refer to different streams; specify only one of them"));
   }
   if (arn->account != account.id || arn->region != account.region) {
     return MakeError(
@@ -161,9 +161,9 @@ absl::Status CheckNamesAgree(const StreamRef& ref,
                              absl::string_view stream_name) {
   if (ref.name.empty() || ref.name == stream_name) return absl::OkStatus();
   return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("The stream is named ", ref.name,
-                                " but the StreamId is that of stream ",
-                                stream_name, "; give one of them."));
+                   absl::StrCat("the request names stream '", ref.name,
+                                "', but its StreamId belongs to stream '",
+                                stream_name, "'; specify only one of them"));
 }
 
 std::string StreamIdToString(StreamId id) {

@@ -45,9 +45,9 @@ absl::StatusOr<StreamPtr> Router::Lookup(StreamId id) const {
   StreamPtr stream = catalog_->Find(id);
   if (stream == nullptr) {
     return MakeError(ErrorReason::kResourceNotFound,
-                     absl::StrCat("The stream this was issued for does not "
-                                  "exist any more under account ",
-                                  account_.id, "."));
+                     absl::StrCat("the stream that this request refers to no "
+                                  "longer exists under account ",
+                                  account_.id));
   }
   return stream;
 }

@@ -31,17 +31,17 @@ bool ShardWindow::Has(const Shard& shard) const {
 absl::Status CheckShardFilter(const ShardFilter& filter) {
   const bool needs_shard = filter.type == ShardFilterType::kAfterShardId;
   if (needs_shard && filter.shard_id.empty()) {
-    return Wrong("type AFTER_SHARD_ID needs a ShardId");
+    return Wrong("type AFTER_SHARD_ID requires a ShardId");
   }
   if (!needs_shard && !filter.shard_id.empty()) {
-    return Wrong("a ShardId goes with type AFTER_SHARD_ID only");
+    return Wrong("ShardId is allowed only with type AFTER_SHARD_ID");
   }
   if (NeedsTime(filter.type) && !filter.timestamp.has_value()) {
-    return Wrong("types AT_TIMESTAMP and FROM_TIMESTAMP need a Timestamp");
+    return Wrong("types AT_TIMESTAMP and FROM_TIMESTAMP require a Timestamp");
   }
   if (!NeedsTime(filter.type) && filter.timestamp.has_value()) {
     return Wrong(
-        "a Timestamp goes with types AT_TIMESTAMP and FROM_TIMESTAMP only");
+        "Timestamp is allowed only with types AT_TIMESTAMP and FROM_TIMESTAMP");
   }
   return absl::OkStatus();
 }

@@ -27,8 +27,8 @@ absl::Status CheckText(absl::string_view text) {
   return MakeError(
       ErrorReason::kInvalidArgument,
       absl::StrCat("'", text,
-                   "' is no text of a tag. Valid characters: Unicode letters, "
-                   "digits, white space, _ . : / = + - @ %"));
+                   "' is not a valid tag key or value; use only Unicode "
+                   "letters, digits, spaces and _ . : / = + - @ %"));
 }
 
 void CheckKeyLength(absl::string_view member, absl::string_view key,
@@ -64,9 +64,11 @@ absl::Status CheckTagTexts(const Tags& tags) {
     RETURN_IF_ERROR(CheckText(key));
     RETURN_IF_ERROR(CheckText(value));
     if (!absl::StartsWithIgnoreCase(key, "aws:")) continue;
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the key of tag ", key,
-                                  " begins with aws:, which is reserved"));
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat(
+            "tag key '", key,
+            "' starts with the reserved prefix 'aws:'; use another key"));
   }
   return absl::OkStatus();
 }

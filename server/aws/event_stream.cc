@@ -42,8 +42,7 @@ uint32_t BigEndian32(const char* bytes) {
 
 // DataLoss when the bytes are no header, or not all of one.
 absl::Status TakeHeader(ByteCursor& bytes, EventHeader& header) {
-  const absl::Status cut =
-      absl::DataLossError("a header of an event is cut short");
+  const absl::Status cut = absl::DataLossError("an event header is truncated");
   uint8_t name_bytes = 0, type = 0, size_high = 0, size_low = 0;
   absl::string_view name, value;
   if (!bytes.TakeBig(&name_bytes) || !bytes.TakeBytes(name_bytes, &name) ||
@@ -51,12 +50,12 @@ absl::Status TakeHeader(ByteCursor& bytes, EventHeader& header) {
     return cut;
   }
   if (name.empty()) {
-    return absl::DataLossError("a header of an event has no name");
+    return absl::DataLossError("an event header has no name");
   }
   if (type != kStringType) {
-    return absl::DataLossError(absl::StrCat("a header of an event is of type ",
-                                            type, "; only strings (",
-                                            kStringType, ") are read"));
+    return absl::DataLossError(absl::StrCat("an event header has type ", type,
+                                            "; only strings (", kStringType,
+                                            ") are supported"));
   }
   if (!bytes.TakeBig(&size_high) || !bytes.TakeBig(&size_low) ||
       !bytes.TakeBytes(size_t{size_high} << 8 | size_low, &value)) {
@@ -84,7 +83,7 @@ struct Prelude {
 absl::StatusOr<Prelude> DecodePrelude(absl::string_view bytes) {
   const uint32_t crc = BigEndian32(bytes.data() + kPreludeCrcAt);
   if (Crc32(bytes.substr(0, kPreludeCrcAt)) != crc) {
-    return absl::DataLossError("the prelude of an event fails its checksum");
+    return absl::DataLossError("checksum mismatch in an event prelude");
   }
   const Prelude prelude = {BigEndian32(bytes.data()),
                            BigEndian32(bytes.data() + 4)};
@@ -95,9 +94,10 @@ absl::StatusOr<Prelude> DecodePrelude(absl::string_view bytes) {
                      " bytes; the limit is ", kEventHeadersBytesMax));
   }
   if (prelude.total_bytes < fixed_bytes + prelude.headers_bytes) {
-    return absl::DataLossError(absl::StrCat("an event is ", prelude.total_bytes,
-                                            " bytes, less than its headers (",
-                                            prelude.headers_bytes, ") take"));
+    return absl::DataLossError(
+        absl::StrCat("an event is ", prelude.total_bytes,
+                     " bytes long, which is too short for its ",
+                     prelude.headers_bytes, " bytes of headers"));
   }
   const size_t payload_bytes =
       prelude.total_bytes - fixed_bytes - prelude.headers_bytes;
@@ -172,7 +172,7 @@ absl::StatusOr<std::optional<EventStreamMessage>> TakeEventMessage(
   const size_t crc_at = prelude.total_bytes - kCrcBytes;
   const std::string crc = Flatten(bytes, crc_at, kCrcBytes);
   if (Crc32(bytes.Subcord(0, crc_at)) != BigEndian32(crc.data())) {
-    return absl::DataLossError("an event fails its checksum");
+    return absl::DataLossError("checksum mismatch in an event");
   }
   EventStreamMessage message;
   ASSIGN_OR_RETURN(

@@ -33,8 +33,8 @@ RequestContent::RequestContent(HttpExchange& exchange)
     error_ = ToAwsContentError(unpacked.status());
   } else if (!exchange.TakeRoom(unpacked->size())) {
     error_ = {503, "ServiceUnavailableException",
-              "the requests that wait leave no room to unpack this one; "
-              "nothing was done, retry later"};
+              "cannot decompress the request body: this node's memory for "
+              "requests is in use; nothing was done, so retry later"};
   } else {
     unpacked_ = *std::move(unpacked);
     text_ = &unpacked_;

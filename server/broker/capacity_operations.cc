@@ -13,11 +13,10 @@ namespace {
 
 absl::Status OnlyOnDemand(absl::string_view stream_name, absl::string_view what,
                           const Account& account) {
-  return MakeError(
-      ErrorReason::kInvalidArgument,
-      absl::StrCat("Stream ", stream_name, " under account ", account.id,
-                   " is in Provisioned mode, and only on-demand streams have ",
-                   what));
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("stream '", stream_name, "' under account ",
+                                account.id, " cannot use ", what,
+                                " in provisioned mode; use on-demand mode"));
 }
 
 }  // namespace
@@ -29,9 +28,10 @@ void CheckWarmThroughput(std::optional<int32_t> mibps, Violations* violations) {
 
 absl::Status CheckCommitment(const Catalog& catalog, absl::Time now) {
   if (IsOn(catalog.account().commitment, now)) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidArgument,
-                   "WarmThroughputMiBps needs the account's minimum throughput "
-                   "billing commitment; enable it with UpdateAccountSettings");
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      "WarmThroughputMiBps requires the account's minimum throughput billing "
+      "commitment; enable it with UpdateAccountSettings");
 }
 
 absl::Status CheckMode(const Stream& stream, StreamMode mode,
@@ -84,9 +84,10 @@ absl::StatusOr<v1::Command> CapacityOperations::PlanMode(
     if (stream.distribution == RecordDistribution::kAuto) {
       return MakeError(
           ErrorReason::kInvalidArgument,
-          absl::StrCat("Stream ", stream.name, " under account ", account.id,
-                       " has the record distribution strategy AUTO, which only "
-                       "on-demand streams have; set USER_PARTITION_KEY first"));
+          absl::StrCat(
+              "cannot switch stream '", stream.name,
+              "' to provisioned mode: its record distribution strategy is "
+              "AUTO; change that to USER_PARTITION_KEY first"));
     }
   }
   if (warm.has_value()) {

@@ -86,7 +86,7 @@ absl::StatusOr<FoundConsumer> ResultOf(const ProposalOutcome& outcome,
   }
   v1::RegisterConsumerReply reply;
   if (!reply.ParseFromString(outcome.reply)) {
-    return absl::DataLossError("a registration's reply is malformed");
+    return absl::DataLossError("malformed reply to a consumer registration");
   }
   return FoundConsumer{stream.name, name, reply.created_s()};
 }

@@ -55,8 +55,9 @@ absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
     for (const PutEntry& record : records) {
       if (record.number == 0) continue;
       return MakeError(ErrorReason::kInvalidArgument,
-                       absl::StrCat("a record has the number ", record.number,
-                                    ", but the request names no producer"));
+                       absl::StrCat("a record has number ", record.number,
+                                    ", but the request has no producer; set "
+                                    "`producer`, or omit the numbers"));
     }
     return absl::OkStatus();
   }
@@ -65,9 +66,10 @@ absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
       !std::all_of(id.begin(), id.end(), IsProducerIdCharacter)) {
     return MakeError(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("producer_id '", Utf8Prefix(id, kProducerIdBytesMax),
-                     "' of ", id.size(), " bytes must be 1 to ",
-                     kProducerIdBytesMax, " of [a-zA-Z0-9_.:-]"));
+        absl::StrCat("invalid producer_id '",
+                     Utf8Prefix(id, kProducerIdBytesMax), "' (", id.size(),
+                     " bytes); use 1 to ", kProducerIdBytesMax,
+                     " characters from [a-zA-Z0-9_.:-]"));
   }
   std::bitset<kProducerWindow> numbers;  // From the oldest on.
   for (const PutEntry& record : records) {
@@ -76,14 +78,17 @@ absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
         record.number - oldest >= kProducerWindow) {
       return MakeError(
           ErrorReason::kInvalidArgument,
-          absl::StrCat("number ", record.number, " of producer ", id,
-                       " must be at least 1 and oldest_number, ", oldest,
-                       ", and less than ", kProducerWindow, " above it"));
+          absl::StrCat("record number ", record.number, " of producer '", id,
+                       "' is out of range: it must be at least 1, at least "
+                       "oldest_number (",
+                       oldest, "), and less than oldest_number + ",
+                       kProducerWindow));
     }
     if (numbers.test(record.number - oldest)) {
-      return MakeError(ErrorReason::kInvalidArgument,
-                       absl::StrCat("two records have the number ",
-                                    record.number, " of producer ", id));
+      return MakeError(
+          ErrorReason::kInvalidArgument,
+          absl::StrCat("two records of producer '", id, "' have number ",
+                       record.number, "; give each record its own number"));
     }
     numbers.set(record.number - oldest);
   }
@@ -151,9 +156,10 @@ absl::Status CheckTakesNumbers(const Stream& stream) {
   if (stream.distribution != RecordDistribution::kAuto) return absl::OkStatus();
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat("records cannot be put exactly once to stream ", stream.name,
-                   ": its record distribution strategy is AUTO, so a record "
-                   "that is sent again goes to another shard"));
+      absl::StrCat("stream '", stream.name,
+                   "' does not support exactly-once puts, because its record "
+                   "distribution strategy is AUTO; put at least once, or "
+                   "change the strategy to USER_PARTITION_KEY"));
 }
 
 absl::Status CheckRecordSizes(const Stream& stream,
@@ -164,13 +170,15 @@ absl::Status CheckRecordSizes(const Stream& stream,
     if (bytes <= stream.record_bytes_max) continue;
     return MakeError(
         ErrorReason::kInvalidArgument,
-        absl::StrCat(records.size() == 1 ? std::string("record")
-                                         : absl::StrCat("record ", i + 1,
-                                                        " of ", records.size()),
-                     " is ", bytes,
-                     " bytes, its partition key included; the "
-                     "limit of stream ",
-                     stream.name, " is ", stream.record_bytes_max));
+        absl::StrCat(
+            records.size() == 1
+                ? std::string("record")
+                : absl::StrCat("record ", i + 1, " of ", records.size()),
+            " is ", bytes,
+            " bytes including its partition key, which exceeds the limit of ",
+            stream.record_bytes_max, " bytes for stream '", stream.name,
+            "'; send a smaller record, or raise the limit (up to 10 MiB) with "
+            "UpdateMaxRecordSize"));
   }
   return absl::OkStatus();
 }

@@ -466,8 +466,9 @@ void PutOperations::Reroute(CallPtr call) {
   if (TimeLeft(*call) <= pause) {
     return call->FailUnplaced(MakeError(
         ErrorReason::kNoLeader,
-        absl::StrCat("the shards of stream ", call->stream->name,
-                     " kept changing; nothing was written, retry later")));
+        absl::StrCat("the request timed out while the shards of stream '",
+                     call->stream->name,
+                     "' were changing; nothing was written, so retry")));
   }
   if (call->tries == 1) return RerouteNow(std::move(call));
   timers_->After(pause, [this, call] { RerouteNow(call); });

@@ -45,10 +45,11 @@ absl::StatusOr<SchemaId> ParseSchemaArn(const Account& account,
     if (parts.size() == 3 && parts[0] == "schema")
       return SchemaId{parts[1], parts[2]};
   }
-  return MakeError(
-      ErrorReason::kInvalidArgument,
-      absl::StrCat("'", arn, "' is no ARN of this registry; they begin with ",
-                   prefix));
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("'", arn,
+                                "' is not an ARN of this cluster's schema "
+                                "registry; it must start with ",
+                                prefix));
 }
 
 AccessedResource SchemaResource(Broker& broker, const SchemaId& id) {

@@ -42,8 +42,8 @@ class ServedBroker {
   mutable absl::Mutex mu_;
   absl::Status why_none_ ABSL_GUARDED_BY(mu_) =
       MakeError(ErrorReason::kNodeStarting,
-                "the node is starting: it waits for its peers, or reads its "
-                "log; nothing was done");
+                "this node is starting (waiting for its peers or replaying its "
+                "log); nothing was done, so retry");
 };
 
 }  // namespace trireme

@@ -75,8 +75,8 @@ absl::Status CheckEncryption(const EncryptionRequest& request) {
   RETURN_IF_ERROR(violations.ToStatus());
   if (request.is_kms) return absl::OkStatus();
   return MakeError(ErrorReason::kInvalidArgument,
-                   "EncryptionType NONE is not one that a stream is encrypted "
-                   "with; the only one is KMS");
+                   "EncryptionType is NONE; it must be KMS, both to start and "
+                   "to stop encryption");
 }
 
 }  // namespace
@@ -240,7 +240,8 @@ void SettingsOperations::ChangeEnhancedMonitoringNow(
         if (!changed.ok()) return done(changed.status());
         v1::ChangeMonitoringReply reply;
         if (!reply.ParseFromString(changed->reply)) {
-          return done(absl::DataLossError("a command's reply is malformed"));
+          return done(absl::DataLossError(
+              "malformed reply to a change of stream settings"));
         }
         done(MonitoringResponse{std::move(changed->before),
                                 ShardMetrics::FromBits(reply.before()),

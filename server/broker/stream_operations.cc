@@ -28,8 +28,8 @@ absl::StatusOr<uint32_t> FirstIndexAfter(absl::string_view member,
   const absl::StatusOr<ShardIndex> shard = ParseShardId(shard_id);
   if (!shard.ok()) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat(member, " ", shard_id,
-                                  " is not the id of a shard; one looks like ",
+                     absl::StrCat(member, " '", shard_id,
+                                  "' is not a valid shard ID; use the form ",
                                   ShardIdToString(ShardIndex(0))));
   }
   return shard->value() + 1;
@@ -139,10 +139,10 @@ absl::Status StreamOperations::CheckRoomFor(const std::string& name,
   if (creating >= kStreamsCreatingMax) {
     return MakeError(
         ErrorReason::kLimitExceeded,
-        absl::StrCat(creating,
-                     " streams are being created; the "
-                     "limit is ",
-                     kStreamsCreatingMax, "; wait until one is ACTIVE"));
+        absl::StrCat("cannot create stream '", name, "': ", creating,
+                     " streams are already being created, and the limit is ",
+                     kStreamsCreatingMax,
+                     "; retry when one of them is ACTIVE"));
   }
   return CheckShardLimit(catalog, shard_count, account);
 }
@@ -252,20 +252,19 @@ void StreamOperations::DescribeStreamNow(const DescribeStreamRequest& request,
       "exclusiveStartShardId", request.exclusive_start_shard_id);
   if (!first.ok()) return done(first.status());
 
-  settled_->Find(
-      *ref, timeout,
-      [this, page = *page, first = *first,
-       done = std::move(done)](absl::StatusOr<StreamPtr> stream) mutable {
-        if (!stream.ok()) return done(stream.status());
-        DescribeStreamResponse response;
-        response.stream = *std::move(stream);
-        if (response.stream->status != StreamStatus::kCreating) {
-          response.has_more_shards =
-              PageOfShards(*response.stream, first, ShardWindow(), page,
-                           clock_->WallNow(), &response.shards);
-        }
-        done(std::move(response));
-      });
+  settled_->Find(*ref, timeout,
+                 [this, page = *page, first = *first, done = std::move(done)](
+                     absl::StatusOr<StreamPtr> stream) mutable {
+                   if (!stream.ok()) return done(stream.status());
+                   DescribeStreamResponse response;
+                   response.stream = *std::move(stream);
+                   if (response.stream->status != StreamStatus::kCreating) {
+                     response.has_more_shards = PageOfShards(
+                         *response.stream, first, ShardWindow(), page,
+                         clock_->WallNow(), &response.shards);
+                   }
+                   done(std::move(response));
+                 });
 }
 
 void StreamOperations::DescribeStreamSummary(const StreamAddress& stream,

@@ -60,11 +60,11 @@ bool DynamoDb::Has(absl::string_view operation) {
 void DynamoDb::Serve(absl::string_view operation, Json request, Done done) {
   const Call* const call = FindCall(operation);
   if (call == nullptr) {
-    return done(ErrorAnswer(Exception(
-        "UnknownOperationException",
-        absl::StrCat("Trireme offers what Kinesis's client library needs of "
-                     "DynamoDB, which ",
-                     operation, " is not part of."))));
+    return done(ErrorAnswer(
+        Exception("UnknownOperationException",
+                  absl::StrCat("unsupported DynamoDB operation '", operation,
+                               "': Trireme serves only the subset of DynamoDB "
+                               "that the Kinesis Client Library needs"))));
   }
   if (call->write != nullptr) {
     return call->write(tables_, request, kCallTimeout, std::move(done));

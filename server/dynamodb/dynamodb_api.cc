@@ -74,8 +74,9 @@ void DynamoDbApi::Run(std::shared_ptr<AwsCall> call) {
   const bool is_served = dynamodb::DynamoDb::Has(call->operation());
   call->Measure(served_->calls().Of(is_served ? call->operation() : "Unknown"));
   if (call->format() != MessageFormat::kJson) {
-    return call->Fail(
-        {400, "SerializationException", "DynamoDB is spoken in JSON here."});
+    return call->Fail({400, "SerializationException",
+                       "DynamoDB requests must be JSON; use Content-Type "
+                       "application/x-amz-json-1.0"});
   }
   const absl::StatusOr<Broker*> broker = served_->Get();
   if (!broker.ok()) return call->Fail(ToAwsError(broker.status()));
@@ -84,14 +85,14 @@ void DynamoDbApi::Run(std::shared_ptr<AwsCall> call) {
       DeclaredOperation("dynamodb:" + call->operation());
   if (!NamesUnknownTable(**broker, *call, operation))
     return ServeIfAllowed(*broker, std::move(call), operation);
-  (*broker)->router().Refresh(kCatchUpTimeout, [call, broker = *broker,
-                                                &operation](
-                                                   const absl::Status& fresh) {
-    if (!fresh.ok()) return call->Fail(ToAwsError(fresh));
-    call->exchange().Post([call, broker, &operation] {
-      ServeIfAllowed(broker, call, operation);
-    });
-  });
+  (*broker)->router().Refresh(
+      kCatchUpTimeout,
+      [call, broker = *broker, &operation](const absl::Status& fresh) {
+        if (!fresh.ok()) return call->Fail(ToAwsError(fresh));
+        call->exchange().Post([call, broker, &operation] {
+          ServeIfAllowed(broker, call, operation);
+        });
+      });
 }
 
 }  // namespace trireme

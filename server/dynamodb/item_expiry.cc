@@ -70,9 +70,8 @@ void DeleteExpiredItems(TableOperations* tables, const Table& table,
         [name = table.name()](
             const absl::StatusOr<std::vector<WriteConflict>>& written) {
           if (written.ok()) return;
-          LogWarning(
-              absl::StrCat("Cannot delete the expired items of the table ",
-                           name, " now: ", written.status().message()));
+          LogWarning(absl::StrCat("cannot delete the expired items of table '",
+                                  name, "' yet: ", written.status().message()));
         });
   }
 }

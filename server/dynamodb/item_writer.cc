@@ -106,8 +106,9 @@ void ItemWriter::Try() {
   Outcomes outcomes;
   if (!EvaluateAll(&outcomes)) return LookAgain(std::move(outcomes));
   if (++tries_ > kTriesMax || left() <= absl::ZeroDuration()) {
-    return done_(MakeError(ErrorReason::kOverloaded,
-                           "The item is written to by too many at once."));
+    return done_(
+        MakeError(ErrorReason::kOverloaded,
+                  "too many concurrent writes to the same item; retry later"));
   }
   Commit(std::move(outcomes));
 }

@@ -95,9 +95,10 @@ absl::Status RequestToken::AddTo(const TableOperations& tables,
   if (forgotten.empty() && table->item_count >= kRequestTokensMax) {
     return MakeError(
         ErrorReason::kProvisionedThroughputExceeded,
-        absl::StrCat("ClientRequestTokens are remembered for ten minutes; "
-                     "there are ",
-                     table->item_count, ", the limit is ", kRequestTokensMax));
+        absl::StrCat("too many recent transactions: ", table->item_count,
+                     " ClientRequestTokens are stored, and the limit is ",
+                     kRequestTokensMax,
+                     "; each expires after 10 to 20 minutes, so retry later"));
   }
   for (const uint64_t period : {period_ - 1, period_, period_ + 1}) {
     TableWrite write = {table->number, KeyIn(period), ItemVersion{0}};

@@ -138,7 +138,7 @@ void TagResource(TableOperations* tables, const Json& request,
         for (const auto& [key, value] : tags) definition->tags[key] = value;
         if (definition->tags.size() <= kTagsMax) return absl::OkStatus();
         return ValidationError(
-            absl::StrCat("A table has at most ", kTagsMax, " tags"));
+            absl::StrCat("a table can have at most ", kTagsMax, " tags"));
       },
       std::move(done));
 }

@@ -115,7 +115,7 @@ absl::Status ChangeIndexes(const AskedUpdate& asked,
     if (definition->indexes.size() >= kIndexesMax) {
       return MakeError(
           ErrorReason::kLimitExceeded,
-          absl::StrCat("A table has at most ", kIndexesMax, " indexes"));
+          absl::StrCat("a table can have at most ", kIndexesMax, " indexes"));
     }
     definition->indexes.push_back(std::move(index));
   }

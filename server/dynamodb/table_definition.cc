@@ -6,7 +6,7 @@ namespace trireme::dynamodb {
 namespace {
 
 absl::Status MalformedDefinition() {
-  return absl::DataLossError("a malformed definition of a table");
+  return absl::DataLossError("a stored DynamoDB table definition is corrupt");
 }
 
 template <typename Parts>

@@ -98,7 +98,7 @@ absl::Status ParseProjectionInto(const Json& json, TableIndex* index) {
 
 absl::Status ParseIndexes(const Json& request, TableDefinition* definition) {
   if (HasField(request, "LocalSecondaryIndexes")) {
-    return InvalidParameter("Trireme offers no local secondary indexes");
+    return InvalidParameter("Trireme does not support local secondary indexes");
   }
   ASSIGN_OR_RETURN(const Json* const list,
                    ArrayField(request, "GlobalSecondaryIndexes"));
@@ -283,7 +283,7 @@ absl::StatusOr<TableDefinition> ParseDefinition(const Json& request) {
   ASSIGN_OR_RETURN(definition.tags, ParseTags(request));
   if (definition.tags.size() > kTagsMax) {
     return ValidationError(
-        absl::StrCat("A table has at most ", kTagsMax, " tags"));
+        absl::StrCat("a table can have at most ", kTagsMax, " tags"));
   }
   ASSIGN_OR_RETURN(const auto is_protected,
                    BoolField(request, "DeletionProtectionEnabled"));

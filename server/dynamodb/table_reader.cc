@@ -52,8 +52,9 @@ absl::StatusOr<std::string> ParseTableName(absl::string_view name) {
     }
   }
   if (IsReservedTable(name)) {
-    return ValidationError(absl::StrCat("The table name '", name,
-                                        "' is kept for the server's own use"));
+    return ValidationError(
+        absl::StrCat("the table name '", name,
+                     "' is reserved for internal use; choose another name"));
   }
   RETURN_IF_ERROR(CheckTableName("tableName", name));
   return std::string(name);

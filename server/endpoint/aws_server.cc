@@ -61,8 +61,9 @@ void AwsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
     return exchange->Respond(
         {403,
          {{"content-type", "text/plain"}},
-         absl::Cord("This server has no access keys, so it takes no requests "
-                    "of pages from other machines (Origin).\n")});
+         absl::Cord("requests from web pages on other hosts (see the Origin "
+                    "header) are rejected while authentication is disabled; "
+                    "enable authentication to allow them\n")});
   }
   if (RecordIntake::Takes(request)) return intake_.Serve(std::move(exchange));
   const std::string other_service = OtherServiceOf(request);

@@ -22,7 +22,7 @@ void HealthCheck::Serve(HttpExchange& exchange) const {
 }
 
 absl::Status HealthCheck::Check() const {
-  if (draining_) return absl::UnavailableError("the node is stopping");
+  if (draining_) return absl::UnavailableError("this node is shutting down");
   ASSIGN_OR_RETURN(Broker* const broker, served_.Get());
   const ClusterStatus status = broker->DescribeCluster();
   for (const NodeStatus& node : status.nodes) {
@@ -35,8 +35,7 @@ absl::Status HealthCheck::Check() const {
   for (const GroupStatus& group : status.groups) {
     if (group.leader != NodeId()) continue;
     return absl::UnavailableError(
-        absl::StrCat("this node knows no leader of "
-                     "group ",
+        absl::StrCat("this node sees no leader for replication group ",
                      group.group.value()));
   }
   return absl::OkStatus();

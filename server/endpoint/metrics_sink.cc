@@ -119,10 +119,10 @@ void MetricsSink::Serve(std::shared_ptr<HttpExchange> exchange) {
     }
   }
   if (meant.operation != kPutMetricData) {
-    return exchange->Respond(Refusal(
-        meant.protocol, id,
-        {400, "UnknownOperationException",
-         "Of CloudWatch's operations Trireme takes PutMetricData only."}));
+    return exchange->Respond(Refusal(meant.protocol, id,
+                                     {400, "UnknownOperationException",
+                                      "unsupported CloudWatch operation: "
+                                      "Trireme serves only PutMetricData"}));
   }
   const std::vector<ClientDatum> data =
       MetricDataOf(ReadBody(meant.protocol, content.text()));

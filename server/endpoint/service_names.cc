@@ -69,8 +69,8 @@ HttpResponse UnservedServiceResponse(const HttpRequest& request,
   const AwsError error{
       400, "UnknownOperationException",
       absl::StrCat("Trireme does not serve the AWS service '", service,
-                   "'. It serves Kinesis, and parts of DynamoDB, Glue, "
-                   "CloudWatch and STS. Give this client another endpoint.")};
+                   "', only Kinesis and parts of DynamoDB, Glue, CloudWatch "
+                   "and STS; give this client another endpoint")};
   std::string type = "text/xml";
   std::string body;
   if (service == "s3") {

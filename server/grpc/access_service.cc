@@ -84,7 +84,7 @@ void AddIssuerWarning(const v1::PutRoleRequest& request, const Broker& broker,
     if (absl::c_linear_search(broker.token_issuers(), rule.issuer())) continue;
     return response->add_warnings(
         absl::StrCat("the issuer \"", rule.issuer(),
-                     "\" is not in this node's oidc_issuers, which has [",
+                     "\" is not in this node's oidc_issuers, which lists [",
                      absl::StrJoin(broker.token_issuers(), ", "), "]"));
   }
 }

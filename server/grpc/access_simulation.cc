@@ -10,10 +10,10 @@
 #include "absl/strings/strip.h"
 #include "server/access/address_range.h"
 #include "server/access/authorizer.h"
-#include "server/access/nearest_word.h"
 #include "server/broker/schema_access.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/closest_word.h"
 
 namespace trireme {
 namespace {
@@ -28,10 +28,9 @@ absl::StatusOr<ApiOperation> OperationNamed(absl::string_view action) {
       return ApiOperation{associate.name, ActsOn::kStream, associate.former};
     actions.push_back(operation.action);
   }
-  return MakeError(
-      ErrorReason::kInvalidArgument,
-      absl::StrCat("'", action, "' is not an action of Trireme; did you mean ",
-                   FindNearestWord(action, actions).word, "?"));
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("unknown action '", action, "'; did you mean ",
+                                FindNearestWord(action, actions).word, "?"));
 }
 
 AccessedResource TableNamed(const ResourceFinder& resources,
@@ -83,8 +82,8 @@ absl::StatusOr<AccessedResource> ResourceNamed(
   if (acts_on == ActsOn::kNewQueue) {
     if (stream_of_queue.empty()) {
       return MakeError(ErrorReason::kInvalidArgument,
-                       "The resource of kinesis:CreateQueue is the new queue. "
-                       "Name its stream as well (--stream).");
+                       "simulating kinesis:CreateQueue requires the queue's "
+                       "stream as well as the queue; specify it with --stream");
     }
     target.outlet = name.substr(name.rfind('/') + 1);
     target.stream = {stream_of_queue};
@@ -119,13 +118,13 @@ absl::StatusOr<v1::SimulateAccessResponse> SimulateAccess(
   if (user == nullptr) {
     return MakeError(
         ErrorReason::kResourceNotFound,
-        absl::StrCat("There is no user or role '", request.user_name(), "'."));
+        absl::StrCat("user or role '", request.user_name(), "' not found"));
   }
   const std::string& address = request.source_ip();
   if (!address.empty() &&
       (absl::StrContains(address, '/') || !AddressRange::IsRange(address))) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("'", address, "' is not an IP address."));
+                     absl::StrCat("'", address, "' is not a valid IP address"));
   }
   ASSIGN_OR_RETURN(const ApiOperation operation,
                    OperationNamed(request.action()));

@@ -42,7 +42,8 @@ BackupCall::BackupCall(const ServedBroker& served,
   }
   GroupBackups* const backups = begun->broker->backups();
   if (backups == nullptr) {
-    End(MakeError(ErrorReason::kInternalFailure, "this node gives no backups"));
+    End(MakeError(ErrorReason::kInternalFailure,
+                  "this node does not serve backups"));
     return;
   }
   Run("backup",

@@ -82,7 +82,8 @@ absl::StatusOr<CallAccess> CallAccess::Begin(
       return authorizer->Refuse(
           caller, action,
           MakeError(ErrorReason::kUnauthenticated,
-                    "the call's authorization is no Bearer token"));
+                    "the authorization metadata must have the form 'Bearer "
+                    "TOKEN'; create a token with `trireme key token`"));
     }
     const absl::Status opened = authorizer->access().OpenToken(token, &caller);
     if (absl::IsUnavailable(opened)) return opened;
@@ -98,7 +99,8 @@ absl::Status CallAccess::RetryIfNewlyClosed(absl::Status checked) const {
       caller_.access_key_id.empty() && caller_.certificate_name.empty();
   if (ReasonOf(checked) == ErrorReason::kUnauthenticated && said_nothing) {
     return absl::UnavailableError(
-        "this cluster asks who calls since a moment ago; call again");
+        "authentication was enabled while this call was in progress; retry "
+        "with credentials");
   }
   return checked;
 }

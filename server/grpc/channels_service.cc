@@ -83,7 +83,8 @@ absl::Status Refuse(absl::string_view member, absl::string_view value,
 absl::Status CheckBucket(absl::string_view member, absl::string_view bucket) {
   if (IsBucketName(bucket)) return absl::OkStatus();
   return Refuse(member, bucket,
-                "a bucket's name has 3 to 63 of a-z, 0-9, '.', '_' and '-'.");
+                "a bucket name must be 3 to 63 characters from a-z, 0-9, '.', "
+                "'_' and '-'");
 }
 
 absl::Status CheckSettings(const v1::ChannelSettings& settings) {
@@ -92,13 +93,13 @@ absl::Status CheckSettings(const v1::ChannelSettings& settings) {
     RETURN_IF_ERROR(CheckBucket("error_bucket", settings.error_bucket()));
   if (!v1::ChannelSettings::RecordFormat_IsValid(settings.record_format()))
     return Refuse("record_format", absl::StrCat(settings.record_format()),
-                  "there is no such format.");
+                  "use a value of the RecordFormat enum");
   if (!v1::ChannelSettings::Compression_IsValid(settings.compression()))
     return Refuse("compression", absl::StrCat(settings.compression()),
-                  "there is no such compression.");
+                  "use a value of the Compression enum");
   if (!v1::ChannelSettings::Decompression_IsValid(settings.decompression()))
     return Refuse("decompression", absl::StrCat(settings.decompression()),
-                  "there is no such compression.");
+                  "use a value of the Decompression enum");
   return absl::OkStatus();
 }
 

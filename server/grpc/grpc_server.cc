@@ -102,7 +102,9 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
   server->server_ = builder.BuildAndStart();
   if (server->server_ == nullptr) {
     return absl::UnavailableError(
-        absl::StrCat("cannot serve clients on ", options.address));
+        absl::StrCat("cannot start the gRPC server on ", options.address,
+                     "; check that the address belongs to this machine and "
+                     "that the port is free"));
   }
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(-1);

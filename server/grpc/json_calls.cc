@@ -78,7 +78,7 @@ struct PendingCall {
             .ok()) {
       return done({absl::OkStatus(), "", std::move(json)});
     }
-    done({absl::InternalError("the answer cannot be told in JSON"), "", ""});
+    done({absl::InternalError("cannot encode the response as JSON"), "", ""});
   }
 };
 

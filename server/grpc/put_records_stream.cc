@@ -129,7 +129,7 @@ void PutRecordsStream::OnWriteDone(bool ok) {
       unanswered_bytes_ -= puts_.front()->bytes;
       puts_.pop_front();
     } else if (!ending_.has_value()) {
-      ending_ = absl::CancelledError("the producer is gone");
+      ending_ = absl::CancelledError("the producer disconnected");
     }
     if (!TakeTurn()) return;
   }
@@ -140,7 +140,7 @@ void PutRecordsStream::OnCancel() {
   {
     absl::MutexLock lock(&mu_);
     if (!ending_.has_value()) {
-      ending_ = absl::CancelledError("the call was cancelled");
+      ending_ = absl::CancelledError("the call was canceled");
     }
     if (!TakeTurn()) return;
   }

@@ -32,8 +32,9 @@ absl::Status CheckTotal(const v1::RecordBatch& batch, const Lengths& lengths,
   uint64_t total = 0;
   for (const uint32_t length : lengths) total += length;
   if (total == bytes) return absl::OkStatus();
-  return Malformed(batch, absl::StrCat(what, " are ", bytes,
-                                       " bytes, and said to be ", total));
+  return Malformed(batch,
+                   absl::StrCat(what, " has ", bytes,
+                                " bytes, but its lengths add up to ", total));
 }
 
 // The text is whole characters; a part of it is, too, unless it begins within
@@ -61,25 +62,26 @@ absl::Status AppendBatch(const v1::RecordBatch& batch,
   const int count = batch.partition_key_bytes_size();
   if (count == 0) return Malformed(batch, "it is empty");
   if (batch.data_bytes_size() != count) {
-    return Malformed(batch, absl::StrCat(batch.data_bytes_size(),
-                                         " lengths of data are given"));
+    return Malformed(batch,
+                     absl::StrCat("data_bytes has ", batch.data_bytes_size(),
+                                  " entries; it needs one per record"));
   }
   if (batch.numbers_size() != 0 && batch.numbers_size() != count) {
-    return Malformed(batch,
-                     absl::StrCat(batch.numbers_size(), " numbers are given"));
+    return Malformed(
+        batch, absl::StrCat("numbers has ", batch.numbers_size(),
+                            " entries; it needs one per record, or none"));
   }
   absl::string_view keys = batch.partition_keys();
   absl::string_view data = batch.data();
   RETURN_IF_ERROR(CheckTotal(batch, batch.partition_key_bytes(),
-                             "the partition keys", keys.size()));
-  RETURN_IF_ERROR(
-      CheckTotal(batch, batch.data_bytes(), "the data", data.size()));
+                             "partition_keys", keys.size()));
+  RETURN_IF_ERROR(CheckTotal(batch, batch.data_bytes(), "data", data.size()));
   ASSIGN_OR_RETURN(const ShardIndex shard, ParseShardId(batch.shard_id()));
   for (int i = 0; i < count; ++i) {
     const absl::string_view key = keys.substr(0, batch.partition_key_bytes(i));
     if (BeginsWithinCharacter(key)) {
       return Malformed(batch, absl::StrCat("the partition key of record ",
-                                           i + 1, " is not UTF-8"));
+                                           i + 1, " is not valid UTF-8"));
     }
     entries->push_back(
         {.data = data.substr(0, batch.data_bytes(i)),

@@ -202,9 +202,11 @@ void ToMessage(const ChildShard& child, v1::ChildShard* message) {
 absl::Status ParseMessage(const grpc::ByteBuffer& buffer,
                           google::protobuf::Message* message) {
   if (buffer.Length() > kRequestBytesMax) {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the request is ", buffer.Length(),
-                                  " bytes; the limit is ", kRequestBytesMax));
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("the request is ", buffer.Length(),
+                     " bytes, which exceeds the limit of ", kRequestBytesMax,
+                     "; split it into smaller requests"));
   }
   // Deserializing empties the buffer it is given, not the bytes.
   grpc::ByteBuffer bytes = buffer;
@@ -215,9 +217,10 @@ absl::Status ParseMessage(const grpc::ByteBuffer& buffer,
   }
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat("the request of ", buffer.Length(), " bytes is not a ",
-                   message->GetDescriptor()->full_name(),
-                   "; strings must be UTF-8"));
+      absl::StrCat(
+          "cannot parse the request (", buffer.Length(), " bytes) as ",
+          message->GetDescriptor()->full_name(),
+          "; check the message type, and that all strings are valid UTF-8"));
 }
 
 grpc::ByteBuffer SerializeMessage(const google::protobuf::Message& message) {

@@ -73,10 +73,10 @@ absl::Status RestoreCall::Restore(Broker* broker, const CallAccess& access) {
       restore->Run(request, [this](GroupId group) { return NextChunk(group); });
   if (absl::IsDataLoss(restored.status())) {
     // What is damaged is the caller's.
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the backup is damaged, as `trireme backup "
-                                  "verify` tells: ",
-                                  restored.status().message()));
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("the backup is corrupt: ", restored.status().message(),
+                     "; check it with `trireme backup verify`"));
   }
   RETURN_IF_ERROR(restored.status());
   v1::RestoreStreamResponse done;
@@ -99,9 +99,9 @@ absl::StatusOr<std::string> RestoreCall::NextChunk(GroupId group) {
   }
   grpc::ByteBuffer bytes;
   if (!Take(&bytes)) {
-    return MakeError(
-        ErrorReason::kInvalidArgument,
-        absl::StrCat("the backup ends before group ", group.value(), " does"));
+    return MakeError(ErrorReason::kInvalidArgument,
+                     absl::StrCat("the backup data for replication group ",
+                                  group.value(), " ended unexpectedly"));
   }
   v1::RestoreStreamRequest message;
   RETURN_IF_ERROR(ParseMessage(bytes, &message));

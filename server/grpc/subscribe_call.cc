@@ -48,7 +48,7 @@ void SubscribeCall::OnWriteDone(bool ok) {
 void SubscribeCall::OnCancel() {
   const std::shared_ptr<Subscription> subscription = subscription_;
   if (subscription == nullptr) return;
-  subscription->Stop(absl::CancelledError("the call was cancelled"));
+  subscription->Stop(absl::CancelledError("the call was canceled"));
 }
 
 }  // namespace trireme

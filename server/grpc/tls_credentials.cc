@@ -169,17 +169,19 @@ class NodeVerifier : public tls::ExternalCertificateVerifier {
                          return NamesHostOf(names, peer.second);
                        }) ||
         (!names.empty() && IsServerCertificate({pem.data(), pem.size()}));
-    *status = is_node ? grpc::Status::OK
-                      : grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
-                                     "the certificate is not a node's");
+    *status =
+        is_node ? grpc::Status::OK
+                : grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
+                               "the peer port accepts only node certificates");
     // Callers retry, so the log gets the 1st, 2nd, 4th, 8th... of these.
     if (!is_node && std::has_single_bit(++rejections_)) {
       const grpc::string_ref subject = request->common_name();
-      LogWarning(absl::StrCat(
-          "The port for peers has rejected the certificate of '",
-          absl::CHexEscape({subject.data(), subject.size()}),
-          "'. A new node needs one that names its host and has the extended "
-          "key usage serverAuth, as `trireme cert node` makes it."));
+      LogWarning(
+          absl::StrCat("rejected the certificate of '",
+                       absl::CHexEscape({subject.data(), subject.size()}),
+                       "' on the peer port: a node's certificate must name its "
+                       "host and have the extended key usage serverAuth; "
+                       "create one with `trireme cert node`"));
     }
     return true;  // At once.
   }

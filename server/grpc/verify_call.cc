@@ -94,8 +94,9 @@ VerifyCall::VerifyCall(const ServedBroker& served,
   }
   ReplicaVerifier* const verifier = begun->broker->verifier();
   if (verifier == nullptr) {
-    End(MakeError(ErrorReason::kInternalFailure,
-                  "this node has no peers to be compared with"));
+    End(MakeError(
+        ErrorReason::kInternalFailure,
+        "cannot verify replicas: this node has no peers to compare with"));
     return;
   }
   Run("verify", [this, verifier, wanted = FromMessage(message)] {

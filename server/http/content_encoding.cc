@@ -21,18 +21,18 @@ absl::StatusOr<std::string> UnpackBody(CompressedFormat format,
   absl::StatusOr<std::string> content = Decompress(format, packed, bytes_max);
   if (content.ok()) return content;
   if (absl::IsResourceExhausted(content.status())) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("the body is more than ", bytes_max,
-                     " bytes when its Content-Encoding, ", encoding,
-                     ", is undone; send it in parts"));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "the request body exceeds the limit of ", bytes_max, " bytes after ",
+        encoding, " decompression; split it into smaller requests"));
   }
   if (absl::IsOutOfRange(content.status())) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the body, of Content-Encoding ", encoding, ", ends too early"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot decompress the request body: the ", encoding,
+                     " data is truncated"));
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("Content-Encoding says ", encoding,
-                   ", but the body is not, or is damaged"));
+      absl::StrCat("cannot decompress the request body: it is not valid ",
+                   encoding, " data; check the Content-Encoding header"));
 }
 
 }  // namespace
@@ -63,9 +63,9 @@ absl::StatusOr<std::string> Unpack(absl::string_view encoding,
   if (encoding == "zstd") {
     return UnpackBody(CompressedFormat::kZstd, encoding, packed, bytes_max);
   }
-  return absl::UnimplementedError(
-      absl::StrCat("Content-Encoding '", encoding,
-                   "' is not known; it may be one of gzip, zstd and deflate"));
+  return absl::UnimplementedError(absl::StrCat("unsupported Content-Encoding '",
+                                               encoding,
+                                               "'; use gzip, zstd or deflate"));
 }
 
 }  // namespace trireme

@@ -81,7 +81,7 @@ absl::Status Http2Session::Upgrade(absl::string_view settings,
   if (nghttp2_session_upgrade2(
           session_, reinterpret_cast<const uint8_t*>(settings.data()),
           settings.size(), is_head_request, nullptr) != 0) {
-    return absl::InvalidArgumentError("HTTP2-Settings cannot be read");
+    return absl::InvalidArgumentError("malformed HTTP2-Settings header");
   }
   Http2Stream* const stream = Open(1);
   stream->request = std::move(request);

@@ -98,9 +98,10 @@ void HttpListener::TellOfRefusal() {
   const absl::Time now = absl::Now();
   if (now < next_told_) return;
   next_told_ = now + kTellPeriod;
-  LogWarning(
-      absl::StrCat("connections to port ", port(),
-                   " are refused: too many files and connections are open"));
+  LogWarning(absl::StrCat(
+      "rejecting connections to port ", port(),
+      ": too many files and connections are open; reduce the number of "
+      "connections, or raise the limit of open files (ulimit -n)"));
 }
 
 void HttpListener::OnAccepted(TcpSocket socket,

@@ -18,7 +18,7 @@ constexpr size_t kDropBytes = 16 << 10;
 absl::Status SocketError(const ErrorCode& error) {
   if (error == asio::error::eof ||
       error == asio::ssl::error::stream_truncated) {
-    return absl::OutOfRangeError("the peer has ended the connection");
+    return absl::OutOfRangeError("the peer closed the connection");
   }
   return absl::UnavailableError(error.message());
 }

@@ -30,7 +30,7 @@ int ChooseProtocol(SSL*, const unsigned char** chosen, unsigned char* size,
 absl::Status PemStatus(const ErrorCode& error, absl::string_view what) {
   if (!error) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat("the TLS ", what, " cannot be used: ", error.message()));
+      absl::StrCat("cannot load the TLS ", what, ": ", error.message()));
 }
 
 absl::Status RequireCertificates(const std::string& ca, ssl::context* context) {

@@ -52,10 +52,11 @@ std::optional<AwsError> CheckIsText(absl::string_view type,
   if (format != "gzip" && format != "zstd") return std::nullopt;
   return AwsError{
       415, "UnsupportedMediaTypeException",
-      absl::StrCat("the body is ", format, ", but its Content-Type is ", type,
+      absl::StrCat("the body is compressed with ", format,
+                   ", but its Content-Type is ", type,
                    "; send the header 'Content-Encoding: ", format,
-                   "' to have it unpacked, or 'Content-Type: "
-                   "application/octet-stream' to have it stored as it is")};
+                   "' to decompress it, or 'Content-Type: "
+                   "application/octet-stream' to store it unchanged")};
 }
 
 }  // namespace
@@ -77,18 +78,21 @@ std::optional<AwsError> IntakeBody::Split() {
     return ToAwsError(split);
   }
   if (records_.empty()) {
-    return ToAwsError(MakeError(ErrorReason::kInvalidArgument,
-                                "the body has 0 records; it must have some"));
+    return ToAwsError(
+        MakeError(ErrorReason::kInvalidArgument,
+                  "the body contains no records; send at least one"));
   }
   if (records_.size() > kRecordsMax) {
-    return AwsError{413, "RequestEntityTooLargeException",
-                    absl::StrCat("the body has ", records_.size(),
-                                 " records; it may have ", kRecordsMax)};
+    return AwsError{
+        413, "RequestEntityTooLargeException",
+        absl::StrCat("the body has ", records_.size(),
+                     " records, which exceeds the limit of ", kRecordsMax,
+                     "; split it into smaller requests")};
   }
   if (!exchange_.TakeRoom(records_.size() * kBytesPerRecord)) {
     return AwsError{503, "ServiceUnavailableException",
-                    "the requests that wait leave no room for this one; "
-                    "nothing was written, retry later"};
+                    "this node's memory for requests is in use; nothing was "
+                    "written, so retry later"};
   }
   return std::nullopt;
 }

@@ -37,7 +37,8 @@ absl::StatusOr<KeySource> KeySourceOf(const HttpRequest& request) {
         absl::StrSplit(parameter, absl::MaxSplits('=', 1));
     ASSIGN_OR_RETURN(std::string value, UnescapeUri(parts.second));
     if (value.empty()) {
-      return Invalid(absl::StrCat("the query's ", parts.first, " is empty"));
+      return Invalid(absl::StrCat("query parameter '", parts.first,
+                                  "' must not be empty"));
     }
     if (parts.first == "partition_key") {
       source.key = std::move(value);
@@ -45,18 +46,19 @@ absl::StatusOr<KeySource> KeySourceOf(const HttpRequest& request) {
       source.field = std::move(value);
     } else if (!absl::StartsWith(parts.first, "X-Amz-")) {
       return Invalid(
-          absl::StrCat("the query has '", parts.first,
-                       "'; it may have partition_key and partition_key_field"));
+          absl::StrCat("unknown query parameter '", parts.first,
+                       "'; use partition_key or partition_key_field"));
     }
   }
   if (source.key.empty())
     source.key = std::string(request.Header("x-partition-key"));
   if (!IsUtf8(source.key)) {
-    return Invalid("the partition key is not UTF-8");
+    return Invalid("the partition key is not valid UTF-8");
   }
   if (!source.key.empty() && !source.field.empty()) {
     return Invalid(
-        "a partition key and a partition_key_field are given; which is meant?");
+        "the request has both a partition key and partition_key_field; specify "
+        "only one of them");
   }
   return source;
 }
@@ -66,18 +68,16 @@ absl::StatusOr<std::string> KeyIn(absl::string_view record,
                                   const std::string& field, size_t place) {
   const auto message = ReadMessage(MessageFormat::kJson, std::string(record));
   if (!message.has_value()) {
-    return Invalid(
-        absl::StrCat("record ", place,
-                     " is no JSON object, or is nested too deep, so it "
-                     "has no field ",
-                     field, " to be its partition key"));
+    return Invalid(absl::StrCat(
+        "cannot take the partition key from field '", field, "': record ",
+        place, " is not a JSON object, or is nested too deeply"));
   }
   const nlohmann::json* value = &*message;
   for (const absl::string_view step : absl::StrSplit(field, '.')) {
     const auto found = value->find(step);
     if (found == value->end()) {
-      return Invalid(absl::StrCat("record ", place, " has no field ", field,
-                                  " to be its partition key"));
+      return Invalid(absl::StrCat("record ", place, " has no field '", field,
+                                  "' to use as its partition key"));
     }
     value = &*found;
   }
@@ -87,16 +87,16 @@ absl::StatusOr<std::string> KeyIn(absl::string_view record,
     if (characters <= kPartitionKeyCharactersMax) return key;
     return MakeError(
         ErrorReason::kValidation,
-        absl::StrCat("field ", field, " of record ", place, " has ", characters,
-                     " characters; a partition key has 1 to ",
+        absl::StrCat("field '", field, "' of record ", place, " has ",
+                     characters, " characters; a partition key must have 1 to ",
                      kPartitionKeyCharactersMax));
   }
   // Fractions and numbers of more than 64 bits have more than one text.
   if (value->is_number_integer() || value->is_boolean()) return value->dump();
-  return Invalid(absl::StrCat(
-      "field ", field, " of record ", place,
-      " is no key: it must be a string that is not empty, a whole number of "
-      "64 bits or a boolean"));
+  return Invalid(
+      absl::StrCat("field '", field, "' of record ", place,
+                   " cannot be a partition key; it must be a nonempty string, "
+                   "a 64-bit integer or a boolean"));
 }
 
 }  // namespace
@@ -114,8 +114,8 @@ absl::StatusOr<std::string> UnescapeUri(absl::string_view text) {
       if (digits.size() < 2 || !absl::c_all_of(digits, absl::ascii_isxdigit) ||
           !absl::SimpleHexAtoi(digits, &byte)) {
         return Invalid(absl::StrCat("'", text,
-                                    "' is not URL-encoded: a % is "
-                                    "followed by two hex digits"));
+                                    "' is not correctly URL-encoded: each % "
+                                    "must be followed by two hex digits"));
       }
       plain += static_cast<char>(byte);
       i += 2;

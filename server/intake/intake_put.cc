@@ -126,9 +126,10 @@ void IntakePut::OnPut(size_t record_count,
   const bool failed = absl::c_any_of(results, IsFailure);
   absl::c_move(results, std::back_inserter(results_));
   if (failed) {
-    const PutResult not_tried = Failure(
-        MakeError(ErrorReason::kOverloaded,
-                  "not tried, because a record before it was not written"));
+    const PutResult not_tried =
+        Failure(MakeError(ErrorReason::kOverloaded,
+                          "not attempted, because an earlier record of the "
+                          "request failed; send it again"));
     results_.resize(data().size(), not_tried);
   }
   if (results_.size() < data().size()) return PutNext();

@@ -16,10 +16,10 @@ constexpr unsigned kOneValue = rapidjson::kParseStopWhenDoneFlag |
                                rapidjson::kParseNumbersAsStringsFlag;
 
 absl::Status MalformedArray(absl::string_view text, size_t at) {
-  return MakeError(
-      ErrorReason::kInvalidArgument,
-      absl::StrCat("the body begins with [ but is no JSON array: see ",
-                   PlaceIn(text, at)));
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("the body starts with [ but is not a valid "
+                                "JSON array: syntax error at ",
+                                PlaceIn(text, at)));
 }
 
 }  // namespace

@@ -27,8 +27,8 @@ struct Reading {
 
 absl::Status Malformed(absl::string_view text, const Reading& reading) {
   return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("the body is no JSON: ", reading.wrong, " at ",
-                                PlaceIn(text, reading.wrong_at)));
+                   absl::StrCat("the body is not valid JSON: ", reading.wrong,
+                                " at ", PlaceIn(text, reading.wrong_at)));
 }
 
 bool IsBracket(char c) { return c == '{' || c == '['; }
@@ -55,17 +55,17 @@ Reading ReadDocument(absl::string_view text, size_t begin) {
     const char c = text[at];
     if (c == '"') {
       const size_t end = EndOfString(text, at);
-      if (end == kNone) return {at, "a string without an end", at};
+      if (end == kNone) return {at, "unterminated string", at};
       at = end;
     } else if (IsBracket(c)) {
       open.push_back(c == '{' ? '}' : ']');
     } else if (c == '}' || c == ']') {
-      if (open.back() != c) return {at, "a bracket that closes no other", at};
+      if (open.back() != c) return {at, "mismatched bracket", at};
       open.pop_back();
       if (open.empty()) return {at + 1};
     }
   }
-  return {text.size(), "a bracket that is never closed", begin};
+  return {text.size(), "unclosed bracket", begin};
 }
 
 // Documents from `begin` on, up to a line end behind one of them.
@@ -78,7 +78,7 @@ Reading ReadDocuments(absl::string_view text, size_t begin,
     begin = SkipSpaces(text, one.end);
     if (begin == text.size() || IsLineEnd(text[begin])) return {begin};
     if (!IsBracket(text[begin])) {
-      return {begin, "something else behind an object or array", begin};
+      return {begin, "unexpected text after an object or array", begin};
     }
   }
 }
@@ -110,7 +110,7 @@ absl::StatusOr<std::vector<absl::string_view>> SplitJsonDocuments(
     if (begin == text.size()) return documents;
     reading = IsBracket(text[begin])
                   ? ReadDocuments(text, begin, &documents)
-                  : Reading{begin, "neither an object nor an array", begin};
+                  : Reading{begin, "expected an object or array", begin};
     if (reading.wrong != nullptr) return Malformed(text, reading);
   }
 }
@@ -128,7 +128,7 @@ absl::StatusOr<std::vector<absl::string_view>> SplitJsonLines(
     const size_t line_end = begin + content.size();
     if (content[0] != '{' && !IsOpenArray(text, begin, line_end)) {
       if (!IsText(line)) {
-        return Malformed(text, {begin, "what is neither that nor text", begin});
+        return Malformed(text, {begin, "binary data", begin});
       }
       records.push_back(line);
       continue;
@@ -138,7 +138,7 @@ absl::StatusOr<std::vector<absl::string_view>> SplitJsonLines(
     if (reading.wrong != nullptr) return Malformed(text, reading);
     // Lines that an unclosed bracket joins were none.
     if (content[0] == '[' && !SplitJsonArray(records[records_before]).ok()) {
-      return Malformed(text, {begin, "a bracket that begins no array", begin});
+      return Malformed(text, {begin, "invalid array", begin});
     }
     // Alone in its line it is sent with the blanks around it.
     const bool is_line =

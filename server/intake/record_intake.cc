@@ -84,8 +84,9 @@ void RecordIntake::Serve(std::shared_ptr<HttpExchange> exchange) {
   const HttpRequest& request = exchange->request();
   if (request.method == "OPTIONS") return AnswerPreflight(*exchange);
   if (request.method != "POST") {
-    return RefuseIntake(*exchange, {405, "MethodNotAllowedException",
-                                    "records are put with POST"});
+    return RefuseIntake(*exchange,
+                        {405, "MethodNotAllowedException",
+                         "method not allowed; use POST to put records"});
   }
   const AwsOr<Caller> caller = identify_(request);
   if (!caller.ok()) return RefuseIntake(*exchange, caller.error());

@@ -160,21 +160,22 @@ v1::ChannelLogs LogsOf(const std::optional<MessageView>& configuration) {
 absl::Status RefuseOthers(const MessageView& in) {
   const auto refuse = [](absl::string_view what) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("Trireme has no ", what, "."));
+                     absl::StrCat("Trireme does not support ", what));
   };
   if (in.Has("S3TablesDestinationConfiguration"))
-    return refuse("channels to S3 tables");
+    return refuse("channels to S3 tables; use S3DestinationConfiguration");
   if (in.Has("EncryptionConfiguration"))
-    return refuse("channels that encrypt by KMS");
+    return refuse("KMS encryption for channels; omit EncryptionConfiguration");
   const auto destination = in.Structure("S3DestinationConfiguration");
   if (!destination) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     "A channel has an S3DestinationConfiguration.");
+                     "S3DestinationConfiguration is required");
   }
   const auto storage = destination->Structure("StorageConfiguration");
   const absl::string_view storage_class = storage->String("StorageClass");
   if (!storage_class.empty() && storage_class != "STANDARD")
-    return refuse(absl::StrCat("storage class ", storage_class));
+    return refuse(
+        absl::StrCat("storage class ", storage_class, "; use STANDARD"));
   return absl::OkStatus();
 }
 
@@ -184,15 +185,17 @@ void CreateChannel(KinesisCallPtr call) {
       in.Structures("StreamConfigurationList");
   absl::Status refused = RefuseOthers(in);
   if (refused.ok() && streams.size() != 1) {
-    refused = MakeError(ErrorReason::kInvalidArgument,
-                        "A channel has exactly one stream.");
+    refused =
+        MakeError(ErrorReason::kInvalidArgument,
+                  "StreamConfigurationList must contain exactly one stream");
   }
   const auto record = streams[0].Structure("RecordConfiguration");
   const absl::string_view format = record->String("RecordFormatType");
   if (refused.ok() && (format == "GSR_JSON" || record->Has("GSRSchemaARN"))) {
-    refused = MakeError(ErrorReason::kInvalidArgument,
-                        "GSR_JSON and its schemas are for channels to S3 "
-                        "tables.");
+    refused = MakeError(
+        ErrorReason::kInvalidArgument,
+        "GSR_JSON and GSRSchemaARN apply only to S3 tables, which Trireme does "
+        "not support; use JSON, which also decodes Glue records");
   }
   if (!refused.ok()) return call->Fail(refused);
 

@@ -21,7 +21,8 @@ void CatchErrors(const KinesisOperation& operation, AwsCall& call, Step step) {
   } catch (const nlohmann::json::exception& exception) {
     LogError(absl::StrCat(operation.name, " failed: ", exception.what()));
     call.Fail({500, "InternalFailureException",
-               "this node failed to read the request; its log says more"});
+               "internal error while reading the request; see the node's log "
+               "for details"});
   }
 }
 

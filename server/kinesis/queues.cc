@@ -101,7 +101,8 @@ void CreateQueue(KinesisCallPtr call) {
       in.Structures("StreamConfigurationList");
   if (streams.size() != 1) {
     return call->Fail(MakeError(ErrorReason::kInvalidArgument,
-                                "A queue has exactly one stream."));
+                                "a queue must have exactly one stream; create "
+                                "one queue for each stream"));
   }
   CreateQueueRequest request;
   request.name = in.String("QueueName");

@@ -14,9 +14,9 @@ void Put(KinesisCallPtr call) {
   for (const std::string& warning :
        call->broker().authorizer().ResourcePolicyWarnings(call->Stream(),
                                                           policy))
-    LogWarning(absl::StrCat("A policy from PutResourcePolicy (request ",
+    LogWarning(absl::StrCat("the policy from PutResourcePolicy (request ",
                             call->aws().request_id(),
-                            ") has a mistake: ", warning));
+                            ") may be wrong: ", warning));
   call->broker().resources().PutPolicy({call->Stream(), policy},
                                        kKinesisCallTimeout, Acknowledge(call));
 }

@@ -144,7 +144,7 @@ class ShardEventStream : public SubscriptionSink,
 
   void OnClosed() override {
     if (subscription_ == nullptr) return;
-    subscription_->Stop(absl::CancelledError("the subscriber is gone"));
+    subscription_->Stop(absl::CancelledError("the subscriber disconnected"));
   }
 
  private:

@@ -40,13 +40,13 @@ absl::StatusOr<Ticket> Admission::AdmitUpTo(absl::string_view stream_name,
 
 absl::Status Admission::Refusal(const FairRoom& room, uint64_t holder,
                                 absl::string_view unit) const {
-  return MakeError(
-      ErrorReason::kOverloaded,
-      absl::StrCat("this node has ", room.held(), " ", unit, " of ", what_,
-                   " in progress, ", room.HeldBy(holder),
-                   " of them for the stream; the limits are ", room.size(),
-                   ", and for one stream what is free, ", room.free(),
-                   "; retry later"));
+  return MakeError(ErrorReason::kOverloaded,
+                   absl::StrCat("this node is overloaded with ", what_, ": ",
+                                room.held(), " of at most ", room.size(), " ",
+                                unit, " are in flight, ", room.HeldBy(holder),
+                                " of them for this stream, and one stream may "
+                                "not use more than remains free (",
+                                room.free(), "); retry later"));
 }
 
 }  // namespace trireme

@@ -7,7 +7,8 @@ namespace trireme {
 void NodeCallReceiver::Answer(std::string question, Done done) {
   v1::NodeCall call;
   if (!call.ParseFromString(question))
-    return done(absl::InvalidArgumentError("the call of a node is malformed"));
+    return done(
+        absl::InvalidArgumentError("malformed request from another node"));
   NodeCallService* const service = call.has_queue_call() ? queues_ : logs_;
   service->Serve(std::move(call),
                  [done = std::move(done)](

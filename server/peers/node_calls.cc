@@ -46,7 +46,7 @@ void NodeCalls::Try(const std::shared_ptr<Attempt>& attempt) const {
       if (message.ParseFromString(*told))
         return attempt->done(std::move(message));
       told =
-          absl::DataLossError("a node of another cell answers something else");
+          absl::DataLossError("malformed response from a node in another cell");
     }
     const bool has_time =
         attempt->deadline - clock_->MonotonicNow() > kAskAgain;
@@ -56,14 +56,15 @@ void NodeCalls::Try(const std::shared_ptr<Attempt>& attempt) const {
     // Nothing is written by what is asked here.
     attempt->done(
         IsWorthAskingAgain(told.status())
-            ? MakeError(ErrorReason::kNoLeader,
-                        absl::StrCat("group ", attempt->group.value(),
-                                     " of another cell does not answer: ",
-                                     told.status().message()))
+            ? MakeError(
+                  ErrorReason::kNoLeader,
+                  absl::StrCat("cannot reach replication group ",
+                               attempt->group.value(),
+                               " in another cell: ", told.status().message()))
             : told.status());
   };
   if (node == NodeId())
-    return answer(absl::UnavailableError("no node of it is known"));
+    return answer(absl::UnavailableError("no node is known to host the group"));
   transport_->Ask(node, attempt->question, left, answer);
 }
 

@@ -108,8 +108,7 @@ void ClaimRequests::AwaitHere(GroupId group, const Batch& batch) {
          // Who was told of what is applied here has decided it by now.
          if (status.ok()) {
            status = absl::UnavailableError(
-               "this node did not see the subscription being granted; "
-               "subscribe again");
+               "this node could not confirm the subscription; subscribe again");
          }
          for (const Asked& asked : open) {
            claims_->GiveUp(asked.key, asked.subscription, status);

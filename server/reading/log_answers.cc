@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/reading/stream_usage.h"
 #include "storage/base/errors.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/status_macros.h"
@@ -49,13 +50,15 @@ class LogAnswers::Call : public TailWaiter,
 
   void Begin() {
     if (!parts_.replicas->HasGroup(group_)) {
-      return End(absl::FailedPreconditionError(
-          absl::StrCat("node ", parts_.replicas->self().value(),
-                       " does not have group ", group_.value())));
+      return End(absl::FailedPreconditionError(absl::StrCat(
+          "node ", parts_.replicas->self().value(),
+          " has no replica of replication group ", group_.value())));
     }
     if (question_.has_read() &&
         (question_.logs_size() != 1 || question_.read().wait_ms() < 0)) {
-      return End(absl::InvalidArgumentError("a read of one log is meant"));
+      return End(
+          absl::InvalidArgumentError("a read request must name exactly one log "
+                                     "and have a nonnegative wait time"));
     }
     waits_until_ =
         parts_.clock->MonotonicNow() +
@@ -76,7 +79,7 @@ class LogAnswers::Call : public TailWaiter,
 
   // It holds nothing of the node's once who runs it is done.
   void Stop() {
-    End(absl::UnavailableError("the node stops"));
+    End(absl::UnavailableError("the node is shutting down"));
     if (waits_) Leave();
   }
 
@@ -92,7 +95,8 @@ class LogAnswers::Call : public TailWaiter,
   void ReadSoon() {
     WorkPool::Job job = [self = shared_from_this()] { self->Read(); };
     if (!parts_.pool->TrySchedule(job))
-      End(absl::UnavailableError("too many reads wait for the node's disk"));
+      End(absl::UnavailableError(
+          "too many reads are waiting for the node's disk"));
   }
 
   void Read() {
@@ -151,6 +155,10 @@ class LogAnswers::Call : public TailWaiter,
         return absl::OkStatus();
       case v1::NodeCall::kMeasure:
         AddMeasured(answer);
+        return absl::OkStatus();
+      case v1::NodeCall::kUsage:
+        AnswerUsageCall(*parts_.state, parts_.streams, *parts_.clock, question_,
+                        answer);
         return absl::OkStatus();
       case v1::NodeCall::kQueueCall:  // Answered elsewhere.
       case v1::NodeCall::MORE_NOT_SET:

@@ -122,7 +122,7 @@ absl::Status CheckGetRecords(const GetRecordsRequest& request) {
   RETURN_IF_ERROR(violations.ToStatus());
   if (request.limit <= kGetRecordsMax) return absl::OkStatus();
   return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("Limit is ", request.limit, "; the most is ",
+                   absl::StrCat("Limit is ", request.limit, "; the maximum is ",
                                 kGetRecordsMax));
 }
 

@@ -19,8 +19,9 @@ namespace {
 constexpr uint64_t kReadBytesMin = 1u << 20;
 
 absl::Status TooManyReads() {
-  return MakeError(ErrorReason::kOverloaded,
-                   "too many reads wait for this node's disk; retry later");
+  return MakeError(
+      ErrorReason::kOverloaded,
+      "too many reads are waiting for this node's disk; retry later");
 }
 
 }  // namespace
@@ -28,8 +29,8 @@ absl::Status TooManyReads() {
 struct ReadOperations::PositionCall {
   GetShardIteratorRequest request;
   const PositionNames* names = nullptr;
-  absl::Duration deadline;  // Monotonic.
-  StreamRef ref;            // Its name is a view into `request`.
+  absl::Duration deadline;         // Monotonic.
+  StreamRef ref;                   // Its name is a view into `request`.
   bool has_refreshed = false;      // The catalog, after a failure.
   uint64_t placement_version = 0;  // Before the barrier.
   ShardPosition position;
@@ -129,22 +130,21 @@ void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
                            ? 0
                            : std::numeric_limits<Counter>::max();
   call->placement_version = reader_->placement_version();
-  fresh_shards_->Find(position.stream, index, from, left,
-                      [this, call, index](absl::StatusOr<StreamPtr> fresh) {
-                        if (!fresh.ok()) return call->done(fresh.status());
-                        call->position.stream = *std::move(fresh);
-                        call->position.shard =
-                            call->position.stream->FindShard(index);
-                        if (call->position.shard == nullptr) {
-                          return call->done(ShardNotFound(
-                              ShardIdToString(index),
-                              call->position.stream->name, router_->account()));
-                        }
-                        WorkPool::Job job = [this, call] { Locate(call); };
-                        if (!PoolFor(*call->position.shard, 0)
-                                 ->TrySchedule(job))
-                          call->done(TooManyReads());
-                      });
+  fresh_shards_->Find(
+      position.stream, index, from, left,
+      [this, call, index](absl::StatusOr<StreamPtr> fresh) {
+        if (!fresh.ok()) return call->done(fresh.status());
+        call->position.stream = *std::move(fresh);
+        call->position.shard = call->position.stream->FindShard(index);
+        if (call->position.shard == nullptr) {
+          return call->done(ShardNotFound(ShardIdToString(index),
+                                          call->position.stream->name,
+                                          router_->account()));
+        }
+        WorkPool::Job job = [this, call] { Locate(call); };
+        if (!PoolFor(*call->position.shard, 0)->TrySchedule(job))
+          call->done(TooManyReads());
+      });
 }
 
 // The stream that this node knows by the name may have been deleted and created
@@ -223,11 +223,12 @@ void ReadOperations::BeginRead(std::shared_ptr<ReadCall> call) {
     const bool names_other =
         !ref->name.empty() && ref->name != call->stream->name;
     if (names_other || ref->id.value_or(call->stream->id) != call->stream->id) {
-      return call->done(MakeError(
-          ErrorReason::kInvalidArgument,
-          absl::StrCat("The ShardIterator belongs to stream ",
-                       call->stream->name, ", not to the ",
-                       names_other ? "StreamARN's." : "StreamId's.")));
+      return call->done(
+          MakeError(ErrorReason::kInvalidArgument,
+                    absl::StrCat("the ShardIterator belongs to stream '",
+                                 call->stream->name, "', but ",
+                                 names_other ? "StreamARN" : "StreamId",
+                                 " refers to another stream")));
     }
   }
   call->shard = call->stream->FindShard(call->iterator.shard.shard);

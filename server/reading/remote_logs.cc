@@ -77,7 +77,8 @@ absl::StatusOr<v1::NodeReply> RemoteLogs::Ask(const v1::NodeCall& question,
                                               absl::Duration timeout) {
   struct Answered {
     MonotonicEvent event;
-    absl::StatusOr<v1::NodeReply> answer = absl::UnavailableError("stopping");
+    absl::StatusOr<v1::NodeReply> answer =
+        absl::UnavailableError("this node is shutting down");
   };
   const auto answered = std::make_shared<Answered>();
   Ask(question, timeout, [answered](absl::StatusOr<v1::NodeReply> answer) {
@@ -86,7 +87,8 @@ absl::StatusOr<v1::NodeReply> RemoteLogs::Ask(const v1::NodeCall& question,
   });
   // Nobody answers any more when the node stops.
   if (!answered->event.WaitFor(timeout + kPollTimeout)) {
-    return MakeError(ErrorReason::kNoLeader, "the node is stopping");
+    return MakeError(ErrorReason::kNoLeader,
+                     "this node is shutting down; retry on another node");
   }
   return std::move(answered->answer);
 }

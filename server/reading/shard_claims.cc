@@ -17,25 +17,29 @@ absl::Status HeldByAnother(absl::string_view what, int64_t refused_for_ms) {
       absl::StrCat("Another active subscription exists for this shard: ", what,
                    ". A subscription may be taken over ",
                    absl::ToInt64Milliseconds(kSubscriptionHeld),
-                   " milliseconds after it was made, this one in ",
-                   refused_for_ms, "."));
+                   " milliseconds after it was made; retry in ", refused_for_ms,
+                   " milliseconds."));
 }
 
 absl::Status TakenOver(absl::string_view what) {
   return MakeError(
       ErrorReason::kResourceInUse,
-      absl::StrCat("A newer subscription has taken over: ", what, "."));
+      absl::StrCat("a newer subscription has taken over from this one: ",
+                   what));
 }
 
 absl::Status Deregistered(absl::string_view what) {
-  return MakeError(ErrorReason::kResourceNotFound,
-                   absl::StrCat("The consumer was deregistered: ", what, "."));
+  return MakeError(
+      ErrorReason::kResourceNotFound,
+      absl::StrCat(
+          "the subscription ended because its consumer was deregistered: ",
+          what));
 }
 
 absl::Status Replaced() {
   return absl::UnavailableError(
-      "this node has just copied from another what it had missed; subscribe "
-      "again");
+      "the subscription ended because this node caught up by a snapshot "
+      "transfer; subscribe again");
 }
 
 }  // namespace

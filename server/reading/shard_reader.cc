@@ -62,12 +62,11 @@ bool HasExpired(const Extent& extent, int64_t horizon_ms) {
 }  // namespace
 
 absl::Status NotHereYet(const Stream& stream, const Shard& shard) {
-  return MakeError(
-      ErrorReason::kNoLeader,
-      absl::StrCat("Cannot read ", ShardIdToString(shard.index), " of stream ",
-                   stream.name,
-                   ": this node has not replicated all of its records yet. "
-                   "Retry, or use another node."));
+  return MakeError(ErrorReason::kNoLeader,
+                   absl::StrCat("cannot read ", ShardIdToString(shard.index),
+                                " of stream '", stream.name,
+                                "': this node has not replicated all of its "
+                                "records yet; retry, or use another node"));
 }
 
 absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
@@ -174,9 +173,9 @@ ShardRead ShardReader::Lagging(Counter next) const {
 absl::Status ShardReader::ReportGap(const Stream& stream, const Shard& shard,
                                     Counter from) const {
   const std::string message = absl::StrCat(
-      "Cannot read ", ShardIdToString(shard.index), " of stream ", stream.name,
-      ": a replica lacks unexpired records after counter ", from,
-      ". Use another node, and run `trireme cluster verify`.");
+      "cannot read ", ShardIdToString(shard.index), " of stream '", stream.name,
+      "': a replica is missing unexpired records after counter ", from,
+      "; use another node, and run `trireme cluster verify`");
   // Readers retry, so the log gets the 1st, 2nd, 4th, 8th... of these.
   if (std::has_single_bit(++gap_count_)) LogError(message);
   return MakeError(ErrorReason::kInternalFailure, message);

@@ -158,7 +158,7 @@ void Subscription::DecideEnding(Happened& happened) {
   if (happened.begun.has_value() && !happened.begun->ok()) {
     ending_ = happened.begun->status();
   } else if (happened.written == false || (abandoned_ && !writing_)) {
-    ending_ = absl::CancelledError("the subscriber is gone");
+    ending_ = absl::CancelledError("the subscriber disconnected");
   } else if (closing_ && !writing_) {
     const absl::Duration left =
         last_sent_at_ + sink_->linger() - context_.clock->MonotonicNow();
@@ -166,8 +166,8 @@ void Subscription::DecideEnding(Happened& happened) {
     ending_ = absl::OkStatus();
   } else if (happened.heartbeat && CutOff()) {
     ending_ = MakeError(ErrorReason::kNoLeader,
-                        "this node has lost touch with the shard's leader; "
-                        "subscribe at another node");
+                        "this node has lost contact with the shard's leader; "
+                        "subscribe on another node");
   } else if (position_.has_value()) {
     const absl::Duration now = context_.clock->MonotonicNow();
     if (now >= ends_at_ && !writing_) ending_ = absl::OkStatus();

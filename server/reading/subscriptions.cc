@@ -11,7 +11,7 @@ namespace {
 
 absl::Status Stopping() {
   return absl::UnavailableError(
-      "this node is stopping; subscribe at another one");
+      "this node is shutting down; subscribe on another node");
 }
 
 }  // namespace
@@ -24,10 +24,10 @@ absl::StatusOr<std::shared_ptr<Subscription>> Subscriptions::Add(
   // Pruned when the vector has doubled: constant work a subscription.
   if (all_.size() >= std::min(prune_at_, count_max_)) Prune();
   if (all_.size() >= count_max_) {
-    return MakeError(ErrorReason::kOverloaded,
-                     absl::StrCat("this node has ", count_max_,
-                                  " subscriptions, its limit; retry later "
-                                  "or at another node"));
+    return MakeError(
+        ErrorReason::kOverloaded,
+        absl::StrCat("this node has reached its limit of ", count_max_,
+                     " subscriptions; retry later, or use another node"));
   }
   all_.push_back(subscription);
   return subscription;

@@ -136,8 +136,8 @@ void StsService::Serve(std::shared_ptr<HttpExchange> exchange) {
   if (request.body.size() > kStsFormBytesMax) {
     return call->Fail(
         {413, "ValidationError",
-         absl::StrCat("The request has ", request.body.size(),
-                      " bytes; the limit is ", kStsFormBytesMax, ".")});
+         absl::StrCat("the request is ", request.body.size(),
+                      " bytes; the limit is ", kStsFormBytesMax)});
   }
   FormFields form;
   for (const absl::string_view part :
@@ -149,8 +149,9 @@ void StsService::Serve(std::shared_ptr<HttpExchange> exchange) {
   if (action != kAssumeRole && action != kGetIdentity) {
     return call->Fail(
         {400, "InvalidAction",
-         absl::StrCat("Of AWS STS, Trireme serves ", kGetIdentity, " and ",
-                      kAssumeRole, ", but not '", action.substr(0, 64), "'.")});
+         absl::StrCat("unsupported STS action '", action.substr(0, 64),
+                      "': Trireme serves only ", kGetIdentity, " and ",
+                      kAssumeRole)});
   }
   call->Measure(served_->calls().Of(action));
   const absl::StatusOr<Broker*> broker = served_->Get();
@@ -185,8 +186,8 @@ void StsService::StartLogin(const std::shared_ptr<Call>& call, Broker* broker,
                             FormFields form) {
   if (!call->request().secure) {
     return call->Fail({403, "AccessDenied",
-                       "AssumeRoleWithWebIdentity needs TLS, because it sends "
-                       "secrets. Use an https:// endpoint."});
+                       "AssumeRoleWithWebIdentity requires TLS, because it "
+                       "transmits secrets; use an https:// endpoint"});
   }
   if (!AdmitLogin(call->request().address)) return call->Fail(Throttled());
   const AwsOr<LoginRequest> request =

@@ -22,7 +22,7 @@ constexpr absl::Duration kDownloadPause = absl::Seconds(5);
 
 absl::StatusOr<std::string> ReadKeyFile(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  if (!file) return absl::NotFoundError("the file cannot be read");
+  if (!file) return absl::NotFoundError("cannot read the file");
   std::string text(KeySet::kBytesMax + 1, '\0');
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(file.gcount()));
@@ -38,7 +38,8 @@ size_t AppendDownloaded(char* bytes, size_t /*one*/, size_t count, void* to) {
 absl::StatusOr<std::string> DownloadKeys(const IssuerConfig& issuer) {
   const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> handle(
       curl_easy_init(), curl_easy_cleanup);
-  if (handle == nullptr) return absl::InternalError("libcurl cannot start");
+  if (handle == nullptr)
+    return absl::InternalError("cannot initialize libcurl");
   CURL* const curl = handle.get();
   std::string text;
   std::array<char, CURL_ERROR_SIZE> error = {};
@@ -91,10 +92,10 @@ absl::Status TokenIssuers::Verify(const IdentityToken& token, absl::Time now) {
   }
   if (loaded.status.ok())
     return absl::InvalidArgumentError(
-        "no key of its issuer verifies its signature");
+        "its signature does not match any public key of its issuer");
   return absl::UnavailableError(
-      absl::StrCat("The public keys of ", token.issuer,
-                   " cannot be loaded; the node's log says why."));
+      absl::StrCat("cannot load the public keys of ", token.issuer,
+                   "; see the node's log for details"));
 }
 
 void TokenIssuers::Refresh(absl::Time now) {
@@ -115,10 +116,10 @@ TokenIssuers::Loaded TokenIssuers::KeysOf(const IssuerConfig& issuer,
   absl::MutexLock lock(&mu_);
   Loaded& loaded = loaded_[issuer.issuer];
   if (!keys.ok() && loaded.status.ok()) {
-    LogError(absl::StrCat("Cannot load the public keys of ", issuer.issuer,
+    LogError(absl::StrCat("cannot load the public keys of ", issuer.issuer,
                           " from ", issuer.jwks_file, issuer.jwks_url, ": ",
                           keys.status().message(),
-                          ". Keys that were loaded before stay in use."));
+                          "; previously loaded keys stay in use"));
   }
   loaded.status = keys.status();
   if (keys.ok()) loaded.keys = std::make_shared<const KeySet>(*std::move(keys));

@@ -33,12 +33,12 @@ AwsError InvalidField(absl::string_view name, const std::string& value,
                       absl::string_view rule) {
   return {400, "ValidationError",
           absl::StrCat(name, " is '", value.substr(0, 200), "'; it must be ",
-                       rule, ".")};
+                       rule)};
 }
 
 AwsError InvalidToken(absl::string_view why) {
   return {400, "InvalidIdentityToken",
-          absl::StrCat("The web identity token is invalid: ", why, ".")};
+          absl::StrCat("the web identity token is invalid: ", why)};
 }
 
 }  // namespace
@@ -49,7 +49,7 @@ AwsOr<LoginRequest> ParseLogin(FormFields form, const Account& account) {
     if (!absl::StartsWith(name, "Policy") || value.empty()) continue;
     return AwsError{400, "ValidationError",
                     "Trireme does not support session policies (Policy and "
-                    "PolicyArns). Use a role with a narrower policy."};
+                    "PolicyArns); use a role with a narrower policy"};
   }
   const std::string& arn = form["RoleArn"];
   const std::string prefix = RoleArn(account, "");
@@ -84,9 +84,9 @@ AwsOr<IdentityToken> VerifyToken(const std::string& text, TokenIssuers& issuers,
   if (now >= token->expires) {
     return AwsError{
         400, "ExpiredTokenException",
-        absl::StrCat("The web identity token expired at ",
+        absl::StrCat("the web identity token expired at ",
                      absl::FormatTime(token->expires, absl::UTCTimeZone()),
-                     ".")};
+                     "; get a new one from its issuer")};
   }
   if (now + kIssuerSkew < token->not_before)
     return InvalidToken(

@@ -53,8 +53,8 @@ AccessKey MakeAccessKey() {
 absl::Status CheckUserName(absl::string_view name) {
   if (name == kRootUser) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     "the user root has the keys of the daemons' files; the "
-                     "cluster keeps others");
+                     "the user name 'root' is reserved for the keys in the "
+                     "nodes' access_keys files; use another name");
   }
   if (!name.empty() && name.size() <= kUserNameCharactersMax &&
       absl::c_all_of(name, [](char c) {
@@ -64,9 +64,9 @@ absl::Status CheckUserName(absl::string_view name) {
     return absl::OkStatus();
   }
   return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("'", name, "' is no name of a user: 1 to ",
-                                kUserNameCharactersMax, " letters, digits and ",
-                                kUserNameSigns));
+                   absl::StrCat("invalid user or role name '", name,
+                                "'; use 1 to ", kUserNameCharactersMax,
+                                " letters, digits and ", kUserNameSigns));
 }
 
 absl::Status CheckUserPolicy(absl::string_view policy) {
@@ -83,7 +83,7 @@ absl::Status CheckUserPolicy(absl::string_view policy) {
 
 absl::Status NoSuchUser(absl::string_view name) {
   return MakeError(ErrorReason::kResourceNotFound,
-                   absl::StrCat("there is no user '", name, "'"));
+                   absl::StrCat("user '", name, "' not found"));
 }
 
 // Those of files are changed in the files.
@@ -92,13 +92,14 @@ absl::StatusOr<const UserKey*> FindKept(const AccessDirectory& known,
   const UserKey* const key = known.FindKey(key_id);
   if (key == nullptr) {
     return MakeError(ErrorReason::kResourceNotFound,
-                     absl::StrCat("there is no access key '", key_id, "'"));
+                     absl::StrCat("access key '", key_id, "' not found"));
   }
   if (key->user->is_root) {
-    return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the access key ", key_id,
-                                  " stands in a daemon's file; change it "
-                                  "there, and send the daemon SIGHUP"));
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("access key ", key_id,
+                     " comes from the nodes' access_keys file; edit that file "
+                     "on each node, and send SIGHUP to triremed"));
   }
   return key;
 }
@@ -153,10 +154,10 @@ absl::StatusOr<AccessUser> UserWithPolicy(const AccessDirectory& known,
   const auto existing = known.FindUser(name);
   if (existing == nullptr &&
       known.users().size() >= AccessOperations::kUsersMax) {
-    return MakeError(
-        ErrorReason::kLimitExceeded,
-        absl::StrCat("The cluster has reached its limit of ",
-                     AccessOperations::kUsersMax, " users and roles."));
+    return MakeError(ErrorReason::kLimitExceeded,
+                     absl::StrCat("the cluster has reached its limit of ",
+                                  AccessOperations::kUsersMax,
+                                  " users and roles; delete one first"));
   }
   AccessUser user = existing == nullptr
                         ? AccessUser{.name = name, .created = now}
@@ -168,9 +169,9 @@ absl::StatusOr<AccessUser> UserWithPolicy(const AccessDirectory& known,
 absl::Status CheckTrustRules(const std::vector<TrustRule>& rules) {
   if (rules.empty() || rules.size() > AccessOperations::kTrustRulesMax) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("The role has ", rules.size(),
+                     absl::StrCat("the role has ", rules.size(),
                                   " trust rules; it must have 1 to ",
-                                  AccessOperations::kTrustRulesMax, "."));
+                                  AccessOperations::kTrustRulesMax));
   }
   for (const TrustRule& rule : rules) RETURN_IF_ERROR(rule.Check());
   return absl::OkStatus();
@@ -247,8 +248,8 @@ absl::Status CheckSomebodyIsLeft(const ItemTable& table) {
   }
   return MakeError(
       ErrorReason::kInvalidArgument,
-      "nobody could change users any more: first make an access key of a user "
-      "who may do trireme:* on *");
+      "this change would leave the cluster without an enabled administrator "
+      "key; create one first with `trireme key create USER --role admin`");
 }
 
 }  // namespace
@@ -305,9 +306,9 @@ void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
               absl::StrCat(kUserPrefix, name));
         } else if (!role.is_role()) {
           return MakeError(ErrorReason::kResourceInUse,
-                           absl::StrCat("'", name,
-                                        "' is a user. Choose another name for "
-                                        "the role, or delete the user."));
+                           absl::StrCat("cannot create role '", name,
+                                        "': a user has that name; choose "
+                                        "another name, or delete the user"));
         }
         role.trust_rules = trust_rules;
         return Changes{{PutUserRow(role)}, known.closed_by_cluster()};
@@ -344,14 +345,15 @@ void AccessOperations::CreateKey(absl::string_view user_name,
         if (user->is_role()) {
           return MakeError(
               ErrorReason::kInvalidArgument,
-              absl::StrCat("'", user_name,
-                           "' is a role, and a role has no access keys."));
+              absl::StrCat("cannot create an access key for '", user_name,
+                           "': it is a role, and only users have access keys"));
         }
         if (known.keys().size() >= AccessKeys::kKeysMax) {
-          return MakeError(ErrorReason::kLimitExceeded,
-                           absl::StrCat("there are ", known.keys().size(),
-                                        " access keys; the limit is ",
-                                        AccessKeys::kKeysMax));
+          return MakeError(
+              ErrorReason::kLimitExceeded,
+              absl::StrCat("cannot create an access key: the cluster has ",
+                           known.keys().size(), " keys, and the limit is ",
+                           AccessKeys::kKeysMax, "; delete one first"));
         }
         const StoredSecret stored = StoredSecret::Wrap(
             made.secret, known.master_keys(), MasterKeyForSecrets(known),
@@ -415,8 +417,8 @@ std::string AccessOperations::MasterKeyForSecrets(
     if (known.master_keys().Has(id)) return id;
   }
   LogWarning(
-      "A new access secret is stored without a master key, because not every "
-      "node has reported the same one. It will be wrapped once they have.");
+      "storing a new access secret unencrypted, because the nodes have not all "
+      "reported the same master key; it will be wrapped once they have");
   return "";
 }
 
@@ -463,10 +465,11 @@ void AccessOperations::MaybeWrapPlainSecrets() {
   Rewrap(kWrapTimeout, [this](const absl::StatusOr<uint64_t>& count) {
     is_wrapping_ = false;
     if (count.ok())
-      return LogInfo(absl::StrCat("Wrapped ", *count,
-                                  " access secrets with the master key."));
-    LogWarning(absl::StrCat("Cannot wrap the access secrets yet: ",
-                            count.status().message()));
+      return LogInfo(absl::StrCat("wrapped ", *count,
+                                  " access secrets with the master key"));
+    LogWarning(
+        absl::StrCat("cannot wrap the access secrets with the master key yet: ",
+                     count.status().message()));
   });
 }
 

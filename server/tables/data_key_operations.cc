@@ -69,9 +69,8 @@ absl::StatusOr<DataKeyPtr> DataKeyOperations::KeyFor(StreamId stream) {
   }
   Ensure(stream, kRenewTimeout, [stream](const absl::Status& made) {
     if (made.ok()) return;
-    LogWarning(
-        absl::StrCat("stream ", stream.value(),
-                     " has no new key to encrypt with yet: ", made.message()));
+    LogWarning(absl::StrCat("cannot rotate the data key of stream number ",
+                            stream.value(), " yet: ", made.message()));
   });
   return current.key;
 }
@@ -121,10 +120,10 @@ void DataKeyOperations::Make(const FoundTable& table, StreamId stream,
   row.set_secret(master_keys.Wrap(RandomKey(), name));
   row.set_created_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
   if (row.master_key().empty()) {
-    LogWarning(absl::StrCat(
-        "the key that stream ", stream.value(),
-        " is encrypted with lies in the clear beside the records: name master "
-        "keys in the configuration (`master_keys`) to wrap it"));
+    LogWarning(
+        absl::StrCat("the data key of stream number ", stream.value(),
+                     " is stored unencrypted next to its records; set "
+                     "`master_keys` in the configuration to protect it"));
   }
   std::vector<TableWrite> writes = Outlived(rows);
   for (TableWrite& write : writes) write.table = table.number;

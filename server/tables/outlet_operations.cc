@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/limits/limits.h"
@@ -94,9 +95,11 @@ void OutletOperations<Outlet>::Change(
       *id,
       [changed, change = std::move(change)](decltype(Outlet::row)* row) {
         if (row->status() == static_cast<uint32_t>(OutletStatus::kDeleting)) {
-          return MakeError(ErrorReason::kResourceInUse,
-                           absl::StrCat(Outlet::kKind.title, " ", row->name(),
-                                        " is being deleted."));
+          return MakeError(
+              ErrorReason::kResourceInUse,
+              absl::StrCat("cannot change ",
+                           absl::AsciiStrToLower(Outlet::kKind.title), " '",
+                           row->name(), "': it is being deleted"));
         }
         RETURN_IF_ERROR(change(row));
         if (row->status() == static_cast<uint32_t>(OutletStatus::kActive))
@@ -230,14 +233,15 @@ absl::Status CheckIsNotRead(const Stream& stream,
                             const OutletOperations<Channel>& channels) {
   std::vector<std::string> names;
   for (const std::string& name : queues.NamesOn(stream.id))
-    names.push_back(absl::StrCat("the queue ", name));
+    names.push_back(absl::StrCat("queue '", name, "'"));
   for (const std::string& name : channels.NamesOn(stream.id))
-    names.push_back(absl::StrCat("the channel ", name));
+    names.push_back(absl::StrCat("channel '", name, "'"));
   if (names.empty()) return absl::OkStatus();
-  return MakeError(ErrorReason::kResourceInUse,
-                   absl::StrCat("Stream ", stream.name, " is read by ",
-                                absl::StrJoin(names, ", "), ": delete ",
-                                names.size() == 1 ? "it" : "them", " first."));
+  return MakeError(
+      ErrorReason::kResourceInUse,
+      absl::StrCat("stream '", stream.name, "' is in use by ",
+                   absl::StrJoin(names, ", "), "; delete ",
+                   names.size() == 1 ? "that" : "those", " first"));
 }
 
 template class OutletOperations<Queue>;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "storage/base/errors.h"
@@ -108,10 +109,11 @@ void OutletTable<Outlet>::Add(Outlet outlet, Check check,
     if (const std::optional<Outlet> namesake = FindNamed(outlet.row.name())) {
       return MakeError(
           ErrorReason::kResourceInUse,
-          absl::StrCat(Outlet::kKind.title, " ", outlet.row.name(),
+          absl::StrCat(absl::AsciiStrToLower(Outlet::kKind.title), " '",
+                       outlet.row.name(),
                        namesake->status() == OutletStatus::kDeleting
-                           ? " is still being deleted. Retry in a few seconds."
-                           : " exists already."));
+                           ? "' is still being deleted; retry in a few seconds"
+                           : "' already exists"));
     }
     RETURN_IF_ERROR(check(ListOf<Outlet>(*tables, table.number)));
     // Also so that two that are made at once do not miss each other.

@@ -50,7 +50,7 @@ FoundItems Collect(Iterator at, Iterator end, Room room) {
 }
 
 absl::Status Malformed() {
-  return absl::DataLossError("the reply about tables is malformed");
+  return absl::DataLossError("malformed reply to a table command");
 }
 
 // The budget of a write. A transaction's token goes with its items.
@@ -176,10 +176,10 @@ void TableOperations::Create(absl::string_view name, std::string definition,
               const absl::StatusOr<std::string>& reply) mutable {
             if (!reply.ok()) {
               return done(ExplainLimit(reply.status(), [this] {
-                return absl::StrCat("The cluster has reached its limit of ",
+                return absl::StrCat("the cluster has reached its limit of ",
                                     quota_.tables_max,
-                                    " DynamoDB tables. Delete a table, or "
-                                    "raise dynamodb.max_tables.");
+                                    " DynamoDB tables; delete a table, or "
+                                    "raise dynamodb.max_tables");
               }));
             }
             v1::CreateTableReply created;
@@ -290,28 +290,29 @@ void TableOperations::Write(const std::vector<TableWrite>& writes,
     items.set_bytes_max(bytes_max + tables.bytes() -
                         UsageOf(tables, budget).bytes);
   });
-  Propose(std::move(command), timeout,
-          [budget, bytes_max, done = std::move(done)](
-              const absl::StatusOr<std::string>& reply) mutable {
-            if (!reply.ok()) {
-              return done(ExplainLimit(reply.status(), [&] {
-                const bool of_schemas = budget == TableBudget::kSchemas;
-                return absl::StrCat(
-                    of_schemas ? "Schemas" : "The items of all DynamoDB tables",
-                    " would exceed their limit of ", bytes_max,
-                    " bytes. Delete some",
-                    of_schemas ? "." : ", or raise dynamodb.max_size.");
-              }));
-            }
-            v1::WriteItemsReply written;
-            if (!written.ParseFromString(*reply)) return done(Malformed());
-            std::vector<WriteConflict> conflicts;
-            for (const v1::ItemConflict& conflict : written.conflicts()) {
-              conflicts.push_back(
-                  {conflict.write(), conflict.version(), conflict.item()});
-            }
-            done(std::move(conflicts));
-          });
+  Propose(
+      std::move(command), timeout,
+      [budget, bytes_max, done = std::move(done)](
+          const absl::StatusOr<std::string>& reply) mutable {
+        if (!reply.ok()) {
+          return done(ExplainLimit(reply.status(), [&] {
+            const bool of_schemas = budget == TableBudget::kSchemas;
+            return absl::StrCat(
+                of_schemas ? "the schemas" : "the items of all DynamoDB tables",
+                " would exceed their limit of ", bytes_max,
+                " bytes; delete some",
+                of_schemas ? "" : ", or raise dynamodb.max_size");
+          }));
+        }
+        v1::WriteItemsReply written;
+        if (!written.ParseFromString(*reply)) return done(Malformed());
+        std::vector<WriteConflict> conflicts;
+        for (const v1::ItemConflict& conflict : written.conflicts()) {
+          conflicts.push_back(
+              {conflict.write(), conflict.version(), conflict.item()});
+        }
+        done(std::move(conflicts));
+      });
 }
 
 void TableOperations::Propose(v1::TableCommand command, absl::Duration timeout,

@@ -63,7 +63,7 @@ absl::StatusOr<ShardBatch> TakeBatch(ByteCursor* cursor) {
   if (!whole) return MalformedPayload("it ends in the middle of a batch");
   if (batch.record_count == 0 || batch.record_count > kEntryPositionsMax ||
       batch.record_count > bytes / kRecordHeaderBytes)
-    return MalformedPayload("impossible number of records");
+    return MalformedPayload("invalid record count");
   batch.shard = {StreamId(stream), ShardIndex(shard)};
   return batch;
 }
@@ -72,10 +72,11 @@ absl::Status TakeStamps(ByteCursor* cursor, v1::EntryStamps* stamps) {
   uint32_t size = 0;
   absl::string_view bytes;
   if (!cursor->TakeLittle(&size) || !cursor->TakeBytes(size, &bytes))
-    return MalformedPayload("it ends in the middle of its stamps");
+    return MalformedPayload("it ends in the middle of its producer stamps");
   if (!stamps->ParseFromArray(bytes.data(), static_cast<int>(size)) ||
       stamps->stamps().empty())
-    return MalformedPayload("stamps that are none");
+    return MalformedPayload(
+        "the producer stamps are empty or cannot be parsed");
   return absl::OkStatus();
 }
 
@@ -83,7 +84,7 @@ absl::Status AddStamps(v1::EntryStamps* stamps,
                        std::vector<ShardBatch>* batches) {
   for (v1::BatchStamp& encoded : *stamps->mutable_stamps()) {
     if (encoded.batch() >= batches->size())
-      return MalformedPayload("a stamp of a batch that is not there");
+      return MalformedPayload("a producer stamp refers to a missing batch");
     ShardBatch& batch = (*batches)[encoded.batch()];
     const uint64_t end =
         batch.stamped.empty()
@@ -93,7 +94,8 @@ absl::Status AddStamps(v1::EntryStamps* stamps,
     const auto count = static_cast<uint64_t>(encoded.stamp().numbers_size());
     if (count == 0 || encoded.first() < end ||
         encoded.first() + count > batch.record_count)
-      return MalformedPayload("a stamp of records that are not there");
+      return MalformedPayload(
+          "a producer stamp refers to an invalid range of records");
     batch.stamped.push_back(
         {encoded.first(), std::make_shared<const ProducerStamp>(
                               DecodeStamp(encoded.mutable_stamp()))});
@@ -174,12 +176,13 @@ absl::StatusOr<DecodedPayload> DecodePayload(absl::string_view payload) {
                      cursor.TakeLittle(&zero) &&
                      cursor.TakeLittle(&batch_count) &&
                      cursor.TakeLittle(&decoded.stamp_ms);
-  if (!whole) return MalformedPayload("shorter than its header");
+  if (!whole) return MalformedPayload("it is shorter than its header");
   if (version != kPayloadVersion || zero != 0)
     return MalformedPayload(absl::StrCat("unknown version ", version));
   decoded.kind = static_cast<PayloadKind>(kind);
   if (decoded.kind == PayloadKind::kCommand) {
-    if (batch_count != 0) return MalformedPayload("a command with batches");
+    if (batch_count != 0)
+      return MalformedPayload("a command contains record batches");
     decoded.command = cursor.rest();
     return decoded;
   }
@@ -193,16 +196,17 @@ absl::StatusOr<DecodedPayload> DecodePayload(absl::string_view payload) {
     return MalformedPayload(absl::StrCat("unknown kind ", kind));
   // Bounds the reservation by what the bytes can hold.
   if (batch_count > cursor.rest().size() / kShardBatchHeaderBytes)
-    return MalformedPayload("more batches than bytes for them");
+    return MalformedPayload("the batch count exceeds the payload's size");
   decoded.batches.reserve(batch_count);
   for (uint32_t i = 0; i < batch_count; ++i) {
     ASSIGN_OR_RETURN(ShardBatch batch, TakeBatch(&cursor));
     decoded.batches.push_back(std::move(batch));
   }
   RETURN_IF_ERROR(AddStamps(&stamps, &decoded.batches));
-  if (!cursor.empty()) return MalformedPayload("bytes after the last batch");
+  if (!cursor.empty())
+    return MalformedPayload("unexpected bytes after the last batch");
   if (!ShardsAreDistinct(decoded.batches))
-    return MalformedPayload("a shard twice");
+    return MalformedPayload("a shard appears twice");
   return decoded;
 }
 

@@ -60,13 +60,15 @@ int OpenPatiently(const std::string& path, int flags, mode_t mode = 0) {
     const int descriptor = ::open(path.c_str(), flags, mode);
     const int error = errno;
     if (descriptor >= 0 || !IsPassing(error)) {
-      if (waits) LogInfo(absl::StrCat(path, " is open: storage goes on"));
+      if (waits)
+        LogInfo(absl::StrCat("opened ", path,
+                             " after retrying; storage has resumed"));
       errno = error;
       return descriptor;
     }
     if (!std::exchange(waits, true)) {
-      LogWarning(absl::StrCat("storage waits to open ", path, ": ",
-                              std::strerror(error)));
+      LogWarning(absl::StrCat("cannot open ", path, ": ", std::strerror(error),
+                              "; storage is paused until a retry succeeds"));
     }
     absl::SleepFor(kTryAgainPeriod);
   }

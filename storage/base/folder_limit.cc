@@ -76,8 +76,9 @@ absl::Status FolderLimit::Take(uint64_t bytes) {
   MaybeMeasure();  // Something may have been deleted.
   if (take()) return absl::OkStatus();
   return absl::ResourceExhaustedError(
-      absl::StrCat(folder_, " has no room for ", bytes,
-                   " bytes more; by `disk` it may take ", bytes_max_));
+      absl::StrCat("cannot allocate ", bytes, " more bytes in ", folder_,
+                   ": the `disk` setting limits it to ", bytes_max_,
+                   " bytes; raise `disk`, or free up space"));
 }
 
 FolderLimit::Room FolderLimit::Look() {

@@ -92,7 +92,7 @@ absl::StatusOr<AccountSettings> DecodeAccount(absl::string_view bytes) {
   v1::AccountRow row;
   if (!row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) ||
       row.commitment_status() > 2) {
-    return absl::DataLossError("malformed row of the account's settings");
+    return absl::DataLossError("malformed account settings row");
   }
   AccountSettings account;
   BillingCommitment& commitment = account.commitment;
@@ -110,9 +110,11 @@ absl::StatusOr<AccountSettings> DecodeAccount(absl::string_view bytes) {
   account.format_level = std::max(row.format_level(), 1u);
   for (const v1::AddedGroupsRow& groups : row.added_groups()) {
     if (groups.until() > kGroupCountMax)
-      return absl::DataLossError("more replication groups than there can be");
+      return absl::DataLossError(
+          "the account settings row has too many replication groups");
     if (groups.state() > static_cast<uint32_t>(CellState::kGone))
-      return absl::DataLossError("a cell in a state that there is not");
+      return absl::DataLossError(
+          "the account settings row has an unknown cell state");
     account.added_groups.push_back(
         MakeAddedGroups(groups.until(), groups.founders()));
     account.added_groups.back().state = static_cast<CellState>(groups.state());

@@ -41,9 +41,10 @@ absl::Status CheckRoom(const CatalogState& state,
       creating >= command.streams_creating_max()) {
     return MakeError(
         ErrorReason::kLimitExceeded,
-        absl::StrCat(creating, " streams are being created; the limit is ",
+        absl::StrCat("cannot create stream '", command.name(), "': ", creating,
+                     " streams are already being created, and the limit is ",
                      command.streams_creating_max(),
-                     "; wait until one is ACTIVE"));
+                     "; retry when one of them is ACTIVE"));
   }
   if (command.mode() == static_cast<uint32_t>(StreamMode::kOnDemand)) {
     RETURN_IF_ERROR(CheckOnDemandRoom(state, command.on_demand_streams_max()));
@@ -184,9 +185,9 @@ CatalogDecision Remove(const CatalogState& state,
                   begins_one)) {
     return Refuse(
         ErrorReason::kResourceInUse,
-        absl::StrCat("Stream ", stream->name,
-                     ", or a shard or consumer of it, was created "
-                     "within this second; it is removed in the next"));
+        absl::StrCat("cannot remove stream '", stream->name,
+                     "' until the next second: the stream, or one of its "
+                     "shards or consumers, was created within this second"));
   }
   decision.remove = stream->id;
   return decision;
@@ -290,7 +291,7 @@ CatalogDecision DecideCatalogCommand(const CatalogState& state,
       return RestoreStream(state, command.restore_stream(), stamp_ms);
     default:
       return Refuse(ErrorReason::kInvalidArgument,
-                    "not a command to the meta group");
+                    "the meta group does not support this command");
   }
 }
 

@@ -45,7 +45,8 @@ absl::StatusOr<std::shared_ptr<Stream>> TakeResting(const CatalogState& state,
   if (!stream.ok() || (*stream)->reshards.empty()) return stream;
   return MakeError(
       ErrorReason::kResourceInUse,
-      absl::StrCat("Shards of stream ", (*stream)->name, " are being moved"));
+      absl::StrCat("shards of stream '", (*stream)->name,
+                   "' are being moved; retry when the move has finished"));
 }
 
 absl::StatusOr<std::shared_ptr<Stream>> TakeLiving(const CatalogState& state,
@@ -74,8 +75,10 @@ absl::Status CheckOnDemandRoom(const CatalogState& state,
     return absl::OkStatus();
   return MakeError(
       ErrorReason::kLimitExceeded,
-      absl::StrCat("there are ", count, " on-demand streams; the limit is ",
-                   on_demand_streams_max));
+      absl::StrCat("the cluster has ", count,
+                   " on-demand streams, and the limit is ",
+                   on_demand_streams_max,
+                   "; use provisioned mode, or delete an on-demand stream"));
 }
 
 absl::Status CheckModeSettings(const Stream& stream) {
@@ -89,19 +92,16 @@ absl::Status CheckModeSettings(const Stream& stream) {
     return absl::OkStatus();
   }
   return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("Stream ", stream.name,
-                                " is in Provisioned mode, and only on-demand "
-                                "streams have ",
-                                what));
+                   absl::StrCat("stream '", stream.name, "' cannot use ", what,
+                                " in provisioned mode; use on-demand mode"));
 }
 
 absl::Status CheckShardCount(uint32_t shard_count) {
   if (shard_count >= 1 && shard_count <= kStreamShardsMax)
     return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kInvalidArgument,
-      absl::StrCat("a stream of ", shard_count,
-                   " shards; the limits are 1 and ", kStreamShardsMax));
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("the shard count is ", shard_count,
+                                "; it must be 1 to ", kStreamShardsMax));
 }
 
 ShardPlaces PlacesOf(const CatalogState& state) {
@@ -123,8 +123,10 @@ absl::Status CheckShardRoom(const ShardPlaces& places, uint64_t more,
     return absl::OkStatus();
   return MakeError(
       ErrorReason::kLimitExceeded,
-      absl::StrCat("the cluster has ", places.shard_count(), " open shards; ",
-                   more, " more would pass the limit of ", shards_open_max));
+      absl::StrCat("the cluster has ", places.shard_count(),
+                   " open shards, and ", more,
+                   " more would exceed the limit of ", shards_open_max,
+                   "; use fewer shards, or add a cell"));
 }
 
 }  // namespace trireme

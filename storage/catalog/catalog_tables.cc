@@ -66,9 +66,10 @@ absl::StatusOr<Shard> DecodeShard(const v1::ShardRow& row) {
 absl::Status CheckShards(const Stream& stream) {
   for (size_t i = 1; i < stream.shards.size(); ++i) {
     if (!(stream.shards[i - 1].index < stream.shards[i].index))
-      return absl::DataLossError("shards out of order");
+      return absl::DataLossError("the shards are out of order");
   }
-  if (stream.open.empty()) return absl::DataLossError("no open shard");
+  if (stream.open.empty())
+    return absl::DataLossError("the stream has no open shard");
   HashKey expected = 0;
   for (size_t i = 0; i < stream.open.size(); ++i) {
     const HashKeyRange& range = stream.shards[stream.open[i]].range;
@@ -87,7 +88,7 @@ absl::StatusOr<Reshard> DecodeReshard(const v1::ReshardRow& row,
   for (const uint32_t parent : row.parents()) {
     const Shard* const shard = stream.FindShard(ShardIndex(parent));
     if (shard == nullptr || shard->end.has_value())
-      return absl::DataLossError("a reshard of a shard that is not open");
+      return absl::DataLossError("a reshard's parent is not open");
     reshard.parents.push_back(shard->index);
   }
   for (const v1::ShardRow& child_row : row.children()) {
@@ -95,11 +96,11 @@ absl::StatusOr<Reshard> DecodeReshard(const v1::ReshardRow& row,
     const bool is_moved =
         row.parents_size() == 1 && child.index == reshard.parents.front();
     if (!is_moved && stream.FindShard(child.index) != nullptr)
-      return absl::DataLossError("a reshard's child has another's number");
+      return absl::DataLossError("a reshard's child reuses a shard ID");
     reshard.children.push_back(std::move(child));
   }
   if (reshard.parents.empty() || reshard.children.empty())
-    return absl::DataLossError("a reshard without parents or children");
+    return absl::DataLossError("a reshard has no parents or no children");
   const HashKeyRange range = RangeOf(stream, reshard);
   HashKey expected = range.start;
   for (const Shard& child : reshard.children) {
@@ -131,14 +132,15 @@ absl::StatusOr<Consumers> DecodeConsumers(const v1::ConsumersRow& row) {
   consumers.created_s_min = row.created_s_min();
   for (const v1::ConsumerRow& one : row.consumers()) {
     if (one.number() >= row.next_number() || consumers.Has(one.number()))
-      return absl::DataLossError("a consumer's number is not its own");
+      return absl::DataLossError(
+          "a consumer's number is duplicated or out of range");
     Consumer consumer;
     consumer.number = one.number();
     consumer.created_s = one.created_s();
     SetTags(one.tags(), &consumer.tags);
     consumer.policy = one.policy();
     if (!consumers.by_name.emplace(one.name(), std::move(consumer)).second)
-      return absl::DataLossError("two consumers of one name");
+      return absl::DataLossError("two consumers have the same name");
   }
   return consumers;
 }
@@ -154,7 +156,7 @@ void EncodeDecision(const ScalingDecision& decision,
 absl::StatusOr<ScalingDecision> DecodeDecision(
     const v1::ScalingDecisionRow& row) {
   if (row.action() < 1 || row.action() > 3)
-    return absl::DataLossError("an unknown scaling decision");
+    return absl::DataLossError("unknown scaling decision");
   ScalingDecision decision;
   decision.decided = absl::FromUnixMillis(row.decided_ms());
   decision.action = static_cast<ScalingAction>(row.action());
@@ -167,7 +169,7 @@ absl::StatusOr<ScalingDecision> DecodeDecision(
 absl::StatusOr<std::shared_ptr<const Stream>> Decode(absl::string_view bytes) {
   v1::StreamRow row;
   if (!row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return absl::DataLossError("it does not parse");
+    return absl::DataLossError("it cannot be parsed");
   auto stream = std::make_shared<Stream>();
   stream->id = StreamId(row.stream_id());
   stream->name = row.name();
@@ -206,7 +208,8 @@ absl::StatusOr<std::shared_ptr<const Stream>> Decode(absl::string_view bytes) {
   stream->shard_metrics = ShardMetrics::FromBits(row.shard_metrics());
   stream->kms_key_id = row.kms_key_id();
   if (row.mode() > 1 || row.distribution() > 1)
-    return absl::DataLossError("unknown mode or distribution of records");
+    return absl::DataLossError(
+        "unknown capacity mode or record distribution strategy");
   stream->mode = static_cast<StreamMode>(row.mode());
   stream->distribution = static_cast<RecordDistribution>(row.distribution());
   if (row.has_warm_target_mibps())
@@ -275,7 +278,7 @@ absl::StatusOr<std::shared_ptr<const Stream>> DecodeStream(
   auto stream = Decode(row);
   if (stream.ok()) return stream;
   return absl::DataLossError(
-      absl::StrCat("malformed row of a stream: ", stream.status().message()));
+      absl::StrCat("malformed stream row: ", stream.status().message()));
 }
 
 void ListOpenShards(Stream* stream) {

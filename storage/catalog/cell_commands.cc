@@ -20,16 +20,19 @@ CatalogDecision AddGroups(const CatalogState& state,
   // Come again.
   if (state.group_count == command.after()) return decision;
   if (state.group_count != command.before()) {
-    return Refuse(ErrorReason::kResourceInUse,
-                  absl::StrCat("the cluster has ", state.group_count - 1,
-                               " replication groups for shards by now"));
+    return Refuse(
+        ErrorReason::kResourceInUse,
+        absl::StrCat(
+            "the number of replication groups for shards has just changed to ",
+            state.group_count - 1, "; retry if you still need more"));
   }
   if (command.after() < command.before() || command.after() > kGroupCountMax) {
-    return Refuse(ErrorReason::kLimitExceeded,
-                  absl::StrCat("a cluster with ", int64_t{command.after()} - 1,
-                               " replication groups for shards: it has ",
-                               command.before() - 1, " and may have ",
-                               kGroupCountMax - 1));
+    return Refuse(
+        ErrorReason::kLimitExceeded,
+        absl::StrCat(
+            "cannot change the number of replication groups for shards to ",
+            int64_t{command.after()} - 1, ": it must be between the current ",
+            command.before() - 1, " and the limit of ", kGroupCountMax - 1));
   }
   AccountSettings account = state.catalog.account();
   account.added_groups.push_back(
@@ -48,27 +51,32 @@ CatalogDecision SetCellState(const CatalogState& state,
         return !groups.joined.empty() && ++cell == command.cell();
       });
   if (command.cell() == 1) {
-    return Refuse(ErrorReason::kInvalidArgument,
-                  "cell 1 has the meta group: it cannot go");
+    return Refuse(
+        ErrorReason::kInvalidArgument,
+        "cell 1 cannot be drained or removed, because it hosts the meta group");
   }
   if (found == added.end()) {
-    return Refuse(ErrorReason::kResourceNotFound,
-                  absl::StrCat("there is no cell ", command.cell(),
-                               "; the last one is ", cell));
+    return Refuse(
+        ErrorReason::kResourceNotFound,
+        absl::StrCat("cell ", command.cell(),
+                     " not found; the highest cell number is ", cell));
   }
   const auto wanted = static_cast<CellState>(command.state());
   CatalogDecision decision;
   if (found->state == wanted) return decision;
   if (!HasNodes(found->state)) {
     return Refuse(ErrorReason::kResourceNotFound,
-                  absl::StrCat("cell ", command.cell(), " was removed"));
+                  absl::StrCat("cell ", command.cell(), " has been removed"));
   }
   if ((found->state == CellState::kLeaves) != (wanted == CellState::kGone)) {
-    return Refuse(ErrorReason::kResourceInUse,
-                  absl::StrCat("cell ", command.cell(),
-                               wanted == CellState::kGone
-                                   ? " has its replication groups yet"
-                                   : " hands its replication groups over"));
+    return Refuse(
+        ErrorReason::kResourceInUse,
+        absl::StrCat(
+            "cell ", command.cell(),
+            wanted == CellState::kGone
+                ? " has not started to hand over its replication groups"
+                : " is handing over its replication groups; wait until that "
+                  "has finished"));
   }
   if (wanted == CellState::kRemoved) {
     absl::Status may = CheckUnused(state.catalog, command.cell() - 1);

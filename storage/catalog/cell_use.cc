@@ -64,20 +64,22 @@ absl::Status CheckUnused(const Catalog& catalog, size_t cell) {
   if (use.open_shards > 0) {
     return MakeError(
         ErrorReason::kResourceInUse,
-        absl::StrCat("cell ", cell + 1, " has ", use.open_shards,
-                     " open shards; drain it first, and they go on elsewhere"));
+        absl::StrCat(
+            "cell ", cell + 1, " still has ", use.open_shards,
+            " open shards; drain the cell first to move them to other cells"));
   }
   if (use.closed_logs == 0) return absl::OkStatus();
   return MakeError(
       ErrorReason::kResourceInUse,
-      absl::StrCat("cell ", cell + 1,
-                   use.closed_until.has_value()
-                       ? absl::StrCat(" has records that live on until ",
-                                      absl::FormatTime(absl::RFC3339_sec,
-                                                       *use.closed_until,
-                                                       absl::UTCTimeZone()))
-                       : " has logs that are being dropped; try again in a "
-                         "minute"));
+      absl::StrCat(
+          "cell ", cell + 1,
+          use.closed_until.has_value()
+              ? absl::StrCat(
+                    " still has records, which are retained until ",
+                    absl::FormatTime(absl::RFC3339_sec, *use.closed_until,
+                                     absl::UTCTimeZone()))
+              : " is still deleting the data of expired shards; retry in a "
+                "minute"));
 }
 
 }  // namespace trireme

@@ -27,9 +27,10 @@ absl::Status CheckRegistration(const Stream& stream,
       consumers.by_name.size() >= command.consumers_max()) {
     return MakeError(
         ErrorReason::kLimitExceeded,
-        absl::StrCat("stream ", stream.name, " has ", consumers.by_name.size(),
-                     " registered consumers; the limit is ",
-                     command.consumers_max()));
+        absl::StrCat("stream '", stream.name, "' has ",
+                     consumers.by_name.size(),
+                     " registered consumers, and the limit is ",
+                     command.consumers_max(), "; deregister one first"));
   }
   return absl::OkStatus();
 }
@@ -93,7 +94,7 @@ CatalogDecision TagConsumer(const CatalogState& state,
   if (command.tags_max() > 0 && tags.size() > command.tags_max()) {
     return Refuse(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("consumer ", row->first, " would have ", tags.size(),
+        absl::StrCat("consumer '", row->first, "' would have ", tags.size(),
                      " tags; the limit is ", command.tags_max()));
   }
   CatalogDecision decision;

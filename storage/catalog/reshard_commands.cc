@@ -46,7 +46,7 @@ absl::StatusOr<Reshard> PlanOf(const Stream& stream,
   HashKey new_start = 0;
   if (!HashKeyFromBytes(command.new_starting_hash_key(), &new_start)) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     "a hash key of other than 16 bytes");
+                     "a hash key must be 16 bytes long");
   }
   return PlanSplit(stream, ShardIndex(command.shard()), new_start);
 }
@@ -176,18 +176,19 @@ CatalogDecision MoveShards(const CatalogState& state,
     if (move.group() == kMetaGroup.value() ||
         move.group() >= state.group_count) {
       return Refuse(ErrorReason::kInvalidArgument,
-                    absl::StrCat("there is no group ", move.group(),
-                                 " for shards; they are in the groups 1 to ",
+                    absl::StrCat("cannot move a shard to replication group ",
+                                 move.group(), "; use a group from 1 to ",
                                  state.group_count - 1));
     }
     if (cells.IsDrained(GroupId(move.group()))) {
       return Refuse(ErrorReason::kResourceInUse,
-                    absl::StrCat("group ", move.group(),
-                                 " takes no shards: its cell is drained"));
+                    absl::StrCat("cannot move a shard to replication group ",
+                                 move.group(), ": its cell is drained"));
     }
     if (!seen.insert(move.shard()).second) {
       return Refuse(ErrorReason::kInvalidArgument,
-                    absl::StrCat("shard ", move.shard(), " is moved twice"));
+                    absl::StrCat("shard ", move.shard(),
+                                 " appears twice in the list of moves"));
     }
     absl::StatusOr<Reshard> plan =
         PlanMove(**stream, ShardIndex(move.shard()), GroupId(move.group()));

@@ -149,7 +149,8 @@ absl::StatusOr<Reshard> PlanMove(const Stream& stream, ShardIndex index,
     return MakeError(
         ErrorReason::kInvalidArgument,
         absl::StrCat("Shard ", ShardIdToString(index), " in stream ",
-                     stream.name, " is in group ", group.value(), " already"));
+                     stream.name, " is already in replication group ",
+                     group.value()));
   }
   Shard moved = *shard;
   moved.earlier.clear();  // Known once it has moved.

@@ -42,8 +42,10 @@ absl::StatusOr<std::shared_ptr<Stream>> Renewed(
         continue;
       return MakeError(
           ErrorReason::kInvalidArgument,
-          absl::StrCat("the backup has shards in group ", extent.group.value(),
-                       "; this cluster has ", state.group_count - 1));
+          absl::StrCat("the backup has shards in replication group ",
+                       extent.group.value(),
+                       ", but this cluster keeps shards only in groups 1 to ",
+                       state.group_count - 1));
     }
   }
   return stream;

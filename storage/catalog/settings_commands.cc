@@ -28,7 +28,7 @@ CatalogDecision TagStream(const CatalogState& state,
   if (command.tags_max() > 0 && tags.size() > command.tags_max()) {
     return Refuse(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("stream ", (*stream)->name, " would have ", tags.size(),
+        absl::StrCat("stream '", (*stream)->name, "' would have ", tags.size(),
                      " tags; the limit is ", command.tags_max()));
   }
   return Put(*std::move(stream));
@@ -62,8 +62,8 @@ CatalogDecision SetPolicy(const CatalogState& state,
     if (row == (*stream)->consumers.by_name.end()) {
       return Refuse(
           ErrorReason::kResourceNotFound,
-          absl::StrCat("stream ", (*stream)->name,
-                       " has no consumer of number ", command.consumer()));
+          absl::StrCat("consumer number ", command.consumer(), " of stream '",
+                       (*stream)->name, "' not found"));
     }
     policy = &row->second.policy;
   }

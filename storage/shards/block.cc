@@ -13,7 +13,7 @@ constexpr size_t kCrcBytes = 4;
 
 absl::Status Damaged(const BlockId& id, absl::string_view what) {
   return absl::DataLossError(
-      absl::StrCat("damaged block: ", what, " (group ", id.group.value(),
+      absl::StrCat("corrupt block: ", what, " (group ", id.group.value(),
                    ", stream ", id.shard.stream.value(), ", shard ",
                    id.shard.shard.value(), ", counter ", id.first, ")"));
 }
@@ -37,12 +37,12 @@ std::array<char, kBlockHeaderBytes> MakeBlockHeader(absl::string_view key,
 absl::StatusOr<BlockView> VerifyBlock(absl::string_view key,
                                       absl::string_view value) {
   const std::optional<BlockId> id = DecodeBlockKey(key);
-  if (!id) return absl::DataLossError("damaged block: not a key of one");
+  if (!id) return absl::DataLossError("corrupt block: malformed key");
   if (value.size() < kBlockHeaderBytes)
     return Damaged(*id, "shorter than its header");
   if (Crc32c(value.substr(kCrcBytes), Crc32c(key)) !=
       LoadLittle<uint32_t>(value.data()))
-    return Damaged(*id, "checksum differs");
+    return Damaged(*id, "checksum mismatch");
   BlockView block;
   block.id = *id;
   block.record_count = LoadLittle<uint32_t>(value.data() + 8);
@@ -56,7 +56,7 @@ absl::StatusOr<BlockView> VerifyBlock(absl::string_view key,
   if (block.record_count == 0 || block.record_count > kEntryPositionsMax ||
       block.record_count > block.batch.size() / kRecordHeaderBytes ||
       CounterPosition(id->first) != 0 || block.arrival_ms < 0)
-    return Damaged(*id, "impossible header");
+    return Damaged(*id, "invalid header");
   return block;
 }
 

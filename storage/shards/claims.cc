@@ -50,7 +50,7 @@ std::string EncodeClaims(const Claims& claims) {
 absl::StatusOr<Claims> DecodeClaims(absl::string_view bytes) {
   v1::ClaimsRow row;
   if (!row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return absl::DataLossError("malformed row of a group's claims");
+    return absl::DataLossError("malformed subscription claims row");
   Claims claims;
   for (const v1::HeldClaim& held : row.claims()) {
     claims[KeyOf(held.claim())] = {held.claim().subscription(),

@@ -19,8 +19,8 @@ absl::StatusOr<std::unique_ptr<PartitionTable>> PartitionTable::Open(
   }
   for (const Store::FamilyRef& family : store->families()) {
     if (ParsePartitionName(family->name())) continue;
-    LogError(absl::StrCat("column family ", family->name(),
-                          " is none of ours; it is left alone"));
+    LogError(absl::StrCat("ignoring unknown RocksDB column family '",
+                          family->name(), "'"));
   }
   return table;
 }

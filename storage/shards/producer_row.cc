@@ -31,7 +31,7 @@ absl::StatusOr<ProducerRow> Decode(const Known& known,
                                    const v1::ProducerRow& message) {
   if (message.numbers_size() != message.positions_size() ||
       known.producer().empty() || known.producer().size() > kProducerIdBytesMax)
-    return absl::DataLossError("malformed row of a producer");
+    return absl::DataLossError("malformed producer row");
   ProducerRow row;
   row.producer = known.producer();
   row.epoch = known.epoch();
@@ -43,7 +43,7 @@ absl::StatusOr<ProducerRow> Decode(const Known& known,
   row.records.reserve(static_cast<size_t>(message.numbers_size()));
   for (int i = 0; i < message.numbers_size(); ++i) {
     if (message.positions(i) >= kEntryPositionsMax)
-      return absl::DataLossError("malformed position in a row of a producer");
+      return absl::DataLossError("malformed position in a producer row");
     row.records.push_back({message.numbers(i), message.positions(i)});
   }
   return row;
@@ -65,7 +65,7 @@ std::string EncodeProducerRow(const ProducerRow& row) {
 absl::StatusOr<ProducerRow> DecodeProducerRow(absl::string_view bytes) {
   v1::ProducerRow message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return absl::DataLossError("malformed row of a producer");
+    return absl::DataLossError("malformed producer row");
   return Decode(message, message);
 }
 

@@ -17,18 +17,19 @@ namespace {
 absl::Status Fenced(const ProducerStamp& stamp, uint64_t epoch) {
   return MakeError(
       ErrorReason::kProducerFenced,
-      absl::StrCat("producer ", stamp.producer, " has begun epoch ", epoch,
-                   "; epoch ", stamp.epoch, " may not put any more"));
+      absl::StrCat("epoch ", stamp.epoch, " of producer '", stamp.producer,
+                   "' is fenced by the newer epoch ", epoch,
+                   "; stop this instance of the producer"));
 }
 
 absl::Status Stale(const ProducerStamp& stamp, uint64_t number,
                    uint64_t oldest_number) {
   return MakeError(
       ErrorReason::kStaleProducerNumber,
-      absl::StrCat("number ", number, " of producer ", stamp.producer,
-                   " is below ", oldest_number,
-                   ", its oldest one whose outcome it did not know yet; "
-                   "nothing was written now"));
+      absl::StrCat("record number ", number, " of producer '", stamp.producer,
+                   "' is below the oldest_number that it has already sent (",
+                   oldest_number,
+                   "); this attempt wrote nothing, and must not be retried"));
 }
 
 // The records of `batch` that were written.
@@ -235,11 +236,13 @@ class Producers::BatchDecider {
   static absl::Status Full(ShardKey shard, const Shard& known) {
     return MakeError(
         ErrorReason::kLimitExceeded,
-        absl::StrCat("shard ", shard.shard.value(), " of stream ",
-                     shard.stream.value(), " knows ", known.producers.size(),
-                     " active producers with ", known.numbers,
-                     " numbers that they may send again; the limits are ",
-                     kShardProducersMax, " and ", kShardNumbersMax));
+        absl::StrCat(
+            "shard ", shard.shard.value(), " of stream number ",
+            shard.stream.value(), " tracks ", known.producers.size(),
+            " active producers (limit ", kShardProducersMax, ") and ",
+            known.numbers, " unsettled record numbers (limit ",
+            kShardNumbersMax,
+            "); reuse producer IDs, advance oldest_number, or add shards"));
   }
 
   const Shard* const shard_;  // Null: it knows no producers.

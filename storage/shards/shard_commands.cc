@@ -116,10 +116,10 @@ ShardDecision ImportProducers(const ShardTable& shards,
 }  // namespace
 
 absl::Status ShardNotOpen(const ShardKey& key) {
-  return MakeError(
-      ErrorReason::kResourceNotFound,
-      absl::StrCat("shard ", key.shard.value(), " of stream ",
-                   key.stream.value(), " is not open in this group"));
+  return MakeError(ErrorReason::kResourceNotFound,
+                   absl::StrCat("shard ", key.shard.value(),
+                                " of stream number ", key.stream.value(),
+                                " is not open in this replication group"));
 }
 
 bool IsShardCommand(const v1::Command& command) {
@@ -154,8 +154,9 @@ ShardDecision DecideShardCommand(const ShardTable& shards,
       return SetRetention(shards, group, command.set_retention());
     default: {
       ShardDecision decision;
-      decision.status = MakeError(ErrorReason::kInvalidArgument,
-                                  "not a command to a group of shards");
+      decision.status = MakeError(
+          ErrorReason::kInvalidArgument,
+          "a replication group for shards does not support this command");
       return decision;
     }
   }

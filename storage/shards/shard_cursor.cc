@@ -93,7 +93,7 @@ absl::StatusOr<std::optional<ShardCursor::IndexRange>> ShardCursor::FindSecond(
        rows->Next()) {
     const std::optional<SecondId> id = DecodeTimeKey(rows->key());
     if (!id || rows->value().size() != sizeof(LogIndex))
-      return absl::DataLossError("malformed row of a time index");
+      return absl::DataLossError("malformed time index row");
     const auto index = LoadLittle<LogIndex>(rows->value().data());
     if (!found) range.begin = index;
     found = true;

@@ -60,7 +60,7 @@ std::string EncodeShardRecord(const ShardRecord& record) {
 absl::StatusOr<ShardRecord> DecodeShardRecord(absl::string_view bytes) {
   v1::ShardStateRow row;
   if (!row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return absl::DataLossError("malformed row of a shard");
+    return absl::DataLossError("malformed shard row");
   ShardRecord record;
   record.created_s = row.created_s();
   record.next = row.next_counter();
@@ -76,11 +76,11 @@ absl::StatusOr<ShardRecord> DecodeShardRecord(absl::string_view bytes) {
   const auto newest_in = ToRetentionClass(
       row.newest_in() == 0 ? static_cast<uint32_t>(RetentionClass::kDay)
                            : row.newest_in());
-  if (!newest_in) return absl::DataLossError("malformed row of a shard");
+  if (!newest_in) return absl::DataLossError("malformed shard row");
   record.newest_in = *newest_in;
   for (const v1::ShardPlaceRow& place : row.elsewhere()) {
     const auto retention = ToRetentionClass(place.retention_class());
-    if (!retention) return absl::DataLossError("malformed row of a shard");
+    if (!retention) return absl::DataLossError("malformed shard row");
     record.AddPlace({*retention, place.until_counter(), place.last_ms()});
   }
   return record;

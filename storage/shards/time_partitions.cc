@@ -35,7 +35,7 @@ absl::Status TimePartitions::LoadRow(absl::string_view key,
   const std::optional<PartitionId> id = DecodePartitionKey(key);
   v1::PartitionRow row;
   if (!id || !row.ParseFromArray(value.data(), static_cast<int>(value.size())))
-    return absl::DataLossError("malformed row of a time partition");
+    return absl::DataLossError("malformed time partition row");
   if (id->retention != options_.retention) return absl::OkStatus();
   absl::MutexLock lock(&mu_);
   Partition& partition = partitions_[id->number];
@@ -68,8 +68,8 @@ absl::Status TimePartitions::SortOutFamilies() {
       spares_[id->number] = family;
       next_number_ = std::max(next_number_, id->number + 1);
     } else {
-      LogError(absl::StrCat("column family ", family->name(),
-                            " has no row; it is left alone"));
+      LogError(absl::StrCat("ignoring RocksDB column family '", family->name(),
+                            "', which has no time partition row"));
     }
   }
   // A row without a family: the node stopped between dropping an expired
@@ -115,7 +115,7 @@ absl::Status TimePartitions::Resume(GroupId group, LogIndex last_index,
   const std::optional<SecondId> id = DecodeTimeKey(times->key());
   if (!id || id->group != group) return absl::OkStatus();
   if (times->value().size() != sizeof(LogIndex))
-    return absl::DataLossError("malformed row of a time index");
+    return absl::DataLossError("malformed time index row");
   newest_moments_[group] = {id->second,
                             LoadLittle<LogIndex>(times->value().data())};
   return absl::OkStatus();

@@ -28,7 +28,7 @@ absl::Status CheckBytes(absl::string_view what, size_t bytes, size_t max) {
   if (bytes <= max) return absl::OkStatus();
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat(what, " has ", bytes, " bytes; the limit is ", max));
+      absl::StrCat(what, " is ", bytes, " bytes; the limit is ", max));
 }
 
 TablesDecision Create(const TablesState& state,
@@ -36,10 +36,10 @@ TablesDecision Create(const TablesState& state,
   if (!IsTableName(command.name())) {
     return RefuseTables(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("not a name of a table: ", command.name()));
+        absl::StrCat("invalid table name '", command.name(), "'"));
   }
   absl::Status checked =
-      CheckBytes("the definition of a table", command.definition().size(),
+      CheckBytes("the table definition", command.definition().size(),
                  kTableDefinitionBytesMax);
   if (!checked.ok()) return RefuseTables(std::move(checked));
   if (state.tables.Find(command.name()) != nullptr) {
@@ -50,7 +50,7 @@ TablesDecision Create(const TablesState& state,
   if (command.tables_max() > 0 && count >= command.tables_max()) {
     return RefuseTables(
         ErrorReason::kLimitExceeded,
-        absl::StrCat("there are ", count, " tables; the limit is ",
+        absl::StrCat("the cluster has ", count, " tables; the limit is ",
                      command.tables_max()));
   }
   TableChange change;
@@ -78,7 +78,7 @@ TablesDecision ChangeIf(const ItemTable* table, ItemVersion version,
 TablesDecision Update(const TablesState& state,
                       const v1::UpdateTableCommand& command) {
   absl::Status checked =
-      CheckBytes("the definition of a table", command.definition().size(),
+      CheckBytes("the table definition", command.definition().size(),
                  kTableDefinitionBytesMax);
   if (!checked.ok()) return RefuseTables(std::move(checked));
   const ItemTable* const table = state.tables.Find(command.table());
@@ -105,9 +105,9 @@ TablesDecision Delete(const TablesState& state,
 
 absl::Status CheckWrite(const v1::ItemWrite& write) {
   RETURN_IF_ERROR(
-      CheckBytes("the key of an item", write.key().size(), kItemKeyBytesMax));
+      CheckBytes("an item's key", write.key().size(), kItemKeyBytesMax));
   if (write.key().empty()) {
-    return MakeError(ErrorReason::kInvalidArgument, "an item without a key");
+    return MakeError(ErrorReason::kInvalidArgument, "an item has no key");
   }
   return CheckBytes("an item", write.put().size(), kItemBytesMax);
 }
@@ -128,7 +128,7 @@ absl::Status AddWrite(const TablesState& state, const v1::ItemWrite& write,
       plan->changes[write.table()].try_emplace(write.key());
   if (!is_new) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     "an item is named twice in one command");
+                     "an item appears twice in one command");
   }
   const StoredItem* const item = FindItem(*table, write.key());
   const ItemVersion version = item == nullptr ? 0 : item->version;
@@ -181,9 +181,9 @@ TablesDecision Write(const TablesState& state,
           command.bytes_max()) {
     return RefuseTables(
         ErrorReason::kLimitExceeded,
-        absl::StrCat("the items of all tables have ", state.tables.bytes(),
-                     " bytes and would have ", plan.growth,
-                     " more; the limit is ", command.bytes_max()));
+        absl::StrCat("the items of all tables use ", state.tables.bytes(),
+                     " bytes, and ", plan.growth,
+                     " more would exceed the limit of ", command.bytes_max()));
   }
   plan.reply.set_version(state.index);
   decision.reply = plan.reply.SerializeAsString();
@@ -221,7 +221,7 @@ TablesDecision DecideTables(const TablesState& state,
       break;
   }
   return RefuseTables(ErrorReason::kInvalidArgument,
-                      "an empty command about tables");
+                      "the table command is empty");
 }
 
 }  // namespace trireme

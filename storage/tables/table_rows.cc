@@ -11,7 +11,7 @@ namespace trireme {
 namespace {
 
 absl::Status MalformedTable() {
-  return absl::DataLossError("malformed row of a table of items");
+  return absl::DataLossError("malformed item table row");
 }
 
 std::string Encode(const ItemTableHead& head) {

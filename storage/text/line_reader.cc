@@ -67,8 +67,9 @@ bool LineReader::ReadOn() {
   if (piece.empty()) {
     status_ = decoder_.Finish();
   } else if (!std::exchange(begun_, true) && !PackedFormatOf(piece).empty()) {
-    status_ = absl::InvalidArgumentError(absl::StrCat(
-        "is no text, but ", PackedFormatOf(piece), ": unpack it first"));
+    status_ = absl::InvalidArgumentError(
+        absl::StrCat("is compressed data (", PackedFormatOf(piece),
+                     "), not text; decompress it first"));
   } else {
     text = decoder_.Decode(piece);
     status_ = decoder_.status();

@@ -70,9 +70,9 @@ absl::string_view TextDecoder::Decode(absl::string_view piece) {
 
 bool TextDecoder::AddUnit(char16_t unit) {
   if (IsLowSurrogate(unit) != (high_surrogate_ != 0)) {
-    status_ = absl::InvalidArgumentError(absl::StrFormat(
-        "is no UTF-16: 0x%04X stands alone, which is half a character",
-        high_surrogate_ != 0 ? high_surrogate_ : unit));
+    status_ = absl::InvalidArgumentError(
+        absl::StrFormat("is not valid UTF-16: unpaired surrogate 0x%04X",
+                        high_surrogate_ != 0 ? high_surrogate_ : unit));
     return false;
   }
   if (IsHighSurrogate(unit)) {
@@ -93,7 +93,8 @@ absl::Status TextDecoder::Finish() const {
   if (!status_.ok() || (!half_unit_.has_value() && high_surrogate_ == 0)) {
     return status_;
   }
-  return absl::InvalidArgumentError("is no UTF-16: it ends within a character");
+  return absl::InvalidArgumentError(
+      "is not valid UTF-16: it ends in the middle of a character");
 }
 
 }  // namespace trireme

@@ -76,7 +76,7 @@ absl::Status NoneOf(absl::string_view member, absl::string_view value,
 
 absl::Status CheckCount(absl::string_view member, size_t count, size_t max) {
   Violations violations;
-  violations.CheckLength(member, absl::StrCat("[", count, " of them]"), count,
+  violations.CheckLength(member, absl::StrCat("[", count, " elements]"), count,
                          1, max);
   return violations.ToStatus();
 }

@@ -9,7 +9,9 @@
 namespace trireme::dynamodb {
 namespace {
 
-absl::Status Malformed() { return absl::DataLossError("a malformed item"); }
+absl::Status Malformed() {
+  return absl::DataLossError("a stored DynamoDB item is corrupt");
+}
 
 void AppendValue(const AttributeValue& value, std::string* out);
 
