@@ -30,8 +30,9 @@ absl::Status CheckExpected(const std::string& path, const Identity& found,
     return differs("node", found.node.value(), expected.node.value());
   }
   if (expected.group_count != 0 && found.group_count != expected.group_count) {
-    return differs("a cluster of so many groups:", found.group_count,
-                   expected.group_count);
+    // The key `groups` does not count the meta group.
+    return differs("a cluster that was created with `groups` set to",
+                   found.group_count - 1, expected.group_count - 1);
   }
   return absl::OkStatus();
 }
@@ -76,12 +77,29 @@ absl::StatusOr<Identity> ReadIdentity(FileSystem* file_system,
   ASSIGN_OR_RETURN(const std::string text, file->ReadAt(0, size));
   v1::NodeIdentity proto;
   if (!google::protobuf::TextFormat::ParseFromString(text, &proto)) {
-    return absl::DataLossError(absl::StrCat(
-        path,
-        " cannot be understood. Move the data directory away: the node "
-        "then rejoins and catches up from its peers"));
+    return absl::DataLossError(
+        absl::StrCat(path,
+                     " is corrupt; if the other two nodes are healthy, move "
+                     "the data directory away and restart: the node then "
+                     "rejoins and copies its state from them"));
   }
   return DecodeIdentity(proto);
+}
+
+absl::StatusOr<std::optional<Identity>> FindIdentity(
+    FileSystem* file_system, const std::string& directory,
+    const Identity& expected) {
+  const absl::StatusOr<Identity> identity =
+      ReadIdentity(file_system, directory);
+  if (absl::IsNotFound(identity.status())) return std::nullopt;
+  RETURN_IF_ERROR(identity.status());
+  const absl::Status fits = CheckExpected(
+      absl::StrCat(directory, "/", kFileName), *identity, expected);
+  if (fits.ok()) return *identity;
+  // One that was never part of anything may have been told wrongly.
+  if (identity->formed || identity->started || !identity->backup.empty())
+    return fits;
+  return std::nullopt;
 }
 
 absl::StatusOr<Identity> LoadIdentity(FileSystem* file_system,
@@ -89,16 +107,9 @@ absl::StatusOr<Identity> LoadIdentity(FileSystem* file_system,
                                       const Identity& expected,
                                       uint64_t new_incarnation) {
   RETURN_IF_ERROR(file_system->CreateDirectory(directory));
-  absl::StatusOr<Identity> identity = ReadIdentity(file_system, directory);
-  if (!absl::IsNotFound(identity.status())) {
-    RETURN_IF_ERROR(identity.status());
-    const absl::Status fits = CheckExpected(
-        absl::StrCat(directory, "/", kFileName), *identity, expected);
-    if (fits.ok()) return identity;
-    // One that was never part of anything may have been told wrongly.
-    if (identity->formed || identity->started || !identity->backup.empty())
-      return fits;
-  }
+  ASSIGN_OR_RETURN(const std::optional<Identity> found,
+                   FindIdentity(file_system, directory, expected));
+  if (found.has_value()) return *found;
   Identity fresh = expected;
   fresh.incarnation = new_incarnation;
   RETURN_IF_ERROR(SaveIdentity(file_system, directory, fresh));

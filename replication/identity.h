@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -82,7 +83,12 @@ absl::StatusOr<Identity> LoadIdentity(FileSystem* file_system,
                                       const std::string& directory,
                                       const Identity& expected,
                                       uint64_t new_incarnation);
-// The same without a change. NotFound if there is no such file.
+// The identity that LoadIdentity would return, with the same errors, or none if
+// it would make a new one. It writes nothing.
+absl::StatusOr<std::optional<Identity>> FindIdentity(
+    FileSystem* file_system, const std::string& directory,
+    const Identity& expected);
+// Reads the file without comparing it. NotFound if there is no such file.
 absl::StatusOr<Identity> ReadIdentity(FileSystem* file_system,
                                       const std::string& directory);
 // Atomic and durable on return.

@@ -21,8 +21,12 @@ std::optional<uint64_t> ParseByteSizeOrPart(absl::string_view text,
 // What ParseByteSize reads as just that: 512MiB, 1000000.
 std::string ByteSizeText(uint64_t bytes);
 
+// The lowest memory limit of this process's cgroup and its ancestors, in cgroup
+// v1 or v2. `root` is the directory that has `proc` and `sys`.
+std::optional<uint64_t> CgroupMemoryLimit(const std::string& root);
+
 // What this process may have of the machine: its memory, or what its container
-// is given, if that is less. 0: the system does not say.
+// or service is given, if that is less. 0: the system does not say.
 uint64_t MachineMemoryBytes();
 
 }  // namespace trireme

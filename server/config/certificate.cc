@@ -37,7 +37,8 @@ absl::StatusOr<Validity> ValidityOf(const X509& certificate) {
   std::tm until = {};
   if (ASN1_TIME_to_tm(X509_get0_notBefore(&certificate), &from) != 1 ||
       ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &until) != 1) {
-    return absl::InvalidArgumentError("the certificate's dates cannot be read");
+    return absl::InvalidArgumentError(
+        "cannot parse the certificate's validity dates");
   }
   return Validity{absl::FromTM(from, absl::UTCTimeZone()),
                   absl::FromTM(until, absl::UTCTimeZone())};
@@ -55,7 +56,7 @@ absl::StatusOr<Validity> ValidityOfAuthorities(const std::string& pem) {
   }
   ERR_clear_error();  // The end of the file counts as an error.
   if (latest.has_value()) return *latest;
-  return absl::InvalidArgumentError("the authority's cannot be read");
+  return absl::InvalidArgumentError("the CA file contains no PEM certificate");
 }
 
 absl::Status CheckStaysValid(absl::string_view what, const Validity& in_use,
@@ -74,15 +75,18 @@ absl::StatusOr<TlsValidity> CheckCertificate(const TlsContents& contents) {
   const std::unique_ptr<X509, FreeX509> certificate(PEM_read_bio_X509(
       ReaderOf(contents.certificate).get(), nullptr, nullptr, nullptr));
   if (certificate == nullptr) {
-    return absl::InvalidArgumentError("the certificate cannot be read");
+    return absl::InvalidArgumentError(
+        "the certificate file contains no PEM certificate");
   }
   const std::unique_ptr<EVP_PKEY, FreeKey> key(PEM_read_bio_PrivateKey(
       ReaderOf(contents.key).get(), nullptr, nullptr, nullptr));
   if (key == nullptr) {
-    return absl::InvalidArgumentError("the key cannot be read");
+    return absl::InvalidArgumentError(
+        "the key file contains no unencrypted PEM private key");
   }
   if (X509_check_private_key(certificate.get(), key.get()) != 1) {
-    return absl::InvalidArgumentError("the key is not the certificate's");
+    return absl::InvalidArgumentError(
+        "the private key does not match the certificate");
   }
   TlsValidity validity;
   ASSIGN_OR_RETURN(validity.certificate, ValidityOf(*certificate));
@@ -99,8 +103,8 @@ absl::StatusOr<TlsValidity> CheckReplacement(const TlsValidity& in_use,
   RETURN_IF_ERROR(CheckStaysValid("certificate", in_use.certificate,
                                   next.certificate, now));
   if (in_use.authority.has_value() && next.authority.has_value())
-    RETURN_IF_ERROR(
-        CheckStaysValid("authority", *in_use.authority, *next.authority, now));
+    RETURN_IF_ERROR(CheckStaysValid("CA certificate", *in_use.authority,
+                                    *next.authority, now));
   return next;
 }
 

@@ -1,6 +1,8 @@
 #include "server/config/config.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -8,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "server/config/address.h"
 #include "server/config/byte_size.h"
 #include "server/config/config_reader.h"
@@ -30,9 +33,9 @@ std::optional<TlsFiles> ReadTls(ConfigSection* section, const std::string& key,
   std::optional<ConfigSection> tls = section->SectionAt(key);
   if (!tls.has_value()) return std::nullopt;
   TlsFiles files;
-  files.certificate = tls->Text("certificate");
-  files.key = tls->Text("key");
-  files.ca = needs_ca ? tls->Text("ca") : tls->TextOr("ca", "");
+  files.certificate = tls->File("certificate");
+  files.key = tls->File("key");
+  files.ca = needs_ca ? tls->File("ca") : tls->FileOrEmpty("ca");
   tls->RefuseOthers();
   return files;
 }
@@ -60,7 +63,7 @@ void ReadLimits(ConfigSection* section, LimitsOptions* limits) {
   if (!streams.has_value()) return;
   for (const std::string& name : streams->Keys()) {
     if (!IsResourceName(name) || name.size() > kNameCharactersMax) {
-      streams->AddError(name, "is no name of a stream");
+      streams->AddError(name, "is not a valid stream name");
     }
     limits->of_streams[name] = ReadProfile(&*streams, name);
   }
@@ -84,8 +87,8 @@ void ReadIssuers(ConfigSection* section, std::vector<IssuerConfig>* issuers) {
   if (!section->Has("oidc_issuers")) return;
   std::set<std::string> names;
   for (ConfigSection& entry : section->SectionsAt("oidc_issuers")) {
-    IssuerConfig issuer{entry.Text("issuer"), entry.TextOr("jwks_file", ""),
-                        entry.TextOr("jwks_url", ""), entry.TextOr("ca", "")};
+    IssuerConfig issuer{entry.Text("issuer"), entry.FileOrEmpty("jwks_file"),
+                        entry.TextOr("jwks_url", ""), entry.FileOrEmpty("ca")};
     if (!names.insert(issuer.issuer).second)
       entry.AddError("issuer", "is listed twice");
     if (issuer.jwks_file.empty() == issuer.jwks_url.empty())
@@ -114,12 +117,12 @@ void ReadAccount(ConfigSection* section, Account* account) {
 void CheckMembers(ConfigSection* section, const NodeConfig& config) {
   if (section->Has("join")) return;  // Who is there says who they are.
   if (config.peers.size() + 1 != kNodes) {
-    section->AddError(
-        "peers",
-        absl::StrCat("names ", config.peers.size(),
-                     " other nodes; a cluster begins with exactly ", kNodes,
-                     " nodes, one in each of three zones: name the "
-                     "other two"));
+    section->AddError("peers",
+                      absl::StrCat("must list the other two nodes, but lists ",
+                                   config.peers.size(),
+                                   "; a new cluster has exactly ", kNodes,
+                                   " nodes, one per zone (to add a node to a "
+                                   "running cluster, use `join` instead)"));
     return;
   }
   std::set<NodeId> ids = {config.node};
@@ -130,14 +133,14 @@ void CheckMembers(ConfigSection* section, const NodeConfig& config) {
   }
   if (ids.size() != kNodes) {
     section->AddError("peers",
-                      "must have ids that differ from each other and "
-                      "from this node's id");
+                      "must have ids that differ from each other and from this "
+                      "node's `node`");
   }
   if (zones.size() != kNodes) {
     section->AddError("peers",
-                      "must stand in zones that differ from each "
-                      "other and from this node's zone: a record is "
-                      "safe when two zones have it");
+                      "must be in zones that differ from each other and from "
+                      "this node's `zone`, because every record is stored in "
+                      "two zones before it is acknowledged");
   }
 }
 
@@ -157,12 +160,12 @@ std::optional<KinesisConfig> ReadKinesis(ConfigSection* section,
   KinesisConfig config;
   config.listen = kinesis->AddressAt("listen");
   config.tls = ReadTls(&*kinesis, "tls", /*needs_ca=*/false);
-  config.access_keys = kinesis->TextOr("access_keys", "");
+  config.access_keys = kinesis->FileOrEmpty("access_keys");
   if (has_access_keys && !config.access_keys.empty()) {
     kinesis->AddError(
         "access_keys",
-        "is there beside `access_keys` of the whole daemon, which "
-        "count here too: leave one of them out");
+        "cannot be combined with the top-level `access_keys`, which also "
+        "applies to this endpoint; remove one of them");
   }
   kinesis->RefuseOthers();
   if (Address::Parse(config.listen).ok()) {  // Else it was told already.
@@ -196,14 +199,15 @@ void ReadSecurity(ConfigSection* section, bool insecure, NodeConfig* config) {
   config->insecure = section->FlagOr("insecure", false) || insecure;
   config->tls = ReadTls(section, "tls", /*needs_ca=*/false);
   config->peer_tls = ReadTls(section, "peer_tls", /*needs_ca=*/true);
-  config->access_keys = section->TextOr("access_keys", "");
-  config->audit_log = section->TextOr("audit_log", "");
-  config->master_keys = {section->TextOr("master_keys", ""),
+  config->access_keys = section->FileOrEmpty("access_keys");
+  config->audit_log = section->FileOrEmpty("audit_log");
+  config->master_keys = {section->FileOrEmpty("master_keys"),
                          section->TextOr("master_keys_command", "")};
   if (!config->master_keys.file.empty() &&
       !config->master_keys.command.empty()) {
-    section->AddError("master_keys_command",
-                      "is there beside `master_keys`: leave one of them out");
+    section->AddError(
+        "master_keys_command",
+        "cannot be combined with `master_keys`; remove one of them");
   }
 }
 
@@ -214,15 +218,17 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   // Whoever is there knows the rest.
   const bool joins = section->Has("join");
   config.zone = joins ? section->TextOr("zone", "") : section->Text("zone");
-  config.data_dir = section->Text("data_dir");
+  config.data_dir = section->File("data_dir", ResolveDataDirectory);
   config.listen = section->AddressAt("listen");
   config.advertise = section->TextOr("advertise", config.listen);
   config.peer_listen = section->AddressAt("peer_listen");
   config.peer_advertise = section->TextOr("peer_advertise", config.peer_listen);
   config.groups =
-      section->NumberOr("groups", 1, kGroupsMax, joins ? 0 : config.groups);
+      section->NumberOr(section->NameInUse("groups", "replication_groups"), 1,
+                        kGroupsMax, joins ? 0 : config.groups);
   config.shards_together = section->NumberOr(
-      "shards_together", 1, kShardsTogetherMax, config.shards_together);
+      section->NameInUse("shards_together", "initial_shards_per_group"), 1,
+      kShardsTogetherMax, config.shards_together);
   config.auto_balance = section->FlagOr("auto_balance", config.auto_balance);
   config.auto_cells = section->FlagOr("auto_cells", config.auto_cells);
   config.peer_links = section->FlagOr("peer_links", config.peer_links);
@@ -231,11 +237,11 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   ReadLimits(section, &config.limits);
   ReadTableQuota(section, &config.limits.tables);
   ReadIssuers(section, &config.oidc_issuers);
-  config.channels = {section->TextOr("channels", ""),
-                     section->TextOr("transformers", "")};
+  config.channels = {section->FileOrEmpty("channels"),
+                     section->FileOrEmpty("transformers")};
   config.memory = section->ByteSizeOrZero(
       "memory", kMemoryBytesMin,
-      ConfigSection::Whole{MachineMemoryBytes(), "the machine's memory"});
+      ConfigSection::Whole{MachineMemoryBytes(), "the available memory"});
   config.disk = section->ByteSizeOrZero("disk", kDiskBytesMin);
   config.read = section->Choice("read", {"leader", "nearest"}) == "nearest"
                     ? ReadFrom::kNearest
@@ -252,12 +258,15 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   if (!joins) {
     ReadPeers(section, &config);
   } else if (section->Has("peers")) {
-    section->AddError("join", "is there beside `peers`: leave one of them out");
+    section->AddError("join",
+                      "cannot be combined with `peers`; remove one of them");
   } else {
     config.join = section->AddressAt("join");
     if (config.join == config.peer_listen ||
         config.join == config.peer_advertise) {
-      section->AddError("join", "is this node itself; name another one");
+      section->AddError(
+          "join",
+          "is this node's own address; give the peer address of another node");
     }
   }
   ReadAccount(section, &config.account);
@@ -296,9 +305,10 @@ absl::StatusOr<NodeConfig> ParseNodeConfig(const std::string& text,
     ConfigSection section(YAML::Load(text), "", &errors);
     NodeConfig config = ReadNodeConfig(&section, insecure);
     RETURN_IF_ERROR(errors.ToStatus());
+    config.warnings = errors.warnings();
     return config;
   } catch (const YAML::Exception& exception) {
-    errors.Add(exception.mark, absl::StrCat("not YAML: ", exception.msg));
+    errors.Add(exception.mark, absl::StrCat("not valid YAML: ", exception.msg));
     return errors.ToStatus();
   }
 }
@@ -306,12 +316,13 @@ absl::StatusOr<NodeConfig> ParseNodeConfig(const std::string& text,
 absl::StatusOr<NodeConfig> LoadNodeConfig(const std::string& path,
                                           bool insecure) {
   std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
   if (!file) {
     return absl::NotFoundError(
-        absl::StrCat("cannot read the configuration file ", path));
+        absl::StrCat("cannot read the configuration file ", path, ": ",
+                     std::strerror(errno)));
   }
+  std::ostringstream text;
+  text << file.rdbuf();
   return ParseNodeConfig(text.str(), path, insecure);
 }
 
@@ -320,11 +331,17 @@ absl::Status CheckExposure(absl::string_view key, absl::string_view address,
   absl::StatusOr<Address> parsed = Address::Parse(address);
   if (!parsed.ok()) return parsed.status();
   if (parsed->IsLoopback() || has_tls || insecure) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "is ", address, ", which other machines can reach, without TLS. Set ",
-      key == "peer_listen" ? "peer_tls" : "tls",
-      " (certificate, key, ca), or listen on 127.0.0.1, or, on a network you "
-      "trust, accept plaintext with `insecure: true` or --insecure"));
+  // `listen` has `tls`, `kinesis.listen` has `kinesis.tls`, and so on.
+  const std::string advice =
+      absl::StartsWith(key, "--")
+          ? "listen on 127.0.0.1, or allow plaintext on a trusted network with "
+            "--insecure"
+          : absl::StrCat("set `", absl::StripSuffix(key, "listen"),
+                         "tls`, listen on 127.0.0.1, or allow plaintext on a "
+                         "trusted network with `insecure: true`");
+  return absl::FailedPreconditionError(
+      absl::StrCat("is ", address,
+                   ", which other machines can reach, without TLS; ", advice));
 }
 
 absl::Status CheckKinesisExposure(absl::string_view key,
@@ -334,12 +351,13 @@ absl::Status CheckKinesisExposure(absl::string_view key,
   if (Address::Parse(address)->IsLoopback() || has_access_keys || insecure) {
     return absl::OkStatus();
   }
+  const bool is_flag = absl::StartsWith(key, "--");
   return absl::FailedPreconditionError(absl::StrCat(
       "is ", address,
-      ", which other machines can reach, and would take any "
-      "signature. Name a file of access keys with `access_keys`, or listen on "
-      "127.0.0.1, or, on a network you trust, take anyone with "
-      "`insecure: true` or --insecure"));
+      ", which other machines can reach, without authentication; set ",
+      is_flag ? "--access-keys" : "`access_keys`",
+      ", listen on 127.0.0.1, or allow any client on a trusted network with ",
+      is_flag ? "--insecure" : "`insecure: true`"));
 }
 
 }  // namespace trireme

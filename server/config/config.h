@@ -84,8 +84,9 @@ struct NodeConfig {
   bool insecure = false;
   std::optional<KinesisConfig> kinesis;
   std::optional<OperationsConfig> operations;
-  std::optional<TlsFiles> tls;       // For clients.
-  std::optional<TlsFiles> peer_tls;  // Between nodes; with a ca (mTLS).
+  std::optional<TlsFiles> tls;        // For clients.
+  std::optional<TlsFiles> peer_tls;   // Between nodes; with a ca (mTLS).
+  std::vector<std::string> warnings;  // To be logged once the log is set up.
 
   // All three nodes' ids, ascending.
   std::vector<NodeId> NodeIds() const;

@@ -3,52 +3,28 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/config/address.h"
 #include "server/config/byte_size.h"
+#include "storage/text/closest_word.h"
 
 namespace trireme {
-namespace {
 
-// Insertions, deletions and replacements between two words.
-size_t EditDistance(absl::string_view a, absl::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    size_t diagonal = row[0];
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t replaced = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, replaced});
-    }
-  }
-  return row[b.size()];
+std::string ConfigErrors::Locate(const YAML::Mark& mark,
+                                 absl::string_view what) const {
+  return mark.is_null() ? absl::StrCat(source_, ": ", what)
+                        : absl::StrCat(source_, ":", mark.line + 1, ": ", what);
 }
-
-// ", did you mean 'groups'?" when a known key is close.
-std::string Suggestion(absl::string_view key,
-                       const std::set<std::string>& known) {
-  constexpr size_t kCloseMax = 2;
-  size_t best = kCloseMax + 1;
-  std::string suggestion;
-  for (const std::string& candidate : known) {
-    const size_t distance = EditDistance(key, candidate);
-    if (distance >= best || distance >= key.size()) continue;
-    best = distance;
-    suggestion = absl::StrCat("; did you mean '", candidate, "'?");
-  }
-  return suggestion;
-}
-
-}  // namespace
 
 void ConfigErrors::Add(const YAML::Mark& mark, absl::string_view what) {
-  errors_.push_back(
-      mark.is_null() ? absl::StrCat(source_, ": ", what)
-                     : absl::StrCat(source_, ":", mark.line + 1, ": ", what));
+  errors_.push_back(Locate(mark, what));
+}
+
+void ConfigErrors::AddWarning(const YAML::Mark& mark, absl::string_view what) {
+  warnings_.push_back(Locate(mark, what));
 }
 
 absl::Status ConfigErrors::ToStatus() const {
@@ -68,16 +44,32 @@ ConfigSection::ConfigSection(const YAML::Node& node, absl::string_view path,
 
 std::string ConfigSection::Text(const std::string& key) {
   const std::optional<std::string> value = Scalar(key);
-  if (!value.has_value() || value->empty()) {
-    Missing(key, "a text");
-    return "";
-  }
-  return *value;
+  if (!Find(key)) Missing(key, "a string");
+  if (value.has_value() && value->empty()) AddError(key, "must not be empty");
+  return value.value_or("");
 }
 
 std::string ConfigSection::TextOr(const std::string& key,
                                   absl::string_view fallback) {
   return Scalar(key).value_or(std::string(fallback));
+}
+
+std::string ConfigSection::File(const std::string& key, PathResolver resolve) {
+  return Resolve(key, Text(key), resolve);
+}
+
+std::string ConfigSection::FileOrEmpty(const std::string& key) {
+  return Resolve(key, TextOr(key, ""), ResolvePath);
+}
+
+std::string ConfigSection::NameInUse(const std::string& name,
+                                     const std::string& alias) {
+  const bool has_name = Has(name);
+  if (!Has(alias)) return name;
+  if (has_name)
+    AddError(alias, absl::StrCat("is another name for `", name,
+                                 "`; remove one of them"));
+  return alias;
 }
 
 uint32_t ConfigSection::Number(const std::string& key, uint32_t min,
@@ -112,14 +104,18 @@ uint64_t ConfigSection::ByteSizeOrZero(const std::string& key, uint64_t min,
   if (!bytes.has_value()) {
     AddError(key, absl::StrCat("is '", *value,
                                "'; it must be a size like 512MiB, 2GiB or 2GB",
-                               whole.has_value() ? ", or a part of " : "",
+                               whole.has_value() ? ", or a percentage of " : "",
                                whole.has_value() ? whole->name : "",
                                whole.has_value() ? " like 50%" : ""));
     return 0;
   }
   if (*bytes < min) {
-    AddError(key, absl::StrCat("is '", *value, "'; a node needs at least ",
-                               ByteSizeText(min)));
+    const std::string amount =
+        whole.has_value() && absl::EndsWith(*value, "%")
+            ? absl::StrCat(", which is ", *bytes >> 20, "MiB here")
+            : "";
+    AddError(key, absl::StrCat("is '", *value, "'", amount,
+                               "; a node needs at least ", ByteSizeText(min)));
     return 0;
   }
   return *bytes;
@@ -191,16 +187,20 @@ void ConfigSection::RefuseOthers() {
   std::set<std::string> seen;
   for (const auto& entry : node_) {
     const std::string key =
-        entry.first.IsScalar() ? entry.first.Scalar() : "(not a text)";
+        entry.first.IsScalar() ? entry.first.Scalar() : "(not a string)";
     if (!seen.insert(key).second) {
       errors_->Add(entry.first.Mark(),
                    absl::StrCat("key '", PathOf(key), "' is given twice"));
     }
     if (known_.contains(key)) continue;
+    const std::vector<std::string> known(known_.begin(), known_.end());
+    const std::optional<std::string> closest = ClosestWord(key, known);
     errors_->Add(
         entry.first.Mark(),
-        absl::StrCat("unknown key '", PathOf(key), "'", Suggestion(key, known_),
-                     " Allowed here: ", absl::StrJoin(known_, ", ")));
+        absl::StrCat("unknown key '", PathOf(key), "'; ",
+                     closest.has_value()
+                         ? absl::StrCat("did you mean '", *closest, "'?")
+                         : "allowed here: " + absl::StrJoin(known, ", ")));
   }
 }
 
@@ -208,10 +208,27 @@ std::optional<std::string> ConfigSection::Scalar(const std::string& key) {
   const YAML::Node value = Find(key);
   if (!value) return std::nullopt;
   if (!value.IsScalar()) {
-    AddError(key, "must be a single value");
+    AddError(key, value.IsNull()
+                      ? "has no value (in YAML, a bare ~ also means null)"
+                      : "must be a single value");
     return std::nullopt;
   }
   return value.Scalar();
+}
+
+std::string ConfigSection::Resolve(const std::string& key,
+                                   const std::string& text,
+                                   PathResolver resolve) {
+  const absl::StatusOr<UserPath> resolved = resolve(text);
+  if (!resolved.ok()) {
+    AddError(key, resolved.status().message());
+    return text;
+  }
+  if (!resolved->warning.empty()) {
+    errors_->AddWarning(Find(key).Mark(),
+                        absl::StrCat(PathOf(key), " ", resolved->warning));
+  }
+  return resolved->path;
 }
 
 YAML::Node ConfigSection::Find(const std::string& key) {

@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "server/config/user_path.h"
 
 namespace trireme {
 
@@ -25,10 +26,16 @@ class ConfigErrors {
   void Add(const YAML::Mark& mark, absl::string_view what);
   bool empty() const { return errors_.empty(); }
   absl::Status ToStatus() const;
+  // A warning does not make the file invalid.
+  void AddWarning(const YAML::Mark& mark, absl::string_view what);
+  const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
+  std::string Locate(const YAML::Mark& mark, absl::string_view what) const;
+
   const std::string source_;
   std::vector<std::string> errors_;
+  std::vector<std::string> warnings_;
 };
 
 class ConfigSection {
@@ -39,6 +46,12 @@ class ConfigSection {
 
   std::string Text(const std::string& key);  // Must be there, not empty.
   std::string TextOr(const std::string& key, absl::string_view fallback);
+  // A path in the file system, with `~` expanded.
+  std::string File(const std::string& key, PathResolver resolve = ResolvePath);
+  std::string FileOrEmpty(const std::string& key);
+  // For a key with two names: the one that the section uses, or `name`. It is
+  // an error to use both.
+  std::string NameInUse(const std::string& name, const std::string& alias);
   uint32_t Number(const std::string& key, uint32_t min, uint32_t max);
   uint32_t NumberOr(const std::string& key, uint32_t min, uint32_t max,
                     uint32_t fallback);
@@ -70,6 +83,8 @@ class ConfigSection {
  private:
   // The value, if it is there and a scalar; notes an error if it is no scalar.
   std::optional<std::string> Scalar(const std::string& key);
+  std::string Resolve(const std::string& key, const std::string& text,
+                      PathResolver resolve);
   YAML::Node Find(const std::string& key);
   std::string PathOf(const std::string& key) const;
   void Missing(const std::string& key, absl::string_view wanted);

@@ -4,79 +4,110 @@
 
 #include "absl/time/clock.h"
 #include "server/api/resource_names.h"
+#include "server/config/user_path.h"
+#include "storage/text/help_formatter.h"
 #include "storage/text/time_text.h"
 
 namespace trireme {
 namespace {
 
-void AddDevOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
-  app.add_option("--data-dir", flags->data_dir, "Where --dev keeps its data")
-      ->capture_default_str()
-      ->check([](const std::string& directory) {
-        return directory.empty() ? "names no directory" : "";
-      })
-      ->needs(dev);
-  app.add_option("--listen", flags->listen, "HOST:PORT that --dev listens on")
-      ->capture_default_str()
-      ->needs(dev);
-  app.add_option("--kinesis-listen", flags->kinesis_listen,
-                 "HOST:PORT where --dev takes AWS clients (SDKs, CLI, KCL, "
-                 "KPL); none: nowhere")
-      ->capture_default_str()
-      ->needs(dev);
-  app.add_option("--operations-listen", flags->operations_listen,
-                 "HOST:PORT where --dev has metrics and the console; none: "
-                 "nowhere [default: 127.0.0.1:7480, if it is free]")
-      ->needs(dev);
-  app.add_option("--region", flags->region, "Region in the ARNs of --dev")
-      ->capture_default_str()
-      ->check([](const std::string& region) {
-        return IsRegion(region) ? "" : "must be like eu-central-1";
-      })
-      ->needs(dev);
-  app.add_option("--account", flags->account, "Account in the ARNs of --dev")
-      ->capture_default_str()
-      ->check([](const std::string& account) {
-        return IsAccountId(account) ? "" : "must be 12 digits";
-      })
-      ->needs(dev);
-  app.add_option("--access-keys", flags->access_keys,
-                 "File of the access keys that AWS clients of --dev must sign "
-                 "with, a line each: ID SECRET. Without it any will do")
-      ->check(CLI::ExistingFile)
-      ->needs(dev);
-  app.add_option("--channels", flags->channels,
-                 "Where --dev has the buckets of channels: a folder, or s3; "
-                 "else in its data")
-      ->needs(dev);
-  app.add_option("--transformers", flags->transformers,
-                 "Folder of programs that records of these channels may go "
-                 "through")
-      ->check(CLI::ExistingDirectory)
-      ->needs(dev);
-  app.add_option("--limits", flags->limits,
-                 "Rates that --dev holds callers to: none or kinesis")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"none", "kinesis"}))
-      ->needs(dev);
+constexpr char kHelpFooter[] =
+    R"(
+A node reloads its key files on SIGHUP and shuts down gracefully on SIGTERM.
+docs/reference/configuration.md describes every configuration key.
+
+Examples:
+  # Run a development cluster, with its data in ./trireme-dev
+  triremed --dev
+
+  # Check a configuration file, and then run the node
+  triremed --config node.yaml --check-config
+  triremed --config node.yaml
+
+  # Test a backup without touching the cluster
+  triremed --config node.yaml --restore /backups/prod --drill /var/tmp)";
+
+// A shell does not expand the `~` of --data-dir=~/x, and systemd expands none.
+CLI::Validator ExpandsPath(DaemonFlags* flags,
+                           PathResolver resolve = ResolvePath) {
+  const auto expand = [flags, resolve](std::string& text) -> std::string {
+    const absl::StatusOr<UserPath> resolved = resolve(text);
+    if (!resolved.ok()) return std::string(resolved.status().message());
+    if (!resolved->warning.empty())
+      flags->warnings.push_back(resolved->warning);
+    text = resolved->path;
+    return "";
+  };
+  return CLI::Validator(expand, /*validator_desc=*/"");
 }
 
-void AddRecoveryOptions(CLI::App& app, CLI::Option* config,
+std::string CheckNotEmpty(const std::string& text) {
+  return text.empty() ? "must not be empty" : "";
+}
+
+void AddDevOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
+  const auto add = [&](const char* name, const char* argument,
+                       std::string& value, const std::string& description) {
+    return app.add_option(name, value, description)
+        ->type_name(argument)
+        ->capture_default_str()
+        ->needs(dev);
+  };
+  add("--data-dir", "DIR", flags->data_dir, "Directory for the cluster's data")
+      ->transform(ExpandsPath(flags, ResolveDataDirectory))
+      ->check(CheckNotEmpty);
+  add("--listen", "HOST:PORT", flags->listen, "Address of the gRPC API");
+  add("--kinesis-listen", "HOST:PORT", flags->kinesis_listen,
+      "Address of the endpoint for AWS clients (SDKs, CLI, KCL, KPL), or none "
+      "to disable it");
+  add("--operations-listen", "HOST:PORT", flags->operations_listen,
+      "Address of the console and metrics, or none to disable them [default: "
+      "127.0.0.1:7480, if that port is free]");
+  add("--region", "REGION", flags->region, "AWS region in ARNs")
+      ->check([](const std::string& region) {
+        return IsRegion(region) ? ""
+                                : "must be a region name, such as eu-central-1";
+      });
+  add("--account", "ID", flags->account, "AWS account ID in ARNs")
+      ->check([](const std::string& account) {
+        return IsAccountId(account) ? "" : "must be 12 digits";
+      });
+  add("--access-keys", "FILE", flags->access_keys,
+      "File of access keys that AWS clients must sign with, one `ID SECRET` "
+      "per line. Without it, any credentials are accepted")
+      ->transform(ExpandsPath(flags))
+      ->check(CLI::ExistingFile);
+  add("--channels", "DIR|s3", flags->channels,
+      "Where channels deliver: a directory with one subdirectory per bucket, "
+      "or s3 [default: buckets in the data directory]")
+      ->transform(ExpandsPath(flags));
+  add("--transformers", "DIR", flags->transformers,
+      "Directory of the programs that channels may use to transform records")
+      ->transform(ExpandsPath(flags))
+      ->check(CLI::ExistingDirectory);
+  add("--limits", "PROFILE", flags->limits,
+      "Rate limits to enforce; kinesis throttles as Kinesis does")
+      ->check(CLI::IsMember({"none", "kinesis"}));
+}
+
+void AddRecoveryOptions(CLI::App& app, CLI::Option* config, CLI::Option* check,
                         DaemonFlags* flags) {
-  const auto not_empty = [](const std::string& text) {
-    return text.empty() ? "must not be empty" : "";
+  const auto add = [&](const char* name, const char* argument,
+                       std::string& value, const std::string& description) {
+    return app.add_option(name, value, description)->type_name(argument);
   };
   CLI::Option* const restore =
-      app.add_option("--restore", flags->restore,
-                     "Fill the empty data directory from this backup (a "
-                     "directory or s3://BUCKET/PREFIX) before the node starts. "
-                     "Use it on all three nodes of a new cluster")
-          ->needs(config);
-  CLI::Option* const run =
-      app.add_option("--run", flags->restore_run,
-                     "Restore this run of the backup instead of the newest")
-          ->check(not_empty)
-          ->needs(restore);
+      add("--restore", "LOCATION", flags->restore,
+          "Restore this backup (a directory or s3://BUCKET/PREFIX) into the "
+          "empty data directory, and then start. Use it on all three nodes of "
+          "a new cluster")
+          ->transform(ExpandsPath(flags))
+          ->needs(config)
+          ->excludes(check);
+  CLI::Option* const run = add("--run", "NAME", flags->restore_run,
+                               "Backup run to restore [default: the newest]")
+                               ->check(CheckNotEmpty)
+                               ->needs(restore);
   app.add_option_function<std::string>(
          "--at",
          [flags](const std::string& text) {
@@ -86,24 +117,29 @@ void AddRecoveryOptions(CLI::App& app, CLI::Option* config,
                "--at",
                "'" + text + "' is not a time, such as 2026-11-23T17:00:00Z");
          },
-         "Restore the newest run that had begun by this time")
+         "Restore the newest run that started at or before this time, such as "
+         "2026-11-23T17:00:00Z")
+      ->type_name("TIME")
       ->needs(restore)
       ->excludes(run);
-  app.add_option("--drill", flags->drill,
-                 "Restore into this scratch directory, read every record, and "
-                 "exit. It uses neither the data directory nor any port")
+  add("--drill", "DIR", flags->drill,
+      "Test the backup of --restore: restore it into this scratch directory, "
+      "read every record, and exit. The data directory and the ports are not "
+      "used")
+      ->transform(ExpandsPath(flags))
       ->check(CLI::ExistingDirectory)
       ->needs(restore);
   CLI::Option* const salvage =
-      app.add_option(
-             "--salvage", flags->salvage,
-             "After the loss of two zones: write this stopped node's data "
-             "to this place as a backup, retire the node, and exit")
-          ->check(not_empty)
+      add("--salvage", "LOCATION", flags->salvage,
+          "After the loss of two zones, write this stopped node's data to this "
+          "location as a backup, retire the node permanently, and exit")
+          ->transform(ExpandsPath(flags))
+          ->check(CheckNotEmpty)
           ->needs(config)
-          ->excludes(restore);
-  app.add_option("--confirm", flags->confirm,
-                 "The cluster's name, so that --salvage does not ask for it")
+          ->excludes(restore)
+          ->excludes(check);
+  add("--confirm", "CLUSTER", flags->confirm,
+      "The cluster's name, to confirm --salvage without a prompt")
       ->needs(salvage);
 }
 
@@ -113,29 +149,38 @@ std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
                                           const std::string& version) {
   DaemonFlags flags;
   CLI::App app(
-      "triremed: one node of a Trireme cluster, or a whole one on this "
-      "machine.",
+      "Run a node of a Trireme cluster, or a whole cluster for development",
       "triremed");
-  app.footer(
-      "Examples:\n"
-      "  triremed --dev                       a three-zone cluster, data in "
-      "./trireme-dev\n"
-      "  triremed --config zone-a.yaml        one node of a cluster");
-  app.set_version_flag("--version", version);
-  CLI::Option* const dev = app.add_flag(
-      "--dev", flags.dev, "Run a real three-zone cluster in this process");
+  app.footer(kHelpFooter);
+  UseHelpFormatter(app);
+  app.set_version_flag("--version", version)
+      ->description("Print the version and exit");
+  CLI::Option* const dev =
+      app.add_flag("--dev", flags.dev,
+                   "Run a three-node development cluster in this process");
   CLI::Option* const config =
       app.add_option("--config", flags.config,
-                     "Configuration file of this node (YAML)")
+                     "Run one node with this YAML configuration file")
+          ->type_name("FILE")
+          ->transform(ExpandsPath(&flags))
           ->check(CLI::ExistingFile)
           ->excludes(dev);
-  AddDevOptions(app, dev, &flags);
-  AddRecoveryOptions(app, config, &flags);
+  CLI::Option* const check =
+      app.add_flag("--check-config", flags.check_config,
+                   "Check the file of --config and the certificates and keys "
+                   "that it names, and exit. This changes nothing, so it is "
+                   "safe while the node runs")
+          ->needs(config);
   app.add_flag("--insecure", flags.insecure,
-               "Allow plaintext on an address other machines can reach");
+               "Allow plaintext and unauthenticated clients on addresses that "
+               "other machines can reach");
   app.add_option("--log-level", flags.log_level,
-                 "trace, debug, info, warn or error")
+                 "Lowest level to log [default: log_level of the "
+                 "configuration, or info]")
+      ->type_name("LEVEL")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}));
+  AddDevOptions(app, dev, &flags);
+  AddRecoveryOptions(app, config, check, &flags);
   try {
     app.parse(argc, argv);
     if (!flags.dev && config->count() == 0) {

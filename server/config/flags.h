@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "absl/time/time.h"
 
@@ -22,7 +23,7 @@ struct DaemonFlags {
   std::string operations_listen;
   std::string region = "us-east-1";  // With --dev: of ARNs.
   std::string account = "000000000000";
-  std::string access_keys;      // With --dev: a file of who may; empty: anyone.
+  std::string access_keys;  // With --dev: a file of who may; empty: anyone.
   // With --dev, both as ChannelPlaces has them; empty: below data_dir.
   std::string channels;
   std::string transformers;
@@ -32,9 +33,11 @@ struct DaemonFlags {
   std::string restore_run;      // Empty: chosen by time.
   std::optional<absl::Time> restore_at;
   std::string drill;  // The scratch directory of a restore drill; empty: none.
-  std::string salvage;  // Where to write this node's data; empty: it serves.
-  std::string confirm;  // The cluster's name, in place of typing it.
-  std::string log_level;        // Empty: the configuration's, or info.
+  std::string salvage;    // Where to write this node's data; empty: it serves.
+  std::string confirm;    // The cluster's name, in place of typing it.
+  std::string log_level;  // Empty: the configuration's, or info.
+  bool check_config = false;  // Check the configuration instead of running.
+  std::vector<std::string> warnings;  // To be logged once the log is set up.
 };
 
 // The flags, or the exit code when there is nothing to run: help or the

@@ -85,7 +85,8 @@ absl::StatusOr<TlsContents> Make() {
       PEM_write_bio_X509(certificate_pem.get(), certificate.get()) != 1 ||
       PEM_write_bio_PrivateKey(key_pem.get(), key.get(), nullptr, nullptr, 0,
                                nullptr, nullptr) != 1) {
-    return absl::InternalError("OpenSSL could not make a certificate");
+    return absl::InternalError(
+        "OpenSSL cannot create a self-signed certificate");
   }
   TlsContents contents;
   contents.certificate = TextOf(certificate_pem.get());

@@ -1,5 +1,7 @@
 #include "server/config/tls_files.h"
 
+#include <cerrno>
+#include <cstring>
 #include <fstream>
 #include <sstream>
 
@@ -13,12 +15,13 @@ namespace {
 absl::StatusOr<std::string> ReadPem(const std::string& path,
                                     absl::string_view purpose) {
   std::ifstream file(path, std::ios::binary);
+  if (!file) {
+    return absl::NotFoundError(absl::StrCat("cannot read the TLS ", purpose,
+                                            " ", path, ": ",
+                                            std::strerror(errno)));
+  }
   std::ostringstream contents;
   contents << file.rdbuf();
-  if (!file) {
-    return absl::NotFoundError(
-        absl::StrCat("cannot read the TLS ", purpose, " ", path));
-  }
   std::string pem = contents.str();
   if (!absl::StrContains(pem, "-----BEGIN ")) {
     return absl::InvalidArgumentError(
@@ -35,7 +38,7 @@ absl::StatusOr<TlsContents> ReadTlsFiles(const TlsFiles& files) {
                    ReadPem(files.certificate, "certificate"));
   ASSIGN_OR_RETURN(contents.key, ReadPem(files.key, "key"));
   if (!files.ca.empty()) {
-    ASSIGN_OR_RETURN(contents.ca, ReadPem(files.ca, "ca"));
+    ASSIGN_OR_RETURN(contents.ca, ReadPem(files.ca, "CA certificate"));
   }
   return contents;
 }

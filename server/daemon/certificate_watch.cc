@@ -47,9 +47,9 @@ void CertificateWatch::Look() {
     // It is tried again each time, because a certificate may become valid.
     const std::string problem(Reload(&watched).message());
     if (!problem.empty() && problem != watched.rejected) {
-      LogError(absl::StrCat("the files of `", watched.key,
-                            "` have changed and cannot be used: ", problem,
-                            "; those before stay"));
+      LogError(absl::StrCat("cannot reload the `", watched.key,
+                            "` certificate: ", problem,
+                            "; keeping the previous one"));
     }
     watched.rejected = problem;
     if (watched.in_use.empty()) continue;
@@ -75,8 +75,7 @@ absl::Status CertificateWatch::Reload(Watched* watched) {
     if (watched->replace != nullptr)
       RETURN_IF_ERROR(watched->replace(contents));
     LogInfo(absl::StrCat(
-        "the certificate of `", watched->key,
-        "` is read again; it is valid until ",
+        "reloaded the `", watched->key, "` certificate; it is valid until ",
         absl::FormatTime(validity.certificate.until, absl::UTCTimeZone())));
   }
   watched->in_use = std::move(all);
@@ -86,17 +85,22 @@ absl::Status CertificateWatch::Reload(Watched* watched) {
 }
 
 void CertificateWatch::WarnOfExpiry(Watched* watched) {
-  const absl::Time until = watched->validity.certificate.until;
   const absl::Time now = absl::Now();
-  if (until - now > kWarnBefore || now - watched->warned < kWarnPeriod) {
-    return;
-  }
-  watched->warned = now;
-  LogWarning(absl::StrCat("the certificate of `", watched->key, "`, ",
-                          watched->files.certificate,
-                          now < until ? ", ends on " : ", ended on ",
-                          absl::FormatTime(until, absl::UTCTimeZone()),
-                          "; replace the file, the node reads it by itself"));
+  if (now - watched->warned < kWarnPeriod) return;
+  if (WarnIfExpiring(watched->key, watched->files, watched->validity, now))
+    watched->warned = now;
+}
+
+bool WarnIfExpiring(const std::string& key, const TlsFiles& files,
+                    const TlsValidity& validity, absl::Time now) {
+  const absl::Time until = validity.certificate.until;
+  if (until - now > kWarnBefore) return false;
+  LogWarning(absl::StrCat(
+      "the `", key, "` certificate ", files.certificate,
+      now < until ? " expires on " : " expired on ",
+      absl::FormatTime(until, absl::UTCTimeZone()),
+      "; replace the file, and the node reloads it automatically"));
+  return true;
 }
 
 }  // namespace trireme

@@ -48,6 +48,11 @@ class CertificateWatch {
   std::vector<Watched> watched_;
 };
 
+// Logs a warning and returns true if the certificate has expired or expires
+// within 30 days. `key` is its section of the configuration.
+bool WarnIfExpiring(const std::string& key, const TlsFiles& files,
+                    const TlsValidity& validity, absl::Time now);
+
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_DAEMON_CERTIFICATE_WATCH_H_

@@ -13,9 +13,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "server/config/address.h"
-#include "server/config/self_signed_certificate.h"
 #include "server/daemon/certificate_watch.h"
+#include "server/daemon/daemon_options.h"
 #include "server/daemon/dev_cluster.h"
 #include "server/daemon/directory_lock.h"
 #include "server/daemon/file_modes.h"
@@ -29,7 +28,6 @@
 #include "server/daemon/retirement.h"
 #include "server/daemon/secret_sources.h"
 #include "server/grpc/peer_transport.h"
-#include "server/limits/memory_shares.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 
@@ -57,7 +55,8 @@ bool WaitForStop(absl::Duration timeout) {
   const sigset_t signals = StopSignals();
   const timespec wait = absl::ToTimespec(timeout);
   const int signal = sigtimedwait(&signals, nullptr, &wait);
-  if (signal > 0) LogInfo(absl::StrCat(strsignal(signal), ": stopping"));
+  if (signal > 0)
+    LogInfo(absl::StrCat("shutting down on signal: ", strsignal(signal)));
   return signal > 0;
 }
 
@@ -80,7 +79,7 @@ void WaitForStop(const Retirement& retirement, absl::FunctionRef<void()> look,
   while (retirement.why().empty()) {
     const int signal = sigtimedwait(&signals, nullptr, &period);
     if (signal == SIGINT || signal == SIGTERM) {
-      LogInfo(absl::StrCat(strsignal(signal), ": stopping"));
+      LogInfo(absl::StrCat("shutting down on signal: ", strsignal(signal)));
       // For a node that retires at the same moment.
       if (!retirement.why().empty()) raise(signal);
       return;
@@ -88,22 +87,6 @@ void WaitForStop(const Retirement& retirement, absl::FunctionRef<void()> look,
     if (signal == SIGHUP) reload();
     look();
   }
-}
-
-// A cluster that is formed now never begins so; one that an earlier version
-// formed goes on, until somebody closes it.
-absl::Status CheckNewCluster(const NodeConfig& config,
-                             const Identity& identity) {
-  if (identity.rejoined || config.insecure || !config.LetsStrangersIn()) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "`listen` is ", config.listen,
-      ", which other machines can reach, and anybody there could do anything "
-      "with this new cluster. Name a file of access keys with `access_keys` "
-      "(`trireme key generate` makes one), or demand certificates with "
-      "`tls.ca`, or, on a network you trust, take anyone with `insecure: true` "
-      "or --insecure"));
 }
 
 // Who we are on this disk; asks the peers until the cluster is formed. None
@@ -120,13 +103,13 @@ absl::StatusOr<std::optional<Identity>> FormIdentity(const NodeConfig& config,
     if (formed) break;
     if (!std::exchange(told, true)) {
       LogInfo(
-          "waiting for the other two nodes: all three must be up once to form "
-          "the cluster");
+          "waiting for the other two nodes: all three must be up at the same "
+          "time to create the cluster");
     }
     if (WaitForStop(kFormationPeriod)) return std::nullopt;
   }
   Identity identity = formation->Describe();
-  RETURN_IF_ERROR(CheckNewCluster(config, identity));
+  if (!identity.rejoined) RETURN_IF_ERROR(CheckNewCluster(config));
   RETURN_IF_ERROR(
       SaveIdentity(PosixFileSystem::Get(), config.data_dir, identity));
   return identity;
@@ -135,16 +118,16 @@ absl::StatusOr<std::optional<Identity>> FormIdentity(const NodeConfig& config,
 // What cannot be read changes nothing.
 void ReloadAccessKeys(const std::string& path, FrontEnd* front_end) {
   if (path.empty()) {
-    return LogInfo("SIGHUP: there is no file of access keys to be read again");
+    return LogInfo("SIGHUP: no access key file is configured");
   }
   const absl::StatusOr<AccessKeys> keys = LoadAccessKeys(path);
   if (!keys.ok()) {
     return LogError(absl::StrCat("SIGHUP: ", keys.status().message(),
-                                 "; the access keys from before stay"));
+                                 "; keeping the previous access keys"));
   }
   front_end->ReplaceAccessKeys(*keys);
-  LogInfo(absl::StrCat("SIGHUP: ", keys->size(), " access keys of ", path,
-                       " count from now on"));
+  LogInfo(absl::StrCat("SIGHUP: reloaded ", keys->size(), " access keys from ",
+                       path));
 }
 
 void ReloadMasterKeys(const MasterKeySource& source, FrontEnd* front_end) {
@@ -152,82 +135,18 @@ void ReloadMasterKeys(const MasterKeySource& source, FrontEnd* front_end) {
   const absl::StatusOr<MasterKeys> keys = LoadMasterKeys(source, StopIsPending);
   if (!keys.ok()) {
     return LogError(absl::StrCat("SIGHUP: ", keys.status().message(),
-                                 "; the master keys from before stay"));
+                                 "; keeping the previous master keys"));
   }
   front_end->ReplaceMasterKeys(*keys);
-  LogInfo(absl::StrCat("SIGHUP: the master key ", keys->current_id(),
-                       " wraps data keys from now on"));
+  LogInfo(absl::StrCat("SIGHUP: reloaded the master keys; key ",
+                       keys->current_id(), " now wraps data keys"));
 }
 
 void ReopenAuditLog(AuditLog* audit) {
   const absl::Status opened = audit->Reopen();
   if (opened.ok()) return;
   LogError(absl::StrCat("SIGHUP: ", opened.message(),
-                        "; the file from before goes on"));
-}
-
-// Of the whole daemon, or of the endpoint for AWS clients alone; may be empty.
-std::string AccessKeyFileOf(const NodeConfig& config) {
-  if (!config.access_keys.empty() || !config.kinesis.has_value()) {
-    return config.access_keys;
-  }
-  return config.kinesis->access_keys;
-}
-
-absl::StatusOr<AwsServerOptions> KinesisFor(const KinesisConfig& config) {
-  AwsServerOptions options;
-  options.address = config.listen;
-  if (config.tls.has_value()) {
-    ASSIGN_OR_RETURN(options.tls, ReadTlsFiles(*config.tls));
-    options.plaintext = false;
-  }
-  return options;
-}
-
-// Takes TLS as well, with a certificate of its own: some clients have no way
-// without.
-absl::StatusOr<std::optional<AwsServerOptions>> KinesisFor(
-    const DaemonFlags& flags) {
-  if (flags.kinesis_listen == "none") return std::nullopt;
-  AwsServerOptions options;
-  options.address = flags.kinesis_listen;
-  ASSIGN_OR_RETURN(const Address address, Address::Parse(options.address));
-  options.plaintext = address.IsLoopback() || flags.insecure;
-  ASSIGN_OR_RETURN(options.tls, LoadOrMakeCertificate(flags.data_dir));
-  return options;
-}
-
-void LimitMemory(const MemoryShares& shares, FrontEndOptions* options) {
-  options->broker.put_bytes_max = shares.puts;
-  options->broker.read_bytes_max = shares.reads;
-  options->broker.event_bytes_total_max = shares.events;
-  options->grpc.transport_bytes_max = shares.grpc_buffers;
-  options->tail_bytes_max = shares.tails;
-  if (options->kinesis.has_value()) {
-    options->kinesis->body_bytes_total_max = shares.http_bodies;
-  }
-  if (options->operations.has_value()) {
-    options->operations->body_bytes_total_max = shares.operations_bodies;
-  }
-}
-
-void LimitMemory(const MemoryShares& shares, NodeOptions* options) {
-  options->state.memtable_bytes_max = shares.memtables;
-  options->state.cache_bytes = shares.block_cache;
-  options->state.cache_holds_indexes = true;
-  options->loop.waiting_bytes_max = shares.proposals;
-  options->loop.apply_bytes_max = shares.applying;
-  options->loop.cached_payload_bytes = shares.payloads;
-  options->loop.uncommitted_bytes_max = shares.group_uncommitted;
-  options->loop.inflight_bytes_max = shares.group_inflight;
-  options->loop.log_bytes_kept = shares.log_kept;
-}
-
-void LimitDisk(uint64_t bytes, NodeOptions* options) {
-  options->disk_bytes_max = bytes;
-  // On a small one the log is not to leave the records too little.
-  options->loop.log_bytes_kept =
-      std::min(options->loop.log_bytes_kept, bytes / 8);
+                        "; still writing to the previous file"));
 }
 
 // Those that formed the cluster, or are going to.
@@ -244,80 +163,6 @@ std::vector<ClusterMember> FirstMembers(const Identity& self) {
   return members;
 }
 
-absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
-                                            int descriptors_max) {
-  FrontEndOptions options;
-  options.grpc.descriptors_max = descriptors_max;
-  for (const IssuerConfig& issuer : config.oidc_issuers)
-    options.broker.token_issuers.push_back(issuer.issuer);
-  if (config.kinesis.has_value()) {
-    ASSIGN_OR_RETURN(options.kinesis, KinesisFor(*config.kinesis));
-    options.kinesis->descriptors_max = descriptors_max;
-    options.kinesis->issuers = config.oidc_issuers;
-  }
-  if (config.operations.has_value()) {
-    options.operations.emplace();
-    options.operations->address = config.operations->listen;
-    if (config.operations->tls.has_value()) {
-      ASSIGN_OR_RETURN(options.operations->tls,
-                       ReadTlsFiles(*config.operations->tls));
-    }
-  }
-  options.auto_balance = config.auto_balance;
-  options.auto_cells = config.auto_cells;
-  options.broker.cluster = config.cluster;
-  options.broker.iterator_secret = config.iterator_secret;
-  options.broker.account = config.account;
-  options.broker.shards_together = config.shards_together;
-  options.broker.read_from = config.read;
-  options.broker.limits = config.limits;
-  options.broker.channels = config.channels;
-  options.grpc.address = config.listen;
-  options.grpc.tls = config.tls;
-  options.broker.lets_strangers_in = config.LetsStrangersIn();
-  ASSIGN_OR_RETURN(options.access.file_keys,
-                   LoadAccessKeys(AccessKeyFileOf(config)));
-  options.access.closed = !config.access_keys.empty();
-  ASSIGN_OR_RETURN(options.master_keys,
-                   LoadMasterKeys(config.master_keys, StopIsPending));
-  if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
-  return options;
-}
-
-absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
-                                            const std::string& buckets) {
-  FrontEndOptions options;
-  options.broker.cluster = "dev";
-  options.broker.is_alone = true;
-  options.broker.shards_together = NodeConfig().shards_together;
-  options.broker.channels = {buckets, flags.transformers};
-  options.broker.account = {flags.account, flags.region};
-  options.grpc.address = flags.listen;
-  ASSIGN_OR_RETURN(options.access.file_keys, LoadAccessKeys(flags.access_keys));
-  ASSIGN_OR_RETURN(options.kinesis, KinesisFor(flags));
-  // Another cluster of this machine may have the usual port.
-  options.operations_must_listen = !flags.operations_listen.empty();
-  if (flags.operations_listen != "none") {
-    options.operations.emplace();
-    if (options.operations_must_listen) {
-      options.operations->address = flags.operations_listen;
-    }
-  }
-  options.grpc.descriptors_max =
-      ShareOutOpenFiles(DevCluster::kNodes).clients_max;
-  if (options.kinesis.has_value()) {
-    options.kinesis->descriptors_max = options.grpc.descriptors_max;
-  }
-  if (flags.limits == "kinesis") {
-    options.broker.limits.profile = LimitsProfile::kKinesis;
-  }
-  for (int i = 0; i < DevCluster::kNodes; ++i) {
-    options.broker.members.push_back(
-        {NodeId(static_cast<uint32_t>(i) + 1), DevCluster::ZoneName(i)});
-  }
-  return options;
-}
-
 // So that the node finds its peers when nobody answers at `join`. A member that
 // has saved them before must be able to start on a full disk.
 absl::Status RememberPeers(const NodeConfig& config, const Identity& identity) {
@@ -327,7 +172,7 @@ absl::Status RememberPeers(const NodeConfig& config, const Identity& identity) {
       SaveIdentity(PosixFileSystem::Get(), config.data_dir, identity);
   if (!absl::IsResourceExhausted(written) || !saved.started) return written;
   LogWarning(
-      absl::StrCat("Cannot update the identity file: ", written.message()));
+      absl::StrCat("cannot update the identity file: ", written.message()));
   return absl::OkStatus();
 }
 
@@ -348,22 +193,14 @@ absl::Status RejectCalls(const NodeConfig& config, const std::string& why) {
   return absl::OkStatus();
 }
 
-NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity) {
-  NodeOptions options;
-  options.zone = config.zone;
-  options.client_address = config.advertise;
-  options.data_directory = config.data_dir;
-  for (const auto& [founder, incarnation] : identity.founders)
-    options.nodes.push_back(founder);
-  if (identity.cell > 0) options.cell = CellOf(identity);
-  options.limits = config.limits;
-  if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
-  if (config.disk > 0) LimitDisk(config.disk, &options);
-  options.state.stop_opening = StopIsPending;
-  return options;
+void LogConsoleAddress(const OperationsServerOptions& options) {
+  LogInfo(absl::StrCat(
+      "console and metrics: ", options.tls.has_value() ? "https" : "http",
+      "://", options.address));
 }
 
-void LogAddresses(const NodeConfig& config, const FrontEnd& front_end) {
+void LogAddresses(const NodeConfig& config, const FrontEndOptions& options,
+                  const FrontEnd& front_end) {
   LogInfo(absl::StrCat("node ", config.node.value(), " in ", config.zone,
                        " serves clients on ", config.listen, " and peers on ",
                        config.peer_listen));
@@ -372,11 +209,33 @@ void LogAddresses(const NodeConfig& config, const FrontEnd& front_end) {
         "AWS clients: ", config.kinesis->tls.has_value() ? "https" : "http",
         "://", config.kinesis->listen));
   }
+  if (options.operations.has_value()) LogConsoleAddress(*options.operations);
   if (front_end.LetsStrangersIn()) {
-    LogWarning(absl::StrCat(
-        "ANYBODY who reaches ", config.listen,
-        " may read, write and delete everything in this cluster; `trireme "
-        "access close` ends that"));
+    LogWarning(absl::StrCat("authentication is disabled: anyone who can reach ",
+                            config.listen,
+                            " can read, write and delete everything in this "
+                            "cluster; run `trireme auth enable`"));
+  }
+}
+
+void LogDevAddresses(const DaemonFlags& flags, const FrontEndOptions& options,
+                     const FrontEnd& front_end) {
+  LogInfo(
+      absl::StrCat("started a three-node development cluster with its data in ",
+                   flags.data_dir));
+  LogInfo(absl::StrCat("gRPC clients: ", flags.listen));
+  if (options.kinesis.has_value()) {
+    const std::string url = absl::StrCat("://", flags.kinesis_listen);
+    LogInfo(absl::StrCat(
+        "AWS clients: ",
+        options.kinesis->plaintext ? "http" + url + " or " : "", "https", url));
+  }
+  if (!front_end.operations_status().ok()) {
+    LogWarning(absl::StrCat("the console and metrics are disabled: ",
+                            front_end.operations_status().message(),
+                            "; choose another port with --operations-listen"));
+  } else if (options.operations.has_value()) {
+    LogConsoleAddress(*options.operations);
   }
 }
 
@@ -410,7 +269,7 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   FrontEnd front_end(*front_options, audit.get());
   RETURN_IF_ERROR(front_end.Listen());
   if (config.peers.empty()) {
-    LogInfo(absl::StrCat("asking for the other nodes at ", config.join));
+    LogInfo(absl::StrCat("joining the cluster through ", config.join));
     ASSIGN_OR_RETURN(
         const bool are_found,
         FindPeers(
@@ -455,7 +314,7 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   transport->Connect(&node->loop(), &node->state(), &node->crew());
   lifecycle.Start();
   front_end.Serve(node);
-  LogAddresses(config, front_end);
+  LogAddresses(config, *front_options, front_end);
   TendUntilStop(config, *retirement, audit.get(), front_end);
   front_end.StartDraining();
   const bool retires = !retirement->why().empty();
@@ -486,17 +345,17 @@ void BlockSignals() {
 
 absl::Status RunNode(const NodeConfig& config, const DaemonFlags& flags) {
   std::optional<MemoryWatch> memory;
-  if (config.memory > 0) memory.emplace(config.memory);
+  if (config.memory > 0) {
+    memory.emplace(config.memory);
+    LogInfo(absl::StrCat("the memory limit is ", config.memory >> 20, " MiB"));
+  }
   MakeDataPrivate(config.data_dir, config.channels.buckets);
   ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
                    DirectoryLock::Acquire(config.data_dir));
-  Identity expected;
-  expected.cluster = config.cluster;
-  expected.node = config.node;
-  expected.group_count = config.groups == 0 ? 0 : config.groups + 1;
   ASSIGN_OR_RETURN(
       Identity found,
-      LoadIdentity(PosixFileSystem::Get(), config.data_dir, expected,
+      LoadIdentity(PosixFileSystem::Get(), config.data_dir,
+                   ExpectedIdentity(config),
                    static_cast<uint64_t>(absl::GetCurrentTimeNanos()) / 1000));
   if (!found.retired.empty()) return RejectCalls(config, found.retired);
   Retirement retirement;
@@ -544,13 +403,7 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
   cluster->Start();
   for (LifecycleDriver& lifecycle : lifecycles) lifecycle.Start();
   front_end.Serve(&cluster->node(0));
-  LogInfo(absl::StrCat("three zones in one process serve clients on ",
-                       flags.listen, "; data in ", flags.data_dir));
-  if (front_options.kinesis.has_value()) {
-    LogInfo(absl::StrCat(
-        "AWS clients: ", front_options.kinesis->plaintext ? "http:// or " : "",
-        "https://", flags.kinesis_listen));
-  }
+  LogDevAddresses(flags, front_options, front_end);
   WaitForStop(
       Retirement(), [] {},
       [&] { ReloadAccessKeys(flags.access_keys, &front_end); });

@@ -26,10 +26,10 @@ absl::StatusOr<std::unique_ptr<DirectoryLock>> DirectoryLock::Acquire(
   if (errno != EWOULDBLOCK) {
     return absl::ErrnoToStatus(errno, absl::StrCat("cannot lock ", path));
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the data directory ", directory,
-      " is in use by another triremed; stop that one, or name another "
-      "directory"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the data directory ", directory,
+                   " is in use by another triremed; stop that process, or use "
+                   "another directory"));
 }
 
 DirectoryLock::~DirectoryLock() { close(file_); }

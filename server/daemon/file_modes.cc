@@ -21,9 +21,9 @@ void RestrictToOwner(const fs::path& path) {
     return;
   fs::permissions(path, kOthers, fs::perm_options::remove, error);
   if (!error) return;
-  LogWarning(absl::StrCat("Other users can access ", path.string(),
+  LogWarning(absl::StrCat("other users can access ", path.string(),
                           ", and its mode cannot be changed: ", error.message(),
-                          ". Make the node's user its owner."));
+                          "; make the node's user its owner"));
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ void MakeDataPrivate(const std::string& data_directory,
     }
   }
   if (error)
-    LogWarning(absl::StrCat("Cannot check the modes of all files in ",
+    LogWarning(absl::StrCat("cannot check the modes of all files in ",
                             data_directory, ": ", error.message()));
 }
 
@@ -58,8 +58,8 @@ void WarnIfOthersCanRead(const std::string& path) {
       (status.st_mode & S_IROTH) == 0)
     return;
   LogWarning(
-      absl::StrFormat("The key file %s has mode %04o, so other users of this "
-                      "machine can read it. Run `chmod o-r` on it.",
+      absl::StrFormat("the key file %s has mode %04o, so other users of this "
+                      "machine can read it; run `chmod o-r` on it",
                       path, status.st_mode & 0777));
 }
 

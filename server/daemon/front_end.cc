@@ -49,7 +49,7 @@ void LifecycleDriver::Attach(Node* node, const DataKeys* keys,
         // A replica that was taken over after the barrier may lack the seal.
         if (!node->state().GetShardState(group, shard).end.has_value())
           return absl::UnavailableError(
-              "this replica has not sealed the shard yet");
+              "this replica has not closed the shard yet");
         return node->state().ProducersOf(group, shard);
       },
       &node->loop(), &timers_, Machine::Current().clock());
@@ -108,8 +108,8 @@ absl::Status FrontEnd::Listen() {
     if (!started.ok()) {
       return absl::Status(
           started.status().code(),
-          absl::StrCat("the endpoint for AWS clients (--kinesis-listen, or "
-                       "kinesis.listen) ",
+          absl::StrCat("cannot start the AWS endpoint (`kinesis.listen` or "
+                       "--kinesis-listen): ",
                        started.status().message()));
     }
     kinesis_ = *std::move(started);
@@ -123,12 +123,11 @@ absl::Status FrontEnd::Listen() {
   } else if (options_.operations_must_listen) {
     return absl::Status(
         started.status().code(),
-        absl::StrCat("the port for operations (--operations-listen, or "
-                     "operations.listen) ",
+        absl::StrCat("cannot start the console and metrics "
+                     "(`operations.listen` or --operations-listen): ",
                      started.status().message()));
   } else {
-    LogWarning(absl::StrCat("there are no metrics and no console: ",
-                            started.status().message()));
+    operations_status_ = started.status();
   }
   return absl::OkStatus();
 }
@@ -212,9 +211,10 @@ void FrontEnd::WatchMasterKeys() {
   const absl::Status whole = data_keys_.CheckMasterKeys();
   if (!whole.ok()) LogError(whole.message());
   if (const size_t locked = access_.directory()->secret_counts().locked) {
-    LogError(absl::StrCat("This node cannot verify ", locked,
-                          " access keys and roles, because it lacks their "
-                          "master key. Add that key to `master_keys`."));
+    LogError(
+        absl::StrCat("this node cannot verify ", locked,
+                     " access keys and roles, because it lacks their master "
+                     "key; add that key to `master_keys` and send SIGHUP"));
   }
   timers_.After(kMasterKeysPeriod, [this] { WatchMasterKeys(); });
 }
@@ -253,11 +253,11 @@ void FrontEnd::Serve(Node* node) {
   BrokerOptions broker = options_.broker;
   broker.cluster_id = node->cluster_id();
   broker_ = std::make_unique<Broker>(
-      broker,
-      BrokerParts{&node->loop(), &node->state(), &tails_, &claims_, &read_pool_,
-                  &timers_, clock, verifier_.get(), &access_, audit_,
-                  &data_keys_, backups_.get(), &written_, &node->transport(),
-                  remote_logs_.get(), &far_pool_, node_calls_.get()});
+      broker, BrokerParts{&node->loop(), &node->state(), &tails_, &claims_,
+                          &read_pool_, &timers_, clock, verifier_.get(),
+                          &access_, audit_, &data_keys_, backups_.get(),
+                          &written_, &node->transport(), remote_logs_.get(),
+                          &far_pool_, node_calls_.get(), &history_.written()});
   log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
       &node->state(), &node->loop(), &tails_, &claims_, &written_, &meter_,
       &history_.written(), &read_pool_, &timers_, clock});

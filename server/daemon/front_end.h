@@ -130,6 +130,8 @@ class FrontEnd {
   // Calls that run get `grace` to finish.
   void Stop(absl::Duration grace);
   int port() const { return server_->port(); }
+  // After Listen: why the operations port is not open, if it was optional.
+  const absl::Status& operations_status() const { return operations_status_; }
   // After Serve: anybody who reaches the port for clients may do everything.
   bool LetsStrangersIn() const {
     return options_.broker.lets_strangers_in && !access_.directory()->closed();
@@ -180,6 +182,7 @@ class FrontEnd {
   std::unique_ptr<GrpcServer> server_;
   std::unique_ptr<AwsServer> kinesis_;            // Null: none is wanted.
   std::unique_ptr<OperationsServer> operations_;  // The same.
+  absl::Status operations_status_;                // Set by Listen.
 };
 
 }  // namespace trireme

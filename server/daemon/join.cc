@@ -14,19 +14,20 @@ namespace {
 // What only the configuration can say of one that nobody knows.
 absl::Status CheckNewNode(const NodeConfig& config) {
   if (config.zone.empty()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the cluster has no node ", config.node.value(),
-        ": to come to it as a new one, `zone` must say where this one is"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("the cluster has no node ", config.node.value(),
+                     "; to join as a new node, set `zone`"));
   }
   // Others cannot reach "any address".
   if (!absl::StartsWith(config.peer_advertise, "0.0.0.0:") &&
       !absl::StartsWith(config.peer_advertise, "[::]:")) {
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "`peer_listen` is ", config.peer_advertise,
-      ": to come to a cluster as a new node, `peer_advertise` must "
-      "say where the others reach this one"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot join the cluster: other nodes cannot connect to ",
+                   config.peer_advertise,
+                   "; set `peer_advertise` to an address at which they can "
+                   "reach this node"));
 }
 
 // Takes this node's place among those that the answering one knows. False: it
@@ -38,25 +39,28 @@ absl::StatusOr<bool> TakePlace(Identity answer, const NodeConfig& config,
         "node ", answer.node.value(), " at ", config.join, why...));
   };
   if (answer.cluster != config.cluster) {
-    return refuse(" is of cluster '", answer.cluster,
-                  "'; the configuration says '", config.cluster, "'");
+    return refuse(" belongs to cluster '", answer.cluster,
+                  "', but the configuration says '", config.cluster, "'");
   }
   if (answer.peers.empty()) {
     return refuse(
-        " runs a release that does not say where the others are: name them "
-        "with `peers`");
+        " runs a release that does not support `join`; list the other nodes in "
+        "`peers` instead");
   }
   if (config.node == answer.node)
-    return refuse(" is node ", config.node.value(), " itself");
+    return refuse(
+        " has the same ID as this node; change `node`, or set `join` to "
+        "another node");
   std::map<NodeId, KnownPeer> nodes = answer.peers;
   nodes[answer.node] = {answer.zone, config.join, answer.cell,
                         answer.incarnation};
   const auto place = nodes.find(config.node);
   if (!answer.why_not.empty()) return absl::UnavailableError(answer.why_not);
   if (config.groups != 0 && config.groups + 1 != answer.group_count) {
-    return refuse(" is of a cluster that was formed with ",
-                  answer.group_count - 1, " groups; the configuration says ",
-                  config.groups, ": leave `groups` out");
+    return refuse(" belongs to a cluster that was created with ",
+                  answer.group_count - 1,
+                  " replication groups, but the configuration says ",
+                  config.groups, "; remove `groups`");
   }
   identity->group_count = answer.group_count;
   if (place == nodes.end()) {
@@ -66,8 +70,9 @@ absl::StatusOr<bool> TakePlace(Identity answer, const NodeConfig& config,
   }
   const KnownPeer self = place->second;
   if (!config.zone.empty() && self.zone != config.zone) {
-    return refuse(" has node ", config.node.value(), " in ", self.zone,
-                  "; the configuration says ", config.zone);
+    return refuse(" reports that node ", config.node.value(), " is in zone ",
+                  self.zone, ", but the configuration says ", config.zone,
+                  "; a node cannot change its zone");
   }
   identity->zone = self.zone;
   nodes.erase(place);
@@ -90,8 +95,9 @@ absl::StatusOr<bool> FindPeers(
   const std::string known = identity->peers.empty() ? "" : identity->zone;
   if (!known.empty() && !config->zone.empty() && known != config->zone) {
     return absl::FailedPreconditionError(
-        absl::StrCat("node ", config->node.value(), " is in ", known,
-                     "; the configuration says ", config->zone));
+        absl::StrCat("node ", config->node.value(), " is in zone ", known,
+                     ", but the configuration says ", config->zone,
+                     "; a node cannot change its zone"));
   }
   if (!config->zone.empty()) identity->zone = config->zone;
   identity->address = config->peer_advertise;
@@ -105,7 +111,7 @@ absl::StatusOr<bool> FindPeers(
       absl::StatusOr<bool> taken =
           TakePlace(*std::move(answer), *config, identity);
       if (absl::IsUnavailable(taken.status())) {
-        tell(absl::StrCat("waiting: ", taken.status().message()));
+        tell(absl::StrCat("cannot join yet: ", taken.status().message()));
         if (pause()) return false;
         continue;
       }
@@ -113,13 +119,14 @@ absl::StatusOr<bool> FindPeers(
       if (*taken) break;
       tell(absl::StrCat(
           "node ", config->node.value(),
-          " waits to be taken into the cluster, as it is once three wait, one "
-          "a zone: half a minute later, or by `trireme cluster add-cell`"));
+          " is waiting to join the cluster, which needs three new nodes, one "
+          "per zone; they are added by `trireme cluster add-cell`, or after 30 "
+          "seconds if `auto_cells` is on"));
     } else {
       const absl::string_view why = answer.status().message();
-      tell(
-          absl::StrCat("nobody answers at ", config->join, ": ",
-                       why.empty() ? "it is no `peer_listen` of a node" : why));
+      tell(absl::StrCat(
+          "cannot reach the cluster at ", config->join, ": ",
+          why.empty() ? "that is not the peer port of a node" : why));
     }
     if (pause()) return false;
   }

@@ -46,7 +46,7 @@ void KeptNodes::MeetJoined() {
       if (peers_->Of(id).empty()) {
         peers_->Set(id, joined.peer_address);
         LogInfo(absl::StrCat("node ", id.value(), " in ", joined.zone,
-                             " has come to the cluster, in cell ", cell + 1));
+                             " joined the cluster in cell ", cell + 1));
       }
       formation_->Know(
           id, {joined.zone, peers_->Of(id), cell, added.founders.at(id)});
@@ -59,8 +59,9 @@ void KeptNodes::Part(const AddedGroups& removed, uint32_t cell) {
     if (id == self_) retirement_->Begin("its cell was removed");
     if (id != self_) formation_->Forget(id);
     if (!peers_->Remove(id)) continue;
-    LogInfo(absl::StrCat("node ", id.value(), " has gone with cell ", cell + 1,
-                         ", which was removed"));
+    LogInfo(absl::StrCat("node ", id.value(),
+                         " left the cluster, because cell ", cell + 1,
+                         " was removed"));
   }
 }
 
@@ -75,8 +76,10 @@ void KeptNodes::Look() {
   }
   if (std::exchange(is_drained_, is_drained) == is_drained) return;
   node_->loop().SetDrained(is_drained);
-  LogInfo(is_drained ? "the node is drained: it leads nothing from now on"
-                     : "the node may lead again");
+  LogInfo(is_drained
+              ? "this node is drained and will lead no replication groups"
+              : "this node is no longer drained and can lead replication "
+                "groups again");
 }
 
 }  // namespace trireme

@@ -5,17 +5,22 @@
 #include <cstdio>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "absl/synchronization/mutex.h"
 #include "server/config/config.h"
 #include "server/config/flags.h"
+#include "server/daemon/config_check.h"
 #include "server/daemon/daemon.h"
 #include "server/daemon/json_log.h"
 #include "server/daemon/node.h"
 #include "server/daemon/restore_drill.h"
 #include "server/daemon/salvage.h"
 #include "server/grpc/grpc_log.h"
+#include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
+#include "storage/base/logging.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -36,8 +41,27 @@ void SkipDeadlockDetection() {
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }
 
+void LogWarnings(const std::vector<std::string>& warnings) {
+  for (const std::string& warning : warnings) LogWarning(warning);
+}
+
+absl::Status RunConfigCheck(const DaemonFlags& flags) {
+  // Standard output gets only the summary.
+  spdlog::set_default_logger(spdlog::stderr_logger_mt("triremed"));
+  spdlog::set_pattern("%n: %l: %v");
+  LogWarnings(flags.warnings);
+  ASSIGN_OR_RETURN(const NodeConfig config,
+                   LoadNodeConfig(flags.config, flags.insecure));
+  LogWarnings(config.warnings);
+  ASSIGN_OR_RETURN(const std::string summary, CheckConfig(config));
+  std::printf("%s is valid: %s\n", flags.config.c_str(), summary.c_str());
+  return absl::OkStatus();
+}
+
 absl::Status Run(const DaemonFlags& flags) {
+  if (flags.check_config) return RunConfigCheck(flags);
   if (flags.dev) {
+    LogWarnings(flags.warnings);
     const absl::Status exposure =
         CheckExposure("--listen", flags.listen,
                       /*has_tls=*/false, flags.insecure);
@@ -73,6 +97,8 @@ absl::Status Run(const DaemonFlags& flags) {
     spdlog::set_level(spdlog::level::from_str(config->log_level));
   }
   if (config->logs_json) LogInJson();
+  LogWarnings(flags.warnings);
+  LogWarnings(config->warnings);
   if (!flags.salvage.empty()) return Salvage(*config, flags);
   if (!flags.drill.empty())
     return RunRestoreDrill(*config, flags, StopIsPending);
@@ -93,7 +119,7 @@ int Main(int argc, char** argv) {
   SkipDeadlockDetection();
   TakeGrpcLog();
   // A salvage may be interrupted at any point, and resumes.
-  if (flags.salvage.empty()) BlockSignals();
+  if (flags.salvage.empty() && !flags.check_config) BlockSignals();
   const absl::Status status = Run(flags);
   if (status.ok()) return 0;
   std::fprintf(stderr, "triremed: %s\n", std::string(status.message()).c_str());

@@ -48,11 +48,11 @@ absl::Status CheckDisk(const Identity& identity, const Replay& replay,
                        const StateMachine& state) {
   RETURN_IF_ERROR(CheckPromises(replay, state, kGroupCountMax));
   if (!identity.started) return absl::OkStatus();
-  if (state.created()) return absl::DataLossError("the store is gone");
+  if (state.created()) return absl::DataLossError("the store is missing");
   for (uint32_t i = 0; i < GroupsSinceFormed(identity); ++i) {
     if (!replay.groups.contains(GroupId(i))) {
       return absl::DataLossError(
-          absl::StrCat("the log has nothing of group ", i));
+          absl::StrCat("the log has no data for group ", i));
     }
   }
   return absl::OkStatus();
@@ -149,7 +149,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   if (!replay.damage.ok()) {
     LogError(absl::StrCat("node ", identity.node.value(), ": ",
                           replay.damage.ToString(),
-                          "; it recovers from its peers"));
+                          "; recovering from the other nodes"));
     RETURN_IF_ERROR(BeginNewLife(options.data_directory, &identity));
   }
   if (!identity.started) {
@@ -209,7 +209,9 @@ void Node::TakePartInAddedGroups() {
   if (takes_over) {
     const absl::Status kept = state_->Flush();
     if (!kept.ok()) {
-      LogWarning(absl::StrCat("takes no groups over yet: ", kept.ToString()));
+      LogWarning(
+          absl::StrCat("cannot take over the groups of the leaving cell yet: ",
+                       kept.ToString()));
       return;
     }
   }
@@ -271,7 +273,7 @@ void Node::Drain(absl::Duration timeout) {
     if (!leads || !has_heir) return;
     if (stop_.WaitFor(kDrainCheckPeriod)) return;
   }
-  LogWarning(absl::StrCat("the hand-over of leaderships timed out after ",
+  LogWarning(absl::StrCat("the transfer of leaderships timed out after ",
                           absl::FormatDuration(timeout),
                           "; the other nodes will hold elections"));
 }
@@ -371,16 +373,16 @@ absl::Status Node::CheckReplaceable() const {
     if (!std::any_of(known.begin(), known.end(), [node](const KnownNode& k) {
           return k.report.node == node && IsWell(k);
         })) {
-      return absl::UnavailableError(absl::StrCat(
-          "node ", node.value(), " is not up, or recovers itself"));
+      return absl::UnavailableError(
+          absl::StrCat("node ", node.value(), " is down or still recovering"));
     }
   }
   ASSIGN_OR_RETURN(const FolderLimit::Room disk, LookAtDisk());
   if (disk.free < state_->bytes_on_disk()) {
     return absl::ResourceExhaustedError(
         absl::StrCat("a new store needs ", state_->bytes_on_disk(),
-                     " bytes and the disk of ", options_.data_directory,
-                     " has ", disk.free));
+                     " bytes, but the disk of ", options_.data_directory,
+                     " has only ", disk.free, " free"));
   }
   return absl::OkStatus();
 }
@@ -393,7 +395,7 @@ void Node::ReplaceDamagedStore() {
     if (!std::exchange(told_of_damage_, true)) {
       LogError(absl::StrCat(
           "node ", self_.value(), ": ", damage.ToString(),
-          "; it cannot be replaced yet: ", replaceable.ToString()));
+          "; the store cannot be replaced yet: ", replaceable.ToString()));
     }
     return;
   }
@@ -405,8 +407,8 @@ void Node::ReplaceDamagedStore() {
   const absl::Status renamed = machine_.files()->RenameFile(store, aside);
   if (!renamed.ok()) return OnFatal(renamed);
   OnFatal(absl::DataLossError(absl::StrCat(
-      damage.message(), ". The store is kept as ", aside,
-      "; start the node again: it copies its state from its peers")));
+      damage.message(), "; the store was moved to ", aside,
+      "; restart the node, and it copies its state from its peers")));
 }
 
 // By the cluster's clock, and never ahead of the newest stamp in the logs: a
@@ -459,7 +461,8 @@ void Node::OnFatal(const absl::Status& why) const {
   // more may be promised on it
   // (docs/internals/replication.md#when-the-disk-fails). No destructors: they
   // would write.
-  LogCritical(absl::StrCat("stopping at once: ", why.ToString()));
+  LogCritical(
+      absl::StrCat("fatal error, exiting immediately: ", why.ToString()));
   machine_.Halt();
 }
 

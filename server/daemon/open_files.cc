@@ -26,8 +26,8 @@ int RaiseLimit() {
   const rlim_t before = limit.rlim_cur;
   limit.rlim_cur = limit.rlim_max;
   if (setrlimit(RLIMIT_NOFILE, &limit) != 0) {
-    LogWarning(absl::StrCat("the limit of open files stays at ", before, ": ",
-                            std::strerror(errno)));
+    LogWarning(absl::StrCat("cannot raise the open file limit above ", before,
+                            ": ", std::strerror(errno)));
     limit.rlim_cur = before;
   }
   return static_cast<int>(std::min<rlim_t>(limit.rlim_cur, INT_MAX));
@@ -44,10 +44,9 @@ OpenFiles ShareOutOpenFiles(int stores) {
   shares.peers_max = limit - kept;
   shares.clients_max = std::max(shares.peers_max - kForPeers, limit / 8);
   Log(kept < wanted ? LogLevel::kWarning : LogLevel::kInfo,
-      absl::StrCat(limit,
-                   " files and connections may be open (ulimit -n); clients "
-                   "are refused beyond ",
-                   shares.clients_max));
+      absl::StrCat("the open file limit (ulimit -n) is ", limit,
+                   "; new client connections are rejected while more than ",
+                   shares.clients_max, " files and connections are open"));
   return shares;
 }
 

@@ -35,9 +35,10 @@ absl::Status CheckDiskIsNew(const std::string& place,
                             const std::string& data_directory,
                             const Identity& identity) {
   if (!identity.formed && !identity.started) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      data_directory, " is a member's disk already, and was not filled from ",
-      place, ": a backup is restored into a new cluster, with empty disks"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot restore ", place, ": ", data_directory,
+                   " already belongs to a cluster; a restore needs a new "
+                   "cluster with empty data directories"));
 }
 
 }  // namespace
@@ -66,8 +67,8 @@ absl::Status CheckMasterKeys(const RestorePoint& point,
   for (const std::string& id : needed.for_access) {
     if (keys.Has(id)) continue;
     LogWarning(
-        absl::StrCat("Some restored access keys or roles need the master key ",
-                     id, ", which this node lacks."));
+        absl::StrCat("some restored access keys or roles need the master key ",
+                     id, ", which this node lacks; add it to `master_keys`"));
   }
   std::vector<std::string> missing;
   for (const std::string& id : needed.for_records) {
@@ -75,9 +76,9 @@ absl::Status CheckMasterKeys(const RestorePoint& point,
   }
   if (missing.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      "The encrypted records of run ", point.run().name,
+      "the encrypted records of run ", point.run().name,
       " cannot be read without the master key ",
-      absl::StrJoin(missing, " and "), ". Add it to `master_keys`."));
+      absl::StrJoin(missing, " and "), "; add it to `master_keys`"));
 }
 
 absl::Status FillStore(RestorePoint* point, const std::string& directory,
@@ -93,8 +94,7 @@ absl::Status FillStore(RestorePoint* point, const std::string& directory,
   for (uint32_t number = 0; number < count; ++number) {
     const GroupId group(number);
     RETURN_IF_ERROR(point->Send(group, [&](absl::string_view chunk) {
-      if (stops())
-        return absl::CancelledError("the backup is not restored yet");
+      if (stops()) return absl::CancelledError("the restore was interrupted");
       return state->InstallChunk(group, chunk);
     }));
     RETURN_IF_ERROR(state->FinishInstall(group, point->PositionOf(group)));
@@ -103,7 +103,7 @@ absl::Status FillStore(RestorePoint* point, const std::string& directory,
                          " records so far"));
   }
   for (const std::string& loss : point->losses())
-    LogWarning(absl::StrCat("The backup is incomplete: ", loss));
+    LogWarning(absl::StrCat("the backup is incomplete: ", loss));
   return absl::OkStatus();
 }
 
@@ -113,13 +113,14 @@ absl::Status RestoreBackup(const DaemonFlags& flags,
                            Identity* identity) {
   if (flags.restore.empty()) {
     if (identity->backup != kHalfFilled) return absl::OkStatus();
-    return absl::FailedPreconditionError(absl::StrCat(
-        "a backup was being restored to ", data_directory,
-        " and is not whole: start with --restore again, or empty the folder"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("a restore into ", data_directory,
+                     " was interrupted; start with --restore again, or empty "
+                     "the directory"));
   }
   if (!identity->backup.empty() && identity->backup != kHalfFilled) {
     LogInfo(absl::StrCat("--restore has no effect: ", data_directory,
-                         " was already filled from ", identity->backup));
+                         " was already restored from ", identity->backup));
     return absl::OkStatus();
   }
   if (identity->cell > 0) {

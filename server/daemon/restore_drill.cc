@@ -115,7 +115,7 @@ absl::Status RunRestoreDrill(const NodeConfig& config, const DaemonFlags& flags,
     std::filesystem::remove_all(scratch, error);
     if (error)
       LogWarning(
-          absl::StrCat("Cannot remove ", scratch, ": ", error.message()));
+          absl::StrCat("cannot remove ", scratch, ": ", error.message()));
   };
   RETURN_IF_ERROR(
       FillStore(&point, scratch + "/store", options.group_count, stops));
@@ -133,20 +133,21 @@ absl::Status RunRestoreDrill(const NodeConfig& config, const DaemonFlags& flags,
   }
   if (total != point.records_sent()) {
     return absl::DataLossError(
-        absl::StrCat("The drill has failed: it restored ", point.records_sent(),
-                     " records and read ", total, "."));
+        absl::StrCat("the drill has failed: it restored ", point.records_sent(),
+                     " records but read ", total));
   }
   if (!point.losses().empty()) {
     return absl::DataLossError(
-        "The drill has failed: the backup is incomplete, as the log says.");
+        "the drill has failed: the backup is incomplete; the warnings above "
+        "list what is missing");
   }
   LogInfo(absl::StrCat(
-      "The drill has passed. Run ", point.run().name, " has ", total,
+      "the drill has passed: run ", point.run().name, " has ", total,
       " records in ", catalog.stream_count(),
       catalog.stream_count() == 1 ? " stream" : " streams",
-      ". The restore took ",
+      "; the restore took ",
       absl::FormatDuration(absl::Ceil(restoring, absl::Milliseconds(100))),
-      " and needs ", (state->bytes_on_disk() >> 20) + 1, " MiB on each node."));
+      " and needs ", (state->bytes_on_disk() >> 20) + 1, " MiB on each node"));
   return absl::OkStatus();
 }
 

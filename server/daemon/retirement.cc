@@ -30,9 +30,9 @@ absl::Status SaveRetirement(const std::string& data_directory,
 }
 
 std::string RetirementMessage(const std::string& why) {
-  return absl::StrCat("This node is retired, because ", why,
-                      ". Connect to another node. To use this machine again, "
-                      "start it with an empty data directory.");
+  return absl::StrCat("this node is retired, because ", why,
+                      "; connect to another node, and to reuse this machine, "
+                      "start it with an empty data directory");
 }
 
 }  // namespace trireme

@@ -20,7 +20,7 @@ inline constexpr int kRetirementSignal = SIGUSR1;
 
 class Retirement {
  public:
-  // The first reason counts. It completes "This node is retired, because".
+  // The first reason counts. It completes "this node is retired, because".
   void Begin(const std::string& why);
   // Empty until Begin.
   std::string why() const;

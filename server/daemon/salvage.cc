@@ -162,9 +162,10 @@ absl::Status CheckPeersAreGone(NodeConfig config, const Survivor& survivor) {
     if (!peer.ok() || ClusterIdOf(*peer) != ClusterIdOf(survivor.identity()))
       continue;
     return absl::FailedPreconditionError(absl::StrCat(
-        "Node ", node.value(), " still answers at ", address,
-        ". If it has its data, start this node: two nodes are a quorum, and "
-        "nothing is lost. If its disk is new, stop it and run this again."));
+        "cannot salvage: node ", node.value(), " still responds at ", address,
+        "; if it has its data, start this node instead, because two nodes are "
+        "a quorum and nothing is lost; if its disk is new, stop it and run "
+        "this command again"));
   }
   return absl::OkStatus();
 }
@@ -186,7 +187,7 @@ absl::Status DescribeRisk(const Survivor& survivor, const std::string& place) {
 )";
   const std::vector<uint32_t> incomplete = survivor.IncompleteGroups();
   if (!incomplete.empty()) {
-    std::cout << "- This node was damaged or still catching up in the groups "
+    std::cout << "- This node was corrupt or still catching up in the groups "
               << absl::StrJoin(incomplete, ", ")
               << ". Any of their records may be missing.\n";
   }
@@ -205,9 +206,9 @@ absl::Status Confirm(const std::string& cluster, std::string answer) {
     std::cout << "\n";
   }
   if (absl::StripAsciiWhitespace(answer) == cluster) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("Nothing was changed. To confirm, type '", cluster,
-                   "' or pass --confirm ", cluster, "."));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the salvage was not confirmed, so nothing was changed; type '", cluster,
+      "' or pass --confirm ", cluster));
 }
 
 // The node retires only when the place has proved to be usable. Until then its
@@ -238,12 +239,13 @@ absl::Status DescribeResult(const std::string& place, const AddedRun& added) {
   if (!added.missing_groups.empty()) {
     std::cout
         << "This cell's groups are saved, but " << added.missing_groups.size()
-        << " groups of other cells are still missing. Salvage one node of "
-           "each cell to the same place, and that of the first cell last.\n";
+        << " groups of other cells are still missing. Salvage one node of each "
+           "cell to the same location, and that of the first cell last.\n";
     return added.missing_groups.front() == kMetaGroup
                ? absl::OkStatus()
                : absl::FailedPreconditionError(
-                     "Salvage the other cells, and then this node again.");
+                     "the backup is incomplete; salvage the other cells, and "
+                     "then this node again");
   }
   std::cout << "Checking the backup\n" << std::flush;
   ASSIGN_OR_RETURN(const OpenedBackup backup, OpenBackup(place));

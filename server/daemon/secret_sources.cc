@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
 #include <csignal>
+#include <cstring>
 #include <fstream>
 #include <optional>
 #include <sstream>
@@ -31,10 +33,13 @@ absl::StatusOr<std::string> ReadSecretFile(const std::string& path,
                                            const char* what) {
   WarnIfOthersCanRead(path);
   std::ifstream file(path, std::ios::binary);
+  if (!file) {
+    return absl::NotFoundError(absl::StrCat("cannot read ", what, " ", path,
+                                            ": ", std::strerror(errno)));
+  }
   std::ostringstream text;
   text << file.rdbuf();
-  if (file) return text.str();
-  return absl::NotFoundError(absl::StrCat("cannot read ", what, " ", path));
+  return text.str();
 }
 
 // Runs in a group of its own, which ends with this object.
@@ -107,7 +112,8 @@ absl::StatusOr<std::string> OutputOf(const std::string& line,
                                      absl::FunctionRef<bool()> stops) {
   ShellCommand command(line);
   if (!command.started()) {
-    return absl::InternalError(absl::StrCat("cannot run `", line, "`"));
+    return absl::InternalError(
+        absl::StrCat("cannot run the master_keys_command `", line, "`"));
   }
   std::string printed;
   std::optional<int> ended;
@@ -116,9 +122,9 @@ absl::StatusOr<std::string> OutputOf(const std::string& line,
   while (!ended.has_value()) {
     if (stops() || absl::Now() >= end) {
       return absl::DeadlineExceededError(absl::StrCat(
-          "`", line, "`, which is to print the master keys, was broken off",
-          stops() ? ""
-                  : absl::StrCat(" after ",
+          "the master_keys_command `", line, "` ",
+          stops() ? "was interrupted"
+                  : absl::StrCat("timed out after ",
                                  absl::FormatDuration(kCommandTimeout))));
     }
     if (is_printing) {
@@ -133,8 +139,8 @@ absl::StatusOr<std::string> OutputOf(const std::string& line,
   }
   if (WIFEXITED(*ended) && WEXITSTATUS(*ended) == 0) return printed;
   return absl::FailedPreconditionError(absl::StrCat(
-      "`", line, "`, which is to print the master keys, ended with ",
-      WIFEXITED(*ended) ? absl::StrCat("code ", WEXITSTATUS(*ended))
+      "the master_keys_command `", line, "` failed with ",
+      WIFEXITED(*ended) ? absl::StrCat("exit code ", WEXITSTATUS(*ended))
                         : absl::StrCat("signal ", WTERMSIG(*ended))));
 }
 
@@ -143,7 +149,7 @@ absl::StatusOr<std::string> OutputOf(const std::string& line,
 absl::StatusOr<AccessKeys> LoadAccessKeys(const std::string& path) {
   if (path.empty()) return AccessKeys();
   ASSIGN_OR_RETURN(const std::string text,
-                   ReadSecretFile(path, "the access keys"));
+                   ReadSecretFile(path, "the access key file"));
   return AccessKeys::Parse(text, path);
 }
 
@@ -155,7 +161,7 @@ absl::StatusOr<MasterKeys> LoadMasterKeys(const MasterKeySource& source,
   }
   if (source.file.empty()) return MasterKeys();
   ASSIGN_OR_RETURN(const std::string text,
-                   ReadSecretFile(source.file, "the master keys"));
+                   ReadSecretFile(source.file, "the master key file"));
   return MasterKeys::Parse(text, source.file);
 }
 

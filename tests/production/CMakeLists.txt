@@ -17,6 +17,11 @@ foreach(file ${files})
     PASS_REGULAR_EXPRESSION "\nRan [1-9][0-9]* tests? in [0-9.]+s\n\nOK\n"
     ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 endforeach()
+# It uses the default ports, so it has a network namespace of its own.
+add_test(NAME dev_addresses COMMAND ${CMAKE_SOURCE_DIR}/tests/compat/isolated
+  /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/dev_addresses.py)
+set_tests_properties(dev_addresses PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120
+  ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 # It makes thousands of calls, so it starts first.
 set_tests_properties(production_authorization PROPERTIES COST 200 TIMEOUT 900)
 set_tests_properties(production_backups production_busy_backup

@@ -1,6 +1,10 @@
 #include "server/config/byte_size.h"
 
+#include <filesystem>
+#include <fstream>
+
 #include "gtest/gtest.h"
+#include "tests/unit/storage/state/state_fixture.h"
 
 namespace trireme {
 namespace {
@@ -55,6 +59,52 @@ TEST(ByteSizeTest, TheTextIsReadAsWhatItWasMadeOf) {
 
 TEST(ByteSizeTest, TheMachineHasMemory) {
   EXPECT_GT(MachineMemoryBytes(), 64u << 20);
+}
+
+class CgroupMemoryTest : public ::testing::Test {
+ protected:
+  void Write(const std::string& name, const std::string& text) const {
+    const std::filesystem::path path = root_.path() + name;
+    std::filesystem::create_directories(path.parent_path());
+    std::ofstream(path) << text << "\n";
+  }
+  std::optional<uint64_t> Limit() const {
+    return CgroupMemoryLimit(root_.path());
+  }
+
+  const TemporaryDirectory root_;
+};
+
+TEST_F(CgroupMemoryTest, AContainerWithItsOwnNamespaceHasItsLimitAtTheTop) {
+  Write("/proc/self/cgroup", "0::/");
+  Write("/sys/fs/cgroup/memory.max", "max");
+  EXPECT_EQ(Limit(), std::nullopt);
+  Write("/sys/fs/cgroup/memory.max", "2000");
+  EXPECT_EQ(Limit(), 2000u);
+}
+
+TEST_F(CgroupMemoryTest, TheLowestLimitOnTheWayToTheRootCounts) {
+  Write("/proc/self/cgroup", "0::/pod/container:1");
+  Write("/sys/fs/cgroup/other/memory.max", "1000");
+  Write("/sys/fs/cgroup/pod/container:1/memory.max", "3000");
+  Write("/sys/fs/cgroup/pod/memory.max", "4000");
+  EXPECT_EQ(Limit(), 3000u);
+  Write("/sys/fs/cgroup/pod/memory.max", "2000");
+  EXPECT_EQ(Limit(), 2000u);
+}
+
+TEST_F(CgroupMemoryTest, Version1UsesThePathOfTheMemoryController) {
+  Write("/proc/self/cgroup", "5:hugetlb,memory:/service\n4:cpu:/other\n0::/");
+  Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
+  Write("/sys/fs/cgroup/memory/other/memory.limit_in_bytes", "1000");
+  Write("/sys/fs/cgroup/memory/service/memory.limit_in_bytes", "2000");
+  EXPECT_EQ(Limit(), 2000u);
+}
+
+TEST_F(CgroupMemoryTest, AVersion1ContainerSeesOnlyItsOwnCgroup) {
+  Write("/proc/self/cgroup", "4:memory:/docker/abc");
+  Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "2000");
+  EXPECT_EQ(Limit(), 2000u);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "server/config/config.h"
 
+#include <filesystem>
 #include <fstream>
 #include <string>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "server/config/address.h"
 #include "server/config/byte_size.h"
+#include "tests/unit/server/config/scratch_home.h"
 
 namespace trireme {
 namespace {
@@ -136,10 +138,10 @@ TEST(ConfigTest, NodesForKubernetesFitTogetherAndAskWhoCalls) {
 TEST(ConfigTest, EachSecretHasOneSource) {
   EXPECT_THAT(ErrorOf(std::string(kGood) +
                       "master_keys: a\nmaster_keys_command: cat a\n"),
-              HasSubstr("is there beside `master_keys`"));
+              HasSubstr("cannot be combined with `master_keys`"));
   EXPECT_THAT(ErrorOf(std::string(kGood) + "access_keys: a\nkinesis: {listen: "
                                            "'127.0.0.1:1', access_keys: b}\n"),
-              HasSubstr("leave one of them out"));
+              HasSubstr("remove one of them"));
 }
 
 TEST(ConfigTest, ThePortForOperationsIsClosedToOthers) {
@@ -153,8 +155,8 @@ TEST(ConfigTest, AnUnknownKeyIsNamedWithItsLineAndWhatIsAllowed) {
   const std::string error = ErrorOf(std::string(kGood) + "grups: 8\n");
   EXPECT_THAT(error, HasSubstr("a.yaml:10: unknown key 'grups'"));
   EXPECT_THAT(error, HasSubstr("did you mean 'groups'?"));
-  EXPECT_THAT(error,
-              HasSubstr("Allowed here: access_keys, account, advertise"));
+  EXPECT_THAT(ErrorOf(std::string(kGood) + "something: 8\n"),
+              HasSubstr("allowed here: access_keys, account, advertise"));
   EXPECT_THAT(ErrorOf(Replace(kGood, "{id: 2,", "{id: 2, port: 1,")),
               HasSubstr("a.yaml:8: unknown key 'peers[0].port'"));
 }
@@ -201,7 +203,7 @@ TEST(ConfigTest, MemoryAndDiskAreSizes) {
 TEST(ConfigTest, WrongSizesAreNamedWithWhatIsAllowed) {
   EXPECT_EQ(ErrorOf(std::string(kGood) + "memory: much\n"),
             "a.yaml:10: memory is 'much'; it must be a size like 512MiB, 2GiB "
-            "or 2GB, or a part of the machine's memory like 50%");
+            "or 2GB, or a percentage of the available memory like 50%");
   EXPECT_EQ(ErrorOf(std::string(kGood) + "memory: 100MiB\n"),
             "a.yaml:10: memory is '100MiB'; a node needs at least 512MiB");
   EXPECT_EQ(ErrorOf(std::string(kGood) + "disk: 50%\n"),
@@ -209,6 +211,90 @@ TEST(ConfigTest, WrongSizesAreNamedWithWhatIsAllowed) {
             "2GB");
   EXPECT_EQ(ErrorOf(std::string(kGood) + "disk: 0\n"),
             "a.yaml:10: disk is '0'; a node needs at least 1GiB");
+}
+
+TEST(ConfigTest, ATooSmallPercentageIsShownAsASize) {
+  EXPECT_THAT(ErrorOf(std::string(kGood) + "memory: 0%\n"),
+              HasSubstr("memory is '0%', which is 0MiB here; a node needs"));
+}
+
+TEST(ConfigTest, AKeyWithTwoNamesTakesEitherButNotBoth) {
+  const std::string aliases =
+      std::string(kGood) +
+      "replication_groups: 4\ninitial_shards_per_group: 2\n";
+  const auto config = ParseNodeConfig(aliases, "a.yaml");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_EQ(config->groups, 4u);
+  EXPECT_EQ(config->shards_together, 2u);
+  EXPECT_EQ(ErrorOf(aliases + "groups: 4\n"),
+            "a.yaml:10: replication_groups is another name for `groups`; "
+            "remove one of them");
+  EXPECT_THAT(ErrorOf(aliases + "shards_together: 2\n"),
+              HasSubstr("another name for `shards_together`"));
+  EXPECT_THAT(ErrorOf(std::string(kGood) + "replication_groups: 0\n"),
+              HasSubstr("replication_groups is '0'"));
+}
+
+TEST(ConfigTest, EveryPathHasItsTildeExpanded) {
+  const ScratchHome home;
+  const std::string text = Replace(kGood, "/data", "~/x") + R"(
+tls: &tls {certificate: ~/x, key: ~/x, ca: ~/x}
+peer_tls: *tls
+kinesis: {listen: '127.0.0.1:1', tls: *tls}
+operations: {listen: '127.0.0.1:2', tls: *tls}
+oidc_issuers: [{issuer: a, jwks_file: ~/x, ca: ~/x}]
+access_keys: ~/x
+audit_log: ~/x
+master_keys: ~/x
+channels: ~/x
+transformers: ~/x
+iterator_secret: ~/x
+)";
+  const auto config = ParseNodeConfig(text, "a.yaml");
+  ASSERT_TRUE(config.ok()) << config.status();
+  std::vector<std::string> paths = {config->data_dir,
+                                    config->access_keys,
+                                    config->audit_log,
+                                    config->master_keys.file,
+                                    config->channels.buckets,
+                                    config->channels.transformers,
+                                    config->oidc_issuers[0].jwks_file,
+                                    config->oidc_issuers[0].ca};
+  for (const auto& tls : {config->tls, config->peer_tls, config->kinesis->tls,
+                          config->operations->tls}) {
+    paths.insert(paths.end(), {tls->certificate, tls->key, tls->ca});
+  }
+  const auto aws_only = ParseNodeConfig(
+      std::string(kGood) +
+          "kinesis: {listen: '127.0.0.1:1', access_keys: ~/x}\n",
+      "a.yaml");
+  ASSERT_TRUE(aws_only.ok()) << aws_only.status();
+  paths.push_back(aws_only->kinesis->access_keys);
+  EXPECT_THAT(paths, ::testing::Each(home.path() + "/x"));
+  EXPECT_EQ(config->iterator_secret, "~/x");
+  EXPECT_THAT(config->warnings, ::testing::IsEmpty());
+}
+
+TEST(ConfigTest, AnExistingTildeDirectoryStaysInUse) {
+  const ScratchHome home;
+  std::filesystem::create_directories("~/data");
+  const auto config =
+      ParseNodeConfig(Replace(kGood, "/data", "~/data"), "a.yaml");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_EQ(config->data_dir, "~/data");
+  EXPECT_THAT(config->warnings,
+              ::testing::ElementsAre(
+                  HasSubstr("a.yaml:4: data_dir '~/data' is not expanded")));
+}
+
+TEST(ConfigTest, APathThatCannotBeExpandedIsAnError) {
+  const ScratchHome home;
+  EXPECT_THAT(ErrorOf(Replace(kGood, "/data", "$HOME/data")),
+              HasSubstr("a.yaml:4: data_dir '$HOME/data' contains a variable"));
+  EXPECT_THAT(ErrorOf(Replace(kGood, "/data", "'~'")),
+              HasSubstr("use a subdirectory"));
+  EXPECT_THAT(ErrorOf(Replace(kGood, "/data", "~")),
+              HasSubstr("data_dir has no value"));
 }
 
 TEST(ConfigTest, AllErrorsAreToldTogether) {
@@ -241,11 +327,11 @@ TEST(ConfigTest, LimitsAreAProfileThatStreamsMayDifferFrom) {
   EXPECT_THAT(ErrorOf(std::string(kGood) + "stream_limits: {slow: yes}\n"),
               HasSubstr("stream_limits.slow is 'yes'; allowed: none, kinesis"));
   EXPECT_THAT(ErrorOf(std::string(kGood) + "stream_limits: {'a b': none}\n"),
-              HasSubstr("stream_limits.a b is no name of a stream"));
+              HasSubstr("stream_limits.a b is not a valid stream name"));
 }
 
 TEST(ConfigTest, WhatIsNotYamlIsAnError) {
-  EXPECT_THAT(ErrorOf("a: [1"), HasSubstr("not YAML"));
+  EXPECT_THAT(ErrorOf("a: [1"), HasSubstr("not valid YAML"));
   EXPECT_THAT(ErrorOf("- 1\n- 2\n"), HasSubstr("must be a mapping"));
   EXPECT_THAT(ErrorOf(""), HasSubstr("key 'cluster' is missing"));
   EXPECT_FALSE(LoadNodeConfig("/does/not/exist.yaml").ok());
@@ -275,7 +361,7 @@ TEST(ConfigTest, ANodeMayBeToldOfOneOtherOnly) {
   EXPECT_EQ(short_one->zone, "");
   EXPECT_EQ(short_one->groups, 0u);
   EXPECT_THAT(ErrorOf(good + "join: host-c:7425\n"),
-              HasSubstr("join is there beside `peers`"));
+              HasSubstr("join cannot be combined with `peers`"));
   EXPECT_THAT(ErrorOf(head + "join: host-c\n"),
               HasSubstr("join 'host-c' is not an address"));
 }
@@ -291,7 +377,7 @@ TEST(ConfigTest, AnExposedAddressNeedsTlsOrConsent) {
   const std::string peers =
       Replace(kGood, "peer_listen: 127.0.0.1", "peer_listen: 10.0.0.1") +
       "tls: {certificate: a.crt, key: a.key}\n";
-  EXPECT_THAT(ErrorOf(peers), HasSubstr("Set peer_tls"));
+  EXPECT_THAT(ErrorOf(peers), HasSubstr("set `peer_tls`"));
   EXPECT_THAT(ErrorOf(peers + "peer_tls: {certificate: a.crt, key: a.key}\n"),
               HasSubstr("key 'peer_tls.ca' is missing"));
 }
@@ -307,7 +393,7 @@ TEST(ConfigTest, AnExposedKinesisEndpointNeedsTlsAndAccessKeys) {
   EXPECT_THAT(ErrorOf(with(open + ", access_keys: keys.txt")),
               HasSubstr("without TLS"));
   EXPECT_THAT(ErrorOf(with(open + ", " + tls)),
-              HasSubstr("would take any signature"));
+              HasSubstr("without authentication"));
   EXPECT_EQ(ErrorOf(with(open + ", " + tls + ", access_keys: keys.txt")),
             "no error");
   EXPECT_EQ(ErrorOf(with(open) + "insecure: true\n"), "no error");

@@ -1,9 +1,12 @@
 #include "server/config/flags.h"
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/unit/server/config/scratch_home.h"
 
 namespace trireme {
 namespace {
@@ -32,6 +35,56 @@ TEST(FlagsTest, WhatIsNoRegionOrAccountIsRefused) {
   // Of one node the configuration says it.
   EXPECT_EQ(std::get<int>(Parse({"--config", "/dev/null", "--region", "eu"})),
             2);
+}
+
+TEST(FlagsTest, EveryPathHasItsTildeExpanded) {
+  const ScratchHome home;
+  const std::string file = home.path() + "/file";
+  const std::string directory = home.path() + "/dir";
+  std::ofstream(file) << "text";
+  std::filesystem::create_directory(directory);
+  const auto dev = std::get<DaemonFlags>(
+      Parse({"--dev", "--data-dir=~/dir", "--access-keys=~/file",
+             "--channels=~/dir", "--transformers=~/dir"}));
+  EXPECT_EQ(dev.data_dir, directory);
+  EXPECT_EQ(dev.access_keys, file);
+  EXPECT_EQ(dev.channels, directory);
+  EXPECT_EQ(dev.transformers, directory);
+  const auto drill = std::get<DaemonFlags>(
+      Parse({"--config=~/file", "--restore=~/dir", "--drill=~/dir"}));
+  EXPECT_EQ(drill.config, file);
+  EXPECT_EQ(drill.restore, directory);
+  EXPECT_EQ(drill.drill, directory);
+  const auto salvage =
+      std::get<DaemonFlags>(Parse({"--config=~/file", "--salvage=~/dir"}));
+  EXPECT_EQ(salvage.salvage, directory);
+}
+
+TEST(FlagsTest, AnExistingTildeDirectoryStaysInUse) {
+  const ScratchHome home;
+  std::filesystem::create_directories("~/data");
+  const auto flags =
+      std::get<DaemonFlags>(Parse({"--dev", "--data-dir=~/data"}));
+  EXPECT_EQ(flags.data_dir, "~/data");
+  EXPECT_EQ(flags.warnings.size(), 1u);
+}
+
+TEST(FlagsTest, APathThatCannotBeExpandedIsAUsageError) {
+  const ScratchHome home;
+  for (const char* const flag : {"--data-dir=$HOME/data", "--data-dir=~"}) {
+    EXPECT_EQ(std::get<int>(Parse({"--dev", flag})), 2) << flag;
+  }
+}
+
+TEST(FlagsTest, CheckConfigNeedsAConfigurationAndNoOtherAction) {
+  const char* const config = "--config=/dev/null";
+  EXPECT_TRUE(
+      std::get<DaemonFlags>(Parse({config, "--check-config"})).check_config);
+  EXPECT_EQ(std::get<int>(Parse({"--dev", "--check-config"})), 2);
+  for (const char* const action : {"--restore=a", "--salvage=a"}) {
+    EXPECT_EQ(std::get<int>(Parse({config, "--check-config", action})), 2)
+        << action;
+  }
 }
 
 }  // namespace

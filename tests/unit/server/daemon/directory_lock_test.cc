@@ -15,7 +15,7 @@ TEST(DirectoryLockTest, ASecondHolderIsToldWhichDirectoryAndWhatToDo) {
   EXPECT_EQ(second.status().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(second.status().message(),
             "the data directory " + directory +
-                " is in use by another triremed; stop that one, or name "
+                " is in use by another triremed; stop that process, or use "
                 "another directory");
   first->reset();
   EXPECT_OK(DirectoryLock::Acquire(directory));

@@ -1,0 +1,191 @@
+#include "server/daemon/daemon_options.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "server/config/address.h"
+#include "server/config/self_signed_certificate.h"
+#include "server/daemon/daemon.h"
+#include "server/daemon/dev_cluster.h"
+#include "server/daemon/open_files.h"
+#include "server/daemon/secret_sources.h"
+#include "server/limits/memory_shares.h"
+#include "storage/base/status_macros.h"
+
+namespace trireme {
+namespace {
+
+absl::StatusOr<AwsServerOptions> KinesisFor(const KinesisConfig& config) {
+  AwsServerOptions options;
+  options.address = config.listen;
+  if (config.tls.has_value()) {
+    ASSIGN_OR_RETURN(options.tls, ReadTlsFiles(*config.tls));
+    options.plaintext = false;
+  }
+  return options;
+}
+
+// Takes TLS as well, with a certificate of its own: some clients have no way
+// without.
+absl::StatusOr<std::optional<AwsServerOptions>> KinesisFor(
+    const DaemonFlags& flags) {
+  if (flags.kinesis_listen == "none") return std::nullopt;
+  AwsServerOptions options;
+  options.address = flags.kinesis_listen;
+  ASSIGN_OR_RETURN(const Address address, Address::Parse(options.address));
+  options.plaintext = address.IsLoopback() || flags.insecure;
+  ASSIGN_OR_RETURN(options.tls, LoadOrMakeCertificate(flags.data_dir));
+  return options;
+}
+
+void LimitMemory(const MemoryShares& shares, FrontEndOptions* options) {
+  options->broker.put_bytes_max = shares.puts;
+  options->broker.read_bytes_max = shares.reads;
+  options->broker.event_bytes_total_max = shares.events;
+  options->grpc.transport_bytes_max = shares.grpc_buffers;
+  options->tail_bytes_max = shares.tails;
+  if (options->kinesis.has_value()) {
+    options->kinesis->body_bytes_total_max = shares.http_bodies;
+  }
+  if (options->operations.has_value()) {
+    options->operations->body_bytes_total_max = shares.operations_bodies;
+  }
+}
+
+void LimitMemory(const MemoryShares& shares, NodeOptions* options) {
+  options->state.memtable_bytes_max = shares.memtables;
+  options->state.cache_bytes = shares.block_cache;
+  options->state.cache_holds_indexes = true;
+  options->loop.waiting_bytes_max = shares.proposals;
+  options->loop.apply_bytes_max = shares.applying;
+  options->loop.cached_payload_bytes = shares.payloads;
+  options->loop.uncommitted_bytes_max = shares.group_uncommitted;
+  options->loop.inflight_bytes_max = shares.group_inflight;
+  options->loop.log_bytes_kept = shares.log_kept;
+}
+
+void LimitDisk(uint64_t bytes, NodeOptions* options) {
+  options->disk_bytes_max = bytes;
+  // On a small one the log is not to leave the records too little.
+  options->loop.log_bytes_kept =
+      std::min(options->loop.log_bytes_kept, bytes / 8);
+}
+
+}  // namespace
+
+std::string AccessKeyFileOf(const NodeConfig& config) {
+  if (!config.access_keys.empty() || !config.kinesis.has_value()) {
+    return config.access_keys;
+  }
+  return config.kinesis->access_keys;
+}
+
+absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
+                                            int descriptors_max) {
+  FrontEndOptions options;
+  options.grpc.descriptors_max = descriptors_max;
+  for (const IssuerConfig& issuer : config.oidc_issuers)
+    options.broker.token_issuers.push_back(issuer.issuer);
+  if (config.kinesis.has_value()) {
+    ASSIGN_OR_RETURN(options.kinesis, KinesisFor(*config.kinesis));
+    options.kinesis->descriptors_max = descriptors_max;
+    options.kinesis->issuers = config.oidc_issuers;
+  }
+  if (config.operations.has_value()) {
+    options.operations.emplace();
+    options.operations->address = config.operations->listen;
+    if (config.operations->tls.has_value()) {
+      ASSIGN_OR_RETURN(options.operations->tls,
+                       ReadTlsFiles(*config.operations->tls));
+    }
+  }
+  options.auto_balance = config.auto_balance;
+  options.auto_cells = config.auto_cells;
+  options.broker.cluster = config.cluster;
+  options.broker.iterator_secret = config.iterator_secret;
+  options.broker.account = config.account;
+  options.broker.shards_together = config.shards_together;
+  options.broker.read_from = config.read;
+  options.broker.limits = config.limits;
+  options.broker.channels = config.channels;
+  options.grpc.address = config.listen;
+  options.grpc.tls = config.tls;
+  options.broker.lets_strangers_in = config.LetsStrangersIn();
+  ASSIGN_OR_RETURN(options.access.file_keys,
+                   LoadAccessKeys(AccessKeyFileOf(config)));
+  options.access.closed = !config.access_keys.empty();
+  ASSIGN_OR_RETURN(options.master_keys,
+                   LoadMasterKeys(config.master_keys, StopIsPending));
+  if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
+  return options;
+}
+
+absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
+                                            const std::string& buckets) {
+  FrontEndOptions options;
+  options.broker.cluster = "dev";
+  options.broker.is_alone = true;
+  options.broker.shards_together = NodeConfig().shards_together;
+  options.broker.channels = {buckets, flags.transformers};
+  options.broker.account = {flags.account, flags.region};
+  options.grpc.address = flags.listen;
+  ASSIGN_OR_RETURN(options.access.file_keys, LoadAccessKeys(flags.access_keys));
+  ASSIGN_OR_RETURN(options.kinesis, KinesisFor(flags));
+  // Another cluster of this machine may have the usual port.
+  options.operations_must_listen = !flags.operations_listen.empty();
+  if (flags.operations_listen != "none") {
+    options.operations.emplace();
+    if (options.operations_must_listen) {
+      options.operations->address = flags.operations_listen;
+    }
+  }
+  options.grpc.descriptors_max =
+      ShareOutOpenFiles(DevCluster::kNodes).clients_max;
+  if (options.kinesis.has_value()) {
+    options.kinesis->descriptors_max = options.grpc.descriptors_max;
+  }
+  if (flags.limits == "kinesis") {
+    options.broker.limits.profile = LimitsProfile::kKinesis;
+  }
+  for (int i = 0; i < DevCluster::kNodes; ++i) {
+    options.broker.members.push_back(
+        {NodeId(static_cast<uint32_t>(i) + 1), DevCluster::ZoneName(i)});
+  }
+  return options;
+}
+
+NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity) {
+  NodeOptions options;
+  options.zone = config.zone;
+  options.client_address = config.advertise;
+  options.data_directory = config.data_dir;
+  for (const auto& [founder, incarnation] : identity.founders)
+    options.nodes.push_back(founder);
+  if (identity.cell > 0) options.cell = CellOf(identity);
+  options.limits = config.limits;
+  if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
+  if (config.disk > 0) LimitDisk(config.disk, &options);
+  options.state.stop_opening = StopIsPending;
+  return options;
+}
+
+Identity ExpectedIdentity(const NodeConfig& config) {
+  Identity expected;
+  expected.cluster = config.cluster;
+  expected.node = config.node;
+  expected.group_count = config.groups == 0 ? 0 : config.groups + 1;
+  return expected;
+}
+
+absl::Status CheckNewCluster(const NodeConfig& config) {
+  if (config.insecure || !config.LetsStrangersIn()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "cannot create a cluster without authentication: `listen` is ",
+      config.listen,
+      ", which other machines can reach; set `access_keys` (`trireme key "
+      "generate` prints a key), require client certificates with `tls.ca`, or "
+      "allow any client on a trusted network with `insecure: true`"));
+}
+
+}  // namespace trireme

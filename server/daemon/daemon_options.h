@@ -1,0 +1,39 @@
+// Translates the configuration and the flags into the options of a daemon's
+// parts. Start-up and --check-config share it.
+#ifndef TRIREME_SERVER_DAEMON_DAEMON_OPTIONS_H_
+#define TRIREME_SERVER_DAEMON_DAEMON_OPTIONS_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "replication/identity.h"
+#include "server/config/config.h"
+#include "server/config/flags.h"
+#include "server/daemon/front_end.h"
+#include "server/daemon/node.h"
+
+namespace trireme {
+
+// Of the whole daemon, or of the endpoint for AWS clients alone; may be empty.
+std::string AccessKeyFileOf(const NodeConfig& config);
+
+// Reads the key files and runs `master_keys_command`, but writes nothing.
+absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
+                                            int descriptors_max);
+// For --dev. It may create a certificate in the data directory.
+absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
+                                            const std::string& buckets);
+
+NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity);
+
+// The identity that the data directory must have.
+Identity ExpectedIdentity(const NodeConfig& config);
+
+// FailedPrecondition if a new cluster would accept unauthenticated clients from
+// other machines. An existing cluster may, until authentication is enabled.
+absl::Status CheckNewCluster(const NodeConfig& config);
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_DAEMON_DAEMON_OPTIONS_H_
