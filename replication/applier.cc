@@ -96,16 +96,17 @@ void Applier::OnTick(absl::Duration now) {
   }
   for (EntryWaiter& proposer : late.proposers) {
     ProposalOutcome outcome;
-    outcome.status = MakeError(
-        ErrorReason::kOutcomeUnknown,
-        "the disk of this node is full: it cannot tell in time whether the "
-        "write took place");
+    outcome.status =
+        MakeError(ErrorReason::kOutcomeUnknown,
+                  "this node's disk is full, so it could not confirm the write "
+                  "in time; the write may or may not have been applied");
     proposer.Answer(std::move(outcome));
   }
   for (ApplyBarrier& reader : late.readers) {
-    reader.done(MakeError(
-        ErrorReason::kDiskFull,
-        "the disk of this node is full: what is newest cannot be read here"));
+    reader.done(
+        MakeError(ErrorReason::kDiskFull,
+                  "this node's disk is full, so it cannot serve the newest "
+                  "records; use another node, or free some space"));
   }
   on_work_();
 }
@@ -159,7 +160,7 @@ bool Applier::Run(ApplyEntry& work) {
   absl::StatusOr<ApplyResult> result = state_->Apply(work.entry);
   if (ReasonOf(result.status()) == ErrorReason::kDiskFull) {
     if (!waits_for_space_.exchange(true)) {
-      LogWarning(absl::StrCat("entries wait to be applied: ",
+      LogWarning(absl::StrCat("paused applying log entries: ",
                               result.status().ToString()));
     }
     return false;
@@ -173,7 +174,7 @@ bool Applier::Run(ApplyEntry& work) {
     return true;
   }
   if (waits_for_space_.exchange(false)) {
-    LogInfo("entries are applied again");
+    LogInfo("resumed applying log entries");
   }
   if (observer_ != nullptr) observer_->OnApplied(work.entry, *result);
   for (EntryWaiter& waiter : work.waiters) {

@@ -45,13 +45,14 @@ bool CatchUp::RunOnce() {
 }
 
 absl::StatusOr<AppliedPosition> CatchUp::PullGroup(const Pull& pull) {
-  absl::Status failure = absl::UnavailableError("there is no peer to ask");
+  absl::Status failure =
+      absl::UnavailableError("no peer is available for a snapshot transfer");
   for (const NodeId source : pull.sources) {
     Attempt attempt = PullFrom(source, pull.group);
     if (attempt.position.ok() || !attempt.try_next) return attempt.position;
     LogWarning(absl::StrCat(
-        "group ", pull.group.value(), ": node ", source.value(),
-        " cannot give its state: ", attempt.position.status().ToString()));
+        "group ", pull.group.value(), ": the snapshot transfer from node ",
+        source.value(), " failed: ", attempt.position.status().ToString()));
     failure = attempt.position.status();
   }
   return failure;
@@ -67,8 +68,9 @@ CatchUp::Attempt CatchUp::PullFrom(NodeId node, GroupId group) {
   // The peer may have been started anew since it was named to us.
   const LogIndex ours = state_->Applied(group).index;
   if (position.index < ours) {
-    return FailedSource(absl::UnavailableError(absl::StrCat(
-        "it is at index ", position.index, ", behind this node's ", ours)));
+    return FailedSource(absl::UnavailableError(
+        absl::StrCat("that node is at index ", position.index,
+                     ", behind this node's index ", ours)));
   }
   const absl::Duration started = clock_->MonotonicNow();
   uint64_t bytes = 0;

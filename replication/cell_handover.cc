@@ -27,8 +27,9 @@ void CellHandover::InviteLearners(RaftGroup& meta) const {
   const absl::StatusOr<LogIndex> invited =
       core.ProposeMembership(first_cell_, joined);
   if (invited.ok()) return;
-  LogDebug(absl::StrCat("nodes of other cells cannot follow yet: ",
-                        invited.status().ToString()));
+  LogDebug(
+      absl::StrCat("cannot add the nodes of other cells as followers yet: ",
+                   invited.status().ToString()));
 }
 
 void CellHandover::HandOver(RaftGroup& group) const {

@@ -59,23 +59,24 @@ bool DiskPolicy::TakesPuts(const RaftGroup& group) const {
 absl::Status DiskPolicy::DiskFullError(GroupId group) const {
   return MakeError(
       ErrorReason::kDiskFull,
-      absl::StrCat(
-          "group ", group.value(), " takes no records: less than ",
-          free_bytes_min_, " bytes are free on the disk of node ",
-          self_.value(),
-          ", its leader, or of too many of its replicas; reads go on"));
+      absl::StrCat("cannot write to replication group ", group.value(),
+                   ": its leader (node ", self_.value(),
+                   ") or too many of its replicas have less than ",
+                   free_bytes_min_,
+                   " bytes of free disk space; reads still work, and writes "
+                   "resume when space is freed"));
 }
 
 void DiskPolicy::OnLogFull(LogBatch batch, const absl::Status& error) {
   if (!std::exchange(log_waits_for_space_, true))
-    LogWarning(
-        absl::StrCat("segment log: waits for space: ", error.ToString()));
+    LogWarning(absl::StrCat("segment log: waiting for disk space: ",
+                            error.ToString()));
   stalled_ = std::move(batch);
 }
 
 void DiskPolicy::OnLogWritten() {
   if (std::exchange(log_waits_for_space_, false))
-    LogInfo("segment log: has space again");
+    LogInfo("segment log: disk space is available again");
 }
 
 }  // namespace trireme

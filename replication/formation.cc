@@ -16,13 +16,13 @@ absl::Status CheckBackups(const Identity& ours, const Identity& theirs) {
     return absl::OkStatus();
   }
   const auto name = [](const Identity& identity) {
-    return identity.backup.empty() ? "none" : identity.backup;
+    return identity.backup.empty() ? "no backup" : "backup " + identity.backup;
   };
   return absl::FailedPreconditionError(
-      absl::StrCat("node ", theirs.node.value(), " was filled from the backup ",
-                   name(theirs), ", this one from ", name(ours),
-                   ": restore all three from the same one. To restore a node "
-                   "again, empty its data directory first"));
+      absl::StrCat("node ", theirs.node.value(), " was restored from ",
+                   name(theirs), ", but this node from ", name(ours),
+                   "; restore all three from the same run (to restore a node "
+                   "again, empty its data directory first)"));
 }
 
 absl::Status CheckFits(const Identity& ours, const Identity& theirs) {
@@ -33,15 +33,20 @@ absl::Status CheckFits(const Identity& ours, const Identity& theirs) {
     const auto id = [](std::string* out, const auto& founder) {
       absl::StrAppend(out, founder.first.value());
     };
-    return absl::FailedPreconditionError(absl::StrCat(
-        "node ", theirs.node.value(), " is of cluster '", theirs.cluster,
-        "' of the nodes ", absl::StrJoin(theirs.founders, ", ", id),
-        "; this is node ", ours.node.value()));
+    return absl::FailedPreconditionError(
+        absl::StrCat("node ", theirs.node.value(), " belongs to cluster '",
+                     theirs.cluster, "', which was created by the nodes ",
+                     absl::StrJoin(theirs.founders, ", ", id),
+                     ", but this is node ", ours.node.value(),
+                     "; correct `node`, or use `join` to add a new node"));
   }
+  // The key `groups` does not count the meta group.
   return absl::FailedPreconditionError(absl::StrCat(
-      "node ", theirs.node.value(), " is of cluster '", theirs.cluster,
-      "' with ", theirs.group_count, " groups; this node is of cluster '",
-      ours.cluster, "' with ", ours.group_count, " groups"));
+      "node ", theirs.node.value(), " belongs to cluster '", theirs.cluster,
+      "' with ", int64_t{theirs.group_count} - 1,
+      " groups, but this node to cluster '", ours.cluster, "' with ",
+      int64_t{ours.group_count} - 1,
+      " groups; `cluster` and `groups` must be the same on all nodes"));
 }
 
 }  // namespace

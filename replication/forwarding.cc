@@ -15,8 +15,8 @@ ProposalOutcome Unknown(GroupId group, absl::string_view why) {
   ProposalOutcome outcome;
   outcome.status = MakeError(
       ErrorReason::kOutcomeUnknown,
-      absl::StrCat(why, " before it confirmed the write to group ",
-                   group.value(), "; it may or may not have taken place"));
+      absl::StrCat(why, " before the write to group ", group.value(),
+                   " was confirmed; it may or may not have been applied"));
   return outcome;
 }
 
@@ -102,7 +102,7 @@ std::optional<GroupId> Forwarding::OnOutcome(uint64_t request,
   if (sent == sent_.end()) return std::nullopt;  // Given up already.
   PendingProposal proposal = TakeSent(&sent);
   if (outcome.status.ok() && !Answers(outcome.places, proposal.body->puts)) {
-    outcome = Unknown(proposal.group, "the leader's answer was malformed");
+    outcome = Unknown(proposal.group, "the leader sent a malformed response");
   }
   if (ReasonOf(outcome.status) == ErrorReason::kNoLeader) {
     const GroupId group = proposal.group;
@@ -140,7 +140,7 @@ void Forwarding::Expire(absl::Duration now) {
       continue;
     }
     PendingProposal proposal = TakeSent(&sent);
-    ProposalOutcome outcome = Unknown(proposal.group, "the time ran out");
+    ProposalOutcome outcome = Unknown(proposal.group, "the request timed out");
     proposal.done(std::move(outcome));
   }
   for (auto group = parked_.begin(); group != parked_.end();) {

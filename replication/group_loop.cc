@@ -170,7 +170,8 @@ GroupLoop::Group GroupLoop::Restore(GroupId id, const Replay& replay,
       applied.stamp_ms);
   if (recover) {
     LogWarning(absl::StrCat("group ", id.value(),
-                            ": recovers from its peers before it votes"));
+                            ": recovering from the other replicas; this node "
+                            "does not vote until it has caught up"));
     group.raft->core().StartRecovering();
   }
   group.barriers = std::make_unique<ReadBarriers>(
@@ -320,14 +321,14 @@ void GroupLoop::OnPulled(StatePulled pulled) {
   Group& group = *FindGroup(pulled.group);
   if (!pulled.position.ok()) {
     LogWarning(absl::StrCat("group ", pulled.group.value(),
-                            ": pulling its state failed, will try again: ",
+                            ": the snapshot transfer failed, will retry: ",
                             pulled.position.status().ToString()));
     group.raft->installing = false;
     group.raft->core().SnapshotFailed();
     return;
   }
   LogInfo(absl::StrCat("group ", pulled.group.value(), ": caught up to index ",
-                       pulled.position->index, " by its peers' state"));
+                       pulled.position->index, " by snapshot transfer"));
   // This turn's too: what an append has just put in the place of older entries
   // must reach the disk all the same (raft.h).
   TakeReadys(group);
@@ -447,9 +448,10 @@ void GroupLoop::TakeReady(Group& group) {
   }
   if (ready.snapshot.has_value()) {
     raft.installing = true;
-    LogInfo(absl::StrCat("group ", id.value(),
-                         ": too far behind, pulls the state of node ",
-                         ready.snapshot->from.value()));
+    LogInfo(absl::StrCat(
+        "group ", id.value(),
+        ": too far behind the log; transferring a snapshot from node ",
+        ready.snapshot->from.value()));
     std::vector<ApplyWork> work;
     work.push_back(ApplyCallback{[this, id, from = ready.snapshot->from] {
       inbox_.Push(ReadyToPull{id, from});
@@ -539,8 +541,9 @@ const GroupLoop::Group* GroupLoop::FindGroup(GroupId id) const {
 void GroupLoop::Fail(absl::Status status) {
   if (failed_) return;
   failed_ = true;
-  LogCritical(absl::StrCat("node ", options_.self.value(),
-                           " stops: ", status.ToString()));
+  LogCritical(
+      absl::StrCat("node ", options_.self.value(),
+                   " is stopping after a fatal error: ", status.ToString()));
   on_fatal_(std::move(status));
 }
 

@@ -117,7 +117,9 @@ void GroupLoop::ShowTakenOver() {
   for (Group& group : groups_) {
     const GroupId id = group.raft->id();
     if (HasGroup(id) || !handover_.HasTakenOver(*group.raft)) continue;
-    LogInfo(absl::StrCat("group ", id.value(), ": this node has it now"));
+    LogInfo(absl::StrCat(
+        "group ", id.value(),
+        ": this node has taken over a replica from the leaving cell"));
     SetHasGroup(id, true);
   }
 }

@@ -15,8 +15,8 @@ void GroupLoop::Propose(Proposal proposal) {
   if (pending.group.value() >= group_count_) {
     refusal =
         MakeError(ErrorReason::kNoLeader,
-                  absl::StrCat("there is no replication group ",
-                               pending.group.value(), " on this node yet"));
+                  absl::StrCat("replication group ", pending.group.value(),
+                               " does not exist on this node yet; try again"));
   } else {
     refusal = AdmitTo(&pending);
   }
@@ -34,9 +34,9 @@ absl::Status GroupLoop::AdmitTo(PendingProposal* pending) {
 
 void GroupLoop::ReadBarrier(Barrier barrier) {
   if (barrier.group.value() >= group_count_) {
-    return barrier.done(
-        MakeError(ErrorReason::kNoLeader,
-                  "there is no such replication group on this node yet"));
+    return barrier.done(MakeError(
+        ErrorReason::kNoLeader,
+        "the replication group does not exist on this node yet; try again"));
   }
   inbox_.Push(PendingBarrier{barrier.group,
                              clock_->MonotonicNow() + barrier.timeout,
@@ -128,7 +128,8 @@ void GroupLoop::Reroute(PendingProposal proposal) {
   if (!proposal.forwarded) return forwarding_.Park(std::move(proposal));
   // One hop only: its own node asks whoever it learns of next.
   Refuse(std::move(proposal),
-         MakeError(ErrorReason::kNoLeader, "not the leader any more"));
+         MakeError(ErrorReason::kNoLeader,
+                   "the node is no longer the leader; try again"));
 }
 
 void GroupLoop::RouteParked() {
@@ -160,7 +161,8 @@ void GroupLoop::OnForwardedProposal(NodeId from, ForwardedProposal forwarded) {
   if (group == nullptr ||
       TargetOf(*group->raft) != ForwardTarget{options_.self, forwarded.term}) {
     // One hop only: the sender asks whoever it learns of next.
-    refusal = MakeError(ErrorReason::kNoLeader, "not the leader");
+    refusal = MakeError(ErrorReason::kNoLeader,
+                        "the node is not the leader; try again");
   } else {
     refusal = AdmitTo(&pending);
   }

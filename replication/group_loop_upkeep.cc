@@ -89,10 +89,10 @@ void GroupLoop::TellLeader(Group& group, absl::Duration now) const {
   group.told_term = core.term();
   group.told_at = now;
   if (options_.log_own_leaderships_only && leader != options_.self) return;
-  std::string zone = "a zone not known yet";
+  std::string zone = "an unknown zone";
   reports_.Read(leader, [&](const NodeReport& report) { zone = report.zone; });
   LogInfo(absl::StrCat("group ", group.raft->id().value(), ": node ",
-                       leader.value(), " in ", zone, " leads in term ",
+                       leader.value(), " in ", zone, " is the leader in term ",
                        core.term()));
 }
 

@@ -57,14 +57,13 @@ absl::StatusOr<WaitingPlace> Inbox::Admit(
   for (size_t i = 0; i < taken; ++i) {
     room_.Release(HolderOf(puts[i].shard), puts[i].batch.size());
   }
-  return MakeError(ErrorReason::kOverloaded,
-                   absl::StrCat(room_.held(),
-                                " bytes of writes wait on this node; the "
-                                "limit is ",
-                                room_.size(),
-                                ", and for one shard what is "
-                                "free, ",
-                                room_.free(), "; retry later"));
+  return MakeError(
+      ErrorReason::kOverloaded,
+      absl::StrCat(
+          "too many writes are pending on this node: ", room_.held(), " of ",
+          room_.size(),
+          " bytes are in use, and one shard may hold no more than the ",
+          room_.free(), " that are free; retry later"));
 }
 
 std::vector<InboxEvent> Inbox::TakeAll() {

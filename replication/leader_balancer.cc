@@ -38,7 +38,7 @@ void LeaderBalancer::Balance(RaftGroup& group) const {
   const absl::Status status = group.core().TransferLeadership(better);
   if (status.ok()) return;
   LogDebug(absl::StrCat("group ", group.id().value(),
-                        ": leadership stays: ", status.ToString()));
+                        ": cannot transfer leadership: ", status.ToString()));
 }
 
 bool LeaderBalancer::LeadsAtHome(const RaftGroup& group) const {

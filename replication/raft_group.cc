@@ -221,20 +221,20 @@ absl::Status RaftGroup::FillPayloads(raft::Message& message) const {
 
 void RaftGroup::Expire(absl::Duration now) {
   for (PendingProposal& proposal : waiting_.TakeExpired(now)) {
-    proposal.done(OutcomeOf(
-        MakeError(ErrorReason::kNoLeader,
-                  absl::StrCat("group ", id_.value(),
-                               " did not take the write in time; nothing was "
-                               "written"))));
+    proposal.done(OutcomeOf(MakeError(
+        ErrorReason::kNoLeader,
+        absl::StrCat(
+            "group ", id_.value(),
+            " did not accept the write in time; nothing was written"))));
   }
   for (auto& [place, entry] : entry_waiters_) {
     for (EntryWaiter& waiter : entry.waiters) {
       if (waiter.deadline > now || !waiter.done) continue;
-      waiter.Answer(OutcomeOf(MakeError(
-          ErrorReason::kOutcomeUnknown,
-          absl::StrCat("the write to group ", id_.value(),
-                       " was not confirmed by two zones in time; it may or "
-                       "may not take place"))));
+      waiter.Answer(OutcomeOf(
+          MakeError(ErrorReason::kOutcomeUnknown,
+                    absl::StrCat("the write to group ", id_.value(),
+                                 " was not confirmed by a quorum in time; it "
+                                 "may or may not be applied"))));
     }
   }
 }
@@ -247,10 +247,10 @@ void RaftGroup::OnStateInstalled(const AppliedPosition& position) {
          entry_waiters_.begin()->first <=
              std::pair(position.term, position.index)) {
     for (EntryWaiter& waiter : entry_waiters_.begin()->second.waiters) {
-      waiter.Answer(OutcomeOf(MakeError(
-          ErrorReason::kOutcomeUnknown,
-          "this node fell behind before the write was confirmed; it may or "
-          "may not have taken place")));
+      waiter.Answer(OutcomeOf(
+          MakeError(ErrorReason::kOutcomeUnknown,
+                    "this node fell behind before the write was confirmed; it "
+                    "may or may not have been applied")));
     }
     entry_waiters_.erase(entry_waiters_.begin());
   }

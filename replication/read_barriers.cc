@@ -50,8 +50,8 @@ void ReadBarriers::Expire(absl::Duration now) {
     if (barrier.deadline > now) return false;
     barrier.done(MakeError(
         ErrorReason::kNoLeader,
-        absl::StrCat("group ", group_.value(),
-                     " has no leader that confirmed in time what is newest")));
+        absl::StrCat("the read timed out, because group ", group_.value(),
+                     " has no leader that can reach a quorum; try again")));
     return true;
   };
   std::erase_if(waiting_, expire);

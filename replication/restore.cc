@@ -105,9 +105,10 @@ absl::Status CheckPromises(const Replay& replay, const ReplicatedState& state,
     if (group == replay.groups.end()) continue;
     const AppliedPosition applied = state.Applied(GroupId(i));
     if (RestoreGroup(group->second, applied).damaged) {
-      return absl::DataLossError(absl::StrCat(
-          "the log of group ", i, " does not meet its state, which stands at ",
-          applied.index, ": entries that were synced are gone"));
+      return absl::DataLossError(
+          absl::StrCat("the log of group ", i,
+                       " does not continue from its stored state at index ",
+                       applied.index, ": synced entries are missing"));
     }
   }
   return absl::OkStatus();

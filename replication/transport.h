@@ -115,7 +115,7 @@ class Transport {
   virtual void Ask(NodeId node, std::string /*question*/,
                    absl::Duration /*timeout*/, QuestionReceiver::Done done) {
     done(absl::UnimplementedError(
-        absl::StrCat("node ", node.value(), " cannot be asked")));
+        absl::StrCat("this transport cannot call node ", node.value())));
   }
   // Who answers here, until null is given.
   virtual void AnswerBy(QuestionReceiver* /*receiver*/) {}
@@ -129,12 +129,13 @@ class Transport {
   virtual absl::StatusOr<std::unique_ptr<DigestSource>> OpenDigest(
       NodeId from, GroupId group) {
     return absl::UnimplementedError(
-        absl::StrCat("node ", from.value(), " cannot be asked for digests of ",
-                     "group ", group.value()));
+        absl::StrCat("this transport cannot ask node ", from.value(),
+                     " for the digests of group ", group.value()));
   }
   virtual absl::Status Distrust(NodeId node, absl::string_view why) {
     return absl::UnimplementedError(
-        absl::StrCat("node ", node.value(), " cannot be told: ", why));
+        absl::StrCat("this transport cannot ask node ", node.value(),
+                     " to replace its state: ", why));
   }
 };
 

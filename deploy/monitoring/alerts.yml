@@ -1,4 +1,4 @@
-# What to be told of. docs/operate/failures.md says what to do.
+# Prometheus alerts for Trireme. docs/operate/failures.md says what to do.
 groups:
   - name: trireme
     rules:
@@ -7,36 +7,36 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} does not answer'
+          summary: 'Prometheus cannot scrape {{ $labels.instance }}; check that the node is running'
       - alert: TriremeGroupWithoutLeader
         expr: max(trireme_groups_without_leader) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: 'Writes to some shards wait: {{ $value }} groups have no leader'
+          summary: '{{ $value }} replication groups have no leader, so writes to their shards fail; run `trireme cluster status`'
       - alert: TriremeReplicaBehind
         expr: max by (zone) (trireme_replica_lag_entries) > 100000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.zone }} is {{ $value }} entries behind'
+          summary: 'A replica in {{ $labels.zone }} lags by {{ $value }} log entries; check its disk and network'
       - alert: TriremeDiskFull
         expr: trireme_disk_has_room == 0
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} has too little room to lead'
+          summary: '{{ $labels.instance }} has too little free disk space to lead replication groups; free some space'
       - alert: TriremeDiskFillsUp
         expr: predict_linear(trireme_disk_free_bytes[6h], 86400) < 0
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: 'The disk of {{ $labels.instance }} is full within a day'
+          summary: 'The disk of {{ $labels.instance }} will be full within a day at the current rate; add space or lower the retention'
       - alert: TriremeMasterKeyMissing
         expr: trireme_data_keys_without_master_key > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} lacks a master key: puts and reads of encrypted streams fail there'
+          summary: '{{ $labels.instance }} lacks a master key, so puts and reads of encrypted streams fail on it; add the key to master_keys'
       - alert: TriremeLogWritesSlow
         expr: >
           histogram_quantile(0.99,
@@ -45,42 +45,42 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'One write of the log in a hundred takes {{ $value }} s'
+          summary: 'The p99 latency of log writes on {{ $labels.instance }} is {{ $value | humanizeDuration }}; check its disk'
       - alert: TriremeReadersBehind
         expr: max by (stream) (trireme_stream_iterator_age_seconds) > 600
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Readers of {{ $labels.stream }} are {{ $value }} s behind'
+          summary: 'A reader of stream {{ $labels.stream }} lags by {{ $value | humanizeDuration }}'
       - alert: TriremeReadGap
         expr: increase(trireme_read_gaps_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'Reads on {{ $labels.instance }} miss unexpired records; run trireme cluster verify'
+          summary: 'Reads on {{ $labels.instance }} fail because a replica lacks unexpired records; run `trireme cluster verify`'
       - alert: TriremeReadsBlockedByLag
         expr: rate(trireme_reads_blocked_by_lag_total[2m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Reads on {{ $labels.instance }} wait for a replica that does not catch up'
+          summary: 'Reads on {{ $labels.instance }} are blocked by a replica that is not catching up'
       - alert: TriremeSubscribersEvicted
         expr: rate(trireme_subscribers_evicted_total[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} closes subscriptions that have stopped reading, to free memory'
+          summary: '{{ $labels.instance }} is disconnecting subscribers that have stopped reading, to free memory'
       - alert: TriremeQueueUnserved
         expr: max by (queue) (trireme_queue_unserved) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'Queue {{ $labels.queue }} is not served; the log of its node says why'
+          summary: 'Queue {{ $labels.queue }} is unavailable because its node cannot take it over; see the log of that node'
       - alert: TriremeQueueBehind
         expr: max by (queue) (trireme_queue_oldest_record_age_seconds) > 600
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The oldest record of queue {{ $labels.queue }} is {{ $value }} s old; check its workers'
+          summary: 'The oldest record of queue {{ $labels.queue }} is {{ $value | humanizeDuration }} old; check its workers'
       - alert: TriremeQueueDeadLetters
         expr: max by (queue) (trireme_queue_records{state="dead"}) > 0
         for: 5m
@@ -92,18 +92,18 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Channel {{ $labels.channel }} is {{ $value }} s behind; `trireme channel list` says why'
+          summary: 'Channel {{ $labels.channel }} misses its freshness by {{ $value | humanizeDuration }}; run `trireme channel list` for the cause'
       - alert: TriremeChannelFailing
         expr: max by (channel) (trireme_channel_failing) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Channel {{ $labels.channel }} cannot deliver; `trireme channel list` says why'
+          summary: 'Channel {{ $labels.channel }} cannot deliver; run `trireme channel list` for the cause'
       - alert: TriremeChannelRejectsRecords
         expr: sum by (channel) (increase(trireme_channel_records_total{outcome="refused"}[15m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: 'Channel {{ $labels.channel }} rejects records; its error objects say why'
+          summary: 'Channel {{ $labels.channel }} is rejecting records; see its error objects for the cause'
       - alert: TriremeChannelLostRecords
         expr: sum by (channel) (increase(trireme_channel_records_total{outcome="expired"}[1h])) > 0
         labels: {severity: critical}
@@ -136,7 +136,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} cannot load the public keys of {{ $labels.issuer }}; its log says why'
+          summary: '{{ $labels.instance }} cannot load the public keys of {{ $labels.issuer }}; see its log for the cause'
       - alert: TriremeBackupTooOld
         expr: time() - (max(trireme_last_backup_timestamp_seconds) > 0) > 26 * 3600
         labels: {severity: warning}
@@ -147,13 +147,13 @@ groups:
         for: 26h
         labels: {severity: warning}
         annotations:
-          summary: 'The cluster has streams, and has never been backed up'
+          summary: 'The cluster has streams but has never been backed up; run `trireme backup create`'
       - alert: TriremeGroupBehind
         expr: max by (stream, group) (trireme_consumer_group_behind_seconds) > 600
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Group {{ $labels.group }} of {{ $labels.stream }} is {{ $value }} s behind'
+          summary: 'Consumer group {{ $labels.group }} of stream {{ $labels.stream }} lags by {{ $value | humanizeDuration }}; check its workers'
       - alert: TriremeThrottled
         expr: >
           sum by (stream) (
@@ -161,7 +161,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.stream }} needs more shards: records are refused'
+          summary: 'Puts to stream {{ $labels.stream }} are throttled; add shards or spread the partition keys'
       - alert: TriremeCallsFail
         expr: >
           sum(rate(trireme_call_errors_total{error=~"InternalFailure.*|INTERNAL|DATA_LOSS"}[5m]))
@@ -169,4 +169,4 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Nodes fail calls by their own fault; their logs say how'
+          summary: 'Calls are failing with internal errors; see the logs of the nodes'

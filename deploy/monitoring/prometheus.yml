@@ -1,5 +1,5 @@
 # Prometheus beside deploy/docker-compose.yml (--profile monitoring);
-# prometheus.tls.yml is for clusters with TLS that ask who calls.
+# prometheus.tls.yml is for clusters with TLS and authentication.
 global:
   scrape_interval: 10s
   evaluation_interval: 10s

@@ -181,7 +181,7 @@ absl::Status Raft::TransferLeadership(NodeId target) {
   }
   if (transfer_target_ != NodeId()) {
     return absl::FailedPreconditionError(
-        absl::StrCat("leadership is already being handed to node ",
+        absl::StrCat("leadership is already being transferred to node ",
                      transfer_target_.value()));
   }
   const Progress* progress = FindProgress(target);

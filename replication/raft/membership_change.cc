@@ -32,7 +32,7 @@ absl::Status Raft::CheckMembershipChange(const Membership& next) const {
   }
   if (membership().joint() || memberships_.current_index() > commit_) {
     return absl::FailedPreconditionError(
-        "another change of membership is under way; retry");
+        "another membership change is in progress; retry");
   }
   if (next.voters.empty()) {
     return absl::InvalidArgumentError("a group needs a voter");

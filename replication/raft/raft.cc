@@ -134,7 +134,7 @@ absl::StatusOr<LogIndex> Raft::Propose(Payload payload, uint32_t payload_crc) {
   }
   if (transfer_target_ != NodeId()) {
     return absl::UnavailableError(absl::StrCat(
-        "leadership is being handed to node ", transfer_target_.value()));
+        "leadership is being transferred to node ", transfer_target_.value()));
   }
   const size_t bytes = payload ? payload->size() : 0;
   if (uncommitted_bytes_ > 0 &&

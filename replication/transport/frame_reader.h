@@ -50,8 +50,9 @@ class FrameReader {
     if (here.size() < kHeaderBytes) return std::nullopt;
     const auto bytes = LoadLittle<uint32_t>(here.data());
     if (bytes > kFrameBytesMax) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "a message of ", bytes, " bytes; the limit is ", kFrameBytesMax));
+      return absl::InvalidArgumentError(
+          absl::StrCat("a peer message has ", bytes, " bytes; the limit is ",
+                       kFrameBytesMax));
     }
     if (here.size() - kHeaderBytes < bytes) return std::nullopt;
     begin_ += kHeaderBytes + bytes;

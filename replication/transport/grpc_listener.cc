@@ -241,9 +241,10 @@ void GrpcListener::Refuse(int connection) {
   const absl::Time now = absl::Now();
   if (now < next_told_) return;
   next_told_ = now + kTellPeriod;
-  LogWarning(absl::StrCat("connections to port ", port_,
-                          " are refused: ", connection,
-                          " files and connections are open (ulimit -n)"));
+  LogWarning(absl::StrCat(
+      "connections to port ", port_, " are refused, because ", connection,
+      " files and connections are open; raise the hard limit (ulimit -Hn, or "
+      "LimitNOFILE in systemd) and restart"));
 }
 
 }  // namespace trireme

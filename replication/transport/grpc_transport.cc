@@ -33,7 +33,8 @@ constexpr size_t kWaitingMax = 64;
 constexpr absl::Duration kDistrustTimeout = absl::Seconds(5);
 
 absl::Status UnknownPeer(NodeId node) {
-  return absl::NotFoundError(absl::StrCat("no peer ", node.value()));
+  return absl::NotFoundError(
+      absl::StrCat("node ", node.value(), " is not a known peer"));
 }
 
 }  // namespace
@@ -178,7 +179,7 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
     const bool is_known =
         absl::IsUnavailable(status) || absl::IsPermissionDenied(status);
     Log(is_known ? LogLevel::kDebug : LogLevel::kWarning,
-        absl::StrCat("an envelope from node ", message.from(),
+        absl::StrCat("a message from node ", message.from(),
                      " was refused: ", status.ToString()));
     return status;
   }
@@ -217,14 +218,14 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
     const std::string node = absl::StrCat("node ", asker.node.value());
     if (formation_->IsGone(asker.node)) {
       return absl::StrCat(node,
-                          " was removed with its cell: a new one needs an "
-                          "id that nobody had");
+                          " was removed with its cell; set `node` to an ID "
+                          "that was never used");
     }
     const std::string address = peers_->Of(asker.node);
     if (!address.empty()) {
       return is_connected_(asker.node)
-                 ? absl::StrCat(node, " answers at ", address,
-                                ": stop it, or give this one another id")
+                 ? absl::StrCat(node, " is still running at ", address,
+                                "; stop it, or give this node another ID")
                  : "";
     }
     std::set<std::string> zones;
@@ -233,7 +234,8 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
       if (known.cell == 0) zones.insert(known.zone);
     }
     if (!asker.zone.empty() && !zones.contains(asker.zone)) {
-      return absl::StrCat("the cluster has no zone ", asker.zone, "; it has ",
+      return absl::StrCat("the cluster has no zone ", asker.zone,
+                          "; set `zone` to one of ",
                           absl::StrJoin(zones, ", "));
     }
     absl::MutexLock lock(&mu_);
@@ -243,8 +245,8 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
         other->second.second < absl::Now() - kSilenceMax) {
       return "";
     }
-    return absl::StrCat("another machine waits as ", node, ", at ",
-                        other->second.first.peer_address);
+    return absl::StrCat("another machine is already waiting to join as ", node,
+                        ", at ", other->second.first.peer_address);
   }
 
   // One that is not of the cluster, and says where it would be reached.

@@ -184,7 +184,7 @@ absl::StatusOr<size_t> LinkTls::Read(std::span<char> room) {
       const int why = SSL_get_error(session, 0);
       if (why == SSL_ERROR_WANT_READ) break;
       if (why == SSL_ERROR_SSL) return TlsFailed("reading");
-      return absl::OutOfRangeError("the other end has closed");
+      return absl::OutOfRangeError("the peer closed the link");
     }
     filled += bytes;
     // Asking the socket once more would mostly be in vain.

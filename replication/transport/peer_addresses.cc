@@ -15,8 +15,8 @@ void PeerAddresses::Move(const MovedNode& moved) {
   moves_[moved.node] = moved;
   lock.Release();
   if (before.empty() || before == moved.address) return;
-  LogInfo(absl::StrCat("node ", moved.node.value(), " is at ", moved.address,
-                       " now, not at ", before));
+  LogInfo(absl::StrCat("the peer address of node ", moved.node.value(),
+                       " changed from ", before, " to ", moved.address));
 }
 
 std::string PeerAddresses::Of(NodeId peer) const {

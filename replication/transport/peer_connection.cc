@@ -93,8 +93,9 @@ class PeerConnection::Stream
     if (link.ok()) {
       link_ = *std::move(link);
     } else {
-      LogInfo(absl::StrCat("node ", connection_->peer_.value(),
-                           " is sent all by gRPC: ", link.status().message()));
+      LogInfo(absl::StrCat("cannot open a link to node ",
+                           connection_->peer_.value(),
+                           ", using gRPC instead: ", link.status().message()));
     }
     return true;
   }
@@ -290,7 +291,7 @@ void PeerConnection::Run() {
     }
     const std::optional<std::string> retired = RetirementIn(FromGrpc(status));
     if (retired.has_value() && on_retired_ != nullptr) on_retired_(*retired);
-    OnFailure(status.ok() ? "the peer has ended the connection"
+    OnFailure(status.ok() ? "the peer closed the connection"
                           : status.error_message());
     if (stop_.WaitFor(kReconnectAfter)) return;
   }
@@ -321,7 +322,7 @@ void PeerConnection::OnFailure(const std::string& why) {
   if (stopping_ || failure_ == told_ || now < tell_at_) return;
   told_ = failure_;
   tell_at_ = now + kFailurePeriod;
-  LogWarning(absl::StrCat("no connection to node ", peer_.value(), " at ",
+  LogWarning(absl::StrCat("cannot connect to node ", peer_.value(), " at ",
                           address_, ": ", failure_));
 }
 

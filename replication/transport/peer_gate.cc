@@ -55,7 +55,7 @@ absl::Status PeerGate::Check(const grpc::ServerContextBase& context) {
   const std::string cluster = Named(context, kClusterKey).value_or("");
   if (cluster != self.cluster) {
     return Refuse(absl::StrCat("a node of cluster '", cluster, "'"),
-                  absl::StrCat("is of cluster '", self.cluster, "'"));
+                  absl::StrCat("belongs to cluster '", self.cluster, "'"));
   }
   RETURN_IF_ERROR(
       CheckClusterId(self, Named(context, kClusterIdKey).value_or("")));
@@ -66,7 +66,8 @@ absl::Status PeerGate::Check(const grpc::ServerContextBase& context) {
   if (!absl::SimpleAtoi(*node, &id) ||
       !absl::SimpleAtoi(Named(context, kIncarnationKey).value_or("0"),
                         &incarnation)) {
-    return absl::PermissionDeniedError("the caller's node id is no number");
+    return absl::PermissionDeniedError(
+        "the caller's node ID or incarnation is not a number");
   }
   // Before the certificate, which names no peer once its node has been
   // replaced.
@@ -109,10 +110,9 @@ absl::Status PeerGate::CheckNode(NodeId caller, uint64_t incarnation) {
   const auto id = [](std::string* out, const auto& peer) {
     absl::StrAppend(out, peer.first.value());
   };
-  return Refuse(
-      name,
-      absl::StrCat("knows the nodes ", absl::StrJoin(peers_->All(), ", ", id),
-                   " as its peers, and no node ", caller.value()));
+  return Refuse(name, absl::StrCat("does not know node ", caller.value(),
+                                   "; its peers are the nodes ",
+                                   absl::StrJoin(peers_->All(), ", ", id)));
 }
 
 absl::Status PeerGate::CheckCertificate(const grpc::ServerContextBase& context,
@@ -123,8 +123,9 @@ absl::Status PeerGate::CheckCertificate(const grpc::ServerContextBase& context,
       }))
     return absl::OkStatus();
   return Refuse(caller,
-                "has no peer whose host the caller's certificate names. If the "
-                "caller is a new machine, run `trireme cluster replace`");
+                "rejects the caller's certificate, which names the host of "
+                "none of its peers; if the caller is a replacement machine, "
+                "run `trireme cluster replace`");
 }
 
 absl::Status PeerGate::CheckApplicant(const grpc::ServerContextBase& context,
@@ -133,7 +134,8 @@ absl::Status PeerGate::CheckApplicant(const grpc::ServerContextBase& context,
     return absl::OkStatus();
   return Refuse(
       absl::StrCat("the new node ", node.value()),
-      absl::StrCat("needs a certificate that names the host of ", address));
+      absl::StrCat("requires the new node's certificate to name the host of ",
+                   address));
 }
 
 uint64_t PeerGate::NewestIncarnationOf(NodeId node) const {
@@ -158,7 +160,7 @@ absl::Status PeerGate::Retire(const std::string& caller,
 absl::Status PeerGate::LogOnce(const std::string& caller,
                                absl::Status rejection) {
   const std::string line =
-      absl::StrCat("refused ", caller, ": ", rejection.message());
+      absl::StrCat("rejected ", caller, ": ", rejection.message());
   absl::MutexLock lock(&mu_);
   if (told_.size() < kToldMax && told_.insert(line).second) LogWarning(line);
   return rejection;

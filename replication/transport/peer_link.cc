@@ -47,11 +47,13 @@ absl::StatusOr<std::unique_ptr<addrinfo, void (*)(addrinfo*)>> AddressOf(
   const std::string name(peer);
   if (!absl::ConsumePrefix(&peer, "ipv4:") &&
       !absl::ConsumePrefix(&peer, "ipv6:")) {
-    return absl::UnavailableError(absl::StrCat("no address for ", name));
+    return absl::UnavailableError(
+        absl::StrCat("the peer address ", name, " is not an IP address"));
   }
   const size_t colon = peer.rfind(':');
   if (colon == absl::string_view::npos) {
-    return absl::UnavailableError(absl::StrCat("no port in ", name));
+    return absl::UnavailableError(
+        absl::StrCat("the peer address ", name, " has no port"));
   }
   const std::string host = absl::StrReplaceAll(
       peer.substr(0, colon),
@@ -158,7 +160,7 @@ absl::StatusOr<size_t> ReadBare(int socket, std::span<char> room) {
   const ssize_t bytes = ::recv(socket, room.data(), room.size(), 0);
   if (bytes > 0) return static_cast<size_t>(bytes);
   if (bytes < 0 && (errno == EINTR || errno == EAGAIN)) return 0;
-  return absl::OutOfRangeError("the other end has closed");
+  return absl::OutOfRangeError("the peer closed the link");
 }
 
 }  // namespace
@@ -169,7 +171,7 @@ absl::StatusOr<std::unique_ptr<LinkSender>> LinkSender::Connect(
     LinkKind kind, absl::string_view peer, absl::string_view offer) {
   const size_t secret_bytes = kind == LinkKind::kTls ? kLinkSecretBytes : 0;
   if (offer.size() != kLinkKeyBytes + secret_bytes) {
-    return absl::UnavailableError(absl::StrCat("the offer of a link has ",
+    return absl::UnavailableError(absl::StrCat("the peer's link offer has ",
                                                offer.size(), " bytes, not ",
                                                kLinkKeyBytes + secret_bytes));
   }
@@ -177,7 +179,7 @@ absl::StatusOr<std::unique_ptr<LinkSender>> LinkSender::Connect(
   const int socket =
       ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
                /*protocol=*/0);
-  if (socket < 0) return Failed("no socket", errno);
+  if (socket < 0) return Failed("cannot create a socket", errno);
   std::unique_ptr<LinkSender> sender(new LinkSender(socket));
   RETURN_IF_ERROR(ConnectTo(socket, *address));
   RETURN_IF_ERROR(Greet(socket, offer.substr(0, kLinkKeyBytes)));
@@ -214,7 +216,8 @@ LinkSender::Sent LinkSender::SendRest() {
     if (sent != Sent::kAll || frame_.rest().empty()) return sent;
     const absl::StatusOr<size_t> taken = tls_->Write(frame_.rest());
     if (!taken.ok()) {
-      LogWarning(absl::StrCat("a link ends: ", taken.status().message()));
+      LogWarning(
+          absl::StrCat("closing a peer link: ", taken.status().message()));
       return Sent::kBroken;
     }
     frame_.Sent(*taken);
@@ -251,7 +254,8 @@ bool LinkReceivers::Begin(Link& link, int connection) {
   if (!link.secret.empty()) {
     auto tls = LinkTls::Make(LinkTls::End::kReceives, connection, link.secret);
     if (!tls.ok()) {
-      LogWarning(absl::StrCat("a link is refused: ", tls.status().message()));
+      LogWarning(
+          absl::StrCat("rejected a peer link: ", tls.status().message()));
       return false;
     }
     link.tls = *std::move(tls);
@@ -281,7 +285,7 @@ bool LinkReceivers::Hear(Link& link) {
   if (link.tls != nullptr && !link.tls->is_open()) {
     const absl::Status shaken = Shake(*link.tls, link.connection);
     if (!shaken.ok()) {
-      LogWarning(absl::StrCat("a link is refused: ", shaken.message()));
+      LogWarning(absl::StrCat("rejected a peer link: ", shaken.message()));
       // Its peer may take the handshake for done.
       ::shutdown(link.connection, SHUT_RDWR);
       return false;
@@ -321,7 +325,7 @@ absl::Status LinkReceivers::TakeFrames(Link& link) {
     if (!frame.has_value()) return absl::OkStatus();
     if (!link.envelope.ParseFromArray(frame->data(),
                                       static_cast<int>(frame->size()))) {
-      return absl::InvalidArgumentError("the bytes are no envelope");
+      return absl::InvalidArgumentError("cannot parse a peer message");
     }
     RETURN_IF_ERROR(link.take(link.envelope));
   }

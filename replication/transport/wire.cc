@@ -89,7 +89,7 @@ absl::StatusOr<raft::Entry> DecodeEntry(v1::LogEntry& wire, LogIndex index) {
   // the entry to every disk: damage of the network or of memory ends here.
   if (Crc32c(wire.payload()) != entry.payload_crc) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "the payload of entry ", index, " was damaged on its way"));
+        "the payload of entry ", index, " was corrupted in transit"));
   }
   if (entry.payload_bytes > 0) {
     entry.payload = MakePayload(std::move(*wire.mutable_payload()));
@@ -170,9 +170,9 @@ absl::Status CheckPut(const PutBatch& put) {
       (put.stamp->numbers.size() != records || put.stamp->producer.empty() ||
        put.stamp->producer.size() > kProducerIdBytesMax)) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "a forwarded stamp of a producer of ", put.stamp->producer.size(),
-        " bytes has ", put.stamp->numbers.size(), " numbers for ", records,
-        " records"));
+        "a forwarded producer stamp is invalid: it has a producer ID of ",
+        put.stamp->producer.size(), " bytes and ", put.stamp->numbers.size(),
+        " numbers for ", records, " records"));
   }
   return absl::OkStatus();
 }
@@ -183,10 +183,10 @@ constexpr uint64_t kChargeAmountMax = 1u << 31;
 absl::StatusOr<RateCharge> DecodeCharge(v1::RateCharge& wire) {
   if (wire.per_second() < 1 || wire.per_second() > kChargeAmountMax ||
       wire.burst() > kChargeAmountMax || wire.amount() > kChargeAmountMax) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("a charge of ", wire.amount(), " to a bucket of ",
-                     wire.burst(), " that refills at ", wire.per_second(),
-                     "/s; the limits are 0..", kChargeAmountMax, ", and 1/s"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "invalid rate limit charge of ", wire.amount(), " to a bucket of ",
+        wire.burst(), " that refills at ", wire.per_second(),
+        "/s; the limits are 0..", kChargeAmountMax, ", and 1/s"));
   }
   return RateCharge{std::move(*wire.mutable_bucket()),
                     {wire.per_second(), wire.burst()},
@@ -360,9 +360,10 @@ absl::StatusOr<Envelope> DecodeEnvelope(v1::Envelope& wire) {
     ASSIGN_OR_RETURN(raft::Message message, DecodeMessage(encoded));
     // Its votes and its word for entries would count as another's.
     if (message.from != envelope.from) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "node ", envelope.from.value(),
-          " sends a message in the name of node ", message.from.value()));
+      return absl::InvalidArgumentError(
+          absl::StrCat("node ", envelope.from.value(),
+                       " sent a message that claims to be from node ",
+                       message.from.value()));
     }
     envelope.messages.emplace_back(GroupId(encoded.group()),
                                    std::move(message));

@@ -37,7 +37,7 @@ struct BalanceOperations::Call {
 
 void BalanceOperations::Balance(BalanceRequest request, absl::Duration timeout,
                                 Done<BalancedGroups> done) {
-  absl::Status may = gate_->Check("follow shards that move");
+  absl::Status may = gate_->Check("move shards between replication groups");
   if (!may.ok()) return done(std::move(may));
   auto call = std::make_shared<Call>();
   call->request = std::move(request);
@@ -134,9 +134,9 @@ absl::Status BalanceOperations::Plan(Call* call) const {
     const StreamId stream = move.shard.stream;
     const StreamPtr found = catalog.Find(stream);
     if (found == nullptr) {
-      return MakeError(
-          ErrorReason::kResourceInUse,
-          "A stream was deleted while its shards were being balanced. Retry.");
+      return MakeError(ErrorReason::kResourceInUse,
+                       "a stream was deleted while its shards were being "
+                       "balanced; try again");
     }
     call->balanced.stream_names[stream] = found->name;
     v1::MoveShardsCommand& moves =

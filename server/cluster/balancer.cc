@@ -44,18 +44,16 @@ void Balancer::Look() {
       [](const absl::StatusOr<BalancedGroups>& balanced) {
         if (!balanced.ok()) {
           // It is tried again, and matters to nobody meanwhile.
-          LogDebug(absl::StrCat("the groups cannot be balanced now: ",
+          LogDebug(absl::StrCat("cannot balance the replication groups now: ",
                                 balanced.status().ToString()));
           return;
         }
         for (const PlannedMove& move : balanced->plan.moves) {
-          LogInfo(absl::StrCat("shard ", move.shard.shard.value(),
+          LogInfo(absl::StrCat("moved shard ", move.shard.shard.value(),
                                " of stream ",
                                balanced->stream_names.at(move.shard.stream),
-                               " has gone from group ", move.from.value(),
-                               ", which was busy, "
-                               "to group ",
-                               move.to.value()));
+                               " from group ", move.from.value(), " to group ",
+                               move.to.value(), " to balance the load"));
         }
       });
 }

@@ -32,14 +32,13 @@ void CellFormer::Look() {
       GroupGrowth::kGroupsOfCell, kAnswerTimeout,
       [](const absl::StatusOr<uint32_t>& groups) {
         if (!groups.ok()) {
-          return LogWarning(
-              absl::StrCat("three nodes wait, and cannot be taken into the "
-                           "cluster now: ",
-                           groups.status().message()));
+          return LogWarning(absl::StrCat(
+              "cannot add the three waiting nodes as a new cell yet: ",
+              groups.status().message()));
         }
         LogInfo(absl::StrCat(
-            "three nodes that waited are taken into the cluster; there are ",
-            *groups, " replication groups for shards now"));
+            "added the three waiting nodes as a new cell; the cluster now has ",
+            *groups, " replication groups for shards"));
       });
 }
 

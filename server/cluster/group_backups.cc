@@ -66,9 +66,11 @@ absl::StatusOr<BackupPosition> GroupBackups::Read(
     absl::FunctionRef<bool(const std::string& chunk)> take) {
   const uint32_t group_count = catalog_->group_count();
   if (group.value() >= group_count) {
-    return MakeError(ErrorReason::kResourceNotFound,
-                     absl::StrCat("there is no group ", group.value(),
-                                  "; the last one is ", group_count - 1));
+    return MakeError(
+        ErrorReason::kResourceNotFound,
+        absl::StrCat("replication group ", group.value(),
+                     " does not exist; the highest group number is ",
+                     group_count - 1));
   }
   ASSIGN_OR_RETURN(const std::unique_ptr<StateSource> source,
                    Open(group, held));
@@ -79,11 +81,13 @@ absl::StatusOr<BackupPosition> GroupBackups::Read(
     if (chunk.empty()) break;
     std::vector<BlockView> blocks;
     RETURN_IF_ERROR(read.Add(group, chunk, &blocks));
-    if (!take(chunk)) return absl::CancelledError("nobody takes the backup");
+    if (!take(chunk))
+      return absl::CancelledError("the client stopped reading the backup");
   }
   if (!read.complete()) {
     return absl::InternalError(
-        absl::StrCat("group ", group.value(), " ended before it was whole"));
+        absl::StrCat("the snapshot of group ", group.value(),
+                     " ended early; run the backup again"));
   }
   return BackupPosition{source->position(), EncodeHeld(read.shards()),
                         group == kMetaGroup ? FingerprintOf(read) : ""};

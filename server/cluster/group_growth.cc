@@ -42,10 +42,11 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
   if (count == 0 || count >= kGroupCountMax) {
     return done(MakeError(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("cannot add ", count, " replication groups; from 1 to ",
-                     kGroupCountMax - 1, " can be")));
+        absl::StrCat("cannot add ", count,
+                     " replication groups: the number must be from 1 to ",
+                     kGroupCountMax - 1)));
   }
-  absl::Status may = gate_->Check("take part in added groups");
+  absl::Status may = gate_->Check("add replication groups");
   if (!may.ok()) return done(std::move(may));
   Clock* const clock = Machine::Current().clock();
   const absl::Duration deadline = clock->MonotonicNow() + timeout;
@@ -72,7 +73,7 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
 void GroupGrowth::SetCellState(uint32_t cell, CellState state,
                                absl::Duration timeout,
                                absl::AnyInvocable<void(absl::Status)> done) {
-  absl::Status may = gate_->Check("know that cells can go");
+  absl::Status may = gate_->Check("drain or remove cells");
   if (may.ok() && state == CellState::kRemoved) may = CheckHasNoQueue(cell);
   if (!may.ok()) return done(std::move(may));
   v1::Command command;
@@ -94,8 +95,9 @@ absl::Status GroupGrowth::CheckHasNoQueue(uint32_t cell) const {
       if (cells.CellOf(group) + 1 != cell || !cells.IsDrained(group)) continue;
       return MakeError(
           ErrorReason::kResourceInUse,
-          absl::StrCat("cell ", cell, " keeps queue ", queue.row.name(),
-                       " yet: it goes on elsewhere in a moment"));
+          absl::StrCat(
+              "cannot remove cell ", cell, ": queue '", queue.row.name(),
+              "' is still moving to another cell; try again in a moment"));
     }
   }
   return absl::OkStatus();
@@ -135,10 +137,11 @@ absl::Status GroupGrowth::CheckRoomFor(uint32_t cell) const {
     if (node.cell != 1 || free > held) continue;
     return MakeError(
         ErrorReason::kResourceInUse,
-        absl::StrCat("node ", node.report.node.value(), " has ", free >> 20,
-                     " MiB of its disk free, and would take over the ",
-                     held >> 20, " MiB that cell ", cell,
-                     " holds: make room, or drain the cell and wait"));
+        absl::StrCat("cannot move the data of cell ", cell, ": it needs ",
+                     held >> 20, " MiB, but node ", node.report.node.value(),
+                     " has only ", free >> 20,
+                     " MiB of free disk space; free some space, or drain the "
+                     "cell and wait for its records to expire"));
   }
   return absl::OkStatus();
 }
@@ -153,9 +156,10 @@ absl::Status GroupGrowth::FindFirstCell(v1::AddGroupsCommand* command) const {
     if (node == nodes.end() || node->age > kSilenceMax ||
         HasLost(replicas_->self(), nodes, member.node)) {
       return MakeError(ErrorReason::kResourceInUse,
-                       absl::StrCat("node ", member.node.value(),
-                                    " does not answer: all nodes found "
-                                    "replication groups together"));
+                       absl::StrCat("cannot create replication groups: node ",
+                                    member.node.value(),
+                                    " is unreachable, and all three nodes of "
+                                    "the first cell must be up"));
     }
     v1::GroupFounder& founder = *command->add_founders();
     founder.set_node(member.node.value());
@@ -176,9 +180,9 @@ absl::Status GroupGrowth::FindWaiting(v1::AddGroupsCommand* command) const {
   for (const AddedGroups& added : router_->catalog().account().added_groups) {
     std::erase_if(waiting, [&](const WaitingNode& node) {
       if (!added.joined.contains(node.node)) return false;
-      absl::StrAppend(&refused, "; node ", node.node.value(),
-                      " was removed with its cell, and needs an id that nobody "
-                      "had");
+      absl::StrAppend(
+          &refused, "; node ", node.node.value(),
+          " was removed with its cell and needs an ID that was never used");
       return true;
     });
   }
@@ -192,10 +196,12 @@ absl::Status GroupGrowth::FindWaiting(v1::AddGroupsCommand* command) const {
       };
       return MakeError(
           ErrorReason::kResourceInUse,
-          absl::StrCat("no node in ", first.zone,
-                       " waits to be taken in; a cell has one in each zone. ",
-                       waiting.empty() ? "Nobody waits" : "Those that wait: ",
-                       absl::StrJoin(waiting, ", ", describe), refused));
+          absl::StrCat(
+              "cannot add a cell: no new node in zone ", first.zone,
+              " is waiting to join, and a cell needs one in each zone; ",
+              waiting.empty() ? "start three new nodes with `join`"
+                              : "waiting so far: ",
+              absl::StrJoin(waiting, ", ", describe), refused));
     }
     v1::GroupFounder& founder = *command->add_founders();
     founder.set_node(found->node.value());

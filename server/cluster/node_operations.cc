@@ -54,10 +54,10 @@ absl::Status NodeOperations::CheckKnown(NodeId node) const {
   const auto id = [](std::string* out, const ClusterMember& member) {
     absl::StrAppend(out, member.node.value());
   };
-  return MakeError(
-      ErrorReason::kResourceNotFound,
-      absl::StrCat("there is no node ", node.value(), "; the nodes are ",
-                   absl::StrJoin(members, ", ", id)));
+  return MakeError(ErrorReason::kResourceNotFound,
+                   absl::StrCat("node ", node.value(),
+                                " does not exist; the cluster has the nodes ",
+                                absl::StrJoin(members, ", ", id)));
 }
 
 // By what the nodes see that talk to it all the time, those of its cell: a new
@@ -73,9 +73,9 @@ absl::Status NodeOperations::CheckGone(NodeId node) const {
   if (!is_heard) return absl::OkStatus();
   return MakeError(
       ErrorReason::kResourceInUse,
-      absl::StrCat("node ", node.value(),
-                   " answers where it is: stop it there before another machine "
-                   "takes its place"));
+      absl::StrCat(
+          "cannot replace node ", node.value(),
+          ": it is still running at its current address; stop it first"));
 }
 
 absl::Status NodeOperations::CheckFree(absl::string_view peer_address,
@@ -84,9 +84,10 @@ absl::Status NodeOperations::CheckFree(absl::string_view peer_address,
     if (transport_ == nullptr || member.node == node ||
         transport_->AddressOf(member.node) != peer_address)
       continue;
-    return MakeError(ErrorReason::kResourceInUse,
-                     absl::StrCat(peer_address, " is the address of node ",
-                                  member.node.value()));
+    return MakeError(
+        ErrorReason::kResourceInUse,
+        absl::StrCat(peer_address, " is already the peer address of node ",
+                     member.node.value()));
   }
   return absl::OkStatus();
 }

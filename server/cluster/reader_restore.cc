@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "server/api/await.h"
@@ -26,16 +27,16 @@ absl::Status CheckCount(const std::vector<Queue>& queues, const Queue& added) {
   });
   if (static_cast<size_t>(count) < kConsumersMaxCommitted)
     return absl::OkStatus();
-  return MakeError(
-      ErrorReason::kLimitExceeded,
-      absl::StrCat("The stream has ", count, " queues, which is the limit."));
+  return MakeError(ErrorReason::kLimitExceeded,
+                   absl::StrCat("the stream already has ", count,
+                                " queues, which is the limit"));
 }
 
 absl::Status CheckCount(const std::vector<Channel>& channels, const Channel&) {
   if (channels.size() < kChannelsMax) return absl::OkStatus();
   return MakeError(ErrorReason::kLimitExceeded,
-                   absl::StrCat("There are ", channels.size(),
-                                " channels, which is the limit."));
+                   absl::StrCat("the cluster already has ", channels.size(),
+                                " channels, which is the limit"));
 }
 
 }  // namespace
@@ -47,8 +48,8 @@ std::vector<RestoredReader> ReaderRestore::RestoreQueues(
         if (queue.row.journals().empty())
           return CheckResourceName("queueName", queue.row.name());
         return MakeError(ErrorReason::kInvalidArgument,
-                         "The client did not send the queue's progress. Use "
-                         "`trireme backup restore` of this release.");
+                         "the client did not send the queue's progress; use "
+                         "`trireme backup restore` of this release");
       });
 }
 
@@ -96,8 +97,8 @@ absl::Status ReaderRestore::Restore(const OutletTable<Outlet>& table,
       [&](auto done) { tables_->Refresh(kReaderTimeout, std::move(done)); }));
   if (table.Find(outlet.id) || table.FindNamed(outlet.row.name())) {
     return MakeError(ErrorReason::kResourceInUse,
-                     absl::StrCat(Outlet::kKind.title, " ", outlet.row.name(),
-                                  " exists already."));
+                     absl::StrCat(absl::AsciiStrToLower(Outlet::kKind.title),
+                                  " '", outlet.row.name(), "' already exists"));
   }
   // First, because it is served as soon as its row exists.
   absl::Status restored =

@@ -21,7 +21,8 @@ absl::Status OfNode(NodeId node, const absl::Status& status) {
   if (absl::IsUnimplemented(status)) {
     return absl::UnimplementedError(
         absl::StrCat("node ", node.value(),
-                     " runs an earlier version, which cannot be compared"));
+                     " runs an older version that cannot compare replicas; "
+                     "upgrade it first"));
   }
   return absl::Status(status.code(), absl::StrCat("node ", node.value(), ": ",
                                                   status.message()));
@@ -33,17 +34,17 @@ absl::Duration TimeFor(uint64_t bytes, uint64_t bytes_per_second) {
 }
 
 absl::Status NobodyListens() {
-  return absl::CancelledError("nobody listens any more");
+  return absl::CancelledError("the client canceled the verification");
 }
 
 std::string DescribeDifference(const GroupVerification& group) {
   const StateDifference& first = group.differences.front();
   return absl::StrCat("group ", group.group.value(),
-                      " differs from what all peers hold, in ",
-                      group.difference_count,
-                      " parts; the first: ", DigestKindName(first.part.kind),
-                      " of stream ", first.part.shard.stream.value(),
-                      ", shard ", first.part.shard.shard.value());
+                      " differs from both other replicas in ",
+                      group.difference_count, " parts; the first is ",
+                      DigestKindName(first.part.kind), " of stream ",
+                      first.part.shard.stream.value(), ", shard ",
+                      first.part.shard.shard.value());
 }
 
 }  // namespace
@@ -91,17 +92,19 @@ absl::Status ReplicaVerifier::Verify(const VerifyRequest& request,
     if (group.value() < parts_.catalog->group_count()) continue;
     return MakeError(
         ErrorReason::kResourceNotFound,
-        absl::StrCat("there is no group ", group.value(), "; the last one is ",
+        absl::StrCat("replication group ", group.value(),
+                     " does not exist; the highest group number is ",
                      parts_.catalog->group_count() - 1));
   }
   if (request.repair && !request.groups.empty()) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     "a repair replaces all that a node holds, so all groups "
-                     "are compared: name none");
+                     "cannot repair selected groups, because a repair replaces "
+                     "all of a node's state; omit the groups (--group)");
   }
   if (busy_.exchange(true)) {
     return MakeError(ErrorReason::kResourceInUse,
-                     "this node compares replicas for somebody else already");
+                     "another verification is running on this node; try again "
+                     "when it has finished");
   }
   Audience audience(listener, parts_.clock, &stop_);
   VerifyAll(request, &audience);
@@ -167,18 +170,19 @@ absl::Status ReplicaVerifier::CheckNodes(GroupId group) const {
         [node](const KnownNode& k) { return k.report.node == node; });
     if (found == known.end()) {
       return absl::UnavailableError(absl::StrCat(
-          "node ", node.value(), " is down: it has not been heard of yet"));
+          "node ", node.value(),
+          " is down: it has not been seen since this node started"));
     }
     if (found->age > kSilenceMax) {
       return absl::UnavailableError(
-          absl::StrCat("node ", node.value(), " is down: last heard of ",
+          absl::StrCat("node ", node.value(), " is down: last seen ",
                        absl::ToInt64Seconds(found->age), " s ago"));
     }
     for (const GroupReport& report : found->report.groups) {
       if (report.group != group || !report.recovering) continue;
       return absl::UnavailableError(
           absl::StrCat("node ", node.value(), " is recovering group ",
-                       group.value(), "; compare when it has caught up"));
+                       group.value(), "; try again when it has caught up"));
     }
   }
   return absl::OkStatus();
@@ -213,7 +217,7 @@ absl::StatusOr<ReplicaVerifier::Horizons> ReplicaVerifier::ListHorizons()
          answer->given.Set();
        }});
   if (!answer->given.WaitFor(2 * kBarrierTimeout)) {
-    return absl::UnavailableError("this node is stopping");
+    return absl::UnavailableError("this node is shutting down");
   }
   RETURN_IF_ERROR(answer->status);
   Horizons horizons_ms;
@@ -283,20 +287,20 @@ absl::StatusOr<NodeId> ReplicaVerifier::FindRepairable(
     }
     if (group.result == VerificationResult::kAllDiffer) {
       return absl::FailedPreconditionError(
-          absl::StrCat("of group ", group.group.value(),
-                       " all replicas differ: nobody can tell who is right"));
+          absl::StrCat("all three replicas of group ", group.group.value(),
+                       " differ, so there is no majority to repair from"));
     }
     if (group.result == VerificationResult::kSame) continue;
     if (node != NodeId() && node != group.differing) {
       return absl::FailedPreconditionError(absl::StrCat(
           "node ", node.value(), " differs in one group and node ",
           group.differing.value(), " in group ", group.group.value(),
-          ": either would copy what is wrong from the other"));
+          ", so each could copy corrupt data from the other"));
     }
     node = group.differing;
   }
   if (node == NodeId()) {
-    return absl::FailedPreconditionError("all replicas hold the same");
+    return absl::FailedPreconditionError("all replicas are identical");
   }
   for (const GroupVerification& group : groups)
     RETURN_IF_ERROR(CheckNodes(group.group));
@@ -308,26 +312,27 @@ RepairOutcome ReplicaVerifier::Repair(
   const absl::StatusOr<NodeId> node = FindRepairable(groups);
   if (!node.ok()) {
     return {NodeId(),
-            absl::StrCat("nothing is replaced: ", node.status().message())};
+            absl::StrCat("nothing was repaired: ", node.status().message())};
   }
   const auto differing = std::find_if(
       groups.begin(), groups.end(), [](const GroupVerification& group) {
         return group.result == VerificationResult::kOneDiffers;
       });
   const std::string why = DescribeDifference(*differing);
-  LogWarning(absl::StrCat("node ", node->value(),
-                          " is told to replace its state: ", why));
+  LogWarning(absl::StrCat("asking node ", node->value(),
+                          " to replace its state: ", why));
   const absl::Status told = *node == parts_.replicas->self()
                                 ? parts_.state->Distrust(why)
                                 : parts_.transport->Distrust(*node, why);
   if (!told.ok()) {
-    return {NodeId(), absl::StrCat("nothing is replaced: ",
+    return {NodeId(), absl::StrCat("nothing was repaired: ",
                                    OfNode(*node, told).message())};
   }
-  return {*node, absl::StrCat("node ", node->value(),
-                              " keeps its store as store.damaged and stops, as "
-                              "soon as its disk has room for another one; "
-                              "started again, it copies the others' state")};
+  return {*node,
+          absl::StrCat("node ", node->value(),
+                       " will rename its store to store.damaged and exit once "
+                       "its disk has space for a second store; restart it, and "
+                       "it copies its state from the other nodes")};
 }
 
 }  // namespace trireme

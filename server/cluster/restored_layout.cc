@@ -46,8 +46,8 @@ absl::Status RestoredLayout::Continue(ShardIndex index,
   if (last >= kIndexMax || ended.shift >= kIndexMax - last) {
     return MakeError(
         ErrorReason::kInvalidArgument,
-        absl::StrCat("Shard ", index.value(),
-                     " of the backup has too few sequence numbers left."));
+        absl::StrCat("cannot restore shard ", index.value(),
+                     " of the backup: it has too few sequence numbers left"));
   }
   ended.end = std::max(ended.end, ended.InShard(MakeCounter(last + 1, 0)));
   ended.closed_s = UnixSecondOf(imported.last_arrival_ms);

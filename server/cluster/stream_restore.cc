@@ -89,8 +89,10 @@ absl::StatusOr<RestoredStream> StreamRestore::Run(const RestoreRequest& request,
   if (removed.ok()) return restored;
   return absl::Status(
       restored.code(),
-      absl::StrCat(restored.message(), "; stream ", request.name,
-                   " stays CREATING, delete it: ", removed.message()));
+      absl::StrCat(restored.message(), "; delete the incomplete stream '",
+                   request.name,
+                   "', which is still CREATING because its cleanup failed: ",
+                   removed.message()));
 }
 
 absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
@@ -103,7 +105,7 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
     RETURN_IF_ERROR(backup.Add(kMetaGroup, chunk, &none));
   }
   if (!backup.complete()) {
-    return absl::DataLossError("the backup's meta group is not whole");
+    return absl::DataLossError("the backup's meta group is incomplete");
   }
   for (const auto& stream : backup.streams()) {
     if (stream->name == request.kept_name &&
@@ -142,7 +144,8 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
   RETURN_IF_ERROR(outcome.status);
   v1::CreateStreamReply reply;
   if (!reply.ParseFromString(outcome.reply)) {
-    return absl::DataLossError("the reply to a restore is malformed");
+    return absl::DataLossError(
+        "the response to a restore command is malformed");
   }
   id_ = StreamId(reply.stream_id());
   Stream renewed = *kept_;
@@ -216,7 +219,7 @@ absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
   }
   if (!backup.complete()) {
     return absl::DataLossError(
-        absl::StrCat("group ", group.value(), " of the backup is not whole"));
+        absl::StrCat("group ", group.value(), " of the backup is incomplete"));
   }
   // Only now, or a lagging replica would show its readers the end of a log
   // without its records.
@@ -285,7 +288,8 @@ absl::StatusOr<std::map<GroupId, LogIndex>> StreamRestore::OpenNewLogs(
     RETURN_IF_ERROR(outcome.status);
     v1::OpenShardsReply reply;
     if (!reply.ParseFromString(outcome.reply))
-      return absl::InternalError("the reply to an opening is malformed");
+      return absl::InternalError(
+          "the response to a command that opens shards is malformed");
     opened[group] = reply.index();
   }
   return opened;
@@ -301,7 +305,8 @@ void StreamRestore::RestoreReaders(const RestoreRequest& request) {
         // A copy must not deliver to the original's bucket, or take the names.
         if (request.name != request.kept_name) {
           return MakeError(ErrorReason::kInvalidArgument,
-                           "The stream was restored under another name.");
+                           "queues and channels are restored only when the "
+                           "stream keeps its name");
         }
         return upgraded.ok() ? request.may_create(kind, name) : upgraded;
       }};

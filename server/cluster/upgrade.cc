@@ -17,7 +17,7 @@ constexpr absl::Duration kUpgradeTimeout = absl::Seconds(10);
 void Upgrade::Finish(absl::Duration timeout,
                      absl::AnyInvocable<void(absl::Status)> done) {
   if (absl::Status may =
-          gate_->Check("read what this one writes", kFormatLevel);
+          gate_->Check("use the features of this release", kFormatLevel);
       !may.ok())
     return done(std::move(may));
   v1::Command command;
@@ -35,8 +35,8 @@ void Upgrade::FinishSoon(Timers* timers) {
     if (replicas_->LeaderOf(kMetaGroup) == replicas_->self()) {
       Finish(kUpgradeTimeout, [](const absl::Status& finished) {
         // It is tried again.
-        LogDebug(
-            absl::StrCat("formats of this release: ", finished.ToString()));
+        LogDebug(absl::StrCat("enabling the features of this release: ",
+                              finished.ToString()));
       });
     }
     FinishSoon(timers);

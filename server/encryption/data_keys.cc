@@ -58,10 +58,10 @@ absl::Status DataKeys::CheckMasterKeys() {
   if (closed == 0) return absl::OkStatus();
   return MakeError(
       ErrorReason::kKmsNotFound,
-      absl::StrCat("this node does not have the master key ", missing,
-                   ", and cannot open ", closed,
-                   " keys of encrypted streams: what is put and read there "
-                   "through it fails"));
+      absl::StrCat("this node lacks the master key ", missing,
+                   " and cannot decrypt ", closed,
+                   " data keys, so puts and reads of their streams fail on it; "
+                   "add the key to `master_keys` and send SIGHUP"));
 }
 
 absl::StatusOr<DataKeys::Current> DataKeys::CurrentOf(StreamId stream) const {
@@ -146,8 +146,8 @@ absl::StatusOr<DataKeyPtr> DataKeys::Find(StreamId stream,
   if (found.has_value()) return Unwrap(stream, *found);
   return WithRetryAfter(
       MakeError(ErrorReason::kNodeStarting,
-                absl::StrCat("this node has not heard yet of the key ", name,
-                             " that these records are encrypted with")),
+                absl::StrCat("this node has not replicated the data key ", name,
+                             " of these encrypted records yet; try again")),
       kRetryAfter);
 }
 
@@ -170,8 +170,8 @@ absl::StatusOr<DataKeyPtr> DataKeys::Unwrap(StreamId stream,
                           DataKeyRowName(stream, found.number)));
   if (secret.size() != AesGcm::kKeyBytes) {
     return absl::DataLossError(
-        absl::StrCat("the row of the data key ",
-                     DataKeyRowName(stream, found.number), " is damaged"));
+        absl::StrCat("the stored data key ",
+                     DataKeyRowName(stream, found.number), " is corrupt"));
   }
   auto key = std::make_shared<const DataKey>(stream, found.number, secret);
   if (opened_.size() >= kOpenedMax) opened_.clear();
@@ -191,7 +191,7 @@ absl::StatusOr<RecordView> DataKeys::Open(StreamId stream,
   if (record.has_value()) return *record;
   return absl::DataLossError(
       absl::StrCat("an encrypted record of stream ", stream.ToString(),
-                   " cannot be opened with its key: it is damaged"));
+                   " is corrupt and cannot be decrypted"));
 }
 
 }  // namespace trireme

@@ -43,19 +43,23 @@ absl::StatusOr<MasterKeys> MasterKeys::Parse(absl::string_view text,
     // What the line is stays untold: it may be a secret that is misspelt.
     if (!absl::Base64Unescape(line, &key) || key.size() != AesGcm::kKeyBytes) {
       return error(absl::StrCat(
-          ":", lines.number(), ": is no master key, which is ",
+          ":", lines.number(), ": invalid master key: it must be ",
           AesGcm::kKeyBytes,
-          " bytes in base64; `openssl rand -base64 32` makes one"));
+          " bytes in base64; generate one with `openssl rand -base64 32`"));
     }
     if (made.keys_.size() == kKeysMax) {
-      return error(absl::StrCat(": has more than ", kKeysMax, " master keys"));
+      return error(
+          absl::StrCat(": contains more than ", kKeysMax, " master keys"));
     }
     made.keys_.push_back({MasterKeyId(key), std::make_shared<AesGcm>(key)});
   }
   if (const absl::Status decoded = decoder.Finish(); !decoded.ok()) {
     return error(absl::StrCat(": ", decoded.message()));
   }
-  if (made.keys_.empty()) return error(": has no master key");
+  if (made.keys_.empty())
+    return error(
+        ": contains no master key; generate one with `openssl rand -base64 "
+        "32`");
   return made;
 }
 
@@ -78,16 +82,15 @@ absl::StatusOr<std::string> MasterKeys::Unwrap(absl::string_view wrapped,
   if (id.empty()) return std::string(wrapped);
   const Key* const key = Find(id);
   if (key == nullptr) {
-    return MakeError(
-        ErrorReason::kKmsNotFound,
-        absl::StrCat("the master key ", id,
-                     " is needed and is not among `master_keys` of this node: "
-                     "put its line back"));
+    return MakeError(ErrorReason::kKmsNotFound,
+                     absl::StrCat("the master key ", id,
+                                  " is missing on this node; add it to "
+                                  "`master_keys` and send SIGHUP"));
   }
   std::string secret;
   if (key->cipher->Open(wrapped, name, &secret)) return secret;
   return absl::DataLossError(
-      absl::StrCat("the data key ", name, " is damaged"));
+      absl::StrCat("the data key ", name, " is corrupt"));
 }
 
 const MasterKeys::Key* MasterKeys::Find(absl::string_view id) const {

@@ -54,15 +54,15 @@ v1::Command WarmUp(const Stream& stream, uint32_t shards, uint64_t shards_max) {
 // For the log.
 std::string Describe(const v1::Command& command) {
   if (command.has_split_shard()) {
-    return absl::StrCat("splits shard ", command.split_shard().shard(), ", ",
+    return absl::StrCat("split shard ", command.split_shard().shard(), ", ",
                         command.split_shard().reason());
   }
   if (command.has_merge_shards()) {
-    return absl::StrCat("merges shards ", command.merge_shards().shard(),
+    return absl::StrCat("merged shards ", command.merge_shards().shard(),
                         " and ", command.merge_shards().adjacent_shard(), ", ",
                         command.merge_shards().reason());
   }
-  return absl::StrCat("goes to ", command.update_shard_count().target(),
+  return absl::StrCat("scaled to ", command.update_shard_count().target(),
                       " shards for a ", command.update_shard_count().reason());
 }
 
@@ -150,10 +150,10 @@ void Autoscaler::Propose(const Stream& stream, const v1::Command& command) {
       [this, id = stream.id, name = stream.name,
        what = Describe(command)](const ProposalOutcome& outcome) {
         if (outcome.status.ok()) {
-          LogInfo(absl::StrCat("stream ", name, " ", what));
+          LogInfo(absl::StrCat("autoscaling stream ", name, ": ", what));
         } else {
-          LogWarning(absl::StrCat("stream ", name, " cannot scale now: ",
-                                  outcome.status.ToString()));
+          LogWarning(absl::StrCat("cannot autoscale stream ", name,
+                                  " now: ", outcome.status.ToString()));
         }
         absl::MutexLock lock(&mu_);
         if (outcome.status.ok()) {

@@ -43,9 +43,9 @@ void TellFailure(const Stream& stream, const absl::Status& failure) {
   // A stream that was made within this second goes in the next, as always.
   const bool is_early = ReasonOf(failure) == ErrorReason::kResourceInUse;
   Log(is_early ? LogLevel::kDebug : LogLevel::kWarning,
-      absl::StrCat("stream ", stream.name, " stays ",
+      absl::StrCat("stream ", stream.name, " is still ",
                    StreamStatusName(stream.status),
-                   " for now: ", failure.message()));
+                   ", will retry: ", failure.message()));
 }
 
 }  // namespace
@@ -139,7 +139,7 @@ struct StreamLifecycle::Round {
   std::vector<StreamStep> steps;
   size_t step = 0;
   size_t replies_due = 0;
-  absl::Status failure;  // The first.
+  absl::Status failure;                // The first.
   std::map<GroupId, LogIndex> opened;  // Where its shards there were.
   ShardEnds ends;
   ShardSet with_producers;  // Of those that have an end.
@@ -157,13 +157,15 @@ absl::Status StreamLifecycle::Round::TakeReply(GroupId group,
     // Empty from an older node, and then it says nothing.
     v1::OpenShardsReply open;
     if (!open.ParseFromString(reply))
-      return absl::DataLossError("an opening's reply is malformed");
+      return absl::DataLossError(
+          "the response to a command that opens shards is malformed");
     opened[group] = open.index();
   } else if (command.has_seal_shards()) {
     v1::SealShardsReply seal;
     if (!seal.ParseFromString(reply) ||
         seal.end_counters_size() != command.seal_shards().shards_size())
-      return absl::DataLossError("a seal's reply is malformed");
+      return absl::DataLossError(
+          "the response to a command that closes shards is malformed");
     return TakeEnds(command.seal_shards(), seal);
   }
   return absl::OkStatus();
@@ -329,8 +331,8 @@ void StreamLifecycle::FinishWhenAllKnow(const RoundPtr& round,
   if (behind == NodeId()) return Finish(round);
   if (clock_->MonotonicNow() >= deadline) {
     LogWarning(absl::StrCat("node ", behind.value(),
-                            " may not know yet that stream ", stream.name,
-                            " is encrypted"));
+                            " is lagging and may not encrypt puts to stream ",
+                            stream.name, " yet"));
     return Finish(round);
   }
   timers_->After(kLookAtNodesPeriod, [this, round, deadline] {

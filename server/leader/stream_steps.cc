@@ -169,13 +169,14 @@ absl::string_view FinishedName(const Stream& stream) {
     case StreamStatus::kDeleting:
       return "removed";
     case StreamStatus::kUpdating:
-      if (stream.retention_hours_next != 0) return "of another retention";
+      if (stream.retention_hours_next != 0)
+        return "using its new retention period";
       return stream.reshards.empty() ? "updated" : "resharded";
     case StreamStatus::kCreating:
       return "active";
     case StreamStatus::kActive:
-      return stream.reshards.empty() ? "rid of expired records"
-                                     : "balanced anew";
+      return stream.reshards.empty() ? "trimmed of expired records"
+                                     : "rebalanced";
   }
   return "";
 }

@@ -89,17 +89,22 @@ void ClientMetrics::DropIdleSeries(absl::Time now) {
 
 void ClientMetrics::WriteTo(MetricText* text) const {
   absl::MutexLock lock(&mu_);
-  text->Begin("trireme_client_metric_sum", MetricText::Kind::kGauge,
-              "Sum of what clients sent by PutMetricData.");
+  text->Begin(
+      "trireme_client_metric_sum", MetricText::Kind::kGauge,
+      "Sum of the values that clients such as the KCL and KPL sent with "
+      "CloudWatch PutMetricData. The labels `namespace`, `metric` and `unit` "
+      "are the client's, and each dimension is a label `dimension_NAME`.");
   for (const auto& [labels, totals] : totals_) text->Add(labels, totals.sum);
-  text->Begin("trireme_client_metric_samples_total", MetricText::Kind::kCounter,
-              "How many values that sum has.");
+  text->Begin(
+      "trireme_client_metric_samples_total", MetricText::Kind::kCounter,
+      "Number of values in trireme_client_metric_sum, with the same labels.");
   for (const auto& [labels, totals] : totals_) {
     text->Add(labels, totals.samples);
   }
   text->Single("trireme_client_metrics_dropped_total",
                MetricText::Kind::kCounter,
-               "Values from clients that were invalid or beyond the limits.",
+               "PutMetricData values that were dropped because they were "
+               "invalid or exceeded the limits on series and labels.",
                static_cast<double>(dropped_));
 }
 

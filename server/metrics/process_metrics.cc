@@ -23,7 +23,7 @@ void AddProcessMetrics(MetricText* text) {
   rusage used = {};
   if (getrusage(RUSAGE_SELF, &used) == 0) {
     text->Single("process_cpu_seconds_total", Kind::kCounter,
-                 "Processor time used, in seconds.",
+                 "User and system CPU time used, in seconds.",
                  Seconds(used.ru_utime) + Seconds(used.ru_stime));
   }
   uint64_t pages = 0;
@@ -31,7 +31,7 @@ void AddProcessMetrics(MetricText* text) {
   if (std::ifstream("/proc/self/statm") >> pages >> resident) {
     const auto page_bytes = static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
     text->Single("process_resident_memory_bytes", Kind::kGauge,
-                 "Memory that is resident, in bytes.",
+                 "Resident memory size, in bytes.",
                  static_cast<double>(resident * page_bytes));
   }
   std::error_code error;
@@ -42,13 +42,13 @@ void AddProcessMetrics(MetricText* text) {
   }
   if (open > 0) {
     text->Single("process_open_fds", Kind::kGauge,
-                 "Files and connections that are open.",
+                 "Number of open file descriptors, including connections.",
                  static_cast<double>(open));
   }
   rlimit limit = {};
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
     text->Single("process_max_fds", Kind::kGauge,
-                 "Files and connections that may be open.",
+                 "Maximum number of open file descriptors.",
                  static_cast<double>(limit.rlim_cur));
   }
 }

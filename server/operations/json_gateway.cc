@@ -77,16 +77,21 @@ void JsonGateway::Serve(const std::shared_ptr<HttpExchange>& exchange) {
   if (!JsonCalls::Has(method)) {
     return RefuseJson(
         *exchange, id, 404, "UnknownOperationException",
-        absl::StrCat("there is no method ", method, " with a single answer"));
+        absl::StrCat("unknown method '", method,
+                     "'; the JSON API has only unary methods, such as "
+                     "/api/trireme.v1.Streams/ListStreams"));
   }
   if (request.method != "POST") {
-    return RefuseJson(*exchange, id, 405, "ValidationException",
-                      "POST a JSON object");
+    return RefuseJson(
+        *exchange, id, 405, "ValidationException",
+        "use POST, with the request as a JSON object in the body");
   }
   const std::optional<AccessKey> key = BasicCredentialsOf(request);
   if (!key.has_value() && !OnlyLooks(method)) {
-    return RefuseJson(*exchange, id, 401, "UnrecognizedClientException",
-                      "who shows no access key may only look");
+    return RefuseJson(
+        *exchange, id, 401, "UnrecognizedClientException",
+        "this method needs an access key, because unauthenticated requests are "
+        "read-only; send ID:SECRET with HTTP Basic authentication");
   }
   calls_->Call(method, request.body, {key, request.address, request.secure, id},
                [exchange, id](JsonCalls::Answer answer) {

@@ -35,25 +35,33 @@ struct TrafficFamily {
 };
 constexpr TrafficFamily kTraffic[] = {
     {"incoming_bytes_total", "IncomingBytes", false, Kind::kCounter,
-     "Data and partition keys that were put.",
+     "Bytes of data and partition keys put through this node (IncomingBytes in "
+     "CloudWatch).",
      [](const Traffic& t, absl::Time) { return double(t.in.bytes); }},
     {"incoming_records_total", "IncomingRecords", false, Kind::kCounter,
-     "Records that were put.",
+     "Records put through this node (IncomingRecords in CloudWatch).",
      [](const Traffic& t, absl::Time) { return double(t.in.records); }},
     {"outgoing_bytes_total", "OutgoingBytes", true, Kind::kCounter,
-     "Data and partition keys that were read or pushed.",
+     "Bytes of data and partition keys that this node sent to readers and "
+     "subscribers (OutgoingBytes in CloudWatch).",
      [](const Traffic& t, absl::Time) { return double(t.out.bytes); }},
     {"outgoing_records_total", "OutgoingRecords", true, Kind::kCounter,
-     "Records that were read or pushed.",
+     "Records that this node sent to readers and subscribers (OutgoingRecords "
+     "in CloudWatch).",
      [](const Traffic& t, absl::Time) { return double(t.out.records); }},
     {"write_throttled_records_total", "WriteProvisionedThroughputExceeded",
-     false, Kind::kCounter, "Records refused by the rate of their shard.",
+     false, Kind::kCounter,
+     "Records throttled by a shard's write rate limit "
+     "(WriteProvisionedThroughputExceeded in CloudWatch).",
      [](const Traffic& t, absl::Time) { return double(t.in.throttled); }},
     {"read_throttled_total", "ReadProvisionedThroughputExceeded", false,
-     Kind::kCounter, "Reads refused by the rate of their shard.",
+     Kind::kCounter,
+     "Reads throttled by a shard's read rate limit "
+     "(ReadProvisionedThroughputExceeded in CloudWatch).",
      [](const Traffic& t, absl::Time) { return double(t.out.throttled); }},
     {"iterator_age_seconds", "IteratorAgeMilliseconds", true, Kind::kGauge,
-     "How far readers were behind the newest record, at most, of late.",
+     "Highest lag of a reader behind the newest record in the last one to two "
+     "minutes, in seconds (IteratorAgeMilliseconds in CloudWatch).",
      [](const Traffic& t, absl::Time now) {
        return absl::ToDoubleSeconds(t.behind.At(now));
      }},
@@ -104,14 +112,15 @@ void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
   }
   for (const TrafficFamily& family : kTraffic) {
     text->Begin(absl::StrCat("trireme_stream_", family.name), family.kind,
-                family.help);
+                absl::StrCat(family.help, " By `stream` name."));
     for (const Counted& stream : streams) {
       text->Add(stream.labels, family.value(stream.traffic, now));
     }
-    text->Begin(absl::StrCat("trireme_shard_", family.name), family.kind,
-                absl::StrCat(family.help,
-                             " Where EnableEnhancedMonitoring has "
-                             "switched it on."));
+    text->Begin(
+        absl::StrCat("trireme_shard_", family.name), family.kind,
+        absl::StrCat(family.help,
+                     " By `stream` name and `shard` ID, only where "
+                     "EnableEnhancedMonitoring has enabled this metric."));
     for (const Counted& shard : shards) {
       if (absl::c_linear_search(shard.stream->shard_metrics.Names(),
                                 family.shard_metric)) {
@@ -119,8 +128,10 @@ void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
       }
     }
     if (!family.is_of_readers) continue;
-    text->Begin(absl::StrCat("trireme_consumer_", family.name), family.kind,
-                absl::StrCat(family.help, " By registered consumers."));
+    text->Begin(
+        absl::StrCat("trireme_consumer_", family.name), family.kind,
+        absl::StrCat(family.help,
+                     " By `stream` name and registered `consumer` name."));
     for (const Counted& consumer : consumers) {
       text->Add(consumer.labels, family.value(consumer.traffic, now));
     }
@@ -140,12 +151,15 @@ void AddCalls(const MetricSources& sources, MetricText* text) {
     }
   };
   text->Begin("trireme_call_seconds", Kind::kHistogram,
-              "How long calls took, by API and operation.");
+              "Latency of API calls, in seconds. `api` is grpc or aws, and "
+              "`operation` is the name of the call.");
   for_each([&](const MetricLabels& labels, const OperationMetrics& metrics) {
     text->Add(labels, metrics.times());
   });
-  text->Begin("trireme_call_errors_total", Kind::kCounter,
-              "Calls that failed, by the error that the caller got.");
+  text->Begin(
+      "trireme_call_errors_total", Kind::kCounter,
+      "API calls that failed. `api` is grpc or aws, `operation` is the name of "
+      "the call, and `error` is the error that the client received.");
   for_each([&](MetricLabels labels, const OperationMetrics& metrics) {
     labels.emplace_back("error", "");
     for (const auto& [error, count] : metrics.errors()) {
@@ -174,11 +188,12 @@ void AddReplicas(const ClusterStatus& status, MetricText* text) {
   text->Single("trireme_groups_led", Kind::kGauge,
                "Replication groups that this node leads.", led);
   text->Single("trireme_groups_without_leader", Kind::kGauge,
-               "Replication groups of which this node knows no leader.",
+               "Replication groups for which this node knows of no leader.",
                leaderless);
-  text->Begin("trireme_replica_lag_entries", Kind::kGauge,
-              "How far a node is behind in the groups that this one leads, at "
-              "most.");
+  text->Begin(
+      "trireme_replica_lag_entries", Kind::kGauge,
+      "Highest replication lag of a follower in the groups that this node "
+      "leads, in log entries. `node` and `zone` identify the follower.");
   for (const NodeStatus& node : status.nodes) {
     const auto lag = lags.find(node.report.node);
     if (lag == lags.end()) continue;
@@ -187,7 +202,8 @@ void AddReplicas(const ClusterStatus& status, MetricText* text) {
         double(lag->second));
   }
   text->Begin("trireme_node_healthy", Kind::kGauge,
-              "Whether a node is up and has caught up, as this one sees it.");
+              "1 if a node is reachable and not recovering, as seen from this "
+              "node, and 0 otherwise. `node` and `zone` identify that node.");
   for (const NodeStatus& node : status.nodes) {
     text->Add(
         {{"node", node.report.node.ToString()}, {"zone", node.report.zone}},
@@ -197,12 +213,12 @@ void AddReplicas(const ClusterStatus& status, MetricText* text) {
 
 void AddCells(const std::vector<CellStatus>& cells, MetricText* text) {
   text->Begin("trireme_cell_open_shards", Kind::kGauge,
-              "Shards that are written to, by the cell that has them.");
+              "Open shards in a cell. `cell` is its number, starting at 1.");
   for (const CellStatus& cell : cells)
     text->Add({{"cell", absl::StrCat(cell.cell)}}, cell.use.open_shards);
   text->Begin("trireme_cell_closed_logs", Kind::kGauge,
-              "What is only read any more of shards that have ended, or go on "
-              "elsewhere.");
+              "Read-only shard logs in a cell, left by shards that were closed "
+              "or moved. `cell` is its number, starting at 1.");
   for (const CellStatus& cell : cells)
     text->Add({{"cell", absl::StrCat(cell.cell)}}, cell.use.closed_logs);
 }
@@ -211,8 +227,9 @@ void AddCells(const std::vector<CellStatus>& cells, MetricText* text) {
 void AddConsumerGroups(const MetricSources& sources,
                        const ClusterStatus& status, MetricText* text) {
   text->Begin("trireme_consumer_group_behind_seconds", Kind::kGauge,
-              "How long the oldest record that a consumer group has not "
-              "checkpointed has been there.");
+              "Consumer group lag: the age of the oldest record that is not "
+              "checkpointed, in seconds, by `stream` and consumer `group`. "
+              "Only the meta group's leader reports it.");
   if (status.groups.empty() ||
       status.groups.front().leader != status.answered_by) {
     return;
@@ -227,13 +244,14 @@ void AddQueueBacklogs(Broker& broker, MetricText* text) {
     if (!queue.empty()) by_name[queue] = std::move(backlog);
   }
   text->Begin("trireme_queue_backlog_records", Kind::kGauge,
-              "Records that wait for a receiver, for the first time or again. "
-              "Counting stops at about 1,000,000.");
+              "Records that are waiting for delivery or redelivery, by "
+              "`queue`. Counting stops at about 1,000,000. Only the node that "
+              "owns the queue reports it.");
   for (const auto& [queue, backlog] : by_name)
     text->Add({{"queue", queue}}, static_cast<double>(backlog.waiting()));
   text->Begin("trireme_queue_oldest_record_age_seconds", Kind::kGauge,
-              "Time since the oldest waiting or in-flight record of a queue "
-              "arrived; 0 if there is none.");
+              "Age of the oldest waiting or in-flight record, in seconds, by "
+              "`queue`; 0 if there is none. Dead letters do not count.");
   for (const auto& [queue, backlog] : by_name) {
     text->Add({{"queue", queue}},
               static_cast<double>(backlog.oldest_age_ms()) / 1e3);
@@ -243,9 +261,10 @@ void AddQueueBacklogs(Broker& broker, MetricText* text) {
 // Of the queues that this node keeps for all.
 void AddQueues(Broker& broker, MetricText* text) {
   AddQueueBacklogs(broker, text);
-  text->Begin("trireme_queue_records", Kind::kGauge,
-              "Records of a queue that were received and not acknowledged: in "
-              "flight, to be given again, and dead letters.");
+  text->Begin(
+      "trireme_queue_records", Kind::kGauge,
+      "Records that were received and not acknowledged, by `queue`. `state` is "
+      "in_flight, again (waiting for redelivery) or dead (dead letters).");
   for (const auto& [id, counts] : broker.kept_queues().Counts()) {
     const std::string queue = broker.queues().NameOf(id);
     if (queue.empty()) continue;  // It has been deleted.
@@ -256,8 +275,8 @@ void AddQueues(Broker& broker, MetricText* text) {
     text->Add({{"queue", queue}, {"state", "dead"}}, double(counts.dead));
   }
   text->Begin("trireme_queue_unserved", Kind::kGauge,
-              "1 for each queue that this node should serve but has failed to "
-              "take over.");
+              "1 for each `queue` that this node should serve but has failed "
+              "to take over; absent otherwise.");
   for (const std::string& id : broker.kept_queues().Unserved()) {
     const std::string queue = broker.queues().NameOf(id);
     if (!queue.empty()) text->Add({{"queue", queue}}, 1);
@@ -272,20 +291,24 @@ void AddChannels(Broker& broker, MetricText* text) {
     if (!name.empty()) channels[std::move(name)] = counts;
   }
   text->Begin("trireme_channel_waiting_seconds", Kind::kGauge,
-              "The age of the oldest record that a channel has not delivered.");
+              "Age of the oldest undelivered record in the shards that this "
+              "node delivers, in seconds, by `channel`.");
   for (const auto& [name, counts] : channels)
     text->Add({{"channel", name}}, absl::ToDoubleSeconds(counts.waiting));
   text->Begin("trireme_channel_behind_seconds", Kind::kGauge,
-              "By how much that age exceeds the channel's freshness.");
+              "Time by which the oldest undelivered record exceeds the "
+              "channel's freshness setting, in seconds, by `channel`.");
   for (const auto& [name, counts] : channels)
     text->Add({{"channel", name}}, absl::ToDoubleSeconds(counts.behind));
   text->Begin("trireme_channel_failing", Kind::kGauge,
-              "1 while an error keeps a channel from delivering.");
+              "1 while an error keeps this node from delivering a `channel`, "
+              "and 0 otherwise.");
   for (const auto& [name, counts] : channels)
     text->Add({{"channel", name}}, counts.is_failing ? 1 : 0);
   text->Begin("trireme_channel_records_total", Kind::kCounter,
-              "Records that a channel has delivered or rejected, or that "
-              "expired before their delivery.");
+              "Records that this node has handled, by `channel`. `outcome` is "
+              "delivered, refused (rejected by the channel) or expired (before "
+              "delivery).");
   for (const auto& [name, counts] : channels) {
     for (const auto& [outcome, records] :
          {std::pair("delivered", counts.delivered),
@@ -300,12 +323,15 @@ void AddChannels(Broker& broker, MetricText* text) {
 void AddTables(const TableOperations& tables, MetricText* text) {
   const TableUsage usage = tables.Usage(TableBudget::kApplications);
   text->Begin("trireme_quota_used", Kind::kGauge,
-              "How much of a quota of the cluster is in use.");
+              "Usage of a cluster-wide quota. `quota` is dynamodb_tables (a "
+              "count), dynamodb_bytes or schema_bytes.");
   text->Add({{"quota", "dynamodb_tables"}}, usage.tables);
   text->Add({{"quota", "dynamodb_bytes"}}, double(usage.bytes));
   text->Add({{"quota", "schema_bytes"}},
             double(tables.Usage(TableBudget::kSchemas).bytes));
-  text->Begin("trireme_quota_limit", Kind::kGauge, "The limit of that quota.");
+  text->Begin("trireme_quota_limit", Kind::kGauge,
+              "Limit of a cluster-wide quota. `quota` is dynamodb_tables (a "
+              "count), dynamodb_bytes or schema_bytes.");
   text->Add({{"quota", "dynamodb_tables"}}, tables.quota().tables_max);
   text->Add({{"quota", "dynamodb_bytes"}}, double(tables.quota().bytes_max));
   text->Add({{"quota", "schema_bytes"}}, double(kSchemaBytesMax));
@@ -314,7 +340,9 @@ void AddTables(const TableOperations& tables, MetricText* text) {
 void AddCredentials(const MetricSources& sources, const ClusterStatus& status,
                     MetricText* text) {
   text->Begin("trireme_certificate_expiry_timestamp_seconds", Kind::kGauge,
-              "When a certificate that this node uses expires, in Unix time.");
+              "Expiry time of a certificate that this node uses, in Unix "
+              "seconds. `certificate` is its key in the configuration, such as "
+              "tls or peer_tls.ca.");
   for (const NodeStatus& node : status.nodes) {
     if (node.report.node != status.answered_by) continue;
     for (const CertificateReport& certificate : node.report.keys.certificates)
@@ -324,65 +352,78 @@ void AddCredentials(const MetricSources& sources, const ClusterStatus& status,
   const auto directory = sources.broker->authorizer().access().directory();
   const SecretCounts& secrets = directory->secret_counts();
   text->Begin("trireme_access_secrets", Kind::kGauge,
-              "Stored secrets of access keys and roles: plain, wrapped by a "
-              "master key, or locked because this node lacks that key.");
+              "Stored secrets of access keys and roles. `state` is plain (not "
+              "encrypted), wrapped (encrypted with a master key) or locked "
+              "(this node lacks that master key).");
   text->Add({{"state", "plain"}}, double(secrets.plain));
   text->Add({{"state", "wrapped"}}, double(secrets.wrapped));
   text->Add({{"state", "locked"}}, double(secrets.locked));
   text->Begin("trireme_node_locked_secrets", Kind::kGauge,
-              "Access secrets whose master key a node lacks, as that node "
-              "has last reported.");
+              "Secrets of access keys and roles that a node cannot decrypt "
+              "because it lacks their master key. `node` is its ID; every node "
+              "reports this for all nodes.");
   for (const NodeStatus& node : status.nodes)
     text->Add({{"node", absl::StrCat(node.report.node.value())}},
               double(node.report.keys.locked_secrets));
   text->Begin("trireme_issuer_keys_failing", Kind::kGauge,
-              "1 if the last attempt to load the public keys of a token issuer "
-              "failed.");
+              "1 if the last attempt to load the public keys of an OpenID "
+              "Connect `issuer` failed, and 0 otherwise.");
   if (sources.issuers == nullptr) return;
   for (const auto& [issuer, is_failing] : sources.issuers->Failures())
     text->Add({{"issuer", issuer}}, is_failing ? 1 : 0);
 }
 
-void AddNode(const MetricSources& sources, const ClusterStatus& status,
-             MetricText* text) {
+void AddNode(const ClusterStatus& status, MetricText* text) {
   for (const NodeStatus& node : status.nodes) {
     if (node.report.node != status.answered_by) continue;
-    text->Begin("trireme_info", Kind::kGauge, "What this node is; always 1.");
+    text->Begin("trireme_info", Kind::kGauge,
+                "Always 1. The labels give this node's `version`, `node` ID "
+                "and `zone`.");
     text->Add({{"version", node.report.version},
                {"node", node.report.node.ToString()},
                {"zone", node.report.zone}},
               1);
     text->Single("trireme_disk_free_bytes", Kind::kGauge,
-                 "Space left on the disk of this node.",
+                 "Free space for the data directory, in bytes, within the "
+                 "`disk` limit if one is configured.",
                  double(node.report.disk_free_bytes));
     text->Single("trireme_disk_used_bytes", Kind::kGauge,
-                 "What this node takes of its disk.",
+                 "Disk space used by this node's data, in bytes.",
                  double(node.report.disk_used_bytes));
     text->Single("trireme_disk_has_room", Kind::kGauge,
-                 "Whether the disk has room to lead groups.",
+                 "1 if this node has enough free disk space to lead "
+                 "replication groups, and 0 otherwise.",
                  node.has_room ? 1 : 0);
   }
-  text->Single("trireme_streams", Kind::kGauge, "Streams of the cluster.",
+  text->Single("trireme_streams", Kind::kGauge,
+               "Number of streams in the cluster.",
                double(status.stream_count));
   text->Single("trireme_open_shards", Kind::kGauge,
-               "Open shards of the cluster.", double(status.open_shard_count));
+               "Number of open shards in the cluster.",
+               double(status.open_shard_count));
   text->Single("trireme_last_backup_timestamp_seconds", Kind::kGauge,
-               "When the last successful backup of this cluster finished, in "
-               "Unix time; 0 if there is none.",
+               "Time when the last successful backup of this cluster finished, "
+               "in Unix seconds; 0 if there is none.",
                status.last_backup.has_value()
                    ? double(absl::ToUnixSeconds(status.last_backup->finished))
                    : 0);
+}
+
+void AddLoad(const MetricSources& sources, MetricText* text) {
   const BrokerLoad load = sources.broker->load();
   text->Begin("trireme_waiting_calls", Kind::kGauge,
-              "Calls that this node holds, and is not done with.");
+              "Calls in flight on this node. `kind` is puts or reads.");
   text->Add({{"kind", "puts"}}, double(load.put_calls));
   text->Add({{"kind", "reads"}}, double(load.read_calls));
-  text->Begin("trireme_waiting_bytes", Kind::kGauge, "What those calls hold.");
+  text->Begin(
+      "trireme_waiting_bytes", Kind::kGauge,
+      "Memory held by calls in flight, in bytes. `kind` is puts, reads or "
+      "events (for subscribers; counted only if `memory` is configured).");
   text->Add({{"kind", "puts"}}, double(load.put_bytes));
   text->Add({{"kind", "reads"}}, double(load.read_bytes));
   text->Add({{"kind", "events"}}, double(load.event_bytes));
   text->Single("trireme_subscriptions", Kind::kGauge,
-               "Subscriptions that are pushed to.", double(load.subscriptions));
+               "Open subscriptions on this node.", double(load.subscriptions));
   text->Single("trireme_subscribers_evicted_total", Kind::kCounter,
                "Subscriptions that were closed because they had stopped "
                "reading while others needed their memory.",
@@ -392,18 +433,23 @@ void AddNode(const MetricSources& sources, const ClusterStatus& status,
                "their records yet.",
                double(load.reads_not_here_yet));
   text->Single("trireme_read_gaps_total", Kind::kCounter,
-               "Reads that failed because a replica lacked unexpired records.",
+               "Reads that failed because a replica lacked unexpired records. "
+               "If it is not 0, run `trireme cluster verify`.",
                double(load.read_gaps));
   text->Single("trireme_data_keys_without_master_key", Kind::kGauge,
-               "Keys of encrypted streams that this node cannot open.",
+               "Data keys of encrypted streams that this node cannot decrypt "
+               "because it lacks their master key. Updated every 30 seconds.",
                double(sources.data_keys->closed_count()));
   text->Begin("trireme_log_write_seconds", Kind::kHistogram,
-              "How long a write of the log takes, its fsync included.");
+              "Latency of writes to this node's replication log, including "
+              "fsync, in seconds.");
   text->Add({}, sources.log->times.Read());
   text->Single("trireme_log_entries_total", Kind::kCounter,
-               "Entries in those writes.", double(sources.log->entries.load()));
+               "Entries written to this node's replication log.",
+               double(sources.log->entries.load()));
   text->Single("trireme_log_bytes_total", Kind::kCounter,
-               "Bytes of those entries.", double(sources.log->bytes.load()));
+               "Payload bytes written to this node's replication log.",
+               double(sources.log->bytes.load()));
 }
 
 }  // namespace
@@ -411,7 +457,8 @@ void AddNode(const MetricSources& sources, const ClusterStatus& status,
 std::string RenderMetrics(const MetricSources& sources, absl::Time now) {
   MetricText text;
   const ClusterStatus status = sources.broker->DescribeCluster();
-  AddNode(sources, status, &text);
+  AddNode(status, &text);
+  AddLoad(sources, &text);
   AddReplicas(status, &text);
   AddTables(sources.broker->tables(), &text);
   AddCredentials(sources, status, &text);

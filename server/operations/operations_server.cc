@@ -36,7 +36,7 @@ StreamPtr StreamNamedIn(const HttpRequest& request, const Broker& broker) {
 
 void RefuseStream(HttpExchange& exchange) {
   RespondWith(exchange, 404, kText,
-              "name a stream that there is: ?stream=NAME\n");
+              "stream not found; give an existing stream as ?stream=NAME\n");
 }
 
 // A page of another site may not drive this one with its user's rights. The
@@ -84,11 +84,13 @@ void OperationsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
   const absl::string_view path = PathOf(request.target);
   if (IsFromAnotherSite(request, is_local_)) {
     return RespondWith(*exchange, 403, kText,
-                       "the page of another site may not call this one\n");
+                       "cross-site request rejected: the Origin or Host header "
+                       "names another site\n");
   }
   if (JsonGateway::Takes(request)) return gateway_.Serve(exchange);
   if (request.method != "GET" && request.method != "HEAD") {
-    return RespondWith(*exchange, 405, kText, "GET it\n");
+    return RespondWith(*exchange, 405, kText,
+                       "method not allowed; use GET or HEAD\n");
   }
   if (path == "/healthz") return RespondWith(*exchange, 200, kText, "ok\n");
   if (path == "/readyz") return health_.Serve(*exchange);
@@ -105,11 +107,10 @@ void OperationsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
                                {"x-content-type-options", "nosniff"}},
                               absl::Cord(file.content)});
   }
-  RespondWith(
-      *exchange, 404, kText,
-      absl::StrCat("there is no ", path,
-                   "; there are /, /metrics, /history, /healthz, /readyz "
-                   "and /api/\n"));
+  RespondWith(*exchange, 404, kText,
+              absl::StrCat(path,
+                           " not found; this port serves /, /metrics, "
+                           "/history, /healthz, /readyz and /api/\n"));
 }
 
 Broker* OperationsServer::Admit(HttpExchange& exchange,

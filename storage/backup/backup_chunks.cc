@@ -45,8 +45,7 @@ absl::Status DamagedObjectError(const ObjectStore& store,
                                 const std::string& name,
                                 absl::string_view how) {
   return absl::DataLossError(
-      absl::StrCat("the backup is damaged: ", store.PathOf(name),
-                   " is not as it was written: ", how));
+      absl::StrCat("the backup is corrupt: ", store.PathOf(name), ": ", how));
 }
 
 absl::Status ReadChunks(ObjectStore& store, const std::string& name,
@@ -78,10 +77,11 @@ absl::Status ReadChunks(ObjectStore& store, const std::string& name,
   if (!read.ok()) return read;
   if (total != part.bytes) {
     return DamagedObjectError(
-        store, name, absl::StrCat("it has ", total, " bytes of ", part.bytes));
+        store, name,
+        absl::StrCat("it has ", total, " bytes instead of ", part.bytes));
   }
   if (waiting.empty() && sum.Finish() == part.sha256) return absl::OkStatus();
-  return DamagedObjectError(store, name, "its checksum differs");
+  return DamagedObjectError(store, name, "its checksum does not match");
 }
 
 }  // namespace trireme

@@ -217,7 +217,7 @@ absl::StatusOr<BackupProgress> BackupProgress::Parse(absl::string_view text) {
   BackupProgress progress;
   progress.basis = members.Text("basis");
   if (!ReadParts(members, "parts", &progress.parts) || !members.ok())
-    return absl::DataLossError("the progress of a backup is corrupt");
+    return absl::DataLossError("the backup's progress file is corrupt");
   return progress;
 }
 
@@ -244,7 +244,7 @@ absl::StatusOr<BackupIndex> BackupIndex::Parse(absl::string_view text) {
   const int format = Members(json).Count<int>("format");
   if (format < kOldestFormat || format > kFormat) {
     return absl::InvalidArgumentError(
-        "is no index of a backup that this version can read");
+        "is not a backup index that this version can read");
   }
   Members members(json);
   BackupIndex index;
@@ -263,7 +263,7 @@ absl::StatusOr<BackupIndex> BackupIndex::Parse(absl::string_view text) {
                  index.runs.back().groups.size() >= groups;
     }
   }
-  if (!is_whole) return absl::DataLossError("is damaged");
+  if (!is_whole) return absl::DataLossError("is corrupt");
   return index;
 }
 

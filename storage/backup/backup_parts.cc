@@ -31,7 +31,7 @@ absl::StatusOr<GroupInstall> ReadState(const OpenedBackup& backup,
   if (has_stopped) return state;
   RETURN_IF_ERROR(read);
   if (state.complete()) return state;
-  return DamagedObjectError(*backup.store, name, "it ends too early");
+  return DamagedObjectError(*backup.store, name, "it is truncated");
 }
 
 }  // namespace

@@ -48,8 +48,9 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
                                                    header.position().index;
         if (is_ahead) {
           return absl::FailedPreconditionError(
-              absl::StrCat("Cannot prune: run ", run.name,
-                           " is behind an older run. Keep that one too."));
+              absl::StrCat("cannot prune: run ", run.name,
+                           " lacks records that an older run has, as can "
+                           "happen after a salvage; keep the older run too"));
         }
         if (log.exists() &&
             block.arrival_ms >= now_ms - HoursToMs(log.retention_hours))
@@ -110,8 +111,8 @@ absl::Status PruneBackup(OpenedBackup* backup, size_t count, absl::Time now) {
     return RemoveUnnamed(store, backup->index, directories);
   }
   return absl::AbortedError(
-      "The backup has changed during the prune. It is whole; run this command "
-      "again.");
+      "the backup changed during the prune; it is intact, so run this command "
+      "again");
 }
 
 }  // namespace trireme

@@ -54,8 +54,8 @@ absl::StatusOr<RestorePoint> RestorePoint::Load(const OpenedBackup* backup,
   }
   if (point.index_ > CounterIndex(kCounterMax) / 2) {
     return absl::FailedPreconditionError(
-        absl::StrCat("Cannot restore run ", chosen.name, ": its log index ",
-                     point.index_, " leaves too few sequence numbers."));
+        absl::StrCat("cannot restore run ", chosen.name, ": its log index ",
+                     point.index_, " leaves too few sequence numbers"));
   }
   point.index_ += kRestoreIndexGap;
   RETURN_IF_ERROR(point.ListLogs());
@@ -70,7 +70,7 @@ absl::Status RestorePoint::ListLogs() {
         if (extent.group == kMetaGroup ||
             extent.group.value() >= group_count()) {
           return absl::DataLossError(
-              absl::StrCat("the backup is damaged: stream ", stream->name,
+              absl::StrCat("the backup is corrupt: stream ", stream->name,
                            " has records in group ", extent.group.value(),
                            ", which run ", run().name, " lacks"));
         }

@@ -28,11 +28,10 @@ absl::Status CheckPresent(ObjectStore& store, const std::string& name,
   const absl::StatusOr<uint64_t> size = store.SizeOf(name);
   if (!size.ok() && !absl::IsNotFound(size.status())) return size.status();
   if (size.ok() && *size == part.bytes) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat(store.PathOf(name),
-                   size.ok() ? " is not as it was written" : " is missing",
-                   ", so this backup cannot be restored. Start a new one in "
-                   "another place."));
+  return absl::FailedPreconditionError(absl::StrCat(
+      store.PathOf(name), size.ok() ? " has the wrong size" : " is missing",
+      ", so this backup cannot be restored; start a new backup in another "
+      "location"));
 }
 
 std::set<GroupId> GroupsWithJournals(const GroupInstall& meta) {
@@ -248,8 +247,9 @@ class RunWriter {
       return chunks.has_value() ? chunks->Add(chunk) : absl::OkStatus();
     }));
     if (!state->complete()) {
-      return absl::DataLossError(absl::StrCat(
-          "the state of group ", group.value(), " ended before it was whole"));
+      return absl::DataLossError(
+          absl::StrCat("the snapshot of group ", group.value(),
+                       " ended early; run the backup again"));
     }
     if (part == nullptr) return absl::OkStatus();
     *part = {.file = file,
@@ -280,8 +280,8 @@ class RunWriter {
     if (const auto own = ListRunDirectory(store_, run_.name); own.ok())
       RemoveUnnamed(store_, *now, {*own}).IgnoreError();
     return absl::AbortedError(
-        "Another run or a prune has changed the backup meanwhile. The backup "
-        "is whole; run this command again.");
+        "another run or a prune changed the backup at the same time; it is "
+        "intact, so run this command again");
   }
 
   ObjectStore& store_;
@@ -300,10 +300,10 @@ absl::StatusOr<AddedRun> AddRun(ObjectStore& store, const BackupSource& source,
     index.cluster = source.cluster;
     index.cluster_id = source.cluster_id;
   } else if (index.cluster_id != source.cluster_id) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        store.PathOf(""),
-        " has backups of another cluster, or of this one before it was "
-        "restored. Choose another place."));
+    return absl::InvalidArgumentError(
+        absl::StrCat(store.PathOf(""),
+                     " contains a backup of another cluster, or of this one "
+                     "before it was restored; choose another location"));
   }
   // A run is worth nothing without those before it.
   for (const BackupRun& run : index.runs) {

@@ -141,9 +141,10 @@ absl::StatusOr<SegmentStart> DecodeSegmentStart(absl::string_view bytes) {
     return absl::DataLossError("the segment's start frame is too short");
   const char* in = bytes.data();
   if (const uint32_t format = LoadLittle<uint32_t>(in); format != kLogFormat)
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the segment has log format ", format, "; this program knows format ",
-        kLogFormat, " (it was written by a newer version)"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("the segment has log format ", format,
+                     ", but this version reads only format ", kLogFormat,
+                     "; a newer version wrote it, so upgrade this node"));
   SegmentStart start;
   start.repair = LoadLittle<uint32_t>(in + 4) & kStartFlagRepair;
   start.previous_segment = LoadLittle<uint64_t>(in + 8);

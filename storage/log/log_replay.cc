@@ -128,7 +128,7 @@ absl::Status LogReplay::ReplaySegment(size_t i) {
   if (!segments_[i].start) return ReplayUnstarted(i);
   if (!FollowsInChain(i))
     return Damaged(i, 0,
-                   absl::StrCat("it does not follow on segment ",
+                   absl::StrCat("it does not follow segment ",
                                 log_.previous_segment, ", which ends at ",
                                 log_.previous_end, ": a file is missing"));
   log_.next_batch = segments_[i].first_batch;
@@ -148,7 +148,7 @@ absl::Status LogReplay::ReplaySegment(size_t i) {
   if (remains.latest_batch >= synced)
     return Damaged(i, bad_offset,
                    absl::StrCat("frames up to batch ", remains.latest_batch,
-                                " lie behind it"));
+                                " follow it"));
   if (!IsLast(i) && segments_[i + 1].start &&
       segments_[i + 1].start->previous_segment == segment.file.id)
     return Damaged(i, bad_offset,
@@ -178,21 +178,22 @@ bool LogReplay::FollowsInChain(size_t i) {
 // A segment without a valid start is the blank or torn last one, or damaged.
 absl::Status LogReplay::ReplayUnstarted(size_t i) {
   const Segment& segment = segments_[i];
-  if (!IsLast(i)) return Damaged(i, 0, "its start frame is bad");
+  if (!IsLast(i)) return Damaged(i, 0, "its start frame is invalid");
   if (i == 0 && segment.file.id != 1)
-    return Damaged(i, 0, "its start frame is bad and no segment precedes it");
+    return Damaged(i, 0,
+                   "its start frame is invalid and no segment precedes it");
   // Segments get their names when they have their size.
   if (segment.file.bytes == 0 || segment.file.bytes % kBatchAlignment != 0)
     return Damaged(i, 0,
                    absl::StrCat("the file has ", segment.file.bytes, " bytes"));
   if (segment.file.id <= newest_)
-    return Damaged(i, 0, "its first batch, which was synced, is bad");
+    return Damaged(i, 0, "its first batch, which was synced, is invalid");
   SegmentScan scan(segment.file);
   ASSIGN_OR_RETURN(const Remains remains, FindRemains(scan, 0));
   if (remains.latest_batch > log_.next_batch)
     return Damaged(i, 0,
                    absl::StrCat("frames up to batch ", remains.latest_batch,
-                                " lie behind its start"));
+                                " follow its invalid start frame"));
   log_.blank = segment.file.id;
   log_.tail_was_cut = remains.latest_batch != 0;
   log_.next_segment = segment.file.id;
@@ -271,7 +272,7 @@ absl::Status LogReplay::Damaged(size_t i, uint64_t offset,
                                 absl::string_view what) {
   const SegmentFile& file = segments_[i].file;
   log_.damage = absl::DataLossError(absl::StrCat(
-      "the log is damaged at offset ", offset, " of ", file.path, ": ", what));
+      "the log is corrupt at offset ", offset, " of ", file.path, ": ", what));
   log_.first_damaged = file.id;
   RETURN_IF_ERROR(MergeBeyond(i, offset));
   DropUnfounded();

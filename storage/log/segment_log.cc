@@ -66,17 +66,17 @@ absl::StatusOr<Payload> ReadEntry(const SegmentFile& segment, GroupId group,
         position.offset(), " of ", segment.path, ": ", what));
   };
   if (bytes.size() != kFrameHeaderBytes + position.payload_bytes)
-    return damaged("the file ends before it");
+    return damaged("the file is truncated");
   const std::optional<FrameHeader> header = DecodeFrameHeader(bytes);
   if (!header || header->kind != FrameKind::kEntry ||
       header->segment != position.segment ||
       header->offset != position.offset() || header->group != group ||
       header->index != index || header->term != position.term ||
       header->payload_bytes != position.payload_bytes)
-    return damaged("its header is damaged");
+    return damaged("its header is corrupt");
   bytes.erase(0, kFrameHeaderBytes);
   if (Crc32c(bytes) != position.payload_crc)
-    return damaged("its payload is damaged");
+    return damaged("its payload is corrupt");
   return MakePayload(std::move(bytes));
 }
 

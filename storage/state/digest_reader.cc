@@ -138,8 +138,8 @@ absl::Status DigestReader::AddShard(absl::string_view key,
   if (!record.imported && record.next > MakeCounter(range_.index + 1, 0)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "group ", group_.value(), " is at entry ", range_.index,
-        " and has records of entry ", CounterIndex(record.next - 1),
-        " already, from a catch-up that was interrupted"));
+        " but already has records of entry ", CounterIndex(record.next - 1),
+        ", from an interrupted snapshot transfer"));
   }
   shards_[id->shard] = record;
   // Where this node has its blocks is its own affair, and those of a dropped
@@ -208,7 +208,7 @@ absl::Status DigestReader::AddStream(absl::string_view key,
 absl::Status DigestReader::AddNextStreamId(absl::string_view key,
                                            absl::string_view row) {
   if (row.size() != sizeof(uint32_t))
-    return Malformed("row of the next stream's number");
+    return Malformed("row of the next stream ID");
   // After a catch-up there is a row even when there was never a stream.
   if (LoadLittle<uint32_t>(row.data()) <= 1) return absl::OkStatus();
   Part(DigestKind::kNextStreamId).AddRow(key, row);

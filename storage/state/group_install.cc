@@ -16,7 +16,7 @@ namespace trireme {
 namespace {
 
 absl::Status MalformedTransfer(absl::string_view what) {
-  return absl::DataLossError(absl::StrCat("malformed catch-up chunk: ", what));
+  return absl::DataLossError(absl::StrCat("malformed snapshot chunk: ", what));
 }
 
 bool TakeSized(ByteCursor* cursor, absl::string_view* bytes) {
@@ -51,12 +51,13 @@ absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held) {
   ByteCursor cursor(held);
   uint8_t version = 0;
   if (!cursor.TakeLittle(&version) || version != kTransferVersion)
-    return MalformedTransfer("unknown version of what is held");
+    return MalformedTransfer(
+        "the list of existing records has an unknown version");
   while (!cursor.empty()) {
     ShardKey shard;
     Counter next = 0;
     if (!TakeShard(&cursor, &shard) || !cursor.TakeLittle(&next))
-      return MalformedTransfer("what is held ends in the middle");
+      return MalformedTransfer("the list of existing records is truncated");
     shards[shard] = next;
   }
   return shards;
@@ -69,11 +70,11 @@ absl::Status GroupInstall::Add(GroupId group, absl::string_view chunk,
   uint8_t version = 0;
   uint32_t chunk_group = 0;
   if (!cursor.TakeLittle(&crc) || crc != Crc32c(cursor.rest()))
-    return MalformedTransfer("checksum differs");
+    return MalformedTransfer("checksum mismatch");
   if (!cursor.TakeLittle(&version) || version != kTransferVersion)
     return MalformedTransfer("unknown version");
   if (!cursor.TakeLittle(&chunk_group) || chunk_group != group.value())
-    return MalformedTransfer("it is of another group");
+    return MalformedTransfer("it belongs to another group");
   for (bool is_first = true; !cursor.empty(); is_first = false)
     RETURN_IF_ERROR(AddItem(group, is_first, &cursor, blocks));
   return absl::OkStatus();
@@ -96,7 +97,7 @@ absl::Status GroupInstall::AddItem(GroupId group, bool is_first,
       return AddStream(chunk);
     case TransferItem::kNextStreamId:
       if (!chunk->TakeLittle(&next_stream_id_))
-        return MalformedTransfer("cut short");
+        return MalformedTransfer("it is truncated");
       return absl::OkStatus();
     case TransferItem::kClaims:
       return AddClaims(chunk);
@@ -112,7 +113,7 @@ absl::Status GroupInstall::AddItem(GroupId group, bool is_first,
       complete_ = true;
       return absl::OkStatus();
     case TransferItem::kBegin:
-      return MalformedTransfer("it begins anew in its middle");
+      return MalformedTransfer("a second snapshot begins inside it");
   }
   return MalformedTransfer(absl::StrCat("unknown item ", item));
 }
@@ -123,7 +124,7 @@ absl::Status GroupInstall::Begin(ByteCursor* chunk) {
   if (!chunk->TakeLittle(&position_.index) ||
       !chunk->TakeLittle(&position_.term) ||
       !chunk->TakeLittle(&position_.stamp_ms))
-    return MalformedTransfer("cut short");
+    return MalformedTransfer("it is truncated");
   return absl::OkStatus();
 }
 
@@ -131,7 +132,7 @@ absl::Status GroupInstall::AddShard(ByteCursor* chunk) {
   ShardKey shard;
   absl::string_view row;
   if (!TakeShard(chunk, &shard) || !TakeSized(chunk, &row))
-    return MalformedTransfer("cut short");
+    return MalformedTransfer("it is truncated");
   ASSIGN_OR_RETURN(ShardRecord record, DecodeShardRecord(row));
   shards_.push_back({shard, record});
   return absl::OkStatus();
@@ -144,7 +145,7 @@ absl::Status GroupInstall::AddBlock(GroupId group, ByteCursor* chunk,
   absl::string_view value;
   if (!TakeShard(chunk, &id.shard) || !chunk->TakeLittle(&id.first) ||
       !TakeSized(chunk, &value))
-    return MalformedTransfer("cut short");
+    return MalformedTransfer("it is truncated");
   ASSIGN_OR_RETURN(BlockView block, VerifyBlock(BlockKey(id).view(), value));
   if (CounterIndex(id.first) > position_.index && !RecordOf(id.shard).imported)
     return MalformedTransfer("a block beyond the source's position");
@@ -162,7 +163,7 @@ ShardRecord GroupInstall::RecordOf(ShardKey shard) const {
 
 absl::Status GroupInstall::AddClaims(ByteCursor* chunk) {
   absl::string_view row;
-  if (!TakeSized(chunk, &row)) return MalformedTransfer("cut short");
+  if (!TakeSized(chunk, &row)) return MalformedTransfer("it is truncated");
   ASSIGN_OR_RETURN(claims_, DecodeClaims(row));
   return absl::OkStatus();
 }
@@ -173,7 +174,7 @@ absl::Status GroupInstall::AddProducer(ByteCursor* chunk) {
   absl::string_view bytes;
   if (!TakeShard(chunk, &shard) || !chunk->TakeLittle(&id.index) ||
       !chunk->TakeLittle(&id.ordinal) || !TakeSized(chunk, &bytes))
-    return MalformedTransfer("cut short");
+    return MalformedTransfer("it is truncated");
   ASSIGN_OR_RETURN(ProducerRow row, DecodeProducerRow(bytes));
   // They are built from in this order.
   if (!producers_.empty() &&
@@ -186,7 +187,7 @@ absl::Status GroupInstall::AddProducer(ByteCursor* chunk) {
 
 absl::Status GroupInstall::AddStream(ByteCursor* chunk) {
   absl::string_view row;
-  if (!TakeSized(chunk, &row)) return MalformedTransfer("cut short");
+  if (!TakeSized(chunk, &row)) return MalformedTransfer("it is truncated");
   ASSIGN_OR_RETURN(std::shared_ptr<const Stream> stream, DecodeStream(row));
   streams_.push_back(std::move(stream));
   return absl::OkStatus();
@@ -194,7 +195,7 @@ absl::Status GroupInstall::AddStream(ByteCursor* chunk) {
 
 absl::Status GroupInstall::AddAccount(ByteCursor* chunk) {
   absl::string_view row;
-  if (!TakeSized(chunk, &row)) return MalformedTransfer("cut short");
+  if (!TakeSized(chunk, &row)) return MalformedTransfer("it is truncated");
   ASSIGN_OR_RETURN(account_, DecodeAccount(row));
   return absl::OkStatus();
 }
@@ -203,7 +204,7 @@ absl::Status GroupInstall::AddConsumerGroup(ByteCursor* chunk) {
   absl::string_view key;
   absl::string_view row;
   if (!TakeSized(chunk, &key) || !TakeSized(chunk, &row))
-    return MalformedTransfer("cut short");
+    return MalformedTransfer("it is truncated");
   return AddConsumerGroupRow(key, row, &groups_);
 }
 
@@ -211,7 +212,7 @@ absl::Status GroupInstall::AddItemTable(ByteCursor* chunk) {
   absl::string_view key;
   absl::string_view row;
   if (!TakeSized(chunk, &key) || !TakeSized(chunk, &row))
-    return MalformedTransfer("cut short");
+    return MalformedTransfer("it is truncated");
   return AddTableRow(key, row, &tables_);
 }
 

@@ -117,7 +117,7 @@ class ReplicatedState {
   virtual absl::StatusOr<std::unique_ptr<DigestSource>> OpenDigest(
       GroupId group) {
     return absl::UnimplementedError(absl::StrCat(
-        "no digests are made of this state of group ", group.value()));
+        "this state does not support digests of group ", group.value()));
   }
   // The peers agree that this state is wrong. It is not relied on any more, as
   // if `why` were damage that was read.

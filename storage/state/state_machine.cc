@@ -48,7 +48,7 @@ absl::StatusOr<ApplyResult> StateMachine::Apply(const CommittedEntry& entry) {
 absl::StatusOr<ApplyResult> StateMachine::ApplyPayload(
     const CommittedEntry& entry, AppliedPosition* position) {
   if (entry.payload == nullptr)
-    return absl::InvalidArgumentError("a committed entry without its payload");
+    return absl::InvalidArgumentError("a committed entry has no payload");
   ASSIGN_OR_RETURN(const DecodedPayload payload, DecodePayload(*entry.payload));
   // The proposers' stamps never go back; that shards are in order of time must
   // not hang on it.
@@ -69,7 +69,7 @@ absl::StatusOr<ShardRecord> StateMachine::Admit(GroupId group,
       (record->end && MakeCounter(index, 0) >= *record->end)) {
     return MakeError(ErrorReason::kShardSealed,
                      absl::StrCat("shard ", shard.shard.value(), " of stream ",
-                                  shard.stream.value(), " is sealed"));
+                                  shard.stream.value(), " is closed"));
   }
   return *std::move(record);
 }
@@ -178,8 +178,9 @@ absl::StatusOr<ApplyResult> StateMachine::Execute(const CommittedEntry& entry,
   ApplyResult result;
   if (IsCatalogCommand(command) || IsShardCommand(command) ||
       command.has_consumer_groups() || command.has_tables()) {
-    result.status = MakeError(ErrorReason::kInvalidArgument,
-                              "a command to the wrong kind of group");
+    result.status = MakeError(
+        ErrorReason::kInvalidArgument,
+        "the command was sent to the wrong kind of replication group");
     return result;
   }
   // Skipping it would make this replica differ from its peers for good.
@@ -374,9 +375,8 @@ absl::Status StateMachine::CheckMemory() const {
   if (!FlushDue() || !waits_for_space()) return absl::OkStatus();
   return MakeError(
       ErrorReason::kDiskFull,
-      absl::StrCat(unflushed_bytes_.load(),
-                   " applied bytes wait in memory behind a flush that waits "
-                   "for space; the limit is ",
+      absl::StrCat("the disk is full, and ", unflushed_bytes_.load(),
+                   " bytes are waiting in memory to be flushed; the limit is ",
                    options_.memtable_bytes_max / 2));
 }
 

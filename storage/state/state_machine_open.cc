@@ -60,11 +60,12 @@ absl::StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(
   if (loaded.ok()) return state;
   return absl::Status(
       loaded.code(),
-      absl::StrCat("state in ", directory, ": ", loaded.message(),
-                   absl::IsDataLoss(loaded)
-                       ? ". Move the directory away and start the node again: "
-                         "it copies its state from its peers"
-                       : ""));
+      absl::StrCat(
+          "cannot load the state in ", directory, ": ", loaded.message(),
+          absl::IsDataLoss(loaded)
+              ? "; if the other two nodes are healthy, move the directory away "
+                "and restart: the node then copies its state from them"
+              : ""));
 }
 
 absl::Status StateMachine::Load() {
@@ -85,6 +86,8 @@ absl::Status StateMachine::Load() {
   RETURN_IF_ERROR(ResumePartitions());
   shard_log_ =
       std::make_unique<ShardLog>(store_.get(), partitions_.get(), &shards_);
+  stream_sizes_ =
+      std::make_unique<StreamSizes>(store_.get(), partitions_.get());
   return partitions_->PrepareNext();
 }
 
@@ -118,7 +121,7 @@ absl::Status StateMachine::LoadPositions() {
         !row.ParseFromArray(value.data(), static_cast<int>(value.size())))
       return absl::DataLossError("malformed row of a group");
     if (group->value() >= kGroupCountMax)
-      return absl::DataLossError("a row of a group that there cannot be");
+      return absl::DataLossError("a row has an invalid group number");
     applied_[group->value()] = {row.applied_index(), row.applied_term(),
                                 row.stamp_ms(), row.installed_index()};
     if (row.has_membership()) {
@@ -156,7 +159,7 @@ absl::Status StateMachine::LoadStreams() {
                    store_->Get(*store_->tables(), NextStreamIdKey().view()));
   if (!next) return absl::OkStatus();
   if (next->size() != sizeof(uint32_t))
-    return absl::DataLossError("malformed row of the next stream's number");
+    return absl::DataLossError("malformed row of the next stream ID");
   absl::MutexLock lock(&write_mu_);
   next_stream_id_ = LoadLittle<uint32_t>(next->data());
   return absl::OkStatus();
@@ -213,11 +216,11 @@ absl::Status StateMachine::LoadConsumerGroups() {
 absl::Status StateMachine::LoadTables() {
   ItemTables tables;
   for (const KeyKind kind : {KeyKind::kItemTable, KeyKind::kItem}) {
-    RETURN_IF_ERROR(ForEachRow(
-        *store_, kind,
-        [&tables](absl::string_view key, absl::string_view value) {
-          return AddTableRow(key, value, &tables);
-        }));
+    RETURN_IF_ERROR(
+        ForEachRow(*store_, kind,
+                   [&tables](absl::string_view key, absl::string_view value) {
+                     return AddTableRow(key, value, &tables);
+                   }));
   }
   tables_.Replace(std::move(tables));
   return absl::OkStatus();

@@ -19,10 +19,10 @@ namespace trireme {
 namespace {
 
 absl::Status CountedFurther() {
-  return MakeError(
-      ErrorReason::kInvalidArgument,
-      "the backup is of a cluster that has counted further than this one: "
-      "restore it as a whole, into a new cluster");
+  return MakeError(ErrorReason::kInvalidArgument,
+                   "the backup's sequence numbers or timestamps are ahead of "
+                   "this cluster's; restore the whole backup into a new "
+                   "cluster with `triremed --restore`");
 }
 
 // In order, and before all that may still come: `index` and `stamp_ms` are the

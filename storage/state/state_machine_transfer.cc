@@ -35,8 +35,8 @@ void HideBlocksBeyond(LogIndex index, std::vector<ShardChange>* shards) {
 // One that was added is known once the catalogue here tells of it.
 absl::Status StateMachine::CheckKnown(GroupId group) const {
   if (group.value() < catalog_.group_count()) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("there is no group ", group.value(), " here"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "replication group ", group.value(), " does not exist on this node"));
 }
 
 absl::StatusOr<std::string> StateMachine::DescribeHeld(GroupId group) {
@@ -133,8 +133,8 @@ absl::Status StateMachine::FinishInstall(GroupId group,
     if (install == installs_.end() || !install->second.complete() ||
         install->second.position().index != position.index) {
       return absl::FailedPreconditionError(
-          absl::StrCat("catch-up of group ", group.value(), " to index ",
-                       position.index, " is not complete"));
+          absl::StrCat("the snapshot transfer of group ", group.value(),
+                       " to index ", position.index, " is incomplete"));
     }
     // A source behind us has nothing to give.
     if (position.index > Applied(group).index) {

@@ -47,8 +47,8 @@ absl::StatusOr<std::unique_ptr<Store::Snapshot>> StateWatch::Take(
   }
   if (newest_ < index) return nullptr;
   return absl::FailedPreconditionError(absl::StrCat(
-      "group ", group_.value(), " stands at entry ", newest_,
-      " and its state after entry ", index, " is not held any more"));
+      "group ", group_.value(), " is at entry ", newest_,
+      " and its state after entry ", index, " is no longer available"));
 }
 
 std::vector<Store::FamilyRef> StateWatch::kept() const {

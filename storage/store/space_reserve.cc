@@ -45,8 +45,8 @@ bool SpaceReserve::GiveUp() {
   absl::MutexLock lock(&mu_);
   if (bytes_ == 0) return false;
   bytes_ = 0;
-  LogWarning(absl::StrCat("store: no space for a small file; ", path_,
-                          " is given up"));
+  LogWarning(absl::StrCat("store: the disk is full; deleting the reserve file ",
+                          path_, " to free space"));
   return ::unlink(path_.c_str()) == 0;
 }
 

@@ -32,9 +32,9 @@ absl::Status ToStatus(const rocksdb::Status& status) {
 
 absl::Status Damaged(const std::string& directory, absl::string_view what) {
   return absl::DataLossError(absl::StrCat(
-      "the store in ", directory, " is damaged: ", what,
-      ". Move the directory away and start the node again: it copies its "
-      "state from its peers"));
+      "the store in ", directory, " is corrupt: ", what,
+      "; if the other two nodes are healthy, move the directory away and "
+      "restart: the node then copies its state from them"));
 }
 
 // What RocksDB adds to a key and its value, about.
@@ -84,7 +84,8 @@ absl::Status CheckNothingIsOrphaned(const std::string& directory) {
     if (name == "MANIFEST-000001") continue;
     if (absl::EndsWith(name, ".sst") || absl::StartsWith(name, "MANIFEST-"))
       return Damaged(directory,
-                     absl::StrCat("CURRENT is missing beside ", name));
+                     absl::StrCat("the file CURRENT is missing, although ",
+                                  name, " exists"));
   }
   if (error) {
     return absl::InternalError(
@@ -308,9 +309,9 @@ bool Store::AwaitFlush() {
 absl::StatusOr<Store::FamilyRef> Store::CreateFamily(const std::string& name) {
   absl::MutexLock lock(&families_mu_);
   if (!AwaitFlush()) {
-    return MakeError(ErrorReason::kDiskFull,
-                     absl::StrCat("a flush of ", directory_,
-                                  " waits for space on its disk"));
+    return MakeError(
+        ErrorReason::kDiskFull,
+        absl::StrCat("a flush of ", directory_, " is waiting for disk space"));
   }
   if (!files_->HasSpaceToSpare()) return NoSpaceTo("make", directory_);
   rocksdb::ColumnFamilyHandle* handle = nullptr;
@@ -399,6 +400,19 @@ std::unique_ptr<Store::Iterator> Store::NewIterator(
       new Iterator(std::move(family), std::move(bounds), std::move(iterator)));
 }
 
+std::unique_ptr<Store::Iterator> Store::NewUnflushedScan(
+    FamilyRef family) const {
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kMemtableTier;
+  const absl::Status failure = Complete(*family);
+  std::unique_ptr<rocksdb::Iterator> iterator(
+      failure.ok() ? db_->NewIterator(options, family->handle_)
+                   : rocksdb::NewErrorIterator(
+                         rocksdb::Status::IOError(failure.ToString())));
+  return std::unique_ptr<Iterator>(
+      new Iterator(std::move(family), /*bounds=*/nullptr, std::move(iterator)));
+}
+
 std::unique_ptr<Store::Snapshot> Store::NewSnapshot() const {
   std::unique_ptr<Snapshot> snapshot;
   writer_->WithAll([&](const rocksdb::Status& written) {
@@ -475,6 +489,25 @@ uint64_t Store::bytes_on_disk() const {
   (void)db_->GetAggregatedIntProperty(
       rocksdb::DB::Properties::kTotalSstFilesSize, &bytes);
   return bytes;
+}
+
+absl::StatusOr<BlockSizes> Store::FlushedBlockSizes(
+    const Family& family) const {
+  rocksdb::TablePropertiesCollection files;
+  RETURN_IF_ERROR(
+      ToStatus(db_->GetPropertiesOfAllTables(family.handle_, &files)));
+  BlockSizes sizes;
+  for (const auto& [path, file] : files)
+    sizes.AddFile(file->user_collected_properties);
+  return sizes;
+}
+
+uint64_t Store::FamilyVersion(const Family& family) const {
+  uint64_t version = 0;
+  (void)db_->GetIntProperty(family.handle_,
+                            rocksdb::DB::Properties::kCurrentSuperVersionNumber,
+                            &version);
+  return version;
 }
 
 uint64_t Store::family_bytes_on_disk(const Family& family) const {

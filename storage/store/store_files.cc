@@ -190,8 +190,7 @@ rocksdb::IOStatus StoreFiles::WriteWithSpace(absl::string_view path,
   return Keep(Repeat(std::move(status), write));
 }
 
-rocksdb::IOStatus StoreFiles::TakeRoom(absl::string_view path,
-                                       uint64_t bytes) {
+rocksdb::IOStatus StoreFiles::TakeRoom(absl::string_view path, uint64_t bytes) {
   if (limit_ == nullptr || !IsTable(path)) return rocksdb::IOStatus::OK();
   const absl::Status taken = limit_->Take(bytes);
   if (taken.ok()) return rocksdb::IOStatus::OK();
@@ -202,11 +201,12 @@ rocksdb::IOStatus StoreFiles::Repeat(rocksdb::IOStatus status,
                                      Attempt attempt) {
   if (!IsPassing(status)) return status;
   if (waiting_.fetch_add(1) == 0) {
-    LogWarning(absl::StrCat("store: waits for space: ", status.ToString()));
+    LogWarning(
+        absl::StrCat("store: waiting for disk space: ", status.ToString()));
   }
   while (IsPassing(status) && Pause()) status = attempt();
   if (waiting_.fetch_sub(1) == 1 && status.ok()) {
-    LogInfo("store: has space again");
+    LogInfo("store: disk space is available again");
   }
   return status;
 }

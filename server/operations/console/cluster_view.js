@@ -30,11 +30,11 @@ function nodeCard(status, node, heading) {
   const groups = status.groups.filter(
       (group) => group.replicas.some((one) => one.node_id === node.node_id));
   const facts = [
-    ['Leads', `${node.groups_led} of ${groups.length} groups`],
-    ['Behind', `${count(lagOf(status, node))} entries`],
-    ['Up', duration(node.uptime_ms)],
-    ['Data', bytes(used)],
-    ['Free', node.disk_full ? `${bytes(free)}, too little` : bytes(free)],
+    ['Leader of', `${node.groups_led} of ${groups.length} groups`],
+    ['Lag', `${count(lagOf(status, node))} entries`],
+    ['Uptime', duration(node.uptime_ms)],
+    ['Disk used', bytes(used)],
+    ['Disk free', node.disk_full ? `${bytes(free)} (too low)` : bytes(free)],
     ['Version', node.version],
   ];
   return make(
@@ -53,7 +53,7 @@ function nodeCard(status, node, heading) {
       node.unreachable_peers.map(
           (peer) => make(
               'p', {class: 'bad'},
-              `does not reach node ${peer.node_id}: ${peer.why}`)));
+              `Cannot reach node ${peer.node_id}: ${peer.why}`)));
 }
 
 // What a cell is and takes; `written`: its newest rates, if it has told them.
@@ -69,9 +69,9 @@ function cellFacts(cell, written) {
         `${count(written.records_per_second)} records/s`);
   }
   if (cell.leaving) {
-    facts.push('leaves: the first cell takes over what it has');
+    facts.push('being removed: its data is moving to the first cell');
   } else if (cell.drained) {
-    facts.push('drained: its shards go on elsewhere');
+    facts.push('drained: its shards move to other cells');
   }
   return facts.join(' · ');
 }
@@ -114,9 +114,9 @@ function placeOf(status, group_id) {
 
 /** @param {ClusterStatus} status */
 const moveTable = (status) => table(
-    'Shards that went on elsewhere',
+    'Recently moved shards',
     [
-      ['When', (one) => time(Number(one.moved_at_ms))],
+      ['Time', (one) => time(Number(one.moved_at_ms))],
       ['Stream', (one) => one.stream_name],
       ['Shard', (one) => one.shard_id],
       ['From', (one) => placeOf(status, one.from_group_id)],
@@ -156,9 +156,9 @@ export function clusterView() {
       ['Mode', (one) => one.stream_mode_details?.stream_mode ?? ''],
       ['Records/s', (one) => of(one, 'records_per_second', count), true],
       ['Bytes/s', (one) => of(one, 'bytes_per_second', bytes), true],
-      ['Readers behind', (one) => of(one, 'millis_behind', duration), true],
+      ['Reader lag', (one) => of(one, 'millis_behind', duration), true],
       ['Created', (one) => time(one.stream_creation_timestamp)],
-    ], wanted, 'No streams. `trireme stream create orders` makes one.'));
+    ], wanted, 'No streams. Create one with `trireme stream create NAME`.'));
   }
   return {
     title: 'Cluster',

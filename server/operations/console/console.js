@@ -29,7 +29,8 @@ function showHealth(status) {
   const text = ill.length === 0
     ? `${counted(status.nodes.length, 'node')} healthy, ` +
       counted(status.stream_count, 'stream')
-    : ill.map((node) => `${node.zone} is ${node.health}`).join(', ');
+    : ill.map((node) => `node ${node.node_id} in ${node.zone} is ` +
+                        node.health.toLowerCase().replace('_', ' ')).join(', ');
   if (health.textContent !== text) health.textContent = text;
   health.className = ill.length === 0 ? 'good' : 'bad';
 }

@@ -13,7 +13,7 @@ const HEIGHT = 30;
  */
 function curve(values, span, tell) {
   const known = values.filter((value) => value !== null);
-  if (known.length === 0) return make('span', {class: 'quiet'}, 'nothing yet');
+  if (known.length === 0) return make('span', {class: 'quiet'}, 'no data yet');
   const top = Math.max(1, ...known);
   const now = values.at(-1) ?? null;
   const label = `Up to ${tell(Math.max(...known))}, ` +

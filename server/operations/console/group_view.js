@@ -8,14 +8,14 @@ const workerTable = (workers) => table('Workers', [
   ['Worker', (one) => one.worker_id],
   ['Leases', (one) => count(one.lease_count), true],
   ['Bytes/s', (one) => bytes(one.bytes_per_second), true],
-], workers, 'No workers: nobody reads for this group.');
+], workers, 'This consumer group has no active workers.');
 
 /** @param {Lease[]} leases */
-const leaseTable = (leases) => table('Shards, those behind most first', [
+const leaseTable = (leases) => table('Shards, by highest lag', [
   ['Shard', (one) => one.shard_id],
   ['State', (one) => one.state.toLowerCase().replace('_', ' ')],
   ['Worker', (one) => one.worker_id],
-  ['Behind', (one) => duration(one.millis_behind), true],
+  ['Lag', (one) => duration(one.millis_behind), true],
   ['Checkpoint', (one) => one.checkpoint?.sequence_number ||
                           (one.checkpoint?.kind ?? '')],
 ], leases, 'No shards.');
@@ -46,7 +46,7 @@ export function groupView(stream, group) {
     title: group,
     element: make('div', {},
       make('h2', {}, `Consumer group ${group}`),
-      make('p', {}, 'Reads ', make('a', {
+      make('p', {}, 'Stream: ', make('a', {
         href: `#/stream/${encodeURIComponent(stream)}`}, stream)),
       past, members),
     async refresh() {
@@ -57,8 +57,8 @@ export function groupView(stream, group) {
       const {title, draw} = curvesOf(history);
       const values = history.consumer_groups[group];
       show(past, table('Lag', [
-        ['Of', () => 'the shard that is behind most'],
-        ['Behind', () => duration(values?.at(-1)), true],
+        ['Measure', () => 'Highest lag of any shard'],
+        ['Now', () => duration(values?.at(-1)), true],
         [title, () => draw(values, (ms) => `${duration(ms)} behind`)],
       ], [history]));
     },

@@ -35,21 +35,21 @@ export async function readersOf(about, history) {
       ['Workers', (one) => count(one.worker_count), true],
       ['Leases', (one) => `${one.lease_count}, ${one.free_lease_count} free`,
        true],
-      ['Behind', (one) => tellBehind(lagOf(one)), true],
+      ['Lag', (one) => tellBehind(lagOf(one)), true],
       [title, (one) => past(lagOf(one))],
     ], groups, 'No consumer groups.'),
     table('Registered consumers', [
       ['Consumer', (one) => one.consumer_name],
       ['Status', (one) => one.consumer_status],
-      ['Since', (one) => time(one.consumer_creation_timestamp)],
-      ['Behind', (one) => tellBehind(consumerLagOf(one)), true],
+      ['Registered', (one) => time(one.consumer_creation_timestamp)],
+      ['Lag', (one) => tellBehind(consumerLagOf(one)), true],
       [title, (one) => past(consumerLagOf(one))],
     ], consumers, 'No registered consumers.'),
     table('All readers', [
-      ['Who', () => 'those above, and those without a name'],
-      ['Behind', () => tellBehind(history.millis_behind), true],
+      ['Readers', () => 'All of the above, and unregistered readers'],
+      ['Lag', () => tellBehind(history.millis_behind), true],
       [title, () => past(history.millis_behind)],
     ], history.millis_behind.length > 0 ? [history] : [],
-          'Nobody has read it of late.'),
+          'No recent reads.'),
   ];
 }

@@ -12,17 +12,17 @@ function busiestKeys(records) {
   const times = new Map();
   for (const {key} of records) times.set(key, (times.get(key) ?? 0) + 1);
   const keys = [...times].sort((a, b) => b[1] - a[1]).slice(0, KEYS_SHOWN);
-  return make('p', {class: 'quiet'}, 'Most frequent keys of these: ',
+  return make('p', {class: 'quiet'}, 'Most frequent keys on this page: ',
               keys.map(([key, n]) => `${key || '(none)'} ×${n}`).join(', '));
 }
 
 /** @param {(UserRecord & {at: string, number: string})[]} records */
 const recordTable = (records) => table(counted(records.length, 'record'), [
   ['Arrived', (one) => time(one.at)],
-  ['Key', (one) => one.key],
+  ['Partition key', (one) => one.key],
   ['Data', (one) => make('pre', {}, textOf(one.bytes))],
   ['Sequence number', (one) => make('code', {}, one.number)],
-], records, 'No records there.');
+], records, 'No records at this position.');
 
 // As GetShardIterator wants it.
 /**
@@ -48,9 +48,9 @@ export function readPanel(stream) {
   const from = make('select', {name: 'from', onchange() {
     when.hidden = from.value !== 'TIME';
     moment.required = !when.hidden;
-  }}, make('option', {value: 'RECENT'}, 'the last five minutes'),
-      make('option', {value: 'TRIM_HORIZON'}, 'the oldest on'),
-      make('option', {value: 'TIME'}, 'a time on'));
+  }}, make('option', {value: 'RECENT'}, 'Five minutes ago'),
+      make('option', {value: 'TRIM_HORIZON'}, 'The oldest record'),
+      make('option', {value: 'TIME'}, 'A specific time'));
   const found = make('div', {'aria-live': 'polite'});
   const more = make('button', {type: 'button', hidden: true, onclick: next},
                     'Next records');
@@ -115,10 +115,11 @@ export function putPanel(stream) {
       stream_name: stream, partition_key: key.value,
       data: btoa(Array.from(raw, (byte) => String.fromCharCode(byte)).join('')),
     });
-    done.replaceChildren(`Written to ${at.shard_id} as ${at.sequence_number}`);
+    done.replaceChildren(
+      `Written to ${at.shard_id} with sequence number ${at.sequence_number}`);
   }
   const button = make('button', {class: 'primary'}, 'Put');
-  const why = make('span', {class: 'quiet'}, 'Sign in first.');
+  const why = make('span', {class: 'quiet'}, 'Sign in to put records.');
   return {
     element: make('form', {class: 'row', onsubmit: put},
       make('label', {}, 'Partition key', key),

@@ -42,14 +42,14 @@ function hottestKey({samples}) {
 /** @param {Loads} loads */
 function shardTable(loads) {
   const seconds = Math.round(loads.seconds);
-  return table(seconds === 0 ? 'Being measured…'
-                             : `Written over the last ${seconds} s`, [
+  return table(seconds === 0 ? 'Measuring…'
+                             : `Write throughput over the last ${seconds} s`, [
     ['Shard', (one) => one.shard_id],
-    ['Share of keys', (one) => `${((one.to - one.from) * 100).toFixed(1)} %`,
+    ['Share of hash range', (one) => `${((one.to - one.from) * 100).toFixed(1)} %`,
      true],
     ['Records/s', (one) => count(one.records_per_second.toFixed(1)), true],
     ['Bytes/s', (one) => bytes(one.bytes_per_second), true],
-    ['Hottest key', hottestKey, true],
+    ['Share of hottest key', hottestKey, true],
   ], loads.shards, 'No open shards.');
 }
 
@@ -59,18 +59,18 @@ function writtenTable(history) {
   /** @type {[string, Series, Format][]} */
   const rows = [['Records/s', history.records_per_second, count],
                 ['Bytes/s', history.bytes_per_second, bytes]];
-  return table('Written to all shards', [
-    ['What', ([name]) => name],
+  return table('Write throughput of all shards', [
+    ['Metric', ([name]) => name],
     ['Now', ([, values, tell]) => tell(values.at(-1) ?? 0), true],
     [title, ([, values, tell]) => draw(values, tell)],
   ], rows);
 }
 
 /** @param {ScalingDecision[]} decisions */
-const decisionTable = (decisions) => table('Decided by the cluster', [
-  ['When', (one) => time(one.decided_at)],
-  ['What', (one) => one.action],
-  ['Why', (one) => one.reason],
+const decisionTable = (decisions) => table('Autoscaling decisions', [
+  ['Time', (one) => time(one.decided_at)],
+  ['Action', (one) => one.action],
+  ['Reason', (one) => one.reason],
 ], decisions, 'No scaling decisions yet.');
 
 /**
@@ -102,7 +102,7 @@ export function streamView(name) {
       facts.textContent = [
         about.stream_status, about.stream_mode_details?.stream_mode,
         counted(about.open_shard_count, 'open shard'),
-        `keeps records ${about.retention_period_hours} h`,
+        `retention ${about.retention_period_hours} h`,
         about.encryption_type === 'KMS' ? 'encrypted' : 'not encrypted',
       ].join(' · ');
       show(shards, rangePicture(loads), shardTable(loads),
