@@ -1,0 +1,198 @@
+"""`triremed --check-config`, paths with `~`, and the configuration's reference."""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+import unittest
+from unittest import mock
+
+from issuer import Issuer, openssl
+from production import BINARIES, ProductionTest, events
+
+TRIREMED = pathlib.Path(BINARIES).resolve() / "triremed"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/configuration.md"
+UNKNOWN = "z" * 30  # It resembles no key, so the error lists all of them.
+
+
+def check(text, cwd=None, home=None):
+    """Runs --check-config on a file with this text."""
+    with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+        file.write(text)
+        file.flush()
+        return subprocess.run(
+            [TRIREMED, "--config", file.name, "--check-config"],
+            capture_output=True,
+            text=True,
+            cwd=cwd,
+            env={**os.environ, "HOME": str(home)} if home else None,
+            timeout=60,
+            check=False,
+        )
+
+
+def accepted_keys(wrap=lambda value: value, prefix=""):
+    """The keys of a section and of its subsections, as the parser lists them."""
+    errors = check(json.dumps(wrap({UNKNOWN: 1}))).stderr
+    listed = re.search(rf"unknown key '\S*{UNKNOWN}'; allowed here: (.*)", errors)
+    keys = set()
+    for key in listed[1].split(", ") if listed else ():
+        keys.add(prefix + key)
+        keys |= accepted_keys(lambda v, k=key: wrap({k: v}), f"{prefix}{key}.")
+        keys |= accepted_keys(lambda v, k=key: wrap({k: [v]}), f"{prefix}{key}[].")
+    return keys
+
+
+def documented(heading):
+    """The names in the first column of the page's tables with this heading."""
+    tables = re.findall(rf"^\| {heading} \|.*\n((?:\|.*\n)+)", PAGE.read_text(), re.M)
+    cells = re.findall(r"^\|([^|]*)\|", "".join(tables), re.M)
+    return set(re.findall(r"`([^` ]+)[^`]*`", "".join(cells)))
+
+
+class ReferenceTest(unittest.TestCase):
+    def test_the_page_lists_exactly_the_keys_that_the_parser_accepts(self):
+        keys = accepted_keys()
+        self.assertLessEqual({"peers[].id", "kinesis.tls.ca"}, keys)
+        self.assertEqual(keys, documented("Key"))
+
+    def test_the_page_lists_exactly_the_flags_of_the_help(self):
+        text = subprocess.check_output([TRIREMED, "--help"], text=True)
+        flags = set(re.findall(r"^  (?:-\w, )?(--[\w-]+)", text, re.M))
+        self.assertEqual(flags, documented("Flag"))
+
+    def test_the_examples_parse(self):
+        examples = re.findall(r"```yaml\n(cluster:.*?)```", PAGE.read_text(), re.S)
+        self.assertEqual(len(examples), 2)
+        for example in examples:
+            # The unknown key stops the check before it looks for any file.
+            errors = check(f"{example}{UNKNOWN}: 1\n").stderr.splitlines()
+            self.assertEqual(len(errors), 1, errors)
+            self.assertIn(UNKNOWN, errors[0])
+
+
+class CheckConfigTest(ProductionTest):
+    def setUp(self):
+        super().setUp()
+        self.node = self.cluster.nodes[0]
+        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def check(self, home=None, **changes):
+        """Checks the first node's configuration. None removes a key."""
+        merged = {**self.node.configuration(), **changes}
+        text = json.dumps({k: v for k, v in merged.items() if v is not None})
+        return check(text, cwd=self.scratch, home=home)
+
+    def assert_valid(self, summary, **changes):
+        done = self.check(**changes)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stdout, rf"\A\S+ is valid: .*{re.escape(summary)}.*\n\Z")
+        return done.stderr
+
+    def assert_invalid(self, error, **changes):
+        done = self.check(**changes)
+        self.assertEqual((done.returncode, done.stdout), (1, ""), done.stderr)
+        self.assertRegex(done.stderr, error)
+
+    def test_it_works_beside_the_running_node(self):
+        self.assert_valid(f"existing data directory {self.node.data}")
+        self.assertIsNone(self.node.process.poll())
+
+    def test_it_creates_no_file_and_runs_no_command(self):
+        warnings = self.assert_valid(
+            f"new data directory {self.scratch.resolve()}/a/data",
+            data_dir="a/data",
+            audit_log="b/audit.log",
+            master_keys=None,
+            master_keys_command="touch ran",
+        )
+        self.assertIn("`master_keys_command` was not run", warnings)
+        self.assertEqual(list(self.scratch.iterdir()), [])
+
+    def test_it_reports_errors_in_the_file(self):
+        self.assert_invalid("did you mean 'memory'", memroy="1GiB")
+        self.assert_invalid("without TLS", listen="0.0.0.0:7420", tls=None)
+
+    def test_a_new_exposed_cluster_needs_authentication(self):
+        exposed = {"listen": "0.0.0.0:7420", "access_keys": None}
+        self.assert_invalid("without authentication", data_dir="new", **exposed)
+        self.assert_valid("new data", data_dir="new", insecure=True, **exposed)
+        self.assert_valid("existing data", **exposed)
+
+    def test_every_certificate_must_match_its_key(self):
+        good = self.node.configuration()
+        wrong = {"key": str(self.cluster.certificates / "node-2.key")}
+        error = "`{}`: the private key does not match"
+        for key in ("tls", "peer_tls"):
+            self.assert_invalid(error.format(key), **{key: good[key] | wrong})
+        for key in ("kinesis", "operations"):
+            section = good[key] | {"tls": good["tls"] | wrong}
+            self.assert_invalid(error.format(f"{key}.tls"), **{key: section})
+
+    def test_it_warns_of_a_certificate_that_expires_soon(self):
+        tls = {"certificate": self.scratch / "a.crt", "key": self.scratch / "a.key"}
+        files = ("-out", tls["certificate"], "-keyout", tls["key"])
+        openssl("req", "-x509", "-nodes", "-days", 2, "-subj", "/CN=a", *files)
+        warnings = self.assert_valid("node 1", tls={k: str(v) for k, v in tls.items()})
+        self.assertRegex(warnings, "`tls` certificate .* expires on")
+
+    def test_key_files_must_load(self):
+        (self.scratch / "garbage").write_text("garbage\n")
+        for key in ("access_keys", "master_keys"):
+            self.assert_invalid("missing: No such file", **{key: "missing"})
+            self.assert_invalid("garbage:1:", **{key: "garbage"})
+        issuer = Issuer("https://issuer.invalid", self.scratch)
+        entry = {"issuer": issuer.name, "jwks_file": str(issuer.key_set)}
+        self.assert_valid("node 1", oidc_issuers=[entry])
+        entry["jwks_file"] = "garbage"
+        self.assert_invalid("`jwks_file` garbage", oidc_issuers=[entry])
+
+    def test_it_checks_the_paths_that_the_node_uses(self):
+        (self.scratch / "file").touch()
+        for path in ("file", "file/data"):
+            self.assert_invalid("`data_dir` .*Not a directory", data_dir=path)
+        self.assert_invalid("`audit_log` .*Is a directory", audit_log=".")
+        warnings = self.assert_valid("node 1", channels="file", transformers="none")
+        self.assertEqual(warnings.count("is not a directory"), 2)
+
+    def test_the_data_directory_must_belong_to_this_node(self):
+        other = str(self.cluster.nodes[1].data)
+        self.assert_invalid("belongs to node 2", data_dir=other)
+        self.assert_invalid("`groups` set to 8, but .* says 4", replication_groups=4)
+
+    def test_a_tilde_is_the_home_directory(self):
+        self.assert_valid(
+            f"existing data directory {self.node.data}",
+            data_dir="~/node-1",
+            home=self.cluster.directory,
+        )
+
+    def test_a_node_keeps_its_data_in_a_directory_named_tilde(self):
+        stream = self.new_stream("orders")
+        lines = self.put(stream, events(100))
+        home = self.scratch / "home"
+        home.mkdir()
+        (self.scratch / "~").symlink_to(self.cluster.directory)
+        self.node.stop()
+        self.cluster.settings["data_dir"] = "~/node-1"
+        try:
+            environment = mock.patch.dict(os.environ, HOME=str(home))
+            with contextlib.chdir(self.scratch), environment:
+                self.node.start()
+            self.cluster.wait_until_healthy()
+            self.assertIn("'~/node-1' is not expanded", self.node.log.read_text())
+            self.assertEqual(list(home.iterdir()), [])
+            client = self.root.through(self.node)
+            self.assertCountEqual(self.stored(stream, client), lines)
+        finally:
+            del self.cluster.settings["data_dir"]
+            self.node.stop()
+            self.node.start()
+            self.cluster.wait_until_healthy()
+
+
+if __name__ == "__main__":
+    unittest.main()
