@@ -37,6 +37,7 @@
 #include "server/queues/queue_operations.h"
 #include "server/reading/read_operations.h"
 #include "server/reading/shard_reader.h"
+#include "server/reading/stream_usage.h"
 #include "server/reading/subscriptions.h"
 #include "server/tables/access_operations.h"
 #include "server/tables/data_key_operations.h"
@@ -55,6 +56,7 @@ struct BrokerCore {
   const ShardLogs logs;
   const ShardReader reader;
   WorkPool* const far_pool;
+  const StreamUsageMeter usage;
   Admission puts_admission;
   Admission reads_admission;
   Router router;

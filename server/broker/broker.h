@@ -63,6 +63,7 @@ class ShardTails;
 class StateMachine;
 class StreamOperations;
 class StreamRestore;
+class StreamUsageMeter;
 class SubscribeOperations;
 class Subscriptions;
 class TableOperations;
@@ -72,6 +73,7 @@ class Transport;
 class Upgrade;
 class WorkPool;
 class WriteMeter;
+class WrittenStreams;
 
 struct BrokerOptions {
   std::string cluster = "trireme";
@@ -129,6 +131,8 @@ struct BrokerParts {
   RemoteLogs* remote_logs = nullptr;
   WorkPool* far_pool = nullptr;           // Waits for other cells.
   const NodeCalls* node_calls = nullptr;  // Null: there are no peers.
+  // Null: write rates are not measured.
+  const WrittenStreams* write_rates = nullptr;
 };
 
 // What a node holds for its callers.
@@ -190,6 +194,7 @@ class Broker {
   ChannelOperations& channels();
   KeptChannels& kept_channels();  // The same.
   TrafficMetrics& traffic();
+  const StreamUsageMeter& usage() const;
   // Null: there are no peers to compare with.
   ReplicaVerifier* verifier() const { return verifier_; }
   GroupBackups* backups() const { return backups_; }

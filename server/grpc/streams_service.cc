@@ -3,8 +3,10 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/access/authorizer.h"
 #include "server/api/shard_lineage.h"
 #include "server/api/type_names.h"
 #include "server/broker/reshard_operations.h"
@@ -15,6 +17,7 @@
 #include "server/grpc/consumer_calls.h"
 #include "server/grpc/record_messages.h"
 #include "server/grpc/stream_messages.h"
+#include "server/reading/stream_usage.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
@@ -249,14 +252,61 @@ void OnDescribeStreamSummary(UnaryCallPtr<v1::DescribeStreamSummaryRequest,
                                                  Respond(std::move(call)));
 }
 
-void OnListStreams(
-    UnaryCallPtr<v1::ListStreamsRequest, v1::ListStreamsResponse> call,
-    absl::Duration timeout) {
+using ListStreamsCall =
+    UnaryCallPtr<v1::ListStreamsRequest, v1::ListStreamsResponse>;
+
+// Usage needs the permission that guards the same figures on the operations
+// port. A user without it gets the plain list, so no denial is audited.
+bool MayReadUsage(Authorizer& authorizer, const Caller& caller) {
+  const ApiOperation& operation = DeclaredOperation("trireme:GetMetrics");
+  const AccessedResource cluster{"*"};
+  const auto user = authorizer.UserOf(caller);
+  if (user == nullptr) {
+    return authorizer.Check(caller, operation, cluster, RequestValues()).ok();
+  }
+  return authorizer.Decide(*user, caller, operation, cluster, RequestValues())
+             .outcome == AccessDecision::Outcome::kAllow;
+}
+
+void SetUsage(const StreamUsage& usage, v1::StreamSummary* summary) {
+  if (usage.size_bytes) summary->set_size_bytes(*usage.size_bytes);
+  if (!usage.write_rate) return;
+  summary->set_write_bytes_per_second(usage.write_rate->bytes);
+  summary->set_write_records_per_second(usage.write_rate->records);
+}
+
+void ReplyWithStreams(ListStreamsCall call, const ListStreamsResponse& found,
+                      absl::Duration timeout) {
+  Broker& broker = call->broker();
+  v1::ListStreamsResponse response = ToResponse(found, broker.account());
+  if (!call->request().include_usage() || found.streams.empty() ||
+      !MayReadUsage(broker.authorizer(), call->caller())) {
+    return call->Reply(std::move(response));
+  }
+  broker.usage().Measure(
+      found.streams, timeout,
+      [call = std::move(call), response = std::move(response)](
+          const std::vector<StreamUsage>& usages) mutable {
+        int next = 0;
+        for (const StreamUsage& usage : usages) {
+          SetUsage(usage, response.mutable_stream_summaries(next++));
+        }
+        call->Reply(std::move(response));
+      });
+}
+
+void OnListStreams(ListStreamsCall call, absl::Duration timeout) {
   const v1::ListStreamsRequest& message = call->request();
-  call->broker().streams().ListStreams(
+  Broker& broker = call->broker();
+  broker.streams().ListStreams(
       {message.limit(), message.exclusive_start_stream_name(),
        message.next_token()},
-      timeout, Respond(std::move(call)));
+      timeout,
+      [call = std::move(call),
+       timeout](const absl::StatusOr<ListStreamsResponse>& found) mutable {
+        if (!found.ok()) return call->Reply(found.status());
+        ReplyWithStreams(std::move(call), *found, timeout);
+      });
 }
 
 void OnListShards(

@@ -9,6 +9,7 @@ void WrittenStreams::Measure(absl::Duration now) {
   rates_.clear();
   const std::optional<absl::Duration> before = std::exchange(measured_, now);
   if (!before.has_value()) return written_.clear();
+  has_rates_ = true;
   const double seconds = absl::ToDoubleSeconds(now - *before);
   for (auto& [stream, written] : written_) {
     rates_[stream] = {static_cast<double>(written.bytes) / seconds,
@@ -25,6 +26,11 @@ void WrittenStreams::Measure(absl::Duration now) {
 WrittenStreams::Rates WrittenStreams::rates() const {
   absl::MutexLock lock(&mu_);
   return rates_;
+}
+
+bool WrittenStreams::has_rates() const {
+  absl::MutexLock lock(&mu_);
+  return has_rates_;
 }
 
 void WrittenStreams::OnApplied(const CommittedEntry& /*entry*/,

@@ -35,6 +35,8 @@ class WrittenStreams : public AppliedObserver {
   void Measure(absl::Duration now);
   // As measured last.
   Rates rates() const;
+  // False until a first period has been measured.
+  bool has_rates() const;
 
   // AppliedObserver
   void OnApplied(const CommittedEntry& entry,
@@ -52,6 +54,7 @@ class WrittenStreams : public AppliedObserver {
   absl::flat_hash_map<StreamId, Written> written_ ABSL_GUARDED_BY(mu_);
   std::optional<absl::Duration> measured_ ABSL_GUARDED_BY(mu_);  // When.
   Rates rates_ ABSL_GUARDED_BY(mu_);
+  bool has_rates_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace trireme

@@ -32,6 +32,7 @@
 #include "storage/shards/producers.h"
 #include "storage/shards/shard_log.h"
 #include "storage/shards/shard_table.h"
+#include "storage/shards/stream_sizes.h"
 #include "storage/state/replicated_state.h"
 #include "storage/state/state_transfer.h"
 #include "storage/store/store.h"
@@ -98,6 +99,7 @@ class StateMachine : public ReplicatedState {
   const LeaseTable& leases() const { return leases_; }
   const ItemTableSet& tables() const { return tables_; }
   const ShardLog& shard_log() const;
+  const StreamSizes& stream_sizes() const { return *stream_sizes_; }
   // Thread-safe, from memory.
   ShardState GetShardState(GroupId group, ShardKey shard) const;
   // What is known of those who put to the shard exactly once. Reads the store.
@@ -299,7 +301,8 @@ class StateMachine : public ReplicatedState {
   Catalog catalog_;
   LeaseTable leases_;
   ItemTableSet tables_;
-  std::unique_ptr<ShardLog> shard_log_;  // Set by Open.
+  std::unique_ptr<ShardLog> shard_log_;        // Set by Open.
+  std::unique_ptr<StreamSizes> stream_sizes_;  // Set by Open.
 
   // The writer: the applier mostly, sometimes a catch-up. Under it only
   // the locks inside the objects above are taken, each on its own.

@@ -9,6 +9,7 @@
 #include <limits>
 #include <optional>
 
+#include "storage/store/block_sizes.h"
 #include "storage/store/keys.h"
 #include "storage/store/store_log.h"
 
@@ -85,6 +86,7 @@ rocksdb::ColumnFamilyOptions PartitionOptions(uint64_t write_buffer_bytes,
   options.level0_stop_writes_trigger = 1 << 30;
   options.soft_pending_compaction_bytes_limit = 0;
   options.hard_pending_compaction_bytes_limit = 0;
+  options.table_properties_collector_factories.push_back(MakeBlockCounters());
   return options;
 }
 

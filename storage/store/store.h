@@ -25,6 +25,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/base/monotonic_event.h"
+#include "storage/store/block_sizes.h"
 #include "storage/store/held_blocks.h"
 
 namespace rocksdb {
@@ -193,6 +194,8 @@ class Store {
   std::unique_ptr<Iterator> NewScan(FamilyRef family,
                                     absl::string_view upper_bound,
                                     const Snapshot* snapshot) const;
+  // Reads only the rows that are not flushed yet, and never the disk.
+  std::unique_ptr<Iterator> NewUnflushedScan(FamilyRef family) const;
   std::unique_ptr<Snapshot> NewSnapshot() const;
 
   // Makes everything written before this call durable. Blocks, on a full disk
@@ -209,6 +212,10 @@ class Store {
   absl::Status damage() const;
   uint64_t bytes_on_disk() const;
   uint64_t family_bytes_on_disk(const Family& family) const;
+  // Reads the properties of each of the family's files.
+  absl::StatusOr<BlockSizes> FlushedBlockSizes(const Family& family) const;
+  // Changes with every flush and compaction of the family.
+  uint64_t FamilyVersion(const Family& family) const;
 
  private:
   class FlushWatch;

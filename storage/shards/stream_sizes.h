@@ -1,0 +1,79 @@
+// StreamSizes adds up the bytes that this node stores for streams. It works
+// only when it is asked, and it caches the counts of partitions whose files
+// have not changed. It never reads records from the disk.
+//
+// Owned by the StateMachine; thread-safe. The cache does not survive a crash.
+#ifndef TRIREME_STORAGE_SHARDS_STREAM_SIZES_H_
+#define TRIREME_STORAGE_SHARDS_STREAM_SIZES_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "storage/base/ids.h"
+#include "storage/shards/partition_table.h"
+#include "storage/store/block_sizes.h"
+#include "storage/store/store.h"
+
+namespace trireme {
+
+class StreamSizes {
+ public:
+  // Unix milliseconds.
+  struct Lifetime {
+    int64_t created_ms = 0;
+    int64_t horizon_ms = 0;  // Records that arrived earlier have expired.
+  };
+  using Streams = std::map<StreamId, Lifetime>;
+  using Bytes = std::map<StreamId, uint64_t>;
+
+  // Both must outlive the object.
+  StreamSizes(const Store* store, const PartitionTable* partitions)
+      : store_(store), partitions_(partitions) {}
+
+  // The bytes of the streams' blocks in `groups`. Expired records count until
+  // their whole partition is before the horizon. A stream is missing from the
+  // result if it may have blocks in a file without counts. Blocks on the disk.
+  // Errors: those of the store, and DeadlineExceeded once `has_time` is false;
+  // a later call resumes from the cache.
+  absl::StatusOr<Bytes> Measure(const Streams& streams,
+                                const std::set<GroupId>& groups,
+                                absl::FunctionRef<bool()> has_time) const;
+
+ private:
+  struct Files {
+    std::weak_ptr<const Store::Family> family;
+    uint64_t version = 0;
+    BlockSizes sizes;
+  };
+  struct PartitionBytes {
+    Bytes bytes;
+    bool complete = true;
+  };
+
+  absl::StatusOr<PartitionBytes> MeasurePartition(
+      const Store::FamilyRef& family, const Streams& streams,
+      const std::set<GroupId>& groups) const;
+  absl::StatusOr<std::shared_ptr<const Files>> FilesOf(
+      const Store::FamilyRef& family) const;
+  void ForgetDroppedPartitions() const;
+
+  // Set at construction.
+  const Store* const store_;
+  const PartitionTable* const partitions_;
+
+  mutable absl::Mutex mu_;
+  // By the name of the family.
+  mutable std::map<std::string, std::shared_ptr<const Files>> cache_
+      ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_STORAGE_SHARDS_STREAM_SIZES_H_

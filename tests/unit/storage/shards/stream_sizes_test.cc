@@ -1,0 +1,102 @@
+#include "storage/shards/stream_sizes.h"
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "gtest/gtest.h"
+#include "storage/shards/block.h"
+#include "storage/store/block_sizes.h"
+#include "tests/unit/storage/state/state_fixture.h"
+#include "tests/unit/storage/state/test_time.h"
+
+namespace trireme {
+namespace {
+
+class StreamSizesTest : public ::testing::Test {
+ protected:
+  // A block of one record, whose key is "key".
+  static uint64_t Stored(size_t data_bytes) {
+    return kBlockHeaderBytes + 8 + 3 + data_bytes;
+  }
+
+  void SetUp() override {
+    for (const uint32_t group : {1, 2}) {
+      for (const uint32_t stream : {1, 2, 3})
+        replica_.Command(group, OpenShards(stream, {group}));
+    }
+  }
+
+  // Each group has the shard of its own number.
+  void Put(uint32_t group, uint32_t stream, size_t bytes,
+           int64_t stamp_ms = kStart) {
+    replica_.Apply(group,
+                   RecordsPayload(stamp_ms, {{ShardOf(stream, group),
+                                              {std::string(bytes, 'x')}}}));
+  }
+
+  uint64_t SizeOf(uint32_t stream, int64_t horizon_ms = 0,
+                  const std::set<GroupId>& groups = {GroupId(1), GroupId(2)}) {
+    return replica_.state()
+        .stream_sizes()
+        .Measure({{StreamId(stream), {0, horizon_ms}}}, groups,
+                 [] { return true; })
+        .value()
+        .at(StreamId(stream));
+  }
+
+  Replica replica_;
+};
+
+TEST_F(StreamSizesTest, ASizeIsExactBeforeAndAfterAFlushAndARestart) {
+  Put(1, 1, 5);
+  Put(1, 2, 100);
+  Put(2, 2, 70'000);
+  Put(2, 3, 7);
+  const uint64_t flushed = Stored(100) + Stored(70'000);
+  EXPECT_EQ(SizeOf(2), flushed);
+  ASSERT_TRUE(replica_.state().Flush().ok());
+  EXPECT_EQ(SizeOf(2), flushed);
+  Put(1, 2, 1);
+  EXPECT_EQ(SizeOf(2), flushed + Stored(1));
+  EXPECT_EQ(SizeOf(1), Stored(5));
+  EXPECT_EQ(SizeOf(4), 0u);
+  replica_.Crash();
+  EXPECT_EQ(SizeOf(2), flushed);
+}
+
+TEST_F(StreamSizesTest, OnlyTheGivenGroupsCount) {
+  Put(1, 1, 10);
+  Put(2, 1, 20);
+  EXPECT_EQ(SizeOf(1, 0, {GroupId(2)}), Stored(20));
+  ASSERT_TRUE(replica_.state().Flush().ok());
+  EXPECT_EQ(SizeOf(1, 0, {GroupId(1)}), Stored(10));
+}
+
+TEST_F(StreamSizesTest, PartitionsBeforeTheHorizonDoNotCount) {
+  Put(1, 1, 10, kStart);
+  Put(1, 1, 20, kStart + 2 * kHour);
+  EXPECT_EQ(SizeOf(1, kStart), Stored(10) + Stored(20));
+  EXPECT_EQ(SizeOf(1, kStart + kHour), Stored(20));
+}
+
+TEST_F(StreamSizesTest, NoPartialSumIsReportedWhenTimeRunsOut) {
+  Put(1, 1, 10);
+  const auto sizes = replica_.state().stream_sizes().Measure(
+      {{StreamId(1), {}}}, {GroupId(1)}, [] { return false; });
+  EXPECT_TRUE(absl::IsDeadlineExceeded(sizes.status()));
+}
+
+TEST(BlockSizesTest, AFileWithoutValidCountsMakesTheSumIncomplete) {
+  BlockSizes sizes;
+  sizes.AddFile({{"trireme.block.sizes", ""}});
+  EXPECT_TRUE(sizes.complete);
+  sizes.AddFile({});
+  EXPECT_FALSE(sizes.complete);
+  BlockSizes truncated;
+  truncated.AddFile({{"trireme.block.sizes", "12345"}});
+  EXPECT_FALSE(truncated.complete);
+}
+
+}  // namespace
+}  // namespace trireme
