@@ -42,27 +42,33 @@ int Show(Session& session, const absl::StatusOr<Commitment>& commitment) {
 }  // namespace
 
 void AddAccountCommands(CLI::App& app, Session& session) {
-  CLI::App* const account =
-      app.add_subcommand("account", "what is set for all streams together");
+  CLI::App* const account = app.add_subcommand(
+      "account", "Show and change the Kinesis account settings");
   account->require_subcommand(1);
   account->footer("\nExamples:\n  trireme account describe-account-settings\n");
   CLI::App* const describe = account->add_subcommand(
-      "describe-account-settings", "show the settings of all streams");
+      "describe-account-settings", "Show the account settings");
+  describe->alias("describe");
   describe->footer(
       "\nExamples:\n  trireme account describe-account-settings\n");
   RunWithClient(*describe, session, [&session](client::Client& client) {
     return Show(session, client.DescribeAccountSettings());
   });
   CLI::App* const update = account->add_subcommand(
-      "update-account-settings", "change the settings of all streams");
+      "update-account-settings", "Change the account settings");
+  update->alias("update");
   update->footer(
-      "\nExamples:\n  trireme account update-account-settings "
-      "--minimum-throughput-billing-commitment ENABLED\n");
+      "\n"
+      "Examples:\n"
+      "  trireme account update-account-settings \\\n"
+      "    --minimum-throughput-billing-commitment ENABLED\n");
   const auto status = std::make_shared<std::string>();
   update
-      ->add_option("--minimum-throughput-billing-commitment", *status,
-                   "ENABLED or DISABLED; allows warm throughput, for a day at "
-                   "least")
+      ->add_option(
+          "--minimum-throughput-billing-commitment", *status,
+          "Kinesis's On-demand Advantage switch, which bills nothing here. It "
+          "allows warm throughput and 50 registered consumers per stream. Once "
+          "enabled, it lasts at least 24 hours")
       ->required()
       ->check(CLI::IsMember({"ENABLED", "DISABLED"}));
   RunWithClient(*update, session, [&session, status](client::Client& client) {

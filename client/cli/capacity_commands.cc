@@ -72,13 +72,14 @@ int DescribeSummary(Session& session, client::Client& client,
   table.AddRow({"id", summary->stream_id()});
   table.AddRow({"open shards", absl::StrCat(summary->open_shard_count())});
   table.AddRow({"consumers", absl::StrCat(summary->consumer_count())});
-  table.AddRow({"largest record",
+  table.AddRow({"max record size",
                 absl::StrCat(summary->max_record_size_in_kib(), " KiB")});
   if (summary->has_warm_throughput()) {
-    table.AddRow(
-        {"warm throughput",
-         absl::StrCat(summary->warm_throughput().target_mibps(), " MiB/s, ",
-                      summary->warm_throughput().current_mibps(), " now")});
+    table.AddRow({"warm throughput",
+                  absl::StrCat(summary->warm_throughput().target_mibps(),
+                               " MiB/s target, ",
+                               summary->warm_throughput().current_mibps(),
+                               " MiB/s current")});
   }
   if (summary->stream_mode_details().stream_mode() == v1::ON_DEMAND) {
     table.AddRow(
@@ -170,7 +171,7 @@ void AddCapacityCommands(CLI::App& app, Session& session) {
     CLI::App* const added = stream.add_subcommand(name, help);
     added->footer(absl::StrCat("\nExamples:\n  trireme stream ", name,
                                " orders", example, "\n"));
-    added->add_option("STREAM", options->stream, "the stream's name")
+    added->add_option("STREAM", options->stream, "Name of the stream")
         ->required();
     RunWithClient(*added, session,
                   [&session, options, run](client::Client& client) {
@@ -178,28 +179,34 @@ void AddCapacityCommands(CLI::App& app, Session& session) {
                   });
     return added;
   };
-  constexpr char kWait[] = "until the stream is ACTIVE again";
-  add("describe-stream-summary", "show one stream, without its shards", "",
-      DescribeSummary);
+  constexpr char kWait[] = "Wait until the stream is ACTIVE again";
+  add("describe-stream-summary",
+      "Show a stream's settings without listing its shards", "",
+      DescribeSummary)
+      ->alias("summary");
   add("list-scaling-decisions",
-      "show what an on-demand stream did about its load, and why", "",
+      "List when and why an on-demand stream split or merged shards", "",
       ListScalingDecisions);
   CLI::App* const mode =
-      add("update-stream-mode", "change who says how many shards there are",
+      add("update-stream-mode",
+          "Switch a stream between provisioned and on-demand mode",
           " --stream-mode ON_DEMAND --wait", UpdateMode);
+  mode->alias("update-mode");
   AddModeOption(*mode, options->mode)->required();
   AddWarmThroughputOption(*mode, options->warm_mibps);
   mode->add_flag("--wait", options->wait, kWait);
   CLI::App* const warm =
       add("update-stream-warm-throughput",
-          "change what the stream is to be ready for",
-          " --warm-throughput-mibps 100 --wait", UpdateWarmThroughput);
+          "Set the throughput that an on-demand stream is prepared for",
+          " \\\n    --warm-throughput-mibps 100 --wait", UpdateWarmThroughput);
+  warm->alias("update-warm-throughput");
   AddWarmThroughputOption(*warm, options->warm_mibps)->required();
   warm->add_flag("--wait", options->wait, kWait);
   AddDistributionOption(
       *add("update-stream-record-distribution-strategy",
-           "change who says which shard a record goes to",
-           " --record-distribution-strategy AUTO", UpdateDistribution),
+           "Set how a stream assigns records to shards",
+           " \\\n    --record-distribution-strategy AUTO", UpdateDistribution)
+           ->alias("update-distribution"),
       options->distribution)
       ->required();
 }

@@ -12,25 +12,32 @@
 
 namespace trireme::cli {
 
-inline CLI::Option* AddModeOption(CLI::App& app, std::string& mode) {
+inline CLI::Option* AddModeOption(CLI::App& app, std::string& mode,
+                                  const std::string& help_suffix = "") {
   return app
       .add_option("--stream-mode", mode,
-                  "PROVISIONED: you say how many shards; ON_DEMAND: the "
-                  "service does")
+                  "Capacity mode. You set the shard count of a PROVISIONED "
+                  "stream, and an ON_DEMAND stream scales with its load" +
+                      help_suffix)
       ->check(CLI::IsMember({"PROVISIONED", "ON_DEMAND"}));
 }
-inline CLI::Option* AddDistributionOption(CLI::App& app,
-                                          std::string& strategy) {
+inline CLI::Option* AddDistributionOption(CLI::App& app, std::string& strategy,
+                                          const std::string& help_suffix = "") {
   return app
-      .add_option("--record-distribution-strategy", strategy,
-                  "USER_PARTITION_KEY: keys pick a record's shard; AUTO, on "
-                  "demand only: the service does")
+      .add_option(
+          "--record-distribution-strategy", strategy,
+          "How records are assigned to shards. USER_PARTITION_KEY hashes the "
+          "key. AUTO spreads records over all shards without ordering them by "
+          "key, and needs an on-demand stream" +
+              help_suffix)
       ->check(CLI::IsMember({"USER_PARTITION_KEY", "AUTO"}));
 }
 inline CLI::Option* AddWarmThroughputOption(CLI::App& app, int& mibps) {
   return app
       .add_option("--warm-throughput-mibps", mibps,
-                  "MiB a second that an on-demand stream is to be ready for")
+                  "Write throughput in MiB/s for which an on-demand stream "
+                  "keeps enough shards open. It needs the commitment of "
+                  "`trireme account update-account-settings`")
       ->check(InRange(0, 10'240));
 }
 

@@ -105,8 +105,7 @@ int Deregister(Session& session, client::Client& client,
       {{"StreamName", options.stream},
        {"ConsumerName", options.consumer},
        {"ConsumerStatus", "DELETED"}},
-      absl::StrCat("consumer ", options.consumer,
-                   " is not registered any more"));
+      absl::StrCat("consumer ", options.consumer, " is deregistered"));
 }
 
 CLI::App* Add(CLI::App& group, Session& session, const std::string& name,
@@ -128,8 +127,9 @@ void AddOfOne(CLI::App& group, Session& session, const std::string& name,
               const std::shared_ptr<ConsumerOptions>& options,
               ConsumerRun run) {
   CLI::App* const app = Add(group, session, name, help, example, options, run);
-  app->add_option("NAME", options->names,
-                  "the stream's name and the consumer's, or the consumer's ARN")
+  app->add_option(
+         "NAME", options->names,
+         "Names of the stream and the consumer, or the consumer's ARN alone")
       ->type_name("STREAM CONSUMER")
       ->required()
       ->expected(1, 2);
@@ -138,7 +138,8 @@ void AddOfOne(CLI::App& group, Session& session, const std::string& name,
       const std::vector<std::string>& names = options->names;
       if (names.size() == 1 && !absl::StartsWith(names[0], "arn:")) {
         return session.FailUsage(
-            "name the stream and the consumer, or give the consumer's ARN");
+            "expected a stream name and a consumer name, or the consumer's "
+            "ARN");
       }
       options->consumer = names.back();
       if (names.size() == 2) options->stream = names.front();
@@ -152,35 +153,44 @@ void AddOfOne(CLI::App& group, Session& session, const std::string& name,
 }  // namespace
 
 void AddConsumerCommands(CLI::App& app, Session& session) {
-  CLI::App& group =
-      *app.add_subcommand("consumer", "register, list, describe, deregister");
-  group.footer("\nExamples:\n  trireme consumer list orders\n");
+  CLI::App& group = *app.add_subcommand(
+      "consumer", "Manage registered consumers (enhanced fan-out)");
+  group.footer(
+      "\n"
+      "A registered consumer stores no position. For checkpoints and for "
+      "sharing shards\n"
+      "among workers, see `trireme consume` and `trireme group`.\n\n"
+      "Examples:\n"
+      "  trireme consumer list orders\n");
   group.require_subcommand(1);
   const auto options = std::make_shared<ConsumerOptions>();
   CLI::App* const registration =
       Add(group, session, "register",
-          "register a consumer, which gets records pushed at its own pace",
+          "Register a consumer that can subscribe to a stream",
           "  trireme consumer register orders billing\n"
           "  trireme consumer register orders audit --tags team=risk\n",
           options, Register);
-  registration->add_option("STREAM", options->stream, "the stream's name")
+  registration->alias("create");
+  registration->add_option("STREAM", options->stream, "Name of the stream")
       ->required();
   registration
-      ->add_option("CONSUMER", options->consumer,
-                   "1 to 128 of a-z A-Z 0-9 _ . -")
+      ->add_option(
+          "CONSUMER", options->consumer,
+          "Name of the consumer: 1 to 128 letters, digits, '_', '.' or '-'")
       ->required();
   AddTagsOption(*registration, "--tags,--tag", options->tags,
-                "KEY=VALUE ..., up to 50");
-  Add(group, session, "list", "list a stream's registered consumers",
+                "Tags of the consumer, up to 50");
+  Add(group, session, "list", "List a stream's registered consumers",
       "  trireme consumer list orders\n", options, List)
-      ->add_option("STREAM", options->stream, "the stream's name")
+      ->add_option("STREAM", options->stream, "Name of the stream")
       ->required();
-  AddOfOne(group, session, "describe", "show one registered consumer",
+  AddOfOne(group, session, "describe", "Show a registered consumer",
            "  trireme consumer describe orders billing\n", options, Describe);
   AddOfOne(group, session, "deregister",
-           "deregister a consumer; its subscriptions end",
+           "Deregister a consumer and end its subscriptions",
            "  trireme consumer deregister orders billing\n", options,
            Deregister);
+  group.get_subcommand("deregister")->alias("delete");
 }
 
 }  // namespace trireme::cli

@@ -166,18 +166,19 @@ absl::StatusOr<absl::Duration> ParseDuration(const std::string& text) {
     duration = *parsed;
   } else {
     return absl::InvalidArgumentError(absl::StrCat(
-        "'", text, "' is not a duration, for example 500ms, 10s or 2m"));
+        "'", text, "' is not a duration such as 500ms, 10s, 2m or 7d"));
   }
   if (duration <= absl::ZeroDuration()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the duration '", text, "' is not positive"));
+        absl::StrCat("the duration '", text, "' must be positive"));
   }
   return duration;
 }
 
 absl::StatusOr<v1::StartingPosition> ParseFrom(const std::string& text) {
   if (absl::EqualsIgnoreCase(text, "trim-horizon") ||
-      absl::EqualsIgnoreCase(text, "trim_horizon")) {
+      absl::EqualsIgnoreCase(text, "trim_horizon") ||
+      absl::EqualsIgnoreCase(text, "earliest")) {
     return client::FromTrimHorizon();
   }
   if (absl::EqualsIgnoreCase(text, "latest")) return client::FromLatest();
@@ -188,8 +189,8 @@ absl::StatusOr<v1::StartingPosition> ParseFrom(const std::string& text) {
   if (const auto time = ParseTimeText(text, absl::Now()))
     return client::FromTime(*time);
   return absl::InvalidArgumentError(absl::StrCat(
-      "'", text, "' is none of trim-horizon, latest, a time (", kTimeExamples,
-      "), a sequence number, after:SEQUENCE_NUMBER"));
+      "'", text, "' is not a position; use trim-horizon, latest, a time (",
+      kTimeExamples, "), a sequence number or after:SEQUENCE_NUMBER"));
 }
 
 std::string ParseShardId(const std::string& text) {

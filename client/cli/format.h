@@ -48,8 +48,9 @@ std::string Dump(const Json& json, bool indented);
 // "10s", "1.5m", or a bare number of seconds. Errors: InvalidArgument.
 absl::StatusOr<absl::Duration> ParseDuration(const std::string& text);
 
-// trim-horizon | latest | TIME | SEQ | after:SEQ, where TIME is RFC 3339, or a
-// duration meaning so long ago, or @ and unix seconds. Errors: InvalidArgument.
+// trim-horizon (or earliest) | latest | TIME | SEQ | after:SEQ, where TIME is
+// RFC 3339, or a duration meaning so long ago, or @ and unix seconds. Errors:
+// InvalidArgument.
 absl::StatusOr<v1::StartingPosition> ParseFrom(const std::string& text);
 
 // "3" and "shardId-000000000003" alike.

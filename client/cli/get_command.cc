@@ -35,7 +35,7 @@ class Printout {
         from_(from),
         left_(what.limit == 0 ? UINT64_MAX : what.limit),
         user_records_(std::move(user_records)),
-        printer_(session),
+        printer_(session, what.format),
         progress_(session.console(), "get", 0) {}
 
   absl::Status Print(const std::vector<std::string>& shards) {
@@ -135,7 +135,8 @@ int Get(Session& session, const GetOptions& options) {
   if (!from.ok()) return session.Fail(from.status());
   if (!from->sequence_number().empty() && options.what.shard.empty()) {
     return session.FailUsage(
-        "a sequence number belongs to one shard: name it with --shard");
+        "--from with a sequence number needs --shard, because a sequence "
+        "number belongs to one shard");
   }
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
@@ -165,27 +166,31 @@ int Get(Session& session, const GetOptions& options) {
 }  // namespace
 
 void AddGetCommand(CLI::App& app, Session& session) {
-  CLI::App* get = app.add_subcommand("get", "print the records there are");
-  get->footer(R"(
-Reads shard after shard to the newest record there is. Data that is not
-printable text is shown in base64, marked so; --output json gives an object on
-each line, its Data always in base64.
-
+  CLI::App* get = app.add_subcommand(
+      "get", "Print the stored records of a stream and exit");
+  get->footer(absl::StrCat(R"(
+Reads one shard after another, each up to its newest record. The default table
+shows data that is not printable text as base64:DATA. --output json prints one
+object per line, with Data always in base64.
+)",
+                           kRecordFormatHelp, R"(
 Examples:
   trireme get orders
   trireme get orders --shard 0 --from 2026-11-23T17:00:00Z --limit 10
-  trireme get orders --from 10m --output json | jq -r '.Data | @base64d'
-)");
+  trireme get orders --from 10m --format json | jq .Data.total
+  trireme get orders --format '%k\t%s\n'
+)"));
   const auto options = std::make_shared<GetOptions>();
   TailOptions& what = options->what;
   what.from = "trim-horizon";
-  get->add_option("STREAM", what.stream, "the stream's name")->required();
-  AddShardOption(*get, "--shard", what.shard, "only this one");
+  get->add_option("STREAM", what.stream, "Name of the stream")->required();
+  AddShardOption(*get, "--shard", what.shard, "Read only this shard");
   AddFromOption(*get, what.from);
-  AddLimitOption(*get, what.limit, "at most so many records");
+  AddLimitOption(*get, what.limit, "Exit after this many records");
+  AddFormatOption(*get, what.format);
   AddDeaggregateFlag(*get, what.deaggregate);
   get->add_flag("--follow", options->follow,
-                "go on with what comes later, as tail does");
+                "Keep printing new records, like `trireme tail`");
   get->callback([&session, options] {
     session.command = [&session, options] { return Get(session, *options); };
   });

@@ -1,15 +1,19 @@
 // Prints records as they come: aligned lines under one heading, or a JSON
-// object on each line. The caller serialises.
+// object on each line, or as --format says. The caller serialises.
 #ifndef TRIREME_CLIENT_CLI_RECORD_PRINTER_H_
 #define TRIREME_CLIENT_CLI_RECORD_PRINTER_H_
 
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "client/cli/format.h"
+#include "client/cli/record_format.h"
 #include "client/cli/session.h"
 #include "client/cli/standard_output.h"
+#include "client/internal/format/aggregation.h"
 #include "client/internal/format/utf8.h"
 #include "client/user_record.h"
 
@@ -17,10 +21,14 @@ namespace trireme::cli {
 
 class RecordPrinter {
  public:
-  explicit RecordPrinter(Session& session)
-      : out_(session.console().out), json_(session.json()) {}
+  explicit RecordPrinter(Session& session,
+                         std::optional<RecordFormat> format = std::nullopt)
+      : out_(session.console().out),
+        json_(session.json()),
+        format_(std::move(format)) {}
 
   void Print(const std::string& shard_id, const v1::Record& record) {
+    if (format_) return Print(shard_id, client::AsItIs(record));
     if (json_) {
       out_ << Dump(RecordJson(shard_id, record), false) << "\n";
       return;
@@ -30,6 +38,7 @@ class RecordPrinter {
   }
   // The number within an aggregate stands behind its sequence number.
   void Print(const std::string& shard_id, const client::UserRecord& record) {
+    if (format_) return format_->Print(out_, shard_id, record);
     if (json_) {
       out_ << Dump(RecordJson(shard_id, record), false) << "\n";
       return;
@@ -68,6 +77,7 @@ class RecordPrinter {
 
   std::ostream& out_;
   const bool json_;
+  const std::optional<RecordFormat> format_;
   bool heading_printed_ = false;
   size_t key_width_ = 12;
 };

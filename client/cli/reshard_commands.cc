@@ -95,8 +95,9 @@ CLI::App* Add(CLI::App& parent, Session& session, const std::string& name,
               int (*run)(Session&, const ReshardOptions&)) {
   CLI::App* const app = parent.add_subcommand(name, help);
   app->footer("\nExamples:\n" + examples);
-  app->add_option("STREAM", options->stream, "the stream's name")->required();
-  app->add_flag("--wait", options->wait, "until the stream is ACTIVE again");
+  app->add_option("STREAM", options->stream, "Name of the stream")->required();
+  app->add_flag("--wait", options->wait,
+                "Wait until the stream is ACTIVE again");
   app->callback([&session, options, run] {
     session.command = [&session, options, run] {
       return run(session, *options);
@@ -110,31 +111,32 @@ CLI::App* Add(CLI::App& parent, Session& session, const std::string& name,
 void AddReshardCommands(CLI::App& app, Session& session) {
   const auto options = std::make_shared<ReshardOptions>();
   CLI::App& shard = *app.get_subcommand("shard");
-  CLI::App* const split =
-      Add(shard, session, "split", "split a shard in two",
-          "  trireme shard split orders shardId-000000000000 --wait\n"
-          "  trireme shard split orders 0 --new-starting-hash-key "
-          "85070591730234615865843651857942052864\n",
-          options, Split);
-  AddShardOption(*split, "SHARD", options->shard, "its id")->required();
+  CLI::App* const split = Add(
+      shard, session, "split", "Split a shard in two",
+      "  trireme shard split orders shardId-000000000000 --wait\n"
+      "  trireme shard split orders 0 \\\n"
+      "    --new-starting-hash-key 85070591730234615865843651857942052864\n",
+      options, Split);
+  AddShardOption(*split, "SHARD", options->shard, "Shard to split")->required();
   split->add_option("--new-starting-hash-key", options->at,
-                    "where the upper half starts [default: in the middle]");
+                    "First hash key of the upper child shard [default: the "
+                    "middle of the range]");
   CLI::App* const merge =
-      Add(shard, session, "merge", "merge two neighbouring shards",
-          "  trireme shard merge orders shardId-000000000001 "
-          "shardId-000000000002 --wait\n",
-          options, Merge);
-  AddShardOption(*merge, "SHARD", options->shard, "its id")->required();
-  AddShardOption(*merge, "ADJACENT", options->adjacent, "its neighbour's id")
+      Add(shard, session, "merge", "Merge two adjacent shards",
+          "  trireme shard merge orders 1 2 --wait\n", options, Merge);
+  AddShardOption(*merge, "SHARD", options->shard, "Shard to merge")->required();
+  AddShardOption(*merge, "ADJACENT", options->adjacent,
+                 "Shard with the adjacent hash key range")
       ->required();
   CLI::App* const update =
       Add(*app.get_subcommand("stream"), session, "update-shard-count",
-          "split and merge until there are so many shards",
+          "Change the number of open shards by splitting and merging",
           "  trireme stream update-shard-count orders --target 8 --wait\n",
           options, UpdateShardCount);
   update
-      ->add_option("--target-shard-count,--target", options->target,
-                   "how many; at most double, at least half of now")
+      ->add_option(
+          "--target-shard-count,--target,--shards", options->target,
+          "New number of open shards, from half to double the current number")
       ->required();
 }
 

@@ -27,15 +27,14 @@ int Tag(Session& session, client::Client& client,
   return Conclude(
       session, client.TagResource(options.arn, *tags),
       {{"ResourceARN", options.arn}, {"Tags", *tags}},
-      absl::StrCat(options.arn, " has ", Counted(tags->size(), "tag"),
-                   " added or changed"));
+      absl::StrCat("set ", Counted(tags->size(), "tag"), " on ", options.arn));
 }
 
 int Untag(Session& session, client::Client& client,
           const ResourceOptions& options) {
   return Conclude(session, client.UntagResource(options.arn, options.tags),
                   {{"ResourceARN", options.arn}, {"TagKeys", options.tags}},
-                  absl::StrCat(options.arn, " has none of these tags now"));
+                  absl::StrCat("removed the tags from ", options.arn));
 }
 
 int ListTags(Session& session, client::Client& client,
@@ -56,7 +55,7 @@ int PutPolicy(Session& session, client::Client& client,
   return Conclude(session,
                   ShowWarnings(session, client.PutResourcePolicy(request)),
                   {{"ResourceARN", options.arn}, {"Policy", *policy}},
-                  absl::StrCat(options.arn, " has this policy now"));
+                  absl::StrCat("set the policy of ", options.arn));
 }
 
 int GetPolicy(Session& session, client::Client& client,
@@ -70,7 +69,7 @@ int DeletePolicy(Session& session, client::Client& client,
                  const ResourceOptions& options) {
   return Conclude(session, client.DeleteResourcePolicy(options.arn),
                   {{"ResourceARN", options.arn}},
-                  absl::StrCat(options.arn, " has no policy now"));
+                  absl::StrCat("deleted the policy of ", options.arn));
 }
 
 }  // namespace
@@ -80,38 +79,54 @@ void AddResourceCommands(CLI::App& app, Session& session) {
       "arn:aws:kinesis:us-east-1:000000000000:stream/orders";
   CLI::App* const resource = app.add_subcommand(
       "resource",
-      "tags and policies of what has an ARN: streams, consumers and queues");
+      "Manage tags and policies of streams, consumers, queues and channels");
   resource->require_subcommand(1);
-  resource->footer(absl::StrCat(
-      "\nExamples:\n  trireme resource list-tags-for-resource ", kArn, "\n"));
+  resource->footer(
+      absl::StrCat("\n"
+                   "Examples:\n"
+                   "  trireme resource list-tags-for-resource \\\n"
+                   "    ",
+                   kArn, "\n"));
   const auto options = std::make_shared<ResourceOptions>();
   const auto add = [&, options](const std::string& name,
+                                const std::string& alias,
                                 const std::string& help,
                                 const std::string& example, ResourceRun run) {
     CLI::App* const added = resource->add_subcommand(name, help);
-    added->footer(absl::StrCat("\nExamples:\n  trireme resource ", name, " ",
-                               kArn, example, "\n"));
-    added->add_option("ARN", options->arn, "its ARN")->required();
+    added->alias(alias);
+    added->footer(absl::StrCat("\nExamples:\n  trireme resource ", name,
+                               " \\\n    ", kArn, example, "\n"));
+    added
+        ->add_option("ARN", options->arn,
+                     "ARN of a stream, consumer, queue or channel")
+        ->required();
     RunWithClient(*added, session,
                   [&session, options, run](client::Client& client) {
                     return run(session, client, *options);
                   });
     return added;
   };
-  AddTagsOption(*add("tag-resource", "add tags, or change their values",
+  AddTagsOption(*add("tag-resource", "tag",
+                     "Add tags to a resource, or change their values",
                      " team=billing env=prod", Tag),
-                "TAG", options->tags, "tags; up to 50 of a resource")
+                "TAG", options->tags,
+                "Tags to set. A resource can have up to 50")
       ->required();
-  add("untag-resource", "remove tags", " team env", Untag)
-      ->add_option("KEY", options->tags, "their keys")
+  add("untag-resource", "untag", "Remove tags from a resource", " team env",
+      Untag)
+      ->add_option("KEY", options->tags, "Keys of the tags to remove")
       ->required();
-  add("list-tags-for-resource", "list its tags", "", ListTags);
-  add("put-resource-policy", "set its policy", " --policy file://policy.json",
-      PutPolicy)
-      ->add_option("--policy", options->policy, "JSON, or file://PATH")
+  add("list-tags-for-resource", "list-tags", "List a resource's tags", "",
+      ListTags);
+  add("put-resource-policy", "put-policy", "Set or replace a resource's policy",
+      " \\\n    --policy file://policy.json", PutPolicy)
+      ->add_option("--policy", options->policy,
+                   "Policy document as JSON, or file://PATH")
       ->required();
-  add("get-resource-policy", "show its policy", "", GetPolicy);
-  add("delete-resource-policy", "delete its policy", "", DeletePolicy);
+  add("get-resource-policy", "get-policy", "Print a resource's policy", "",
+      GetPolicy);
+  add("delete-resource-policy", "delete-policy", "Delete a resource's policy",
+      "", DeletePolicy);
 }
 
 }  // namespace trireme::cli

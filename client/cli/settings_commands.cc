@@ -32,11 +32,10 @@ int AddTags(Session& session, client::Client& client,
             const SettingsOptions& options) {
   const auto tags = ParseTags(options.tags);
   if (!tags.ok()) return session.Fail(tags.status());
-  return Conclude(
-      session, client.AddTags(options.stream, *tags),
-      {{"StreamName", options.stream}, {"Tags", *tags}},
-      absl::StrCat("stream ", options.stream, " has ",
-                   Counted(tags->size(), "tag"), " added or changed"));
+  return Conclude(session, client.AddTags(options.stream, *tags),
+                  {{"StreamName", options.stream}, {"Tags", *tags}},
+                  absl::StrCat("set ", Counted(tags->size(), "tag"),
+                               " on stream ", options.stream));
 }
 
 int RemoveTags(Session& session, client::Client& client,
@@ -44,7 +43,7 @@ int RemoveTags(Session& session, client::Client& client,
   return Conclude(
       session, client.RemoveTags(options.stream, options.tags),
       {{"StreamName", options.stream}, {"TagKeys", options.tags}},
-      absl::StrCat("stream ", options.stream, " has none of these tags now"));
+      absl::StrCat("removed the tags from stream ", options.stream));
 }
 
 int ListTags(Session& session, client::Client& client,
@@ -60,7 +59,7 @@ int UpdateMaxRecordSize(Session& session, client::Client& client,
   return Conclude(
       session, client.UpdateMaxRecordSize(options.stream, options.kib),
       {{"StreamName", options.stream}, {"MaxRecordSizeInKiB", options.kib}},
-      absl::StrCat("stream ", options.stream, " takes records of up to ",
+      absl::StrCat("stream ", options.stream, " accepts records of up to ",
                    options.kib, " KiB"));
 }
 
@@ -80,9 +79,8 @@ int ConcludeMonitoring(Session& session,
        {"CurrentShardLevelMetrics", before},
        {"DesiredShardLevelMetrics", after},
        {"StreamARN", changed->stream_arn()}},
-      absl::StrCat("shards of stream ", changed->stream_name(), " report ",
-                   after.empty() ? "no metrics of their own"
-                                 : absl::StrJoin(after, ", ")));
+      absl::StrCat("shard-level metrics of stream ", changed->stream_name(),
+                   ": ", after.empty() ? "none" : absl::StrJoin(after, ", ")));
 }
 
 int EnableMonitoring(Session& session, client::Client& client,
@@ -135,7 +133,7 @@ int DescribeLimits(Session& session, client::Client& client,
     console.out << Dump(json, true) << "\n";
     return kExitOk;
   }
-  Table table({{"WHAT"}, {"NOW"}, {"LIMIT"}});
+  Table table({{"RESOURCE"}, {"IN USE"}, {"LIMIT"}});
   table.AddRow({"open shards", absl::StrCat(limits->open_shard_count()),
                 absl::StrCat(limits->shard_limit())});
   table.AddRow({"on-demand streams",
@@ -165,8 +163,25 @@ CLI::App* AddOfStream(CLI::App& stream, Session& session,
                       const std::shared_ptr<SettingsOptions>& options,
                       SettingsRun run) {
   CLI::App* const app = Add(stream, session, name, help, example, options, run);
-  app->add_option("STREAM", options->stream, "the stream's name")->required();
+  app->add_option("STREAM", options->stream, "Name of the stream")->required();
   return app;
+}
+
+void AddStreamTagCommands(CLI::App& stream, Session& session,
+                          const std::shared_ptr<SettingsOptions>& options) {
+  AddTagsOption(
+      *AddOfStream(stream, session, "add-tags",
+                   "Add tags to a stream, or change their values",
+                   "trireme stream add-tags orders team=billing env=prod",
+                   options, AddTags),
+      "TAG", options->tags, "Tags to set. A stream can have up to 50")
+      ->required();
+  AddOfStream(stream, session, "remove-tags", "Remove tags from a stream",
+              "trireme stream remove-tags orders team env", options, RemoveTags)
+      ->add_option("KEY", options->tags, "Keys of the tags to remove")
+      ->required();
+  AddOfStream(stream, session, "list-tags", "List a stream's tags",
+              "trireme stream list-tags orders", options, ListTags);
 }
 
 }  // namespace
@@ -174,62 +189,56 @@ CLI::App* AddOfStream(CLI::App& stream, Session& session,
 void AddSettingsCommands(CLI::App& app, Session& session) {
   const auto options = std::make_shared<SettingsOptions>();
   CLI::App& stream = *app.get_subcommand("stream");
-  AddTagsOption(
-      *AddOfStream(stream, session, "add-tags",
-                   "add tags, or change their values",
-                   "trireme stream add-tags orders team=billing env=prod",
-                   options, AddTags),
-      "TAG", options->tags, "tags; up to 50 of a stream")
-      ->required();
-  AddOfStream(stream, session, "remove-tags", "remove tags",
-              "trireme stream remove-tags orders team env", options, RemoveTags)
-      ->add_option("KEY", options->tags, "their keys")
-      ->required();
-  AddOfStream(stream, session, "list-tags", "list a stream's tags",
-              "trireme stream list-tags orders", options, ListTags);
+  AddStreamTagCommands(stream, session, options);
   AddOfStream(stream, session, "update-max-record-size",
-              "change how large a record may be",
+              "Set a stream's maximum record size",
               "trireme stream update-max-record-size orders --kib 4096",
               options, UpdateMaxRecordSize)
-      ->add_option("--kib", options->kib, "in KiB, its key included")
+      ->add_option("--kib,--max-record-size-in-kib", options->kib,
+                   "Maximum size of a record and its partition key in KiB, "
+                   "from 1024 to 10240")
       ->required()
       ->check(InRange(1'024, 10'240));
-  constexpr char kMetrics[] = "their names, or ALL";
+  constexpr char kMetrics[] = "Metric names, such as IncomingBytes, or ALL";
   AddOfStream(stream, session, "enable-enhanced-monitoring",
-              "let shards report metrics of their own",
-              "trireme stream enable-enhanced-monitoring orders "
-              "--shard-level-metrics IncomingBytes OutgoingBytes",
+              "Enable shard-level metrics",
+              "trireme stream enable-enhanced-monitoring orders \\\n"
+              "    --shard-level-metrics IncomingBytes OutgoingBytes",
               options, EnableMonitoring)
       ->add_option("--shard-level-metrics", options->metrics, kMetrics)
       ->required();
   AddOfStream(stream, session, "disable-enhanced-monitoring",
-              "let shards report fewer metrics of their own",
+              "Disable shard-level metrics",
               "trireme stream disable-enhanced-monitoring orders "
               "--shard-level-metrics ALL",
               options, DisableMonitoring)
       ->add_option("--shard-level-metrics", options->metrics, kMetrics)
       ->required();
-  constexpr char kKey[] = "a key's id or ARN, an alias or its ARN";
-  constexpr char kWait[] = "until the stream is ACTIVE again";
+  constexpr char kKey[] =
+      "KMS key ID, alias or ARN. It is recorded for AWS clients; the cluster "
+      "encrypts with its own keys";
+  constexpr char kWait[] = "Wait until the stream is ACTIVE again";
   CLI::App* const start =
       AddOfStream(stream, session, "start-stream-encryption",
-                  "set the key that the stream is encrypted with",
-                  "trireme stream start-stream-encryption orders "
-                  "--key-id alias/aws/kinesis --wait",
+                  "Encrypt a stream's new records at rest",
+                  "trireme stream start-stream-encryption orders --key-id "
+                  "alias/aws/kinesis",
                   options, StartEncryption);
+  start->alias("enable-encryption");
   start->add_option("--key-id", options->key_id, kKey)->required();
   start->add_flag("--wait", options->wait, kWait);
-  CLI::App* const stop =
-      AddOfStream(stream, session, "stop-stream-encryption",
-                  "set that the stream is not encrypted",
-                  "trireme stream stop-stream-encryption orders "
-                  "--key-id alias/aws/kinesis --wait",
-                  options, StopEncryption);
+  CLI::App* const stop = AddOfStream(
+      stream, session, "stop-stream-encryption",
+      "Stop encrypting a stream's new records",
+      "trireme stream stop-stream-encryption orders --key-id alias/aws/kinesis",
+      options, StopEncryption);
+  stop->alias("disable-encryption");
   stop->add_option("--key-id", options->key_id, kKey)->required();
   stop->add_flag("--wait", options->wait, kWait);
   Add(stream, session, "describe-limits",
-      "show how many shards and streams there are and may be",
-      "trireme stream describe-limits", options, DescribeLimits);
+      "Show the cluster's shard and stream limits and their use",
+      "trireme stream describe-limits", options, DescribeLimits)
+      ->alias("limits");
 }
 
 }  // namespace trireme::cli

@@ -31,16 +31,15 @@ struct ShardOptions {
 };
 
 constexpr char kFilters[] =
-    "at-latest (open now), at-trim-horizon, from-trim-horizon (all), "
-    "at-timestamp=TIME, from-timestamp=TIME or after-shard-id=SHARD; TIME as "
-    "of `trireme get --from`";
+    "at-latest (open shards), at-trim-horizon, from-trim-horizon (all shards), "
+    "at-timestamp=TIME, from-timestamp=TIME or after-shard-id=SHARD_ID";
 
 absl::StatusOr<google::protobuf::Timestamp> ParseTimestamp(
     const std::string& text) {
   const auto position = ParseFrom(text);
   if (position.ok() && position->has_timestamp()) return position->timestamp();
   return absl::InvalidArgumentError(
-      absl::StrCat(text, " is no time; see `trireme get --help`"));
+      absl::StrCat("'", text, "' is not a time; examples are ", kTimeExamples));
 }
 
 absl::StatusOr<v1::ShardFilter> ParseFilter(const std::string& text) {
@@ -58,7 +57,7 @@ absl::StatusOr<v1::ShardFilter> ParseFilter(const std::string& text) {
   const bool takes_value = of_time || type == v1::ShardFilter::AFTER_SHARD_ID;
   if (!known || takes_value == parts.second.empty()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("must be ", kFilters, "; not ", text));
+        absl::StrCat("must be ", kFilters, ", not '", text, "'"));
   }
   filter.set_type(type);
   if (!of_time) {
@@ -128,27 +127,31 @@ double HashRangeShare(const v1::Shard& shard) {
 }
 
 void AddShardCommands(CLI::App& app, Session& session) {
-  CLI::App* shard = app.add_subcommand("shard", "list, split, merge");
+  CLI::App* shard = app.add_subcommand("shard", "List, split and merge shards");
   shard->require_subcommand(1);
   shard->footer("\nExamples:\n  trireme shard list orders\n");
   CLI::App* list =
-      shard->add_subcommand("list", "list a stream's shards, closed ones too");
+      shard->add_subcommand("list", "List a stream's open and closed shards");
   list->footer(
       "\nExamples:\n  trireme shard list orders\n"
       "  trireme shard list orders --output json | jq -r "
       "'.Shards[].ShardId'\n"
       "  trireme shard list orders --filter at-timestamp=2h\n");
   const auto options = std::make_shared<ShardOptions>();
-  list->add_option("STREAM", options->stream, "the stream's name")->required();
-  list->add_option("--filter", options->filter, kFilters)
+  list->add_option("STREAM", options->stream, "Name of the stream")->required();
+  list->add_option("--filter", options->filter,
+                   absl::StrCat("Which shards to list: ", kFilters,
+                                ". TIME is as in `trireme get --from` "
+                                "[default: from-trim-horizon]"))
       ->check([](const std::string& text) {
         const auto parsed = ParseFilter(text);
         return parsed.ok() ? std::string()
                            : std::string(parsed.status().message());
       });
   list->add_option("--stream-creation-timestamp", options->created,
-                   "TIME when the stream meant was created, in seconds; no "
-                   "other of its name is listed")
+                   "List shards only if the stream was created in this second, "
+                   "to exclude another stream with the same name")
+      ->type_name("TIME")
       ->check([](const std::string& text) {
         const auto parsed = ParseTimestamp(text);
         return parsed.ok() ? std::string()

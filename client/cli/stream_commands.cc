@@ -1,14 +1,18 @@
 // trireme stream create | list | describe | delete
 #include <algorithm>
+#include <cmath>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "client/cli/capacity_text.h"
 #include "client/cli/commands.h"
+#include "client/cli/conclude.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
+#include "client/cli/retention_option.h"
 #include "client/cli/stream_change.h"
 #include "client/cli/stream_rows.h"
 #include "client/cli/table.h"
@@ -25,9 +29,40 @@ struct StreamOptions {
   std::string distribution;  // Empty: the default.
   int warm_mibps = -1;       // -1: none.
   int record_kib = 0;        // 0: the default.
+  int retention_hours = 0;   // 0: not given.
   bool wait = false;
   bool enforce_consumer_deletion = false;
 };
+
+// The stream stays, because producers may already be writing to it.
+int FailRetention(Session& session, const StreamOptions& options,
+                  const absl::Status& cause) {
+  const std::string state = absl::StrCat(
+      "stream '", options.name,
+      "' was created, but its retention period may still be 24h; set it with "
+      "`trireme stream update-retention ",
+      options.name, " --retention ", options.retention_hours, "h`");
+  // After Ctrl-C, Fail prints no message.
+  if (session.interrupt().cancelled()) Warn(session, state);
+  absl::Status status(cause.code(), absl::StrCat(cause.message(), "; ", state));
+  cause.ForEachPayload([&](absl::string_view type, const absl::Cord& payload) {
+    status.SetPayload(type, payload);
+  });
+  return session.Fail(status);
+}
+
+// CreateStream takes no retention period, so it is set in a second step.
+int SetFirstRetention(Session& session, client::Client& client,
+                      const StreamOptions& options) {
+  absl::Status status = client.WaitUntilActive(options.name, session.timeout);
+  if (status.ok()) {
+    status =
+        client.IncreaseRetentionPeriod(options.name, options.retention_hours);
+  }
+  if (!status.ok()) return FailRetention(session, options, status);
+  return ConcludeChange(session, client, options.name, options.wait, status,
+                        {{"RetentionPeriodHours", options.retention_hours}});
+}
 
 int Create(Session& session, const StreamOptions& options) {
   const auto tags = ParseTags(options.tags);
@@ -35,8 +70,8 @@ int Create(Session& session, const StreamOptions& options) {
   const bool on_demand = ParseMode(options.mode) == v1::ON_DEMAND;
   if (on_demand && options.shards > 0) {
     return session.FailUsage(
-        "--shards is for PROVISIONED streams; how many shards an ON_DEMAND "
-        "stream has is the service's matter");
+        "--shards cannot be used with --stream-mode ON_DEMAND, because an "
+        "on-demand stream scales its shards automatically");
   }
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
@@ -53,11 +88,18 @@ int Create(Session& session, const StreamOptions& options) {
   request.set_record_distribution_strategy(
       ParseDistribution(options.distribution));
   absl::Status status = (*client)->CreateStream(request);
+  if (status.ok() && options.retention_hours > kShortestRetentionHours) {
+    return SetFirstRetention(session, **client, options);
+  }
   if (status.ok() && options.wait) {
     status = (*client)->WaitUntilActive(options.name, session.timeout);
   }
+  Json details;
+  if (options.retention_hours > 0) {
+    details["RetentionPeriodHours"] = options.retention_hours;
+  }
   return ConcludeState(session, status, options.name,
-                       options.wait ? "ACTIVE" : "CREATING");
+                       options.wait ? "ACTIVE" : "CREATING", details);
 }
 
 int Delete(Session& session, const StreamOptions& options) {
@@ -72,31 +114,68 @@ int Delete(Session& session, const StreamOptions& options) {
                        options.wait ? "DELETED" : "DELETING");
 }
 
+Json ListedStreamJson(const v1::StreamSummary& stream) {
+  Json json{{"StreamName", stream.stream_name()},
+            {"StreamARN", stream.stream_arn()},
+            {"StreamStatus", v1::StreamStatus_Name(stream.stream_status())},
+            {"StreamModeDetails", ModeJson(stream.stream_mode_details())},
+            {"StreamCreationTimestamp",
+             FormatTime(stream.stream_creation_timestamp())}};
+  if (stream.has_size_bytes()) json["SizeBytes"] = stream.size_bytes();
+  if (stream.has_write_bytes_per_second()) {
+    json["WriteBytesPerSecond"] = stream.write_bytes_per_second();
+  }
+  if (stream.has_write_records_per_second()) {
+    json["WriteRecordsPerSecond"] = stream.write_records_per_second();
+  }
+  return json;
+}
+
+// A trickle of records must not look like none.
+std::string RecordRateText(double rate) {
+  if (rate > 0 && rate < 10) return FormatDecimals(rate, 1);
+  return FormatCount(static_cast<uint64_t>(std::llround(rate)));
+}
+
+std::vector<std::string> ListedStreamRow(const v1::StreamSummary& stream) {
+  const auto bytes_per_second =
+      static_cast<uint64_t>(std::llround(stream.write_bytes_per_second()));
+  return {stream.stream_name(),
+          v1::StreamStatus_Name(stream.stream_status()),
+          FormatTime(stream.stream_creation_timestamp()),
+          stream.has_size_bytes() ? FormatBytes(stream.size_bytes()) : "-",
+          stream.has_write_bytes_per_second()
+              ? FormatBytes(bytes_per_second) + "/s"
+              : "-",
+          stream.has_write_records_per_second()
+              ? RecordRateText(stream.write_records_per_second())
+              : "-"};
+}
+
 int List(Session& session) {
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
-  const auto streams = (*client)->ListStreams();
+  v1::ListStreamsRequest request;
+  request.set_include_usage(true);
+  const auto streams = (*client)->ListStreams(request);
   if (!streams.ok()) return session.Fail(streams.status());
   Console& console = session.console();
   if (session.json()) {
     Json all = Json::array();
     for (const v1::StreamSummary& stream : *streams) {
-      all.push_back(
-          {{"StreamName", stream.stream_name()},
-           {"StreamARN", stream.stream_arn()},
-           {"StreamStatus", v1::StreamStatus_Name(stream.stream_status())},
-           {"StreamModeDetails", ModeJson(stream.stream_mode_details())},
-           {"StreamCreationTimestamp",
-            FormatTime(stream.stream_creation_timestamp())}});
+      all.push_back(ListedStreamJson(stream));
     }
     console.out << Dump({{"StreamSummaries", all}}, true) << "\n";
     return kExitOk;
   }
-  Table table({{"STREAM"}, {"STATUS"}, {"CREATED"}});
+  Table table({{"STREAM"},
+               {"STATUS"},
+               {"CREATED"},
+               {"SIZE", Align::kRight},
+               {"WRITE RATE", Align::kRight},
+               {"RECORDS/S", Align::kRight}});
   for (const v1::StreamSummary& stream : *streams) {
-    table.AddRow({stream.stream_name(),
-                  v1::StreamStatus_Name(stream.stream_status()),
-                  FormatTime(stream.stream_creation_timestamp())});
+    table.AddRow(ListedStreamRow(stream));
   }
   table.Print(console.out, console.out_is_terminal);
   return kExitOk;
@@ -157,49 +236,81 @@ CLI::App* Add(CLI::App& parent, const std::string& name,
   return app;
 }
 
+constexpr char kCreateStreamFooter[] = R"(
+With a --retention above 24h, the command waits for the new stream and then
+increases its retention period. That also needs the permissions
+kinesis:DescribeStreamSummary and kinesis:IncreaseStreamRetentionPeriod. If this
+step fails, the stream remains and the error says how to finish.
+
+Examples:
+  trireme stream create orders --shards 4 --retention 7d --wait
+  trireme stream create orders --tags team=billing
+  trireme stream create clicks --stream-mode ON_DEMAND
+)";
+
+constexpr char kListStreamsFooter[] = R"(
+SIZE is what one replica stores. The rates cover the last complete 10-second
+period. A dash means that the value is unknown: you lack the permission
+trireme:GetMetrics, the node has just started, a cell does not respond, or
+release 0.2 still runs or wrote some of the stored data.
+
+Examples:
+  trireme stream list
+  trireme stream list --output json | jq -r '.StreamSummaries[].StreamName'
+)";
+
+void AddCreateStream(CLI::App& stream, Session& session) {
+  const auto options = std::make_shared<StreamOptions>();
+  CLI::App* create = stream.add_subcommand("create", "Create a stream");
+  create->footer(kCreateStreamFooter);
+  create
+      ->add_option(
+          "NAME", options->name,
+          "Name of the stream: 1 to 128 letters, digits, '_', '.' or '-'")
+      ->required();
+  create
+      ->add_option("--shards,--shard-count", options->shards,
+                   "Number of shards of a provisioned stream, from 1 to 10,000 "
+                   "[default: 1]")
+      ->check(InRange(1, 10'000));
+  AddRetentionOption(*create, options->retention_hours, " [default: 24h]");
+  AddModeOption(*create, options->mode, " [default: PROVISIONED]");
+  AddDistributionOption(*create, options->distribution,
+                        " [default: USER_PARTITION_KEY]");
+  AddWarmThroughputOption(*create, options->warm_mibps);
+  create
+      ->add_option("--max-record-size-in-kib", options->record_kib,
+                   "Maximum size of a record and its partition key in KiB, "
+                   "from 1024 to 10240 [default: 1024]")
+      ->check(InRange(1'024, 10'240));
+  AddTagsOption(*create, "--tags", options->tags,
+                "Tags of the stream, up to 50");
+  create->add_flag("--wait", options->wait, "Wait until the stream is ACTIVE");
+  create->callback([&session, options] {
+    session.command = [&session, options] { return Create(session, *options); };
+  });
+}
+
 }  // namespace
 
 void AddStreamCommands(CLI::App& app, Session& session) {
   CLI::App* stream =
-      Add(app, "stream", "create, list, describe, delete, tag, change",
+      Add(app, "stream", "Create, list, change and delete streams",
           "  trireme stream list\n");
   stream->require_subcommand(1);
   const auto options = std::make_shared<StreamOptions>();
-  constexpr char kName[] = "1 to 128 of a-z A-Z 0-9 _ . -";
+  constexpr char kName[] = "Name of the stream";
+  AddCreateStream(*stream, session);
 
-  CLI::App* create =
-      Add(*stream, "create", "create a stream",
-          "  trireme stream create orders --shards 4 --wait\n"
-          "  trireme stream create orders --tags team=billing\n"
-          "  trireme stream create orders --stream-mode ON_DEMAND "
-          "--record-distribution-strategy AUTO\n");
-  create->add_option("NAME", options->name, kName)->required();
-  create
-      ->add_option("--shards", options->shards,
-                   "how many, 1 to 10,000, unless ON_DEMAND [default: 1]")
-      ->check(InRange(1, 10'000));
-  AddModeOption(*create, options->mode);
-  AddDistributionOption(*create, options->distribution);
-  AddWarmThroughputOption(*create, options->warm_mibps);
-  create
-      ->add_option("--max-record-size-in-kib", options->record_kib,
-                   "the largest record, its key included [default: 1024]")
-      ->check(InRange(1'024, 10'240));
-  AddTagsOption(*create, "--tags", options->tags, "KEY=VALUE ..., up to 50");
-  create->add_flag("--wait", options->wait, "until it is ACTIVE");
-  create->callback([&session, options] {
-    session.command = [&session, options] { return Create(session, *options); };
-  });
-
-  CLI::App* list =
-      Add(*stream, "list", "list all streams",
-          "  trireme stream list\n"
-          "  trireme stream list --output json | jq .StreamSummaries\n");
+  CLI::App* list = stream->add_subcommand(
+      "list", "List all streams with their size and write rate");
+  list->footer(kListStreamsFooter);
   list->callback(
       [&session] { session.command = [&session] { return List(session); }; });
 
-  CLI::App* describe = Add(*stream, "describe", "show one stream",
-                           "  trireme stream describe orders\n");
+  CLI::App* describe =
+      Add(*stream, "describe", "Show a stream's settings and shard counts",
+          "  trireme stream describe orders\n");
   describe->add_option("NAME", options->name, kName)->required();
   describe->callback([&session, options] {
     session.command = [&session, options] {
@@ -208,13 +319,14 @@ void AddStreamCommands(CLI::App& app, Session& session) {
   });
 
   CLI::App* remove =
-      Add(*stream, "delete", "delete a stream and all its records",
+      Add(*stream, "delete", "Delete a stream and all its records",
           "  trireme stream delete orders --wait\n");
   remove->add_option("NAME", options->name, kName)->required();
-  remove->add_flag("--wait", options->wait, "until it is gone");
+  remove->add_flag("--wait", options->wait, "Wait until the stream is deleted");
   remove->add_flag("--enforce-consumer-deletion",
                    options->enforce_consumer_deletion,
-                   "also when it has registered consumers: they go with it");
+                   "Delete the stream even if it has registered consumers, and "
+                   "deregister them");
   remove->callback([&session, options] {
     session.command = [&session, options] { return Delete(session, *options); };
   });

@@ -22,7 +22,7 @@ void AddStreamRows(Table& table, const Message& stream) {
   table.AddRow(
       {"retention", absl::StrCat(stream.retention_period_hours(), " hours")});
   if (stream.encryption_type() == v1::KMS) {
-    table.AddRow({"key", stream.key_id()});
+    table.AddRow({"encryption key", stream.key_id()});
   }
   for (const v1::EnhancedMetrics& metrics : stream.enhanced_monitoring()) {
     if (metrics.shard_level_metrics().empty()) continue;

@@ -28,8 +28,8 @@ inline CLI::Option* AddTagsOption(CLI::App& app, const std::string& name,
       ->type_name("KEY=VALUE")
       ->check([](const std::string& text) -> std::string {
         if (absl::StrContains(text, '=')) return "";
-        return absl::StrCat("must be KEY=VALUE, not ", text,
-                            "; the value may be empty: ", text, "=");
+        return absl::StrCat("must be KEY=VALUE, not '", text,
+                            "'; for an empty value, write '", text, "='");
       });
 }
 
@@ -41,7 +41,7 @@ inline absl::StatusOr<TagMap> ParseTags(const std::vector<std::string>& texts) {
         absl::StrSplit(text, absl::MaxSplits('=', 1));
     if (!tags.emplace(parts).second) {
       return absl::InvalidArgumentError(
-          absl::StrCat("tag ", parts.first, " is given twice"));
+          absl::StrCat("tag '", parts.first, "' is given twice"));
     }
   }
   return tags;

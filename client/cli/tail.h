@@ -4,9 +4,11 @@
 #define TRIREME_CLIENT_CLI_TAIL_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/time/time.h"
+#include "client/cli/record_format.h"
 #include "client/cli/session.h"
 
 namespace trireme::cli {
@@ -18,6 +20,7 @@ struct TailOptions {
   std::string from = "latest";
   uint64_t limit = 0;  // 0: none.
   bool deaggregate = false;
+  std::optional<RecordFormat> format;  // Empty: as --output says.
   // Ends when no record came for so long.
   absl::Duration idle_exit = absl::InfiniteDuration();
 };

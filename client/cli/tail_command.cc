@@ -38,7 +38,7 @@ class Tail {
         options_(options),
         consumer_arn_(std::move(consumer_arn)),
         user_records_(std::move(user_records)),
-        printer_(session),
+        printer_(session, options.format),
         on_interrupt_(session.interrupt(), [this] { Interrupt(); }) {}
 
   absl::Status Run(const Shards& shards, const v1::StartingPosition& from) {
@@ -62,7 +62,8 @@ class Tail {
         if (children.empty() && following_ == 0) break;
       }
       for (const std::string& child : children) {
-        Follow(child, client::FromTrimHorizon());
+        // A child may also have records from before the starting time.
+        Follow(child, from.has_timestamp() ? from : client::FromTrimHorizon());
       }
     }
     subscribers_.clear();  // No callback runs any more.
@@ -150,9 +151,10 @@ class Tail {
     if (status.ok()) return;  // After 5 minutes, as planned.
     absl::MutexLock lock(&mu_);
     if (interrupted_.empty()) {
-      session_.console().err << "trireme: " << shard << ": interrupted, trying "
-                             << "again: " << std::string(status.message())
-                             << std::endl;
+      session_.console().err
+          << "trireme: " << shard
+          << ": subscription lost, retrying: " << std::string(status.message())
+          << std::endl;
     }
     interrupted_.insert(shard);
   }
@@ -160,7 +162,7 @@ class Tail {
   void OnConnected(const std::string& shard)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (interrupted_.erase(shard) == 0 || !interrupted_.empty()) return;
-    session_.console().err << "trireme: subscribed again" << std::endl;
+    session_.console().err << "trireme: subscription restored" << std::endl;
   }
 
   void OnEnd(const std::string& shard, const absl::Status& status) {
@@ -233,7 +235,8 @@ int RunTail(Session& session, const TailOptions& options) {
   if (!from.ok()) return session.Fail(from.status());
   if (!from->sequence_number().empty() && options.shard.empty()) {
     return session.FailUsage(
-        "a sequence number belongs to one shard: name it with --shard");
+        "--from with a sequence number needs --shard, because a sequence "
+        "number belongs to one shard");
   }
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
@@ -269,30 +272,32 @@ int RunTail(Session& session, const TailOptions& options) {
 
 void AddTailCommand(CLI::App& app, Session& session) {
   CLI::App* tail = app.add_subcommand(
-      "tail", "print records as they are pushed, until Ctrl-C");
-  tail->footer(R"(
-Subscribes to every shard, or to one; comes back by itself after a broken
-connection, where it was. Shards that split or merge are followed into their
-children. With --consumer it takes the shards over from another that has them
-for this consumer, which ends. Ctrl-C is a normal end: the exit code is 0.
-
+      "tail", "Print new records as they arrive, until Ctrl-C");
+  tail->footer(absl::StrCat(R"(
+Subscribes to all shards and follows splits and merges, or to the one shard of
+--shard. After a broken connection it resumes where it stopped. It stores no
+position between runs; for that, use `trireme consume`. Ctrl-C exits with 0.
+)",
+                            kRecordFormatHelp, R"(
 Examples:
   trireme tail orders
-  trireme tail orders --from 10m --limit 100
+  trireme tail orders --from 10m --limit 100 --format json
   trireme tail orders --consumer billing
-  trireme tail orders --from trim-horizon --idle-exit 5s --output json
-)");
+  trireme tail orders --from trim-horizon --idle-exit 5s --format raw
+)"));
   const auto options = std::make_shared<TailOptions>();
-  tail->add_option("STREAM", options->stream, "the stream's name")->required();
-  tail->add_option("--consumer", options->consumer,
-                   "as this registered consumer, named by its name or ARN: the "
-                   "one that tails a shard for it ends when another begins");
-  AddShardOption(*tail, "--shard", options->shard, "only this one");
+  tail->add_option("STREAM", options->stream, "Name of the stream")->required();
+  tail->add_option(
+      "--consumer", options->consumer,
+      "Subscribe as this registered consumer, given by name or ARN. This ends "
+      "the consumer's earlier subscriptions to the same shards");
+  AddShardOption(*tail, "--shard", options->shard, "Follow only this shard");
   AddFromOption(*tail, options->from);
-  AddLimitOption(*tail, options->limit, "end after so many records");
+  AddLimitOption(*tail, options->limit, "Exit after this many records");
+  AddFormatOption(*tail, options->format);
   AddDeaggregateFlag(*tail, options->deaggregate);
   AddDurationOption(*tail, "--idle-exit", options->idle_exit,
-                    "end when no record came for so long");
+                    "Exit when no record has arrived for this long");
   tail->callback([&session, options] {
     session.command = [&session, options] {
       return RunTail(session, *options);

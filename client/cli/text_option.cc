@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "client/cli/open_file.h"
 #include "client/status_macros.h"
 #include "storage/text/text_decoder.h"
 
@@ -14,18 +15,21 @@ namespace trireme::cli {
 absl::StatusOr<std::string> ReadTextOption(const std::string& value) {
   absl::string_view path = value;
   if (!absl::ConsumePrefix(&path, "file://")) return value;
-  std::ifstream file{std::string(path), std::ios::binary};
+  std::ifstream file;
+  CLIENT_RETURN_IF_ERROR(OpenFile(std::string(path), file));
   std::ostringstream content;
   content << file.rdbuf();
-  if (file.good() && content.good()) {
-    TextDecoder decoder;
-    const std::string bytes = content.str();
-    const std::string decoded(decoder.Decode(bytes));
-    CLIENT_RETURN_IF_ERROR(decoder.Finish());
-    return decoded;
+  if (!content.good()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("file ", path, " is empty or cannot be read"));
   }
+  TextDecoder decoder;
+  const std::string bytes = content.str();
+  std::string decoded(decoder.Decode(bytes));
+  const absl::Status status = decoder.Finish();
+  if (status.ok()) return decoded;
   return absl::InvalidArgumentError(
-      absl::StrCat("file ", path, " cannot be read, or is empty"));
+      absl::StrCat("file ", path, " ", status.message()));
 }
 
 }  // namespace trireme::cli

@@ -38,9 +38,9 @@ std::vector<client::UserRecord> UserRecords::In(const std::string& shard_id,
   std::vector<client::UserRecord> records;
   const absl::Status status = client::Unpack(record, range, &records);
   if (!status.ok()) {
-    console_.err << "trireme: " << shard_id << ", " << record.sequence_number()
-                 << ": " << std::string(status.message())
-                 << "; shown as it is\n";
+    console_.err << "trireme: cannot unpack record " << record.sequence_number()
+                 << " of " << shard_id << ", so it is printed as stored: "
+                 << std::string(status.message()) << "\n";
     records.push_back(client::AsItIs(record));
   }
   return records;

@@ -34,6 +34,8 @@ trireme_fuzz(aggregation_fuzz SOURCES aggregation_fuzz.cc
   LIBRARIES trireme_client trireme_storage trireme_input_message)
 trireme_fuzz(backup_fuzz CORPUS corpus/backup SOURCES backup_fuzz.cc
   LIBRARIES trireme_backup trireme_storage)
+trireme_fuzz(csv_fuzz CORPUS corpus/csv SOURCES csv_fuzz.cc
+  LIBRARIES trireme_text)
 trireme_fuzz(dynamodb_expression_fuzz CORPUS corpus/dynamodb_expression
   SOURCES dynamodb_expression_fuzz.cc
   LIBRARIES trireme_dynamodb)

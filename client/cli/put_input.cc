@@ -1,0 +1,242 @@
+#include "client/cli/put_input.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/random/random.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "client/cli/format.h"
+#include "client/cli/json_text.h"
+#include "client/internal/format/utf8.h"
+#include "client/status_macros.h"
+
+namespace trireme::cli {
+namespace {
+
+// No stream accepts a larger record.
+constexpr size_t kCsvRowBytesMax = 10 << 20;
+constexpr char kConvertToUtf8[] =
+    "convert the file, for example with `iconv -f WINDOWS-1252 -t UTF-8`";
+
+// The first characters of a line, as a key. What is no character, in a line
+// that is not UTF-8, becomes U+FFFD: the key says where lines go, the line
+// itself is written as it is.
+std::string KeyOfWhole(absl::string_view line) {
+  constexpr absl::string_view kReplacement = "\xEF\xBF\xBD";
+  std::string key;
+  size_t copied = 0;
+  size_t at = 0;
+  for (size_t i = 0; i < kKeyCharactersMax && at < line.size(); ++i) {
+    const size_t bytes = client::Utf8CharacterBytes(line, at);
+    if (bytes == 0) {
+      absl::StrAppend(&key, line.substr(copied, at - copied), kReplacement);
+      copied = at + 1;
+    }
+    at += std::max<size_t>(1, bytes);
+  }
+  absl::StrAppend(&key, line.substr(copied, at - copied));
+  return key;
+}
+
+// The key of --random-key, --key or --no-key.
+std::string KeyOfOptions(const PutOptions& options) {
+  return options.random_key ? RandomKey() : options.key;
+}
+
+// `origin` names the place of the key in the input, such as "field 2".
+absl::StatusOr<std::string> CheckedKey(absl::string_view key,
+                                       absl::string_view origin) {
+  if (key.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        origin, " is empty, and a partition key needs at least 1 character"));
+  }
+  if (client::IsUtf8(key)) return std::string(key);
+  return absl::InvalidArgumentError(
+      absl::StrCat("the partition key is not UTF-8: ", origin, " is '",
+                   absl::CHexEscape(key), "'; ", kConvertToUtf8));
+}
+
+absl::StatusOr<std::string> KeyOfField(absl::string_view line, int field) {
+  const std::vector<absl::string_view> fields =
+      absl::StrSplit(line, absl::ByAnyChar(" \t\r\f\v"), absl::SkipEmpty());
+  if (fields.size() < static_cast<size_t>(field)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--key-field is ", field, ", but the line has ",
+                     Counted(fields.size(), "field")));
+  }
+  return CheckedKey(fields[field - 1], absl::StrCat("field ", field));
+}
+
+absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
+                                      absl::string_view path) {
+  if (line.empty()) {
+    return absl::InvalidArgumentError(
+        "the line is blank, but --key-json needs JSON");
+  }
+  CLIENT_ASSIGN_OR_RETURN(const std::string key, JsonScalarAt(line, path));
+  return CheckedKey(key, absl::StrCat("field '", path, "'"));
+}
+
+InputRecord UnreadableInput(uint64_t line, const absl::Status& status) {
+  return {line, absl::InvalidArgumentError(
+                    absl::StrCat("the input ", status.message(),
+                                 "; the rest of it was not read"))};
+}
+
+}  // namespace
+
+std::string RandomKey() {
+  thread_local absl::BitGen random;
+  return absl::StrFormat("%016x", absl::Uniform<uint64_t>(random));
+}
+
+std::optional<InputRecord> LineInput::Next() {
+  if (ended_) return std::nullopt;
+  absl::string_view line;
+  if (!lines_.Next(&line)) {
+    ended_ = true;
+    tally_.LeaveOut(lines_.blank_lines_at_end());
+    if (lines_.status().ok()) return std::nullopt;
+    return UnreadableInput(lines_.number(), lines_.status());
+  }
+  absl::StatusOr<std::string> key = KeyOf(line);
+  if (!key.ok()) return InputRecord{lines_.number(), key.status()};
+  return InputRecord{lines_.number(),
+                     client::ProducerRecord{*std::move(key), std::string(line),
+                                            options_.hash_key}};
+}
+
+absl::StatusOr<std::string> LineInput::KeyOf(absl::string_view line) {
+  if (!options_.key.empty() || options_.no_key || options_.random_key) {
+    return KeyOfOptions(options_);
+  }
+  if (options_.key_json) return KeyOfJson(line, *options_.key_json);
+  if (options_.key_field == 0) return line.empty() ? "-" : KeyOfWhole(line);
+  MaybeWarnOfJson(line);
+  return KeyOfField(line, options_.key_field);
+}
+
+void LineInput::MaybeWarnOfJson(absl::string_view line) {
+  if (warned_of_json_) return;
+  const absl::string_view text = absl::StripLeadingAsciiWhitespace(line);
+  const bool is_container =
+      absl::StartsWith(text, "{") || absl::StartsWith(text, "[");
+  if (!is_container || !IsJsonText(text)) return;
+  warned_of_json_ = true;
+  tally_.Warn(absl::StrCat(
+      "line ", lines_.number(),
+      " is JSON, but --key-field splits lines at white space; use --key-json "
+      "PATH to take the partition key from a JSON field"));
+}
+
+CsvInput::CsvInput(LineReader::Source source, const PutOptions& options)
+    : options_(options),
+      rows_(std::move(source), options.delimiter, kCsvRowBytesMax) {}
+
+absl::Status CsvInput::ReadHeader() {
+  if (!rows_.Next(&row_)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cannot read the CSV header: the input ",
+        rows_.status().ok() ? "is empty" : rows_.status().message()));
+  }
+  if (!row_.status.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot read the CSV header: ", row_.status.message()));
+  }
+  columns_ = row_.fields;
+  if (options_.key_column) {
+    CLIENT_RETURN_IF_ERROR(FindKeyColumn(*options_.key_column));
+  }
+  return options_.as_json ? CheckJsonColumns() : absl::OkStatus();
+}
+
+absl::Status CsvInput::FindKeyColumn(const std::string& name) {
+  const auto found = std::find(columns_.begin(), columns_.end(), name);
+  if (found == columns_.end()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the CSV header has no column '", name, "'; its columns are '",
+        absl::StrJoin(columns_, "', '"), "'",
+        columns_.size() == 1 ? " (is --delimiter needed?)" : ""));
+  }
+  if (std::count(found, columns_.end(), name) > 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the CSV header has more than one column '", name,
+                     "', so --key-column is ambiguous; rename one of them"));
+  }
+  key_column_ = static_cast<size_t>(found - columns_.begin());
+  return absl::OkStatus();
+}
+
+absl::Status CsvInput::CheckJsonColumns() const {
+  std::set<absl::string_view> seen;
+  for (const std::string& name : columns_) {
+    if (!client::IsUtf8(name)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "--as-json needs UTF-8, but the CSV header has the column '",
+          absl::CHexEscape(name), "'; ", kConvertToUtf8));
+    }
+    if (!seen.insert(name).second) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the CSV header has more than one column '", name,
+          "', and --as-json needs unique names; rename one of them"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::optional<InputRecord> CsvInput::Next() {
+  if (ended_) return std::nullopt;
+  if (!rows_.Next(&row_)) {
+    ended_ = true;
+    if (rows_.status().ok()) return std::nullopt;
+    return UnreadableInput(row_.first_line, rows_.status());
+  }
+  InputRecord next{row_.first_line, RecordOfRow()};
+  // A stray quote joins several lines, and none of them is written.
+  if (!next.record.ok() && row_.last_line > row_.first_line) {
+    next.record = absl::InvalidArgumentError(
+        absl::StrCat(next.record.status().message(), " (the row ends on line ",
+                     row_.last_line, ")"));
+  }
+  return next;
+}
+
+absl::StatusOr<client::ProducerRecord> CsvInput::RecordOfRow() const {
+  CLIENT_RETURN_IF_ERROR(row_.status);
+  if (row_.fields.size() != columns_.size()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the row has ", Counted(row_.fields.size(), "field"),
+                     ", but the header has ", columns_.size()));
+  }
+  if (options_.as_json && !client::IsUtf8(row_.text)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--as-json needs UTF-8, but the row is not; ", kConvertToUtf8));
+  }
+  std::string key = KeyOfOptions(options_);
+  if (key_column_) {
+    CLIENT_ASSIGN_OR_RETURN(
+        key, CheckedKey(row_.fields[*key_column_],
+                        absl::StrCat("column '", *options_.key_column, "'")));
+  }
+  return client::ProducerRecord{std::move(key),
+                                options_.as_json ? RowAsJson() : row_.text,
+                                options_.hash_key};
+}
+
+// Values stay strings: CSV has no types, and a guess would damage "007".
+std::string CsvInput::RowAsJson() const {
+  std::string object = "{";
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    absl::StrAppend(&object, i == 0 ? "" : ",", Dump(Json(columns_[i]), false),
+                    ":", Dump(Json(row_.fields[i]), false));
+  }
+  return object + "}";
+}
+
+}  // namespace trireme::cli
