@@ -21,14 +21,15 @@ absl::StatusOr<std::string> UnpackBody(CompressedFormat format,
   absl::StatusOr<std::string> content = Decompress(format, packed, bytes_max);
   if (content.ok()) return content;
   if (absl::IsResourceExhausted(content.status())) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "the request body exceeds the limit of ", bytes_max, " bytes after ",
-        encoding, " decompression; split it into smaller requests"));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("the request body exceeds the limit of ", bytes_max,
+                     " bytes after decompression (Content-Encoding: ", encoding,
+                     "); split it into smaller requests"));
   }
   if (absl::IsOutOfRange(content.status())) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("cannot decompress the request body: the ", encoding,
-                     " data is truncated"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cannot decompress the request body (Content-Encoding: ", encoding,
+        "): the data is truncated"));
   }
   return absl::InvalidArgumentError(
       absl::StrCat("cannot decompress the request body: it is not valid ",

@@ -64,8 +64,10 @@ TEST_F(FormationTest, ANodeThatIsNoMemberIsToldWhoTheyAre) {
   const absl::StatusOr<bool> formed =
       formation.Round([this](NodeId) { return At(1)->Describe(); });
   EXPECT_EQ(formed.status(),
-            absl::FailedPreconditionError("node 1 is of cluster 'test' of the "
-                                          "nodes 1, 2, 3; this is node 9"));
+            absl::FailedPreconditionError(
+                "node 1 belongs to cluster 'test', which was created by the "
+                "nodes 1, 2, 3, but this is node 9; correct `node`, or use "
+                "`join` to add a new node"));
 }
 
 TEST_F(FormationTest, NobodyFoundsWhileANodeIsDown) {

@@ -121,7 +121,7 @@ TEST_F(GrpcTransportTest, ANodeThatIsNoPeerExchangesNoWord) {
       ExchangeOne(kCluster, EncodeEnvelope(Numbered(0)), /*node=*/9);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::PERMISSION_DENIED);
   EXPECT_EQ(status.error_message(),
-            "node 2 knows the nodes 1 as its peers, and no node 9");
+            "node 2 does not know node 9; its peers are the nodes 1");
   // One that does not say who it is before its envelope does.
   v1::Envelope envelope = EncodeEnvelope(Numbered(0));
   envelope.set_from(9);

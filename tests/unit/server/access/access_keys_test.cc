@@ -58,9 +58,10 @@ TEST(AccessKeysTest, DoNotFindWhatTheyDoNotHave) {
 
 TEST(AccessKeysTest, RefuseALineThatIsNoPairAndNameIt) {
   EXPECT_EQ(Refusal("# Comment\nALONE_ALONE_ALONE\n"),
-            "keys.txt:2: 1 words; write ID SECRET, a blank between");
-  EXPECT_THAT(Refusal(absl::StrCat(kId, " ", kSecret, " more")),
-              HasSubstr("keys.txt:1: 3 words"));
+            "keys.txt:2: expected 2 fields (ID SECRET), but found 1");
+  EXPECT_THAT(
+      Refusal(absl::StrCat(kId, " ", kSecret, " more")),
+      HasSubstr("keys.txt:1: expected 2 fields (ID SECRET), but found 3"));
 }
 
 TEST(AccessKeysTest, RefuseIdsAndSecretsOutOfBounds) {
@@ -70,14 +71,14 @@ TEST(AccessKeysTest, RefuseIdsAndSecretsOutOfBounds) {
       "AKIAIOSFODNN7/EXAMPLE", "AKIAIOSFODNN7EXAMPL\xc3\x84"};
   for (const std::string& id : bad_ids) {
     EXPECT_EQ(Refusal(id + " " + secret),
-              "keys.txt:1: the id must be 3 to 128 letters, digits and "
-              "underscores");
+              "keys.txt:1: the access key ID must be 3 to 128 letters, digits "
+              "and underscores");
   }
   for (const std::string& bad : {std::string(7, 's'), std::string(257, 's'),
                                  std::string("a-secret-with-\xc3\xbc-in-it")}) {
     EXPECT_EQ(Refusal(absl::StrCat(kId, " ", bad)),
               "keys.txt:1: the secret must be 8 to 256 printable ASCII "
-              "characters without blanks");
+              "characters without spaces");
   }
   EXPECT_TRUE(AccessKeys::Make({{std::string(3, 'A'), std::string(8, 's')},
                                 {std::string(128, 'z'), std::string(256, '/')}})
@@ -86,15 +87,16 @@ TEST(AccessKeysTest, RefuseIdsAndSecretsOutOfBounds) {
 
 TEST(AccessKeysTest, RefuseAnIdGivenTwice) {
   const std::string line = absl::StrCat(kId, " ", kSecret, "\n");
-  EXPECT_EQ(Refusal(line + "\n" + line), "keys.txt:3: the id is there already");
+  EXPECT_EQ(Refusal(line + "\n" + line), "keys.txt:3: duplicate access key ID");
   EXPECT_EQ(
       AccessKeys::Make({{kId, kSecret}, {kId, kSecret}}).status().message(),
-      "access key 2: the id is there already");
+      "access key 2: duplicate access key ID");
 }
 
 TEST(AccessKeysTest, RefuseATextWithoutKeys) {
   EXPECT_EQ(Refusal("# Nothing yet\n"),
-            "keys.txt: has no access key; write lines of ID SECRET");
+            "keys.txt: the file contains no access keys; add one with `trireme "
+            "key generate`");
 }
 
 TEST(AccessKeysTest, TakeTenThousandAndNoMore) {
@@ -104,7 +106,7 @@ TEST(AccessKeysTest, TakeTenThousandAndNoMore) {
   }
   EXPECT_TRUE(AccessKeys::Parse(text, "keys.txt").ok());
   EXPECT_EQ(Refusal(absl::StrCat(text, "ONE_ACCESS_KEY_MORE ", kSecret)),
-            "keys.txt:10001: more than 10000 access keys");
+            "keys.txt:10001: too many access keys; the limit is 10000");
 }
 
 TEST(AccessKeysTest, NeverShowASecret) {

@@ -75,7 +75,7 @@ TEST(PolicyTest, VariablesAreFilledInAndTakenAsTheyStand) {
   EXPECT_EQ(Decide(policy, facts), PolicyEffect::kNone);
   EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*",
                          "Resource": "${aws:nobody}"}})"),
-              HasSubstr("the variable ${aws:nobody}, which is not known"));
+              HasSubstr("the unknown variable ${aws:nobody}"));
 }
 
 struct ConditionCase {
@@ -225,8 +225,9 @@ TEST(PolicyTest, WarningsLeaveOtherServicesAndWildcardsAlone) {
       ElementsAre(HasSubstr(R"("eu-west-1"; did you mean "us-east-1"?)")));
   for (const char* name : {"orders ", "a,b", "{aws:username}"}) {
     const std::string arn = absl::StrCat("arn:aws:kinesis:*:*:stream/", name);
-    EXPECT_THAT(warnings("*", arn.c_str()),
-                ElementsAre(HasSubstr("a character that no name has")));
+    EXPECT_THAT(
+        warnings("*", arn.c_str()),
+        ElementsAre(HasSubstr("a character that is not allowed in names")));
   }
   for (const char* arn :
        {"arn:aws:kinesis:*:*:stream/a/*", "arn:aws:dynamodb:*:*:table/a"}) {
@@ -311,31 +312,33 @@ TEST(PolicyTest, ErrorsNameWhatCannotBeRead) {
               HasSubstr(R"(Effect is "allow"; it must be "Allow" or "Deny")"));
   EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Allow", "Effect": "Deny",
                          "Action": "*", "Resource": "*"}})"),
-              HasSubstr(R"(two members "Effect")"));
+              HasSubstr(R"(duplicate field "Effect")"));
   EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Deny", "Aktion": "*"}})"),
-              HasSubstr(R"(no member "Aktion")"));
+              HasSubstr(R"(unknown field "Aktion")"));
   EXPECT_THAT(ErrorOf(When(R"({"StringEqual": {"aws:username": "a"}})")),
-              HasSubstr("the operator 'StringEqual', which is not known"));
+              HasSubstr("unknown condition operator 'StringEqual'"));
   EXPECT_THAT(
       ErrorOf(When(R"({"IpAddress": {"aws:SourceIp": "10.0.0.0/33"}})")),
-      HasSubstr("'10.0.0.0/33', no value for IpAddress"));
+      HasSubstr("'10.0.0.0/33', which is not a valid value for IpAddress"));
   EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*",
                          "Resource": "*", "Principal": "*"}})"),
-              HasSubstr("which only policies of resources have"));
+              HasSubstr("allowed only in resource policies"));
   EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*"}})",
                       Policy::Kind::kOfResource),
-              HasSubstr("has no Principal"));
-  EXPECT_THAT(ErrorOf(std::string(10'000, '[')), HasSubstr("too deep"));
+              HasSubstr("Principal or NotPrincipal is required"));
+  EXPECT_THAT(ErrorOf(std::string(10'000, '[')),
+              HasSubstr("nested too deeply"));
 }
 
 TEST(PolicyTest, WhatIsNoJsonIsToldWithItsPlace) {
   EXPECT_EQ(ErrorOf("{\n  \"Statement\": [\n    {\"Effect\" 1}]}"),
-            "the policy is not JSON: see line 3, byte 15");
+            "the policy is not valid JSON: syntax error at line 3, byte 15");
   EXPECT_EQ(ErrorOf("{\"Statement\": []\n"),
-            "the policy is not JSON: see line 2, byte 1");
-  EXPECT_EQ(ErrorOf(""), "the policy is not JSON: see line 1, byte 1");
+            "the policy is not valid JSON: syntax error at line 2, byte 1");
+  EXPECT_EQ(ErrorOf(""),
+            "the policy is not valid JSON: syntax error at line 1, byte 1");
   EXPECT_EQ(ErrorOf(R"({"Statement": 1e999})"),
-            "the policy has a number out of range");
+            "the policy contains a number that is out of range");
 }
 
 }  // namespace

@@ -77,7 +77,8 @@ TEST(ErrorMapTest, NobodyIsToldOfTheNodesFiles) {
        {absl::DataLossError("Corruption: /var/lib/trireme/store/000012.sst"),
         absl::InternalError("IO error: /var/lib/trireme/store/000012.sst")}) {
     EXPECT_THAT(DescribeError(status).message, Not(HasSubstr("/var")));
-    EXPECT_THAT(DescribeError(status).message, HasSubstr("its log says more"));
+    EXPECT_THAT(DescribeError(status).message,
+                HasSubstr("see the node's log for details"));
     EXPECT_THAT(DescribeRecordError(status).message, Not(HasSubstr("/var")));
   }
 }

@@ -95,10 +95,12 @@ TEST_F(ShardFilterTest, WhatDoesNotBelongToATypeIsRefused) {
   using enum ShardFilterType;
   const absl::Time time = created_;
   const std::vector<std::pair<ShardFilter, std::string>> cases = {
-      {{kAfterShardId, "", {}}, "AFTER_SHARD_ID needs a ShardId"},
-      {{kAtLatest, "0", {}}, "ShardId goes with type AFTER_SHARD_ID only"},
-      {{kAtTimestamp, "", {}}, "AT_TIMESTAMP and FROM_TIMESTAMP need"},
-      {{kAtTrimHorizon, "", time}, "AT_TIMESTAMP and FROM_TIMESTAMP only"},
+      {{kAfterShardId, "", {}}, "AFTER_SHARD_ID requires a ShardId"},
+      {{kAtLatest, "0", {}},
+       "ShardId is allowed only with type AFTER_SHARD_ID"},
+      {{kAtTimestamp, "", {}}, "AT_TIMESTAMP and FROM_TIMESTAMP require"},
+      {{kAtTrimHorizon, "", time},
+       "only with types AT_TIMESTAMP and FROM_TIMESTAMP"},
       {{kAfterShardId, "?", {}}, "at 'shardFilter.shardId'"}};
   for (const auto& [filter, text] : cases) {
     const auto shards = List({{"s"}, "", 0, "", filter, {}});

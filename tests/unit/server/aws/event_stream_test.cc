@@ -130,7 +130,8 @@ TEST(EventStreamTest, KeepsWithinItsLimits) {
   EXPECT_EQ(RefusalOf(Message("", 0, 16 + (16u << 20) + 1)),
             "the payload of an event is 16777217 bytes; the limit is 16777216");
   EXPECT_EQ(RefusalOf(Message("", 10, 25)),
-            "an event is 25 bytes, less than its headers (10) take");
+            "an event is 25 bytes long, which is too short for its 10 bytes of "
+            "headers");
   EXPECT_THAT(RefusalOf(Message("", 0, 0)), HasSubstr("an event is 0 bytes"));
   EXPECT_THAT(RefusalOf(Message("", UINT32_MAX, UINT32_MAX)),
               HasSubstr("the headers of an event are 4294967295 bytes"));
@@ -141,10 +142,10 @@ TEST(EventStreamTest, RefusesHeadersItCannotRead) {
   EXPECT_THAT(RefusalOf(Message("\0\7\0\0"s)), HasSubstr("has no name"));
   for (const std::string& cut : {"\0"s, "\1"s, "\1a"s, "\1a\7"s, "\1a\7\0"s,
                                  "\1a\7\0\1"s, "\1a\7\0\0\5b"s}) {
-    EXPECT_THAT(RefusalOf(Message(cut)), HasSubstr("cut short"));
+    EXPECT_THAT(RefusalOf(Message(cut)), HasSubstr("is truncated"));
   }
   EXPECT_THAT(RefusalOf(Message("\1a\10\0\0\0\0\0\0\0\0"s)),
-              HasSubstr("of type 8; only strings (7) are read"));
+              HasSubstr("has type 8; only strings (7) are supported"));
 }
 
 TEST(EventStreamDeathTest, StopsTheProcessOnAMessageOverTheLimits) {

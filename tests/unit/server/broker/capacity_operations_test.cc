@@ -1,7 +1,7 @@
-#include "server/broker/account_operations.h"
 #include "server/broker/capacity_operations.h"
 
 #include "gmock/gmock.h"
+#include "server/broker/account_operations.h"
 #include "server/broker/reshard_operations.h"
 #include "server/broker/settings_operations.h"
 #include "server/broker/stream_operations.h"
@@ -156,7 +156,7 @@ TEST_F(CapacityOperationsTest, AutoIsForOnDemandStreamsAlone) {
   const absl::Status back = SetMode(StreamMode::kProvisioned);
   EXPECT_EQ(ReasonOf(back), ErrorReason::kInvalidArgument);
   EXPECT_THAT(std::string(back.message()),
-              HasSubstr("set USER_PARTITION_KEY first"));
+              HasSubstr("change that to USER_PARTITION_KEY first"));
   ASSERT_OK(SetDistribution(RecordDistribution::kUserPartitionKey));
   EXPECT_OK(SetMode(StreamMode::kProvisioned));
 }

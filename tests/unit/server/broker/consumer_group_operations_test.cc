@@ -200,7 +200,8 @@ TEST_F(ConsumerGroupOperationsTest, WhatIsNoCheckpointIsRefusedAsAWhole) {
   ASSERT_OK(Checkpoint(worker, counter, second));
   const absl::Status behind = Checkpoint(worker, counter, first);
   EXPECT_EQ(ReasonOf(behind), ErrorReason::kInvalidArgument);
-  EXPECT_THAT(std::string(behind.message()), HasSubstr("lies before"));
+  EXPECT_THAT(std::string(behind.message()),
+              HasSubstr("is before the current checkpoint"));
   TestNode::Answer<std::vector<absl::Status>> none;
   groups().Checkpoint(worker, {}, TestNode::kTimeout, none.Callback());
   EXPECT_EQ(ReasonOf(node_.Take(none).status()), ErrorReason::kValidation);

@@ -127,25 +127,26 @@ TEST_F(ExactlyOnceTest, WhatIsRefusedIsTheRecordsOwn) {
 
 TEST_F(ExactlyOnceTest, ARequestsNumbersAreChecked) {
   EXPECT_THAT(RefusalOf({{"d", "a", "", 0}}, producer_),
-              HasSubstr("number 0 of producer orders-1 must be at least 1"));
+              HasSubstr("number 0 of producer 'orders-1' is out of range: it "
+                        "must be at least 1"));
   EXPECT_THAT(RefusalOf({{"d", "a", "", 4}}, {"p", 1, 5}),
-              HasSubstr("number 4 of producer p must be at least 1 and "
-                        "oldest_number, 5"));
+              HasSubstr("number 4 of producer 'p' is out of range: it must be "
+                        "at least 1, at least oldest_number (5)"));
   EXPECT_THAT(RefusalOf({{"d", "a", "", 5 + 65'536}}, {"p", 1, 5}),
-              HasSubstr("less than 65536 above it"));
+              HasSubstr("less than oldest_number + 65536"));
   EXPECT_THAT(RefusalOf({{"d", "a", "", 5}, {"d", "b", "", 5}}, producer_),
-              HasSubstr("two records have the number 5"));
+              HasSubstr("two records of producer 'orders-1' have number 5"));
   EXPECT_THAT(RefusalOf({{"d", "a", "", 1}}, {"", 1, 1}),
-              HasSubstr("producer_id '' of 0 bytes"));
+              HasSubstr("producer_id '' (0 bytes)"));
   EXPECT_THAT(RefusalOf({{"d", "a", "", 1}}, {"no spaces", 1, 1}),
               HasSubstr("[a-zA-Z0-9_.:-]"));
   const std::string longest(128, 'p');
   EXPECT_OK(Put({{"d", "a", "", 1}}, {longest, 1, 1}));
   EXPECT_THAT(RefusalOf({{"d", "a", "", 1}}, {longest + "p", 1, 1}),
-              HasSubstr("of 129 bytes"));
+              HasSubstr("(129 bytes)"));
   const auto nobodys = node_.PutAll("s", {{"d", "a", "", 9}});
   EXPECT_THAT(std::string(nobodys.status().message()),
-              HasSubstr("the number 9, but the request names no producer"));
+              HasSubstr("number 9, but the request has no producer"));
   // The highest numbers there are.
   const uint64_t highest = ~uint64_t{0};
   EXPECT_OK(Put({{"d", "a", "", highest}}, {"high", 1, highest}));

@@ -278,8 +278,8 @@ TEST_F(MovedShardsTest, NothingMovesWhileANodeIsOlder) {
   TestNode::Answer<BalancedGroups> answer;
   node_.broker.balance().Balance({}, TestNode::kTimeout, answer.Callback());
   EXPECT_EQ(node_.Take(answer).status().message(),
-            "node 3 runs version 0.1.0, which cannot follow shards that move: "
-            "upgrade it first");
+            "node 3 runs version 0.1.0, which cannot move shards between "
+            "replication groups; upgrade that node first");
 }
 
 }  // namespace

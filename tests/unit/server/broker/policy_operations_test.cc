@@ -1,8 +1,8 @@
-#include "server/broker/consumer_operations.h"
 #include "server/broker/policy_operations.h"
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "server/broker/consumer_operations.h"
 #include "server/broker/resource_operations.h"
 #include "server/limits/limits.h"
 #include "tests/unit/server/broker/broker_fixture.h"
@@ -74,17 +74,17 @@ TEST_F(PolicyOperationsTest, APolicyIsAJsonObject) {
     const absl::Status status = Put(policy);
     EXPECT_EQ(ReasonOf(status), ErrorReason::kInvalidArgument) << policy;
     EXPECT_THAT(std::string(status.message()),
-                testing::ContainsRegex("not (a )?JSON"))
+                testing::ContainsRegex("not (a|valid) JSON"))
         << policy;
   }
   EXPECT_EQ(ReasonOf(Put("")), ErrorReason::kValidation);
   EXPECT_EQ(Put("{\n\"Statement\": [}").message(),
-            "the policy is not JSON: see line 2, byte 15");
+            "the policy is not valid JSON: syntax error at line 2, byte 15");
   // Nesting costs the checker no stack.
   std::string deep;
   for (int i = 0; i < 3'000; ++i) deep += "{\"a\":";
   deep += "1" + std::string(3'000, '}');
-  EXPECT_EQ(Put(deep).message(), "the policy is too deep");
+  EXPECT_EQ(Put(deep).message(), "the policy is nested too deeply");
 }
 
 TEST_F(PolicyOperationsTest, StatementsMustBeReadable) {
@@ -92,8 +92,9 @@ TEST_F(PolicyOperationsTest, StatementsMustBeReadable) {
   const absl::Status status =
       Put(R"({"Statement": [{"Effect": "Allow", "Aktion": "*"}]})");
   EXPECT_EQ(ReasonOf(status), ErrorReason::kInvalidArgument);
-  EXPECT_THAT(status.message(),
-              HasSubstr(R"(Statement[0]: a statement has no member "Aktion")"));
+  EXPECT_THAT(
+      status.message(),
+      HasSubstr(R"(Statement[0]: unknown field "Aktion" in the statement)"));
 }
 
 TEST_F(PolicyOperationsTest, APolicyHasALimit) {

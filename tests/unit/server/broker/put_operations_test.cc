@@ -69,9 +69,11 @@ TEST(PutTest, TheShapeOfARecordIsChecked) {
   EXPECT_EQ(text(key, "d"), "");
   EXPECT_THAT(text(key + "x", "d"), HasSubstr("less than or equal to 256"));
   EXPECT_EQ(text("k", std::string((1 << 20) - 1, 'x')), "");
-  EXPECT_EQ(text("k", std::string(1 << 20, 'x')),
-            "record is 1048577 bytes, its partition key included; the limit "
-            "of stream s is 1048576");
+  EXPECT_EQ(
+      text("k", std::string(1 << 20, 'x')),
+      "record is 1048577 bytes including its partition key, which exceeds the "
+      "limit of 1048576 bytes for stream 's'; send a smaller record, or raise "
+      "the limit (up to 10 MiB) with UpdateMaxRecordSize");
   EXPECT_THAT(text("k", std::string((10 << 20) + 1, 'x')),
               HasSubstr("at 'data' failed to satisfy constraint: Member must "
                         "have length less than or equal to 10485760"));
@@ -121,7 +123,7 @@ TEST(PutTest, AnAutoStreamTakesNoNumberedRecords) {
   const auto put = node.Take(answer);
   EXPECT_EQ(ReasonOf(put.status()), ErrorReason::kInvalidArgument);
   EXPECT_THAT(std::string(put.status().message()),
-              HasSubstr("exactly once to stream auto"));
+              HasSubstr("stream 'auto' does not support exactly-once puts"));
 }
 
 TEST(PutTest, AnAutoStreamTakesRecordsWithoutKeysAndKeepsThoseGiven) {

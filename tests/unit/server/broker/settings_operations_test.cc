@@ -1,8 +1,8 @@
-#include "server/broker/resource_operations.h"
 #include "server/broker/settings_operations.h"
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "server/broker/resource_operations.h"
 #include "server/broker/stream_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
@@ -151,7 +151,8 @@ TEST_F(SettingsOperationsTest, AStreamHasFiftyTagsAtMost) {
 TEST_F(SettingsOperationsTest, MalformedTagsAreRefusedByName) {
   absl::Status status = Add({{"a?", "b"}});
   EXPECT_EQ(ReasonOf(status), ErrorReason::kInvalidArgument);
-  EXPECT_THAT(status.message(), HasSubstr("'a?' is no text of a tag"));
+  EXPECT_THAT(status.message(),
+              HasSubstr("'a?' is not a valid tag key or value"));
   EXPECT_EQ(ReasonOf(Add({{"a", "b!"}})), ErrorReason::kInvalidArgument);
   EXPECT_EQ(ReasonOf(Remove({"a?"})), ErrorReason::kInvalidArgument);
   // The stream is looked for first.

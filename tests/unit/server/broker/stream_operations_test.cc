@@ -35,7 +35,7 @@ TEST(StreamsTest, AStreamMayAllowLargerRecords) {
   EXPECT_OK(node.Put("s", "k", std::string((2 << 20) - 1, 'x')));
   const auto larger = node.Put("s", "k", std::string(2 << 20, 'x'));
   EXPECT_THAT(std::string(larger.status().message()),
-              HasSubstr("the limit of stream s is 2097152"));
+              HasSubstr("the limit of 2097152 bytes for stream 's'"));
 }
 
 TEST(StreamsTest, DeletingTwiceSaysInWhatStateItIs) {

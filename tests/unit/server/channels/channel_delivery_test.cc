@@ -159,7 +159,8 @@ TEST_F(ChannelDeliveryTest, AfterAnOutageEachRecordIsInItsOwnHour) {
     Put(data);
     StepAfter(absl::Hours(1));
   }
-  EXPECT_THAT(Progress().problem, HasSubstr("there is no folder"));
+  EXPECT_THAT(Progress().problem,
+              HasSubstr("does not exist; create or mount it"));
   EXPECT_THAT(Progress().problem, HasSubstr("arrived at 2023-11-14 22:13 UTC"));
   EXPECT_EQ(delivery_->counts().behind, absl::Hours(3) - absl::Seconds(5));
 
@@ -185,7 +186,7 @@ TEST_F(ChannelDeliveryTest, ExpiredRecordsAreCountedAcrossARestart) {
   EXPECT_EQ(Progress().expired, 7U);
   EXPECT_EQ(delivery_->counts().expired, 7U);
   EXPECT_EQ(Progress().problem,
-            "at least 7 records have expired before their delivery");
+            "at least 7 records expired before they were delivered");
 }
 
 TEST_F(ChannelDeliveryTest, AnUncountedBacklogIsNoticedWhenItHasExpired) {
@@ -247,7 +248,7 @@ TEST_F(ChannelDeliveryTest, RejectedRecordsCanBeRedelivered) {
   const auto errors = ObjectsIn("bad");
   ASSERT_THAT(errors, SizeIs(1));
   EXPECT_THAT(errors.begin()->second,
-              StartsWith(R"({"errorMessage":"The record is not JSON.)"));
+              StartsWith(R"({"errorMessage":"the record is not JSON:)"));
   EXPECT_EQ(absl::c_count(errors.begin()->second, '\n'), 1);
 }
 

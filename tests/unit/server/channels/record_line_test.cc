@@ -53,16 +53,16 @@ TEST(RecordLineTest, EachJsonEventIsOneLine) {
         std::string("{}\0", 3), std::string("1 2"), std::string("{}{"),
         std::string("{},{}"), std::string("\"\xFF\""),
         std::string(1 << 20, '[')})
-    EXPECT_THAT(json(bad), ::testing::StartsWith("The record is not JSON. "))
+    EXPECT_THAT(json(bad), ::testing::StartsWith("the record is not JSON: "))
         << bad.substr(0, 10);
-  EXPECT_THAT(json("{\"a\":NaN}"), ::testing::HasSubstr("At byte 5: "));
+  EXPECT_THAT(json("{\"a\":NaN}"), ::testing::HasSubstr("at byte 5: "));
 }
 
 TEST(RecordLineTest, TextMustBeText) {
   EXPECT_EQ(TextOf("größe", RecordFormat::kString), "größe\n");
   EXPECT_EQ(TextOf("a\nb\n", RecordFormat::kString), "a\nb\n");
   EXPECT_EQ(TextOf(std::string("a\0", 2), RecordFormat::kString),
-            "The record is not UTF-8 text. It has a NUL byte.");
+            "the record is not UTF-8 text: it contains a NUL byte");
   EXPECT_THAT(TextOf(TwoEventsInGzip(), RecordFormat::kString),
               ::testing::HasSubstr("`--decompress gzip`"));
 }
@@ -74,7 +74,7 @@ TEST(RecordLineTest, GzipIsDecompressedOnRequest) {
   EXPECT_EQ(json(TwoEventsInGzip()), "{\"a\":1}\n{\"a\":2}\n");
   EXPECT_EQ(json("{}"), "{}\n");
   EXPECT_EQ(json(TwoEventsInGzip().substr(0, 15)),
-            "The record's compressed data is cut off.");
+            "the record's compressed data is truncated");
   EXPECT_EQ(TextOf(TwoEventsInGzip(), RecordFormat::kByteArray),
             TwoEventsInGzip());
 }
@@ -139,15 +139,15 @@ TEST(AvroDecoderTest, BadDataIsRejectedWithItsField) {
       {"name":"id","type":"int"},{"name":"note","type":"string"}]})";
   EXPECT_EQ(AvroText(order, "02026e"), R"({"id":1,"note":"n"})");
   EXPECT_EQ(AvroText(order, "02046e"),
-            "The Avro value of field note is cut off.");
+            "the Avro value of field note is truncated");
   EXPECT_EQ(AvroText(order, "02026e00"),
-            "The Avro value is followed by more bytes.");
+            "the Avro value is followed by extra bytes");
   EXPECT_EQ(AvroText(R"({"type":"array","items":"null"})", "feffffffffffff7f"),
-            "The Avro value exceeds 16777216 bytes of JSON.");
+            "the Avro value exceeds 16777216 bytes of JSON");
   EXPECT_EQ(AvroText(R"({"type":"record","name":"R","fields":[
       {"name":"r","type":"R"}]})",
                      ""),
-            "The Avro value of field r is nested too deeply.");
+            "the Avro value of field r is nested too deeply");
 }
 
 }  // namespace

@@ -77,10 +77,10 @@ TEST_F(GroupGrowthTest, NewShardsArePlacedInAddedGroups) {
 
 TEST_F(GroupGrowthTest, AllNodesMustBeThere) {
   node_.replicas.known[2].age = absl::Seconds(10);
-  EXPECT_THAT(Add(1).status().message(), HasSubstr("node 3 does not answer"));
+  EXPECT_THAT(Add(1).status().message(), HasSubstr("node 3 is unreachable"));
   node_.replicas.known[2].age = absl::ZeroDuration();
   node_.replicas.known[1].report.reads_encrypted = false;
-  EXPECT_THAT(Add(1).status().message(), HasSubstr("upgrade it first"));
+  EXPECT_THAT(Add(1).status().message(), HasSubstr("upgrade that node first"));
   EXPECT_EQ(catalog().group_count(), 3u);
 }
 
@@ -90,7 +90,7 @@ TEST_F(GroupGrowthTest, IdsOfRemovedNodesAreNotUsedAgain) {
   ASSERT_OK(Remove(2));
   const absl::Status refused = AddCellOf({4, 8, 9});
   EXPECT_EQ(ReasonOf(refused), ErrorReason::kResourceInUse);
-  EXPECT_THAT(refused.message(), HasSubstr("no node in a waits"));
+  EXPECT_THAT(refused.message(), HasSubstr("no new node in zone a is waiting"));
   EXPECT_THAT(refused.message(), HasSubstr("node 4 was removed with its cell"));
   // They are not in the way of others.
   ASSERT_OK(AddCellOf({4, 7, 8, 9}));
@@ -103,7 +103,8 @@ TEST_F(GroupGrowthTest, ThereIsAnEnd) {
   ASSERT_OK(Add(250));
   const absl::Status refused = Add(10).status();
   EXPECT_EQ(ReasonOf(refused), ErrorReason::kLimitExceeded);
-  EXPECT_THAT(refused.message(), HasSubstr("it has 252 and may have 256"));
+  EXPECT_THAT(refused.message(),
+              HasSubstr("the current 252 and the limit of 256"));
 }
 
 }  // namespace

@@ -123,7 +123,7 @@ class ReplicaVerifierTest : public ::testing::Test {
     ASSERT_OK(Verify({.repair = true}));
     ASSERT_TRUE(repair_.has_value());
     EXPECT_EQ(repair_->node, NodeId());
-    EXPECT_THAT(repair_->message, StartsWith("nothing is replaced: "));
+    EXPECT_THAT(repair_->message, StartsWith("nothing was repaired: "));
     EXPECT_THAT(repair_->message, HasSubstr(reason));
     for (Replica& state : states_) EXPECT_OK(state.state().damage());
   }
@@ -181,7 +181,7 @@ TEST_F(ReplicaVerifierTest, NobodyIsNamedWhenAllDiffer) {
 
 TEST_F(ReplicaVerifierTest, ANodeThatIsNotThereFailsByName) {
   replicas_.known[2].age = absl::Seconds(12);
-  ExpectNotCompared("node 3 is down: last heard of 12 s ago");
+  ExpectNotCompared("node 3 is down: last seen 12 s ago");
   replicas_.known[2].age = absl::ZeroDuration();
   replicas_.known[1].report.groups[1].recovering = true;
   ExpectNotCompared("node 2 is recovering group 1");
@@ -189,9 +189,10 @@ TEST_F(ReplicaVerifierTest, ANodeThatIsNotThereFailsByName) {
   transport_.Remove(NodeId(2));
   ExpectNotCompared("node 2 is not running");
   transport_.failure = absl::UnimplementedError("");
-  ExpectNotCompared("node 2 runs an earlier version");
+  ExpectNotCompared("node 2 runs an older version");
   replicas_.known.pop_back();
-  ExpectNotCompared("node 3 is down: it has not been heard of yet");
+  ExpectNotCompared(
+      "node 3 is down: it has not been seen since this node started");
   // The other groups are compared all the same.
   transport_.failure = absl::OkStatus();
   replicas_.known[1].report.groups[1].recovering = true;
@@ -227,7 +228,7 @@ TEST_F(ReplicaVerifierTest, AStateThatWasPassedOverIsNotCompared) {
     replica(1).Apply(1, Record("three"));
     PullAll(replica(1), replica(2), 1);
   };
-  ExpectNotCompared("node 2: group 1 stands at entry 4 and its state after");
+  ExpectNotCompared("node 2: group 1 is at entry 4 and its state after");
 }
 
 TEST_F(ReplicaVerifierTest, OnlyTheOneThatDiffersIsRepaired) {
@@ -235,18 +236,18 @@ TEST_F(ReplicaVerifierTest, OnlyTheOneThatDiffersIsRepaired) {
   ASSERT_OK(Verify({.repair = true}));
   ASSERT_TRUE(repair_.has_value());
   EXPECT_EQ(repair_->node, NodeId(2)) << repair_->message;
-  EXPECT_THAT(repair_->message, StartsWith("node 2 keeps its store"));
+  EXPECT_THAT(repair_->message, StartsWith("node 2 will rename its store"));
   EXPECT_OK(replica(1).state().damage());
   EXPECT_OK(replica(3).state().damage());
   const absl::Status damage = replica(2).state().damage();
   EXPECT_TRUE(absl::IsDataLoss(damage));
   EXPECT_THAT(std::string(damage.message()),
-              HasSubstr("group 2 differs from what all peers hold, in 1 parts; "
-                        "the first: records of stream 1, shard 1"));
+              HasSubstr("group 2 differs from both other replicas in 1 parts; "
+                        "the first is records of stream 1, shard 1"));
 }
 
 TEST_F(ReplicaVerifierTest, NothingIsRepairedInDoubt) {
-  ExpectNoRepair("all replicas hold the same");
+  ExpectNoRepair("all replicas are identical");
   replicas_.known[0].report.groups[2].recovering = true;
   ExpectNoRepair("group 2 was not compared: node 1 is recovering group 2");
   replicas_.known[0].report.groups[2].recovering = false;
@@ -255,7 +256,7 @@ TEST_F(ReplicaVerifierTest, NothingIsRepairedInDoubt) {
   PutForked(2, {"two", "two", "2"});
   ExpectNoRepair("node 2 differs in one group and node 3 in group 2");
   PutForked(1, {"a", "b", "c"});
-  ExpectNoRepair("of group 1 all replicas differ");
+  ExpectNoRepair("all three replicas of group 1 differ");
 }
 
 TEST_F(ReplicaVerifierTest, WrongRequestsAreToldWhatIsWrong) {

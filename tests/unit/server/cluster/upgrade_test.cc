@@ -50,10 +50,9 @@ TEST_F(UpgradeTest, IsOverOnceAllNodesRunTheRelease) {
 TEST_F(UpgradeTest, ANodeThatIsAwayMayBeOldUntilItIsOver) {
   const KnownNode away = node_.replicas.known.back();
   node_.replicas.known.pop_back();
-  EXPECT_THAT(
-      Check("do this").message(),
-      HasSubstr("node 3 has not answered yet: it may run a version that "
-                "cannot do this"));
+  EXPECT_THAT(Check("do this").message(),
+              HasSubstr("node 3 has not reported its version, so it may be "
+                        "unable to do this"));
   node_.replicas.known.push_back(away);
   ASSERT_OK(Finish());
   node_.replicas.known.pop_back();

@@ -90,7 +90,7 @@ TEST_F(RequestTokenTest, ClientsDoNotSeeTheTable) {
   EXPECT_EQ(Ok("ListTables", "{}")["TableNames"],
             Json::parse(R"(["counters"])"));
   EXPECT_THAT(Error("Scan", R"({"TableName": "trireme.request-tokens"})"),
-              HasSubstr("kept for the server's own use"));
+              HasSubstr("reserved for internal use"));
 }
 
 TEST_F(RequestTokenTest, ATokenHasALength) {

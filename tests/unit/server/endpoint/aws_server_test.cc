@@ -107,13 +107,13 @@ TEST_F(AwsServerTest, HealthChecksNeedNoKey) {
   };
   const std::string starting = health();
   EXPECT_TRUE(absl::StrContains(starting, " 503 ")) << starting;
-  EXPECT_TRUE(absl::StrContains(starting, "the node is starting")) << starting;
+  EXPECT_TRUE(absl::StrContains(starting, "this node is starting")) << starting;
   TestNode node;
   server_->Serve(&node.broker);
   const std::string serving = health();
   EXPECT_TRUE(absl::StrContains(serving, " 200 ")) << serving;
   server_->StartDraining();
-  EXPECT_TRUE(absl::StrContains(health(), "the node is stopping"));
+  EXPECT_TRUE(absl::StrContains(health(), "this node is shutting down"));
   server_->Stop(absl::ZeroDuration());
 }
 

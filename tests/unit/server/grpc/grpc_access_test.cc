@@ -272,7 +272,7 @@ TEST_F(GrpcAccessTest, NobodyLocksEverybodyOut) {
   const auto anybody = ClientOf(std::nullopt);
   const absl::Status refused = anybody->UpdateAccessMode(v1::CLOSED);
   EXPECT_THAT(refused.message(),
-              HasSubstr("nobody could change users any more"));
+              HasSubstr("without an enabled administrator key"));
   ASSERT_OK(anybody->PutUser("admin", PolicyFor("*", "*")));
   const auto key = anybody->CreateAccessKey("admin");
   ASSERT_OK(key);

@@ -141,19 +141,19 @@ TEST_F(BatchesTest, PartsThatDoNotFitEachOtherAreRefusedByName) {
   EXPECT_THAT(ErrorOf(request), HasSubstr("it is empty"));
   request = Batch({"k"});
   request.mutable_batches(0)->add_data_bytes(0);
-  EXPECT_THAT(ErrorOf(request), HasSubstr("2 lengths of data are given"));
+  EXPECT_THAT(ErrorOf(request), HasSubstr("data_bytes has 2 entries"));
   request = Batch({"k"});
   request.mutable_batches(0)->set_data("more than that");
   EXPECT_THAT(ErrorOf(request),
-              HasSubstr("the data are 14 bytes, and said to be 4"));
+              HasSubstr("data has 14 bytes, but its lengths add up to 4"));
   request = Batch({"k", "l"});
   request.mutable_batches(0)->add_numbers(1);
-  EXPECT_THAT(ErrorOf(request), HasSubstr("1 numbers are given"));
+  EXPECT_THAT(ErrorOf(request), HasSubstr("numbers has 1 entries"));
   request = Batch({"\u00e9", "l"});
   request.mutable_batches(0)->set_partition_key_bytes(0, 1);
   request.mutable_batches(0)->set_partition_key_bytes(1, 2);
   EXPECT_THAT(ErrorOf(request),
-              HasSubstr("the partition key of record 2 is not UTF-8"));
+              HasSubstr("the partition key of record 2 is not valid UTF-8"));
   request = Batch({""});
   EXPECT_THAT(ErrorOf(request), HasSubstr("records.1.member.partitionKey"));
   EXPECT_TRUE(Put(Batch(std::vector<std::string>(5'000, "k"))).ok());

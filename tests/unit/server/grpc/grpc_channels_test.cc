@@ -135,13 +135,15 @@ TEST_F(GrpcChannelsTest, WhatItCannotBeIsRefusedByName) {
   };
   EXPECT_THAT(refused({"--bucket", "../up"}), HasSubstr("bucket is '../up'"));
   EXPECT_THAT(refused({"--bucket", "lake", "--key-template", "../!{yyyy}"}),
-              HasSubstr("'..' between slashes"));
-  EXPECT_THAT(refused({"--bucket", "lake", "--freshness", "901"}),
-              HasSubstr("DataFreshnessInSeconds is 901; it must be 1 to 900"));
-  EXPECT_THAT(refused({"--bucket", "lake", "--transformer", "sh"}),
-              HasSubstr("programs/sh is not a file that can be run"));
+              HasSubstr("invalid path segment '..'"));
+  EXPECT_THAT(
+      refused({"--bucket", "lake", "--freshness", "901"}),
+      HasSubstr("(DataFreshnessInSeconds) is 901; it must be 1 to 900"));
+  EXPECT_THAT(
+      refused({"--bucket", "lake", "--transformer", "sh"}),
+      HasSubstr("programs/sh does not exist or is not an executable file"));
   EXPECT_THAT(refused({"--bucket", "lake", "--parquet", "--records", "text"}),
-              HasSubstr("Parquet files are made of records in JSON"));
+              HasSubstr("a Parquet channel requires JSON records"));
   EXPECT_TRUE(Channels().empty());
 }
 

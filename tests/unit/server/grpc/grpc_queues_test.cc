@@ -151,17 +151,17 @@ TEST_F(GrpcQueuesTest, QueuesAreFoundByNameAndByArn) {
 
   EXPECT_EQ(Run({"queue", "create", "work", "--stream", "s"}),
             cli::kExitFailed);
-  EXPECT_THAT(err_, HasSubstr("Queue work exists already"));
+  EXPECT_THAT(err_, HasSubstr("queue 'work' already exists"));
   EXPECT_EQ(Run({"queue", "receive", "play"}), cli::kExitNotFound);
-  EXPECT_THAT(err_, HasSubstr("`trireme queue list` shows"));
+  EXPECT_THAT(err_, HasSubstr("run `trireme queue list`"));
   EXPECT_EQ(Run({"queue", "acknowledge", "work", "handle"}), cli::kExitPartial);
-  EXPECT_THAT(err_, HasSubstr("not one of this queue's"));
+  EXPECT_THAT(err_, HasSubstr("not valid for this queue"));
 }
 
 TEST_F(GrpcQueuesTest, AStreamIsDeletedAfterItsQueues) {
   MakeQueue();
   EXPECT_EQ(Run({"stream", "delete", "s"}), cli::kExitFailed);
-  EXPECT_THAT(err_, HasSubstr("is read by the queue work: delete it first"));
+  EXPECT_THAT(err_, HasSubstr("is in use by queue 'work'; delete that first"));
   ASSERT_EQ(Run({"queue", "delete", "work"}), cli::kExitOk) << err_;
   AwaitQueue("");
   EXPECT_EQ(Run({"stream", "delete", "s"}), cli::kExitOk) << err_;

@@ -28,10 +28,11 @@ class GrpcSchemasTest : public GrpcCommandTest {
 TEST_F(GrpcSchemasTest, VersionsAreAddedAsTheSchemaAllows) {
   ASSERT_EQ(Run({"create", "orders", "--definition", kId}), cli::kExitOk)
       << err_;
-  EXPECT_THAT(out_, HasSubstr("version 1 of orders is "));
+  EXPECT_THAT(out_, HasSubstr("version 1 of schema orders has the ID "));
   EXPECT_EQ(Run({"register", "orders", "--definition", kTotal}),
             cli::kExitUsage);
-  EXPECT_THAT(err_, HasSubstr("Order.total was not written"));
+  EXPECT_THAT(err_,
+              HasSubstr("Order.total is missing from the writer's schema"));
 
   ASSERT_EQ(Run({"update", "orders", "--compatibility", "NONE"}), cli::kExitOk)
       << err_;
@@ -51,7 +52,7 @@ TEST_F(GrpcSchemasTest, ADeletedSchemaIsGone) {
       << err_;
   ASSERT_EQ(Run({"delete", "orders"}), cli::kExitOk) << err_;
   EXPECT_EQ(Run({"show", "orders"}), cli::kExitNotFound);
-  EXPECT_THAT(err_, HasSubstr("`trireme schema list` shows"));
+  EXPECT_THAT(err_, HasSubstr("run `trireme schema list`"));
   EXPECT_EQ(Run({"delete", "orders"}), cli::kExitNotFound);
 }
 

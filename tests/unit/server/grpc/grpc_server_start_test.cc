@@ -47,7 +47,7 @@ TEST_F(GrpcServerStartTest, UntilItServesEveryCallIsToldThatTheNodeStarts) {
     const grpc::Status status = SendBytes(channel_, call, "");
     EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE) << call;
     EXPECT_EQ(ReasonIn(status), "NodeStarting") << call;
-    EXPECT_THAT(status.error_message(), HasSubstr("the node is starting"));
+    EXPECT_THAT(status.error_message(), HasSubstr("this node is starting"));
     google::rpc::RetryInfo retry;
     ASSERT_EQ(DetailsIn(status).details_size(), 3) << call;
     EXPECT_TRUE(DetailsIn(status).details(1).UnpackTo(&retry)) << call;

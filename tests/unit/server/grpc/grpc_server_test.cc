@@ -134,7 +134,7 @@ TEST_F(GrpcServerTest, BytesThatAreNoRequestGetATypedErrorOfEveryCall) {
     EXPECT_EQ(status.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
     EXPECT_EQ(ReasonIn(status), "InvalidArgumentException");
     EXPECT_THAT(status.error_message(),
-                HasSubstr("the request of 1 bytes is not a trireme.v1."));
+                HasSubstr("cannot parse the request (1 bytes) as trireme.v1."));
   }
 }
 
@@ -147,7 +147,8 @@ TEST_F(GrpcServerTest, ARequestThatIsTooLargeIsToldTheLimitByEveryCall) {
     EXPECT_EQ(status.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
     EXPECT_EQ(ReasonIn(status), "InvalidArgumentException");
     EXPECT_EQ(status.error_message(),
-              "the request is 16777217 bytes; the limit is 16777216");
+              "the request is 16777217 bytes, which exceeds the limit of "
+              "16777216; split it into smaller requests");
   }
 }
 
@@ -156,7 +157,7 @@ TEST_F(GrpcServerTest, TextThatIsNotUtf8GetsATypedError) {
   const grpc::Status status =
       SendBytes(channel_, "/trireme.v1.Streams/CreateStream", "\x0a\x01\xff");
   EXPECT_EQ(ReasonIn(status), "InvalidArgumentException");
-  EXPECT_THAT(status.error_message(), HasSubstr("strings must be UTF-8"));
+  EXPECT_THAT(status.error_message(), HasSubstr("all strings are valid UTF-8"));
 }
 
 // A client gives up a call whose trailers are longer than it takes.
@@ -499,9 +500,9 @@ TEST_F(GrpcServerTest, NoConnectionIsTakenWhileTooManyFilesAreOpen) {
   options.descriptors_max = 3;  // Those of every process.
   const auto server = GrpcServer::Start(options);
   ASSERT_OK(server);
-  const auto channel = grpc::CreateChannel(
-      "127.0.0.1:" + std::to_string((*server)->port()),
-      grpc::InsecureChannelCredentials());
+  const auto channel =
+      grpc::CreateChannel("127.0.0.1:" + std::to_string((*server)->port()),
+                          grpc::InsecureChannelCredentials());
   const grpc::Status status = SendBytes(channel, "/any.Service/Call", "");
   EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE);
 }

@@ -60,9 +60,9 @@ TEST(ContentEncodingTest, TooMuchIsRefusedBeforeItIsThere) {
     const absl::Status status = Unpack(encoding, packed, kMax).status();
     EXPECT_TRUE(absl::IsResourceExhausted(status)) << encoding;
     EXPECT_EQ(status.message(),
-              absl::StrCat("the body is more than 1048576 bytes when its "
-                           "Content-Encoding, ",
-                           encoding, ", is undone; send it in parts"));
+              absl::StrCat("the request body exceeds the limit of 1048576 "
+                           "bytes after decompression (Content-Encoding: ",
+                           encoding, "); split it into smaller requests"));
   }
 }
 
@@ -91,9 +91,8 @@ TEST(ContentEncodingTest, OthersAreNamed) {
     const absl::Status status = Unpack(encoding, "x", kMax).status();
     EXPECT_TRUE(absl::IsUnimplemented(status));
     EXPECT_EQ(status.message(),
-              absl::StrCat("Content-Encoding '", encoding,
-                           "' is not known; it may be one of gzip, zstd and "
-                           "deflate"));
+              absl::StrCat("unsupported Content-Encoding '", encoding,
+                           "'; use gzip, zstd or deflate"));
   }
 }
 

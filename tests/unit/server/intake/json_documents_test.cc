@@ -33,16 +33,16 @@ TEST(SplitJsonDocumentsTest, WhatIsWrongIsPlaced) {
     return std::string(SplitJsonDocuments(text).status().message());
   };
   EXPECT_EQ(message("{\"a\": 1}\n{\"b\": 2},\n{\"c\": 3}"),
-            "the body is no JSON: something else behind an object or array at "
-            "line 2, byte 9");
+            "the body is not valid JSON: unexpected text after an object or "
+            "array at line 2, byte 9");
   EXPECT_THAT(message("{\"a\": 1}\n  {\"b\": [1}"),
-              EndsWith("a bracket that closes no other at line 2, byte 11"));
+              EndsWith("mismatched bracket at line 2, byte 11"));
   EXPECT_THAT(message("{\"a\": 1}\n{\"b\": {}"),
-              EndsWith("a bracket that is never closed at line 2, byte 1"));
+              EndsWith("unclosed bracket at line 2, byte 1"));
   EXPECT_THAT(message("{\"a\": \"x\n\"}"),
-              EndsWith("a string without an end at line 1, byte 7"));
+              EndsWith("unterminated string at line 1, byte 7"));
   EXPECT_THAT(message("{\"a\": 1}\nx"),
-              EndsWith("neither an object nor an array at line 2, byte 1"));
+              EndsWith("expected an object or array at line 2, byte 1"));
   EXPECT_FALSE(SplitJsonDocuments(std::string(1'000'000, '[')).ok());
 }
 
@@ -73,17 +73,17 @@ TEST(SplitJsonLinesTest, PiecesOfADocumentAreNoRecords) {
     return std::string(SplitJsonLines(text).status().message());
   };
   EXPECT_THAT(message("{\"a\": 1}\n{\"b\": 2\n{\"c\": 3}"),
-              HasSubstr("never closed at line 2, byte 1"));
+              HasSubstr("unclosed bracket at line 2, byte 1"));
   EXPECT_THAT(message("{\"a\": 1},\n"), HasSubstr("line 1, byte 9"));
   EXPECT_THAT(message("[\n1,\n2}"), HasSubstr("line 3, byte 2"));
   EXPECT_THAT(message("a\n[==>  \nb\n[1]]"),
-              HasSubstr("begins no array at line 2, byte 1"));
+              HasSubstr("invalid array at line 2, byte 1"));
 }
 
 TEST(SplitJsonLinesTest, BytesThatAreNoTextAreNotCut) {
   EXPECT_THAT(
       std::string(SplitJsonLines("a\nb\x01\x02\xFF\n").status().message()),
-      HasSubstr("neither that nor text at line 2, byte 1"));
+      HasSubstr("binary data at line 2, byte 1"));
   // An old code page, and a terminal's colours.
   EXPECT_THAT(*SplitJsonLines("Jos\xE9\n\x1B[31mred\x1B[0m\xE9"),
               ElementsAre("Jos\xE9", "\x1B[31mred\x1B[0m\xE9"));
@@ -99,8 +99,9 @@ TEST(SplitJsonArrayTest, GivesElementsAsTheyStand) {
   }
   const std::string deep = absl::StrCat("[", std::string(1'000'000, '['));
   EXPECT_FALSE(SplitJsonArray(deep).ok());
-  EXPECT_THAT(std::string(SplitJsonArray("[{},\n {]").status().message()),
-              HasSubstr("no JSON array: see line 2, byte 3"));
+  EXPECT_THAT(
+      std::string(SplitJsonArray("[{},\n {]").status().message()),
+      HasSubstr("not a valid JSON array: syntax error at line 2, byte 3"));
 }
 
 }  // namespace

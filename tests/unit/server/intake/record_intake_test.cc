@@ -176,9 +176,9 @@ TEST_F(RecordIntakeTest, Utf16BecomesUtf8) {
                                           "2"s,
                                           "application/x-ndjson"));
   EXPECT_EQ(status, 400);
-  EXPECT_EQ(
-      answer["message"],
-      "the body is no UTF-16: it ends within a character (line 2, byte 1)");
+  EXPECT_EQ(answer["message"],
+            "the body is not valid UTF-16: it ends in the middle of a "
+            "character (line 2, byte 1)");
 }
 
 TEST_F(RecordIntakeTest, WhatIsPackedIsUnpacked) {
@@ -200,7 +200,7 @@ TEST_F(RecordIntakeTest, WhatIsPackedIsUnpacked) {
       put("gzip", Gzip(std::string((20 << 20) + 1, '\n')), "application/jsonl");
   EXPECT_EQ(bomb_status, 413);
   EXPECT_TRUE(absl::StrContains(bomb["message"].get<std::string>(),
-                                "more than 20971520 bytes"));
+                                "exceeds the limit of 20971520 bytes"));
   const auto [other_status, other] = put("br", "x", "text/plain");
   EXPECT_EQ(other_status, 415);
   EXPECT_TRUE(absl::StrContains(other["message"].get<std::string>(),
@@ -219,12 +219,12 @@ TEST_F(RecordIntakeTest, PackedBytesThatAreSaidToBeTextAreRefused) {
     const auto [status, answer] =
         Take(Post("/streams/s/records", packed, type));
     EXPECT_EQ(status, 415) << type;
-    EXPECT_EQ(answer["message"],
-              absl::StrCat("the body is gzip, but its Content-Type is ", type,
-                           "; send the header 'Content-Encoding: gzip' to have "
-                           "it unpacked, or 'Content-Type: "
-                           "application/octet-stream' to have it stored as it "
-                           "is"));
+    EXPECT_EQ(
+        answer["message"],
+        absl::StrCat(
+            "the body is compressed with gzip, but its Content-Type is ", type,
+            "; send the header 'Content-Encoding: gzip' to decompress it, or "
+            "'Content-Type: application/octet-stream' to store it unchanged"));
   }
   EXPECT_EQ(Take(Post("/streams/s/records", packed, "application/octet-stream"))
                 .first,
@@ -252,7 +252,8 @@ TEST_F(RecordIntakeTest, AsManyRecordsAsFitAreTakenInTheirOrder) {
       Take(Post("/streams/s/records", one_too_many, "application/x-ndjson"));
   EXPECT_EQ(refused, 413);
   EXPECT_EQ(error["message"],
-            "the body has 200001 records; it may have 200000");
+            "the body has 200001 records, which exceeds the limit of 200000; "
+            "split it into smaller requests");
 }
 
 TEST_F(RecordIntakeTest, ARecordThatIsTooLargeIsFoundBeforeAnyIsWritten) {
@@ -264,8 +265,10 @@ TEST_F(RecordIntakeTest, ARecordThatIsTooLargeIsFoundBeforeAnyIsWritten) {
       Post("/streams/s/records?partition_key=k", body, "application/x-ndjson"));
   EXPECT_EQ(status, 400);
   EXPECT_EQ(answer["message"],
-            "nothing was written: record 601 of 601: record is 1048585 bytes, "
-            "its partition key included; the limit of stream s is 1048576");
+            "nothing was written: record 601 of 601: record is 1048585 bytes "
+            "including its partition key, which exceeds the limit of 1048576 "
+            "bytes for stream 's'; send a smaller record, or raise the limit "
+            "(up to 10 MiB) with UpdateMaxRecordSize");
   EXPECT_THAT(Records().data, ElementsAre());
 }
 
@@ -287,12 +290,14 @@ TEST_F(RecordIntakeTest, WhatIsWrongIsSaid) {
   const std::string path = "/streams/s/records";
   EXPECT_EQ(message(Post("/streams/none/records", "x"), 404),
             "Stream none under account 000000000000 not found.");
-  EXPECT_TRUE(absl::StrContains(
-      message(Post(path, "[1,", "application/json"), 400), "no JSON array"));
-  EXPECT_TRUE(absl::StrContains(
-      message(Post(path, "[]", "application/json"), 400), "has 0 records"));
+  EXPECT_TRUE(
+      absl::StrContains(message(Post(path, "[1,", "application/json"), 400),
+                        "not a valid JSON array"));
+  EXPECT_TRUE(
+      absl::StrContains(message(Post(path, "[]", "application/json"), 400),
+                        "contains no records"));
   EXPECT_TRUE(absl::StrContains(message(Post(path + "?key=1", "x"), 400),
-                                "the query has 'key'"));
+                                "unknown query parameter 'key'"));
   for (const std::string bad : {"%zz", "%+1", "% 1", "%1", "%"}) {
     EXPECT_TRUE(absl::StrContains(
         message(Post(absl::StrCat(path, "?partition_key=", bad), "x"), 400),
@@ -302,24 +307,25 @@ TEST_F(RecordIntakeTest, WhatIsWrongIsSaid) {
   const auto field = [&](const std::string& record) {
     return message(Post(path + "?partition_key_field=a.b", record), 400);
   };
-  EXPECT_TRUE(absl::StrContains(field("x"), "record 1 is no JSON object"));
-  EXPECT_TRUE(absl::StrContains(field("{\"a\":1}"), "has no field a.b"));
+  EXPECT_TRUE(absl::StrContains(field("x"), "record 1 is not a JSON object"));
+  EXPECT_TRUE(absl::StrContains(field("{\"a\":1}"), "has no field 'a.b'"));
   for (const std::string key :
        {"1.5", "12345678901234567890123", "null", "\"\"", "{}", "[]"}) {
-    EXPECT_TRUE(absl::StrContains(field("{\"a\":{\"b\":" + key + "}}"),
-                                  "field a.b of record 1 is no key"))
+    EXPECT_TRUE(
+        absl::StrContains(field("{\"a\":{\"b\":" + key + "}}"),
+                          "field 'a.b' of record 1 cannot be a partition key"))
         << key;
   }
   EXPECT_EQ(message(Post(path + "?partition_key=", "x"), 400),
-            "the query's partition_key is empty");
+            "query parameter 'partition_key' must not be empty");
   EXPECT_TRUE(absl::StrContains(
       message(Post(path + "?partition_key_field=a&partition_key=b", "x"), 400),
-      "which is meant?"));
+      "specify only one of them"));
   EXPECT_EQ(message(Post(path + "?partition_key=%ff", "x"), 400),
-            "the partition key is not UTF-8");
+            "the partition key is not valid UTF-8");
   HttpRequest get = Post(path, "");
   get.method = "GET";
-  EXPECT_EQ(message(get, 405), "records are put with POST");
+  EXPECT_EQ(message(get, 405), "method not allowed; use POST to put records");
   EXPECT_THAT(Records().data, ElementsAre());
 }
 
@@ -367,7 +373,8 @@ TEST_F(RecordIntakeTest, BehindAFailureNothingIsTried) {
   EXPECT_EQ(answer["Records"][1000]["ErrorCode"],
             "ProvisionedThroughputExceededException");
   EXPECT_EQ(answer["Records"][1000]["ErrorMessage"],
-            "not tried, because a record before it was not written");
+            "not attempted, because an earlier record of the request failed; "
+            "send it again");
   EXPECT_EQ(Records().data.size(), 500u);
 }
 

@@ -92,10 +92,11 @@ TEST_F(KinesisTest, ABodyThatCannotBeReadNamesItsContentEncoding) {
   };
   EXPECT_EQ(answer("br", "\x0B\x02").status, 415);
   EXPECT_TRUE(absl::StrContains(answer("br", "\x0B\x02").message(),
-                                "Content-Encoding 'br' is not known"));
+                                "unsupported Content-Encoding 'br'"));
   EXPECT_EQ(answer("gzip", "{}").status, 400);
-  EXPECT_TRUE(absl::StrContains(answer("gzip", "{}").message(),
-                                "Content-Encoding says gzip"));
+  EXPECT_TRUE(absl::StrContains(
+      answer("gzip", "{}").message(),
+      "not valid gzip data; check the Content-Encoding header"));
   const Answered bomb = answer("gzip", Gzip(std::string(21 << 20, ' ')));
   EXPECT_EQ(bomb.status, 413);
   EXPECT_TRUE(absl::StrContains(bomb.message(), "Content-Encoding"));

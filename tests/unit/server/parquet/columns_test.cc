@@ -78,14 +78,13 @@ TEST(RowEncodingTest, NamesDoNotDependOnTheOrderOfRecords) {
 }
 
 TEST(RowEncodingTest, AValueThatDoesNotFitIsNamed) {
-  EXPECT_EQ(
-      RowFor("n bigint", R"({"n":12.5})"),
-      "Field n has the value 12.5, which its column of type bigint cannot "
-      "hold unchanged.");
+  EXPECT_EQ(RowFor("n bigint", R"({"n":12.5})"),
+            "field n has the value 12.5, which its column of type bigint "
+            "cannot hold unchanged");
   EXPECT_EQ(RowFor("s struct<a:array<int>>", R"({"s":{"b":1}})"),
-            "Field s.b has no column.");
-  EXPECT_EQ(RowFor("n int", R"({"n":1,"n":2})"), "Field n occurs twice.");
-  EXPECT_EQ(RowFor("n int", "[1]"), "The record is not a JSON object.");
+            "field s.b has no column");
+  EXPECT_EQ(RowFor("n int", R"({"n":1,"n":2})"), "field n occurs twice");
+  EXPECT_EQ(RowFor("n int", "[1]"), "the record is not a JSON object");
   for (const auto& [type, value] :
        {std::pair("int", "2147483648"), std::pair("double", "9007199254740993"),
         std::pair("decimal(4,2)", "1.005"), std::pair("decimal(4,2)", "100"),
@@ -119,7 +118,7 @@ TEST(SchemaColumnsTest, AllThreeKindsOfSchemaGiveColumns) {
             "z bigint, to struct<city:string>, self json");
   EXPECT_THAT(ColumnsText("id long"), ::testing::HasSubstr("at 'long'"));
   EXPECT_THAT(ColumnsText(R"({"type":"string"})"),
-              ::testing::HasSubstr("neither an Avro record"));
+              ::testing::HasSubstr("must be an Avro record"));
 }
 
 TEST(DuckdbCommandTest, OnlyThePinnedSeriesIsAccepted) {

@@ -71,7 +71,7 @@ TEST_F(AvroRulesTest, UnknownAndInvalidLogicalTypesAreIgnored) {
 
 TEST_F(AvroRulesTest, ADefaultMustFitItsType) {
   EXPECT_EQ(Invalidity(WithDefault(R"("string")", "null")),
-            "The definition is not a valid Avro schema: the default of "
+            "the definition is not a valid Avro schema: the default of "
             "Order.note is null, which does not fit its type, string");
   const struct {
     const char* type;

@@ -178,10 +178,10 @@ TEST_F(JsonSchemaRulesTest, ANewPropertyIsAssumedAbsentOnlyIfNothingAllowsIt) {
 }
 
 TEST_F(JsonSchemaRulesTest, InvalidKeywordsAreNamedWithTheirLocation) {
-  EXPECT_EQ(Invalidity(R"({"properties": {"a": {"minLength": "3"}}})"),
-            "The definition is not a valid JSON Schema: "
-            "#/properties/a/minLength must be an integer of at least 0, not "
-            "\"3\"");
+  EXPECT_EQ(
+      Invalidity(R"({"properties": {"a": {"minLength": "3"}}})"),
+      "the definition is not a valid JSON Schema: #/properties/a/minLength "
+      "must be an integer of at least 0, not \"3\"");
   EXPECT_THAT(Invalidity(R"({"items": {"type": "text"}})"),
               HasSubstr("#/items/type must be object, array"));
   EXPECT_THAT(Invalidity("[]"), HasSubstr("# must be an object"));
@@ -225,7 +225,7 @@ TEST_F(JsonSchemaRulesTest, BracketsInStringsDoNotCountAsNesting) {
   };
   EXPECT_EQ(Invalidity(nested(200, R"("\"[[[")")), "");
   EXPECT_THAT(Invalidity(nested(200, R"("]]]\\", [1])")),
-              HasSubstr("nested more than 200 deep"));
+              HasSubstr("nested more than 200 levels deep"));
 }
 
 }  // namespace

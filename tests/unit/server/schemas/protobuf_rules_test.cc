@@ -133,9 +133,9 @@ TEST_F(ProtobufRulesTest, ImportedTypesAreKnownByName) {
 TEST_F(ProtobufRulesTest, NestingIsLimitedWhateverTheCommentsSay) {
   std::string deep;
   for (int i = 0; i < 1000; ++i) deep += "message A { /* } */ ";
-  EXPECT_THAT(Invalidity(deep), HasSubstr("nested more than 32 deep"));
+  EXPECT_THAT(Invalidity(deep), HasSubstr("nested more than 32 levels deep"));
   EXPECT_THAT(Invalidity(Proto3("option (a) = { b: " + std::string(1000, '['))),
-              HasSubstr("nested more than 32 deep"));
+              HasSubstr("nested more than 32 levels deep"));
   EXPECT_EQ(Invalidity(Proto3("/* " + std::string(40, '<') + " */")), "");
 }
 
@@ -154,7 +154,7 @@ TEST_F(ProtobufRulesTest, AnInvalidStoredVersionExplainsHowToContinue) {
                      {{1, Proto3("int32 a = 1; string b = 1;")}});
   EXPECT_TRUE(absl::IsInvalidArgument(status));
   EXPECT_THAT(status.message(), HasSubstr("version 1 is invalid"));
-  EXPECT_THAT(status.message(), HasSubstr("Set the compatibility to NONE"));
+  EXPECT_THAT(status.message(), HasSubstr("set the compatibility to NONE"));
 }
 
 }  // namespace

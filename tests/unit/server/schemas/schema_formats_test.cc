@@ -39,7 +39,8 @@ TEST(AvroFormatTest, FieldsComeAndGoWithDefaults) {
   EXPECT_EQ(Problem("AVRO", Avro(with_default), Avro(kId)), "");
   EXPECT_EQ(Problem("AVRO", Avro(kId), Avro(without)), "");
   EXPECT_EQ(Problem("AVRO", Avro(without), Avro(kId)),
-            "Order.note was not written, and has no default to be read");
+            "Order.note is missing from the writer's schema, and has no "
+            "default in the reader's");
   EXPECT_EQ(
       Problem("AVRO",
               Avro(R"({"name": "key", "aliases": ["id"], "type": "int"})"),
@@ -88,17 +89,17 @@ TEST(AvroFormatTest, RecordsMayHoldThemselves) {
 TEST(AvroFormatTest, WhatIsNoSchemaSaysWhy) {
   EXPECT_EQ(NormalOf("AVRO", R"({"type":   "int"})"), R"({"type":"int"})");
   EXPECT_EQ(NormalOf("AVRO", "{"),
-            "The definition is not a valid Avro schema: it is not JSON");
+            "the definition is not a valid Avro schema: it is not valid JSON");
   EXPECT_THAT(NormalOf("AVRO", R"("money")"),
-              HasSubstr("there is no type 'money'"));
+              HasSubstr("the type 'money' is not defined"));
   EXPECT_THAT(NormalOf("AVRO", Avro(absl::StrCat(kId, ",", kId))),
               HasSubstr("shop.Order has the field id twice"));
   std::string deep = R"("int")";
   for (int i = 0; i < 100; ++i)
     deep = absl::StrCat(R"({"type": "array", "items": )", deep, "}");
-  EXPECT_THAT(NormalOf("AVRO", deep), HasSubstr("more than 64 deep"));
+  EXPECT_THAT(NormalOf("AVRO", deep), HasSubstr("more than 64 levels deep"));
   EXPECT_THAT(NormalOf("AVRO", std::string(100'000, '[')),
-              HasSubstr("is nested more than 200 deep"));
+              HasSubstr("is nested more than 200 levels deep"));
 }
 
 TEST(JsonSchemaFormatTest, MembersComeAndGo) {
@@ -193,11 +194,11 @@ TEST(SchemaCompatibilityTest, ModesSayWhoReadsWhom) {
   EXPECT_EQ(check("BACKWARD"), "");
   EXPECT_THAT(check("BACKWARD_ALL"),
               HasSubstr("this version cannot read what version 1 wrote: "
-                        "Order.note was not written"));
+                        "Order.note is missing from the writer's schema"));
   EXPECT_EQ(check("FORWARD_ALL"), "");
   EXPECT_EQ(check("FULL"), "");
   EXPECT_THAT(check("FULL_ALL"), HasSubstr("cannot read what version 1 wrote"));
-  EXPECT_THAT(check("DISABLED"), HasSubstr("takes no other version"));
+  EXPECT_THAT(check("DISABLED"), HasSubstr("cannot register a new version"));
 }
 
 }  // namespace

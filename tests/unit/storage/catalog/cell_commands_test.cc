@@ -108,8 +108,9 @@ TEST_F(CellCommandsTest, ADrainedCellGetsNoShards) {
 
 TEST_F(CellCommandsTest, ACellGoesWhenNothingNeedsIt) {
   MakeActiveStream(4);
-  EXPECT_THAT(SetState(2, CellState::kRemoved).message(),
-              HasSubstr("cell 2 has 2 open shards; drain it first"));
+  EXPECT_THAT(
+      SetState(2, CellState::kRemoved).message(),
+      HasSubstr("cell 2 still has 2 open shards; drain the cell first"));
   ASSERT_OK(SetState(2, CellState::kDrained));
   for (const uint32_t shard : {2, 3}) {
     ASSERT_EQ(stream()->shards[shard].group, GroupId(shard + 1));
@@ -121,8 +122,9 @@ TEST_F(CellCommandsTest, ACellGoesWhenNothingNeedsIt) {
   EXPECT_EQ(use.closed_logs, 2u);
   EXPECT_EQ(use.closed_until,
             absl::FromUnixMillis(kStart) + absl::Seconds(5) + absl::Hours(24));
-  EXPECT_THAT(SetState(2, CellState::kRemoved).message(),
-              HasSubstr("cell 2 has records that live on until 20"));
+  EXPECT_THAT(
+      SetState(2, CellState::kRemoved).message(),
+      HasSubstr("cell 2 still has records, which are retained until 20"));
 
   v1::Command forget;
   forget.mutable_forget_shards()->set_stream_id(1);
@@ -130,7 +132,7 @@ TEST_F(CellCommandsTest, ACellGoesWhenNothingNeedsIt) {
   forget.mutable_forget_shards()->add_shards(3);
   ASSERT_OK(Do(forget, 25 * kHour));
   EXPECT_THAT(SetState(2, CellState::kRemoved).message(),
-              HasSubstr("cell 2 has logs that are being dropped"));
+              HasSubstr("cell 2 is still deleting the data of expired shards"));
   v1::Command done;
   done.mutable_complete_forget()->set_stream_id(1);
   done.mutable_complete_forget()->add_shards(2);
@@ -142,13 +144,14 @@ TEST_F(CellCommandsTest, ACellGoesWhenNothingNeedsIt) {
   EXPECT_THAT(catalog().cells().NodesOf(GroupId(3)), IsEmpty());
   EXPECT_EQ(catalog().group_count(), 5u);
   EXPECT_THAT(SetState(2, CellState::kServes).message(),
-              HasSubstr("cell 2 was removed"));
+              HasSubstr("cell 2 has been removed"));
 }
 
 TEST_F(CellCommandsTest, TheFirstCellMayTakeItsGroupsOver) {
   MakeActiveStream(4);
-  EXPECT_THAT(SetState(2, CellState::kGone).message(),
-              HasSubstr("cell 2 has its replication groups yet"));
+  EXPECT_THAT(
+      SetState(2, CellState::kGone).message(),
+      HasSubstr("cell 2 has not started to hand over its replication groups"));
   ASSERT_OK(SetState(2, CellState::kLeaves));
   EXPECT_TRUE(catalog().cells().IsLeaving(GroupId(3)));
   EXPECT_FALSE(catalog().cells().IsDrained(GroupId(3)));
@@ -157,7 +160,7 @@ TEST_F(CellCommandsTest, TheFirstCellMayTakeItsGroupsOver) {
   for (const CellState state :
        {CellState::kServes, CellState::kDrained, CellState::kRemoved}) {
     EXPECT_THAT(SetState(2, state).message(),
-                HasSubstr("cell 2 hands its replication groups over"));
+                HasSubstr("cell 2 is handing over its replication groups"));
   }
   ASSERT_OK(SetState(2, CellState::kGone));
   const Cells cells = catalog().cells();
@@ -165,16 +168,17 @@ TEST_F(CellCommandsTest, TheFirstCellMayTakeItsGroupsOver) {
   EXPECT_EQ(cells.CellOf(GroupId(3)), 0u);
   EXPECT_THAT(cells.Joined(), IsEmpty());
   EXPECT_THAT(SetState(2, CellState::kLeaves).message(),
-              HasSubstr("cell 2 was removed"));
+              HasSubstr("cell 2 has been removed"));
 }
 
 TEST_F(CellCommandsTest, TheFirstStaysAndOthersMustBeThere) {
   EXPECT_THAT(SetState(1, CellState::kDrained).message(),
-              HasSubstr("cell 1 has the meta group"));
+              HasSubstr("cell 1 cannot be drained or removed, because it hosts "
+                        "the meta group"));
   for (const uint32_t cell : {0, 3}) {
     const absl::Status refused = SetState(cell, CellState::kDrained);
     EXPECT_EQ(ReasonOf(refused), ErrorReason::kResourceNotFound);
-    EXPECT_THAT(refused.message(), HasSubstr("the last one is 2"));
+    EXPECT_THAT(refused.message(), HasSubstr("the highest cell number is 2"));
   }
 }
 

@@ -116,15 +116,16 @@ TEST_F(MoveCommandsTest, OnlyWhatCanMoveDoes) {
   const auto refusal = [this](const v1::Command& command) {
     return std::string(Do(command).message());
   };
-  EXPECT_THAT(refusal(Move(0, 1)), HasSubstr("is in group 1 already"));
+  EXPECT_THAT(refusal(Move(0, 1)),
+              HasSubstr("is already in replication group 1"));
   EXPECT_THAT(refusal(Move(7, 1)), HasSubstr("does not exist"));
-  EXPECT_THAT(
-      refusal(Move(0, 0)),
-      HasSubstr("no group 0 for shards; they are in the groups 1 to 2"));
-  EXPECT_THAT(refusal(Move(0, 9)), HasSubstr("no group 9"));
+  EXPECT_THAT(refusal(Move(0, 0)),
+              HasSubstr("to replication group 0; use a group from 1 to 2"));
+  EXPECT_THAT(refusal(Move(0, 9)),
+              HasSubstr("to replication group 9; use a group"));
   v1::Command twice = Move(0, 2);
   *twice.mutable_move_shards()->add_moves() = twice.move_shards().moves(0);
-  EXPECT_THAT(refusal(twice), HasSubstr("shard 0 is moved twice"));
+  EXPECT_THAT(refusal(twice), HasSubstr("shard 0 appears twice"));
   EXPECT_THAT(stream()->reshards, IsEmpty());
 }
 

@@ -31,8 +31,9 @@ TEST_F(GroupCommandsTest, JoiningIsRefusedWithTheNameAndTheLimit) {
   ASSERT_OK(Join("w"));
   const absl::Status full = Join("v", {}, 1).status();
   EXPECT_EQ(ReasonOf(full), ErrorReason::kLimitExceeded);
-  EXPECT_THAT(std::string(full.message()),
-              HasSubstr("consumer group g has its limit of workers: 1"));
+  EXPECT_THAT(
+      std::string(full.message()),
+      HasSubstr("consumer group 'g': it has reached its worker limit of 1"));
   EXPECT_EQ(ReasonOf(Join("").status()), ErrorReason::kInvalidArgument);
   EXPECT_EQ(ReasonOf(Join(std::string(257, 'w')).status()),
             ErrorReason::kInvalidArgument);

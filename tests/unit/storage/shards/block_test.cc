@@ -54,7 +54,7 @@ TEST(BlockTest, ABlockUnderAnotherKeyIsDamageAndIsNamed) {
   const std::string value = MakeBlock(kId);
   const auto block = VerifyBlock(BlockKey(other).view(), value);
   EXPECT_EQ(block.status().message(),
-            "damaged block: checksum differs (group 1, stream 2, shard 5, "
+            "corrupt block: checksum mismatch (group 1, stream 2, shard 5, "
             "counter 262144)");
 }
 

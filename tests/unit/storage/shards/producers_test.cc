@@ -152,8 +152,9 @@ TEST_F(ProducersTest, ANewEpochFencesOlderOnes) {
   const AppliedBatch fenced = Put(Stamp({1, 9}, 1, 2));
   for (const RecordFate& fate : fenced.fates) {
     EXPECT_EQ(ReasonOf(fate.status), ErrorReason::kProducerFenced);
-    EXPECT_THAT(std::string(fate.status.message()),
-                HasSubstr("producer p has begun epoch 3; epoch 2"));
+    EXPECT_THAT(
+        std::string(fate.status.message()),
+        HasSubstr("epoch 2 of producer 'p' is fenced by the newer epoch 3"));
   }
   // Numbers go on over epochs.
   EXPECT_THAT(Places(Put(Stamp({1, 2}, 1, 3))),
@@ -172,7 +173,8 @@ TEST_F(ProducersTest, WhatWasSettledIsRefused) {
   EXPECT_EQ(ReasonOf(late.fates.at(0).status),
             ErrorReason::kStaleProducerNumber);
   EXPECT_THAT(std::string(late.fates.at(0).status.message()),
-              HasSubstr("number 3 of producer p is below 4"));
+              HasSubstr("number 3 of producer 'p' is below the oldest_number "
+                        "that it has already sent (4)"));
   EXPECT_OK(late.fates.at(1).status);
   EXPECT_THAT(Data(), ElementsAre("1", "2", "3", "6", "4", "5"));
 }
@@ -277,7 +279,7 @@ TEST_F(ProducersTest, AFullShardTakesAProducerForAnIdleOneOnly) {
             ErrorReason::kLimitExceeded);
   EXPECT_EQ(ReasonOf(full.fates.at(0).status), ErrorReason::kLimitExceeded);
   EXPECT_THAT(std::string(full.fates.at(0).status.message()),
-              HasSubstr("knows 10000 active producers"));
+              HasSubstr("tracks 10000 active producers"));
   // What is known is answered, and those that are known go on.
   EXPECT_THAT(
       Places(Put(Stamp({1, 2}, 1, 1, "p0"), kStart + kProducerIdleMinMs)),

@@ -243,7 +243,8 @@ TEST_F(StateDigestTest, ACutCatchUpIsToldFromADifference) {
   ASSERT_OK(behind.state().InstallChunk(GroupId(1), *(*pull)->Next()));
   const auto digest = DigestOf(behind, 1);
   EXPECT_TRUE(absl::IsFailedPrecondition(digest.status())) << digest.status();
-  EXPECT_THAT(std::string(digest.status().message()), HasSubstr("catch-up"));
+  EXPECT_THAT(std::string(digest.status().message()),
+              HasSubstr("interrupted snapshot transfer"));
 }
 
 // --- differences ---

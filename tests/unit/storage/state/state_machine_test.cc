@@ -129,7 +129,7 @@ TEST(StateMachineTest, RecordsToUnknownShardsAreRefused) {
   ASSERT_EQ(result.batches.size(), 2u);
   EXPECT_EQ(ReasonOf(result.batches[0].status), ErrorReason::kResourceNotFound);
   EXPECT_THAT(std::string(result.batches[0].status.message()),
-              HasSubstr("is not open in this group"));
+              HasSubstr("is not open in this replication group"));
   EXPECT_OK(result.batches[1].status);
   EXPECT_THAT(replica.ReadAll(1, ShardOf(7, 0)), IsEmpty());
   EXPECT_THAT(replica.ReadAll(1, ShardOf(7, 1)), ElementsAre(At(2, 0, "kept")));
@@ -388,7 +388,7 @@ TEST(StateMachineTest, ADamagedManifestSaysWhatToDo) {
   EXPECT_THAT(std::string(opened.status().message()),
               HasSubstr(replica.path()));
   EXPECT_THAT(std::string(opened.status().message()),
-              HasSubstr("Move the directory away"));
+              HasSubstr("move the directory away"));
 }
 
 TEST(StateMachineTest, ACrashWhileTheStoreIsCreatedIsNoDamage) {

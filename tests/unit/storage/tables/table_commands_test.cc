@@ -153,7 +153,7 @@ TEST_F(TableCommandsTest, WhatIsTooMuchIsRefusedAndNothingWritten) {
   };
   EXPECT_EQ(Refused(bounded("eleven byte")), ErrorReason::kLimitExceeded);
   EXPECT_THAT(Do(bounded("eleven byte")).status.message(),
-              HasSubstr("limit is 111"));
+              HasSubstr("limit of 111"));
   Write(bounded("ten bytes."));
   EXPECT_EQ(tables_.bytes(), kItemOverheadBytes + 11);
   Write(PutItem(table, "k", "more than that"));

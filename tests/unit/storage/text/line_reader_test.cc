@@ -87,13 +87,14 @@ TEST(LineReaderTest, EndsAtTheLineThatIsNoText) {
   EXPECT_THAT(LinesOf(reader), ElementsAre("a"));
   EXPECT_EQ(reader.number(), 3u);
   EXPECT_EQ(reader.status().message(),
-            "is no UTF-16: 0xDC00 stands alone, which is half a character");
+            "is not valid UTF-16: unpaired surrogate 0xDC00");
 }
 
 TEST(LineReaderTest, CutsNothingThatIsPacked) {
   LineReader reader(PiecesOf("\x1F\x8B\x08\n\n", 100));
   EXPECT_THAT(LinesOf(reader), ElementsAre());
-  EXPECT_EQ(reader.status().message(), "is no text, but gzip: unpack it first");
+  EXPECT_EQ(reader.status().message(),
+            "is compressed data (gzip), not text; decompress it first");
 }
 
 }  // namespace

@@ -52,14 +52,15 @@ TEST(TextDecoderTest, LeavesAnyOtherBytesAsTheyAre) {
 
 TEST(TextDecoderTest, SaysWhatIsNoUtf16) {
   const std::string mark = "\xFF\xFE";
-  EXPECT_EQ(Decoded(mark + "a"), "is no UTF-16: it ends within a character");
+  EXPECT_EQ(Decoded(mark + "a"),
+            "is not valid UTF-16: it ends in the middle of a character");
   EXPECT_EQ(Decoded(mark + "\x3D\xD8"),
-            "is no UTF-16: it ends within a character");
+            "is not valid UTF-16: it ends in the middle of a character");
   EXPECT_EQ(Decoded(mark + "\x3D\xD8"
                            "a\0"s),
-            "is no UTF-16: 0xD83D stands alone, which is half a character");
+            "is not valid UTF-16: unpaired surrogate 0xD83D");
   EXPECT_EQ(Decoded(mark + "\x00\xDE"s),
-            "is no UTF-16: 0xDE00 stands alone, which is half a character");
+            "is not valid UTF-16: unpaired surrogate 0xDE00");
 }
 
 }  // namespace
