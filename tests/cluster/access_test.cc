@@ -173,7 +173,7 @@ TEST_F(AccessTest, ANodeWithoutFileAndDiskLetsNoStrangerIn) {
     ASSERT_LT(absl::Now(), deadline);
   } while (RunAs(admin, 1, {"--timeout", "1s", "whoami"}) != 0);
   EXPECT_NE(RunAs({}, 1, intrude), 0);
-  EXPECT_THAT(told_, HasSubstr("show an access key"));
+  EXPECT_THAT(told_, HasSubstr("authentication is required"));
   EXPECT_EQ(RunAs(root_, 0, {"key", "list"}), 0) << told_;
   EXPECT_THAT(told_, Not(HasSubstr("stranger")));
 }
@@ -204,7 +204,7 @@ TEST_F(AccessTest, ACertificateWithoutItsKeyIsNotTaken) {
   WriteFileText(certs_ + "/node-0.key", before);
   const absl::Time deadline = absl::Now() + absl::Seconds(60);
   while (!absl::StrContains(ReadFileText(cluster_.log_path(0)),
-                            "the key is not the certificate's")) {
+                            "the private key does not match the certificate")) {
     ASSERT_LT(absl::Now(), deadline);
     ASSERT_EQ(RunAs(root_, 0, {"whoami"}), 0) << told_;
   }

@@ -42,9 +42,9 @@ class BackupTest : public ClusterTest {
       damaged.replace(damaged.size() / 2, 16, 16, '!');
       WriteFileText(path, damaged);
       EXPECT_NE(Backup("verify"), 0);
-      EXPECT_THAT(told_, HasSubstr(path + " is not as it was written"));
+      EXPECT_THAT(told_, HasSubstr("the backup is corrupt: " + path));
       EXPECT_NE(Backup("restore", {options_.stream, "--as", "again"}), 0);
-      EXPECT_THAT(told_, HasSubstr("the backup is damaged"));
+      EXPECT_THAT(told_, HasSubstr("the backup is corrupt"));
       std::filesystem::remove(path);
       EXPECT_NE(Backup("create"), 0);
       EXPECT_THAT(told_, HasSubstr(path + " is missing"));
@@ -90,7 +90,7 @@ TEST_F(BackupTest, BecomesAClusterThatGoesOn) {
     load.Stop();
   }
   ASSERT_EQ(Backup("create"), 0) << told_;
-  EXPECT_THAT(told_, HasSubstr("what has come since the run before"));
+  EXPECT_THAT(told_, HasSubstr("(incremental)"));
   ASSERT_EQ(Backup("verify"), 0) << told_;
   ASSERT_EQ(Backup("prune", {"--keep", "1ms"}), 0) << told_;
   EXPECT_THAT(told_, HasSubstr("removed 1 run"));

@@ -56,7 +56,7 @@ TEST_F(BalanceTest, NobodyNoticesThatShardsMove) {
   std::printf("  longest gap between records of a shard: %.0f ms\n",
               absl::ToDoubleMilliseconds(history_.LongestGap(began)));
   EXPECT_EQ(Balance({"--move", "load:0:9"}), 2);
-  EXPECT_THAT(told_, HasSubstr("there is no group 9"));
+  EXPECT_THAT(told_, HasSubstr("cannot move a shard to replication group 9"));
   CheckAll(&load);
   const auto events = pushed.Take(CountOf(stored_), kLiveness);
   ASSERT_OK(events.status());

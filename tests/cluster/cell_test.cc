@@ -62,7 +62,8 @@ TEST_F(CellTest, NobodyNoticesThatShardsGoToNewNodes) {
   ExpectProgress("the start");
   AddCell();
   EXPECT_EQ(Run({"cluster", "add-cell"}), 1);
-  EXPECT_THAT(told_, HasSubstr("no node in zone-1 waits to be taken in"));
+  EXPECT_THAT(told_,
+              HasSubstr("no new node in zone zone-1 is waiting to join"));
   ASSERT_EQ(Move(0, 2, /*there=*/true), 0) << told_;
   ExpectProgress("half of the shards went to the new nodes");
   ASSERT_EQ(Move(1, 2, /*there=*/true), 0) << told_;
@@ -119,9 +120,11 @@ TEST_F(CellTest, AnIdIsOfOneMachine) {
     cluster_.Start(kNewcomer);
   };
   start_as("node: 4", "node: 2");
-  EXPECT_TRUE(AwaitLogged(kNewcomer, "waiting: node 2 answers at"));
+  EXPECT_TRUE(
+      AwaitLogged(kNewcomer, "cannot join yet: node 2 is still running at"));
   start_as("node: 2", "node: 5");
-  EXPECT_TRUE(AwaitLogged(kNewcomer, "another machine waits as node 5"));
+  EXPECT_TRUE(AwaitLogged(
+      kNewcomer, "another machine is already waiting to join as node 5"));
   start_as("node: 5\nzone: zone-1", "node: 4\nzone: zone-9");
   EXPECT_TRUE(AwaitLogged(kNewcomer, "the cluster has no zone zone-9"));
   EXPECT_EQ(Run({"cluster", "status", "--check"}), 0) << told_;
@@ -151,14 +154,14 @@ TEST_F(CellTest, ACellIsDrainedAndGoes) {
   EXPECT_GT(ShardsOf(2), 0u) << told_;
   ExpectProgress("some of the shards went to the new nodes");
   EXPECT_EQ(Run({"cluster", "remove-cell", "2"}), 1);
-  EXPECT_THAT(told_, HasSubstr("open shards; drain it first"));
+  EXPECT_THAT(told_, HasSubstr("open shards; drain the cell first"));
   ASSERT_EQ(Run({"cluster", "drain", "--cell", "2", "--timeout", "1m"}), 0)
       << told_;
-  EXPECT_THAT(told_, HasSubstr("its records live on until"));
+  EXPECT_THAT(told_, HasSubstr("but holds records until"));
   ExpectProgress("the new nodes were drained");
   expect_received("two");
   EXPECT_EQ(Run({"cluster", "remove-cell", "2"}), 1);
-  EXPECT_THAT(told_, HasSubstr("has records that live on until"));
+  EXPECT_THAT(told_, HasSubstr("has records, which are retained until"));
   CheckAll(&load);
 
   // Then nothing needs the cell any more.

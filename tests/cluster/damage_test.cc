@@ -67,7 +67,7 @@ class DamageTest : public ClusterTest {
     cluster_.Start(0);
     ASSERT_OK(cluster_.WaitReady());
     EXPECT_TRUE(absl::StrContains(ReadFileText(cluster_.log_path(0)),
-                                  "it recovers from its peers"));
+                                  "recovering from the other nodes"));
     // The repaired node is half of every majority now.
     cluster_.Kill(1);
     ExpectProgress("another node's death");

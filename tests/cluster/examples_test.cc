@@ -48,7 +48,7 @@ class ExamplesTest : public ::testing::Test {
     const auto code = WaitForExit(pid_, kPatience);
     ASSERT_OK(code.status());
     EXPECT_EQ(*code, 0) << ReadFileText(output_path());
-    EXPECT_THAT(ReadFileText(output_path()), HasSubstr("\nright: "));
+    EXPECT_THAT(ReadFileText(output_path()), HasSubstr("\ncheck passed: "));
   }
   void Run(const char* program, std::vector<std::string> arguments) {
     ASSERT_NO_FATAL_FAILURE(Start(program, std::move(arguments)));

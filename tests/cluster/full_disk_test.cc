@@ -49,12 +49,12 @@ TEST_F(FullDiskTest, OneFullZoneStopsNobody) {
   disks_[0]->Fill();
   ExpectProgress("a disk was full");
   EXPECT_TRUE(Await([&] { return LeadsNothing(0, 1); }));
-  EXPECT_TRUE(AwaitLogged(0, "store: waits for space"));
+  EXPECT_TRUE(AwaitLogged(0, "store: waiting for disk space"));
   disks_[0]->Fill();  // What was deleted since.
   ExpectProgress("a flush had found no space");
   ExpectAllRun();
   disks_[0]->Empty();
-  EXPECT_TRUE(AwaitLogged(0, "store: has space again"));
+  EXPECT_TRUE(AwaitLogged(0, "store: disk space is available again"));
   CheckAll(&load);
   // It is half of every majority again.
   cluster_.Kill(1);
@@ -67,7 +67,7 @@ TEST_F(FullDiskTest, AStartThatWaitsForSpaceCanBeEnded) {
   ASSERT_TRUE(std::filesystem::remove(cluster_.data_dir(0) + "/store/reserve"));
   disks_[0]->Fill();
   cluster_.Start(0);
-  EXPECT_TRUE(AwaitLogged(0, "store: waits for space"));
+  EXPECT_TRUE(AwaitLogged(0, "store: waiting for disk space"));
   EXPECT_EQ(cluster_.Terminate(0).value_or(-1), 0);
   disks_[0]->Empty();
   cluster_.Start(0);

@@ -41,7 +41,7 @@ TEST_F(GrowthTest, AddedGroupsAreAsGoodAsTheFirst) {
   ExpectProgress("the start");
   EXPECT_EQ(Cluster({"add-groups", "300"}), 2);
   ASSERT_EQ(Cluster({"add-groups", "4"}), 0) << told_;
-  EXPECT_THAT(told_, HasSubstr("there are 12 replication groups"));
+  EXPECT_THAT(told_, HasSubstr("the cluster now has 12 replication groups"));
   cluster_.ExpectMoreGroups(4);
   ASSERT_OK(cluster_.WaitReady());
   MoveToNewGroups();
@@ -57,7 +57,7 @@ TEST_F(GrowthTest, AddedGroupsAreAsGoodAsTheFirst) {
   cluster_.Wipe(1);
   ASSERT_TRUE(Await([&] { return Cluster({"status", "--check"}) != 0; }));
   EXPECT_EQ(Cluster({"add-groups", "1"}), 1);
-  EXPECT_THAT(told_, HasSubstr("node 2 does not answer"));
+  EXPECT_THAT(told_, HasSubstr("node 2 is unreachable"));
   cluster_.Start(1);
   ASSERT_OK(cluster_.WaitReady(kLiveness));
   ExpectProgress("a disk was lost");

@@ -64,7 +64,7 @@ TEST_F(OperatorTest, ADeadNodeIsToldBeforeItsReportIsMissed) {
   EXPECT_EQ(Run({"cluster", "status", "--check"}), 0) << told_;
   cluster_.Kill(2);
   EXPECT_EQ(Run({"cluster", "status", "--check"}), 1) << told_;
-  EXPECT_THAT(told_, HasSubstr("trouble: node 3 in "));
+  EXPECT_THAT(told_, HasSubstr("problem: node 3 in "));
   EXPECT_THAT(told_, HasSubstr("UNREACHABLE"));
   // The health check of the others' containers.
   EXPECT_TRUE(Await([this] {

@@ -186,7 +186,7 @@ class CutCellsTest : public PartitionTest {
     // Whatever it was told: it may be asked again, unless it is done.
     EXPECT_TRUE(Await([&] {
       return Run(change) == 0 || absl::StrContains(told_, "already") ||
-             absl::StrContains(told_, "was removed");
+             absl::StrContains(told_, "has been removed");
     })) << told_;
   }
 };

@@ -62,11 +62,13 @@ TEST_F(ReplaceTest, TheOthersFindItWithoutARestart) {
   ExpectProgress("the start");
   const std::string address = absl::StrCat("127.0.0.1:", FreePort());
   EXPECT_NE(Replace("2", address), 0);
-  EXPECT_THAT(told_, HasSubstr("node 2 answers where it is"));
+  EXPECT_THAT(told_, HasSubstr("cannot replace node 2: it is still running"));
   EXPECT_NE(Replace("7", address), 0);
-  EXPECT_THAT(told_, HasSubstr("there is no node 7; the nodes are 1, 2, 3"));
+  EXPECT_THAT(
+      told_,
+      HasSubstr("node 7 does not exist; the cluster has the nodes 1, 2, 3"));
   EXPECT_NE(Replace("2", cluster_.peer_address(2)), 0);
-  EXPECT_THAT(told_, HasSubstr("is the address of node 3"));
+  EXPECT_THAT(told_, HasSubstr("is already the peer address of node 3"));
 
   cluster_.Kill(1);
   cluster_.Wipe(1);
@@ -124,7 +126,7 @@ TEST_F(ReplaceTest, AMachineIsToldOfOneNodeOnly) {
       absl::StrReplaceAll(joins, {{"node: 2", "node: 4"}});
   WriteFileText(cluster_.config_path(1), newcomer);
   cluster_.Start(1);
-  EXPECT_TRUE(AwaitLogged(1, "waits to be taken into the cluster"));
+  EXPECT_TRUE(AwaitLogged(1, "is waiting to join the cluster"));
   // Where it is and how many groups there are is known of old nodes alone.
   const std::vector<std::pair<std::string, std::string>> known = {
       {"zone: zone-2\n", ""}, {"groups: 8\n", ""}};
@@ -132,7 +134,7 @@ TEST_F(ReplaceTest, AMachineIsToldOfOneNodeOnly) {
   cluster_.Wipe(1);
   WriteFileText(cluster_.config_path(1), absl::StrReplaceAll(newcomer, known));
   cluster_.Start(1);
-  EXPECT_TRUE(AwaitLogged(1, "`zone` must say where this one is"));
+  EXPECT_TRUE(AwaitLogged(1, "to join as a new node, set `zone`"));
 
   cluster_.Kill(1);
   cluster_.Wipe(1);
@@ -155,7 +157,7 @@ TEST_F(ReplaceTest, ADrainedNodeLeadsNothingUntilThatIsTakenBack) {
   Load load(cluster_, options_, &history_);
   ExpectProgress("the start");
   ASSERT_EQ(Drain({"1"}), 0) << told_;
-  EXPECT_THAT(told_, HasSubstr("may go"));
+  EXPECT_THAT(told_, HasSubstr("is drained and safe to stop"));
   EXPECT_EQ(GroupsLedBy(1), 0);
   // What it is told is kept.
   cluster_.Kill(0);
@@ -167,7 +169,7 @@ TEST_F(ReplaceTest, ADrainedNodeLeadsNothingUntilThatIsTakenBack) {
   // It must not go while another one is away.
   cluster_.Kill(2);
   EXPECT_NE(Drain({"2", "--timeout", "3s"}), 0);
-  EXPECT_THAT(told_, HasSubstr("must not go yet"));
+  EXPECT_THAT(told_, HasSubstr("is not safe to stop yet"));
   cluster_.Start(2);
   ASSERT_OK(cluster_.WaitReady(kLiveness));
   for (const char* node : {"1", "2"}) {

@@ -50,7 +50,7 @@ class PointInTimeTest(BackupTestCase):
         self.assertRegex(done.stderr, f"an older stream.*--run {second}")
         for command, why in (
             (("backup prune", self.place, "--keep", 30), "needs a unit"),
-            (("backup create", ""), "the place is empty"),
+            (("backup create", ""), "the location is empty"),
         ):
             with self.assertRaisesRegex(CallError, why):
                 operator.text(*command)
@@ -84,7 +84,7 @@ class PointInTimeTest(BackupTestCase):
         # the restore is partial.
         limited = self.user(RESTORING)
         for options, why, exit_code in (
-            (("--as", "copy"), "another name", 0),
+            (("--as", "copy"), "keeps its name", 0),
             ((), "authorized", 5),
         ):
             done = limited.attempt("backup restore", self.place, stream, *options)

@@ -201,7 +201,7 @@ class ChannelDeliveryTest(ProductionTest):
             self.delivered("glue", 3),
             ['{"id":1,"note":"a"}', '{"id":2,"note":"b"}', '{"id":3}'],
         )
-        self.assertIn("no such version", self.rejected("glue", 1)[unknown])
+        self.assertIn("not in the schema registry", self.rejected("glue", 1)[unknown])
 
     def test_a_channel_starts_in_the_past(self):
         self.start("past")

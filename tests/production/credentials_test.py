@@ -313,7 +313,7 @@ class SecretsTest(ProductionTest):
         wait_for("the report", lambda: other.metrics()[reported] > 0)
         checked = other.attempt("cluster status", "--check")
         self.assertRegex(checked.stdout + checked.stderr, "node 1 .*lacks the master")
-        with self.assertRaisesRegex(CallError, "^UNAVAILABLE.*lacks the master key"):
+        with self.assertRaisesRegex(CallError, "^UNAVAILABLE.*not have master key"):
             user.through(first).rpc("Streams/DescribeLimits")
         load(new + old, cluster.nodes)
         self.assertGreater(

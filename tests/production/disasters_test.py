@@ -64,7 +64,7 @@ class TwoZonesTest(SalvageTestCase):
         lines = self.put(stream, events(500), user)
         survivor.kill()
         self.assertIn(
-            "Node 2 still answers", self.salvage(survivor, "production").stdout
+            "node 2 still responds", self.salvage(survivor, "production").stdout
         )
         # These puts are acknowledged by the two nodes that will be lost.
         third.start()
@@ -120,7 +120,7 @@ class TwoZonesOfTwoCellsTest(SalvageTestCase):
 
         too_early = self.salvage(first, "production")
         self.assertNotEqual(too_early.returncode, 0)
-        self.assertIn("Salvage the other cells", too_early.stdout)
+        self.assertIn("salvage the other cells", too_early.stdout)
         for node in (second, first):
             done = self.salvage(node, "production")
             self.assertEqual(done.returncode, 0, done.stdout)

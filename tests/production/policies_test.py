@@ -213,7 +213,7 @@ class PoliciesTest(ProductionTest):
         with self.denied():
             user.aws("dynamodb:CreateTable", TableName="apple", **TABLE_DEFINITION)
         for table in ("trireme.queues", "trireme.channels", "trireme.schemas"):
-            with self.assertRaisesRegex(CallError, "the server's own use"):
+            with self.assertRaisesRegex(CallError, "reserved for internal use"):
                 self.root.aws(
                     "dynamodb:CreateTable", TableName=table, **TABLE_DEFINITION
                 )

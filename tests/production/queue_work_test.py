@@ -138,8 +138,8 @@ class QueueWorkTest(QueueCase):
         worker = self.new_queue("usage")
         self.put("usage", ["job"])
         for words, code, message in (
-            (("usage",), 2, "the program is missing"),
-            (("usage", "--", "no-such-program"), 2, "no program no-such-program"),
+            (("usage",), 2, "no program was given"),
+            (("usage", "--", "no-such-program"), 2, "'no-such-program' in PATH"),
             (("usage", "--concurrency", 0, "--", "cat"), 2, "must be 1 to 256"),
             (("absent", "--", "cat"), 3, "absent"),
         ):

@@ -109,7 +109,7 @@ class UpgradeTest(ProductionTest):
 
     def assert_access_suits_both_releases(self, upgraded):
         root = self.root.through(upgraded)
-        with self.assertRaisesRegex(CallError, "upgrade it first"):
+        with self.assertRaisesRegex(CallError, "upgrade that node first"):
             root.text(*PUT_ROLE)
         made = root.cli("key create", f"new-{upgraded.number}", "--role", "view")
         key = Key(*(made["AccessKey"][n] for n in ("AccessKeyId", "SecretAccessKey")))

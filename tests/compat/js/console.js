@@ -114,14 +114,15 @@ async function putOne(page) {
   const put = page.getByRole("button", {name: "Put"});
   assert.equal(await put.isDisabled(), true);
   await page.getByRole("button", {name: "Sign in"}).click();
-  await page.getByLabel("Id", {exact: true}).fill(process.env.AWS_ACCESS_KEY_ID);
+  await page.getByLabel("Access key ID").fill(process.env.AWS_ACCESS_KEY_ID);
   await page.getByLabel("Secret").fill(process.env.AWS_SECRET_ACCESS_KEY);
   await page.keyboard.press("Enter");
   await page.getByRole("button", {name: "Sign out"}).waitFor();
   await page.getByLabel("Partition key").fill("k");
   await page.getByLabel("Data", {exact: true}).fill("ünïcode");
   await put.click();
-  await page.getByText(/Written to shardId-000000000000 as \d+/).waitFor();
+  await page.getByText(
+      /Written to shardId-000000000000 with sequence number \d+/).waitFor();
   await page.getByRole("button", {name: "Read"}).click();
   await page.getByText("ünïcode", {exact: true}).waitFor();
 }

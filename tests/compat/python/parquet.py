@@ -208,7 +208,7 @@ class ParquetTest(ProductionTest):
         self.assertEqual([rows[3 + at]["text"] for at in range(len(TEXTS))], [*TEXTS])
         self.assertEqual(rows[101]["new"], [1])
         self.assertEqual(list(self.rejected()), [fraction])
-        self.assertIn("Field größe has the value 12.5", self.rejected()[fraction])
+        self.assertIn("field größe has the value 12.5", self.rejected()[fraction])
 
     def test_random_records_come_out_equal_or_are_rejected_whole(self):
         self.start("random")
@@ -222,7 +222,7 @@ class ParquetTest(ProductionTest):
         rows, rejected = self.rows(), self.rejected()
         for record, line in zip(records, lines, strict=True):
             if line in rejected:
-                self.assertRegex(rejected[line], r"^Field f\S+ has the value")
+                self.assertRegex(rejected[line], r"^field f\S+ has the value")
                 self.assertNotIn(record["id"], rows)
             else:
                 self.assertTrue(is_same(record, rows[record["id"]]), f"{SEED}: {line}")
@@ -237,8 +237,8 @@ class ParquetTest(ProductionTest):
             '"tags": {"a-b": 1}}',
             coupon,
         )
-        self.assertEqual(self.rejected(), {coupon: "Field coupon has no column."})
-        with self.assertRaisesRegex(CallError, "Column id has another type"):
+        self.assertEqual(self.rejected(), {coupon: "field coupon has no column"})
+        with self.assertRaisesRegex(CallError, "column id .* a different type"):
             self.owner.text("channel update", self.name, "--schema", "id string")
         self.owner.text("channel update", self.name, "--schema", "coupon string")
         self.owner.text("channel redeliver", self.name)
@@ -271,7 +271,7 @@ class ParquetTest(ProductionTest):
         self.put(self.name, ['{"id": 1}'])
         for reason, script in (
             ("reports the version 'v1.1.0'", "echo v2.0.1; cat >/dev/null"),
-            ("did not print a whole Parquet file", f'exec {DUCKDB} "$@"'),
+            ("wrote an incomplete Parquet file", f'exec {DUCKDB} "$@"'),
         ):
             wait_for(
                 reason,

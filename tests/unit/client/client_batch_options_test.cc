@@ -43,9 +43,10 @@ TEST(BatchOptionsTest, RefusalsNameTheValueAndTheRange) {
   EXPECT_EQ(Refusal([](BatchOptions& o) {
               o.tumbling_window = absl::Milliseconds(1500);
             }),
-            "tumbling_window is 1.5s; it must be whole seconds");
-  EXPECT_EQ(Refusal([](BatchOptions& o) { o.now = nullptr; }),
-            "now is not set; it must tell the time");
+            "tumbling_window is 1.5s; it must be a whole number of seconds");
+  EXPECT_EQ(
+      Refusal([](BatchOptions& o) { o.now = nullptr; }),
+      "now is not set; it must be a function that returns the current time");
 }
 
 TEST(BatchOptionsTest, TheEndsOfTheRangesAreTaken) {
@@ -77,7 +78,7 @@ TEST(BatchOptionsTest, AWindowAndParallelBatchesExcludeEachOther) {
 
 TEST(BatchOptionsTest, ABadFilterAndAMissingFunctionAreRefused) {
   EXPECT_THAT(Refusal([](BatchOptions& o) { o.filters = {"{"}; }),
-              ::testing::StartsWith("filters[0]: is not JSON"));
+              ::testing::StartsWith("filters[0]: is not valid JSON"));
   EXPECT_FALSE(MakeBatchProcessorFactory({}, nullptr).ok());
 }
 

@@ -164,7 +164,7 @@ TEST_F(ConsumerTest, WhatIsDoneOfARefusedBatchCanBeCheckpointed) {
   const std::vector<std::string> lines = journal_.lines();
   ASSERT_GE(lines.size(), 3u);
   EXPECT_EQ(lines[lines.size() - 2], "OK");
-  EXPECT_NE(lines.back().find("comes after the last record that was given"),
+  EXPECT_NE(lines.back().find("it is after the last delivered record"),
             std::string::npos)
       << lines.back();
   const v1::Record first = fake_.records("s").front();

@@ -191,23 +191,28 @@ TEST(EventFilterTest, OneOfThePatternsMustMatch) {
 
 TEST(EventFilterTest, RefusalsNameThePlace) {
   EXPECT_EQ(RefusalOf({OnA("1"), R"({"data": {"a": {"b": [{"like": 1}]}}})"}),
-            "filters[1]: data.a.b[0].like: is no test; those are prefix, "
-            "suffix, anything-but, numeric, exists, equals-ignore-case");
-  EXPECT_EQ(RefusalOf({R"({"a")"}), "filters[0]: is not JSON from byte 5 on");
+            "filters[1]: data.a.b[0].like: is not an operator; use prefix, "
+            "suffix, anything-but, numeric, exists or equals-ignore-case");
+  EXPECT_EQ(RefusalOf({R"({"a")"}),
+            "filters[0]: is not valid JSON: syntax error at byte 5");
   EXPECT_EQ(RefusalOf({"[]"}), "filters[0]: pattern: must be an object");
   EXPECT_EQ(RefusalOf({"{}"}),
-            "filters[0]: pattern: is empty; it names no field");
+            "filters[0]: pattern: must have at least one field");
   EXPECT_EQ(RefusalOf({R"({"data": {"a": 1}})"}),
             "filters[0]: data.a: must be a list of values, or an object");
   EXPECT_EQ(RefusalOf({OnA("")}),
-            "filters[0]: data.a: is empty; nothing matches it");
+            "filters[0]: data.a: is an empty list, which matches nothing");
   EXPECT_THAT(RefusalOf({R"({"dta": [1]})"}),
-              HasSubstr("dta: is no field of a record"));
-  EXPECT_THAT(RefusalOf({OnA("[1]")}), HasSubstr("data.a[0]: a list in a"));
-  EXPECT_THAT(RefusalOf({OnA(R"({"prefix": "a", "suffix": "b"})")}),
-              HasSubstr("data.a[0]: has 2 names; a test has one"));
+              HasSubstr("dta: is not a record field"));
+  EXPECT_THAT(
+      RefusalOf({OnA("[1]")}),
+      HasSubstr(
+          "data.a[0]: must be a value or an operator, not a nested list"));
+  EXPECT_THAT(
+      RefusalOf({OnA(R"({"prefix": "a", "suffix": "b"})")}),
+      HasSubstr("data.a[0]: has 2 fields; an operator must have exactly one"));
   EXPECT_THAT(RefusalOf({OnA(R"({"prefix": 1})")}),
-              HasSubstr("data.a[0].prefix: must be a text"));
+              HasSubstr("data.a[0].prefix: must be a string"));
   EXPECT_THAT(RefusalOf({OnA(R"({"exists": 1})")}),
               HasSubstr("data.a[0].exists: must be true or false"));
   EXPECT_THAT(RefusalOf({OnA(R"({"numeric": [">"]})")}),
@@ -217,11 +222,11 @@ TEST(EventFilterTest, RefusalsNameThePlace) {
   EXPECT_THAT(RefusalOf({OnA(R"({"numeric": [">", "1"]})")}),
               HasSubstr("data.a[0].numeric[1]: must be a number"));
   EXPECT_THAT(RefusalOf({OnA(R"({"anything-but": []})")}),
-              HasSubstr("data.a[0].anything-but: is empty"));
+              HasSubstr("data.a[0].anything-but: must not be an empty list"));
   EXPECT_THAT(RefusalOf({OnA(R"({"anything-but": {"prefix": [1]}})")}),
-              HasSubstr("data.a[0].anything-but.prefix[0]: must be a text"));
+              HasSubstr("data.a[0].anything-but.prefix[0]: must be a string"));
   EXPECT_THAT(RefusalOf({R"({"$or": [{"partitionKey": []}]})"}),
-              HasSubstr("$or[0].partitionKey: is empty"));
+              HasSubstr("$or[0].partitionKey: is an empty list"));
   EXPECT_THAT(RefusalOf({R"({"$or": {}})"}),
               HasSubstr("$or: must be a list of objects"));
 }
@@ -240,7 +245,7 @@ TEST(EventFilterTest, LimitsOfPatterns) {
   for (int i = 0; i < 70; ++i) deep += R"({"data":)";
   EXPECT_EQ(RefusalOf({deep}),
             "filters[0]: is 70 levels deep; at most 64 are allowed");
-  EXPECT_EQ(RefusalOf({"\xff"}), "filters[0]: is not UTF-8");
+  EXPECT_EQ(RefusalOf({"\xff"}), "filters[0]: is not valid UTF-8");
 }
 
 }  // namespace

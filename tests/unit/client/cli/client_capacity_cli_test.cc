@@ -25,7 +25,8 @@ TEST_F(CliTest, AnOnDemandStreamIsCreated) {
   EXPECT_EQ(Run({"stream", "create", "t", "--stream-mode", "ON_DEMAND",
                  "--shards", "4"}),
             kExitUsage);
-  EXPECT_THAT(err_, HasSubstr("--shards is for PROVISIONED streams"));
+  EXPECT_THAT(
+      err_, HasSubstr("--shards cannot be used with --stream-mode ON_DEMAND"));
 }
 
 TEST_F(CliTest, AModeIsChangedAndShown) {
@@ -96,7 +97,7 @@ TEST_F(CliTest, ADryRunSaysWhetherThePutWouldSucceed) {
                      "DryRunOperationException", "would have succeeded"));
   ASSERT_EQ(Run({"put", "s", "--key", "k", "--data", "d", "--dry-run"}),
             kExitOk);
-  EXPECT_EQ(out_, "the put would succeed; nothing is put\n");
+  EXPECT_EQ(out_, "the put would succeed; nothing was written\n");
   EXPECT_EQ(fake_.calls("PutRecord"), 1);
   EXPECT_EQ(Run({"put", "none", "--key", "k", "--data", "d", "--dry-run"}),
             kExitNotFound);

@@ -20,6 +20,7 @@
 namespace trireme::cli {
 namespace {
 
+using ::testing::ContainsRegex;
 using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
@@ -90,25 +91,26 @@ TEST_F(CliTest, WrongCommandLinesAreUsageErrors) {
 
 TEST_F(CliTest, ALimitOfNothingIsToldWhatToDo) {
   EXPECT_EQ(RunAnywhere({"get", "s", "--limit", "0"}), kExitUsage);
-  EXPECT_THAT(err_, HasSubstr("--limit: must be 1 or more, not 0; leave it out "
-                              "for no limit"));
+  EXPECT_THAT(
+      err_,
+      HasSubstr(
+          "--limit: must be 1 or more, not 0; omit the option for no limit"));
 }
 
 TEST_F(CliTest, MessagesNameTheFlagTheValueAndWhatIsAllowed) {
   const std::vector<std::pair<std::vector<std::string>, std::string>> cases = {
       {{"frobnicate"},
-       "unknown command `frobnicate`; commands are stream, shard, consumer, "
-       "group, consume, resource, queue, channel, schema, account, "
-       "put, get, tail, cluster, key, role, access, context, login, whoami, "
-       "cert, "
-       "backup, debug, demo\n"},
+       "unknown command `frobnicate`; the commands of `trireme` are stream, "
+       "shard, consumer, group, consume, resource, queue, channel, schema, "
+       "account, put, get, tail, cluster, key, role, auth, context, login, "
+       "whoami, cert, backup, debug, demo, completion, version\n"},
       {{"stream", "make", "s"},
-       "unknown command `make`; commands of stream are create, list, describe, "
-       "delete, update-shard-count, "},
+       "unknown command `make`; the commands of `trireme stream` are create, "
+       "list, describe, delete, update-shard-count, "},
       {{"cluster"},
-       "a command is missing; commands of cluster are status, rewrap-keys, "
-       "verify, drain, replace, finalize-upgrade, balance, add-groups, "
-       "add-cell, remove-cell\n"},
+       "a command is missing; the commands of `trireme cluster` are status, "
+       "rewrap-keys, verify, drain, replace, finalize-upgrade, balance, "
+       "add-groups, add-cell, remove-cell\n"},
       {{"stream", "create"}, "NAME is required\n"},
       {{"stream", "create", "s", "--shards", "0"},
        "--shards: must be 1 to 10,000, not 0\n"},
@@ -128,9 +130,9 @@ TEST_F(CliTest, MessagesNameTheFlagTheValueAndWhatIsAllowed) {
 
 TEST_F(CliTest, HelpShowsWhereReadersStart) {
   EXPECT_EQ(RunAnywhere({"get", "--help"}), kExitOk);
-  EXPECT_THAT(out_, HasSubstr("[default: trim-horizon]"));
+  EXPECT_THAT(out_, ContainsRegex("\\[default:[ \n]+trim-horizon]"));
   EXPECT_EQ(RunAnywhere({"tail", "--help"}), kExitOk);
-  EXPECT_THAT(out_, HasSubstr("[default: latest]"));
+  EXPECT_THAT(out_, ContainsRegex("\\[default:[ \n]+latest]"));
 }
 
 TEST_F(CliTest, ThereIsAVersion) {
@@ -234,7 +236,8 @@ TEST_F(CliTest, ErrorsAreJsonForPrograms) {
   EXPECT_EQ(error["Operation"], "DescribeStream");
   EXPECT_THAT(error["Hint"].get<std::string>(), HasSubstr("stream list"));
   EXPECT_EQ(Run({"put", "s", "--data", "x", "--output", "json"}), kExitUsage);
-  EXPECT_EQ(Json::parse(err_)["Error"]["Message"], "--key is missing");
+  EXPECT_EQ(Json::parse(err_)["Error"]["Message"],
+            "--data needs a partition key; add --key KEY or --random-key");
 }
 
 TEST_F(CliTest, TailEndsWhenNothingComes) {
@@ -332,11 +335,12 @@ TEST_F(CliTest, ClusterStatusShowsNodesAndGroups) {
   fake_.SetUnhealthy(true);
   EXPECT_EQ(Run({"cluster", "status"}), kExitOk);
   EXPECT_EQ(Run({"cluster", "status", "--check"}), kExitFailed);
-  EXPECT_THAT(out_, HasSubstr("trouble: node 3 in zone-c is UNREACHABLE, last "
-                              "heard of 42.0 s ago\n"));
+  EXPECT_THAT(out_, HasSubstr("problem: node 3 in zone-c is UNREACHABLE (last "
+                              "report 42.0 s ago)\n"));
   EXPECT_THAT(out_, HasSubstr("1: -  2: 0  3: ?")) << "node 3 is dead";
   EXPECT_THAT(out_, HasSubstr("1: ?  2: ?  3: ?")) << "nobody leads";
-  EXPECT_THAT(out_, HasSubstr("trouble: group 1 has no leader\n"));
+  EXPECT_THAT(out_, HasSubstr("problem: group 1 has no leader; electing one "
+                              "needs a quorum of its replicas\n"));
   ASSERT_EQ(Run({"cluster", "status", "--output", "json"}), kExitOk);
   Json status = Json::parse(out_);
   EXPECT_EQ(status["Healthy"], false);
@@ -472,9 +476,10 @@ TEST_F(CliTest, TailTellsAnOutageOnceAndItsEnd) {
                  TypedError(grpc::StatusCode::UNAVAILABLE, "NoLeader", "none"),
                  7);
   ASSERT_EQ(Run({"tail", "s", "--idle-exit", "2s"}), kExitOk);
-  EXPECT_THAT(err_, ::testing::MatchesRegex(
-                        "trireme: shardId-[0-9]+: interrupted, trying again: "
-                        "none\ntrireme: subscribed again\n"));
+  EXPECT_THAT(err_,
+              ::testing::MatchesRegex(
+                  "trireme: shardId-[0-9]+: subscription lost, retrying: none\n"
+                  "trireme: subscription restored\n"));
 }
 
 }  // namespace

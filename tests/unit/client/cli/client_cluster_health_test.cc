@@ -41,18 +41,19 @@ TEST(ClusterHealthTest, ALostNodeIsToldWithTheReason) {
   status.mutable_nodes(2)->set_health(v1::UNREACHABLE);
   Lose(3, "Connection refused", status.mutable_nodes(0));
   Lose(3, "Connection refused", status.mutable_nodes(1));
-  EXPECT_THAT(ClusterTroubles(status),
-              ElementsAre(HasSubstr("node 3 in zone-c is UNREACHABLE, last "
-                                    "heard of")));
+  EXPECT_THAT(
+      ClusterTroubles(status),
+      ElementsAre(HasSubstr("node 3 in zone-c is UNREACHABLE (last report")));
   EXPECT_THAT(ClusterTroubles(status)[0], HasSubstr(": Connection refused"));
 }
 
 TEST(ClusterHealthTest, WhatOneNodeAloneCannotReachIsATrouble) {
   v1::GetClusterStatusResponse status = Well();
   Lose(3, "DNS resolution failed", status.mutable_nodes(1));
-  EXPECT_THAT(ClusterTroubles(status),
-              ElementsAre("node 2 in zone-b does not reach node 3: DNS "
-                          "resolution failed"));
+  EXPECT_THAT(
+      ClusterTroubles(status),
+      ElementsAre(
+          "node 2 in zone-b cannot reach node 3: DNS resolution failed"));
 }
 
 TEST(ClusterHealthTest, AFullDiskAndALaggardAreTroubles) {
@@ -60,11 +61,10 @@ TEST(ClusterHealthTest, AFullDiskAndALaggardAreTroubles) {
   status.mutable_nodes(1)->set_disk_full(true);
   status.mutable_nodes(1)->set_disk_free_bytes(1 << 20);
   status.mutable_groups(0)->mutable_replicas(2)->set_match_index(99'999);
-  EXPECT_THAT(
-      ClusterTroubles(status),
-      ElementsAre(HasSubstr("node 2 in zone-b has no room on its disk"),
-                  "group 0 on node 3 is 100001 entries behind; the limit is "
-                  "100000"));
+  EXPECT_THAT(ClusterTroubles(status),
+              ElementsAre(HasSubstr("node 2 in zone-b is low on disk space"),
+                          "the replica of group 0 on node 3 is 100001 entries "
+                          "behind the leader; the limit is 100000"));
   EXPECT_EQ(ClusterTroubles(status, {.lag_max = 100'001}).size(), 1u);
 }
 
@@ -75,10 +75,12 @@ TEST(ClusterHealthTest, OneNodeMayBeAskedForItselfAlone) {
   EXPECT_THAT(ClusterTroubles(status, {.only_answering = true}), IsEmpty());
   status.mutable_groups(0)->mutable_replicas(0)->set_recovering(true);
   EXPECT_THAT(ClusterTroubles(status, {.only_answering = true}),
-              ElementsAre("group 0 on node 1 is recovering"));
+              ElementsAre("the replica of group 0 on node 1 is recovering from "
+                          "the other nodes"));
   status.clear_answered_by();
-  EXPECT_THAT(ClusterTroubles(status, {.only_answering = true}),
-              ElementsAre(HasSubstr("an earlier version answers")));
+  EXPECT_THAT(
+      ClusterTroubles(status, {.only_answering = true}),
+      ElementsAre(HasSubstr("the responding node runs an older release")));
 }
 
 }  // namespace

@@ -41,7 +41,7 @@ TEST_F(ConsumeCliTest, AProgramAcknowledgesWhatItWasGiven) {
   for (const char* data : {"a", "b", "c"}) Put(data);
   ASSERT_EQ(ConsumeAll({"--worker-id", "w", "--", "cat"}), kExitOk) << err_;
   EXPECT_EQ(out_, "");
-  EXPECT_THAT(err_, AllOf(HasSubstr("worker w is done: 3 records acknowledged"),
+  EXPECT_THAT(err_, AllOf(HasSubstr("worker w stopped: 3 records acknowledged"),
                           HasSubstr("1 lease gained, 0 lost, 0 restarts")));
   EXPECT_EQ(fake_.calls("LeaveConsumerGroup"), 1);
 }
@@ -88,8 +88,10 @@ TEST_F(ConsumeCliTest, AProgramThatEndsTooOftenEndsTheWorker) {
                  "echo", "[a,b]", "--output", "--", "x"}),
             kExitFailed);
   EXPECT_EQ(out_, "[a,b] --output -- x\n");
-  EXPECT_THAT(err_, HasSubstr("the program ended with exit code 0; it was "
-                              "started 1 time in a row"));
+  EXPECT_THAT(
+      err_,
+      HasSubstr(
+          "the program ended with exit code 0; giving up after 0 restarts"));
   EXPECT_EQ(fake_.calls("LeaveConsumerGroup"), 1);
 }
 
@@ -118,11 +120,12 @@ TEST_F(ConsumeCliTest, WhatCannotWorkIsSaidAtOnce) {
   EXPECT_EQ(Run({"consume", "s", "--group", "g", "--", "cat"}), kExitNotFound);
   MakeStream(1);
   EXPECT_EQ(Run({"consume", "s", "--group", "g"}), kExitUsage);
-  EXPECT_THAT(err_, HasSubstr("the program is missing"));
+  EXPECT_THAT(err_, HasSubstr("no program to run"));
   EXPECT_EQ(Run({"consume", "s", "--group", "g", "--"}), kExitUsage);
   EXPECT_EQ(Run({"consume", "s", "--group", "g", "--", "no-such-program"}),
             kExitUsage);
-  EXPECT_THAT(err_, HasSubstr("no program no-such-program in PATH"));
+  EXPECT_THAT(err_,
+              HasSubstr("cannot find the program 'no-such-program' in PATH"));
   EXPECT_EQ(Run({"consume", "s", "--", "cat"}), kExitUsage);
   EXPECT_EQ(
       Run({"consume", "s", "--group", "g", "--from", "4959", "--", "cat"}),
@@ -135,7 +138,7 @@ TEST_F(ConsumeCliTest, WhatCannotWorkIsSaidAtOnce) {
   EXPECT_EQ(Run({"consume", "s", "--group", "g", "--lease-duration", "5h", "--",
                  "cat"}),
             kExitUsage);
-  EXPECT_THAT(err_, HasSubstr("'5h' is not 1s to 1h"));
+  EXPECT_THAT(err_, HasSubstr("'5h' is outside the range of 1s to 1h"));
   EXPECT_EQ(fake_.calls("JoinConsumerGroup"), 0);
 }
 
@@ -154,9 +157,11 @@ TEST_F(ConsumeCliTest, WhatAGroupHasOtherwiseIsTold) {
                         "--from", "latest", "--", "cat"}),
             kExitOk)
       << err_;
-  EXPECT_THAT(err_, HasSubstr("--lease-duration is of a new group, and "
-                              "ignored: group g has 20.0 s"));
-  EXPECT_THAT(err_, HasSubstr("--from is of a new group"));
+  EXPECT_THAT(err_, HasSubstr("--lease-duration is ignored because it applies "
+                              "only to a new group: group 'g' uses 20.0 s"));
+  EXPECT_THAT(
+      err_,
+      HasSubstr("--from is ignored because it applies only to a new group"));
   EXPECT_THAT(err_, Not(HasSubstr("--hand-off-timeout")));
 }
 

@@ -50,7 +50,7 @@ TEST_F(CliTest, AConsumerIsNamedByItsArnToo) {
   ASSERT_EQ(Run({"consumer", "deregister", kArn}), kExitOk);
   EXPECT_EQ(Run({"consumer", "deregister", kArn}), kExitNotFound);
   EXPECT_EQ(Run({"consumer", "describe", "billing"}), kExitUsage);
-  EXPECT_THAT(err_, HasSubstr("name the stream and the consumer"));
+  EXPECT_THAT(err_, HasSubstr("expected a stream name and a consumer name"));
 }
 
 TEST_F(CliTest, AStreamIsTailedAsAConsumer) {

@@ -116,7 +116,8 @@ TEST_F(CliTest, ARecordThatWouldFillTheMemoryIsShownAsItIs) {
   ASSERT_EQ(Run({"--output", "json", "get", "s", "--deaggregate"}), kExitOk);
   ASSERT_EQ(JsonLines().size(), 2u);
   EXPECT_EQ(DataOf(JsonLines()[1]), bomb);
-  EXPECT_THAT(err_, HasSubstr("when it is decompressed; shown as it is"));
+  EXPECT_THAT(err_, HasSubstr("printed as stored: cannot decompress"));
+  EXPECT_THAT(err_, HasSubstr("the result exceeds the limit"));
 }
 
 TEST_F(CliTest, AggregationIsRefusedWhereItMakesNoSense) {

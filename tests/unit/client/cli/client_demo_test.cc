@@ -161,8 +161,8 @@ TEST_F(DemoTest, EveryLineComesBackTwiceAndTheStreamIsDeleted) {
       "demo: 1050 of 1050 records came back exactly once and in order, pushed "
       "and re-read\n"))
       << out_;
-  EXPECT_THAT(out_, HasSubstr("at full speed         1,000"));
-  EXPECT_THAT(out_, HasSubstr("at a moderate rate       50"));
+  EXPECT_THAT(out_, HasSubstr("at full speed        1,000"));
+  EXPECT_THAT(out_, HasSubstr("at the paced rate       50"));
   // Group 1 has a leader; of the others the cluster says none.
   EXPECT_THAT(out_, HasSubstr("shardId-000000000000  zone-a"));
   EXPECT_THAT(out_, HasSubstr("shardId-000000000001  -"));
@@ -197,7 +197,7 @@ TEST_F(DemoTest, ThrottlingDoesNotSpoilTheOrder) {
 TEST_F(DemoTest, NoInputIsAUsageError) {
   input_ = folder_ + "/*.nothing";
   EXPECT_EQ(RunDemo(), kExitUsage);
-  EXPECT_THAT(err_, HasSubstr("no line to stream"));
+  EXPECT_THAT(err_, HasSubstr("found no lines of text"));
   EXPECT_EQ(fake_.calls("CreateStream"), 0);
 }
 

@@ -58,18 +58,18 @@ TEST_F(CliTest, AGroupIsShownWithItsWorkersAndLeases) {
   ASSERT_EQ(Run({"group", "describe", "s", "billing"}), kExitOk) << err_;
   EXPECT_THAT(
       out_,
-      AllOf(HasSubstr("group billing of s: 2 workers, 3 leases, 1 free, "
-                      "1 handing off, 1 shard waiting for parents, worst lag "
-                      "3.2 s"),
-            HasSubstr("lease duration 10.0 s, hand-off timeout 30.0 s, begins "
-                      "at TRIM_HORIZON"),
-            HasSubstr("w1 → w2"), HasSubstr("…001234567890/3"),
-            HasSubstr("340 ms"), HasSubstr("2.0 KiB/s"),
-            HasSubstr("1 shard read to the end; --all shows them too"),
-            Not(HasSubstr("ended")), Not(HasSubstr("shardId-000000000000"))));
+      AllOf(
+          HasSubstr("group billing on stream s: 2 workers, 3 leases, 1 free, 1 "
+                    "handing off, 1 shard waiting for parents, max lag 3.2 s"),
+          HasSubstr("lease duration 10.0 s, hand-off timeout 30.0 s, starting "
+                    "position TRIM_HORIZON"),
+          HasSubstr("w1 → w2"), HasSubstr("…001234567890/3"),
+          HasSubstr("340 ms"), HasSubstr("2.0 KiB/s"),
+          HasSubstr("1 ended shard not shown; use --all to show every shard"),
+          Not(HasSubstr("  ended")), Not(HasSubstr("shardId-000000000000"))));
   ASSERT_EQ(Run({"group", "describe", "s", "--group", "billing", "--all"}),
             kExitOk);
-  EXPECT_THAT(out_, AllOf(HasSubstr("ended"), Not(HasSubstr("--all"))));
+  EXPECT_THAT(out_, AllOf(HasSubstr("  ended"), Not(HasSubstr("--all"))));
   EXPECT_EQ(Run({"group", "describe", "s"}), kExitUsage);
 }
 
@@ -99,7 +99,7 @@ TEST_F(CliTest, AWatchedGroupShowsTheWorstLagFirst) {
   EXPECT_LT(worst, next);
   EXPECT_THAT(picture,
               AllOf(HasSubstr("████████████████\n"),
-                    HasSubstr("2 more shards, which are less behind")));
+                    HasSubstr("2 more shards with less lag not shown")));
   // Until Ctrl-C.
   fake_.SetGroup(Billing());
   interrupt_.Cancel();
@@ -131,7 +131,7 @@ TEST_F(CliTest, AGroupIsResetAndDeletedWithoutWorkersOnly) {
   fake_.SetGroup(group);
   EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "latest"}),
             kExitFailed);
-  EXPECT_THAT(err_, HasSubstr("stop its workers first"));
+  EXPECT_THAT(err_, HasSubstr("stop the group's workers first"));
   EXPECT_EQ(Run({"group", "delete", "s", "billing"}), kExitFailed);
   group.clear_workers();
   fake_.SetGroup(group);
@@ -140,7 +140,8 @@ TEST_F(CliTest, AGroupIsResetAndDeletedWithoutWorkersOnly) {
       << err_;
   EXPECT_THAT(fake_.request(), HasSubstr("LATEST"));
   ASSERT_EQ(Run({"group", "reset", "s", "billing", "--from", "2h"}), kExitOk);
-  EXPECT_THAT(out_, ContainsRegex("begins anew at [0-9]{4}-[0-9-]*T.*Z"));
+  EXPECT_THAT(out_, ContainsRegex("reset all shards of group billing on stream "
+                                  "s to [0-9]{4}-[0-9-]*T.*Z"));
   EXPECT_EQ(Run({"group", "reset", "s", "billing"}), kExitUsage);
   EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "4959"}),
             kExitUsage);

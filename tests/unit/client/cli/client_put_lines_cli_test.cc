@@ -55,7 +55,8 @@ TEST_F(CliTest, LinesBecomeRecordsWithTheirFieldAsKey) {
       TemporaryFile("one  alpha\ntwo beta\n\nthree alpha\n");
   ASSERT_EQ(Run({"put", "s", "--lines", path, "--key-field", "2"}),
             kExitPartial);
-  EXPECT_THAT(err_, HasSubstr("line 3: has 0 fields; --key-field is 2"));
+  EXPECT_THAT(err_,
+              HasSubstr("line 3: --key-field is 2, but the line has 0 fields"));
   EXPECT_THAT(err_, HasSubstr("trireme: 1 of 4 lines failed\n"));
   EXPECT_THAT(out_, HasSubstr("3 records (29 B) written"));
   std::string alpha;
@@ -125,7 +126,7 @@ TEST_F(CliTest, LinesAreReadAsWindowsAndSpreadsheetsSaveThem) {
     seen += data.size();
     EXPECT_THAT(data, ElementsAre("id\tname", "1\tJos\u00e9", "2\t")) << who;
   }
-  EXPECT_THAT(err_, HasSubstr("left out 2 blank lines at the end\n"));
+  EXPECT_THAT(err_, HasSubstr("skipped 2 blank lines at the end\n"));
 }
 
 TEST_F(CliTest, LinesOfAnOldCodePageAreWrittenAsTheyAre) {
@@ -140,15 +141,19 @@ TEST_F(CliTest, WhatIsNoTextIsNotCutIntoLines) {
   MakeStream(1);
   EXPECT_EQ(Run({"put", "s", "--lines", "-"}, "\x1F\x8B\x08 a\nb\n"),
             kExitFailed);
-  EXPECT_THAT(err_, HasSubstr("line 1: is no text, but gzip: unpack it first; "
-                              "nothing is read from there on\n"));
+  EXPECT_THAT(
+      err_, HasSubstr("line 1: the input is compressed data (gzip), not text; "
+                      "decompress it first; the rest of it was not read\n"));
   EXPECT_TRUE(fake_.records("s").empty());
   // Half of a character, as when a download broke off.
   const std::string cut =
       "\xFF\xFE"
       "a\0\n\0b\0\n"s;
   EXPECT_EQ(Run({"put", "s", "--lines", "-"}, cut), kExitPartial);
-  EXPECT_THAT(err_, HasSubstr("line 2: is no UTF-16: it ends within a"));
+  EXPECT_THAT(
+      err_,
+      HasSubstr(
+          "line 2: the input is not valid UTF-16: it ends in the middle of a"));
   EXPECT_EQ(fake_.records("s").size(), 1u);
 }
 
@@ -163,8 +168,9 @@ TEST_F(CliTest, LinesThatAreNoRecordsAreNoMatterOfTheCommandLine) {
   for (int i = 0; i < 8; ++i) lines += "a\n";
   EXPECT_EQ(Run({"put", "s", "--lines", "-", "--key-field", "2"}, lines),
             kExitFailed);
-  EXPECT_THAT(err_, HasSubstr("line 5: has 1 fields; --key-field is 2"));
-  EXPECT_THAT(err_, HasSubstr("more lines fail; they are only counted"));
+  EXPECT_THAT(
+      err_, HasSubstr("line 5: --key-field is 2, but the line has 1 field\n"));
+  EXPECT_THAT(err_, HasSubstr("further failures are counted but not shown"));
   EXPECT_THAT(err_, Not(HasSubstr("line 6")));
   EXPECT_THAT(err_, HasSubstr("8 of 8 lines failed"));
 }

@@ -14,7 +14,7 @@ TEST_F(CliTest, ResourcesAreTaggedByArn) {
   MakeStream();
   ASSERT_EQ(Run({"resource", "tag-resource", kStreamArn, "team=a", "env="}),
             kExitOk);
-  EXPECT_THAT(out_, HasSubstr("has 2 tags added or changed"));
+  EXPECT_THAT(out_, HasSubstr("set 2 tags on arn:"));
   ASSERT_EQ(Run({"resource", "untag-resource", kStreamArn, "team"}), kExitOk);
   ASSERT_EQ(Run({"resource", "list-tags-for-resource", kStreamArn, "--output",
                  "json"}),
@@ -53,7 +53,7 @@ TEST_F(CliTest, APolicyIsReadFromAFile) {
   EXPECT_NE(Run({"resource", "put-resource-policy", kStreamArn, "--policy",
                  "file:///nowhere"}),
             kExitOk);
-  EXPECT_THAT(err_, HasSubstr("file /nowhere cannot be read"));
+  EXPECT_THAT(err_, HasSubstr("cannot read /nowhere"));
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ using ::testing::HasSubstr;
 TEST_F(CliTest, TagsAreAddedListedAndRemoved) {
   MakeStream();
   ASSERT_EQ(Run({"stream", "add-tags", "s", "team=a=b", "empty="}), kExitOk);
-  EXPECT_EQ(out_, "stream s has 2 tags added or changed\n");
+  EXPECT_EQ(out_, "set 2 tags on stream s\n");
   ASSERT_EQ(Run({"stream", "list-tags", "s"}), kExitOk);
   EXPECT_THAT(out_, HasSubstr("team   a=b"));
   ASSERT_EQ(Run({"stream", "remove-tags", "s", "team", "none"}), kExitOk);
@@ -81,7 +81,8 @@ TEST_F(CliTest, MonitoringIsEnabledAndDisabled) {
   ASSERT_EQ(Run({"stream", "enable-enhanced-monitoring", "s",
                  "--shard-level-metrics", "IncomingBytes", "OutgoingBytes"}),
             kExitOk);
-  EXPECT_EQ(out_, "shards of stream s report IncomingBytes, OutgoingBytes\n");
+  EXPECT_EQ(out_,
+            "shard-level metrics of stream s: IncomingBytes, OutgoingBytes\n");
   ASSERT_EQ(Run({"stream", "describe", "s"}), kExitOk);
   EXPECT_THAT(out_, HasSubstr("IncomingBytes, OutgoingBytes"));
   ASSERT_EQ(Run({"stream", "disable-enhanced-monitoring", "s",

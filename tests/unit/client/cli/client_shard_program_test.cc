@@ -150,8 +150,9 @@ TEST_F(ShardProgramTest, AProgramThatEndsIsStartedAgainWithTheRest) {
   ASSERT_TRUE(Give(RecordsOf(1, 4)).ok());
   while (checkpointer_.last() < 3) ASSERT_TRUE(Give({}).ok());
   EXPECT_GE(restarts_, 2);
-  EXPECT_THAT(told_[0], HasSubstr("the program ended with exit code 3; a new "
-                                  "one is started in"));
+  EXPECT_THAT(
+      told_[0],
+      HasSubstr("the program ended with exit code 3; restarting it in"));
   // The last one is alone, and is acknowledged with the end of the input.
   EXPECT_TRUE(processor_->OnShardEnd(checkpointer_).ok());
   EXPECT_EQ(checkpointer_.last(), 4);
@@ -181,8 +182,8 @@ TEST_F(ShardProgramTest, AProgramThatNeverAcknowledgesIsGivenUp) {
   while (gave_up_.ok()) (void)Give(RecordsOf(1, 1));
   EXPECT_EQ(restarts_, 2);
   EXPECT_THAT(gave_up_.message(),
-              HasSubstr("the program ended with exit code 1; it was started 3 "
-                        "times in a row and acknowledged nothing"));
+              HasSubstr("the program ended with exit code 1; giving up after 2 "
+                        "restarts without an acknowledgment"));
   EXPECT_FALSE(Give({}).ok());
   EXPECT_FALSE(processor_->OnShardEnd(checkpointer_).ok());
   EXPECT_EQ(checkpointer_.last(), 0);
@@ -193,7 +194,8 @@ TEST_F(ShardProgramTest, AProgramThatCannotBeStartedIsTriedAgain) {
   Make("");
   options_.command = {"/no/such/program"};
   while (gave_up_.ok()) (void)Give({});
-  EXPECT_THAT(told_[0], HasSubstr("cannot be started: /no/such/program"));
+  EXPECT_THAT(told_[0],
+              HasSubstr("cannot start the program: /no/such/program"));
 }
 
 TEST_F(ShardProgramTest, AHandOffEndsTheInputAndTakesTheLastAnswers) {
@@ -216,7 +218,7 @@ TEST_F(ShardProgramTest, ALastCheckpointThatFailsIsTold) {
   checkpointer_.FailNext(absl::UnavailableError("nobody is there"));
   processor_->OnHandOff(checkpointer_);
   EXPECT_EQ(not_checkpointed_, 5u);
-  EXPECT_THAT(told_, ElementsAre("checkpoint: nobody is there; trying again",
+  EXPECT_THAT(told_, ElementsAre("checkpoint failed: nobody is there; retrying",
                                  HasSubstr("5 records that the program "
                                            "acknowledged could not be")));
 }
@@ -239,7 +241,7 @@ TEST_F(ShardProgramTest, AProgramThatDoesNotEndIsKilled) {
   while (printed_.empty()) ASSERT_TRUE(Give({}).ok());
   ASSERT_TRUE(Give(RecordsOf(1, 1)).ok());
   processor_->OnHandOff(checkpointer_);
-  EXPECT_THAT(told_.back(), HasSubstr("it is killed"));
+  EXPECT_THAT(told_.back(), HasSubstr("killing it"));
   EXPECT_EQ(checkpointer_.last(), 0);
 }
 
@@ -283,7 +285,7 @@ TEST_F(ShardProgramTest, WhatWasNotGivenCannotBeAcknowledged) {
   ASSERT_TRUE(Give(RecordsOf(1, 2)).ok());
   AwaitCheckpoint(2);
   ASSERT_EQ(told_.size(), 1u);
-  EXPECT_THAT(told_[0], HasSubstr("which it was not given"));
+  EXPECT_THAT(told_[0], HasSubstr("the program has not received that record"));
 }
 
 TEST_F(ShardProgramTest, WhatCannotBePrintedIsNotCheckpointed) {

@@ -67,12 +67,13 @@ class TlsCliTest : public CliTest {
 
 TEST_F(TlsCliTest, ANodeWithoutTls) {
   EXPECT_THAT(AdviceFor("https://" + fake_.address(), {"--tls-ca", ca_}),
-              HasSubstr("hint: it does not speak TLS"));
+              HasSubstr("hint: the node does not use TLS"));
 }
 
 TEST_F(TlsCliTest, ANodeWithTlsThatIsNamedWithout) {
   Serve("127.0.0.1");
-  EXPECT_THAT(AdviceFor(node(), {}), HasSubstr("hint: it may speak TLS"));
+  EXPECT_THAT(AdviceFor(node(), {}),
+              HasSubstr("hint: the node may require TLS"));
 }
 
 TEST_F(TlsCliTest, AnotherAuthority) {
@@ -81,13 +82,14 @@ TEST_F(TlsCliTest, AnotherAuthority) {
   ASSERT_TRUE(other.ok()) << other.status();
   EXPECT_THAT(AdviceFor("https://" + node(),
                         {"--tls-ca", TemporaryFile(other->certificate)}),
-              HasSubstr("hint: --tls-ca must be the authority"));
+              HasSubstr("hint: --tls-ca must be the CA certificate"));
 }
 
 TEST_F(TlsCliTest, ACertificateForAnotherAddress) {
   Serve("10.0.0.1");
-  EXPECT_THAT(AdviceFor("https://" + node(), {"--tls-ca", ca_}),
-              HasSubstr("hint: the node's certificate is for other addresses"));
+  EXPECT_THAT(
+      AdviceFor("https://" + node(), {"--tls-ca", ca_}),
+      HasSubstr("hint: the node's certificate does not cover this host"));
 }
 
 TEST_F(TlsCliTest, ANodeThatWantsToKnowWhoConnects) {

@@ -65,8 +65,9 @@ TEST_F(VerifyCliTest, AllIsWellWhenAllGroupsAreTheSame) {
   progress.mutable_progress()->set_group_id(1);
   EXPECT_EQ(Verify({Group(0, v1::SAME), progress, Group(1, v1::SAME)}),
             kExitOk);
-  EXPECT_THAT(out_, HasSubstr("0 (meta)  1,234    5,000  3.0 MiB  the same "
-                              "everywhere\n"));
+  EXPECT_THAT(
+      out_,
+      HasSubstr("0 (meta)      1,234    5,000  3.0 MiB  all replicas match\n"));
   EXPECT_EQ(fake_.request(), "");
   EXPECT_EQ(err_, "");
 }
@@ -79,8 +80,8 @@ TEST_F(VerifyCliTest, WhoDiffersIsNamedWithTheShards) {
                               "  records of orders, shardId-000000000004\n"
                               "  consumer groups of stream 8\n"
                               "  and 3 more\n"));
-  EXPECT_THAT(out_, HasSubstr("group 4: all replicas differ, and nobody can "
-                              "tell who is right\n"));
+  EXPECT_THAT(out_, HasSubstr("group 4: all replicas differ, so there is no "
+                              "majority to repair from\n"));
 }
 
 TEST_F(VerifyCliTest, WhatIsNotComparedIsNoSuccess) {

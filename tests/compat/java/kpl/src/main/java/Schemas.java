@@ -53,7 +53,8 @@ public final class Schemas {
       for (Throwable cause = error.getCause(); cause != null; cause = cause.getCause()) {
         causes += "\n" + cause;
       }
-      check(causes.contains("Order.total was not written, and has no default"), causes);
+      String reason = "Order.total is missing from the writer's schema, and has no default";
+      check(causes.contains(reason), causes);
       System.out.println("ok");
       System.exit(0);
     }
