@@ -117,6 +117,7 @@ add_library(trireme_cli STATIC
   cli/node_commands.cc
   cli/put_command.cc
   cli/queue_commands.cc
+  cli/record_format.cc
   cli/reshard_commands.cc
   cli/resource_commands.cc
   cli/schema_commands.cc
@@ -126,6 +127,9 @@ add_library(trireme_cli STATIC
   cli/stream_commands.cc
   cli/tail_command.cc
   cli/verify_command.cc
+  cli/version_command.cc
+  cli/completion.cc
+  cli/usage_errors.cc
   # What they call.
   cli/certificates.cc
   cli/cluster_health.cc
@@ -136,10 +140,14 @@ add_library(trireme_cli STATIC
   cli/demo/demo_report.cc
   cli/format.cc
   cli/group_text.cc
+  cli/hints.cc
   cli/job_process.cc
+  cli/json_text.cc
   cli/latency.cc
   cli/progress.cc
   cli/policy_options.cc
+  cli/put_input.cc
+  cli/put_tally.cc
   cli/queue_leases.cc
   cli/queue_worker.cc
   cli/role_commands.cc

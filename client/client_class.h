@@ -151,6 +151,9 @@ class Client {
   absl::StatusOr<v1::StreamDescriptionSummary> DescribeStreamSummary(
       absl::string_view name);
   absl::StatusOr<std::vector<v1::StreamSummary>> ListStreams();
+  // All pages of it. With `include_usage` it has sizes and write rates.
+  absl::StatusOr<std::vector<v1::StreamSummary>> ListStreams(
+      v1::ListStreamsRequest request);
   // All pages of it.
   absl::StatusOr<std::vector<v1::Shard>> ListShards(
       absl::string_view name, const v1::ShardFilter& filter = {});
@@ -194,6 +197,9 @@ class Client {
   absl::Status ResetConsumerGroup(absl::string_view stream,
                                   absl::string_view group,
                                   const v1::StartingPosition& from);
+  // Moves the checkpoint of one shard. Unimplemented on a node of release 0.2.
+  absl::StatusOr<v1::ResetConsumerGroupShardResponse> ResetConsumerGroupShard(
+      const v1::ResetConsumerGroupShardRequest& request);
   absl::Status DeleteConsumerGroup(absl::string_view stream,
                                    absl::string_view group);
 

@@ -92,7 +92,6 @@ add_library(trireme_access STATIC
   access/audit_log.cc
   access/authorizer.cc
   access/key_token.cc
-  access/nearest_word.cc
   access/policy.cc
   access/policy_conditions.cc
   access/policy_evaluator.cc
@@ -136,6 +135,7 @@ add_library(trireme_reading STATIC
   reading/shard_tail.cc
   reading/start_positions.cc
   reading/stream_loads.cc
+  reading/stream_usage.cc
   reading/subscription.cc
   reading/subscriptions.cc
   reading/trim_horizons.cc
@@ -283,6 +283,7 @@ add_library(trireme_broker STATIC
   broker/capacity_operations.cc
   broker/consumer_group_description.cc
   broker/consumer_group_operations.cc
+  broker/consumer_group_reset.cc
   broker/consumer_operations.cc
   broker/heartbeats.cc
   broker/policy_operations.cc
@@ -385,6 +386,7 @@ add_library(trireme_config STATIC
   config/flags.cc
   config/self_signed_certificate.cc
   config/tls_files.cc
+  config/user_path.cc
 )
 target_link_libraries(trireme_config
   PUBLIC trireme_api
@@ -634,7 +636,9 @@ target_link_libraries(trireme_front_end
 
 add_executable(triremed
   daemon/certificate_watch.cc
+  daemon/config_check.cc
   daemon/daemon.cc
+  daemon/daemon_options.cc
   daemon/file_modes.cc
   daemon/join.cc
   daemon/json_log.cc

@@ -44,6 +44,7 @@ add_library(trireme_formats STATIC
   consumer_groups/consumer_group.cc
   consumer_groups/consumer_group_commands.cc
   consumer_groups/consumer_group_rows.cc
+  consumer_groups/lease_lineage.cc
   queues/journal_replay.cc
   queues/queue_state.cc
   shards/block.cc
@@ -77,6 +78,7 @@ add_library(trireme_storage STATIC
   shards/shard_commands.cc
   shards/shard_cursor.cc
   shards/shard_log.cc
+  shards/stream_sizes.cc
   shards/time_partitions.cc
   shards/written_numbers.cc
   state/digest_reader.cc
@@ -92,6 +94,7 @@ add_library(trireme_storage STATIC
   state/state_machine_transfer.cc
   state/state_transfer.cc
   state/state_watch.cc
+  store/block_sizes.cc
   store/held_blocks.cc
   store/held_rows.cc
   store/rocksdb_options.cc

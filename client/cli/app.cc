@@ -6,27 +6,32 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/types/span.h"
 #include "client/cli/commands.h"
+#include "client/cli/completion.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
 #include "client/cli/session.h"
 #include "client/cli/standard_output.h"
+#include "client/cli/usage_errors.h"
+#include "storage/text/help_formatter.h"
 
 namespace trireme::cli {
 namespace {
 
 constexpr char kExitCodes[] = R"(
+The options above work with every command. Run `trireme COMMAND --help` for the
+options of a command.
+
 Exit codes:
-  0    done
-  1    the operation failed, a check did not hold, or output was not written
-  2    the command line is wrong, or a value in it is not one that is allowed
-  3    no such stream, shard or consumer
-  4    no node answered in time
-  5    some records were written and some were not
-  130  interrupted; commands that go on until Ctrl-C end with 0
+  0    Success. Commands that run until Ctrl-C also exit with 0.
+  1    The operation or a check failed, or the output could not be written.
+  2    The command line or one of its values is invalid.
+  3    The stream, shard or other resource does not exist.
+  4    No node responded in time.
+  5    Only some records were written, or a restore was incomplete.
+  130  The command was interrupted.
 
 Examples:
   trireme stream create orders --shards 4 --wait
@@ -37,15 +42,16 @@ Examples:
 
 void AddGlobalOptions(CLI::App& app, Session& session) {
   app.add_option("--endpoint", session.endpoints,
-                 "HOST:PORT of a node, https://HOST:PORT where it speaks TLS; "
-                 "several with commas or by repeating it: the next is tried "
-                 "when one fails [default: 127.0.0.1:7420]")
+                 "gRPC address of a node: HOST:PORT, or https://HOST:PORT for "
+                 "TLS. Give several, separated by commas, for failover "
+                 "[default: 127.0.0.1:7420]")
+      ->type_name("ADDRESS")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->envname("TRIREME_ENDPOINT");
   app.add_option("--context", session.context,
-                 "cluster that `trireme context` knows by this name "
-                 "[default: the selected one, unless --endpoint is given]")
+                 "Saved connection to use; see `trireme context` [default: the "
+                 "current context, unless --endpoint is given]")
       ->type_name("NAME")
       ->envname("TRIREME_CONTEXT");
   const auto add_file = [&app](const char* name, std::string& path,
@@ -55,41 +61,20 @@ void AddGlobalOptions(CLI::App& app, Session& session) {
         ->check(CLI::ExistingFile);
   };
   add_file("--tls-ca", session.tls_files.ca,
-           "speak TLS, with nodes that this authority vouches for");
+           "Connect with TLS, and verify the nodes with this CA certificate");
   add_file("--tls-cert", session.tls_files.certificate,
-           "the client's own certificate, where nodes demand one");
-  add_file("--tls-key", session.tls_files.key, "its key");
+           "Client certificate, for nodes that require mutual TLS");
+  add_file("--tls-key", session.tls_files.key,
+           "Private key of the client certificate");
   app.add_option("--output", session.output,
-                 "table for people, json for programs, errors too "
-                 "[default: table]")
+                 "Format of results and errors [default: table]")
       ->check(CLI::IsMember({"table", "json"}));
-  AddDurationOption(app, "--timeout", session.timeout,
-                    "how long one call may take, repetitions included; an "
-                    "address where nobody listens is not waited for, a silent "
-                    "one for 5s at most [default: 30s]");
-  app.set_version_flag("--version", TRIREME_VERSION);
-}
-
-// What is wrong with a command line that ends before a command was named; empty
-// when one was.
-std::string MissingCommand(const CLI::App& app) {
-  const CLI::App* group = &app;
-  while (!group->get_subcommands().empty()) {
-    group = group->get_subcommands().back();
-  }
-  if (group->get_require_subcommand_min() == 0) return "";
-  const auto all = [](const CLI::App*) { return true; };
-  std::vector<std::string> names;
-  for (const CLI::App* command : group->get_subcommands(all)) {
-    names.push_back(command->get_name());
-  }
-  // What a group does not know is left to the program.
-  const std::vector<std::string> unknown = app.remaining();
-  return absl::StrCat(
-      unknown.empty() ? "a command is missing"
-                      : absl::StrCat("unknown command `", unknown[0], "`"),
-      "; commands ", group == &app ? "" : "of " + group->get_name() + " ",
-      "are ", absl::StrJoin(names, ", "));
+  AddDurationOption(
+      app, "--timeout", session.timeout,
+      "Time limit for one call, including retries. A refused connection fails "
+      "immediately, and an unresponsive address fails after 5s [default: 30s]");
+  app.set_version_flag("--version", TRIREME_VERSION,
+                       "Print the version and exit");
 }
 
 // Whether the words name `queue work`, and not a queue whose name is "work".
@@ -167,7 +152,7 @@ CLI::Option* AddDurationOption(CLI::App& app, const std::string& name,
             }
             if (*parsed < range.min || *parsed > range.max) {
               throw CLI::ValidationError(
-                  name, absl::StrCat("'", text, "' is not ",
+                  name, absl::StrCat("'", text, "' is outside the range of ",
                                      absl::FormatDuration(range.min), " to ",
                                      absl::FormatDuration(range.max)));
             }
@@ -183,14 +168,14 @@ CLI::Option* AddLimitOption(CLI::App& app, uint64_t& value,
       ->type_name("COUNT")
       ->check([](const std::string& text) {
         const std::string wrong = InRange(1)(text);
-        return wrong.empty() ? wrong : wrong + "; leave it out for no limit";
+        return wrong.empty() ? wrong : wrong + "; omit the option for no limit";
       });
 }
 
 CLI::Option* AddDeaggregateFlag(CLI::App& app, bool& value) {
   return app.add_flag("--deaggregate", value,
-                      "decompress data, and show the user records in "
-                      "aggregated records one by one");
+                      "Decompress records, and split aggregated records into "
+                      "their user records");
 }
 
 CLI::Option* AddShardOption(CLI::App& app, const std::string& name,
@@ -198,24 +183,27 @@ CLI::Option* AddShardOption(CLI::App& app, const std::string& name,
   return app
       .add_option_function<std::string>(
           name, [&id](const std::string& text) { id = ParseShardId(text); },
-          help + ": shardId-000000000003, or 3")
+          help + ", such as shardId-000000000003 or 3")
       ->type_name("SHARD")
       ->check([](const std::string& text) {
         return IsShardId(ParseShardId(text))
                    ? std::string()
-                   : absl::StrCat("must be a shard's number, or an id such as ",
-                                  "shardId-000000000003, not ", text);
+                   : absl::StrCat(
+                         "must be a shard number or a shard ID such as "
+                         "shardId-000000000003, not ",
+                         text);
       });
 }
 
 CLI::Option* AddFromOption(CLI::App& app, std::string& value) {
   return app
-      .add_option("--from", value,
-                  absl::StrCat("trim-horizon, latest, a time (RFC 3339, "
-                               "\"2026-11-23 17:00\" in UTC, 10m for ten "
-                               "minutes ago, @UNIX), a sequence number, or "
-                               "after:NUMBER [default: ",
-                               value, "]"))
+      .add_option(
+          "--from", value,
+          absl::StrCat("Where to start: trim-horizon or earliest (the oldest "
+                       "record), latest, a time (RFC 3339, \"2026-11-23 "
+                       "17:00\" in UTC, 10m for ten minutes ago, or @UNIX), a "
+                       "sequence number, or after:NUMBER [default: ",
+                       value, "]"))
       ->type_name("POSITION")
       ->check([](const std::string& text) {
         const auto parsed = ParseFrom(text);
@@ -227,26 +215,26 @@ CLI::Option* AddFromOption(CLI::App& app, std::string& value) {
 CLI::Option* AddGroupFromOption(CLI::App& app, std::string& value,
                                 const std::string& help) {
   return app
-      .add_option("--from", value,
-                  help +
-                      ": trim-horizon, latest, or a time (RFC 3339, "
-                      "\"2026-11-23 17:00\" in UTC, 10m for ten minutes "
-                      "ago, @UNIX)")
+      .add_option(
+          "--from", value,
+          help +
+              ": trim-horizon, latest, or a time (RFC 3339, \"2026-11-23 "
+              "17:00\" in UTC, 10m for ten minutes ago, or @UNIX)")
       ->type_name("POSITION")
       ->check([](const std::string& text) -> std::string {
         const auto parsed = ParseFrom(text);
         if (!parsed.ok() || !parsed->sequence_number().empty()) {
-          return absl::StrCat(
-              "'", text,
-              parsed.ok() ? "' is a sequence number, which is of one shard; "
-                            "allowed are "
-                          : "' is none of ",
-              "trim-horizon, latest and a time (", kTimeExamples, ")");
+          return absl::StrCat("'", text,
+                              parsed.ok() ? "' is a sequence number, which "
+                                            "applies to one shard only; use "
+                                          : "' is not a position; use ",
+                              "trim-horizon, latest or a time (", kTimeExamples,
+                              ")");
         }
         const absl::Time now = absl::Now();
         if (parsed->has_timestamp() &&
             absl::FromUnixSeconds(parsed->timestamp().seconds()) > now) {
-          return absl::StrCat("'", text, "' is in the future: it is ",
+          return absl::StrCat("'", text, "' is in the future; the time now is ",
                               TimeText(now));
         }
         return "";
@@ -256,8 +244,11 @@ CLI::Option* AddGroupFromOption(CLI::App& app, std::string& value,
 int RunTrireme(std::vector<std::string> arguments, Console& console,
                client::Cancellation& interrupt) {
   Session session(console, interrupt);
-  CLI::App app("Trireme: durable streams of records over three zones.",
-               "trireme");
+  CLI::App app(
+      "Work with the streams, consumers and clusters of Trireme, a self-hosted "
+      "Kinesis",
+      "trireme");
+  UseHelpFormatter(app);
   app.fallthrough();  // --output json may stand behind the command too.
   app.require_subcommand(1);
   app.footer(kExitCodes);
@@ -292,19 +283,23 @@ int RunTrireme(std::vector<std::string> arguments, Console& console,
   AddBackupCommands(app, session);
   AddDebugCommand(app, session);
   AddDemoCommand(app, session);
+  AddCompletionCommand(app, session);
+  AddVersionCommand(app, session);
+  if (!arguments.empty() && arguments[0] == kCompleteCommand) {
+    PrintCompletions(app, session, absl::MakeSpan(arguments).subspan(1));
+    return CheckOutput(session, kExitOk);
+  }
   session.program = TakeProgram(arguments);
   std::reverse(arguments.begin(), arguments.end());  // As CLI11 wants them.
   try {
     app.parse(std::move(arguments));
-  } catch (const CLI::RequiredError& error) {
-    const std::string missing = MissingCommand(app);
-    if (!missing.empty()) return session.FailUsage(missing);
-    return session.FailUsage(error.what());
   } catch (const CLI::Success& asked) {  // For help, or the version.
     return CheckOutput(session, app.exit(asked, console.out, console.err));
   } catch (const CLI::ParseError& error) {
-    return session.FailUsage(error.what());
+    session.command_name = ParsedCommandName(app);
+    return session.FailUsage(ExplainUsageError(app, error));
   }
+  session.command_name = ParsedCommandName(app);
   return CheckOutput(session, session.command());
 }
 

@@ -50,6 +50,7 @@ void AddBackupVerifyCommand(CLI::App& backup, Session& session);
 void AddBackupRunCommands(CLI::App& backup, Session& session);
 void AddDebugCommand(CLI::App& app, Session& session);
 void AddDemoCommand(CLI::App& app, Session& session);
+void AddVersionCommand(CLI::App& app, Session& session);
 
 // `app` is a command: once all of the command line is read, `run` is called
 // with a client and gives the exit code.

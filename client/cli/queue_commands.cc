@@ -11,6 +11,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/conclude.h"
 #include "client/cli/queue_worker.h"
+#include "client/cli/record_format.h"
 #include "client/cli/standard_output.h"
 #include "client/cli/table.h"
 #include "client/unpack_queue_record.h"
@@ -32,6 +33,7 @@ struct QueueOptions {
   bool dead_letters = false;
   bool acknowledge = false;
   bool deaggregate = false;
+  std::optional<RecordFormat> format;
   std::vector<std::string> handles;
 
   client::QueueLine line() const {
@@ -198,8 +200,14 @@ int TellFailed(Session& session,
 
 // `job` is the record itself, or one of the user records in it.
 void PrintJob(Session& session, const v1::QueueRecord& record,
-              const client::UserRecord& job) {
+              client::UserRecord job, const QueueOptions& options) {
   std::ostream& out = session.console().out;
+  if (options.format.has_value()) {
+    job.position.sequence_number = record.sequence_number();
+    return options.format->Print(out, /*shard_id=*/"", job,
+                                 {{"ReceiptHandle", record.receipt_handle()},
+                                  {"ReceiveCount", record.receive_count()}});
+  }
   if (!session.json()) {
     out << job.data << "\n";
     return;
@@ -215,12 +223,12 @@ void PrintJob(Session& session, const v1::QueueRecord& record,
 }
 
 void PrintReceived(Session& session, const v1::QueueRecord& record,
-                   bool deaggregate) {
-  if (deaggregate) {
+                   const QueueOptions& options) {
+  if (options.deaggregate) {
     const auto jobs = client::UnpackQueueRecord(record);
     if (jobs.ok()) {
       for (const client::UserRecord& job : *jobs)
-        PrintJob(session, record, job);
+        PrintJob(session, record, job, options);
       return;
     }
     Warn(session,
@@ -231,7 +239,7 @@ void PrintReceived(Session& session, const v1::QueueRecord& record,
   client::UserRecord stored;
   stored.partition_key = record.partition_key();
   stored.data = record.data();
-  PrintJob(session, record, stored);
+  PrintJob(session, record, stored, options);
 }
 
 int Receive(Session& session, client::Client& client,
@@ -248,7 +256,7 @@ int Receive(Session& session, client::Client& client,
   received.set_queue(options.name);
   for (const v1::QueueRecord& record : *records) {
     received.add_receipt_handles(record.receipt_handle());
-    PrintReceived(session, record, options.deaggregate);
+    PrintReceived(session, record, options);
   }
   const absl::Status written = FlushOutput(session.console().out);
   if (!written.ok()) {
@@ -297,6 +305,7 @@ void AddReceiveOptions(CLI::App* receive, QueueOptions* options) {
   receive->add_flag("--acknowledge", options->acknowledge,
                     "Acknowledge the records after printing them");
   AddDeaggregateFlag(*receive, options->deaggregate);
+  AddFormatOption(*receive, options->format);
 }
 
 constexpr char kQueueWorkFooter[] = R"(
@@ -387,7 +396,8 @@ Examples:
 )";
 constexpr char kQueueReceiveFooter[] = R"(
 Without --acknowledge, the records are delivered again when their visibility
-timeout ends. Use --output json to see their receipt handles.
+timeout ends. --output json and --format json show their receipt handles.
+`trireme get --help` describes the formats; a queue has no %p or %T.
 
 Examples:
   trireme queue receive jobs --acknowledge

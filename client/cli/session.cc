@@ -3,151 +3,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
+#include "client/cli/hints.h"
 #include "client/error.h"
 #include "client/status_macros.h"
 
 namespace trireme::cli {
 namespace {
-
-// What the reader of a message can do. The first that fits is told.
-struct Hint {
-  absl::string_view reason;
-  absl::string_view call;  // Empty: any.
-  absl::string_view text;  // Empty: the message says it all.
-  absl::string_view message = "";  // A part of it; empty: any.
-};
-constexpr char kClosedHint[] =
-    "it may speak TLS: name it https://HOST:PORT, with --tls-ca; or want to "
-    "know who connects: --tls-cert and --tls-key";
-constexpr char kKeysHint[] = "`trireme key list` shows users and their keys";
-constexpr char kClusterHint[] =
-    "`trireme cluster status` shows the nodes and cells there are";
-constexpr char kGroupsHint[] =
-    "`trireme group list` shows the groups there are, with their streams; "
-    "`trireme stream list` shows all streams";
-constexpr char kWorkersHint[] =
-    "stop its workers first; `trireme group describe STREAM GROUP` shows them";
-constexpr char kSchemasHint[] =
-    "`trireme schema list` shows the schemas there are";
-constexpr char kQueuesHint[] =
-    "`trireme queue list` shows the queues there are";
-const Hint kHints[] = {
-    {client::kNotConnected, "",
-     "it does not speak TLS: name it without https://, and without --tls-ca",
-     "wrong version number"},
-    {client::kNotConnected, "",
-     "--tls-ca must be the authority that the node's certificate is of "
-     "(`trireme cert authority` wrote it as ca.crt), and neither may have "
-     "expired",
-     "certificate verify failed"},
-    {client::kNotConnected, "",
-     "the node's certificate is for other addresses: connect to one of those, "
-     "or make one for this address too with `trireme cert node`",
-     "is not in peer certificate"},
-    {client::kNotConnected, "", kClosedHint, "Socket closed"},
-    {client::kNotConnected, "", kClosedHint, "Connection reset"},
-    {client::kNotConnected, "", kClosedHint, "Broken pipe"},
-    {client::kNotConnected, "",
-     "is triremed running there? Start one with `triremed --dev`, or name "
-     "another address with --endpoint HOST:PORT"},
-    {client::kOutcomeUnknown, "",
-     "look before you repeat it: the first attempt may have worked"},
-    {"ResourceNotFoundException", "DeleteResourcePolicy", ""},
-    {"ResourceNotFoundException", "VerifyGroups",
-     "`trireme cluster status` shows the groups there are"},
-    {"ResourceNotFoundException", "CreateAccessKey", kKeysHint},
-    {"ResourceNotFoundException", "UpdateAccessKey", kKeysHint},
-    {"ResourceNotFoundException", "DeleteAccessKey", kKeysHint},
-    {"ResourceNotFoundException", "DeleteUser", kKeysHint},
-    {"ResourceNotFoundException", "SimulateAccess", kKeysHint},
-    {"ResourceInUseException", "PutRole", ""},
-    {"ResourceInUseException", "PutUser", ""},
-    {"ResourceNotFoundException", "RestoreStream", ""},
-    {"ResourceInUseException", "RestoreStream",
-     "--as gives the restored stream another name"},
-    {"ResourceNotFoundException", "DescribeConsumerGroup", kGroupsHint},
-    {"ResourceNotFoundException", "ResetConsumerGroup", kGroupsHint},
-    {"ResourceNotFoundException", "DeleteConsumerGroup", kGroupsHint},
-    {"ResourceInUseException", "ResetConsumerGroup", kWorkersHint},
-    {"ResourceInUseException", "DeleteConsumerGroup", kWorkersHint},
-    {"ResourceInUseException", "RemoveCell",
-     "`trireme cluster drain --cell` has its shards go on elsewhere; "
-     "--move-data hands over all it has, records too"},
-    {"ResourceInUseException", "AddCell", kClusterHint},
-    {"ResourceInUseException", "AddGroups", kClusterHint},
-    {"ResourceInUseException", "DrainCell", kClusterHint},
-    {"ResourceInUseException", "ReplaceNode", kClusterHint},
-    {"ResourceInUseException", "FinalizeUpgrade", kClusterHint},
-    {"ResourceNotFoundException", "RemoveCell", kClusterHint},
-    {"ResourceNotFoundException", "DrainCell", kClusterHint},
-    {"ResourceNotFoundException", "DrainNode", kClusterHint},
-    {"ResourceNotFoundException", "ReplaceNode", kClusterHint},
-    {"ResourceNotFoundException", "DeleteSchema", kSchemasHint},
-    {"ResourceNotFoundException", "GetSchemaVersion", kSchemasHint},
-    {"ResourceNotFoundException", "RegisterSchemaVersion", kSchemasHint},
-    {"ResourceNotFoundException", "UpdateSchema", kSchemasHint},
-    {"ResourceInUseException", "CreateSchema", kSchemasHint},
-    {"ResourceNotFoundException", "DescribeQueue", kQueuesHint},
-    {"ResourceNotFoundException", "UpdateQueue", kQueuesHint},
-    {"ResourceNotFoundException", "DeleteQueue", kQueuesHint},
-    {"ResourceNotFoundException", "ReceiveQueueRecords", kQueuesHint},
-    {"ResourceNotFoundException", "AcknowledgeQueueRecords", kQueuesHint},
-    {"ResourceNotFoundException", "RestoreDeadLetterQueueRecords", kQueuesHint},
-    {"ResourceInUseException", "CreateQueue", kQueuesHint},
-    {"ResourceInUseException", "DeleteStream", kQueuesHint, " queue"},
-    {"ResourceNotFoundException", "",
-     "`trireme stream list` shows the streams there are, `trireme shard list "
-     "STREAM` their shards, `trireme consumer list STREAM` its consumers"},
-    {"ResourceInUseException", "CreateStream",
-     "the name is taken: `trireme stream list` shows the streams there are"},
-    {"ResourceInUseException", "RegisterStreamConsumer",
-     "`trireme consumer list STREAM` shows the consumers there are"},
-    {"ResourceInUseException", "DeleteStream",
-     "`trireme stream describe-stream-summary STREAM` shows its status, "
-     "`trireme consumer list STREAM` its consumers: "
-     "--enforce-consumer-deletion lets them go with it"},
-    {"ResourceInUseException", "SubscribeToShard", ""},
-    {"ResourceInUseException", "VerifyGroups", ""},
-    {"ResourceInUseException", "",
-     "`trireme stream describe-stream-summary STREAM` shows its status; with "
-     "--wait, a change is waited for"},
-    {"UnrecognizedClientException", "",
-     "`trireme login` keeps an access key; AWS_ACCESS_KEY_ID and "
-     "AWS_SECRET_ACCESS_KEY name one too, with AWS_SESSION_TOKEN if it is "
-     "temporary"},
-    {"AccessDeniedException", "",
-     "`trireme whoami` says whose calls these are, `trireme key policy USER` "
-     "what he may do"},
-    {"NoLeader", "",
-     "a group is electing a leader; try again in a second, or see `trireme "
-     "cluster status`"},
-};
-
-absl::string_view HintOf(const absl::Status& status) {
-  const std::string reason = client::Reason(status);
-  const std::string call = client::FailedCall(status);
-  for (const Hint& hint : kHints) {
-    if (hint.reason != reason) continue;
-    if (!absl::StrContains(status.message(), hint.message)) continue;
-    if (hint.call.empty() || hint.call == call) return hint.text;
-  }
-  if (absl::IsUnimplemented(status) && call == "VerifyGroups") {
-    return "the node runs an earlier version, which does not know this call";
-  }
-  // A limit that is told by name is no matter of time.
-  if (absl::IsResourceExhausted(status) && reason != "LimitExceededException") {
-    return "the cluster is busy; try again, or allow more time with --timeout";
-  }
-  if (absl::IsDeadlineExceeded(status)) {
-    return "allow more time with --timeout, or see `trireme cluster status`";
-  }
-  return "";
-}
 
 int CodeOf(const absl::Status& status) {
   if (absl::IsNotFound(status)) return kExitNotFound;
@@ -177,7 +42,8 @@ absl::StatusOr<ClusterContext> Session::FindCluster() const {
     const std::string& name = context.empty() ? contexts.selected : context;
     if (!name.empty() && !contexts.all.contains(name)) {
       return absl::InvalidArgumentError(
-          absl::StrCat("there is no context '", name, "' in ", path));
+          absl::StrCat("context '", name, "' does not exist in ", path,
+                       "; run `trireme context list` to see the contexts"));
     }
     if (!name.empty()) found = contexts.all[name];
   }
@@ -232,7 +98,7 @@ int Session::Fail(const absl::Status& status) {
   const std::string message(status.message());
   const std::string code = absl::StatusCodeToString(status.code());
   const std::string request = client::RequestId(status);
-  const absl::string_view hint = HintOf(status);
+  const absl::string_view hint = HintFor(status);
   if (json()) {
     TellInJson(call, reason.empty() ? code : reason, message, hint, request);
     return CodeOf(status);
@@ -246,11 +112,11 @@ int Session::Fail(const absl::Status& status) {
 }
 
 int Session::FailUsage(const std::string& message) {
-  constexpr char kHint[] = "see `trireme --help`, or --help of the command";
+  const std::string hint = absl::StrCat("see `", command_name, " --help`");
   if (json()) {
-    TellInJson("", "Usage", message, kHint);
+    TellInJson("", "Usage", message, hint);
   } else {
-    console_.err << "trireme: " << message << "\n  hint: " << kHint << "\n";
+    console_.err << "trireme: " << message << "\n  hint: " << hint << "\n";
   }
   return kExitUsage;
 }

@@ -56,8 +56,9 @@ class Session {
   std::optional<client::AccessKey> access_key;
   std::string output = "table";
   absl::Duration timeout = absl::Seconds(30);
-  std::vector<std::string> program;  // Behind `--`.
-  std::function<int()> command;      // What to do; gives the exit code.
+  std::string command_name = "trireme";  // Such as "trireme stream list".
+  std::vector<std::string> program;      // Behind `--`.
+  std::function<int()> command;          // What to do; gives the exit code.
 
  private:
   // From the command line, the environment and the context.

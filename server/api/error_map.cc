@@ -86,7 +86,7 @@ ErrorDescription DescribeError(const absl::Status& status,
   if (!error.retry_after.has_value()) error.retry_after = RetryAfter(reason);
   error.violations = ViolationsOf(status);
   if (reason == ErrorReason::kShardSealed) {
-    // Puts re-route it; a client sees it only if every try met a new reshard.
+    // Puts re-route it until their deadline, and then fail with NoLeader.
     error.code = absl::StatusCode::kUnavailable;
     error.reason = std::string(ErrorReasonName(reason));
     error.retry_after = absl::Milliseconds(100);

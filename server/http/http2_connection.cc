@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "server/http/loop_exchange.h"
 
 namespace trireme {
@@ -11,6 +12,16 @@ namespace {
 constexpr size_t kFramesReadMin = 4 << 10;
 constexpr size_t kFramesReadMax = 64 << 10;
 constexpr uint64_t kWriteBytesMax = 64 << 10;
+
+// A gRPC client would report a plain HTTP error as an unknown outcome, or retry
+// it. This is gRPC's trailers-only response, with FAILED_PRECONDITION.
+HttpResponse WrongPortForGrpc() {
+  return {.headers = {{"content-type", "application/grpc"},
+                      {"grpc-status", "9"},
+                      {"grpc-message",
+                       "this port serves AWS clients or the console, not gRPC; "
+                       "connect to the node's gRPC port (usually 7420)"}}};
+}
 
 }  // namespace
 
@@ -110,9 +121,14 @@ void Http2Connection::Serve(const std::shared_ptr<Http2Stream>& stream) {
       });
   stream->request.address = socket_->address();
   stream->request.secure = socket_->secure();
-  context_->service->Serve(std::make_shared<LoopExchange>(
-      std::move(stream->request), std::move(stream->charge), loop_,
-      stream->answer));
+  auto exchange = std::make_shared<LoopExchange>(std::move(stream->request),
+                                                 std::move(stream->charge),
+                                                 loop_, stream->answer);
+  if (absl::StartsWith(exchange->request().Header("content-type"),
+                       "application/grpc")) {
+    return exchange->Respond(WrongPortForGrpc());
+  }
+  context_->service->Serve(std::move(exchange));
 }
 
 Awaitable<void> Http2Connection::WriteLoop() {

@@ -1,5 +1,7 @@
 # Text from outside, for the server and the command line alike.
 add_library(trireme_text STATIC
+  closest_word.cc
+  csv_reader.cc
   line_reader.cc
   packed_format.cc
   text_decoder.cc
@@ -7,5 +9,5 @@ add_library(trireme_text STATIC
   time_text.cc
 )
 target_link_libraries(trireme_text
-  PUBLIC absl::any_invocable absl::status absl::strings absl::time
+  PUBLIC absl::any_invocable absl::span absl::status absl::strings absl::time
   PRIVATE trireme_warnings absl::str_format)

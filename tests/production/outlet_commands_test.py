@@ -46,6 +46,16 @@ class OutletCommandsTest(QueueCase):
         self.assertCountEqual(self.drain_queue(receiver, "replay", expected), expected)
         self.assertEqual(self.counts("replay"), (0, 0, 0))
 
+    def test_received_json_prints_as_json(self):
+        self.root.text("stream create", "formatted", "--wait")
+        self.root.text("queue create", "formatted", "--stream", "formatted")
+        self.put("formatted", ['{"id":9007199254740993}'])
+        self.assertEqual(self.counts("formatted"), (1, 0, 0))
+        job = self.root.cli("queue receive", "formatted", "--format", "json")
+        self.assertEqual(job["Data"], {"id": 9007199254740993})
+        self.root.text("queue acknowledge", "formatted", job["ReceiptHandle"])
+        self.assertEqual(self.counts("formatted"), (0, 0, 0))
+
     def test_queues_and_channels_are_listed_by_name(self):
         self.root.text("stream create", "listed", "--shards", 1, "--wait")
         stream = ("--stream", "listed")

@@ -22,6 +22,8 @@ trireme_test(vocabulary_test SOURCES
   storage/base/validation_test.cc
   LIBRARIES trireme_storage)
 trireme_test(text_test SOURCES
+  storage/text/closest_word_test.cc
+  storage/text/csv_reader_test.cc
   storage/text/line_reader_test.cc
   storage/text/packed_format_test.cc
   storage/text/text_decoder_test.cc
@@ -66,6 +68,7 @@ trireme_test(state_machine_test SOURCES
   storage/consumer_groups/consumer_group_commands_test.cc
   storage/tables/item_tables_test.cc
   storage/store/keys_test.cc
+  storage/consumer_groups/lease_lineage_test.cc
   storage/consumer_groups/lease_table_test.cc
   storage/shards/producers_test.cc
   storage/shards/written_numbers_test.cc
@@ -79,6 +82,7 @@ trireme_test(state_machine_test SOURCES
   storage/shards/retention_test.cc
   storage/catalog/settings_commands_test.cc
   storage/shards/shard_log_test.cc
+  storage/shards/stream_sizes_test.cc
   storage/state/state_digest_test.cc
   storage/state/state_machine_test.cc
   storage/state/state_transfer_test.cc
@@ -103,6 +107,7 @@ trireme_test(server_test SOURCES
   server/cluster/node_operations_test.cc
   server/config/byte_size_test.cc
   server/config/config_test.cc
+  server/config/user_path_test.cc
   server/broker/consumer_operations_test.cc
   server/broker/consumer_group_operations_test.cc
   server/reading/consumer_subscription_test.cc
@@ -210,11 +215,16 @@ trireme_test(client_test SOURCES
   client/client_aggregation_test.cc
   client/cli/client_capacity_cli_test.cc
   client/cli/client_cli_test.cc
+  client/cli/client_command_line_test.cc
   client/cli/client_cluster_health_test.cc
   client/cli/client_consume_cli_test.cc
   client/client_consumer_test.cc
   client/cli/client_consumer_cli_test.cc
+  client/cli/client_json_text_test.cc
+  client/cli/client_put_input_cli_test.cc
   client/cli/client_put_lines_cli_test.cc
+  client/cli/client_record_format_cli_test.cc
+  client/cli/client_stream_cli_test.cc
   client/cli/client_reshard_cli_test.cc
   client/cli/client_retention_cli_test.cc
   client/cli/client_resource_cli_test.cc

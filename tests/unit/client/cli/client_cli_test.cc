@@ -130,9 +130,9 @@ TEST_F(CliTest, MessagesNameTheFlagTheValueAndWhatIsAllowed) {
 
 TEST_F(CliTest, HelpShowsWhereReadersStart) {
   EXPECT_EQ(RunAnywhere({"get", "--help"}), kExitOk);
-  EXPECT_THAT(out_, ContainsRegex("\\[default:[ \n]+trim-horizon]"));
+  EXPECT_THAT(out_, HasSubstr("[default: trim-horizon]"));
   EXPECT_EQ(RunAnywhere({"tail", "--help"}), kExitOk);
-  EXPECT_THAT(out_, ContainsRegex("\\[default:[ \n]+latest]"));
+  EXPECT_THAT(out_, HasSubstr("[default: latest]"));
 }
 
 TEST_F(CliTest, ThereIsAVersion) {

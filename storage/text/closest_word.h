@@ -1,8 +1,10 @@
 // Finds the word that a misspelled one probably meant.
-#ifndef TRIREME_SERVER_ACCESS_NEAREST_WORD_H_
-#define TRIREME_SERVER_ACCESS_NEAREST_WORD_H_
+#ifndef TRIREME_STORAGE_TEXT_CLOSEST_WORD_H_
+#define TRIREME_STORAGE_TEXT_CLOSEST_WORD_H_
 
 #include <cstddef>
+#include <optional>
+#include <string>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
@@ -18,6 +20,11 @@ struct NearestWord {
 NearestWord FindNearestWord(absl::string_view word,
                             absl::Span<const absl::string_view> candidates);
 
+// The candidate to offer after "did you mean", if one is close enough to be a
+// typing error.
+std::optional<std::string> ClosestWord(
+    absl::string_view word, absl::Span<const std::string> candidates);
+
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_ACCESS_NEAREST_WORD_H_
+#endif  // TRIREME_STORAGE_TEXT_CLOSEST_WORD_H_

@@ -1,4 +1,4 @@
-#include "server/access/nearest_word.h"
+#include "storage/text/closest_word.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -41,6 +41,18 @@ NearestWord FindNearestWord(absl::string_view word,
     if (edits < nearest.edits) nearest = {candidate, edits};
   }
   return nearest;
+}
+
+std::optional<std::string> ClosestWord(
+    absl::string_view word, absl::Span<const std::string> candidates) {
+  constexpr size_t kTypoEditsMax = 2;
+  if (candidates.empty()) return std::nullopt;
+  const NearestWord nearest = FindNearestWord(
+      word,
+      std::vector<absl::string_view>(candidates.begin(), candidates.end()));
+  if (nearest.edits > kTypoEditsMax || nearest.edits >= word.size())
+    return std::nullopt;
+  return std::string(nearest.word);
 }
 
 }  // namespace trireme
