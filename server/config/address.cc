@@ -32,7 +32,10 @@ absl::StatusOr<Address> Address::Parse(absl::string_view text) {
 }
 
 bool Address::IsLoopback() const {
-  return host == "localhost" || host == "::1" || absl::StartsWith(host, "127.");
+  // A name such as 127.example.com can resolve to any address.
+  const bool is_ipv4 = host.find_first_not_of("0123456789.") == host.npos;
+  return host == "localhost" || host == "::1" ||
+         (is_ipv4 && absl::StartsWith(host, "127."));
 }
 
 }  // namespace trireme

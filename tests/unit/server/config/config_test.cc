@@ -413,7 +413,8 @@ TEST(AddressTest, LoopbackIsWhatOnlyThisMachineReaches) {
     ASSERT_TRUE(address.ok()) << text;
     EXPECT_TRUE(address->IsLoopback()) << text;
   }
-  for (const char* text : {"0.0.0.0:1", "[::]:1", "node-a:7420"}) {
+  for (const char* text :
+       {"0.0.0.0:1", "[::]:1", "node-a:7420", "127.example.com:1"}) {
     EXPECT_FALSE(Address::Parse(text)->IsLoopback()) << text;
   }
   for (const char* text : {"", "host", ":1", "host:", "host:x", "::1:80",
