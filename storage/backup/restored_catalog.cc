@@ -15,6 +15,9 @@
 namespace trireme {
 namespace {
 
+// OutletStatus::kDeleting, as the row of a queue or channel stores it.
+constexpr uint32_t kDeletingReader = 3;
+
 bool IsRestorable(const Stream& stream) {
   return stream.status != StreamStatus::kDeleting && !stream.restoring;
 }
@@ -51,7 +54,8 @@ void CopyReaders(const ItemTables& from, StreamId stream,
                  ItemTables* to) {
   for (const auto& [key, item] : ItemsWithPrefix(from, table, row_prefix)) {
     Row row;
-    if (!row.ParseFromString(*item.bytes) || row.stream_id() != stream.value())
+    if (!row.ParseFromString(*item.bytes) ||
+        row.stream_id() != stream.value() || row.status() == kDeletingReader)
       continue;
     CopyItems(from, table, key, to);
     CopyItems(from, table, prefix_of(absl::StripPrefix(key, row_prefix)), to);
