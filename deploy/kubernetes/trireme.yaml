@@ -1,8 +1,10 @@
-# Three nodes in three zones of a Kubernetes cluster, with TLS and access keys:
+# Three nodes in three zones, with TLS and authentication, for the namespace
+# `trireme`. docs/operate/kubernetes.md has the details.
 #
 #   kubectl create namespace trireme
-#   trireme cert authority
-#   trireme cert node node trireme trireme-{0,1,2}.trireme
+#   trireme cert ca
+#   trireme cert node node \
+#       {trireme-client,trireme,trireme-{0,1,2}.trireme}{,.trireme{,.svc{,.cluster.local}}}
 #   trireme key generate > access-keys
 #   kubectl -n trireme create secret generic trireme-tls \
 #       --from-file=ca.crt=certs/ca.crt --from-file=node.crt=certs/node.crt \
@@ -11,9 +13,9 @@
 #       --from-file=access-keys
 #   kubectl -n trireme apply -f deploy/kubernetes/trireme.yaml
 #
-# Clients inside connect to https://trireme:7420, AWS clients to
-# https://trireme:4567. An update restarts one node after another, each when the
-# one before has caught up.
+# In any namespace, gRPC clients connect to
+# https://trireme-client.trireme.svc:7420, and AWS clients to port 4567 of the
+# same name. An update restarts one node at a time, and waits until it is ready.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: trireme}
@@ -24,7 +26,7 @@ data:
     zone: zone-1
     data_dir: /var/lib/trireme/data
     listen: 0.0.0.0:7420
-    advertise: trireme-0.trireme:7420
+    advertise: trireme-0.trireme.trireme.svc:7420
     peer_listen: 0.0.0.0:7425
     access_keys: /etc/trireme/keys/access-keys
     tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
@@ -35,6 +37,7 @@ data:
     operations:
       listen: 0.0.0.0:7480
       tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
+    memory: 7GiB  # The pod's limit, less 1 GiB for the page cache and overhead.
     log_format: json
     peers:
       - {id: 2, zone: zone-2, address: 'trireme-1.trireme:7425'}
@@ -45,7 +48,7 @@ data:
     zone: zone-2
     data_dir: /var/lib/trireme/data
     listen: 0.0.0.0:7420
-    advertise: trireme-1.trireme:7420
+    advertise: trireme-1.trireme.trireme.svc:7420
     peer_listen: 0.0.0.0:7425
     access_keys: /etc/trireme/keys/access-keys
     tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
@@ -56,6 +59,7 @@ data:
     operations:
       listen: 0.0.0.0:7480
       tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
+    memory: 7GiB  # The pod's limit, less 1 GiB for the page cache and overhead.
     log_format: json
     peers:
       - {id: 1, zone: zone-1, address: 'trireme-0.trireme:7425'}
@@ -66,7 +70,7 @@ data:
     zone: zone-3
     data_dir: /var/lib/trireme/data
     listen: 0.0.0.0:7420
-    advertise: trireme-2.trireme:7420
+    advertise: trireme-2.trireme.trireme.svc:7420
     peer_listen: 0.0.0.0:7425
     access_keys: /etc/trireme/keys/access-keys
     tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
@@ -77,12 +81,14 @@ data:
     operations:
       listen: 0.0.0.0:7480
       tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
+    memory: 7GiB  # The pod's limit, less 1 GiB for the page cache and overhead.
     log_format: json
     peers:
       - {id: 1, zone: zone-1, address: 'trireme-0.trireme:7425'}
       - {id: 2, zone: zone-2, address: 'trireme-1.trireme:7425'}
 ---
-# The nodes by name, also before they are ready: they meet to form the cluster.
+# Gives each pod its DNS name. That includes unready pods, because the nodes must
+# reach each other to become ready. Clients use trireme-client instead.
 apiVersion: v1
 kind: Service
 metadata: {name: trireme, labels: {app: trireme}}
@@ -91,10 +97,19 @@ spec:
   publishNotReadyAddresses: true
   selector: {app: trireme}
   ports:
-    - {name: grpc, port: 7420}
-    - {name: aws, port: 4567}
     - {name: peers, port: 7425}
     - {name: operations, port: 7480}
+---
+# Sends clients to ready pods only.
+apiVersion: v1
+kind: Service
+metadata: {name: trireme-client, labels: {app: trireme}}
+spec:
+  selector: {app: trireme}
+  ports:
+    - {name: grpc, port: 7420}
+    - {name: aws, port: 4567}
+    - {name: console, port: 7480}
 ---
 # At most one node is away on purpose: two keep every record.
 apiVersion: policy/v1
@@ -115,17 +130,24 @@ spec:
   template:
     metadata: {labels: {app: trireme}}
     spec:
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector: {matchLabels: {app: trireme}}
+      # A pod stays Pending rather than share a zone with another. A topology
+      # spread constraint would accept two zones.
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: topology.kubernetes.io/zone, operator: Exists}
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: topology.kubernetes.io/zone
+              labelSelector: {matchLabels: {app: trireme}}
       terminationGracePeriodSeconds: 30
       securityContext:
         {runAsNonRoot: true, runAsUser: 7420, runAsGroup: 7420, fsGroup: 7420}
       containers:
         - name: triremed
-          image: trireme:0.2.0
+          image: trireme:0.3.0
           args: [--config, /etc/trireme/config/$(POD_NAME).yaml]
           env:
             - name: POD_NAME
@@ -146,7 +168,8 @@ spec:
             httpGet: {path: /readyz, port: operations, scheme: HTTPS}
             periodSeconds: 5
           resources:
-            requests: {cpu: "2", memory: 4Gi}
+            # Change `memory` in the ConfigMap together with these.
+            requests: {cpu: "2", memory: 8Gi}
             limits: {memory: 8Gi}
           securityContext:
             allowPrivilegeEscalation: false
@@ -159,8 +182,9 @@ spec:
             - {name: keys, mountPath: /etc/trireme/keys}
       volumes:
         - {name: config, configMap: {name: trireme}}
-        - {name: tls, secret: {secretName: trireme-tls}}
-        - {name: keys, secret: {secretName: trireme-access-keys}}
+        # Mode 288 is 0440: only the pod's group can read the secrets.
+        - {name: tls, secret: {secretName: trireme-tls, defaultMode: 288}}
+        - {name: keys, secret: {secretName: trireme-access-keys, defaultMode: 288}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
