@@ -59,6 +59,20 @@ add_test(NAME compat_parquet
 set_tests_properties(compat_parquet PROPERTIES
   LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
   "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production:${compat_build}/python")
+
+# trireme_grpc_test(name script argument...)
+function(trireme_grpc_test name script)
+  add_test(NAME compat_grpc_${name}
+    COMMAND ${here}/isolated ${python} -B ${here}/grpc/${script} -v ${ARGN})
+  set_tests_properties(compat_grpc_${name} PROPERTIES
+    LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
+    "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};GRPC_TOOLS=${compat_build}/grpc;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production")
+endfunction()
+trireme_grpc_test(protos protos.py)
+trireme_grpc_test(python examples.py PythonTest)
+trireme_grpc_test(go examples.py GoTest)
+trireme_grpc_test(guide guide.py)
+
 trireme_compat_test(javascript_h2c COMMAND node ${compat_build}/js/client.js)
 trireme_compat_test(javascript_tls ${production} COMMAND
   node ${compat_build}/js/client.js tls)
