@@ -1,7 +1,7 @@
 # Trireme. The folders are layers: each may include only those above it, and
 # server and client not each other (tests/tidy checks it).
 cmake_minimum_required(VERSION 3.25)
-project(trireme VERSION 0.2.0 LANGUAGES C CXX)
+project(trireme VERSION 0.3.0 LANGUAGES C CXX)
 
 # What another project wants that brings us in by FetchContent.
 set(client_only ON)
