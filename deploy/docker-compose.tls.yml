@@ -1,4 +1,4 @@
-# What docker-compose.yml runs, with TLS on every port and access keys:
+# Adds TLS on every port, and authentication, to docker-compose.yml:
 #
 #   export COMPOSE_FILE=deploy/docker-compose.yml:deploy/docker-compose.tls.yml
 #   docker-compose up --build -d
@@ -8,8 +8,8 @@
 #       tr ' ' '\n' | trireme login
 #   trireme cluster status
 #
-# AWS clients take the same key at https://127.0.0.1:4567, and ca.crt as
-# AWS_CA_BUNDLE. The secrets are made at the first start and lie in a volume.
+# AWS clients use the same key at https://127.0.0.1:4567, with ca.crt as
+# AWS_CA_BUNDLE. The first start creates the secrets and keeps them in a volume.
 version: "3.9"
 
 x-node: &node
@@ -36,7 +36,7 @@ services:
       - |
         [[ ! -e access-keys ]] || exit 0
         rm -f ca.key
-        trireme cert authority --dir .
+        trireme cert ca --dir .
         trireme cert node node zone-a zone-b zone-c --dir . --days 3650
         rm ca.key   # Nothing else is to be vouched for.
         trireme key generate >new-keys

@@ -5,11 +5,12 @@
 #   docker-compose -f deploy/docker-compose.yml exec zone-a trireme demo \
 #       --input /etc
 #
-# Any zone takes any request: 7420 is zone a, 7430 zone b, 7440 zone c; for AWS
-# clients 4567, 4577, 4587; the console is at http://localhost:7480. With
-# `--profile monitoring` Prometheus is at 9090 and Grafana at 3000. Kill one with
-# `docker kill`; the other two go on, and it catches up when it is started again.
-# docker-compose.tls.yml adds TLS and access keys.
+# Every node accepts every request. Zones a, b and c serve gRPC on ports 7420,
+# 7430 and 7440, and AWS clients on 4567, 4577 and 4587. The console is at
+# http://localhost:7480. `--profile monitoring` adds Prometheus on port 9090 and
+# Grafana on 3000. If you stop one node with `docker kill`, the other two keep
+# serving, and it catches up after a restart. docker-compose.tls.yml adds TLS
+# and authentication.
 version: "3.9"
 
 x-node: &node

@@ -1,5 +1,5 @@
 # What `cmake --install` puts where, and the Debian packages that `cpack` makes
-# of it: trireme-server, trireme and libtrireme-client-dev.
+# of it: trireme-server, trireme, trireme-protos and libtrireme-client-dev.
 include(CMakePackageConfigHelpers)
 
 set(DEBIAN ${PROJECT_SOURCE_DIR}/deploy/debian)
@@ -7,14 +7,58 @@ set(DEBIAN ${PROJECT_SOURCE_DIR}/deploy/debian)
 install(TARGETS triremed RUNTIME COMPONENT server)
 install(FILES ${DEBIAN}/triremed.service DESTINATION lib/systemd/system
         COMPONENT server)
-# By its full name: a prefix has no part in where Debian looks for it.
-install(FILES ${DEBIAN}/triremed.default DESTINATION /etc/default
-        RENAME triremed COMPONENT server)
-install(FILES ${PROJECT_SOURCE_DIR}/deploy/config/zone-a.yaml
-        DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/trireme-server/examples
-        COMPONENT server)
+# Nothing is installed outside the prefix. FinishPackages.cmake adds the
+# package's /etc/default/triremed.
+set(DOC ${CMAKE_INSTALL_DATADIR}/doc)
+install(FILES ${PROJECT_SOURCE_DIR}/deploy/config/node.yaml
+              ${PROJECT_SOURCE_DIR}/deploy/config/zone-a.yaml
+              ${PROJECT_SOURCE_DIR}/deploy/config/zone-b.yaml
+              ${PROJECT_SOURCE_DIR}/deploy/config/zone-c.yaml
+              ${DEBIAN}/triremed.default
+        DESTINATION ${DOC}/trireme-server/examples COMPONENT server)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/monitoring
+        DESTINATION ${DOC}/trireme-server/examples COMPONENT server)
 
 install(TARGETS trireme RUNTIME COMPONENT command)
+
+# The programs produce their man pages and completion scripts. That happens at
+# installation, so that it works whichever targets were built.
+set(SHARE ${PROJECT_BINARY_DIR}/share)
+foreach(component server command)
+  install(CODE "execute_process(COMMAND /usr/bin/python3 -B
+    [[${PROJECT_SOURCE_DIR}/docs/reference/generate/man_pages.py]]
+    [[${CMAKE_RUNTIME_OUTPUT_DIRECTORY}]] [[${SHARE}/man1]]
+    COMMAND_ERROR_IS_FATAL ANY)" COMPONENT ${component})
+endforeach()
+install(FILES ${SHARE}/man1/triremed.1.gz
+        DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT server)
+install(DIRECTORY ${SHARE}/man1 DESTINATION ${CMAKE_INSTALL_MANDIR}
+        COMPONENT command PATTERN triremed.1.gz EXCLUDE)
+
+function(trireme_install_completion shell directory name)
+  install(CODE "execute_process(
+    COMMAND [[$<TARGET_FILE:trireme>]] completion ${shell}
+    OUTPUT_FILE [[${SHARE}/${name}]] COMMAND_ERROR_IS_FATAL ANY)"
+    COMPONENT command)
+  install(FILES ${SHARE}/${name}
+          DESTINATION ${CMAKE_INSTALL_DATADIR}/${directory} COMPONENT command)
+endfunction()
+trireme_install_completion(bash bash-completion/completions trireme)
+trireme_install_completion(fish fish/vendor_completions.d trireme.fish)
+trireme_install_completion(zsh zsh/vendor-completions _trireme)
+
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/trireme/v1
+        DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/trireme COMPONENT protos
+        FILES_MATCHING PATTERN "*.proto")
+
+set(components server command protos client)
+set(packages trireme-server trireme trireme-protos libtrireme-client-dev)
+foreach(component package IN ZIP_LISTS components packages)
+  install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${DOC}/${package}
+          RENAME copyright COMPONENT ${component})
+  string(TOUPPER ${component} component)
+  set(CPACK_DEBIAN_${component}_PACKAGE_NAME ${package})
+endforeach()
 
 install(TARGETS trireme_client trireme_api_proto EXPORT TriremeClient
         ARCHIVE COMPONENT client)
@@ -48,24 +92,28 @@ install(FILES ${PROJECT_SOURCE_DIR}/deploy/cmake/TriremeClientConfig.cmake
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "The Trireme project")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY
-    "Stream broker with the contract of Amazon Kinesis Data Streams")
+    "Self-hosted stream broker, compatible with Amazon Kinesis Data Streams")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
-set(CPACK_COMPONENTS_ALL server command client)
-set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/AddDuckdb.cmake)
+set(CPACK_COMPONENTS_ALL ${components})
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/FinishPackages.cmake)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
-set(CPACK_DEBIAN_SERVER_PACKAGE_NAME trireme-server)
+set(CPACK_DEBIAN_SERVER_DESCRIPTION "The server triremed, as a systemd service.")
 set(CPACK_DEBIAN_SERVER_PACKAGE_SHLIBDEPS ON)
 # Both programs verify the certificate of S3. libcurl only recommends the CAs.
 set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "ca-certificates, passwd")
 set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS trireme)
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
     ${DEBIAN}/postinst ${DEBIAN}/prerm ${DEBIAN}/conffiles)
-set(CPACK_DEBIAN_COMMAND_PACKAGE_NAME trireme)
+set(CPACK_DEBIAN_COMMAND_DESCRIPTION "The command-line client trireme.")
 set(CPACK_DEBIAN_COMMAND_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_COMMAND_PACKAGE_DEPENDS ca-certificates)
-set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME libtrireme-client-dev)
+set(CPACK_DEBIAN_PROTOS_DESCRIPTION "The .proto files of the gRPC API.")
+# It has the protos of google/protobuf, which ours import.
+set(CPACK_DEBIAN_PROTOS_PACKAGE_RECOMMENDS libprotobuf-dev)
+set(CPACK_DEBIAN_PROTOS_PACKAGE_SECTION devel)
+set(CPACK_DEBIAN_CLIENT_DESCRIPTION "The C++ client library and its headers.")
 set(CPACK_DEBIAN_CLIENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_DEPENDS
     "libabsl-dev, libgrpc++-dev, libprotobuf-dev, libssl-dev, libzstd-dev, pkg-config, protobuf-compiler-grpc")

@@ -1,41 +1,23 @@
-# Zone a of a cluster of three nodes that run on one machine: start each with
-#   triremed --config deploy/config/zone-{a,b,c}.yaml
-# Clients: zone a 7420, b 7430, c 7440; AWS clients: 4567, 4577, 4587. Nodes
-# among themselves: 7425, 7435, 7445. In a real cluster the addresses differ by
-# machine and tls and peer_tls are set; everything else is the same.
-# docs/reference/configuration.md has every key.
+# Node 1 of a three-node cluster on one machine, without TLS. Start each node:
+#   triremed --config deploy/config/zone-a.yaml
+# node.yaml is the example for production, and docs/reference/configuration.md
+# describes every key.
 
-cluster: local             # The same on all nodes; checked when they meet.
-node: 1                    # 1..65535, different on each node.
+cluster: local               # The same on all nodes.
+node: 1                      # Unique in the cluster, from 1 to 65535.
 zone: zone-a
 data_dir: trireme-data/zone-a
 
-listen: 127.0.0.1:7420      # For clients (gRPC).
-# advertise: node-a:7420    # Where clients reach it, if not at `listen`.
-peer_listen: 127.0.0.1:7425 # For the other nodes.
-kinesis:                   # For AWS clients: SDKs, CLI, KCL, KPL.
+listen: 127.0.0.1:7420       # gRPC clients.
+peer_listen: 127.0.0.1:7425  # The other nodes.
+kinesis:                     # AWS clients: the SDKs, the CLI, the KCL and KPL.
   listen: 127.0.0.1:4567
-  # access_keys: keys.txt  # Who may call: a line each, ID SECRET.
-  # tls: {certificate: node-a.crt, key: node-a.key}
-peers:                     # The other two nodes, in two other zones.
+peers:                       # The other two nodes, each in its own zone.
   - {id: 2, zone: zone-b, address: '127.0.0.1:7435'}
   - {id: 3, zone: zone-c, address: '127.0.0.1:7445'}
 
-groups: 8                  # Data groups; fixed when the cluster is formed.
-durability: fsync          # A put is answered when two zones have it on disk.
-read: leader               # Or `nearest`: serve what this replica has.
-limits: none               # Or `kinesis`: its rates, on all nodes.
-# stream_limits: {orders: kinesis}   # Streams that differ.
-# memory: 2GiB            # What the node may use altogether; or 50%.
-# disk: 500GiB             # What data_dir may take altogether.
-log_level: info            # trace, debug, info, warn, error.
-
-# region: us-east-1        # Part of stream ARNs.
-# account: "000000000000"  # Twelve digits.
-# iterator_secret: change-me   # The same on all nodes; makes shard iterators
-#                              # and list tokens impossible to forge.
-
-# Needed when `listen` or `peer_listen` is not on loopback (or, on a network
-# you trust, `insecure: true`).
-# tls: {certificate: node-a.crt, key: node-a.key}
-# peer_tls: {certificate: node-a.crt, key: node-a.key, ca: cluster-ca.crt}
+groups: 8                    # Replication groups when the cluster is formed.
+durability: fsync            # Acknowledge a put once two zones have it on disk.
+read: leader                 # `nearest` may miss the newest records.
+limits: none                 # `kinesis` enforces the rate limits of Kinesis.
+log_level: info              # trace, debug, info, warn or error.

@@ -1,4 +1,4 @@
-# Prometheus alerts for Trireme. docs/operate/failures.md says what to do.
+# Prometheus alerts for Trireme. docs/operate/monitoring.md says what to do.
 groups:
   - name: trireme
     rules:

@@ -1,0 +1,35 @@
+"""`cmake --install` installs everything, and only below the prefix.
+
+Usage: install_test.py BUILD_DIRECTORY
+"""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+EXPECTED = """
+bin/trireme bin/triremed include/trireme/v1/records.proto
+include/trireme/client/client.h share/bash-completion/completions/trireme
+share/doc/trireme/copyright share/doc/trireme-server/copyright
+share/doc/trireme-server/examples/node.yaml share/man/man1/trireme.1.gz
+share/man/man1/trireme-stream.1.gz share/man/man1/triremed.1.gz
+""".split()
+
+with tempfile.TemporaryDirectory() as root:
+    # DESTDIR catches what would be written outside the prefix.
+    subprocess.run(
+        ["cmake", "--install", sys.argv[1], "--prefix", "/prefix"],
+        env={**os.environ, "DESTDIR": root},
+        stdout=subprocess.DEVNULL,
+        check=True,
+    )
+    assert os.listdir(root) == ["prefix"], os.listdir(root)
+    prefix = pathlib.Path(root, "prefix")
+    missing = [path for path in EXPECTED if not (prefix / path).is_file()]
+    assert not missing, missing
+    protos = list(prefix.glob("include/trireme/v1/*.proto"))
+    subprocess.run(
+        ["protoc", f"-I{prefix}/include", "-o", os.devnull, *protos], check=True
+    )
