@@ -52,7 +52,15 @@ class DeploymentTest(unittest.TestCase):
         for instructions in (MANIFEST, page):
             certificate = self.make_secrets(instructions) / "certs/node.crt"
             names = subprocess.check_output(
-                ["openssl", "x509", "-in", certificate, "-noout", "-ext", "subjectAltName"],
+                [
+                    "openssl",
+                    "x509",
+                    "-in",
+                    certificate,
+                    "-noout",
+                    "-ext",
+                    "subjectAltName",
+                ],
                 text=True,
             )
             self.assertEqual(hosts - set(re.findall(r"DNS:([\w.-]+)", names)), set())
@@ -68,7 +76,12 @@ class DeploymentTest(unittest.TestCase):
                 text = text.replace(mount, str(local))
             (directory / "node.yaml").write_text(text)
             subprocess.run(
-                [BINARIES / "triremed", "--config", directory / "node.yaml", "--check-config"],
+                [
+                    BINARIES / "triremed",
+                    "--config",
+                    directory / "node.yaml",
+                    "--check-config",
+                ],
                 check=True,
             )
 
@@ -77,7 +90,8 @@ class DeploymentTest(unittest.TestCase):
             services = [
                 one["spec"].get("publishNotReadyAddresses", False)
                 for (kind, _), one in RESOURCES.items()
-                if kind == "Service" and port in [p["port"] for p in one["spec"]["ports"]]
+                if kind == "Service"
+                and port in [p["port"] for p in one["spec"]["ports"]]
             ]
             self.assertEqual(services, [False])
 

@@ -107,9 +107,7 @@ class AccessTest(ProductionTest):
         root = self.holder(Key(*line.split()))
         wait_for("the reload", lambda: "user/root" in root.attempt("whoami").stdout)
 
-    @covers(
-        *(f"context {one}" for one in ("save", "use", "list", "delete")), "login"
-    )
+    @covers(*(f"context {one}" for one in ("save", "use", "list", "delete")), "login")
     def test_a_context_keeps_the_endpoint_and_the_key(self):
         user = self.user(allow("ListStreams"))
         key, user.key = user.key, None

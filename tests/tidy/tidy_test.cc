@@ -312,7 +312,8 @@ std::set<std::string> Pages() {
     const std::string page = fs::relative(entry.path(), top);
     if (entry.path().extension() != ".md") continue;
     found.insert(page);
-    if (StartsWith(page, "docs/decisions/")) found.insert(page.substr(0, 29));
+    if (StartsWith(page, "docs/internals/decisions/"))
+      found.insert(page.substr(0, 29));
     std::ifstream in(entry.path());
     for (std::string line; std::getline(in, line);) {
       const size_t text = line.find_first_not_of('#');
@@ -334,7 +335,7 @@ TEST(TidyTest, CommentsCitePagesAndScenariosThatAreThere) {
     }
   }
   const std::regex page(R"((?:[\w/-]+/)?[\w-]+\.md(?:#[\w-]+)?)");
-  const std::regex decision(R"(docs/decisions/\d{4})");
+  const std::regex decision(R"(docs/internals/decisions/\d{4})");
   const std::regex scenario(R"(scenario (\w+/\d\d))");
   for (const SourceFile& file : Sources()) {
     for (const std::string& line : file.lines) {

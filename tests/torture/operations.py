@@ -100,7 +100,7 @@ def load_master_keys(trial, lines):
 
 
 def rotate_master_key(trial, dice):
-    """The runbook of docs/operate/replacing-a-node.md."""
+    """The runbook of docs/operate/encryption.md."""
     old, new = trial.cluster.master_keys.read_text(), new_master_key()
     load_master_keys(trial, [old, new])
     load_master_keys(trial, [new, old])
