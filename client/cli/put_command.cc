@@ -142,7 +142,7 @@ class InputPut {
       LineInput lines(source, options_, tally_);
       return PutAll(client, delivery, lines);
     }
-    CsvInput rows(source, options_);
+    CsvInput rows(source, options_, tally_);
     const absl::Status header = rows.ReadHeader();
     if (session_.interrupt().cancelled()) {
       return session_.Fail(absl::CancelledError());
@@ -168,14 +168,14 @@ class InputPut {
       std::optional<InputRecord> next = input.Next();
       // What Ctrl-C cut off is no line.
       if (!next || session_.interrupt().cancelled()) break;
-      line = next->line;
+      line = next->position.line;
       Send(producer, *std::move(next));
       // The bar would overwrite what the user types.
       if (is_typed_) continue;
       progress_.Update(bytes_read_, FormatCount(tally_.written()) + " written");
     }
     if (in_.bad()) {
-      tally_.Add(line + 1, 0,
+      tally_.Add({line + 1}, 0,
                  absl::DataLossError("cannot read the rest of the input"));
     }
     producer.Close();
@@ -184,15 +184,16 @@ class InputPut {
   }
 
   void Send(client::Producer& producer, InputRecord next) {
-    const uint64_t line = next.line;
-    if (!next.record.ok()) return tally_.Add(line, 0, next.record.status());
+    const InputPosition position = next.position;
+    if (!next.record.ok()) return tally_.Add(position, 0, next.record.status());
     const uint64_t bytes = next.record->data.size();
-    const absl::Status accepted = producer.Put(
-        *std::move(next.record),
-        [this, line, bytes](const absl::StatusOr<client::PutOutcome>& outcome) {
-          tally_.Add(line, bytes, outcome);
-        });
-    if (!accepted.ok()) tally_.Add(line, bytes, accepted);
+    const absl::Status accepted =
+        producer.Put(*std::move(next.record),
+                     [this, position, bytes](
+                         const absl::StatusOr<client::PutOutcome>& outcome) {
+                       tally_.Add(position, bytes, outcome);
+                     });
+    if (!accepted.ok()) tally_.Add(position, bytes, accepted);
   }
 
   // Set at construction.
@@ -274,9 +275,16 @@ Records with the same partition key go to the same shard. Without a key option,
 records from standard input or --csv get random keys (none on an AUTO stream),
 and with --lines the key is the first 256 characters of the line.
 
+Records with the same key are stored in input order, unless one is retried, as
+after throttling or a node failure. Later records that were already in flight
+may then be stored before it, with any --delivery. Resharding keeps the order,
+except with --aggregate. An AUTO stream has no order per key. For strict order,
+put each record with --data, and only after the previous put has succeeded.
+
 Text may be UTF-8 or UTF-16, with or without a byte-order mark, and with any
 line endings. A line or row that cannot become a record is reported with its
 line number and skipped. The others are written, and the exit code is 5.
+Blank lines at the end are skipped, and so are final CSV rows such as ",,,".
 
 Records read from the input are retried and written exactly once within one run
 (at least once on an AUTO stream). Running the command again writes them again.

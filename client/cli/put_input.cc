@@ -22,7 +22,8 @@ namespace {
 // No stream accepts a larger record.
 constexpr size_t kCsvRowBytesMax = 10 << 20;
 constexpr char kConvertToUtf8[] =
-    "convert the file, for example with `iconv -f WINDOWS-1252 -t UTF-8`";
+    "convert the file, for example with `iconv -f WINDOWS-1252 -t UTF-8`, or "
+    "save it from Excel as \"CSV UTF-8\"";
 
 // The first characters of a line, as a key. What is no character, in a line
 // that is not UTF-8, becomes U+FFFD: the key says where lines go, the line
@@ -83,10 +84,11 @@ absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
   return CheckedKey(key, absl::StrCat("field '", path, "'"));
 }
 
-InputRecord UnreadableInput(uint64_t line, const absl::Status& status) {
-  return {line, absl::InvalidArgumentError(
-                    absl::StrCat("the input ", status.message(),
-                                 "; the rest of it was not read"))};
+InputRecord UnreadableInput(InputPosition position,
+                            const absl::Status& status) {
+  return {position, absl::InvalidArgumentError(
+                        absl::StrCat("the input ", status.message(),
+                                     "; the rest of it was not read"))};
 }
 
 }  // namespace
@@ -101,13 +103,13 @@ std::optional<InputRecord> LineInput::Next() {
   absl::string_view line;
   if (!lines_.Next(&line)) {
     ended_ = true;
-    tally_.LeaveOut(lines_.blank_lines_at_end());
+    tally_.LeaveOut(lines_.blank_lines_at_end(), "blank line");
     if (lines_.status().ok()) return std::nullopt;
-    return UnreadableInput(lines_.number(), lines_.status());
+    return UnreadableInput({lines_.number()}, lines_.status());
   }
   absl::StatusOr<std::string> key = KeyOf(line);
-  if (!key.ok()) return InputRecord{lines_.number(), key.status()};
-  return InputRecord{lines_.number(),
+  if (!key.ok()) return InputRecord{{lines_.number()}, key.status()};
+  return InputRecord{{lines_.number()},
                      client::ProducerRecord{*std::move(key), std::string(line),
                                             options_.hash_key}};
 }
@@ -135,8 +137,10 @@ void LineInput::MaybeWarnOfJson(absl::string_view line) {
       "PATH to take the partition key from a JSON field"));
 }
 
-CsvInput::CsvInput(LineReader::Source source, const PutOptions& options)
+CsvInput::CsvInput(LineReader::Source source, const PutOptions& options,
+                   PutTally& tally)
     : options_(options),
+      tally_(tally),
       rows_(std::move(source), options.delimiter, kCsvRowBytesMax) {}
 
 absl::Status CsvInput::ReadHeader() {
@@ -150,6 +154,7 @@ absl::Status CsvInput::ReadHeader() {
         absl::StrCat("cannot read the CSV header: ", row_.status.message()));
   }
   columns_ = row_.fields;
+  quoted_breaks_ = row_.last_line - row_.first_line;
   if (options_.key_column) {
     CLIENT_RETURN_IF_ERROR(FindKeyColumn(*options_.key_column));
   }
@@ -191,50 +196,92 @@ absl::Status CsvInput::CheckJsonColumns() const {
 }
 
 std::optional<InputRecord> CsvInput::Next() {
-  if (ended_) return std::nullopt;
-  if (!rows_.Next(&row_)) {
-    ended_ = true;
-    if (rows_.status().ok()) return std::nullopt;
-    return UnreadableInput(row_.first_line, rows_.status());
-  }
-  InputRecord next{row_.first_line, RecordOfRow()};
-  // A stray quote joins several lines, and none of them is written.
-  if (!next.record.ok() && row_.last_line > row_.first_line) {
-    next.record = absl::InvalidArgumentError(
-        absl::StrCat(next.record.status().message(), " (the row ends on line ",
-                     row_.last_line, ")"));
-  }
-  return next;
+  if (!next_ && !ended_) next_ = ReadPastEmptyRows();
+  if (next_ && !empty_rows_.empty()) return TakeEmptyRow();
+  return std::exchange(next_, std::nullopt);
 }
 
-absl::StatusOr<client::ProducerRecord> CsvInput::RecordOfRow() const {
-  CLIENT_RETURN_IF_ERROR(row_.status);
-  if (row_.fields.size() != columns_.size()) {
+std::optional<InputRecord> CsvInput::ReadPastEmptyRows() {
+  while (rows_.Next(&row_)) {
+    const bool has_only_delimiters = row_.fields.size() == row_.text.size() + 1;
+    if (has_only_delimiters) {
+      HoldEmptyRow();
+      continue;
+    }
+    InputRecord next{PositionOfRow(), RecordOf(row_)};
+    quoted_breaks_ += row_.last_line - row_.first_line;
+    // A stray quote joins several lines, and none of them is written.
+    if (!next.record.ok() && row_.last_line > row_.first_line) {
+      next.record = absl::InvalidArgumentError(
+          absl::StrCat(next.record.status().message(),
+                       " (the row ends on line ", row_.last_line, ")"));
+    }
+    return next;
+  }
+  ended_ = true;
+  if (!rows_.status().ok()) {
+    return UnreadableInput(PositionOfRow(), rows_.status());
+  }
+  uint64_t skipped = 0;
+  for (const EmptyRows& rows : empty_rows_) skipped += rows.count;
+  tally_.LeaveOut(skipped, "empty row");
+  return std::nullopt;
+}
+
+void CsvInput::HoldEmptyRow() {
+  if (!empty_rows_.empty()) {
+    EmptyRows& last = empty_rows_.back();
+    if (last.row.text == row_.text &&
+        last.position.line + last.count == row_.first_line) {
+      ++last.count;
+      return;
+    }
+  }
+  empty_rows_.push_back({row_, PositionOfRow(), 1});
+}
+
+InputRecord CsvInput::TakeEmptyRow() {
+  EmptyRows& rows = empty_rows_.front();
+  InputRecord taken{rows.position, RecordOf(rows.row)};
+  ++rows.position.line;
+  ++rows.position.row;
+  if (--rows.count == 0) empty_rows_.pop_front();
+  return taken;
+}
+
+InputPosition CsvInput::PositionOfRow() const {
+  return {row_.first_line, row_.first_line - quoted_breaks_};
+}
+
+absl::StatusOr<client::ProducerRecord> CsvInput::RecordOf(
+    const CsvRow& row) const {
+  CLIENT_RETURN_IF_ERROR(row.status);
+  if (row.fields.size() != columns_.size()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the row has ", Counted(row_.fields.size(), "field"),
+        absl::StrCat("the row has ", Counted(row.fields.size(), "field"),
                      ", but the header has ", columns_.size()));
   }
-  if (options_.as_json && !client::IsUtf8(row_.text)) {
+  if (options_.as_json && !client::IsUtf8(row.text)) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--as-json needs UTF-8, but the row is not; ", kConvertToUtf8));
   }
   std::string key = KeyOfOptions(options_);
   if (key_column_) {
     CLIENT_ASSIGN_OR_RETURN(
-        key, CheckedKey(row_.fields[*key_column_],
+        key, CheckedKey(row.fields[*key_column_],
                         absl::StrCat("column '", *options_.key_column, "'")));
   }
   return client::ProducerRecord{std::move(key),
-                                options_.as_json ? RowAsJson() : row_.text,
+                                options_.as_json ? RowAsJson(row) : row.text,
                                 options_.hash_key};
 }
 
 // Values stay strings: CSV has no types, and a guess would damage "007".
-std::string CsvInput::RowAsJson() const {
+std::string CsvInput::RowAsJson(const CsvRow& row) const {
   std::string object = "{";
   for (size_t i = 0; i < columns_.size(); ++i) {
     absl::StrAppend(&object, i == 0 ? "" : ",", Dump(Json(columns_[i]), false),
-                    ":", Dump(Json(row_.fields[i]), false));
+                    ":", Dump(Json(row.fields[i]), false));
   }
   return object + "}";
 }

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -21,7 +22,7 @@
 namespace trireme::cli {
 
 struct InputRecord {
-  uint64_t line = 0;  // Where it starts; the first line is 1.
+  InputPosition position;
   // An error if this part of the input cannot become a record.
   absl::StatusOr<client::ProducerRecord> record;
 };
@@ -51,11 +52,13 @@ class LineInput {
   bool warned_of_json_ = false;
 };
 
-// Each row after the header is a record.
+// Each row after the header is a record, except for empty rows at the end. An
+// empty row has only delimiters, as Excel writes for cells that were cleared.
 class CsvInput {
  public:
-  // `options` must outlive it.
-  CsvInput(LineReader::Source source, const PutOptions& options);
+  // `options` and `tally` must outlive it. Notes go to `tally`.
+  CsvInput(LineReader::Source source, const PutOptions& options,
+           PutTally& tally);
 
   // Call it first. Errors: InvalidArgument if there is no valid header, or if
   // the header does not fit the options.
@@ -64,16 +67,32 @@ class CsvInput {
   std::optional<InputRecord> Next();
 
  private:
+  // Identical empty rows on consecutive lines. A sheet can end with a million.
+  struct EmptyRows {
+    CsvRow row;
+    InputPosition position;  // Of the first.
+    uint64_t count = 0;
+  };
+
   absl::Status FindKeyColumn(const std::string& name);
   absl::Status CheckJsonColumns() const;
-  absl::StatusOr<client::ProducerRecord> RecordOfRow() const;
-  std::string RowAsJson() const;
+  // Reads the next row that is not empty, and holds the empty ones before it.
+  std::optional<InputRecord> ReadPastEmptyRows();
+  void HoldEmptyRow();
+  InputRecord TakeEmptyRow();
+  InputPosition PositionOfRow() const;
+  absl::StatusOr<client::ProducerRecord> RecordOf(const CsvRow& row) const;
+  std::string RowAsJson(const CsvRow& row) const;
 
   const PutOptions& options_;
+  PutTally& tally_;
   CsvReader rows_;
   CsvRow row_;
   std::vector<std::string> columns_;
   std::optional<size_t> key_column_;
+  uint64_t quoted_breaks_ = 0;  // Line breaks inside the rows before `row_`.
+  std::deque<EmptyRows> empty_rows_;
+  std::optional<InputRecord> next_;  // It comes after `empty_rows_`.
   bool ended_ = false;
 };
 

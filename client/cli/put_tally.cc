@@ -15,7 +15,7 @@ constexpr uint64_t kFailuresShown = 5;
 
 }  // namespace
 
-void PutTally::Add(uint64_t line, uint64_t bytes,
+void PutTally::Add(InputPosition position, uint64_t bytes,
                    const absl::StatusOr<client::PutOutcome>& outcome) {
   absl::MutexLock lock(&mu_);
   if (outcome.ok()) {
@@ -34,16 +34,20 @@ void PutTally::Add(uint64_t line, uint64_t bytes,
   // Then it is gone for the lines to come too.
   if (absl::IsNotFound(outcome.status())) ends_ = true;
   if (failed_ + unknown_ <= kFailuresShown) {
-    console_.err << "trireme: line " << line << ": "
-                 << std::string(outcome.status().message()) << "\n";
+    console_.err << "trireme: line " << position.line;
+    if (position.row != 0 && position.row != position.line) {
+      console_.err << " (spreadsheet row " << position.row << ")";
+    }
+    console_.err << ": " << std::string(outcome.status().message()) << "\n";
   } else if (failed_ + unknown_ == kFailuresShown + 1) {
     console_.err << "trireme: further failures are counted but not shown\n";
   }
 }
 
-void PutTally::LeaveOut(uint64_t blank_lines) {
+void PutTally::LeaveOut(uint64_t count, absl::string_view kind) {
   absl::MutexLock lock(&mu_);
-  left_out_ = blank_lines;
+  left_out_ = count;
+  left_out_kind_ = kind;
 }
 
 void PutTally::Warn(absl::string_view warning) {
@@ -69,7 +73,7 @@ int PutTally::Report(absl::Duration took) const {
     PrintTable(took);
   }
   if (left_out_ > 0) {
-    console_.err << "trireme: skipped " << Counted(left_out_, "blank line")
+    console_.err << "trireme: skipped " << Counted(left_out_, left_out_kind_)
                  << " at the end\n";
   }
   if (session_.interrupt().cancelled()) {

@@ -16,16 +16,25 @@
 
 namespace trireme::cli {
 
+// Where a record starts in the input. Both numbers count from 1.
+struct InputPosition {
+  uint64_t line = 0;
+  // The row in a spreadsheet, where a line break inside a quoted CSV field does
+  // not start a new row. It is 0 if the input is not CSV.
+  uint64_t row = 0;
+};
+
 class PutTally {
  public:
   // `unit` is a literal that names a record of the input: "line" or "row".
   PutTally(Session& session, absl::string_view unit)
       : session_(session), console_(session.console()), unit_(unit) {}
 
-  void Add(uint64_t line, uint64_t bytes,
+  void Add(InputPosition position, uint64_t bytes,
            const absl::StatusOr<client::PutOutcome>& outcome);
-  // Blank lines behind the last one that is none.
-  void LeaveOut(uint64_t blank_lines);
+  // Notes what was skipped at the end of the input. `kind` is a literal, such
+  // as "blank line".
+  void LeaveOut(uint64_t count, absl::string_view kind);
   // Prints a warning without mixing it into the report of a failure.
   void Warn(absl::string_view warning);
 
@@ -54,6 +63,7 @@ class PutTally {
   // Given up by Ctrl-C while they waited to be sent: not written.
   uint64_t not_sent_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t left_out_ ABSL_GUARDED_BY(mu_) = 0;
+  absl::string_view left_out_kind_ ABSL_GUARDED_BY(mu_);
   uint64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<std::string, uint64_t> by_shard_ ABSL_GUARDED_BY(mu_);
   absl::Status first_failure_ ABSL_GUARDED_BY(mu_);

@@ -114,7 +114,9 @@ TEST_F(PutInputTest, ACsvRowBecomesAJsonObjectOfStrings) {
                     "--delimiter", "tab"},
                    "a,b\tid\n\"x\n\"\"\"\t007\nJos\xE9\t8\n"),
             kExitPartial);
-  EXPECT_THAT(err_, HasSubstr("line 4: --as-json needs UTF-8"));
+  EXPECT_THAT(err_,
+              HasSubstr("line 4 (spreadsheet row 3): --as-json needs UTF-8"));
+  EXPECT_THAT(err_, HasSubstr("save it from Excel as \"CSV UTF-8\""));
   EXPECT_THAT(Stored(), ElementsAre(R"(007={"a,b":"x\n\"","id":"007"})"));
 }
 
@@ -128,6 +130,37 @@ TEST_F(PutInputTest, BadCsvRowsAreReportedAndSkipped) {
   EXPECT_THAT(err_, HasSubstr("(the row ends on line 6)"));
   EXPECT_THAT(err_, HasSubstr("4 of 5 rows failed"));
   EXPECT_THAT(Stored(), ElementsAre("6=6;6"));
+}
+
+TEST_F(PutInputTest, EmptyCsvRowsAtTheEndAreSkipped) {
+  EXPECT_EQ(RunPut({"--csv", "-", "--key-column", "a"},
+                   "a;b;c\r\n1;;\r\n;;\r\n;;\r\n\r\n;"),
+            kExitOk);
+  EXPECT_EQ(err_, "trireme: skipped 3 empty rows at the end\n");
+  EXPECT_THAT(Stored(), ElementsAre("1=1;;"));
+}
+
+TEST_F(PutInputTest, OtherEmptyCsvRowsAreRecordsInTheirTurn) {
+  ASSERT_EQ(
+      RunPut({"--csv", "-", "--key", "k"}, "a,b\n,\n,\n1,2\n,\n\"\",\n,\n"),
+      kExitOk)
+      << err_;
+  EXPECT_THAT(Stored(), ElementsAre("k=,", "k=,", "k=1,2", "k=,", "k=\"\","));
+}
+
+TEST_F(PutInputTest, CsvErrorsNameTheSpreadsheetRowIfItIsNotTheLine) {
+  EXPECT_EQ(
+      RunPut({"--csv", "-", "--key-column", "a"},
+             "a,b\r\n,x\r\n1,\"x\r\ny\nz\"\r\n,\r\n,\r\n\r\n,\r\n,,\r\n2,x"),
+      kExitPartial);
+  EXPECT_THAT(err_, HasSubstr("line 2: column 'a' is empty"));
+  EXPECT_THAT(err_, HasSubstr("line 6 (spreadsheet row 4): column 'a'"));
+  EXPECT_THAT(err_, HasSubstr("line 7 (spreadsheet row 5): column 'a'"));
+  EXPECT_THAT(err_, HasSubstr("line 9 (spreadsheet row 7): column 'a'"));
+  EXPECT_THAT(err_, HasSubstr("line 10 (spreadsheet row 8): the row has 3"));
+
+  EXPECT_EQ(RunPut({"--csv", "-"}, "a,\"b\nc\"\n1\n"), kExitFailed);
+  EXPECT_THAT(err_, HasSubstr("line 3 (spreadsheet row 2): the row has 1"));
 }
 
 TEST_F(PutInputTest, ACsvHeaderThatDoesNotFitWritesNothing) {
