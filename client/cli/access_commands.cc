@@ -30,9 +30,8 @@ int ShowMode(Session& session, client::Client& client) {
       session, absl::OkStatus(),
       {{"AccessMode", mode}, {"UserCount", users->users_size()}},
       absl::StrCat(
-          users->mode() == v1::CLOSED ? "authentication is enabled ("
-                                      : "authentication is disabled (",
-          mode, "), ",
+          "authentication is ",
+          users->mode() == v1::CLOSED ? "enabled" : "disabled", ", ",
           Counted(static_cast<uint64_t>(users->users_size()), "user")));
 }
 

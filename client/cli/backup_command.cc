@@ -85,13 +85,13 @@ void AddBackupCommands(CLI::App& app, Session& session) {
 A backup consists of runs. The first run is a full copy, and each later run is
 incremental.
 
-PLACE is a directory or s3://BUCKET/PREFIX. The credentials and the endpoint for
+LOCATION is a directory or s3://BUCKET/PREFIX. The credentials and endpoint for
 S3 come from the AWS environment variables and profile. These take precedence:
 TRIREME_S3_ACCESS_KEY_ID, TRIREME_S3_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL_S3.
 See docs/operate/object-stores.md.
 
 To restore a whole cluster, start three new nodes with
-`triremed --config FILE --restore PLACE`. Add `--drill DIRECTORY` to rehearse
+`triremed --config FILE --restore LOCATION`. Add `--drill DIRECTORY` to rehearse
 that in a scratch directory.
 
 Examples:
@@ -108,7 +108,7 @@ Examples:
   trireme backup create /mnt/backup
 )");
   create
-      ->add_option("PLACE", *place,
+      ->add_option("LOCATION", *place,
                    "Location of the backup: a directory or s3://BUCKET/PREFIX")
       ->required();
   RunWithClient(*create, session, [&session, place](client::Client& client) {

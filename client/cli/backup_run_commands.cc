@@ -143,7 +143,7 @@ void AddBackupRunCommands(CLI::App& backup, Session& session) {
       "\nExamples:\n  trireme backup list /mnt/backup\n"
       "  trireme backup list /mnt/backup --stream orders\n");
   const auto listed = std::make_shared<ListRunsOptions>();
-  list->add_option("PLACE", listed->place,
+  list->add_option("LOCATION", listed->place,
                    "Location of the backup: a directory or s3://BUCKET/PREFIX")
       ->required();
   list->add_flag("--streams", listed->with_streams,
@@ -158,15 +158,15 @@ void AddBackupRunCommands(CLI::App& backup, Session& session) {
       backup.add_subcommand("prune", "Remove old runs from a backup");
   prune->footer(R"(
 The newest run is always kept. The oldest remaining run is rewritten to include
-the records that it needs from the removed runs, so PLACE needs free space for
-them. A concurrent `trireme backup create` fails.
+the records that it needs from the removed runs, so LOCATION needs free space
+for them. A concurrent `trireme backup create` fails.
 
 Examples:
   trireme backup prune /mnt/backup --keep 30d
 )");
   const auto pruned = std::make_shared<PruneOptions>();
   prune
-      ->add_option("PLACE", pruned->place,
+      ->add_option("LOCATION", pruned->place,
                    "Location of the backup: a directory or s3://BUCKET/PREFIX")
       ->required();
   AddDurationOption(*prune, "--keep", pruned->keep,

@@ -125,7 +125,7 @@ int VerifyBackup(Session& session, const std::string& place) {
     findings.warnings.push_back(
         absl::StrCat("cannot check that the cluster has the master keys: ",
                      available.status().message(),
-                     "; `triremed --config FILE --restore PLACE --drill "
+                     "; `triremed --config FILE --restore LOCATION --drill "
                      "DIRECTORY` checks them without a cluster"));
   }
   for (const std::string& warning : findings.warnings) Warn(session, warning);
@@ -158,7 +158,7 @@ Examples:
 )");
   const auto place = std::make_shared<std::string>();
   verify
-      ->add_option("PLACE", *place,
+      ->add_option("LOCATION", *place,
                    "Location of the backup: a directory or s3://BUCKET/PREFIX")
       ->required();
   verify->callback([&session, place] {

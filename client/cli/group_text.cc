@@ -98,8 +98,9 @@ void PrintSum(const v1::DescribeConsumerGroupResponse& group, const Sum& sum,
   if (sum.waiting > 0) {
     out << Counted(sum.waiting, "shard") << " waiting for parents, ";
   }
-  out << "max lag " << MillisText(sum.worst_millis) << ", "
-      << RateText(sum.bytes_per_second) << "\n"
+  out << "max lag " << MillisText(sum.worst_millis);
+  if (sum.bytes_per_second > 0) out << ", " << RateText(sum.bytes_per_second);
+  out << "\n"
       << "lease duration " << MillisText(settings.lease_duration_ms())
       << ", hand-off timeout " << MillisText(settings.hand_off_timeout_ms())
       << ", starting position " << StartText(settings.starting_position())

@@ -190,7 +190,7 @@ Examples:
 )");
   const auto options = std::make_shared<RestoreOptions>();
   restore
-      ->add_option("PLACE", options->place,
+      ->add_option("LOCATION", options->place,
                    "Location of the backup: a directory or s3://BUCKET/PREFIX")
       ->required();
   const auto stream = std::make_shared<std::string>();

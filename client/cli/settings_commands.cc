@@ -108,7 +108,9 @@ int StartEncryption(Session& session, client::Client& client,
   return ConcludeChange(
       session, client, options.stream, options.wait,
       client.StartStreamEncryption(options.stream, options.key_id),
-      {{"EncryptionType", "KMS"}, {"KeyId", options.key_id}});
+      {{"EncryptionType", "KMS"}, {"KeyId", options.key_id}},
+      options.wait ? "encryption is enabled for new records"
+                   : "encryption is being enabled for new records");
 }
 
 int StopEncryption(Session& session, client::Client& client,
@@ -116,7 +118,9 @@ int StopEncryption(Session& session, client::Client& client,
   return ConcludeChange(
       session, client, options.stream, options.wait,
       client.StopStreamEncryption(options.stream, options.key_id),
-      {{"EncryptionType", "NONE"}});
+      {{"EncryptionType", "NONE"}},
+      options.wait ? "encryption is disabled for new records"
+                   : "encryption is being disabled for new records");
 }
 
 int DescribeLimits(Session& session, client::Client& client,

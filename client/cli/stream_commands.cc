@@ -236,6 +236,14 @@ CLI::App* Add(CLI::App& parent, const std::string& name,
   return app;
 }
 
+constexpr char kDeleteStreamFooter[] = R"(
+The command asks for no confirmation, and the deletion cannot be undone. You can
+get the records back only from a backup.
+
+Examples:
+  trireme stream delete orders --wait
+)";
+
 constexpr char kCreateStreamFooter[] = R"(
 With a --retention above 24h, the command waits for the new stream and then
 increases its retention period. That also needs the permissions
@@ -319,8 +327,8 @@ void AddStreamCommands(CLI::App& app, Session& session) {
   });
 
   CLI::App* remove =
-      Add(*stream, "delete", "Delete a stream and all its records",
-          "  trireme stream delete orders --wait\n");
+      stream->add_subcommand("delete", "Delete a stream and all its records");
+  remove->footer(kDeleteStreamFooter);
   remove->add_option("NAME", options->name, kName)->required();
   remove->add_flag("--wait", options->wait, "Wait until the stream is deleted");
   remove->add_flag("--enforce-consumer-deletion",

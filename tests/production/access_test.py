@@ -221,7 +221,9 @@ class AuthenticationModeTest(ProductionTest):
         user.text("auth disable")
         self.assertEqual(user.cli("auth status")["AccessMode"], "OPEN")
         self.assertTrue(admits_anonymous())
+        self.assertRegex(user.text("auth status"), r"^authentication is disabled, \d")
         user.text("auth enable")
+        self.assertRegex(user.text("auth status"), r"^authentication is enabled, \d")
         self.assertFalse(admits_anonymous())
         # The names of release 0.2 do the same.
         user.text("access open")

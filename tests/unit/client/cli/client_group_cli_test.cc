@@ -73,6 +73,17 @@ TEST_F(CliTest, AGroupIsShownWithItsWorkersAndLeases) {
   EXPECT_EQ(Run({"group", "describe", "s"}), kExitUsage);
 }
 
+TEST_F(CliTest, AGroupSummaryHasARateOnlyIfOneWasReported) {
+  v1::DescribeConsumerGroupResponse group = Billing();
+  fake_.SetGroup(group);
+  ASSERT_EQ(Run({"group", "describe", "s", "billing"}), kExitOk) << err_;
+  EXPECT_THAT(out_, HasSubstr("max lag 3.2 s\n"));
+  group.mutable_leases(1)->set_bytes_per_second(2048);
+  std::ostringstream out;
+  PrintGroup(group, {}, out);
+  EXPECT_THAT(out.str(), HasSubstr("max lag 3.2 s, 2.0 KiB/s\n"));
+}
+
 TEST_F(CliTest, AGroupIsGivenToProgramsWhole) {
   fake_.SetGroup(Billing());
   ASSERT_EQ(Run({"group", "describe", "s", "billing", "--output", "json"}),

@@ -98,7 +98,9 @@ TEST_F(CliTest, EncryptionIsStartedAndStopped) {
   ASSERT_EQ(
       Run({"stream", "start-stream-encryption", "s", "--key-id", "alias/k"}),
       kExitOk);
-  EXPECT_EQ(out_, "stream s is UPDATING\n");
+  EXPECT_EQ(
+      out_,
+      "stream s is UPDATING; encryption is being enabled for new records\n");
   EXPECT_EQ(fake_.request(),
             R"(stream_name: "s" encryption_type: KMS key_id: "alias/k")");
   ASSERT_EQ(Run({"stream", "describe", "s", "--output", "json"}), kExitOk);
@@ -111,6 +113,20 @@ TEST_F(CliTest, EncryptionIsStartedAndStopped) {
                                      {"StreamStatus", "ACTIVE"},
                                      {"EncryptionType", "NONE"}}));
   EXPECT_EQ(Run({"stream", "start-stream-encryption", "s"}), kExitUsage);
+}
+
+TEST_F(CliTest, AFinishedChangeOfEncryptionIsNamed) {
+  MakeStream();
+  ASSERT_EQ(Run({"stream", "start-stream-encryption", "s", "--key-id",
+                 "alias/k", "--wait"}),
+            kExitOk);
+  EXPECT_EQ(out_,
+            "stream s is ACTIVE; encryption is enabled for new records\n");
+  ASSERT_EQ(Run({"stream", "stop-stream-encryption", "s", "--key-id", "alias/k",
+                 "--wait"}),
+            kExitOk);
+  EXPECT_EQ(out_,
+            "stream s is ACTIVE; encryption is disabled for new records\n");
 }
 
 TEST_F(CliTest, TheAccountIsShownAndChanged) {
