@@ -6,7 +6,7 @@ import unittest
 
 from processes import wait_for
 from production import shard_id
-from programs import ProgramTest, by_key, pairs_in, rounds
+from programs import ProgramTest, by_key, lines_of, pairs_in, rounds
 from toolchain import TOP, generate_python, python_path
 
 FILE = re.compile(r"^```python\n(# (\w+\.py).*?)^```$", re.DOTALL | re.MULTILINE)
@@ -60,6 +60,15 @@ class GuideTest(ProgramTest):
         self.put_pairs(user, stream, rounds(4, 4)[:10])
         self.wait_for_pairs(rounds(4, 4)[:10], latest)
         self.assertCountEqual(pairs_in(latest), rounds(4, 4)[:10])
+
+    def test_batches_are_written_once(self):
+        stream = self.new_stream("batches")
+        user = self.user(roles=(f"produce:{stream}", f"consume:{stream}"))
+        put, read = map(self.file, "ab")
+        process = self.start(user, "put_batch", stream, output=put)
+        self.finish(process, lines_of(rounds(1, 3)))
+        self.finish(self.start(user, "read", stream, output=read))
+        self.assertCountEqual(pairs_in(read), rounds(1, 3))
 
 
 if __name__ == "__main__":
