@@ -635,6 +635,7 @@ target_link_libraries(trireme_front_end
   PRIVATE trireme_warnings)
 
 add_executable(triremed
+  daemon/address_check.cc
   daemon/certificate_watch.cc
   daemon/config_check.cc
   daemon/daemon.cc

@@ -1,5 +1,6 @@
 #include "server/config/certificate.h"
 
+#include <arpa/inet.h>
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -10,6 +11,7 @@
 #include <ctime>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/status_macros.h"
@@ -57,6 +59,38 @@ absl::StatusOr<Validity> ValidityOfAuthorities(const std::string& pem) {
   ERR_clear_error();  // The end of the file counts as an error.
   if (latest.has_value()) return *latest;
   return absl::InvalidArgumentError("the CA file contains no PEM certificate");
+}
+
+struct FreeCertificates {
+  void operator()(STACK_OF(X509) * all) const {
+    sk_X509_pop_free(all, X509_free);
+  }
+};
+
+std::unique_ptr<STACK_OF(X509), FreeCertificates> ReadCertificates(
+    const std::string& pem) {
+  std::unique_ptr<STACK_OF(X509), FreeCertificates> all(sk_X509_new_null());
+  const auto reader = ReaderOf(pem);
+  while (X509* const next =
+             PEM_read_bio_X509(reader.get(), nullptr, nullptr, nullptr))
+    sk_X509_push(all.get(), next);
+  ERR_clear_error();  // The end of the file counts as an error.
+  return all;
+}
+
+// Empty for a name that is neither a DNS name nor an IP address.
+std::string HostOfName(const GENERAL_NAME& name) {
+  if (name.type != GEN_DNS && name.type != GEN_IPADD) return "";
+  const ASN1_STRING* const value =
+      name.type == GEN_DNS ? name.d.dNSName : name.d.iPAddress;
+  const unsigned char* const bytes = ASN1_STRING_get0_data(value);
+  const int size = ASN1_STRING_length(value);
+  if (name.type == GEN_DNS) return std::string(bytes, bytes + size);
+  if (size != sizeof(in_addr) && size != sizeof(in6_addr)) return "";
+  char text[INET6_ADDRSTRLEN] = {};
+  inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, bytes, text,
+            sizeof(text));
+  return text;
 }
 
 absl::Status CheckStaysValid(absl::string_view what, const Validity& in_use,
@@ -115,6 +149,43 @@ bool IsServerCertificate(const std::string& pem) {
   return certificate != nullptr &&
          (X509_get_extension_flags(certificate.get()) & EXFLAG_XKUSAGE) != 0 &&
          (X509_get_extended_key_usage(certificate.get()) & XKU_SSL_SERVER) != 0;
+}
+
+std::vector<std::string> HostsOfCertificate(const std::string& pem) {
+  const std::unique_ptr<X509, FreeX509> certificate(
+      PEM_read_bio_X509(ReaderOf(pem).get(), nullptr, nullptr, nullptr));
+  if (certificate == nullptr) return {};
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(
+          certificate.get(), NID_subject_alt_name, nullptr, nullptr)),
+      GENERAL_NAMES_free);
+  if (names == nullptr) return {};
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    std::string host = HostOfName(*sk_GENERAL_NAME_value(names.get(), i));
+    if (!host.empty()) hosts.push_back(std::move(host));
+  }
+  return hosts;
+}
+
+absl::Status CheckSignedByAuthority(const TlsContents& contents) {
+  const auto chain = ReadCertificates(contents.certificate);
+  const auto authorities = ReadCertificates(contents.ca);
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> context(
+      X509_STORE_CTX_new(), X509_STORE_CTX_free);
+  if (context == nullptr ||
+      X509_STORE_CTX_init(context.get(), nullptr, sk_X509_value(chain.get(), 0),
+                          chain.get()) != 1) {
+    return absl::InternalError("cannot set up OpenSSL's verification");
+  }
+  X509_STORE_CTX_set0_trusted_stack(context.get(), authorities.get());
+  X509_STORE_CTX_set_flags(
+      context.get(), X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_PARTIAL_CHAIN);
+  const bool is_signed = X509_verify_cert(context.get()) == 1;
+  ERR_clear_error();
+  if (is_signed) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      X509_verify_cert_error_string(X509_STORE_CTX_get_error(context.get())));
 }
 
 }  // namespace trireme

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -39,6 +40,15 @@ absl::StatusOr<TlsValidity> CheckReplacement(const TlsValidity& in_use,
 // Whether the certificate, in PEM, explicitly allows its use by a TLS server.
 // Those of nodes do, and those of clients do not.
 bool IsServerCertificate(const std::string& pem);
+
+// The DNS names and IP addresses among the subject alternative names of the
+// certificate, in PEM.
+std::vector<std::string> HostsOfCertificate(const std::string& pem);
+
+// InvalidArgument, with OpenSSL's reason, unless a CA in `contents.ca` has
+// signed the certificate, directly or through the intermediate certificates
+// that follow it. It ignores validity dates.
+absl::Status CheckSignedByAuthority(const TlsContents& contents);
 
 }  // namespace trireme
 

@@ -211,6 +211,15 @@ void ReadSecurity(ConfigSection* section, bool insecure, NodeConfig* config) {
   }
 }
 
+void ReadIteratorSecret(ConfigSection* section, NodeConfig* config) {
+  config->iterator_secret = section->TextOr("iterator_secret", "");
+  if (!config->iterator_secret.empty() || !section->Has("iterator_secret"))
+    return;
+  config->warnings.push_back(
+      "`iterator_secret` is empty, so anyone who knows the cluster's name can "
+      "forge shard iterators; set it to the same random string on all nodes");
+}
+
 NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   NodeConfig config;
   config.cluster = section->Text("cluster");
@@ -246,7 +255,7 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.read = section->Choice("read", {"leader", "nearest"}) == "nearest"
                     ? ReadFrom::kNearest
                     : ReadFrom::kLeader;
-  config.iterator_secret = section->TextOr("iterator_secret", "");
+  ReadIteratorSecret(section, &config);
   config.logs_json = section->Choice("log_format", {"text", "json"}) == "json";
   config.log_level =
       section->Choice("log_level", {"info", "trace", "debug", "warn", "error"});
@@ -305,7 +314,8 @@ absl::StatusOr<NodeConfig> ParseNodeConfig(const std::string& text,
     ConfigSection section(YAML::Load(text), "", &errors);
     NodeConfig config = ReadNodeConfig(&section, insecure);
     RETURN_IF_ERROR(errors.ToStatus());
-    config.warnings = errors.warnings();
+    for (const std::string& warning : errors.warnings())
+      config.warnings.push_back(warning);
     return config;
   } catch (const YAML::Exception& exception) {
     errors.Add(exception.mark, absl::StrCat("not valid YAML: ", exception.msg));

@@ -2,6 +2,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "server/api/resource_names.h"
 #include "server/config/user_path.h"
@@ -143,6 +145,19 @@ void AddRecoveryOptions(CLI::App& app, CLI::Option* config, CLI::Option* check,
       ->needs(salvage);
 }
 
+// Shows the whole command to a user who gave --check-config without --config.
+CLI::ValidationError MissingConfigError(const CLI::App& app,
+                                        const CLI::Option& check) {
+  std::string file = "FILE";
+  // The result is "true" unless the user wrote --check-config=FILE.
+  if (check.results().front() != "true") file = check.results().front();
+  const std::vector<std::string> extras = app.remaining();
+  if (extras.size() == 1 && !absl::StartsWith(extras[0], "-")) file = extras[0];
+  return CLI::ValidationError(
+      absl::StrCat("--check-config requires --config; run `triremed --config ",
+                   file, " --check-config`"));
+}
+
 }  // namespace
 
 std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
@@ -187,6 +202,11 @@ std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
       throw CLI::RequiredError("--dev or --config");
     }
   } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() != 0 && check->count() > 0 &&
+        config->count() == 0) {
+      app.exit(MissingConfigError(app, *check));
+      return 2;
+    }
     return app.exit(error) == 0 ? 0 : 2;
   }
   return flags;

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "server/config/certificate.h"
+#include "server/daemon/address_check.h"
 #include "server/daemon/certificate_watch.h"
 #include "server/daemon/daemon_options.h"
 #include "server/daemon/file_modes.h"
@@ -45,6 +46,19 @@ absl::Status CheckTlsSections(const NodeConfig& config) {
     RETURN_IF_ERROR(CheckTlsSection("kinesis.tls", config.kinesis->tls));
   if (!config.operations.has_value()) return absl::OkStatus();
   return CheckTlsSection("operations.tls", config.operations->tls);
+}
+
+// All nodes have the same CA file, so the others would reject this node.
+absl::Status CheckPeerAuthority(const std::optional<TlsFiles>& files) {
+  if (!files.has_value()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const TlsContents contents, ReadTlsFiles(*files));
+  const absl::Status verified = CheckSignedByAuthority(contents);
+  if (verified.ok()) return verified;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "cannot use `peer_tls`: the CA in ", files->ca, " did not sign ",
+      files->certificate, " (", verified.message(),
+      "); use the cluster's CA and a certificate that it has signed, followed "
+      "by any intermediate certificates"));
 }
 
 absl::Status CheckIssuerKeyFiles(const NodeConfig& config) {
@@ -90,11 +104,18 @@ void WarnOfMissingDirectory(absl::string_view key, const std::string& path) {
       absl::StrCat("`", key, "` is ", path, ", which is not a directory"));
 }
 
+std::string DescribePort(const std::string& listen,
+                         const std::string& advertise) {
+  if (advertise == listen) return listen;
+  return absl::StrCat(listen, " (advertised as ", advertise, ")");
+}
+
 std::string SummaryOf(const NodeConfig& config, bool is_member) {
   std::error_code error;
   std::string summary = absl::StrCat(
       "node ", config.node.value(), " of cluster '", config.cluster,
-      "', clients on ", config.listen, ", peers on ", config.peer_listen,
+      "', clients on ", DescribePort(config.listen, config.advertise),
+      ", peers on ", DescribePort(config.peer_listen, config.peer_advertise),
       is_member ? ", existing" : ", new", " data directory ",
       std::filesystem::absolute(config.data_dir, error).string());
   if (config.memory > 0)
@@ -106,6 +127,8 @@ std::string SummaryOf(const NodeConfig& config, bool is_member) {
 
 absl::StatusOr<std::string> CheckConfig(const NodeConfig& config) {
   RETURN_IF_ERROR(CheckTlsSections(config));
+  RETURN_IF_ERROR(CheckPeerAuthority(config.peer_tls));
+  RETURN_IF_ERROR(CheckNodeAddresses(config));
   // The command may have any side effect.
   NodeConfig without_command = config;
   without_command.master_keys.command.clear();

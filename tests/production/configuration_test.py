@@ -139,6 +139,103 @@ class CheckConfigTest(ProductionTest):
         warnings = self.assert_valid("node 1", tls={k: str(v) for k, v in tls.items()})
         self.assertRegex(warnings, "`tls` certificate .* expires on")
 
+    def certificate(self, name, *extensions, signer=None):
+        """Creates a certificate, and returns the keys of a `tls` section."""
+        crt, key = self.scratch / f"{name}.crt", self.scratch / f"{name}.key"
+        words = ["-newkey", "ed25519", "-out", crt, "-keyout", key, "-days", 90]
+        if signer:
+            words += ["-CA", signer["certificate"], "-CAkey", signer["key"]]
+        for extension in extensions:
+            words += ["-addext", extension]
+        openssl("req", "-x509", "-nodes", "-subj", f"/CN={name}", *words)
+        key.chmod(0o600)
+        return {"certificate": str(crt), "key": str(key)}
+
+    def assert_no_mistake(self, summary, **changes):
+        """Only the modes of the cluster's key files may cause warnings."""
+        warnings = self.assert_valid(summary, **changes).splitlines()
+        self.assertEqual([line for line in warnings if "chmod" not in line], [])
+
+    def test_the_summary_shows_the_advertised_addresses(self):
+        self.assert_no_mistake(
+            "clients on 0.0.0.0:7420 (advertised as localhost:443), peers on "
+            f"127.0.0.1:{self.node.peer_port} (advertised as {self.node.peer_address})",
+            listen="0.0.0.0:7420",
+            advertise="localhost:443",
+        )
+        self.assert_no_mistake(
+            "clients on 0.0.0.0:7420, peers on [::]:7425, ",
+            listen="0.0.0.0:7420",
+            peer_listen="[::]:7425",
+            peer_advertise=None,
+        )
+
+    def test_advertised_addresses_need_ports_of_their_own(self):
+        for key in ("advertise", "peer_advertise"):
+            self.assert_invalid(f"`{key}`: .* has no port", **{key: "localhost"})
+        self.assert_invalid(
+            "`peer_advertise` and `advertise` are both localhost:7420",
+            advertise="localhost:7420",
+            peer_advertise="localhost:7420",
+        )
+
+    def test_the_certificates_must_name_the_advertised_hosts(self):
+        warnings = self.assert_valid("node 1", advertise="a.test:7420")
+        self.assertRegex(warnings, "`tls` .* not name a.test, .* names .*localhost")
+        self.assert_invalid(
+            "`peer_tls` .* does not name a.test", peer_advertise="a.test:7425"
+        )
+        warnings = self.assert_valid(
+            "node 1", peer_listen="127.0.9.9:7425", peer_advertise=None
+        )
+        self.assertIn("does not name 127.0.9.9, the host of `peer_listen`", warnings)
+
+    def test_wildcards_and_ipv6_addresses_match(self):
+        tls = self.certificate("node", "subjectAltName=DNS:*.a.test,IP:fd00::1")
+        sections = {"tls": tls, "peer_tls": tls | {"ca": tls["certificate"]}}
+        self.assert_no_mistake(
+            "node 1",
+            advertise="[fd00::1]:7420",
+            peer_advertise="Node.a.test:7425",
+            **sections,
+        )
+        self.assert_invalid("does not name", peer_advertise="x.y.a.test:1", **sections)
+
+    def test_the_ca_must_have_signed_the_peer_certificate(self):
+        is_ca = "basicConstraints=critical,CA:TRUE"
+        root = self.certificate("root", is_ca)
+        middle = self.certificate("middle", is_ca, signer=root)
+        node = self.certificate("node", "subjectAltName=IP:127.0.1.1", signer=middle)
+
+        def joined(name, *paths):
+            texts = [pathlib.Path(path).read_text() for path in paths]
+            (self.scratch / name).write_text("".join(texts))
+            return name
+
+        bundle = joined("bundle", self.cluster.authority, root["certificate"])
+        chain = joined("chain", node["certificate"], middle["certificate"])
+        complete = node | {"certificate": chain, "ca": bundle}
+        self.assert_no_mistake("node 1", peer_tls=complete)
+        for wrong in (node, {"ca": str(self.cluster.authority)}):
+            self.assert_invalid("the CA in .* did not sign", peer_tls=complete | wrong)
+
+    def test_it_warns_of_a_peer_address_with_the_client_port(self):
+        peers = self.node.configuration()["peers"]
+        peers[0]["address"] = "b.test:7420"
+        ports = {"listen": "127.0.0.1:7420"}
+        warnings = self.assert_valid("node 1", peers=peers, **ports)
+        self.assertIn("node 2 in `peers` is b.test:7420, but 7420 is", warnings)
+        warnings = self.assert_valid("node 1", peers=None, join="b.test:7420", **ports)
+        self.assertIn("`join` is b.test:7420, but 7420 is", warnings)
+        self.assert_no_mistake(
+            "node 1", peers=peers, peer_advertise="127.0.1.1:7420", **ports
+        )
+
+    def test_it_warns_of_an_empty_iterator_secret(self):
+        warnings = self.assert_valid("node 1", iterator_secret="")
+        self.assertIn("`iterator_secret` is empty", warnings)
+        self.assert_no_mistake("node 1", iterator_secret=None)
+
     def test_key_files_must_load(self):
         (self.scratch / "garbage").write_text("garbage\n")
         for key in ("access_keys", "master_keys"):

@@ -3,8 +3,10 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/unit/server/config/scratch_home.h"
 
@@ -74,6 +76,20 @@ TEST(FlagsTest, APathThatCannotBeExpandedIsAUsageError) {
   for (const char* const flag : {"--data-dir=$HOME/data", "--data-dir=~"}) {
     EXPECT_EQ(std::get<int>(Parse({"--dev", flag})), 2) << flag;
   }
+}
+
+TEST(FlagsTest, CheckConfigWithoutConfigShowsTheWholeCommand) {
+  const auto error_of = [](std::vector<const char*> arguments) {
+    ::testing::internal::CaptureStderr();
+    EXPECT_EQ(std::get<int>(Parse(std::move(arguments))), 2);
+    return ::testing::internal::GetCapturedStderr();
+  };
+  using ::testing::HasSubstr;
+  const std::string command = "`triremed --config a.yaml --check-config`";
+  EXPECT_THAT(error_of({"--check-config", "a.yaml"}), HasSubstr(command));
+  EXPECT_THAT(error_of({"--check-config=a.yaml"}), HasSubstr(command));
+  EXPECT_THAT(error_of({"--check-config"}),
+              HasSubstr("`triremed --config FILE --check-config`"));
 }
 
 TEST(FlagsTest, CheckConfigNeedsAConfigurationAndNoOtherAction) {
