@@ -9,6 +9,18 @@
 #include "storage/base/logging.h"
 
 namespace trireme {
+namespace {
+
+// A node of a later cell gets the meta group before it learns of its own
+// groups, so only those count there.
+bool IsCatchingUp(const GroupLoopOptions& options, const NodeReport& report) {
+  return std::ranges::any_of(report.groups, [&](const GroupReport& group) {
+    return group.recovering &&
+           (options.cell.empty() || group.group != kMetaGroup);
+  });
+}
+
+}  // namespace
 
 void GroupLoop::OnTick(absl::Duration now) {
   next_tick_ = now + options_.tick;
@@ -89,16 +101,18 @@ void GroupLoop::TellLeader(Group& group, absl::Duration now) const {
   group.told_term = core.term();
   group.told_at = now;
   if (options_.log_own_leaderships_only && leader != options_.self) return;
-  std::string zone = "an unknown zone";
+  std::string zone;  // Unknown until the leader has reported.
   reports_.Read(leader, [&](const NodeReport& report) { zone = report.zone; });
   LogInfo(absl::StrCat("group ", group.raft->id().value(), ": node ",
-                       leader.value(), " in ", zone, " is the leader in term ",
-                       core.term()));
+                       leader.value(), zone.empty() ? "" : " in ", zone,
+                       " is the leader in term ", core.term()));
 }
 
 void GroupLoop::RefreshReport(absl::Duration now) {
   NodeReport report = DescribeGroups();
+  bool was_catching_up = false;
   reports_.ChangeOwn([&](NodeReport& own) {
+    was_catching_up = IsCatchingUp(options_, own);
     own.groups = report.groups;
     own.uptime = now - started_;
     own.log_write_time = LogWriteTime(now);
@@ -106,6 +120,12 @@ void GroupLoop::RefreshReport(absl::Duration now) {
     own.incarnation = options_.incarnation;
     report = own;
   });
+  if (IsCatchingUp(options_, report) != was_catching_up) {
+    LogInfo(absl::StrCat(
+        "node ", options_.self.value(),
+        was_catching_up ? " has caught up with the other nodes"
+                        : " is copying data from the other nodes to catch up"));
+  }
   // The file system may say otherwise, of a disk with a quota for example.
   if (disks_.WaitsForSpace()) report.disk_free_bytes = 1;
   // That leaders left for want of space must be known where they go, or they

@@ -211,12 +211,27 @@ struct StatusOptions {
   HealthScope scope;
 };
 
+// A node that has just failed or been replaced looks healthy for as long as its
+// last report counts. Returns an empty string once every node has reported
+// within `waited`.
+std::string FindOldReport(const v1::GetClusterStatusResponse& status,
+                          absl::Duration waited) {
+  for (const v1::NodeStatus& node : status.nodes()) {
+    if (absl::Milliseconds(node.last_report_age_ms()) > waited)
+      return absl::StrCat("node ", node.node_id(), " has not reported yet");
+  }
+  return "";
+}
+
 int Status(Session& session, const StatusOptions& options) {
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
+  const absl::Time started = absl::Now();
   const auto first_trouble = [&](const v1::GetClusterStatusResponse& now) {
     const std::vector<std::string> all = ClusterTroubles(now, options.scope);
-    return all.empty() ? "" : all.front();
+    if (!all.empty()) return all.front();
+    if (options.scope.only_answering) return std::string();
+    return FindOldReport(now, absl::Now() - started);
   };
   const auto status =
       options.wait
@@ -358,6 +373,7 @@ printed on a line that starts with "problem:".
   - No replica is recovering, or lags by more than --max-lag.
 
 Without --check or --wait, the exit code is 0 whenever a node responds.
+--wait also waits for a new report from every node, which takes up to a second.
 
 Examples:
   trireme cluster status

@@ -44,7 +44,11 @@ std::string LastReport(const v1::NodeStatus& node) {
   const absl::Duration age = absl::Milliseconds(node.last_report_age_ms());
   // It has not reported since the asked node runs.
   if (age > absl::Hours(24 * 365)) return " (no report received yet)";
-  return absl::StrCat(" (last report ", DurationText(age), " ago)");
+  // The age has no fraction of a millisecond to show.
+  const std::string text = age < absl::Seconds(1)
+                               ? absl::StrCat(node.last_report_age_ms(), " ms")
+                               : DurationText(age);
+  return absl::StrCat(" (last report ", text, " ago)");
 }
 
 // Beside those that all know to be unreachable: a name that does not resolve

@@ -9,6 +9,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "grpcpp/create_channel.h"
 #include "replication/identity_message.h"
@@ -23,6 +24,8 @@ namespace trireme {
 namespace {
 
 constexpr absl::Duration kIntroduceTimeout = absl::Seconds(2);
+// An HTTP server never responds to a stream, because it waits for its end.
+constexpr absl::Duration kStreamOpenTimeout = absl::Seconds(5);
 constexpr absl::Duration kReconnectAfter = absl::Milliseconds(200);
 // gRPC's timers stand still for as long as the wall clock was set back, and
 // then its channel never retries. A new channel connects without a timer.
@@ -32,6 +35,24 @@ constexpr absl::Duration kTellAfter = absl::Seconds(2);
 constexpr absl::Duration kFailurePeriod = absl::Minutes(1);
 // Larger envelopes are sent in several messages of about this size.
 constexpr uint64_t kMessageBytes = 4u << 20;
+constexpr absl::string_view kCheckPeerPort =
+    "; check that this is the node's peer port";
+
+// Never empty, although gRPC's message may be.
+std::string CauseOfFailure(const grpc::Status& status) {
+  switch (status.error_code()) {
+    case grpc::StatusCode::OK:
+      return "the peer closed the connection";
+    case grpc::StatusCode::CANCELLED:
+      return "the connection was lost";
+    case grpc::StatusCode::UNIMPLEMENTED:
+      return absl::StrCat("the port does not serve peers", kCheckPeerPort);
+    default:
+      return status.error_message().empty()
+                 ? absl::StatusCodeToString(FromGrpc(status).code())
+                 : status.error_message();
+  }
+}
 
 std::shared_ptr<grpc::Channel> MakeChannel(
     const std::string& address,
@@ -77,12 +98,17 @@ class PeerConnection::Stream
   ~Stream() override { ::close(stirred_); }
 
   // The connecting thread: waits until the peer has let us in, and makes the
-  // link; false when the stream has ended before.
+  // link; false when the stream has ended before, or has timed out.
   bool Open() {
     {
       absl::MutexLock lock(&mu_);
-      mu_.Await(absl::Condition(this, &Stream::IsAnswered));
-      if (!is_open_) return false;
+      timed_out_ = !mu_.AwaitWithTimeout(
+          absl::Condition(this, &Stream::IsAnswered), kStreamOpenTimeout);
+      if (!timed_out_ && !is_open_) return false;
+    }
+    if (timed_out_) {
+      Cancel();
+      return false;
     }
     const auto& metadata = context_.GetServerInitialMetadata();
     const LinkKind kind = connection_->links_;
@@ -112,7 +138,8 @@ class PeerConnection::Stream
   // Once it is open.
   absl::string_view way() const {
     if (link_ == nullptr) return "gRPC";
-    return connection_->links_ == LinkKind::kTls ? "a link with TLS" : "a link";
+    return connection_->links_ == LinkKind::kTls ? "a peer link with TLS"
+                                                 : "a peer link";
   }
 
   // The connecting thread.
@@ -120,7 +147,11 @@ class PeerConnection::Stream
     if (link_ != nullptr) TendLink();
     absl::MutexLock lock(&mu_);
     mu_.Await(absl::Condition(&done_));
-    return status_;
+    if (!timed_out_) return status_;
+    return {
+        grpc::StatusCode::DEADLINE_EXCEEDED,
+        absl::StrCat("no response within ",
+                     absl::FormatDuration(kStreamOpenTimeout), kCheckPeerPort)};
   }
 
   void OnReadInitialMetadataDone(bool ok) override {
@@ -191,6 +222,7 @@ class PeerConnection::Stream
   v1::Envelope message_;              // Being written.
   std::unique_ptr<LinkSender> link_;  // Null: none. Set by Open.
   std::atomic<bool> link_is_full_ = false;
+  bool timed_out_ = false;  // Set by Open.
 
   absl::Mutex mu_;
   bool is_open_ ABSL_GUARDED_BY(mu_) = false;
@@ -236,7 +268,11 @@ std::shared_ptr<v1::Replication::Stub> PeerConnection::stub() {
   absl::MutexLock lock(&mu_);
   if (stub_ == nullptr || address != address_) {
     stub_ = v1::Replication::NewStub(MakeChannel(address, credentials_));
-    if (address != address_) told_.clear();
+    if (address != address_) {
+      failure_.clear();
+      told_.clear();
+      tell_at_ = absl::Now() + kTellAfter;
+    }
     address_ = std::move(address);
   }
   return stub_;
@@ -249,14 +285,15 @@ absl::StatusOr<Identity> PeerConnection::Introduce(const Identity& self) {
   const grpc::Status status =
       stub()->Introduce(&context, EncodeIdentity(self), &answer);
   if (status.ok()) return DecodeIdentity(answer);
-  OnFailure(status.error_message());
+  OnFailure(CauseOfFailure(status));
   return FromGrpc(status);
 }
 
 void PeerConnection::Run() {
   int failures = 0;
   while (true) {
-    if (addresses_->Of(peer_).empty()) {  // It is of the cluster no more.
+    const std::string address = addresses_->Of(peer_);
+    if (address.empty()) {  // It is of the cluster no more.
       if (stop_.WaitFor(kReconnectAfter)) return;
       continue;
     }
@@ -285,45 +322,58 @@ void PeerConnection::Run() {
       if (failures > 0 && failures % kFailuresOfAChannel == 0) stub_ = nullptr;
     }
     if (was_connected) {
-      LogInfo(absl::StrCat("connection to node ", peer_.value(),
-                           " lost: ", status.error_message()));
+      const bool has_cause = status.error_code() != grpc::StatusCode::CANCELLED;
+      LogInfo(absl::StrCat("lost the connection to node ", peer_.value(),
+                           " at ", address,
+                           has_cause ? ": " + CauseOfFailure(status) : ""));
       receiver_->ConnectionLost(peer_);
+    } else if (address == addresses_->Of(peer_)) {
+      OnFailure(CauseOfFailure(status));
     }
     const std::optional<std::string> retired = RetirementIn(FromGrpc(status));
     if (retired.has_value() && on_retired_ != nullptr) on_retired_(*retired);
-    OnFailure(status.ok() ? "the peer closed the connection"
-                          : status.error_message());
     if (stop_.WaitFor(kReconnectAfter)) return;
   }
 }
 
 void PeerConnection::OnConnected(Stream* stream) {
-  LogInfo(absl::StrCat("connected to node ", peer_.value(), ", by ",
-                       stream->way()));
+  LogInfo(absl::StrCat("connected to node ", peer_.value(), " at ",
+                       addresses_->Of(peer_), " over ", stream->way()));
   absl::MutexLock lock(&mu_);
   // It may have broken before we hear that it was open.
   if (broken_) return;
   stream_ = stream;
   connected_ = was_connected_ = true;
+  // state() reports this from the moment that the stream breaks.
+  failure_ = absl::StrCat("the connection to ", address_, " was lost");
   told_.clear();
 }
 
 absl::Status PeerConnection::state() {
-  absl::MutexLock lock(&mu_);
-  if (connected_) return absl::OkStatus();
-  return absl::UnavailableError(failure_.empty() ? "not connected yet"
-                                                 : failure_);
+  {
+    absl::MutexLock lock(&mu_);
+    if (connected_) return absl::OkStatus();
+    if (!failure_.empty()) return absl::UnavailableError(failure_);
+  }
+  return absl::UnavailableError(
+      absl::StrCat("still connecting to ", addresses_->Of(peer_)));
 }
 
 void PeerConnection::OnFailure(const std::string& why) {
   const absl::Time now = absl::Now();
   absl::MutexLock lock(&mu_);
-  failure_ = why;
-  if (stopping_ || failure_ == told_ || now < tell_at_) return;
-  told_ = failure_;
+  failure_ = absl::StrCat("cannot connect to ", address_, ": ", why);
+  // A wrong port first refuses connections, until its node starts. The real
+  // cause must not wait for the end of the period.
+  const bool finds_wrong_port = absl::EndsWith(why, kCheckPeerPort) &&
+                                !told_.empty() &&
+                                !absl::EndsWith(told_, kCheckPeerPort);
+  if (stopping_ || why == told_ || (now < tell_at_ && !finds_wrong_port))
+    return;
+  told_ = why;
   tell_at_ = now + kFailurePeriod;
   LogWarning(absl::StrCat("cannot connect to node ", peer_.value(), " at ",
-                          address_, ": ", failure_));
+                          address_, ": ", why));
 }
 
 void PeerConnection::OnBroken() {

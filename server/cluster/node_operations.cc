@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -14,6 +15,24 @@ namespace trireme {
 namespace {
 
 constexpr char kLastBackupKey[] = "last-backup";
+
+absl::Status CheckNoClientAddress(absl::string_view peer_address,
+                                  const std::vector<ClusterMember>& members,
+                                  const std::vector<KnownNode>& known) {
+  // It leaves out the last reports of nodes that were removed.
+  const ClusterStatus cluster = SummarizeCluster(NodeId(), members, known);
+  for (const NodeStatus& node : cluster.nodes) {
+    if (!absl::EqualsIgnoreCase(node.report.client_address, peer_address))
+      continue;
+    return MakeError(
+        ErrorReason::kResourceInUse,
+        absl::StrCat(peer_address, " is the client address of node ",
+                     node.report.node.value(),
+                     "; give a peer address instead, as in `peer_advertise` or "
+                     "`peer_listen`"));
+  }
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -89,7 +108,8 @@ absl::Status NodeOperations::CheckFree(absl::string_view peer_address,
         absl::StrCat(peer_address, " is already the peer address of node ",
                      member.node.value()));
   }
-  return absl::OkStatus();
+  return CheckNoClientAddress(peer_address, members_->All(),
+                              replicas_->KnownNodes());
 }
 
 void NodeOperations::Replace(NodeId node, absl::string_view peer_address,

@@ -113,7 +113,7 @@ class AccessTest : public ::testing::Test {
 TEST_F(AccessTest, NodesEncryptTheirLinks) {
   for (int node = 0; node < ClusterProcess::kNodes; ++node) {
     EXPECT_THAT(ReadFileText(cluster_.log_path(node)),
-                HasSubstr("by a link with TLS"));
+                HasSubstr("over a peer link with TLS"));
   }
 }
 

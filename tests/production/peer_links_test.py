@@ -8,7 +8,8 @@ from production import ProductionTest, events
 
 def transports_of(node):
     """What the node's newest connection to each peer uses."""
-    return dict(re.findall(r"connected to node (\d), by (.*)", node.log.read_text()))
+    pattern = r"connected to node (\d) at \S+ over (.*)"
+    return dict(re.findall(pattern, node.log.read_text()))
 
 
 class PeerLinksTest(ProductionTest):
@@ -16,7 +17,7 @@ class PeerLinksTest(ProductionTest):
         stream = self.new_stream("orders")
         lines = self.put(stream, events(500))
         first, second, third = self.cluster.nodes
-        link = "a link with TLS"
+        link = "a peer link with TLS"
         self.assertEqual(transports_of(third), {"1": link, "2": link})
 
         def restart(node):

@@ -47,6 +47,14 @@ TEST(ClusterHealthTest, ALostNodeIsToldWithTheReason) {
   EXPECT_THAT(ClusterTroubles(status)[0], HasSubstr(": Connection refused"));
 }
 
+TEST(ClusterHealthTest, TheAgeOfARecentReportIsInWholeMilliseconds) {
+  v1::GetClusterStatusResponse status = Well();
+  status.mutable_nodes(2)->set_health(v1::UNREACHABLE);
+  status.mutable_nodes(2)->set_last_report_age_ms(528);
+  EXPECT_THAT(ClusterTroubles(status),
+              ElementsAre(HasSubstr("(last report 528 ms ago)")));
+}
+
 TEST(ClusterHealthTest, WhatOneNodeAloneCannotReachIsATrouble) {
   v1::GetClusterStatusResponse status = Well();
   Lose(3, "DNS resolution failed", status.mutable_nodes(1));

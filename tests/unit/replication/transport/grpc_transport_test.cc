@@ -145,6 +145,21 @@ TEST_F(GrpcTransportTest, WhyAPeerIsNotConnectedIsKnown) {
   EXPECT_TRUE(nodes_[1].transport->ConnectionTo(NodeId(2)).ok());
 }
 
+TEST_F(GrpcTransportTest, ALostConnectionIsReportedWithItsAddress) {
+  StartBoth();
+  SendOnceConnected(0);
+  nodes_[2].transport->Stop();
+  nodes_[1].receiver->AwaitLost(1);
+  const absl::Status connection = nodes_[1].transport->ConnectionTo(NodeId(2));
+  // The next attempt may have failed already.
+  EXPECT_TRUE(
+      connection.message() ==
+          absl::StrCat("the connection to ", AddressOf(2), " was lost") ||
+      absl::StartsWith(connection.message(),
+                       absl::StrCat("cannot connect to ", AddressOf(2), ": ")))
+      << connection;
+}
+
 TEST_F(GrpcTransportTest, AMalformedEnvelopeEndsItsStream) {
   StartBoth();
   v1::Envelope envelope = EncodeEnvelope(Numbered(0));
