@@ -11,6 +11,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -148,9 +149,10 @@ ChannelProgress ChannelOperations::ProgressOf(const Channel& channel) const {
     }
   }
   if (has_expired_lately) {
-    absl::StrAppend(&progress.problem, progress.problem.empty() ? "" : "; ",
-                    "at least ", progress.expired,
-                    " records expired before they were delivered");
+    absl::StrAppend(
+        &progress.problem, progress.problem.empty() ? "" : "; ", "at least ",
+        Quantity(progress.expired, "record"), " expired before ",
+        progress.expired == 1 ? "it was" : "they were", " delivered");
   }
   return progress;
 }

@@ -8,6 +8,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -41,10 +42,10 @@ std::string DescribeDifference(const GroupVerification& group) {
   const StateDifference& first = group.differences.front();
   return absl::StrCat("group ", group.group.value(),
                       " differs from both other replicas in ",
-                      group.difference_count, " parts; the first is ",
-                      DigestKindName(first.part.kind), " of stream ",
-                      first.part.shard.stream.value(), ", shard ",
-                      first.part.shard.shard.value());
+                      Quantity(group.difference_count, "part"),
+                      "; the first is ", DigestKindName(first.part.kind),
+                      " of stream ", first.part.shard.stream.value(),
+                      ", shard ", first.part.shard.shard.value());
 }
 
 }  // namespace

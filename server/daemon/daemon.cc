@@ -30,6 +30,7 @@
 #include "server/grpc/peer_transport.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -126,8 +127,8 @@ void ReloadAccessKeys(const std::string& path, FrontEnd* front_end) {
                                  "; keeping the previous access keys"));
   }
   front_end->ReplaceAccessKeys(*keys);
-  LogInfo(absl::StrCat("SIGHUP: reloaded ", keys->size(), " access keys from ",
-                       path));
+  LogInfo(absl::StrCat("SIGHUP: reloaded ",
+                       Quantity(keys->size(), "access key"), " from ", path));
 }
 
 void ReloadMasterKeys(const MasterKeySource& source, FrontEnd* front_end) {

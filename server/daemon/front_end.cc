@@ -17,6 +17,7 @@
 #include "storage/base/logging.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -211,10 +212,11 @@ void FrontEnd::WatchMasterKeys() {
   const absl::Status whole = data_keys_.CheckMasterKeys();
   if (!whole.ok()) LogError(whole.message());
   if (const size_t locked = access_.directory()->secret_counts().locked) {
-    LogError(
-        absl::StrCat("this node cannot verify ", locked,
-                     " access keys and roles, because it lacks their master "
-                     "key; add that key to `master_keys` and send SIGHUP"));
+    LogError(absl::StrCat(
+        "this node cannot verify ",
+        Quantity(locked, "access key or role", "access keys and roles"),
+        ", because it lacks a master key; add that key to `master_keys` and "
+        "send SIGHUP"));
   }
   timers_.After(kMasterKeysPeriod, [this] { WatchMasterKeys(); });
 }

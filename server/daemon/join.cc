@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/logging.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -58,9 +59,9 @@ absl::StatusOr<bool> TakePlace(Identity answer, const NodeConfig& config,
   if (!answer.why_not.empty()) return absl::UnavailableError(answer.why_not);
   if (config.groups != 0 && config.groups + 1 != answer.group_count) {
     return refuse(" belongs to a cluster that was created with ",
-                  answer.group_count - 1,
-                  " replication groups, but the configuration says ",
-                  config.groups, "; remove `groups`");
+                  Quantity(answer.group_count - 1, "replication group"),
+                  ", but the configuration says ", config.groups,
+                  "; remove `groups`");
   }
   identity->group_count = answer.group_count;
   if (place == nodes.end()) {

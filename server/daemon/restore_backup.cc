@@ -12,6 +12,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/objects/sha256_sum.h"
 #include "storage/state/state_machine.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -99,8 +100,8 @@ absl::Status FillStore(RestorePoint* point, const std::string& directory,
     }));
     RETURN_IF_ERROR(state->FinishInstall(group, point->PositionOf(group)));
     LogInfo(absl::StrCat("restored ", number + 1, " of ", count,
-                         " groups, with ", point->records_sent(),
-                         " records so far"));
+                         " groups, with ",
+                         Quantity(point->records_sent(), "record"), " so far"));
   }
   for (const std::string& loss : point->losses())
     LogWarning(absl::StrCat("the backup is incomplete: ", loss));

@@ -19,6 +19,7 @@
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
 #include "storage/state/state_machine.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -128,13 +129,14 @@ absl::Status RunRestoreDrill(const NodeConfig& config, const DaemonFlags& flags,
   const Catalog& catalog = state->catalog();
   for (const auto& stream : catalog.List("", catalog.stream_count())) {
     ASSIGN_OR_RETURN(const uint64_t count, drill.Check(*stream));
-    LogInfo(absl::StrCat("stream ", stream->name, " has ", count, " records"));
+    LogInfo(absl::StrCat("stream ", stream->name, " has ",
+                         Quantity(count, "record")));
     total += count;
   }
   if (total != point.records_sent()) {
-    return absl::DataLossError(
-        absl::StrCat("the drill has failed: it restored ", point.records_sent(),
-                     " records but read ", total));
+    return absl::DataLossError(absl::StrCat(
+        "the drill has failed: it restored ",
+        Quantity(point.records_sent(), "record"), " but read ", total));
   }
   if (!point.losses().empty()) {
     return absl::DataLossError(
@@ -142,10 +144,9 @@ absl::Status RunRestoreDrill(const NodeConfig& config, const DaemonFlags& flags,
         "list what is missing");
   }
   LogInfo(absl::StrCat(
-      "the drill has passed: run ", point.run().name, " has ", total,
-      " records in ", catalog.stream_count(),
-      catalog.stream_count() == 1 ? " stream" : " streams",
-      "; the restore took ",
+      "the drill has passed: run ", point.run().name, " has ",
+      Quantity(total, "record"), " in ",
+      Quantity(catalog.stream_count(), "stream"), "; the restore took ",
       absl::FormatDuration(absl::Ceil(restoring, absl::Milliseconds(100))),
       " and needs ", (state->bytes_on_disk() >> 20) + 1, " MiB on each node"));
   return absl::OkStatus();

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -58,10 +59,11 @@ absl::Status DataKeys::CheckMasterKeys() {
   if (closed == 0) return absl::OkStatus();
   return MakeError(
       ErrorReason::kKmsNotFound,
-      absl::StrCat("this node lacks the master key ", missing,
-                   " and cannot decrypt ", closed,
-                   " data keys, so puts and reads of their streams fail on it; "
-                   "add the key to `master_keys` and send SIGHUP"));
+      absl::StrCat(
+          "this node lacks the master key ", missing, " and cannot decrypt ",
+          Quantity(closed, "data key"), ", so puts and reads of ",
+          closed == 1 ? "its stream" : "their streams",
+          " fail on it; add the key to `master_keys` and send SIGHUP"));
 }
 
 absl::StatusOr<DataKeys::Current> DataKeys::CurrentOf(StreamId stream) const {

@@ -13,6 +13,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/quantity.h"
 #include "storage/text/utf8.h"
 
 namespace trireme {
@@ -23,8 +24,9 @@ using Lengths = google::protobuf::RepeatedField<uint32_t>;
 absl::Status Malformed(const v1::RecordBatch& batch, absl::string_view why) {
   return MakeError(
       ErrorReason::kInvalidArgument,
-      absl::StrCat("the batch of ", batch.partition_key_bytes_size(),
-                   " records for ", batch.shard_id(), " is malformed: ", why));
+      absl::StrCat("the batch of ",
+                   Quantity(batch.partition_key_bytes_size(), "record"),
+                   " for ", batch.shard_id(), " is malformed: ", why));
 }
 
 absl::Status CheckTotal(const v1::RecordBatch& batch, const Lengths& lengths,
@@ -32,9 +34,8 @@ absl::Status CheckTotal(const v1::RecordBatch& batch, const Lengths& lengths,
   uint64_t total = 0;
   for (const uint32_t length : lengths) total += length;
   if (total == bytes) return absl::OkStatus();
-  return Malformed(batch,
-                   absl::StrCat(what, " has ", bytes,
-                                " bytes, but its lengths add up to ", total));
+  return Malformed(batch, absl::StrCat(what, " has ", Quantity(bytes, "byte"),
+                                       ", but its lengths add up to ", total));
 }
 
 // The text is whole characters; a part of it is, too, unless it begins within
@@ -62,14 +63,16 @@ absl::Status AppendBatch(const v1::RecordBatch& batch,
   const int count = batch.partition_key_bytes_size();
   if (count == 0) return Malformed(batch, "it is empty");
   if (batch.data_bytes_size() != count) {
-    return Malformed(batch,
-                     absl::StrCat("data_bytes has ", batch.data_bytes_size(),
-                                  " entries; it needs one per record"));
+    return Malformed(batch, absl::StrCat("data_bytes has ",
+                                         Quantity(batch.data_bytes_size(),
+                                                  "entry", "entries"),
+                                         "; it needs one per record"));
   }
   if (batch.numbers_size() != 0 && batch.numbers_size() != count) {
     return Malformed(
-        batch, absl::StrCat("numbers has ", batch.numbers_size(),
-                            " entries; it needs one per record, or none"));
+        batch, absl::StrCat("numbers has ",
+                            Quantity(batch.numbers_size(), "entry", "entries"),
+                            "; it needs one per record, or none"));
   }
   absl::string_view keys = batch.partition_keys();
   absl::string_view data = batch.data();

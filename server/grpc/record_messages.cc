@@ -19,6 +19,7 @@
 #include "storage/base/hash_key.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -218,8 +219,8 @@ absl::Status ParseMessage(const grpc::ByteBuffer& buffer,
   return MakeError(
       ErrorReason::kInvalidArgument,
       absl::StrCat(
-          "cannot parse the request (", buffer.Length(), " bytes) as ",
-          message->GetDescriptor()->full_name(),
+          "cannot parse the request (", Quantity(buffer.Length(), "byte"),
+          ") as ", message->GetDescriptor()->full_name(),
           "; check the message type, and that all strings are valid UTF-8"));
 }
 

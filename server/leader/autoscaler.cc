@@ -11,6 +11,7 @@
 #include "server/api/shard_limit.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/logging.h"
+#include "storage/text/quantity.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -62,8 +63,9 @@ std::string Describe(const v1::Command& command) {
                         " and ", command.merge_shards().adjacent_shard(), ", ",
                         command.merge_shards().reason());
   }
-  return absl::StrCat("scaled to ", command.update_shard_count().target(),
-                      " shards for a ", command.update_shard_count().reason());
+  return absl::StrCat("scaled to ",
+                      Quantity(command.update_shard_count().target(), "shard"),
+                      " for a ", command.update_shard_count().reason());
 }
 
 }  // namespace

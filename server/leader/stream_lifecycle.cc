@@ -346,10 +346,7 @@ void StreamLifecycle::Finish(const RoundPtr& round) {
             const Stream& stream = *round->stream;
             if (!outcome.status.ok()) TellFailure(stream, outcome.status);
             const bool done = outcome.status.ok() && round->failure.ok();
-            if (done) {
-              LogInfo(absl::StrCat("stream ", stream.name, " is ",
-                                   FinishedName(stream)));
-            }
+            if (done) LogInfo(DescribeFinish(stream));
             EndRound(stream.id, done);
           });
 }

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "storage/text/quantity.h"
+
 namespace trireme {
 namespace {
 
@@ -164,19 +167,31 @@ v1::Command FinishOf(const Stream& stream, const ShardEnds& ends) {
   return command;
 }
 
-absl::string_view FinishedName(const Stream& stream) {
+std::string DescribeFinish(const Stream& stream) {
+  const std::string name = absl::StrCat("stream ", stream.name);
   switch (stream.status) {
     case StreamStatus::kDeleting:
-      return "removed";
+      return absl::StrCat("deleted ", name);
     case StreamStatus::kUpdating:
-      if (stream.retention_hours_next != 0)
-        return "using its new retention period";
-      return stream.reshards.empty() ? "updated" : "resharded";
+      if (stream.retention_hours_next != 0) {
+        return absl::StrCat("changed the retention period of ", name, " to ",
+                            stream.retention_hours_next, " hours");
+      }
+      if (!stream.reshards.empty()) return absl::StrCat("resharded ", name);
+      // The row does not say which of the two has changed.
+      return absl::StrCat(
+          "finished changing the encryption or capacity settings of ", name);
     case StreamStatus::kCreating:
-      return "active";
+      return absl::StrCat("created ", name);
     case StreamStatus::kActive:
-      return stream.reshards.empty() ? "trimmed of expired records"
-                                     : "rebalanced";
+      if (!stream.reshards.empty())
+        return absl::StrCat("moved ", Quantity(stream.reshards.size(), "shard"),
+                            " of ", name, " between replication groups");
+      // A restore leaves an empty log for each shard that had no records.
+      return absl::StrCat(
+          "removed ",
+          Quantity(stream.forgotten.size(), "empty or expired shard log"),
+          " of ", name);
   }
   return "";
 }

@@ -6,9 +6,9 @@
 
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
-#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
@@ -44,8 +44,8 @@ std::vector<StreamStep> StepsOf(const Stream& stream);
 // `ends`: of all shards they sealed.
 v1::Command FinishOf(const Stream& stream, const ShardEnds& ends);
 
-// For the log: what FinishOf makes of the stream, e.g. "active".
-absl::string_view FinishedName(const Stream& stream);
+// The log line for a FinishOf that has succeeded, such as "created stream a".
+std::string DescribeFinish(const Stream& stream);
 
 }  // namespace trireme
 

@@ -16,6 +16,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/quantity.h"
 #include "trireme/internal/access_rows.pb.h"
 
 namespace trireme {
@@ -465,8 +466,8 @@ void AccessOperations::MaybeWrapPlainSecrets() {
   Rewrap(kWrapTimeout, [this](const absl::StatusOr<uint64_t>& count) {
     is_wrapping_ = false;
     if (count.ok())
-      return LogInfo(absl::StrCat("wrapped ", *count,
-                                  " access secrets with the master key"));
+      return LogInfo(absl::StrCat("wrapped ", Quantity(*count, "access secret"),
+                                  " with the master key"));
     LogWarning(
         absl::StrCat("cannot wrap the access secrets with the master key yet: ",
                      count.status().message()));

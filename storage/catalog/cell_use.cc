@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {
@@ -65,8 +66,9 @@ absl::Status CheckUnused(const Catalog& catalog, size_t cell) {
     return MakeError(
         ErrorReason::kResourceInUse,
         absl::StrCat(
-            "cell ", cell + 1, " still has ", use.open_shards,
-            " open shards; drain the cell first to move them to other cells"));
+            "cell ", cell + 1, " still has ",
+            Quantity(use.open_shards, "open shard"),
+            "; drain the cell first to move its shards to other cells"));
   }
   if (use.closed_logs == 0) return absl::OkStatus();
   return MakeError(

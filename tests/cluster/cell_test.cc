@@ -154,7 +154,7 @@ TEST_F(CellTest, ACellIsDrainedAndGoes) {
   EXPECT_GT(ShardsOf(2), 0u) << told_;
   ExpectProgress("some of the shards went to the new nodes");
   EXPECT_EQ(Run({"cluster", "remove-cell", "2"}), 1);
-  EXPECT_THAT(told_, HasSubstr("open shards; drain the cell first"));
+  EXPECT_THAT(told_, HasSubstr("; drain the cell first"));
   ASSERT_EQ(Run({"cluster", "drain", "--cell", "2", "--timeout", "1m"}), 0)
       << told_;
   EXPECT_THAT(told_, HasSubstr("but holds records until"));

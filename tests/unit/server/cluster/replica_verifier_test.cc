@@ -242,7 +242,7 @@ TEST_F(ReplicaVerifierTest, OnlyTheOneThatDiffersIsRepaired) {
   const absl::Status damage = replica(2).state().damage();
   EXPECT_TRUE(absl::IsDataLoss(damage));
   EXPECT_THAT(std::string(damage.message()),
-              HasSubstr("group 2 differs from both other replicas in 1 parts; "
+              HasSubstr("group 2 differs from both other replicas in 1 part; "
                         "the first is records of stream 1, shard 1"));
 }
 

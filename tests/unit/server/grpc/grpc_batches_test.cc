@@ -148,7 +148,7 @@ TEST_F(BatchesTest, PartsThatDoNotFitEachOtherAreRefusedByName) {
               HasSubstr("data has 14 bytes, but its lengths add up to 4"));
   request = Batch({"k", "l"});
   request.mutable_batches(0)->add_numbers(1);
-  EXPECT_THAT(ErrorOf(request), HasSubstr("numbers has 1 entries"));
+  EXPECT_THAT(ErrorOf(request), HasSubstr("numbers has 1 entry;"));
   request = Batch({"\u00e9", "l"});
   request.mutable_batches(0)->set_partition_key_bytes(0, 1);
   request.mutable_batches(0)->set_partition_key_bytes(1, 2);

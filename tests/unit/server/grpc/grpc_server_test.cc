@@ -134,7 +134,7 @@ TEST_F(GrpcServerTest, BytesThatAreNoRequestGetATypedErrorOfEveryCall) {
     EXPECT_EQ(status.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
     EXPECT_EQ(ReasonIn(status), "InvalidArgumentException");
     EXPECT_THAT(status.error_message(),
-                HasSubstr("cannot parse the request (1 bytes) as trireme.v1."));
+                HasSubstr("cannot parse the request (1 byte) as trireme.v1."));
   }
 }
 

@@ -1,6 +1,7 @@
-#include "server/broker/stream_operations.h"
 #include "server/leader/stream_lifecycle.h"
 
+#include "server/broker/stream_operations.h"
+#include "server/leader/stream_steps.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -52,6 +53,25 @@ TEST(StreamLifecycleTest, AStreamDeletedAtOnceIsGoneInTheNextSecond) {
   node.lifecycle.RunOnce();
   node.Settle();
   EXPECT_EQ(Find(node, "s"), nullptr);
+}
+
+TEST(StreamLifecycleTest, TheLogSaysWhichChangeHasFinished) {
+  Stream stream;
+  stream.name = "s";
+  stream.status = StreamStatus::kUpdating;
+  EXPECT_EQ(
+      DescribeFinish(stream),
+      "finished changing the encryption or capacity settings of stream s");
+  stream.retention_hours_next = 48;
+  EXPECT_EQ(DescribeFinish(stream),
+            "changed the retention period of stream s to 48 hours");
+  stream.status = StreamStatus::kActive;
+  stream.forgotten.resize(1);
+  EXPECT_EQ(DescribeFinish(stream),
+            "removed 1 empty or expired shard log of stream s");
+  stream.forgotten.resize(2);
+  EXPECT_EQ(DescribeFinish(stream),
+            "removed 2 empty or expired shard logs of stream s");
 }
 
 TEST(StreamLifecycleTest, OnlyTheMetaGroupsLeaderDrives) {
