@@ -77,6 +77,14 @@ void AddGlobalOptions(CLI::App& app, Session& session) {
                        "Print the version and exit");
 }
 
+void AddListAliases(CLI::App& app) {
+  for (CLI::App* const group : app.get_subcommands({})) {
+    for (CLI::App* const command : group->get_subcommands({})) {
+      if (command->get_name() == "list") command->alias("ls");
+    }
+  }
+}
+
 // Whether the words name `queue work`, and not a queue whose name is "work".
 bool IsQueueWork(absl::Span<const std::string> words) {
   std::vector<std::string> command;
@@ -285,9 +293,14 @@ int RunTrireme(std::vector<std::string> arguments, Console& console,
   AddDemoCommand(app, session);
   AddCompletionCommand(app, session);
   AddVersionCommand(app, session);
+  AddListAliases(app);
   if (!arguments.empty() && arguments[0] == kCompleteCommand) {
     PrintCompletions(app, session, absl::MakeSpan(arguments).subspan(1));
     return CheckOutput(session, kExitOk);
+  }
+  if (!arguments.empty() && arguments[0] == "help") {
+    arguments.erase(arguments.begin());
+    arguments.emplace_back("--help");
   }
   session.program = TakeProgram(arguments);
   std::reverse(arguments.begin(), arguments.end());  // As CLI11 wants them.

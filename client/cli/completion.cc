@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "client/cli/exit_code.h"
@@ -51,7 +52,7 @@ complete -c trireme -f -a '(__trireme_complete)'
 struct TypedLine {
   std::vector<const CLI::App*> commands;  // The program comes first.
   std::vector<std::string> global_options;
-  size_t arguments = 0;
+  std::vector<std::string> arguments;
   const CLI::Option* option_without_value = nullptr;
 };
 
@@ -85,7 +86,7 @@ TypedLine ReadTypedLine(const CLI::App& program,
           children.begin(), children.end(),
           [&](const CLI::App* each) { return each->check_name(word); });
       if (child == children.end()) {
-        ++line.arguments;
+        line.arguments.push_back(word);
       } else {
         line.commands.push_back(*child);
       }
@@ -94,11 +95,22 @@ TypedLine ReadTypedLine(const CLI::App& program,
   return line;
 }
 
-// Empty if the cluster does not respond quickly: a shell waits for the result
-// and has no place for an error.
-std::vector<std::string> StreamNamesToComplete(CLI::App& program,
-                                               Session& session,
-                                               const TypedLine& line) {
+// The names in the result of a list call. An error gives none, because a shell
+// has no place to show it.
+template <typename Item>
+std::vector<std::string> NamesToComplete(
+    const absl::StatusOr<std::vector<Item>>& items,
+    const std::string& (Item::*name)() const) {
+  std::vector<std::string> names;
+  if (!items.ok()) return names;
+  for (const Item& item : *items) names.push_back((item.*name)());
+  return names;
+}
+
+// `kind` is STREAM, GROUP, QUEUE or CHANNEL.
+std::vector<std::string> ListForCompletion(CLI::App& program, Session& session,
+                                           const TypedLine& line,
+                                           const std::string& kind) {
   try {
     program.require_subcommand(0, 1);
     program.parse(std::vector<std::string>(line.global_options.rbegin(),
@@ -106,14 +118,27 @@ std::vector<std::string> StreamNamesToComplete(CLI::App& program,
   } catch (const CLI::ParseError&) {
     return {};
   }
-  session.timeout = absl::Seconds(1);
-  const auto client = session.client();
-  if (!client.ok()) return {};
-  const auto streams = (*client)->ListStreams();
-  if (!streams.ok()) return {};
+  session.timeout = absl::Seconds(1);  // The shell waits for the result.
+  const auto connected = session.client();
+  if (!connected.ok()) return {};
+  client::Client& client = **connected;
+  if (kind == "STREAM")
+    return NamesToComplete(client.ListStreams(),
+                           &v1::StreamSummary::stream_name);
+  if (kind == "QUEUE")
+    return NamesToComplete(client.ListQueues(""), &v1::Queue::queue_name);
+  if (kind == "CHANNEL")
+    return NamesToComplete(client.ListChannels(""), &v1::Channel::channel_name);
+  if (line.arguments.empty()) return {};
+  return NamesToComplete(client.ListConsumerGroups(line.arguments[0]),
+                         &v1::ConsumerGroupSummary::group_name);
+}
+
+std::vector<std::string> ContextsForCompletion() {
   std::vector<std::string> names;
-  for (const v1::StreamSummary& stream : *streams)
-    names.push_back(stream.stream_name());
+  const auto contexts = Contexts::Load(Contexts::DefaultPath());
+  if (!contexts.ok()) return names;
+  for (const auto& [name, context] : contexts->all) names.push_back(name);
   return names;
 }
 
@@ -122,16 +147,20 @@ const CLI::Option* OptionAtCursor(const TypedLine& line) {
   if (line.option_without_value != nullptr) return line.option_without_value;
   size_t index = 0;
   for (const CLI::Option* option : VisibleOptions(*line.commands.back())) {
-    if (!option->nonpositional() && index++ == line.arguments) return option;
+    if (!option->nonpositional() && index++ == line.arguments.size())
+      return option;
   }
   return nullptr;
 }
 
-bool TakesExistingStream(const TypedLine& line, const CLI::Option& option) {
+// What an option or argument names, in capitals: STREAM for both `--stream` and
+// the NAME of `stream delete`. It is empty for the name of something new.
+std::string KindOfValue(const TypedLine& line, const CLI::Option& option) {
   const std::string name = option.get_name();
-  if (name == "STREAM" || name == "--stream") return true;
-  return name == "NAME" && line.commands[1]->get_name() == "stream" &&
-         line.commands.back()->get_name() != "create";
+  if (option.nonpositional()) return absl::AsciiStrToUpper(name.substr(2));
+  if (line.commands.back()->get_name() == "create") return "";
+  return name == "NAME" ? absl::AsciiStrToUpper(line.commands[1]->get_name())
+                        : name;
 }
 
 std::vector<std::string> CompletionCandidates(CLI::App& program,
@@ -146,8 +175,12 @@ std::vector<std::string> CompletionCandidates(CLI::App& program,
       }
     }
   } else if (const CLI::Option* const option = OptionAtCursor(line)) {
-    if (TakesExistingStream(line, *option))
-      return StreamNamesToComplete(program, session, line);
+    const std::string kind = KindOfValue(line, *option);
+    if (kind == "STREAM" || kind == "GROUP" || kind == "QUEUE" ||
+        kind == "CHANNEL")
+      return ListForCompletion(program, session, line, kind);
+    if (kind == "CONTEXT") return ContextsForCompletion();
+    if (kind == "FROM") return {"latest", "trim-horizon"};
     if (absl::StrContains(option->get_type_name(), '{'))
       return absl::StrSplit(ValueNameOf(*option), '|');
   } else {
@@ -166,8 +199,8 @@ void AddCompletionCommand(CLI::App& program, Session& session) {
   CLI::App* const command =
       program.add_subcommand("completion", "Print a shell completion script");
   command->footer(R"(
-The script completes commands, options and stream names. The Debian package
-installs all three scripts.
+The script completes commands, options, contexts, and the names of streams,
+consumer groups, queues and channels. The Debian package installs all three.
 
 Examples:
   trireme completion bash >~/.local/share/bash-completion/completions/trireme

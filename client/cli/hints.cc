@@ -25,6 +25,9 @@ constexpr char kInUseReason[] = "ResourceInUseException";
 constexpr char kClosedHint[] =
     "the node may require TLS (use https://HOST:PORT and --tls-ca) or a client "
     "certificate (use --tls-cert and --tls-key)";
+constexpr char kLocalNodeHint[] =
+    "is triremed running there? Start it with `triremed --dev`, or give "
+    "another address with --endpoint HOST:PORT";
 constexpr char kClusterHint[] =
     "run `trireme cluster status` to see the nodes and cells";
 constexpr char kSchemasHint[] = "run `trireme schema list` to see the schemas";
@@ -48,13 +51,17 @@ const Hint kHints[] = {
     {client::kNotConnected, "", kClosedHint, "Socket closed"},
     {client::kNotConnected, "", kClosedHint, "Connection reset"},
     {client::kNotConnected, "", kClosedHint, "Broken pipe"},
+    {client::kNotConnected, "", kLocalNodeHint, "127.0.0.1:"},
+    {client::kNotConnected, "", kLocalNodeHint, "localhost:"},
     {client::kNotConnected, "",
-     "is triremed running there? Start it with `triremed --dev`, or give "
-     "another address with --endpoint HOST:PORT"},
+     "check that the node is running, and that --endpoint has its gRPC port "
+     "(usually 7420), not its replication port (7425)"},
     {client::kOutcomeUnknown, "",
      "the request may have succeeded; check the result before you retry"},
 
     {kNotFoundReason, "DeleteResourcePolicy RestoreStream", ""},
+    {kNotFoundReason, "ResetConsumerGroupShard",
+     "run `trireme shard list STREAM` to see the shards", "shardId-"},
     {kNotFoundReason, "VerifyGroups",
      "run `trireme cluster status --groups` to see the replication groups"},
     {kNotFoundReason,
@@ -113,8 +120,8 @@ const Hint kHints[] = {
      "save an access key with `trireme login`, or set AWS_ACCESS_KEY_ID and "
      "AWS_SECRET_ACCESS_KEY (and AWS_SESSION_TOKEN for temporary credentials)"},
     {"AccessDeniedException", "",
-     "run `trireme whoami` to see your user, and `trireme key policy USER` to "
-     "see its permissions"},
+     "run `trireme whoami` to see your user; an administrator can see and "
+     "change its permissions with `trireme key policy USER`"},
     {"NoLeader", "",
      "a leader election is in progress, or there is no quorum; retry, or run "
      "`trireme cluster status`"},

@@ -88,6 +88,21 @@ absl::StatusOr<client::Client*> Session::client() {
   return client_.get();
 }
 
+std::string Session::UnusedLoginHint() const {
+  if (!context.empty() || access_key.has_value()) return "";
+  absl::StatusOr<Contexts> contexts = Contexts::Load(Contexts::DefaultPath());
+  if (!contexts.ok()) return "";
+  const std::string& name = contexts->selected;
+  if (!contexts->all[name].access_key.has_value()) return "";
+  if (!endpoints.empty()) {
+    return absl::StrCat("with --endpoint, the key saved in context '", name,
+                        "' is not sent; add --context ", name, " to use it");
+  }
+  if (!client::AccessKeyOfEnvironment().has_value()) return "";
+  return absl::StrCat("AWS_ACCESS_KEY_ID overrides the key saved in context '",
+                      name, "'; unset it, or add --context ", name);
+}
+
 int Session::Fail(const absl::Status& status) {
   if (interrupt_.cancelled()) {
     console_.err << "trireme: interrupted\n";
@@ -98,7 +113,9 @@ int Session::Fail(const absl::Status& status) {
   const std::string message(status.message());
   const std::string code = absl::StatusCodeToString(status.code());
   const std::string request = client::RequestId(status);
-  const absl::string_view hint = HintFor(status);
+  std::string hint;
+  if (reason == "UnrecognizedClientException") hint = UnusedLoginHint();
+  if (hint.empty()) hint = std::string(HintFor(status));
   if (json()) {
     TellInJson(call, reason.empty() ? code : reason, message, hint, request);
     return CodeOf(status);

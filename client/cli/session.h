@@ -65,6 +65,9 @@ class Session {
   absl::StatusOr<ClusterContext> FindCluster() const;
   absl::StatusOr<std::unique_ptr<client::Client>> MakeClient(
       const ClusterContext& cluster) const;
+  // Why the key of `trireme login` was not sent. Empty if it was, or if there
+  // is none.
+  std::string UnusedLoginHint() const;
   void TellInJson(const std::string& operation, const std::string& code,
                   const std::string& message, absl::string_view hint,
                   const std::string& request = "");

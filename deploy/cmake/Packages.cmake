@@ -20,6 +20,10 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/monitoring
         DESTINATION ${DOC}/trireme-server/examples COMPONENT server)
 
 install(TARGETS trireme RUNTIME COMPONENT command)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${DOC}/trireme
+        COMPONENT command PATTERN generate EXCLUDE)
+install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
+        DESTINATION ${DOC}/trireme COMPONENT command)
 
 # The programs produce their man pages and completion scripts. That happens at
 # installation, so that it works whichever targets were built.
@@ -50,6 +54,10 @@ trireme_install_completion(zsh zsh/vendor-completions _trireme)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/trireme/v1
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/trireme COMPONENT protos
         FILES_MATCHING PATTERN "*.proto")
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/client/examples/python
+                  ${PROJECT_SOURCE_DIR}/client/examples/go
+        DESTINATION ${DOC}/trireme-protos/examples COMPONENT protos
+        USE_SOURCE_PERMISSIONS PATTERN gen EXCLUDE PATTERN __pycache__ EXCLUDE)
 
 set(components server command protos client)
 set(packages trireme-server trireme trireme-protos libtrireme-client-dev)

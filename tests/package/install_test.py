@@ -14,6 +14,7 @@ bin/trireme bin/triremed include/trireme/v1/records.proto
 include/trireme/client/client.h share/bash-completion/completions/trireme
 share/doc/trireme/copyright share/doc/trireme-server/copyright
 share/doc/trireme-server/examples/node.yaml share/man/man1/trireme.1.gz
+share/doc/trireme/docs/operate/production.md
 share/man/man1/trireme-stream.1.gz share/man/man1/triremed.1.gz
 """.split()
 

@@ -16,18 +16,51 @@ echo "${COMPREPLY[@]}"
 
 class CommandLineTest(ProductionTest):
     @covers("completion")
-    def test_bash_completes_stream_names(self):
+    def test_bash_completes_the_names_in_the_cluster(self):
         for name in ("orders", "offers", "clicks"):
             self.root.text("stream create", name, "--wait")
-        user = self.user(allow("ListStreams"))
+        self.root.text("queue create", "jobs", "--stream", "clicks")
+        self.consume(self.root, "orders", "billing", len(self.put("orders", ["x"])))
+        user = self.user(roles=["view"])
         self.assertIn("complete ", user.local("completion", "bash"))
         flags = " ".join(map(str, user.connection_flags("30s")))
-        completed = subprocess.check_output(
-            ["bash", "-c", COMPLETE_IN_BASH, user.program, f"trireme {flags} tail o"],
-            env=user.environment(),
-            text=True,
-        )
-        self.assertEqual(completed, "offers orders\n")
+        for typed, expected in {
+            "tail o": "offers orders",
+            "group reset orders ": "billing",
+            "consume orders --group b": "billing",
+            "queue describe ": "jobs",
+            "queue create ": "",
+        }.items():
+            line = f"trireme {flags} {typed}"
+            completed = subprocess.check_output(
+                ["bash", "-c", COMPLETE_IN_BASH, user.program, line],
+                env=user.environment(),
+                text=True,
+            )
+            self.assertEqual(completed.strip(), expected, typed)
+
+    def test_a_hint_explains_why_the_saved_key_was_not_used(self):
+        environment = self.root.environment()
+        key = f"{self.root.key.id}\n{self.root.key.secret}\n"
+        address = f"https://{self.cluster.nodes[0].address}"
+        node = ("--endpoint", address, "--tls-ca", self.cluster.authority)
+
+        def run(*words, key_id="", stdin=""):
+            return subprocess.run(
+                [self.root.program, *words],
+                env={**environment, "AWS_ACCESS_KEY_ID": key_id},
+                input=stdin,
+                capture_output=True,
+                text=True,
+                check=False,
+            )
+
+        self.addCleanup(run, "context", "delete", "prod")
+        run("context", "save", "prod", *node).check_returncode()
+        run("login", stdin=key).check_returncode()
+        self.assertIn("AWS_ACCESS_KEY_ID overrides", run("whoami", key_id="any").stderr)
+        self.assertIn("add --context prod", run("stream", "list", *node).stderr)
+        run("stream", "list", *node, "--context", "prod").check_returncode()
 
     @covers("version")
     def test_version_lists_the_nodes(self):

@@ -72,6 +72,19 @@ TEST_F(CommandLineTest, CompletesTheStreamsOfTheClusterOnTheLine) {
   EXPECT_EQ(Complete({"--endpoint", "nowhere", "tail", ""}), "");
 }
 
+TEST_F(CommandLineTest, HelpIsAlsoACommand) {
+  ASSERT_EQ(RunAnywhere({"stream", "create", "--help"}), kExitOk);
+  const std::string help = out_;
+  EXPECT_EQ(RunAnywhere({"help", "stream", "create"}), kExitOk);
+  EXPECT_EQ(out_, help);
+}
+
+TEST_F(CommandLineTest, LsListsToo) {
+  MakeStream();
+  EXPECT_EQ(Run({"shard", "ls", "s"}), kExitOk);
+  EXPECT_THAT(out_, ::testing::HasSubstr("shardId-000000000001"));
+}
+
 TEST_F(CommandLineTest, VersionNeedsNoCluster) {
   ASSERT_EQ(RunAnywhere({"--version"}), kExitOk);
   const std::string version = out_;
