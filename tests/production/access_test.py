@@ -217,13 +217,17 @@ class AuthenticationModeTest(ProductionTest):
         def admits_anonymous():
             return anonymous.attempt("stream list").returncode == 0
 
+        def status_for_people():
+            address = ("--endpoint", f"https://{node.address}")
+            return user.local("auth status", *address, "--tls-ca", cluster.authority)
+
         self.assertFalse(admits_anonymous())
         user.text("auth disable")
         self.assertEqual(user.cli("auth status")["AccessMode"], "OPEN")
         self.assertTrue(admits_anonymous())
-        self.assertRegex(user.text("auth status"), r"^authentication is disabled, \d")
+        self.assertRegex(status_for_people(), r"^authentication is disabled, \d")
         user.text("auth enable")
-        self.assertRegex(user.text("auth status"), r"^authentication is enabled, \d")
+        self.assertRegex(status_for_people(), r"^authentication is enabled, \d")
         self.assertFalse(admits_anonymous())
         # The names of release 0.2 do the same.
         user.text("access open")
