@@ -52,7 +52,7 @@ absl::Status CheckTlsSections(const NodeConfig& config) {
 absl::Status CheckPeerAuthority(const std::optional<TlsFiles>& files) {
   if (!files.has_value()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const TlsContents contents, ReadTlsFiles(*files));
-  const absl::Status verified = CheckSignedByAuthority(contents);
+  absl::Status verified = CheckSignedByAuthority(contents);
   if (verified.ok()) return verified;
   return absl::InvalidArgumentError(absl::StrCat(
       "cannot use `peer_tls`: the CA in ", files->ca, " did not sign ",
