@@ -4,9 +4,14 @@ import unittest
 
 from clients import CallError
 from deployment import allow, deny
+from processes import wait_for
 from production import ProductionTest, arn, covers, encoded, events, shard_id
 
 GROUP = "billing"
+
+
+def is_serving(client):
+    return client.attempt("whoami").returncode == 0
 
 
 class GroupResetTest(ProductionTest):
@@ -74,6 +79,24 @@ class GroupResetTest(ProductionTest):
         for user in (self.worker, denied):
             with self.assertRaisesRegex(CallError, "^PERMISSION_DENIED"):
                 user.rpc("ConsumerGroups/ResetConsumerGroupShard", **request)
+
+    def test_a_restarted_node_resets_a_shard_that_moved_while_it_was_down(self):
+        self.start("moved")
+        numbers = self.put_to("0", "a", "b")
+        self.assertEqual(self.processed(2), ["a", "b"])
+        node = self.cluster.nodes[2]
+        node.kill()
+        self.move_shard(self.stream, 0)
+        numbers += self.put_to("0", "c", "d")
+        node.start()
+        self.operator = self.operator.through(node)
+        wait_for("the node to serve", lambda: is_serving(self.root.through(node)))
+
+        self.reset("--from", numbers[3])
+        self.assertEqual(self.processed(1), ["d"])
+        self.reset("--from", numbers[1])
+        self.assertEqual(self.processed(3), ["b", "c", "d"])
+        self.cluster.wait_until_healthy()
 
     def test_a_rewound_parent_is_replayed_before_its_children(self):
         self.start("split")
