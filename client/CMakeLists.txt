@@ -105,6 +105,11 @@ target_link_libraries(trireme_lambda
   PRIVATE trireme_warnings trireme_objects trireme_text absl::str_format
           nlohmann_json::nlohmann_json)
 
+# The data of `trireme bench`, which the benchmarks in tests/ also write.
+add_library(trireme_sample_records STATIC cli/bench/sample_records.cc)
+target_link_libraries(trireme_sample_records
+  PUBLIC absl::strings PRIVATE trireme_warnings absl::str_format)
+
 # The command line, all but main: tests run its commands in their process.
 add_library(trireme_cli STATIC
   # The parser of options is compiled with each unit that has some.
@@ -115,6 +120,7 @@ add_library(trireme_cli STATIC
   cli/backup_run_commands.cc
   cli/backup_verify_command.cc
   cli/balance_command.cc
+  cli/bench/bench_command.cc
   cli/cell_commands.cc
   cli/restore_command.cc
   cli/capacity_commands.cc
@@ -147,6 +153,11 @@ add_library(trireme_cli STATIC
   cli/completion.cc
   cli/usage_errors.cc
   # What they call.
+  cli/bench/bench_readers.cc
+  cli/bench/bench_report.cc
+  cli/bench/bench_run.cc
+  cli/bench/bench_tally.cc
+  cli/bench/bench_writers.cc
   cli/certificates.cc
   cli/cluster_health.cc
   cli/contexts.cc
@@ -179,7 +190,7 @@ add_library(trireme_cli STATIC
 )
 target_link_libraries(trireme_cli
   PUBLIC trireme_client PkgConfig::CLI11 nlohmann_json::nlohmann_json
-         absl::str_format
+         absl::str_format trireme_sample_records
   PRIVATE trireme_warnings trireme_backup trireme_lambda trireme_processes
           trireme_text OpenSSL::Crypto)
 # It is mostly options and texts; records pass through the library.

@@ -397,8 +397,11 @@ void GroupLoop::ProposeWaiting(RaftGroup& group) {
                         std::min(options_.batch_bytes_max, next_batch_bytes_);
   const bool is_entry = group.waiting_bytes() >= options_.entry_bytes_max / 2;
   if (writing_ && !(is_entry && room > 0)) return;
+  if (!compressor_ && options_.may_compress && options_.may_compress())
+    compressor_.emplace(options_.compressed_batch_bytes_min);
   group.ProposeWaiting(StampFor(group.id()), options_.entry_bytes_max,
-                       std::max<uint64_t>(room, 1));
+                       std::max<uint64_t>(room, 1),
+                       compressor_ ? &*compressor_ : nullptr);
 }
 
 // By the cluster's clock, and never below what is applied: the entries that

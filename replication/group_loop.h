@@ -15,6 +15,7 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -105,6 +106,10 @@ struct GroupLoopOptions {
   uint64_t disk_free_bytes_min = 256u << 20;
   // How fast shards take records. None: as fast as they come.
   std::optional<PutLimits> put_limits;
+  // Whether all nodes can read compressed entries. It is asked until it says
+  // yes. Empty: entries are never compressed.
+  std::function<bool()> may_compress;
+  size_t compressed_batch_bytes_min = kCompressedBatchBytesMin;
 };
 
 class GroupLoop final : public Replicas, public EnvelopeReceiver {
@@ -313,7 +318,8 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
     absl::Duration until;
   };
   std::map<GroupId, Deposed> deposed_;
-  std::optional<ShardRates> shard_rates_;  // None: no limits.
+  std::optional<ShardRates> shard_rates_;      // None: no limits.
+  std::optional<BatchCompressor> compressor_;  // None: not allowed yet.
   RateLedger rate_ledger_;
   uint64_t next_read_;  // Numbers read contexts and questions alike.
   absl::flat_hash_map<uint64_t, ReadOrigin> reads_;  // By the core's context.

@@ -51,16 +51,16 @@ void RaftGroup::Enqueue(PendingProposal proposal) {
 }
 
 void RaftGroup::ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
-                               uint64_t bytes_max) {
-  uint64_t bytes = 0;
+                               uint64_t bytes_max,
+                               BatchCompressor* compressor) {
+  const uint64_t waiting_before = waiting_.bytes();
   while (!waiting_.empty() && core_.role() == raft::Role::kLeader &&
          core_.uncommitted_bytes() < uncommitted_bytes_max_ &&
-         bytes < bytes_max) {
+         waiting_before - waiting_.bytes() < bytes_max) {
     RaiseStamp(now_ms);
     std::vector<PendingProposal> proposals =
         waiting_.TakeEntry(entry_bytes_max);
-    Packed packed = Pack(proposals);
-    bytes += packed.payload.size();
+    Packed packed = Pack(proposals, compressor);
     const uint32_t crc = Crc32c(packed.payload);
     const absl::StatusOr<LogIndex> index =
         core_.Propose(MakePayload(std::move(packed.payload)), crc);
@@ -73,10 +73,10 @@ void RaftGroup::ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
   }
 }
 
-RaftGroup::Packed RaftGroup::Pack(
-    const std::vector<PendingProposal>& proposals) const {
+RaftGroup::Packed RaftGroup::Pack(const std::vector<PendingProposal>& proposals,
+                                  BatchCompressor* compressor) const {
   const std::string& command = proposals.front().body->command;
-  if (command.empty()) return PackRecords(proposals);
+  if (command.empty()) return PackRecords(proposals, compressor);
   Packed packed;
   packed.payload = EncodeCommandPayload(stamp_ms_, command);
   packed.parts.emplace_back();
@@ -84,7 +84,8 @@ RaftGroup::Packed RaftGroup::Pack(
 }
 
 RaftGroup::Packed RaftGroup::PackRecords(
-    const std::vector<PendingProposal>& proposals) const {
+    const std::vector<PendingProposal>& proposals,
+    BatchCompressor* compressor) const {
   struct Piece {
     size_t proposal;
     size_t put;
@@ -121,7 +122,7 @@ RaftGroup::Packed RaftGroup::PackRecords(
     at.position += piece.batch.record_count;
     batches.push_back(std::move(piece.batch));
   }
-  packed.payload = EncodeRecordsPayload(stamp_ms_, batches);
+  packed.payload = EncodeRecordsPayload(stamp_ms_, batches, compressor);
   return packed;
 }
 

@@ -20,6 +20,7 @@
 #include "replication/inbox.h"
 #include "replication/proposal_queue.h"
 #include "replication/raft/raft.h"
+#include "storage/base/batch_compression.h"
 #include "storage/base/ids.h"
 #include "storage/log/segment_log.h"
 #include "storage/state/replicated_state.h"
@@ -42,9 +43,11 @@ class RaftGroup {
   bool has_waiting() const { return !waiting_.empty(); }
   uint64_t waiting_bytes() const { return waiting_.bytes(); }
   // Packs what waits into entries of up to `entry_bytes_max` and proposes
-  // them, as far as the core takes them, until `bytes_max` are reached.
+  // them, as far as the core takes them, until `bytes_max` are reached. Both
+  // limits count bytes before compression. `compressor` may be null.
   void ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
-                      uint64_t bytes_max);
+                      uint64_t bytes_max,
+                      BatchCompressor* compressor = nullptr);
   // Everything not yet packed, when this replica does not lead any more.
   std::vector<PendingProposal> TakeWaiting();
 
@@ -91,8 +94,10 @@ class RaftGroup {
     std::vector<std::vector<ProposalPart>> parts;  // One a proposal.
   };
 
-  Packed Pack(const std::vector<PendingProposal>& proposals) const;
-  Packed PackRecords(const std::vector<PendingProposal>& proposals) const;
+  Packed Pack(const std::vector<PendingProposal>& proposals,
+              BatchCompressor* compressor) const;
+  Packed PackRecords(const std::vector<PendingProposal>& proposals,
+                     BatchCompressor* compressor) const;
   void AddWaiters(std::vector<PendingProposal> proposals, Packed packed,
                   LogIndex index);
   EntryWaiters TakeWaitersUpTo(const raft::Entry& entry);

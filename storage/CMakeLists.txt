@@ -6,6 +6,7 @@ add_subdirectory(backup)
 # The vocabulary and the formats, without RocksDB, so that the command line can
 # read backups.
 add_library(trireme_formats STATIC
+  base/batch_compression.cc
   base/clock.cc
   base/crc32c.cc
   base/entry_payload.cc
@@ -47,12 +48,12 @@ add_library(trireme_formats STATIC
   consumer_groups/lease_lineage.cc
   queues/journal_replay.cc
   queues/queue_state.cc
-  shards/block.cc
   shards/claims.cc
   shards/producer_row.cc
   shards/retention.cc
   shards/shard_table.cc
   state/group_install.cc
+  store/block.cc
   store/keys.cc
   tables/item_tables.cc
   tables/table_commands.cc
@@ -63,7 +64,8 @@ target_link_libraries(trireme_formats
          absl::flat_hash_map absl::flat_hash_set absl::btree absl::int128
          absl::synchronization absl::cord absl::function_ref absl::core_headers
          trireme_command_proto
-  PRIVATE trireme_warnings PkgConfig::ISAL OpenSSL::Crypto spdlog::spdlog)
+  PRIVATE trireme_warnings PkgConfig::ISAL PkgConfig::ZSTD OpenSSL::Crypto
+          spdlog::spdlog)
 
 # The node's write-ahead log, and the state that committed entries build.
 add_library(trireme_storage STATIC
@@ -95,6 +97,7 @@ add_library(trireme_storage STATIC
   state/state_transfer.cc
   state/state_watch.cc
   store/block_sizes.cc
+  store/flush_compression.cc
   store/held_blocks.cc
   store/held_rows.cc
   store/rocksdb_options.cc

@@ -290,6 +290,7 @@ int RunTrireme(std::vector<std::string> arguments, Console& console,
   AddCellCommands(app, session);
   AddBackupCommands(app, session);
   AddDebugCommand(app, session);
+  AddBenchCommand(app, session);
   AddDemoCommand(app, session);
   AddCompletionCommand(app, session);
   AddVersionCommand(app, session);

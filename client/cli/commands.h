@@ -49,6 +49,7 @@ void AddRestoreCommand(CLI::App& backup, Session& session);
 void AddBackupVerifyCommand(CLI::App& backup, Session& session);
 void AddBackupRunCommands(CLI::App& backup, Session& session);
 void AddDebugCommand(CLI::App& app, Session& session);
+void AddBenchCommand(CLI::App& app, Session& session);
 void AddDemoCommand(CLI::App& app, Session& session);
 void AddVersionCommand(CLI::App& app, Session& session);
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -22,8 +21,30 @@ int ClassOf(double ms) {
 
 }  // namespace
 
+void Latencies::Add(int64_t nanoseconds) {
+  const auto index =
+      static_cast<size_t>(ClassOf(static_cast<double>(nanoseconds) / 1e6));
+  if (index >= counts_.size()) counts_.resize(index + 1);
+  ++counts_[index];
+  max_ns_ = std::max(max_ns_, nanoseconds);
+  if (++size_ <= kSamplesMax) return nanoseconds_.push_back(nanoseconds);
+  const size_t replaced = random_() % size_;
+  if (replaced < kSamplesMax) nanoseconds_[replaced] = nanoseconds;
+}
+
+std::vector<Latencies::Bucket> Latencies::Buckets() const {
+  std::vector<Bucket> buckets;
+  for (size_t i = 0; i < counts_.size(); ++i) {
+    if (buckets.empty() && counts_[i] == 0) continue;
+    buckets.push_back(
+        {std::ldexp(kFirstClassMs, static_cast<int>(i)), counts_[i]});
+  }
+  return buckets;
+}
+
 double Latencies::Percentile(double fraction) const {
   if (nanoseconds_.empty()) return 0;
+  if (fraction >= 1) return static_cast<double>(max_ns_) / 1e6;
   std::vector<int64_t> sorted = nanoseconds_;
   const auto rank = static_cast<size_t>(
       std::ceil(fraction * static_cast<double>(sorted.size())));
@@ -34,21 +55,14 @@ double Latencies::Percentile(double fraction) const {
 
 void Latencies::PrintHistogram(std::ostream& out, bool utf8) const {
   if (nanoseconds_.empty()) return;
-  std::map<int, uint64_t> classes;
-  for (const int64_t ns : nanoseconds_) {
-    ++classes[ClassOf(static_cast<double>(ns) / 1e6)];
-  }
-  uint64_t most = 0;
-  for (const auto& [index, count] : classes) most = std::max(most, count);
-  const int last = classes.rbegin()->first;
-  for (int i = classes.begin()->first; i <= last; ++i) {
+  const uint64_t most = *std::max_element(counts_.begin(), counts_.end());
+  for (const Bucket& bucket : Buckets()) {
     // Rounded up, so that a class that is not empty shows.
-    const size_t length = (classes[i] * kHistogramWidth + most - 1) / most;
+    const size_t length = (bucket.count * kHistogramWidth + most - 1) / most;
     std::string bar;
     for (size_t j = 0; j < length; ++j) bar += utf8 ? "█" : "#";
-    const std::string upto =
-        absl::StrFormat("%g ms", std::ldexp(kFirstClassMs, i));
-    out << absl::StrFormat("  <= %9s  %9s  ", upto, FormatCount(classes[i]))
+    const std::string upto = absl::StrFormat("%g ms", bucket.up_to_ms);
+    out << absl::StrFormat("  <= %9s  %9s  ", upto, FormatCount(bucket.count))
         << bar << "\n";
   }
 }

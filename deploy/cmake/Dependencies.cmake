@@ -35,8 +35,8 @@ trireme_find(OpenSSL 3.0 libssl-dev)
 # files, too, which are people's schemas: the headers for that are libprotoc-dev's.
 trireme_find(Protobuf 3.21 "libprotobuf-dev libprotoc-dev protobuf-compiler")
 trireme_find(gRPC 1.51 "libgrpc++-dev protobuf-compiler-grpc" CONFIG)
-# Compressed records and bodies of HTTP; RocksDB needs it too (BSD-3-Clause or
-# GPL-2.0).
+# Compression of records, in the log, in RocksDB and by clients, and of HTTP
+# bodies (BSD-3-Clause or GPL-2.0).
 trireme_find_pkg(ZSTD libzstd 1.5 libzstd-dev)
 # The tree of a request's members; JSON of --output json (MIT).
 trireme_find(nlohmann_json 3.11 nlohmann-json3-dev CONFIG)

@@ -25,8 +25,8 @@
 #include "server/tables/data_key_operations.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
-#include "storage/shards/block.h"
 #include "storage/state/group_install.h"
+#include "storage/store/block.h"
 #include "storage/tables/item_table_set.h"
 #include "trireme/internal/command.pb.h"
 

@@ -262,6 +262,8 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.auto_balance = section->FlagOr("auto_balance", config.auto_balance);
   config.auto_cells = section->FlagOr("auto_cells", config.auto_cells);
   config.peer_links = section->FlagOr("peer_links", config.peer_links);
+  config.compresses =
+      section->Choice("compression", {"zstd", "none"}) == "zstd";
   // One value for now: a key already so that a file says what it relies on.
   section->Choice("durability", {"fsync"});
   ReadLimits(section, &config.limits);

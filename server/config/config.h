@@ -67,6 +67,7 @@ struct NodeConfig {
   bool auto_balance = true;      // Of what the groups take.
   bool auto_cells = true;        // Of nodes that wait to be taken in.
   bool peer_links = true;        // False: all traffic between nodes uses gRPC.
+  bool compresses = true;        // Records, in the log and in the store.
   ReadFrom read = ReadFrom::kLeader;
   LimitsOptions limits;
   ChannelPlaces channels;

@@ -168,6 +168,7 @@ NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity) {
   options.limits = config.limits;
   if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
   if (config.disk > 0) LimitDisk(config.disk, &options);
+  options.state.compresses = config.compresses;
   options.state.stop_opening = StopIsPending;
   return options;
 }

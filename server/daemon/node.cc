@@ -26,6 +26,8 @@ constexpr absl::Duration kExpiryBarrierTimeout = absl::Seconds(2);
 // log's files can be recycled.
 constexpr absl::Duration kFlushPeriod = absl::Minutes(1);
 
+constexpr uint32_t kCompressionFormatLevel = 3;
+
 // Three stages, and what two peers send.
 constexpr size_t kCrewThreads = 5;
 
@@ -169,6 +171,11 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   loop_options.log_own_leaderships_only = options.log_own_leaderships_only;
   loop_options.put_limits =
       PutLimitsOf(options.limits, &node->state_->catalog());
+  if (options.state.compresses) {
+    loop_options.may_compress = [catalog = &node->state_->catalog()] {
+      return catalog->account().format_level >= kCompressionFormatLevel;
+    };
+  }
   const auto on_fatal = [node = node.get()](absl::Status why) {
     node->OnFatal(why);
   };

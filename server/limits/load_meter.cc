@@ -79,8 +79,11 @@ void LoadMeter::Add(const ShardBatch& batch, int64_t stamp_ms,
   while (slices.front().begin_ms < stamp_ms - kWindowMs - kSliceMs)
     slices.pop_front();
   Slice& slice = slices.back();
+  std::string expanded;
+  const absl::StatusOr<absl::string_view> records = batch.Records(&expanded);
+  if (!records.ok()) return;  // The batch's readers report the error.
   std::string opened;
-  RecordBatchReader reader(batch.batch);
+  RecordBatchReader reader(*records);
   RecordView record;
   while (reader.Next(&record)) {
     const uint64_t bytes = ContentBytes(record);

@@ -24,7 +24,7 @@ void WriteMeter::OnApplied(const CommittedEntry& /*entry*/,
     const ShardBatch& written = applied.written;
     if (!applied.status.ok() || written.record_count == 0) continue;
     now_.taken[written.shard] +=
-        written.batch.size() + written.record_count * kRecordCost;
+        written.record_bytes() + written.record_count * kRecordCost;
   }
 }
 

@@ -40,7 +40,7 @@ void WrittenStreams::OnApplied(const CommittedEntry& /*entry*/,
   for (const AppliedBatch& applied : result.batches) {
     if (!applied.status.ok()) continue;
     Written& written = written_[applied.written.shard.stream];
-    written.bytes += applied.written.batch.size();
+    written.bytes += applied.written.record_bytes();
     written.records += applied.written.record_count;
   }
 }

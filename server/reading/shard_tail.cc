@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "storage/base/batch_compression.h"
+#include "storage/base/status_macros.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -29,9 +31,11 @@ absl::StatusOr<EncodedBatch> TailBlock::Encode(const Shard& shard,
   absl::MutexLock lock(&mu_);
   *fresh = encoded_ == nullptr;
   if (*fresh) {
+    std::string expanded;
+    if (is_compressed_) RETURN_IF_ERROR(ExpandBatch(batch_, &expanded));
     absl::StatusOr<std::string> bytes = EncodeRecords(
-        {shard.index, shard.created_s, first, arrival_ms_, stream_}, batch_,
-        keys);
+        {shard.index, shard.created_s, first, arrival_ms_, stream_},
+        is_compressed_ ? expanded : batch_, keys);
     if (!bytes.ok()) return bytes.status();
     encoded_ = std::make_shared<const std::string>(*std::move(bytes));
     batch_ = absl::string_view();
@@ -71,8 +75,9 @@ void ShardTails::OnApplied(const CommittedEntry& entry,
       Hold(batch.shard, tail,
            std::make_shared<TailBlock>(
                batch.shard.stream, first, batch.record_count, result.stamp_ms,
-               owner, must_copy ? absl::string_view(*owner) : batch.batch),
-           batch.batch.size());
+               owner, must_copy ? absl::string_view(*owner) : batch.batch,
+               batch.is_compressed()),
+           batch.record_bytes());
     }
     excess = TakeExcess();
   }

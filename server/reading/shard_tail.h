@@ -39,11 +39,13 @@ namespace trireme {
 class TailBlock {
  public:
   TailBlock(StreamId stream, Counter first, uint32_t record_count,
-            int64_t arrival_ms, Payload payload, absl::string_view batch)
+            int64_t arrival_ms, Payload payload, absl::string_view batch,
+            bool is_compressed = false)
       : stream_(stream),
         first_(first),
         record_count_(record_count),
         arrival_ms_(arrival_ms),
+        is_compressed_(is_compressed),
         payload_(std::move(payload)),
         batch_(batch) {}
 
@@ -63,6 +65,7 @@ class TailBlock {
   const Counter first_;
   const uint32_t record_count_;
   const int64_t arrival_ms_;
+  const bool is_compressed_;
 
   absl::Mutex mu_;
   Payload payload_ ABSL_GUARDED_BY(mu_);  // Holds batch_; null once encoded.

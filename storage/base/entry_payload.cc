@@ -2,6 +2,7 @@
 
 #include <google/protobuf/arena.h>
 
+#include <functional>
 #include <limits>
 
 #include "absl/container/flat_hash_set.h"
@@ -16,11 +17,13 @@ namespace trireme {
 namespace {
 
 constexpr uint8_t kPayloadVersion = 1;
+constexpr uint8_t kCompressedPayloadVersion = 2;
+constexpr uint32_t kCompressedBit = 1U << 31;  // In a batch's record count.
 
-void AppendHeader(PayloadKind kind, uint32_t batch_count, int64_t stamp_ms,
-                  std::string* out) {
+void AppendHeader(PayloadKind kind, uint8_t version, uint32_t batch_count,
+                  int64_t stamp_ms, std::string* out) {
   AppendLittle(static_cast<uint8_t>(kind), out);
-  AppendLittle(kPayloadVersion, out);
+  AppendLittle(version, out);
   AppendLittle(uint16_t{0}, out);
   AppendLittle(batch_count, out);
   AppendLittle(stamp_ms, out);
@@ -37,21 +40,24 @@ v1::EntryStamps& NewStamps(google::protobuf::Arena& arena) {
 }
 
 // Two batches of one shard would get the same counters.
-bool ShardsAreDistinct(const std::vector<ShardBatch>& batches) {
+template <typename Batch, typename ShardOf>
+bool ShardsAreDistinct(const std::vector<Batch>& batches, ShardOf shard_of) {
   // Proposers mostly sort, and then one pass of compares is enough.
   bool ascending = true;
-  for (size_t i = 1; i < batches.size() && ascending; ++i)
-    ascending = batches[i - 1].shard < batches[i].shard;
+  for (size_t i = 1; i < batches.size() && ascending; ++i) {
+    ascending = std::invoke(shard_of, batches[i - 1]) <
+                std::invoke(shard_of, batches[i]);
+  }
   if (ascending) return true;
   absl::flat_hash_set<ShardKey> seen;
   seen.reserve(batches.size());
-  for (const ShardBatch& batch : batches) {
-    if (!seen.insert(batch.shard).second) return false;
+  for (const Batch& batch : batches) {
+    if (!seen.insert(std::invoke(shard_of, batch)).second) return false;
   }
   return true;
 }
 
-absl::StatusOr<ShardBatch> TakeBatch(ByteCursor* cursor) {
+absl::StatusOr<ShardBatch> TakeBatch(ByteCursor* cursor, uint8_t version) {
   uint32_t stream = 0;
   uint32_t shard = 0;
   uint32_t bytes = 0;
@@ -61,8 +67,15 @@ absl::StatusOr<ShardBatch> TakeBatch(ByteCursor* cursor) {
       cursor->TakeLittle(&batch.record_count) && cursor->TakeLittle(&bytes) &&
       cursor->TakeBytes(bytes, &batch.batch);
   if (!whole) return MalformedPayload("it ends in the middle of a batch");
+  if (version == kCompressedPayloadVersion &&
+      (batch.record_count & kCompressedBit) != 0) {
+    batch.record_count -= kCompressedBit;
+    batch.expanded_bytes = ExpandedBytes(batch.batch).value_or(0);
+    if (!batch.is_compressed())
+      return MalformedPayload("a compressed batch has an invalid header");
+  }
   if (batch.record_count == 0 || batch.record_count > kEntryPositionsMax ||
-      batch.record_count > bytes / kRecordHeaderBytes)
+      batch.record_count > batch.record_bytes() / kRecordHeaderBytes)
     return MalformedPayload("invalid record count");
   batch.shard = {StreamId(stream), ShardIndex(shard)};
   return batch;
@@ -103,64 +116,108 @@ absl::Status AddStamps(v1::EntryStamps* stamps,
   return absl::OkStatus();
 }
 
-}  // namespace
+// The pieces of one shard, which become one batch.
+struct JoinedBatch {
+  std::span<const ShardBatch> pieces;
+  uint32_t record_count = 0;
+  uint64_t bytes = 0;           // As it is written.
+  std::string compressed = {};  // Empty: the pieces are written as they are.
 
-std::string EncodeRecordsPayload(int64_t stamp_ms,
-                                 std::span<const ShardBatch> pieces) {
-  std::vector<ShardBatch> wholes;  // Without bytes: their length is enough.
-  std::vector<uint64_t> sizes;
-  google::protobuf::Arena arena;
-  v1::EntryStamps& stamps = NewStamps(arena);
-  uint64_t total = kPayloadHeaderBytes;
+  ShardKey shard() const { return pieces.front().shard; }
+};
+
+std::vector<JoinedBatch> Join(std::span<const ShardBatch> pieces,
+                              v1::EntryStamps* stamps) {
+  std::vector<JoinedBatch> batches;
+  batches.reserve(pieces.size());
   for (const ShardBatch& piece : pieces) {
-    if (wholes.empty() || wholes.back().shard != piece.shard) {
-      wholes.push_back({piece.shard, 0, {}});
-      sizes.push_back(0);
-      total += kShardBatchHeaderBytes;
-    }
+    CHECK(!piece.is_compressed(), "a compressed piece cannot be joined");
+    if (batches.empty() || batches.back().shard() != piece.shard)
+      batches.push_back({{&piece, size_t{0}}});
+    JoinedBatch& batch = batches.back();
     for (const StampedRecords& stamped : piece.stamped) {
-      v1::BatchStamp& encoded = *stamps.add_stamps();
-      encoded.set_batch(static_cast<uint32_t>(wholes.size()) - 1);
-      encoded.set_first(wholes.back().record_count + stamped.first);
+      v1::BatchStamp& encoded = *stamps->add_stamps();
+      encoded.set_batch(static_cast<uint32_t>(batches.size()) - 1);
+      encoded.set_first(batch.record_count + stamped.first);
       EncodeStamp(*stamped.stamp, encoded.mutable_stamp());
     }
-    wholes.back().record_count += piece.record_count;
-    sizes.back() += piece.batch.size();
-    total += piece.batch.size();
+    batch.pieces = {batch.pieces.data(), batch.pieces.size() + 1};
+    batch.record_count += piece.record_count;
+    batch.bytes += piece.batch.size();
   }
-  CHECK(ShardsAreDistinct(wholes), "pieces of a shard stand apart");
+  return batches;
+}
 
+bool MaybeCompress(BatchCompressor* compressor, JoinedBatch* batch) {
+  if (compressor == nullptr || !compressor->Takes(batch->bytes)) return false;
+  std::vector<absl::string_view> pieces;
+  pieces.reserve(batch->pieces.size());
+  for (const ShardBatch& piece : batch->pieces) pieces.push_back(piece.batch);
+  batch->compressed = compressor->Compress(batch->shard().stream, pieces);
+  if (batch->compressed.empty()) return false;
+  batch->bytes = batch->compressed.size();
+  return true;
+}
+
+void AppendBatch(const JoinedBatch& batch, std::string* out) {
+  CHECK(batch.record_count >= 1 && batch.record_count <= kEntryPositionsMax,
+        "records of a shard in one entry");
+  CHECK(batch.bytes <= std::numeric_limits<uint32_t>::max(), "batch too long");
+  const bool is_compressed = !batch.compressed.empty();
+  AppendLittle(batch.shard().stream.value(), out);
+  AppendLittle(batch.shard().shard.value(), out);
+  AppendLittle(batch.record_count | (is_compressed ? kCompressedBit : 0), out);
+  AppendLittle(static_cast<uint32_t>(batch.bytes), out);
+  if (is_compressed) {
+    out->append(batch.compressed);
+    return;
+  }
+  for (const ShardBatch& piece : batch.pieces)
+    out->append(piece.batch.data(), piece.batch.size());
+}
+
+}  // namespace
+
+absl::StatusOr<absl::string_view> ShardBatch::Records(
+    std::string* buffer) const {
+  if (!is_compressed()) return batch;
+  RETURN_IF_ERROR(ExpandBatch(batch, buffer));
+  return absl::string_view(*buffer);
+}
+
+std::string EncodeRecordsPayload(int64_t stamp_ms,
+                                 std::span<const ShardBatch> pieces,
+                                 BatchCompressor* compressor) {
+  google::protobuf::Arena arena;
+  v1::EntryStamps& stamps = NewStamps(arena);
+  std::vector<JoinedBatch> batches = Join(pieces, &stamps);
+  CHECK(ShardsAreDistinct(batches, &JoinedBatch::shard),
+        "pieces of a shard stand apart");
+  uint8_t version = kPayloadVersion;
+  uint64_t total = kPayloadHeaderBytes;
+  for (JoinedBatch& batch : batches) {
+    if (MaybeCompress(compressor, &batch)) version = kCompressedPayloadVersion;
+    total += kShardBatchHeaderBytes + batch.bytes;
+  }
   const bool is_stamped = !stamps.stamps().empty();
   const uint32_t stamp_bytes =
       is_stamped ? static_cast<uint32_t>(stamps.ByteSizeLong()) : 0;
   std::string out;
   out.reserve(total + sizeof(stamp_bytes) + stamp_bytes);
   AppendHeader(is_stamped ? PayloadKind::kStamped : PayloadKind::kRecords,
-               static_cast<uint32_t>(wholes.size()), stamp_ms, &out);
+               version, static_cast<uint32_t>(batches.size()), stamp_ms, &out);
   if (is_stamped) {
     AppendLittle(stamp_bytes, &out);
     stamps.AppendToString(&out);
   }
-  size_t next = 0;  // The piece to write next.
-  for (size_t i = 0; i < wholes.size(); ++i) {
-    const ShardBatch& whole = wholes[i];
-    CHECK(whole.record_count >= 1 && whole.record_count <= kEntryPositionsMax,
-          "records of a shard in one entry");
-    CHECK(sizes[i] <= std::numeric_limits<uint32_t>::max(), "batch too long");
-    AppendLittle(whole.shard.stream.value(), &out);
-    AppendLittle(whole.shard.shard.value(), &out);
-    AppendLittle(whole.record_count, &out);
-    AppendLittle(static_cast<uint32_t>(sizes[i]), &out);
-    for (; next < pieces.size() && pieces[next].shard == whole.shard; ++next)
-      out.append(pieces[next].batch.data(), pieces[next].batch.size());
-  }
+  for (const JoinedBatch& batch : batches) AppendBatch(batch, &out);
   return out;
 }
 
 std::string EncodeCommandPayload(int64_t stamp_ms, absl::string_view command) {
   std::string out;
   out.reserve(kPayloadHeaderBytes + command.size());
-  AppendHeader(PayloadKind::kCommand, 0, stamp_ms, &out);
+  AppendHeader(PayloadKind::kCommand, kPayloadVersion, 0, stamp_ms, &out);
   out.append(command.data(), command.size());
   return out;
 }
@@ -177,7 +234,8 @@ absl::StatusOr<DecodedPayload> DecodePayload(absl::string_view payload) {
                      cursor.TakeLittle(&batch_count) &&
                      cursor.TakeLittle(&decoded.stamp_ms);
   if (!whole) return MalformedPayload("it is shorter than its header");
-  if (version != kPayloadVersion || zero != 0)
+  if (version < kPayloadVersion || version > kCompressedPayloadVersion ||
+      zero != 0)
     return MalformedPayload(absl::StrCat("unknown version ", version));
   decoded.kind = static_cast<PayloadKind>(kind);
   if (decoded.kind == PayloadKind::kCommand) {
@@ -199,13 +257,13 @@ absl::StatusOr<DecodedPayload> DecodePayload(absl::string_view payload) {
     return MalformedPayload("the batch count exceeds the payload's size");
   decoded.batches.reserve(batch_count);
   for (uint32_t i = 0; i < batch_count; ++i) {
-    ASSIGN_OR_RETURN(ShardBatch batch, TakeBatch(&cursor));
+    ASSIGN_OR_RETURN(ShardBatch batch, TakeBatch(&cursor, version));
     decoded.batches.push_back(std::move(batch));
   }
   RETURN_IF_ERROR(AddStamps(&stamps, &decoded.batches));
   if (!cursor.empty())
     return MalformedPayload("unexpected bytes after the last batch");
-  if (!ShardsAreDistinct(decoded.batches))
+  if (!ShardsAreDistinct(decoded.batches, &ShardBatch::shard))
     return MalformedPayload("a shard appears twice");
   return decoded;
 }

@@ -2,13 +2,15 @@
 // "Entry payload"): either records of many shards, with the stamps of their
 // producers if any have some, or one command.
 //
-//   payload  = kind u8 | version u8 (1) | zero u16 | batch_count u32 |
+//   payload  = kind u8 | version u8 | zero u16 | batch_count u32 |
 //              stamp_ms i64 | body
 //   records:   body = (stream u32 | shard u32 | record_count u32 | bytes u32 |
 //                      batch)*                  one batch a shard
 //   stamped:   body = bytes u32 | a serialized trireme.v1.EntryStamps |
 //                     the body of records
 //   command:   body = a serialized trireme.v1.Command
+// The version is 2 if any batch is compressed, and otherwise 1. The top bit of
+// record_count marks a compressed batch (batch_compression.h).
 // Integers are little-endian. `stamp_ms` is the leader's wall clock in Unix
 // milliseconds, never less than the group's previous one
 // (docs/internals/architecture.md#time): the arrival time of the records.
@@ -23,6 +25,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "storage/base/batch_compression.h"
 #include "storage/base/ids.h"
 #include "storage/base/producer_stamp.h"
 
@@ -39,14 +42,26 @@ inline constexpr size_t kShardBatchHeaderBytes = 16;
 struct ShardBatch {
   ShardKey shard;
   uint32_t record_count = 0;
-  absl::string_view batch;
+  absl::string_view batch;  // May be compressed; see Records().
   std::vector<StampedRecords> stamped = {};  // By first record; none overlap.
+  uint32_t expanded_bytes = 0;               // 0: `batch` is not compressed.
+
+  bool is_compressed() const { return expanded_bytes > 0; }
+  // The size of the encoded records, without compression.
+  size_t record_bytes() const {
+    return is_compressed() ? expanded_bytes : batch.size();
+  }
+  // The encoded records. They are in `buffer` if the batch is compressed.
+  // Errors: DataLoss.
+  absl::StatusOr<absl::string_view> Records(std::string* buffer) const;
 };
 
 // A records payload. Each piece of `pieces` is a part of a shard's batch;
-// pieces of one shard must stand side by side and become one batch.
+// pieces of one shard must stand side by side and become one batch. No piece
+// may be compressed. Without a `compressor`, every release can read the result.
 std::string EncodeRecordsPayload(int64_t stamp_ms,
-                                 std::span<const ShardBatch> pieces);
+                                 std::span<const ShardBatch> pieces,
+                                 BatchCompressor* compressor = nullptr);
 std::string EncodeCommandPayload(int64_t stamp_ms, absl::string_view command);
 
 struct DecodedPayload {

@@ -33,11 +33,14 @@ absl::Status Stale(const ProducerStamp& stamp, uint64_t number,
 }
 
 // The records of `batch` that were written.
-std::string KeepWritten(absl::string_view batch,
+std::string KeepWritten(const ShardBatch& batch,
                         const std::vector<RecordFate>& fates) {
+  std::string expanded;
+  const absl::StatusOr<absl::string_view> records = batch.Records(&expanded);
+  CHECK(records.ok(), records.status().ToString());
   std::string kept;
-  kept.reserve(batch.size());
-  RecordBatchReader reader(batch);
+  kept.reserve(records->size());
+  RecordBatchReader reader(*records);
   RecordView record;
   for (const RecordFate& fate : fates) {
     CHECK(reader.Next(&record), "a batch holds fewer records than it says");
@@ -76,11 +79,14 @@ class Producers::BatchDecider {
       decision.rows.push_back(
           {batch_.shard, {place_.index, ordinal}, std::move(made.row)});
     }
-    decision.batch.written = {batch_.shard, batch_.record_count, batch_.batch};
+    decision.batch.written = {batch_.shard,
+                              batch_.record_count,
+                              batch_.batch,
+                              {},
+                              batch_.expanded_bytes};
     if (written_ == batch_.record_count) return decision;
-    decision.batch.rebuilt = MakePayload(KeepWritten(batch_.batch, fates_));
-    decision.batch.written.record_count = written_;
-    decision.batch.written.batch = *decision.batch.rebuilt;
+    decision.batch.rebuilt = MakePayload(KeepWritten(batch_, fates_));
+    decision.batch.written = {batch_.shard, written_, *decision.batch.rebuilt};
     decision.batch.fates = std::move(fates_);
     return decision;
   }

@@ -45,22 +45,23 @@ absl::Status ShardCursor::SeekIndex(LogIndex index) {
 absl::Status ShardCursor::Take() {
   block_.reset();
   if (!iterator_->Valid()) return NameShard(iterator_->status());
-  ASSIGN_OR_RETURN(block_, VerifyBlock(iterator_->key(), iterator_->value()));
+  ASSIGN_OR_RETURN(block_,
+                   StoredBlock::Verify(iterator_->key(), iterator_->value()));
   return absl::OkStatus();
 }
 
 absl::Status ShardCursor::Settle() {
   while (partition_) {
-    if (block_ && block_->arrival_ms < horizon_ms_) {
+    if (block_ && block_->stored.arrival_ms < horizon_ms_) {
       // Hours of expired blocks may follow: jump over them by the time index.
       ASSIGN_OR_RETURN(const std::optional<IndexRange> second,
                        FindSecond(horizon_ms_));
       if (restored_) {
         RETURN_IF_ERROR(FindTimeHere(horizon_ms_));
       } else if (second) {
-        const LogIndex here = CounterIndex(block_->id.first);
+        const LogIndex here = CounterIndex(block_->stored.id.first);
         RETURN_IF_ERROR(SeekIndex(std::max(second->begin, here)));
-        while (block_ && block_->arrival_ms < horizon_ms_) {
+        while (block_ && block_->stored.arrival_ms < horizon_ms_) {
           iterator_->Next();
           RETURN_IF_ERROR(Take());
         }
@@ -68,7 +69,7 @@ absl::Status ShardCursor::Settle() {
         block_.reset();
       }
     }
-    while (block_ && block_->last() < from_) {
+    while (block_ && block_->stored.last() < from_) {
       iterator_->Next();
       RETURN_IF_ERROR(Take());
     }
@@ -112,7 +113,7 @@ absl::StatusOr<std::optional<Counter>> ShardCursor::FindTime(int64_t time_ms) {
        Open(partitions_->After(group_, partition_->number))) {
     if (partition_->last_stamp_ms < time_ms) continue;
     RETURN_IF_ERROR(FindTimeHere(time_ms));
-    if (block_) return std::optional<Counter>(block_->id.first);
+    if (block_) return std::optional<Counter>(block_->stored.id.first);
   }
   return std::optional<Counter>();
 }
@@ -130,14 +131,14 @@ absl::Status ShardCursor::FindTimeHere(int64_t time_ms) {
   while (begin < end) {
     const LogIndex middle = begin + (end - begin) / 2;
     RETURN_IF_ERROR(SeekIndex(middle));
-    if (block_ && block_->arrival_ms < time_ms) {
-      begin = CounterIndex(block_->id.first) + 1;
+    if (block_ && block_->stored.arrival_ms < time_ms) {
+      begin = CounterIndex(block_->stored.id.first) + 1;
     } else {
       end = middle;
     }
   }
   RETURN_IF_ERROR(SeekIndex(begin));
-  if (block_ && block_->arrival_ms < time_ms) block_.reset();
+  if (block_ && block_->stored.arrival_ms < time_ms) block_.reset();
   return absl::OkStatus();
 }
 

@@ -12,9 +12,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "storage/base/ids.h"
-#include "storage/shards/block.h"
 #include "storage/shards/shard_table.h"
 #include "storage/shards/time_partitions.h"
+#include "storage/store/block.h"
 #include "storage/store/store.h"
 
 namespace trireme {
@@ -39,7 +39,7 @@ class ShardCursor {
   absl::Status Seek(Counter from);
   absl::Status Next();
   // Null at the end. Good until the next move.
-  const BlockView* block() const { return block_ ? &*block_ : nullptr; }
+  const StoredBlock* block() const { return block_ ? &*block_ : nullptr; }
 
   // The lowest counter whose record arrived at or after `time_ms`; nothing
   // when there is none here. Moves the cursor.
@@ -78,7 +78,7 @@ class ShardCursor {
   LogIndex sought_ = 0;                        // For error messages.
   std::optional<PartitionView> partition_;     // Nothing: at the end.
   std::unique_ptr<Store::Iterator> iterator_;  // In the partition.
-  std::optional<BlockView> block_;
+  std::optional<StoredBlock> block_;
 };
 
 }  // namespace trireme

@@ -22,10 +22,12 @@ struct ShardLog::Reading {
   // What has been read.
   size_t bytes = 0;
   bool full = false;
+  std::string expanded = {};
 
-  absl::Status Add(const BlockView& block) {
-    full = bytes > 0 && bytes + block.batch.size() > bytes_max;
+  absl::Status Add(const StoredBlock& stored) {
+    full = bytes > 0 && bytes + stored.batch_bytes > bytes_max;
     if (full) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const BlockView block, stored.Expand(&expanded));
     bytes += block.batch.size();
     from = block.last() + 1;
     ASSIGN_OR_RETURN(const bool goes_on, take(block));
@@ -78,11 +80,11 @@ absl::Status ShardLog::ReadOnce(Reading& reading) const {
     for (ShardCursor& cursor : cursors) {
       if (cursor.block() == nullptr) continue;
       if (oldest == nullptr ||
-          cursor.block()->id.first < oldest->block()->id.first)
+          cursor.block()->stored.id.first < oldest->block()->stored.id.first)
         oldest = &cursor;
     }
     if (oldest == nullptr) break;
-    if (oldest->block()->last() >= reading.from)
+    if (oldest->block()->stored.last() >= reading.from)
       RETURN_IF_ERROR(reading.Add(*oldest->block()));
     if (reading.full) break;
     RETURN_IF_ERROR(oldest->Next());

@@ -20,7 +20,7 @@
 #include "absl/status/statusor.h"
 #include "storage/base/ids.h"
 #include "storage/base/payload.h"
-#include "storage/shards/block.h"
+#include "storage/store/block.h"
 
 namespace trireme {
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
+#include "storage/store/block.h"
 #include "storage/store/keys.h"
 
 namespace trireme {
@@ -42,7 +43,7 @@ absl::Status AddUnflushedBlocks(Store::Iterator& rows,
       rows.Seek(
           ShardBlocksKey(block->group, {wanted->first, ShardIndex(0)}).view());
     } else {
-      (*bytes)[stream] += rows.value().size();
+      (*bytes)[stream] += ExpandedBlockBytes(rows.value());
       rows.Next();
     }
   }

@@ -182,7 +182,8 @@ absl::Status DigestReader::AddBlock(absl::string_view key,
     skip_to_ = ShardBlocksKey(group_, shard).PrefixEnd();
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(const BlockView block, VerifyBlock(key, row));
+  std::string expanded;
+  ASSIGN_OR_RETURN(const BlockView block, ReadStoredBlock(key, row, &expanded));
   if (block.arrival_ms < horizon_ms->second) return absl::OkStatus();
   if (record != shards_.end() && IsCopied(record->second, id->first))
     return absl::OkStatus();

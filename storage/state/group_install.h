@@ -16,11 +16,11 @@
 #include "storage/base/fixed_ints.h"
 #include "storage/catalog/catalog.h"
 #include "storage/consumer_groups/consumer_group.h"
-#include "storage/shards/block.h"
 #include "storage/shards/claims.h"
 #include "storage/shards/producer_row.h"
 #include "storage/shards/shard_table.h"
 #include "storage/state/replicated_state.h"
+#include "storage/store/block.h"
 #include "storage/tables/item_tables.h"
 
 namespace trireme {

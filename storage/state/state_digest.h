@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "storage/base/ids.h"
-#include "storage/shards/block.h"
+#include "storage/store/block.h"
 
 namespace trireme {
 

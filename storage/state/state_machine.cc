@@ -137,7 +137,8 @@ absl::Status StateMachine::PutBatches(
     const Key key =
         BlockKey({entry.group, batch.shard, MakeCounter(entry.index, 0)});
     const auto header =
-        MakeBlockHeader(key.view(), batch.record_count, stamp_ms, batch.batch);
+        MakeBlockHeader(key.view(), batch.record_count, stamp_ms, batch.batch,
+                        batch.is_compressed());
     batch_.PutBlock(*family, {.key = key,
                               .header = {header.begin(), header.end()},
                               .records = batch.batch,

@@ -26,7 +26,6 @@
 #include "storage/catalog/catalog.h"
 #include "storage/consumer_groups/consumer_group.h"
 #include "storage/consumer_groups/lease_table.h"
-#include "storage/shards/block.h"
 #include "storage/shards/claims.h"
 #include "storage/shards/partition_table.h"
 #include "storage/shards/producers.h"
@@ -35,6 +34,7 @@
 #include "storage/shards/stream_sizes.h"
 #include "storage/state/replicated_state.h"
 #include "storage/state/state_transfer.h"
+#include "storage/store/block.h"
 #include "storage/store/store.h"
 #include "storage/tables/item_table_set.h"
 
@@ -61,6 +61,7 @@ struct StateMachineOptions {
   uint64_t memtable_bytes_max = 256u << 20;
   uint64_t cache_bytes = 64u << 20;
   bool cache_holds_indexes = false;                  // See StoreOptions.
+  bool compresses = true;                            // The same.
   std::shared_ptr<FolderLimit> folder_limit;         // The same.
   std::shared_ptr<rocksdb::FileSystem> file_system;  // The same.
   // Asked while Open waits for space on a full disk; once true, Open fails.

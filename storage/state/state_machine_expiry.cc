@@ -37,7 +37,7 @@ bool IsWanted(const ShardRecord& record, const PartitionTimes& times,
          times.last_ms >= now_ms - HoursToMs(record.retention_hours);
 }
 
-// Blocks on their way from one partition to another.
+// Blocks on their way from one partition to another, as they are stored.
 struct Copies {
   std::deque<std::string> values;  // That the blocks are views of.
   std::vector<BlockView> blocks;
@@ -45,8 +45,9 @@ struct Copies {
 
   absl::Status Add(absl::string_view key, absl::string_view value) {
     values.emplace_back(value);
-    ASSIGN_OR_RETURN(const BlockView block, VerifyBlock(key, values.back()));
-    blocks.push_back(block);
+    ASSIGN_OR_RETURN(const StoredBlock block,
+                     StoredBlock::Verify(key, values.back()));
+    blocks.push_back(block.stored);
     bytes += value.size();
     return absl::OkStatus();
   }

@@ -92,6 +92,7 @@ class ShardSource : public StateSource {
                                   group_key.PrefixEnd(), parts_.snapshot.get());
     blocks->Seek(resume_.empty() ? group_key.view()
                                  : absl::string_view(resume_));
+    std::string expanded;
     while (blocks->Valid()) {
       if (chunk->full()) {
         resume_ = std::string(blocks->key());
@@ -105,8 +106,9 @@ class ShardSource : public StateSource {
       } else if (id->first < from) {
         blocks->Seek(BlockKey({group_, id->shard, from}).view());
       } else {
-        ASSIGN_OR_RETURN(const BlockView block,
-                         VerifyBlock(blocks->key(), blocks->value()));
+        ASSIGN_OR_RETURN(
+            const BlockView block,
+            ReadStoredBlock(blocks->key(), blocks->value(), &expanded));
         chunk->AddBlock(block);
         blocks->Next();
       }
@@ -200,9 +202,9 @@ class CatalogSource : public StateSource {
  private:
   // Adds rows of tables and items until the chunk is full or there are no more.
   absl::Status AddTables(TransferChunk* chunk) {
-    const auto rows = parts_.store->NewIterator(
-        parts_.store->tables(), Key(KeyKind::kItem).PrefixEnd(),
-        parts_.snapshot.get());
+    const auto rows = parts_.store->NewIterator(parts_.store->tables(),
+                                                Key(KeyKind::kItem).PrefixEnd(),
+                                                parts_.snapshot.get());
     const Key first(KeyKind::kItemTable);
     rows->Seek(resume_.empty() ? first.view() : absl::string_view(resume_));
     for (; rows->Valid() && !chunk->full(); rows->Next()) {

@@ -19,7 +19,6 @@
 #include "storage/catalog/catalog.h"
 #include "storage/consumer_groups/consumer_group.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
-#include "storage/shards/block.h"
 #include "storage/shards/claims.h"
 #include "storage/shards/producer_row.h"
 #include "storage/shards/shard_log.h"
@@ -27,6 +26,7 @@
 #include "storage/shards/time_partitions.h"
 #include "storage/state/group_install.h"
 #include "storage/state/replicated_state.h"
+#include "storage/store/block.h"
 #include "storage/store/store.h"
 #include "storage/tables/item_tables.h"
 

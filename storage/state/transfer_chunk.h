@@ -12,10 +12,10 @@
 #include "storage/base/fixed_ints.h"
 #include "storage/catalog/catalog_tables.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
-#include "storage/shards/block.h"
 #include "storage/shards/claims.h"
 #include "storage/shards/shard_table.h"
 #include "storage/state/replicated_state.h"
+#include "storage/store/block.h"
 
 namespace trireme {
 

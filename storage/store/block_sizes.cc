@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "storage/base/fixed_ints.h"
+#include "storage/store/block.h"
 #include "storage/store/keys.h"
 #include "storage/store/slices.h"
 
@@ -24,7 +25,8 @@ class BlockCounter : public rocksdb::TablePropertiesCollector {
                              rocksdb::SequenceNumber /*sequence*/,
                              uint64_t /*file_size*/) override {
     if (const std::optional<BlockId> block = DecodeBlockKey(ToView(key)))
-      sizes_.bytes[{block->shard.stream, block->group}] += value.size();
+      sizes_.bytes[{block->shard.stream, block->group}] +=
+          ExpandedBlockBytes(ToView(value));
     return rocksdb::Status::OK();
   }
 

@@ -1,7 +1,7 @@
-// The bytes of each stream's blocks in the files of a time partition. RocksDB
-// counts them while it writes a file, and stores them in the file's properties
-// (docs/internals/storage-format.md#time-partitions). They survive a restart
-// and cost the applier nothing.
+// The expanded bytes of each stream's blocks in the files of a time partition.
+// RocksDB counts them while it writes a file, and stores them in the file's
+// properties (docs/internals/storage-format.md#time-partitions). They survive a
+// restart and cost the applier nothing.
 #ifndef TRIREME_STORAGE_STORE_BLOCK_SIZES_H_
 #define TRIREME_STORAGE_STORE_BLOCK_SIZES_H_
 

@@ -9,6 +9,7 @@
 #include <limits>
 #include <optional>
 
+#include "storage/base/batch_compression.h"
 #include "storage/store/block_sizes.h"
 #include "storage/store/keys.h"
 #include "storage/store/store_log.h"
@@ -56,9 +57,8 @@ rocksdb::ColumnFamilyOptions CommonOptions(uint64_t write_buffer_bytes,
   // is too slow until memory is gone.
   options.max_write_buffer_number = 2;
   options.table_factory = tables;
-  // Producers that care compress or aggregate records themselves, and the
-  // processor is what a node runs out of first, not the disk.
   options.compression = rocksdb::kNoCompression;
+  options.compression_opts.level = kZstdLevel;
   return options;
 }
 
@@ -128,13 +128,30 @@ TableFactoryRef MakeTableFactory(const StoreOptions& options) {
 
 rocksdb::ColumnFamilyOptions FamilyOptions(const std::string& name,
                                            uint64_t write_buffer_bytes,
+                                           bool compresses,
                                            const TableFactoryRef& tables) {
   if (name == rocksdb::kDefaultColumnFamilyName)
     return TablesOptions(write_buffer_bytes, tables);
   const std::optional<PartitionId> partition = ParsePartitionName(name);
-  return partition && partition->retention != RetentionClass::kDay
-             ? LongPartitionOptions(write_buffer_bytes, tables)
-             : PartitionOptions(write_buffer_bytes, tables);
+  rocksdb::ColumnFamilyOptions options =
+      partition && partition->retention != RetentionClass::kDay
+          ? LongPartitionOptions(write_buffer_bytes, tables)
+          : PartitionOptions(write_buffer_bytes, tables);
+  if (compresses) options.compression = rocksdb::kZSTD;
+  return options;
+}
+
+rocksdb::Status SetFlushCompression(rocksdb::DB& db,
+                                    rocksdb::ColumnFamilyHandle* family,
+                                    bool compresses) {
+  const rocksdb::Options options = db.GetOptions(family);
+  // Compactions use the same option, and would expand what is compressed.
+  if (!options.disable_auto_compactions ||
+      compresses == (options.compression == rocksdb::kZSTD))
+    return rocksdb::Status::OK();
+  const rocksdb::Status status = db.SetOptions(
+      family, {{"compression", compresses ? "kZSTD" : "kNoCompression"}});
+  return status.IsColumnFamilyDropped() ? rocksdb::Status::OK() : status;
 }
 
 rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io) {

@@ -2,6 +2,7 @@
 #ifndef TRIREME_STORAGE_STORE_ROCKSDB_OPTIONS_H_
 #define TRIREME_STORAGE_STORE_ROCKSDB_OPTIONS_H_
 
+#include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
 #include <cstdint>
@@ -19,7 +20,12 @@ TableFactoryRef MakeTableFactory(const StoreOptions& options);
 // By its name: of the tables, or of a partition.
 rocksdb::ColumnFamilyOptions FamilyOptions(const std::string& name,
                                            uint64_t write_buffer_bytes,
+                                           bool compresses,
                                            const TableFactoryRef& tables);
+// Changes only the families that are never compacted.
+rocksdb::Status SetFlushCompression(rocksdb::DB& db,
+                                    rocksdb::ColumnFamilyHandle* family,
+                                    bool compresses);
 rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io);
 
 }  // namespace trireme

@@ -233,6 +233,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(
 
 absl::Status Store::OpenDatabase(const StoreOptions& options) {
   write_buffer_bytes_ = options.write_buffer_bytes;
+  compresses_ = options.compresses;
   table_factory_ = MakeTableFactory(options);
   files_ =
       std::make_shared<StoreFiles>(directory_, options.folder_limit,
@@ -252,8 +253,8 @@ absl::Status Store::OpenDatabase(const StoreOptions& options) {
 
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
   for (const std::string& name : names) {
-    descriptors.emplace_back(
-        name, FamilyOptions(name, write_buffer_bytes_, table_factory_));
+    descriptors.emplace_back(name, FamilyOptions(name, write_buffer_bytes_,
+                                                 compresses_, table_factory_));
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* db = nullptr;
@@ -316,7 +317,8 @@ absl::StatusOr<Store::FamilyRef> Store::CreateFamily(const std::string& name) {
   if (!files_->HasSpaceToSpare()) return NoSpaceTo("make", directory_);
   rocksdb::ColumnFamilyHandle* handle = nullptr;
   const rocksdb::Status status = db_->CreateColumnFamily(
-      FamilyOptions(name, write_buffer_bytes_, table_factory_), name, &handle);
+      FamilyOptions(name, write_buffer_bytes_, compresses_, table_factory_),
+      name, &handle);
   RETURN_IF_ERROR(ToStatus(status));
   auto family = std::make_shared<const Family>(db_, handle, name);
   families_[name] = {family};
@@ -421,6 +423,19 @@ std::unique_ptr<Store::Snapshot> Store::NewSnapshot() const {
   return snapshot;
 }
 
+absl::Status Store::ChooseCompression(const std::vector<FamilyRef>& families) {
+  const FlushCompression::Estimate estimate =
+      writer_->compression().TakeEstimate();
+  // Changing an option writes to the manifest.
+  if (!compresses_ || !files_->HasSpaceToSpare()) return absl::OkStatus();
+  files_->ExpectCompression(estimate.ratio);
+  for (const FamilyRef& family : families) {
+    RETURN_IF_ERROR(ToStatus(
+        SetFlushCompression(*db_, family->handle_, estimate.is_worthwhile)));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Store::FlushWhole(
     const std::vector<rocksdb::ColumnFamilyHandle*>& handles) {
   RETURN_IF_ERROR(ToStatus(writer_->BeforeFlush()));
@@ -451,7 +466,8 @@ absl::Status Store::Flush() {
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   for (const FamilyRef& family : families) handles.push_back(family->handle_);
-  absl::Status status = FlushWhole(handles);
+  absl::Status status = ChooseCompression(families);
+  if (status.ok()) status = FlushWhole(handles);
   // RocksDB may call a flush done that was not, once it has met an error.
   if (status.ok()) status = files_->failure();
   if (status.ok()) files_->RestoreReserve();

@@ -53,6 +53,8 @@ struct StoreOptions {
   // Indexes of files are in the cache as well, so that its size bounds them.
   // Else they stand beside it, and never have to be read again.
   bool cache_holds_indexes = false;
+  // Whether the files of time partitions are compressed with zstd.
+  bool compresses = true;
   // What the store's files must fit in beside others. Null: the disk.
   std::shared_ptr<FolderLimit> folder_limit;
   // Asked while Open waits for space on a full disk; once true, Open fails.
@@ -230,6 +232,8 @@ class Store {
   bool AwaitFlush() ABSL_EXCLUSIVE_LOCKS_REQUIRED(families_mu_);
   // Afterwards RocksDB has all that was written to the family.
   absl::Status Complete(const Family& family) const;
+  // Switches compression off while the records do not compress, and on again.
+  absl::Status ChooseCompression(const std::vector<FamilyRef>& families);
   absl::Status FlushWhole(
       const std::vector<rocksdb::ColumnFamilyHandle*>& handles);
 
@@ -237,6 +241,7 @@ class Store {
   const std::string directory_;
   std::shared_ptr<StoreFiles> files_;
   uint64_t write_buffer_bytes_ = 0;
+  bool compresses_ = false;
   std::shared_ptr<rocksdb::TableFactory> table_factory_;
   std::shared_ptr<FlushWatch> flush_watch_;
   std::shared_ptr<rocksdb::DB> db_;

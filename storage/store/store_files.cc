@@ -112,8 +112,10 @@ class StoreFiles::WaitingFile final
  private:
   // How much may be written at `offset`, once its time has come.
   size_t AwaitPiece(uint64_t offset) {
+    const auto flushed = static_cast<uint64_t>(static_cast<double>(offset) *
+                                               files_->compression_ratio_);
     const FlushPace::Piece piece =
-        pace_.Next(offset, files_->arrived_bytes_ - arrived_before_);
+        pace_.Next(flushed, files_->arrived_bytes_ - arrived_before_);
     // So RocksDB marks the files of a flush. A compaction writes records
     // several times over, and would not keep up.
     const bool is_flush = GetIOPriority() == rocksdb::Env::IO_HIGH;

@@ -48,6 +48,8 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   absl::Status failure() const;
   // So much more is in memory, for a later flush.
   void NoteArrived(uint64_t bytes) { arrived_bytes_ += bytes; }
+  // Each byte of the next table files holds about `ratio` bytes from memory.
+  void ExpectCompression(double ratio) { compression_ratio_ = ratio; }
   // Flushes make the pauses of FlushPace only while nobody is in a hurry.
   void BeginHurry() { ++in_a_hurry_; }
   void EndHurry() { --in_a_hurry_; }
@@ -99,6 +101,7 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
 
   std::atomic<int> waiting_{0};
   std::atomic<uint64_t> arrived_bytes_{0};
+  std::atomic<double> compression_ratio_{1};
   std::atomic<int> in_a_hurry_{0};
   // For all files but tables: those are small, and what makes room again
   // (dropping a family) or lets a node start (a new manifest) must not wait for

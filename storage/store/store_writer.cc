@@ -105,6 +105,7 @@ rocksdb::Status StoreWriter::WriteWithBlocks(rocksdb::WriteBatch& batch) {
   blocks_are_due_ = false;
   if (failure_.ok() && batch.Count() > 0) {
     memtable_bytes_ += MemtableBytesMax(batch.Count(), batch.GetDataSize());
+    compression_.Add(batch.Data());
     rocksdb::WriteOptions options;
     options.disableWAL = true;  // The segment log is the write-ahead log.
     failure_ = db_->Write(options, &batch);

@@ -18,6 +18,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
 #include "absl/synchronization/mutex.h"
+#include "storage/store/flush_compression.h"
 #include "storage/store/held_blocks.h"
 #include "storage/store/held_rows.h"
 
@@ -52,6 +53,8 @@ class StoreWriter {
   rocksdb::Status BeforeFlush();
   // Takes no lock: a writer may be waiting for the flush.
   void OnMemtablesTaken() { may_hold_again_ = true; }
+  // It has seen everything that was handed over.
+  FlushCompression& compression() { return compression_; }
 
  private:
   bool MayHold(const rocksdb::WriteBatch& others)
@@ -68,6 +71,7 @@ class StoreWriter {
   rocksdb::DB* const db_;
   const uint64_t write_buffer_bytes_;
 
+  FlushCompression compression_;
   std::atomic<bool> may_hold_again_ = false;
   // Changed under mu_.
   std::atomic<bool> lacks_rows_ = false;

@@ -31,6 +31,8 @@ add_executable(cluster_bench
   cluster.cc
   cluster_bench.cc
   cluster_rows.cc
+  deployed_rows.cc
+  disk_rows.cc
   echo.cc
   fairness_rows.cc
   floors.cc
@@ -53,18 +55,22 @@ add_executable(cluster_bench
   queue_row.cc
   replay_rows.cc
   report.cc
+  samples.cc
   subscribers.cc
   verify_row.cc
   write_rows.cc
 )
 target_link_libraries(cluster_bench PRIVATE trireme_warnings trireme_aws
                       trireme_client trireme_free_ports trireme_http
+                      trireme_sample_records
                       PkgConfig::CLI11 PkgConfig::NGHTTP2
                       PkgConfig::ZSTD ZLIB::ZLIB
                       nlohmann_json::nlohmann_json absl::str_format
                       absl::synchronization)
 
 # The programs that it starts.
+target_compile_definitions(cluster_bench PRIVATE
+  TRIREME_DELAY_PROXY="${PROJECT_SOURCE_DIR}/tests/production/delay_proxy.py")
 add_dependencies(cluster_bench triremed trireme echo_server durable_echo)
 
 # Not a benchmark by itself: what load generators of HTTP are pointed at.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/blocking_counter.h"
 #include "storage/base/check.h"
+#include "tests/bench/samples.h"
 #include "tests/bench/tally.h"
 #include "trireme/v1/records.grpc.pb.h"
 
@@ -121,7 +122,7 @@ std::vector<v1::PutRecordsRequest> Prepare(const std::string& stream,
     for (int i = 0; i < records; ++i) {
       v1::PutRecordsEntry* const entry = request.add_records();
       entry->set_partition_key(absl::StrCat("key-", key++ % kKeys));
-      entry->set_data(std::string(record_bytes, 'd'));
+      entry->set_data(NextSample(record_bytes));
     }
   }
   return requests;

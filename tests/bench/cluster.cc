@@ -38,8 +38,11 @@ std::unique_ptr<client::Client> MakeClient(std::vector<std::string> addresses) {
   return *std::move(client);
 }
 
-Cluster::Cluster(const Places& places, Shape shape)
-    : places_(places), shape_(shape), kinesis_address_(Loopback(FreePort())) {
+Cluster::Cluster(const Places& places, Shape shape, ClusterSettings settings)
+    : places_(places),
+      shape_(shape),
+      settings_(std::move(settings)),
+      kinesis_address_(Loopback(FreePort())) {
   std::string pattern = places.directory + "/cluster-XXXXXX";
   CHECK(mkdtemp(pattern.data()) != nullptr, "cannot create " + pattern);
   directory_ = pattern;
@@ -95,15 +98,51 @@ void Cluster::MakeCertificates() const {
 void Cluster::WriteConfigurations() {
   for (size_t i = 0; i < kZones; ++i)
     peer_addresses_.push_back(Loopback(FreePort()));
+  if (settings_.zone_round_trip_ms > 0) StartDelayProxy();
   for (size_t i = 0; i < kZones; ++i) {
     std::string peers = "peers:\n";
     for (size_t peer = 0; peer < kZones; ++peer) {
       if (peer == i) continue;
       absl::StrAppend(&peers, "  - {id: ", peer + 1, ", zone: zone-", peer,
-                      ", address: '", peer_addresses_[peer], "'}\n");
+                      ", address: '", PeerAddress(peer), "'}\n");
     }
     Configure(i, peers);
   }
+}
+
+void Cluster::StartDelayProxy() {
+  std::vector<std::string> command = {
+      "/usr/bin/python3", TRIREME_DELAY_PROXY,
+      absl::StrCat(settings_.zone_round_trip_ms)};
+  for (const std::string& target : peer_addresses_) {
+    delayed_addresses_.push_back(Loopback(FreePort()));
+    command.push_back(delayed_addresses_.back() +
+                      target.substr(target.rfind(':')));
+  }
+  delay_proxy_ = std::make_unique<Process>(command, directory_ + "/proxy.log");
+}
+
+const std::string& Cluster::PeerAddress(size_t process) const {
+  return process < delayed_addresses_.size() ? delayed_addresses_[process]
+                                             : peer_addresses_[process];
+}
+
+std::string Cluster::AwsSettings() const {
+  if (settings_.aws == ClusterSettings::Aws::kNothing) return "";
+  std::string open =
+      absl::StrCat("kinesis:\n  listen: ", kinesis_address_, "\n");
+  if (settings_.aws == ClusterSettings::Aws::kOpen) return open;
+  const std::string keys = directory_ + "/access-keys";
+  std::ofstream(keys) << kAccessKeyId << " " << kAccessSecret << "\n";
+  fs::permissions(keys, fs::perms::owner_read | fs::perms::owner_write);
+  return absl::StrCat(open, "  access_keys: ", keys,
+                      "\n  tls: {certificate: ", directory_,
+                      "/node.crt, key: ", directory_, "/node.key}\n");
+}
+
+std::string Cluster::kinesis_address() const {
+  const bool has_tls = settings_.aws == ClusterSettings::Aws::kSignedOverTls;
+  return (has_tls ? "https://" : "") + kinesis_address_;
 }
 
 void Cluster::Configure(size_t process, const std::string& peers) {
@@ -119,7 +158,8 @@ void Cluster::Configure(size_t process, const std::string& peers) {
       << "\nlisten: " << addresses_[process]
       << "\npeer_listen: " << peer_addresses_[process]
       << "\nchannels: " << buckets() << "\n"
-      << tls << peers;
+      << "peer_advertise: " << PeerAddress(process) << "\n"
+      << (process == 0 ? AwsSettings() : "") << settings_.lines << tls << peers;
 }
 
 void Cluster::AddCell() {
@@ -227,6 +267,16 @@ Channels Cluster::ConnectToLeader(const std::string& stream, size_t further) {
           .leader();
   return bench::Connect(addresses_[(leader - 1 + further) % addresses_.size()],
                         1);
+}
+
+double Cluster::TableFileBytes() const {
+  uint64_t bytes = 0;
+  for (const auto& file : fs::recursive_directory_iterator(directory_)) {
+    std::error_code gone;
+    const uint64_t size = file.file_size(gone);
+    if (!gone && file.path().extension() == ".sst") bytes += size;
+  }
+  return static_cast<double>(bytes);
 }
 
 double Cluster::Sum(double (Process::*figure)() const) const {

@@ -20,13 +20,27 @@ struct Places {
   std::string peers;      // What tests/bench/peers/install has made.
 };
 
+// For a cluster of three processes.
+struct ClusterSettings {
+  // What the first node offers to AWS clients.
+  enum class Aws { kNothing, kOpen, kSignedOverTls };
+
+  std::string lines;  // More lines for each configuration file.
+  Aws aws = Aws::kNothing;
+  int zone_round_trip_ms = 0;  // Added by a proxy in front of each node.
+};
+
 class Cluster {
  public:
+  static constexpr const char* kAccessKeyId = "AKIABENCHMARK0000000";
+  static constexpr const char* kAccessSecret =
+      "a-secret-of-the-benchmark-on-loopback-00";
+
   // With TLS between the nodes, that is: clients come without.
   enum class Shape { kOneProcess, kThreeProcesses, kThreeWithTls };
 
   // Returns when it serves.
-  Cluster(const Places& places, Shape shape);
+  Cluster(const Places& places, Shape shape, ClusterSettings settings = {});
   ~Cluster();
 
   // A stream of its own name that is ACTIVE and led everywhere: a record to
@@ -54,31 +68,41 @@ class Cluster {
   const std::string& address(size_t process) const {
     return addresses_[process];
   }
-  // Where AWS's clients are served. Of one process only.
-  const std::string& kinesis_address() const { return kinesis_address_; }
+  // Where AWS's clients are served. It begins with https:// if TLS is required.
+  std::string kinesis_address() const;
   // The directory that has the buckets of channels.
   std::string buckets() const { return directory_ + "/data/buckets"; }
   // Of all its processes together.
   double CpuMilliseconds() const { return Sum(&Process::CpuMilliseconds); }
   double ResidentBytes() const { return Sum(&Process::ResidentBytes); }
   double ContextSwitches() const { return Sum(&Process::ContextSwitches); }
+  double WrittenBytes() const { return Sum(&Process::WrittenBytes); }
+  // The size of RocksDB's tables, which hold the records for good.
+  double TableFileBytes() const;
 
  private:
   std::vector<std::string> Command(size_t process) const;
   void MakeCertificates() const;
   void WriteConfigurations();
   void Configure(size_t process, const std::string& peers);
+  std::string AwsSettings() const;
+  void StartDelayProxy();
+  // Where the other nodes reach this one.
+  const std::string& PeerAddress(size_t process) const;
   void AwaitLeaders();
   double Sum(double (Process::*figure)() const) const;
 
   // Set at construction.
   const Places places_;
   const Shape shape_;
+  const ClusterSettings settings_;
   const std::string kinesis_address_;
   std::string directory_;
   std::vector<std::string> addresses_;
   std::vector<std::string> peer_addresses_;
 
+  std::vector<std::string> delayed_addresses_;
+  std::unique_ptr<Process> delay_proxy_;
   std::vector<std::unique_ptr<Process>> processes_;
   std::unique_ptr<client::Client> client_;
   int streams_ = 0;

@@ -12,6 +12,7 @@
 #include "tests/bench/floors.h"
 #include "tests/bench/report.h"
 #include "tests/bench/rows.h"
+#include "tests/bench/samples.h"
 
 namespace trireme::bench {
 namespace {
@@ -37,7 +38,11 @@ const std::vector<NamedRow>& AllRows() {
       {"few", MeasureFew, true},
       {"growth", MeasureGrowth},
       {"bulk", MeasureBulk, true},
+      {"disk", MeasureDisk},
+      {"history", MeasureHistory},
       {"tls", MeasureTls},
+      {"zones", MeasureZones},
+      {"signed", MeasureSigned},
       {"fair", MeasureFairness},
       {"push", MeasurePush, true},
       {"fanout", MeasureFanOut},
@@ -64,6 +69,7 @@ struct Flags {
   bool quick = false;
   std::string output = "table";
   std::string json;
+  bool writes_samples = false;
   std::vector<int> processes = {3, 1};
   Scale scale;
 };
@@ -94,6 +100,9 @@ void AddFlags(CLI::App& app, Flags& flags) {
   app.add_option("--output", flags.output, "table or json, on standard output")
       ->check(CLI::IsMember({"table", "json"}));
   app.add_option("--json", flags.json, "write JSON to this file too");
+  app.add_flag(
+      "--write-samples", flags.writes_samples,
+      "only write the records of the benchmarks to files in --directory");
   app.add_option("--bin", flags.scale.places.bin, "where the programs are")
       ->required();
   app.add_option("--directory", flags.scale.places.directory,
@@ -126,6 +135,10 @@ int Main(int argc, char** argv) {
   // The load must not be what limits (server/daemon/main.cc says why).
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   std::filesystem::create_directories(flags.scale.places.directory);
+  if (flags.writes_samples) {
+    WriteSampleFiles(flags.scale.places.directory);
+    return 0;
+  }
   std::vector<Row> rows;
   const auto measure = [&](const NamedRow& row, int processes) {
     std::cerr << "bench: " << row.name << std::endl;

@@ -9,6 +9,7 @@
 #include "storage/base/check.h"
 #include "tests/bench/floors.h"
 #include "tests/bench/rows.h"
+#include "tests/bench/samples.h"
 
 namespace trireme::bench {
 namespace {
@@ -83,7 +84,7 @@ class Writer {
     v1::PutRecordRequest request;
     request.set_stream_name(stream);
     request.set_partition_key(key);
-    request.set_data(std::string(kRecordBytes, 'd'));
+    request.set_data(NextSample(kRecordBytes));
     int64_t last = SteadyNow();
     while (!stop_) {
       if (!client_->PutRecord(request).ok()) continue;

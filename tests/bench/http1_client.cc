@@ -5,6 +5,8 @@
 #include <boost/beast/http.hpp>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/strip.h"
 #include "storage/base/check.h"
 
 namespace trireme::bench {
@@ -14,6 +16,7 @@ namespace asio = boost::asio;
 namespace http = boost::beast::http;
 
 constexpr size_t kPieceBytes = 64 << 10;
+constexpr absl::string_view kTlsScheme = "https://";
 
 }  // namespace
 
@@ -30,12 +33,29 @@ TcpSocket ConnectTo(asio::io_context& context, const std::string& address) {
   return socket;
 }
 
+Http1Client::Http1Client(asio::io_context& context, const std::string& address)
+    : socket_(ConnectTo(context,
+                        std::string(absl::StripPrefix(address, kTlsScheme)))) {
+  // Beast reads no more at once than there is room for.
+  received_.reserve(kReceivedBytes);
+  if (!absl::StartsWith(address, kTlsScheme)) return;
+  tls_.emplace(socket_, tls_context_.emplace(asio::ssl::context::tls_client));
+  ErrorCode error;
+  tls_->handshake(asio::ssl::stream_base::client, error);
+  CHECK(!error, "no TLS with " + address + ": " + error.message());
+}
+
 Awaitable<bool> Http1Client::Send(const KinesisRequest& request) {
   const std::array<asio::const_buffer, 2> buffers = {
       asio::buffer(request.head), asio::buffer(request.body)};
   ErrorCode error;
-  co_await asio::async_write(socket_, buffers,
-                             asio::redirect_error(kAwait, error));
+  if (tls_.has_value()) {
+    co_await asio::async_write(*tls_, buffers,
+                               asio::redirect_error(kAwait, error));
+  } else {
+    co_await asio::async_write(socket_, buffers,
+                               asio::redirect_error(kAwait, error));
+  }
   co_return !error;
 }
 
@@ -47,8 +67,13 @@ Awaitable<unsigned> Http1Client::Call(const KinesisRequest& request) {
   parser.get().body().swap(answer_);  // Its room is used again.
   parser.get().body().clear();
   ErrorCode error;
-  co_await http::async_read(socket_, received_, parser,
-                            asio::redirect_error(kAwait, error));
+  if (tls_.has_value()) {
+    co_await http::async_read(*tls_, received_, parser,
+                              asio::redirect_error(kAwait, error));
+  } else {
+    co_await http::async_read(socket_, received_, parser,
+                              asio::redirect_error(kAwait, error));
+  }
   if (error) co_return 0;
   answer_.swap(parser.get().body());
   co_return parser.get().result_int();

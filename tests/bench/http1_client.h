@@ -4,6 +4,7 @@
 #define TRIREME_TESTS_BENCH_HTTP1_CLIENT_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -21,11 +22,9 @@ TcpSocket ConnectTo(boost::asio::io_context& context,
 
 class Http1Client {
  public:
-  Http1Client(boost::asio::io_context& context, const std::string& address)
-      : socket_(ConnectTo(context, address)) {
-    // Beast reads no more at once than there is room for.
-    received_.reserve(kReceivedBytes);
-  }
+  // An address that begins with https:// gets TLS, for Call only. The server's
+  // certificate is not verified.
+  Http1Client(boost::asio::io_context& context, const std::string& address);
 
   // The status of the answer, 0 when the connection broke. The request must
   // stay until then.
@@ -45,6 +44,8 @@ class Http1Client {
   Awaitable<bool> Send(const KinesisRequest& request);
 
   TcpSocket socket_;
+  std::optional<boost::asio::ssl::context> tls_context_;
+  std::optional<boost::asio::ssl::stream<TcpSocket&>> tls_;
   boost::beast::flat_buffer received_;  // Not parsed yet.
   std::string answer_;
 };

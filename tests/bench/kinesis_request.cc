@@ -5,9 +5,13 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/time/clock.h"
+#include "server/access/sha256.h"
 #include "server/aws/message_writer.h"
 #include "storage/base/check.h"
 #include "tests/bench/load.h"
+#include "tests/bench/samples.h"
 
 namespace trireme::bench {
 namespace {
@@ -25,7 +29,7 @@ absl::string_view ContentType(MessageFormat format) {
 void WriteRecord(int number, uint32_t record_bytes, MessageWriter* writer) {
   writer->Key("PartitionKey")
       .String(absl::StrCat("key-", number % kKinesisRequestKeys));
-  writer->Key("Data").Bytes(std::string(record_bytes, 'd'));
+  writer->Key("Data").Bytes(NextSample(record_bytes));
 }
 
 // What follows the name of a member: in JSON after its quote and colon. Empty
@@ -67,6 +71,30 @@ KinesisRequest::KinesisRequest(std::string operation, MessageFormat format,
     absl::StrAppend(&head, name, ": ", value, "\r\n");
   }
   head += "\r\n";
+}
+
+void KinesisRequest::Sign(absl::string_view key_id, absl::string_view secret) {
+  const std::string time =
+      absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
+  const std::string day = time.substr(0, time.find('T'));
+  const std::string scope = day + "/us-east-1/kinesis/aws4_request";
+  const std::string names = "content-type;host;x-amz-date;x-amz-target";
+  const std::string fields = absl::StrCat(
+      "content-type:", ContentType(format), "\nhost:kinesis\nx-amz-date:", time,
+      "\nx-amz-target:Kinesis_20131202.", operation, "\n");
+  const std::string canonical = absl::StrCat("POST\n/\n\n", fields, "\n", names,
+                                             "\n", ToHex(Sha256(body)));
+  Sha256Digest key = HmacSha256(absl::StrCat("AWS4", secret), day);
+  for (const char* const part : {"us-east-1", "kinesis", "aws4_request"})
+    key = HmacSha256(AsBytes(key), part);
+  const std::string signature = ToHex(HmacSha256(
+      AsBytes(key), absl::StrCat("AWS4-HMAC-SHA256\n", time, "\n", scope, "\n",
+                                 ToHex(Sha256(canonical)))));
+  head = absl::StrCat(
+      "POST / HTTP/1.1\r\n", absl::StrReplaceAll(fields, {{"\n", "\r\n"}}),
+      "authorization: AWS4-HMAC-SHA256 Credential=", key_id, "/", scope,
+      ", SignedHeaders=", names, ", Signature=", signature,
+      "\r\ncontent-length: ", body.size(), "\r\n\r\n");
 }
 
 std::vector<std::pair<std::string, std::string>> KinesisRequest::HeaderFields()

@@ -14,9 +14,13 @@
 
 namespace trireme::bench {
 
-// Signed in shape only: a server without access keys does not verify it.
+// Until Sign is called, its signature only has the right shape. A server
+// without access keys does not verify it.
 struct KinesisRequest {
   KinesisRequest(std::string operation, MessageFormat format, std::string body);
+
+  // Replaces `head` with one that has a valid signature, made now.
+  void Sign(absl::string_view key_id, absl::string_view secret);
 
   // Without HTTP/2's pseudo-header fields.
   std::vector<std::pair<std::string, std::string>> HeaderFields() const;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/blocking_counter.h"
 #include "absl/synchronization/mutex.h"
+#include "tests/bench/samples.h"
 #include "tests/bench/tally.h"
 #include "trireme/v1/records.grpc.pb.h"
 
@@ -30,7 +31,7 @@ v1::PutRecordsRequest MakeRequest(const std::string& stream, int first_key,
   for (int i = 0; i < records; ++i) {
     v1::PutRecordsEntry* const entry = request.add_records();
     entry->set_partition_key(Key(first_key + i));
-    entry->set_data(std::string(record_bytes, 'd'));
+    entry->set_data(NextSample(record_bytes));
   }
   return request;
 }
@@ -56,11 +57,11 @@ class UnarySlot {
             const std::string& stream, uint32_t record_bytes, int number,
             Tally& tally, absl::BlockingCounter& running)
       : stub_(v1::Records::NewStub(channel)),
+        record_bytes_(record_bytes),
         number_(number),
         tally_(tally),
         running_(running) {
     request_.set_stream_name(stream);
-    request_.set_data(std::string(record_bytes, 'd'));
   }
 
   void Next() {
@@ -70,6 +71,7 @@ class UnarySlot {
     }
     context_.emplace();
     request_.set_partition_key(Key(number_++));
+    request_.set_data(NextSample(record_bytes_));
     sent_at_ = SteadyNow();
     stub_->async()->PutRecord(
         &*context_, &request_, &response_, [this](const grpc::Status& status) {
@@ -80,6 +82,7 @@ class UnarySlot {
 
  private:
   const std::unique_ptr<v1::Records::Stub> stub_;
+  const uint32_t record_bytes_;
   int number_;
   Tally& tally_;
   absl::BlockingCounter& running_;

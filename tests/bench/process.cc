@@ -80,6 +80,15 @@ double Process::ResidentBytes() const {
   return resident * static_cast<double>(sysconf(_SC_PAGESIZE));
 }
 
+double Process::WrittenBytes() const {
+  std::ifstream file(absl::StrCat("/proc/", pid_, "/io"));
+  std::string name;
+  double bytes = 0;
+  while (file >> name >> bytes && name != "write_bytes:") continue;
+  CHECK(name == "write_bytes:", "the kernel does not count written bytes");
+  return bytes;
+}
+
 double Process::ContextSwitches() const {
   double sum = 0;
   std::error_code gone;  // A thread may end while we look.

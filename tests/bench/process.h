@@ -28,6 +28,7 @@ class Process {
 
   double CpuMilliseconds() const;  // User and system, of all threads.
   double ResidentBytes() const;
+  double WrittenBytes() const;     // To the disk.
   double ContextSwitches() const;  // Of the threads that it has.
 
  private:

@@ -21,10 +21,9 @@ double OwnCpuMilliseconds() {
 
 ProducerResult RunProducer(Cluster& cluster,
                            const client::ProducerOptions& options,
-                           uint32_t record_bytes, double seconds) {
+                           const SampleRecords& samples, double seconds) {
   std::vector<std::string> keys(kProducerKeys);
   for (int i = 0; i < kProducerKeys; ++i) keys[i] = absl::StrCat("key-", i);
-  const std::string data(record_bytes, 'd');
   std::atomic<uint64_t> written = 0;
   client::Producer producer(cluster.client(), options);
   const double cpu_before = cluster.CpuMilliseconds();
@@ -33,7 +32,7 @@ ProducerResult RunProducer(Cluster& cluster,
   const int64_t start = SteadyNow();
   const int64_t ends = start + static_cast<int64_t>(seconds * 1e9);
   for (size_t i = 0; SteadyNow() < ends; ++i) {
-    Must(producer.Put({keys[i % keys.size()], data},
+    Must(producer.Put({keys[i % keys.size()], std::string(samples[i])},
                       [&](const absl::StatusOr<client::PutOutcome>& outcome) {
                         if (outcome.ok()) ++written;
                       }),

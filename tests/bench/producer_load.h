@@ -6,6 +6,7 @@
 
 #include "client/producer.h"
 #include "tests/bench/cluster.h"
+#include "tests/bench/samples.h"
 
 namespace trireme::bench {
 
@@ -20,7 +21,7 @@ struct ProducerResult {
 // As fast as one thread can put, for `seconds` and until all is acknowledged.
 ProducerResult RunProducer(Cluster& cluster,
                            const client::ProducerOptions& options,
-                           uint32_t record_bytes, double seconds);
+                           const SampleRecords& samples, double seconds);
 
 }  // namespace trireme::bench
 

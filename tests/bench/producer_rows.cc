@@ -23,6 +23,7 @@ struct Variant {
   Cluster* cluster = nullptr;
   client::ProducerOptions options;
   uint32_t record_bytes = kKibibyte;
+  SampleKind kind = SampleKind::kJson;
   std::vector<double> rate, cpu, own_cpu, switches, in_request;
 };
 
@@ -30,9 +31,9 @@ struct Variant {
 void MeasureInTurns(const Scale& scale, std::vector<Variant>& variants) {
   for (int i = 0; i < scale.repetitions; ++i) {
     for (Variant& variant : variants) {
-      const ProducerResult result =
-          RunProducer(*variant.cluster, variant.options, variant.record_bytes,
-                      scale.measured_s);
+      const ProducerResult result = RunProducer(
+          *variant.cluster, variant.options,
+          Samples(variant.record_bytes, variant.kind), scale.measured_s);
       variant.rate.push_back(result.records_per_s);
       variant.cpu.push_back(result.cpu_us_per_record);
       variant.own_cpu.push_back(result.own_cpu_us_per_record);
@@ -73,13 +74,14 @@ Row MeasureProducer(const Scale& scale) {
     unary.push_back(RunUnary(channels, plain.stream_name, kProducerRecordBytes,
                              /*in_flight=*/1, {.measured_s = scale.measured_s})
                         .RecordsPerSecond());
-    const ProducerResult one =
-        RunProducer(cluster, plain, kProducerRecordBytes, scale.measured_s);
+    const ProducerResult one = RunProducer(
+        cluster, plain, Samples(kProducerRecordBytes), scale.measured_s);
     const ProducerResult many = RunProducer(
-        cluster, aggregated, kProducerRecordBytes, scale.measured_s);
-    packed.push_back(
-        RunProducer(cluster, compressed, kProducerRecordBytes, scale.measured_s)
-            .records_per_s);
+        cluster, aggregated, Samples(kProducerRecordBytes), scale.measured_s);
+    packed.push_back(RunProducer(cluster, compressed,
+                                 Samples(kProducerRecordBytes),
+                                 scale.measured_s)
+                         .records_per_s);
     rates.push_back(many.records_per_s);
     plain_rates.push_back(one.records_per_s);
     ratios.push_back(many.records_per_s / one.records_per_s);
@@ -176,13 +178,18 @@ Row MeasureGrowth(const Scale& scale) {
 // As many as it takes, of both sizes.
 Row MeasureBulk(const Scale& scale) {
   Cluster cluster(scale.places, scale.shape);
-  std::vector<Variant> variants(2, {.cluster = &cluster});
+  std::vector<Variant> variants(4, {.cluster = &cluster});
   for (Variant& variant : variants) {
     variant.options.stream_name = cluster.MakeStream(kBulkShards);
   }
   variants[0].title = "1 KiB";
   variants[1].title = "100 B";
   variants[1].record_bytes = kProducerRecordBytes;
+  variants[2].title = "1 KiB, random";
+  variants[2].kind = SampleKind::kRandom;
+  variants[3].title = "1 KiB, compressed by the producer";
+  variants[3].options.aggregation.emplace();
+  variants[3].options.compression = client::CompressionOptions{.level = 1};
   MeasureInTurns(scale, variants);
   Row row{.name = "bulk",
           .title = "Producer, 4 shards, 1 KiB",

@@ -40,6 +40,14 @@ Row MeasureGrowth(const Scale& scale);
 Row MeasureBulk(const Scale& scale);
 Row MeasureTls(const Scale& scale);
 
+// deployed_rows.cc
+Row MeasureZones(const Scale& scale);
+Row MeasureSigned(const Scale& scale);
+
+// disk_rows.cc
+Row MeasureDisk(const Scale& scale);
+Row MeasureHistory(const Scale& scale);
+
 // fairness_rows.cc
 Row MeasureFairness(const Scale& scale);
 

@@ -11,7 +11,7 @@
 #include "storage/base/entry_payload.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/record.h"
-#include "storage/shards/block.h"
+#include "storage/store/block.h"
 #include "tests/fuzz/input.h"
 #include "trireme/internal/command.pb.h"
 
@@ -113,19 +113,37 @@ void RunPayload(const std::string& payload) {
   bool is_stamped = false;
   for (const ShardBatch& batch : decoded->batches) {
     CHECK(IsWithin(batch.batch, payload));
-    ReadRecords(batch.batch);
+    std::string expanded;
+    const absl::StatusOr<absl::string_view> records = batch.Records(&expanded);
+    if (records.ok()) {
+      CHECK(records->size() == batch.record_bytes());
+      ReadRecords(*records);
+    }
     for (const StampedRecords& stamped : batch.stamped) {
       CHECK(stamped.first + stamped.stamp->numbers.size() <=
             batch.record_count);
       is_stamped = true;
     }
   }
+  if (payload[1] != 1) return;  // Compressed batches are not encoded again.
   const std::string again =
       decoded->kind == PayloadKind::kCommand
           ? EncodeCommandPayload(decoded->stamp_ms, decoded->command)
           : EncodeRecordsPayload(decoded->stamp_ms, decoded->batches);
   // Stamps may have been written in other ways, and in another order.
   CHECK(is_stamped ? DecodePayload(again).ok() : again == payload);
+}
+
+// A payload with a compressed batch, and perhaps one changed byte.
+std::string MakeCompressedPayload(Input& input) {
+  uint32_t count = 0;
+  const std::string batch = MakeBatch(input, &count);
+  const std::vector<ShardBatch> pieces(1 + input.Below(40), {{}, count, batch});
+  BatchCompressor compressor(/*bytes_min=*/1);
+  std::string payload = EncodeRecordsPayload(0, pieces, &compressor);
+  if (input.Mostly(4))
+    payload[input.Below(payload.size())] = static_cast<char>(input.Byte());
+  return payload;
 }
 
 void RunBlock(Input& input) {
@@ -162,13 +180,15 @@ void RunBlock(Input& input) {
 }
 
 void Run(Input input) {
-  switch (input.Byte() % 4) {
+  switch (input.Byte() % 5) {
     case 0:
       return RunPayload(input.Rest());
     case 1:
       return RunPayload(MakePayload(input));
     case 2:
       return RunBlock(input);
+    case 3:
+      return RunPayload(MakeCompressedPayload(input));
     default:
       ReadRecords(input.Rest());
   }

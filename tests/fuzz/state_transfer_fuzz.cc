@@ -12,10 +12,10 @@
 #include "storage/base/fixed_ints.h"
 #include "storage/base/record.h"
 #include "storage/catalog/catalog_tables.h"
-#include "storage/shards/block.h"
 #include "storage/shards/claims.h"
 #include "storage/shards/shard_table.h"
 #include "storage/state/state_transfer.h"
+#include "storage/store/block.h"
 #include "tests/fuzz/input.h"
 #include "tests/unit/storage/state/state_fixture.h"
 

@@ -217,6 +217,31 @@ class RecordsTest(ProductionTest):
         call("DeleteConsumerGroup", operator, **group)
         self.assertEqual(call("ListConsumerGroups", stream_name=stream)["groups"], [])
 
+    @covers("bench")
+    def test_the_benchmark_reads_back_every_record_and_leaves_no_stream(self):
+        actions = ("CreateStream", "DeleteStream", "DescribeStreamSummary")
+        actions += ("ListShards", "PutRecord", "PutRecords", "SubscribeToShard")
+        user = self.user(
+            allow(*actions, on=arn("bench-*")),
+            allow("trireme:GetClusterStatus"),
+        )
+        for mode in ("batched", "single"):
+            load = "--mode", mode, "--in-flight", 200, "--duration", "1s"
+            result = user.cli("bench", "--shards", SHARDS, *load)
+            acknowledged = result["Acknowledged"]
+            self.assertGreater(acknowledged["TotalRecords"], 0)
+            self.assertGreaterEqual(
+                result["Received"]["TotalRecords"], acknowledged["TotalRecords"]
+            )
+            self.assertEqual(
+                sum(one["Records"] for one in acknowledged["Latency"]["Histogram"]),
+                acknowledged["MeasuredRecords"],
+            )
+        wait_for(
+            "the temporary streams to be gone",
+            lambda: "bench-" not in str(self.root.aws("kinesis:ListStreams")),
+        )
+
     @covers("demo")
     def test_the_demo_checks_every_line(self):
         user = self.user(

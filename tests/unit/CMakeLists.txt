@@ -12,6 +12,7 @@ trireme_test(storage_test SOURCES
   storage/log/segment_log_test.cc
   LIBRARIES trireme_storage trireme_fault_disk)
 trireme_test(vocabulary_test SOURCES
+  storage/base/batch_compression_test.cc
   storage/base/entry_payload_test.cc
   storage/base/hash_key_test.cc
   storage/base/monotonic_event_test.cc
@@ -59,12 +60,13 @@ trireme_test(raft_test SOURCES
   replication/raft/raft_spare_test.cc
   LIBRARIES trireme_raft)
 trireme_test(state_machine_test SOURCES
-  storage/shards/block_test.cc
+  storage/store/block_test.cc
   storage/catalog/catalog_test.cc
   storage/catalog/cell_commands_test.cc
   storage/shards/claims_test.cc
   storage/catalog/consumer_commands_test.cc
   storage/catalog/daily_changes_test.cc
+  storage/state/compressed_state_test.cc
   storage/state/full_disk_test.cc
   storage/consumer_groups/consumer_group_commands_random_test.cc
   storage/consumer_groups/consumer_group_commands_test.cc
@@ -74,6 +76,7 @@ trireme_test(state_machine_test SOURCES
   storage/consumer_groups/lease_table_test.cc
   storage/shards/producers_test.cc
   storage/shards/written_numbers_test.cc
+  storage/store/flush_compression_test.cc
   storage/store/flush_pace_test.cc
   storage/store/held_rows_test.cc
   storage/store/store_writer_test.cc
@@ -241,6 +244,7 @@ trireme_test(client_test SOURCES
   client/client_client_test.cc
   client/client_compression_test.cc
   client/cli/client_deaggregate_cli_test.cc
+  client/cli/client_bench_test.cc
   client/cli/client_demo_test.cc
   client/client_error_test.cc
   client/cli/client_function_cli_test.cc

@@ -14,6 +14,7 @@
 #include "client/cli/format.h"
 #include "client/cli/progress.h"
 #include "client/cli/shard_share.h"
+#include "client/cli/stream_remover.h"
 #include "client/producer.h"
 #include "client/status_macros.h"
 
@@ -23,30 +24,6 @@ namespace {
 constexpr int kPacedKeys = 64;
 // No record came back for so long: the rest is missing.
 constexpr absl::Duration kPatience = absl::Seconds(15);
-
-// Deletes the demo's stream however the demo ends, Ctrl-C included: by a
-// client that Ctrl-C does not cancel.
-class StreamRemover {
- public:
-  StreamRemover(Session& session, std::string stream)
-      : session_(session), stream_(std::move(stream)) {}
-  ~StreamRemover() {
-    if (stream_.empty()) return;
-    const auto client = session_.NewClient();
-    const absl::Status status =
-        client.ok() ? (*client)->DeleteStream(stream_) : client.status();
-    if (!status.ok()) {
-      session_.console().err << "trireme: cannot delete the demo stream "
-                             << stream_ << ": " << std::string(status.message())
-                             << "\n";
-    }
-  }
-  void Keep() { stream_.clear(); }
-
- private:
-  Session& session_;
-  std::string stream_;
-};
 
 // One run, phase after phase.
 class Demo {

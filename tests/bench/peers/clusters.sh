@@ -54,7 +54,8 @@ END
       >>"$data/$node.log" 2>&1 &
     servers+=($!)
   done
-  load=(java_with_kafka KafkaLoad "${at[0]}" "$seconds" "${servers[@]}")
+  load=(java_with_kafka KafkaLoad "${at[0]}" "$seconds" "$results"
+    "${servers[@]}")
 }
 
 # start_jetstream [SETTING...]
@@ -79,5 +80,6 @@ END
       >"$data/$node.log" 2>&1 &
     servers+=($!)
   done
-  load=(build/peers/jetstream/load "${at[0]}" "$seconds" "${servers[@]}")
+  load=(build/peers/jetstream/load "${at[0]}" "$seconds" "$results"
+    "${servers[@]}")
 }

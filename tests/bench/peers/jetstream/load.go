@@ -1,6 +1,6 @@
 // The workloads of tests/bench/peers/compare on a JetStream cluster. Arguments:
-// its addresses, the seconds to measure each for, and the ids of its processes.
-// Prints the figures as JSON.
+// its addresses, the seconds to measure each for, the directory of the sample
+// records, and the ids of its processes. Prints the figures as JSON.
 package main
 
 import (
@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"path/filepath"
 	"sort"
 	"strconv"
 	"strings"
@@ -35,6 +36,18 @@ type load struct {
 	connection *nats.Conn
 	processes  []string
 	streams    int // Made so far.
+
+	events, smallEvents, randomRecords [][]byte
+}
+
+func readSamples(directory, name string, size int) [][]byte {
+	all, err := os.ReadFile(filepath.Join(directory, name))
+	must(err)
+	samples := make([][]byte, len(all)/size)
+	for i := range samples {
+		samples[i] = all[i*size : (i+1)*size]
+	}
+	return samples
 }
 
 func main() {
@@ -44,7 +57,13 @@ func main() {
 	must(err)
 	connection, err := nats.Connect(os.Args[1], nats.RetryOnFailedConnect(true))
 	must(err)
-	l := load{connection: connection, processes: os.Args[3:]}
+	l := load{
+		connection:    connection,
+		processes:     os.Args[4:],
+		events:        readSamples(os.Args[3], "json-1024", kibibyte),
+		smallEvents:   readSamples(os.Args[3], "json-100", 100),
+		randomRecords: readSamples(os.Args[3], "random-1024", kibibyte),
+	}
 	l.measure(1) // Warms up.
 	must(json.NewEncoder(os.Stdout).Encode(l.measure(seconds)))
 }
@@ -58,10 +77,11 @@ func must(err error) {
 func (l *load) measure(seconds int) map[string]float64 {
 	figures := map[string]float64{}
 	streams := l.makeStreams(4)
-	figures["put_1k"], figures["put_1k_cpu"] = l.put(streams, kibibyte, asManyAsItTakes, seconds)
-	figures["put_100b"], figures["put_100b_cpu"] = l.put(streams, 100, asManyAsItTakes, seconds)
-	figures["few_4"], _ = l.put(streams, kibibyte, few, seconds)
-	figures["few_8"], _ = l.put(l.makeStreams(8), kibibyte, few, seconds)
+	figures["put_1k"], figures["put_1k_cpu"] = l.put(streams, l.events, asManyAsItTakes, seconds)
+	figures["put_100b"], figures["put_100b_cpu"] = l.put(streams, l.smallEvents, asManyAsItTakes, seconds)
+	figures["put_random"], _ = l.put(streams, l.randomRecords, asManyAsItTakes, seconds)
+	figures["few_4"], _ = l.put(streams, l.events, few, seconds)
+	figures["few_8"], _ = l.put(l.makeStreams(8), l.events, few, seconds)
 	latencies := l.push(l.makeStreams(4), seconds)
 	figures["push_p50"] = latencies[len(latencies)/2]
 	figures["push_p99"] = latencies[len(latencies)*99/100]
@@ -124,13 +144,12 @@ func publish(js jetstream.JetStream, stream string, data []byte) {
 }
 
 // put returns records a second, and the servers' microseconds of CPU a record.
-func (l *load) put(streams []string, bytes, inFlight, seconds int) (rate, cpu float64) {
+func (l *load) put(streams []string, samples [][]byte, inFlight, seconds int) (rate, cpu float64) {
 	js := l.publisher(inFlight)
-	data := make([]byte, bytes)
 	records := 0
 	before, start := l.cpuMicroseconds(), time.Now()
 	for ; time.Since(start) < time.Duration(seconds)*time.Second; records++ {
-		publish(js, streams[records%len(streams)], data)
+		publish(js, streams[records%len(streams)], samples[records%len(samples)])
 	}
 	select {
 	case <-js.PublishAsyncComplete():
@@ -161,7 +180,7 @@ func (l *load) push(streams []string, seconds int) []float64 {
 	first := time.Now()
 	for i := range latencies {
 		time.Sleep(time.Until(first.Add(time.Duration(i) * time.Second / perSecond)))
-		data := make([]byte, kibibyte)
+		data := append([]byte(nil), l.events[i%len(l.events)]...)
 		binary.LittleEndian.PutUint64(data, uint64(time.Since(start)))
 		publish(js, streams[i%len(streams)], data)
 	}

@@ -1,4 +1,7 @@
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -22,7 +25,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * The workloads of tests/bench/peers/compare on a Kafka cluster. Arguments: its addresses, the
- * seconds to measure each for, and the ids of its processes. Prints the figures as JSON.
+ * seconds to measure each for, the directory of the sample records, and the ids of its processes.
+ * Prints the figures as JSON.
  */
 public final class KafkaLoad {
   private static final int NODES = 3;
@@ -45,18 +49,41 @@ public final class KafkaLoad {
   private final byte[][] keys =
       IntStream.range(0, 997).mapToObj(i -> ("key-" + i).getBytes()).toArray(byte[][]::new);
 
-  private KafkaLoad(String addresses, List<ProcessHandle> processes) {
+  private final byte[][] events;
+  private final byte[][] smallEvents;
+  private final byte[][] randomRecords;
+
+  private KafkaLoad(String addresses, Path samples, List<ProcessHandle> processes)
+      throws IOException {
     this.addresses = addresses;
     this.processes = processes;
+    events = read(samples.resolve("json-1024"), KIBIBYTE);
+    smallEvents = read(samples.resolve("json-100"), 100);
+    randomRecords = read(samples.resolve("random-1024"), KIBIBYTE);
+  }
+
+  private static byte[][] read(Path file, int size) throws IOException {
+    byte[] all = Files.readAllBytes(file);
+    return IntStream.range(0, all.length / size)
+        .mapToObj(i -> Arrays.copyOfRange(all, i * size, (i + 1) * size))
+        .toArray(byte[][]::new);
+  }
+
+  /** Level 1 is what Trireme's producer uses in this comparison. */
+  private static Map<String, Object> compressedWith(String codec) {
+    Map<String, Object> settings = new HashMap<>(FULL_BATCHES);
+    settings.put("compression.type", codec);
+    settings.put("compression.zstd.level", 1);
+    return settings;
   }
 
   public static void main(String[] arguments) throws Exception {
     List<ProcessHandle> processes =
         Arrays.stream(arguments)
-            .skip(2)
+            .skip(3)
             .map(id -> ProcessHandle.of(Long.parseLong(id)).orElseThrow())
             .toList();
-    KafkaLoad load = new KafkaLoad(arguments[0], processes);
+    KafkaLoad load = new KafkaLoad(arguments[0], Path.of(arguments[2]), processes);
     int seconds = Integer.parseInt(arguments[1]);
     load.awaitNodes();
     load.warmUp();
@@ -87,14 +114,20 @@ public final class KafkaLoad {
   private Map<String, Double> measure(int seconds) throws Exception {
     Map<String, Double> figures = new LinkedHashMap<>();
     String topic = makeTopic(4);
-    Put kibibytes = put(topic, FULL_BATCHES, KIBIBYTE, NO_LIMIT, seconds);
+    Put kibibytes = put(topic, FULL_BATCHES, events, NO_LIMIT, seconds);
     figures.put("put_1k", kibibytes.perSecond());
     figures.put("put_1k_cpu", kibibytes.cpuMicros());
-    Put small = put(topic, FULL_BATCHES, 100, NO_LIMIT, seconds);
+    Put small = put(topic, FULL_BATCHES, smallEvents, NO_LIMIT, seconds);
     figures.put("put_100b", small.perSecond());
     figures.put("put_100b_cpu", small.cpuMicros());
-    figures.put("few_4", put(topic, AT_ONCE, KIBIBYTE, 64, seconds).perSecond());
-    figures.put("few_8", put(makeTopic(8), AT_ONCE, KIBIBYTE, 64, seconds).perSecond());
+    figures.put(
+        "put_random", put(topic, FULL_BATCHES, randomRecords, NO_LIMIT, seconds).perSecond());
+    for (String codec : List.of("lz4", "zstd")) {
+      Put compressed = put(topic, compressedWith(codec), events, NO_LIMIT, seconds);
+      figures.put("put_" + codec, compressed.perSecond());
+    }
+    figures.put("few_4", put(topic, AT_ONCE, events, 64, seconds).perSecond());
+    figures.put("few_8", put(makeTopic(8), AT_ONCE, events, 64, seconds).perSecond());
     double[] latencies = push(makeTopic(4), seconds);
     figures.put("push_p50", latencies[latencies.length / 2]);
     figures.put("push_p99", latencies[latencies.length * 99 / 100]);
@@ -132,9 +165,9 @@ public final class KafkaLoad {
   /** With the servers' CPU for each record. */
   private record Put(double perSecond, double cpuMicros) {}
 
-  private Put put(String topic, Map<String, Object> settings, int bytes, int inFlight, int seconds)
+  private Put put(
+      String topic, Map<String, Object> settings, byte[][] samples, int inFlight, int seconds)
       throws InterruptedException {
-    byte[] data = new byte[bytes];
     Semaphore free = new Semaphore(inFlight);
     try (var producer = producer(topic, settings)) {
       long records = 0;
@@ -142,6 +175,7 @@ public final class KafkaLoad {
       long start = System.nanoTime();
       for (; System.nanoTime() - start < seconds * 1e9; ++records) {
         free.acquire();
+        byte[] data = samples[(int) (records % samples.length)];
         producer.send(
             new ProducerRecord<>(topic, keys[(int) (records % keys.length)], data),
             (written, error) -> {
@@ -193,7 +227,7 @@ public final class KafkaLoad {
     for (int i = 0; i < count; ++i) {
       long due = start + i * 1_000_000_000L / PER_SECOND;
       while (System.nanoTime() < due) LockSupport.parkNanos(due - System.nanoTime());
-      byte[] data = new byte[KIBIBYTE];
+      byte[] data = events[i % events.length].clone();
       ByteBuffer.wrap(data).putLong(System.nanoTime());
       producer.send(new ProducerRecord<>(topic, keys[i % keys.length], data), this::check);
     }

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
-#include "storage/shards/block.h"
+#include "storage/store/block.h"
 #include "storage/store/block_sizes.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/state/test_time.h"

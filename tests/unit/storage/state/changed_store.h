@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/status_macros.h"
-#include "storage/shards/block.h"
+#include "storage/store/block.h"
 #include "storage/store/keys.h"
 #include "storage/store/store.h"
 

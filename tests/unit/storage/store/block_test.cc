@@ -1,4 +1,4 @@
-#include "storage/shards/block.h"
+#include "storage/store/block.h"
 
 #include <string>
 

@@ -1,0 +1,94 @@
+#include "storage/base/batch_compression.h"
+
+#include <zstd.h>
+#include <zstd_errors.h>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/check.h"
+
+namespace trireme {
+namespace {
+
+// Deleted streams would otherwise stay in the table.
+constexpr size_t kSkippedStreamsMax = 4'096;
+
+ZSTD_DCtx* ThreadDecompressor() {
+  thread_local const std::unique_ptr<ZSTD_DCtx, size_t (*)(ZSTD_DCtx*)> context(
+      ZSTD_createDCtx(), &ZSTD_freeDCtx);
+  CHECK(context != nullptr, "out of memory");
+  return context.get();
+}
+
+absl::Status CannotExpand(absl::string_view why) {
+  return absl::DataLossError(
+      absl::StrCat("cannot decompress a batch of records: ", why));
+}
+
+}  // namespace
+
+void Compressor::FreeContext::operator()(ZSTD_CCtx* context) const {
+  ZSTD_freeCCtx(context);
+}
+
+absl::string_view Compressor::Compress(absl::string_view bytes) {
+  if (context_ == nullptr) {
+    context_.reset(ZSTD_createCCtx());
+    CHECK(context_ != nullptr, "out of memory");
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, kZstdLevel);
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag, 1);
+  }
+  const size_t capacity = bytes.size() - bytes.size() / 8;
+  if (frame_.size() < capacity) frame_.resize(capacity);
+  const size_t size = ZSTD_compress2(context_.get(), frame_.data(), capacity,
+                                     bytes.data(), bytes.size());
+  if (ZSTD_getErrorCode(size) == ZSTD_error_dstSize_tooSmall) return {};
+  CHECK(!ZSTD_isError(size), ZSTD_getErrorName(size));
+  return {frame_.data(), size};
+}
+
+bool BatchCompressor::Skips(StreamId stream) {
+  const auto found = skips_left_.find(stream);
+  if (found == skips_left_.end()) return false;
+  if (--found->second == 0) skips_left_.erase(found);
+  return true;
+}
+
+std::string BatchCompressor::Compress(
+    StreamId stream, std::span<const absl::string_view> pieces) {
+  if (Skips(stream)) return {};
+  absl::string_view batch = pieces.front();
+  if (pieces.size() > 1) {
+    joined_.clear();
+    for (const absl::string_view piece : pieces)
+      joined_.append(piece.data(), piece.size());
+    batch = joined_;
+  }
+  const absl::string_view frame = compressor_.Compress(batch);
+  if (frame.empty()) {
+    if (skips_left_.size() >= kSkippedStreamsMax) skips_left_.clear();
+    skips_left_[stream] = kSkippedBatches;
+  }
+  return std::string(frame);
+}
+
+std::optional<uint32_t> ExpandedBytes(absl::string_view compressed) {
+  // The values for "unknown" and "error" are above the limit as well.
+  const uint64_t bytes =
+      ZSTD_getFrameContentSize(compressed.data(), compressed.size());
+  if (bytes == 0 || bytes > kExpandedBatchBytesMax) return std::nullopt;
+  return static_cast<uint32_t>(bytes);
+}
+
+absl::Status ExpandBatch(absl::string_view compressed, std::string* out,
+                         size_t offset) {
+  const std::optional<uint32_t> bytes = ExpandedBytes(compressed);
+  if (!bytes.has_value()) return CannotExpand("invalid header");
+  out->resize(offset + *bytes);
+  const size_t size =
+      ZSTD_decompressDCtx(ThreadDecompressor(), out->data() + offset, *bytes,
+                          compressed.data(), compressed.size());
+  if (ZSTD_isError(size)) return CannotExpand(ZSTD_getErrorName(size));
+  return size == *bytes ? absl::OkStatus() : CannotExpand("wrong size");
+}
+
+}  // namespace trireme
