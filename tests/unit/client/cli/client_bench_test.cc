@@ -79,8 +79,8 @@ class BenchCommandTest : public ::testing::Test {
  protected:
   int Bench(std::vector<std::string> arguments) {
     arguments.insert(arguments.begin(),
-                     {"--endpoint", fake_.address(), "bench", "--warm-up", "0",
-                      "--duration", "300ms", "--rate", "100"});
+                     {"--endpoint", fake_.address(), "bench", "--warm-up",
+                      "1ms", "--duration", "300ms", "--rate", "100"});
     std::istringstream in;
     out_ = {};
     err_ = {};

@@ -102,7 +102,7 @@ TEST_F(CliTest, MessagesNameTheFlagTheValueAndWhatIsAllowed) {
        "unknown command `frobnicate`; the commands of `trireme` are stream, "
        "shard, consumer, group, consume, resource, queue, channel, schema, "
        "account, put, get, tail, cluster, key, role, auth, context, login, "
-       "whoami, cert, backup, debug, demo, completion, version\n"},
+       "whoami, cert, backup, debug, bench, demo, completion, version\n"},
       {{"stream", "make", "s"},
        "unknown command `make`; the commands of `trireme stream` are create, "
        "list, describe, delete, update-shard-count, "},

@@ -7,6 +7,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/unit/storage/sample_bytes.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/state/test_time.h"
 
@@ -174,7 +175,7 @@ TEST(ShardLogTest, DroppingExpiredPartitionsReturnsTheirSpace) {
   options.partition_ms = kHour;
   Replica replica(options);
   replica.Command(1, OpenShards(1, {0}), kStart);
-  const std::string data(1 << 20, 'x');
+  const std::string data = NoiseBytes(1 << 20);
   for (int hour = 0; hour < 6; ++hour) {
     replica.Apply(
         1, RecordsPayload(kStart + hour * kHour,

@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "storage/base/errors.h"
 #include "storage/store/space_reserve.h"
+#include "tests/unit/storage/sample_bytes.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/state/test_time.h"
 
@@ -59,8 +60,7 @@ class FullDiskTest : public ::testing::Test {
   }
   void Apply(Payload payload) { ASSERT_OK(TryApply(std::move(payload))); }
   static Payload Megabyte(int64_t stamp_ms = kStart) {
-    return RecordsPayload(stamp_ms,
-                          {{ShardOf(7, 0), {std::string(1 << 20, 'x')}}});
+    return RecordsPayload(stamp_ms, {{ShardOf(7, 0), {NoiseBytes(1 << 20)}}});
   }
   // Entries that can be read, each a record.
   size_t CountRecords() const {
@@ -278,7 +278,7 @@ TEST(FailedWriteTest, AnyOtherFailedWriteIsFinal) {
   Replica replica;
   replica.Command(1, OpenShards(7, {0}), kStart);
   const Payload payload =
-      RecordsPayload(kStart, {{ShardOf(7, 0), {std::string(1 << 20, 'x')}}});
+      RecordsPayload(kStart, {{ShardOf(7, 0), {NoiseBytes(1 << 20)}}});
   for (int i = 0; i < 3; ++i) replica.Apply(1, payload);
   absl::Status flushed;
   {

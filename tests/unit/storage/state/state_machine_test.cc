@@ -6,6 +6,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage/base/errors.h"
+#include "tests/unit/storage/sample_bytes.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/state/test_time.h"
 
@@ -280,7 +281,7 @@ TEST(StateMachineTest, TheCatalogueSurvivesACrashUpToTheFlush) {
 TEST(StateMachineTest, AFlushIsDueAtHalfTheMemory) {
   Replica replica;  // 8 MiB
   replica.Command(1, OpenShards(7, {0}), kStart);
-  const std::string megabyte(1 << 20, 'x');
+  const std::string megabyte = NoiseBytes(1 << 20);
   for (int i = 0; i < 3; ++i) {
     replica.Apply(1, RecordsPayload(kStart, {{ShardOf(7, 0), {megabyte}}}));
     EXPECT_FALSE(replica.state().FlushDue());
@@ -344,7 +345,7 @@ void FlipByte(const std::string& path, uint64_t offset) {
 TEST(StateMachineTest, DamagedRecordsAreNeverServed) {
   Replica replica;
   replica.Command(1, OpenShards(7, {0}), kStart);
-  const std::string data(200'000, 'd');
+  const std::string data = NoiseBytes(200'000);
   for (int i = 0; i < 3; ++i)
     replica.Apply(1, RecordsPayload(kStart, {{ShardOf(7, 0), {data}}}));
   ASSERT_OK(replica.state().Flush());
