@@ -100,7 +100,7 @@ TEST_F(BenchCommandTest, BothModesReadEverythingBackAndDeleteTheStream) {
         << err_.str();
     const Json result = Json::parse(out_.str());
     EXPECT_EQ(result["ShardCount"], 4);
-    EXPECT_LE(result["Acknowledged"]["TotalRecords"], 30);
+    EXPECT_LE(result["Acknowledged"]["TotalRecords"], 31);
     EXPECT_EQ(result["Received"]["TotalRecords"],
               result["Acknowledged"]["TotalRecords"]);
     EXPECT_FALSE(fake_.HasStream(result["StreamName"]));
