@@ -241,6 +241,21 @@ void ReadIteratorSecret(ConfigSection* section, NodeConfig* config) {
       "forge shard iterators; set it to the same random string on all nodes");
 }
 
+void ReadJoin(ConfigSection* section, NodeConfig* config) {
+  if (section->Has("peers")) {
+    section->AddError("join",
+                      "cannot be combined with `peers`; remove one of them");
+    return;
+  }
+  config->join = section->AddressAt("join");
+  if (config->join == config->peer_listen ||
+      config->join == config->peer_advertise) {
+    section->AddError(
+        "join",
+        "is this node's own address; give the peer address of another node");
+  }
+}
+
 NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   NodeConfig config;
   config.cluster = section->Text("cluster");
@@ -288,19 +303,10 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
       ReadKinesis(section, !config.access_keys.empty(), config.insecure);
   config.operations =
       ReadOperations(section, !config.access_keys.empty(), config.insecure);
-  if (!joins) {
-    ReadPeers(section, &config);
-  } else if (section->Has("peers")) {
-    section->AddError("join",
-                      "cannot be combined with `peers`; remove one of them");
+  if (joins) {
+    ReadJoin(section, &config);
   } else {
-    config.join = section->AddressAt("join");
-    if (config.join == config.peer_listen ||
-        config.join == config.peer_advertise) {
-      section->AddError(
-          "join",
-          "is this node's own address; give the peer address of another node");
-    }
+    ReadPeers(section, &config);
   }
   ReadAccount(section, &config.account);
   section->RefuseOthers();

@@ -107,6 +107,13 @@ absl::Status BeginNewLife(const std::string& directory, Identity* identity) {
   return SaveIdentity(Machine::Current().files(), directory, *identity);
 }
 
+// Nodes of earlier releases cannot apply compressed entries.
+std::function<bool()> CompressionGate(const Catalog* catalog) {
+  return [catalog] {
+    return catalog->account().format_level >= kCompressionFormatLevel;
+  };
+}
+
 }  // namespace
 
 absl::string_view Version() { return TRIREME_VERSION; }
@@ -171,11 +178,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   loop_options.log_own_leaderships_only = options.log_own_leaderships_only;
   loop_options.put_limits =
       PutLimitsOf(options.limits, &node->state_->catalog());
-  if (options.state.compresses) {
-    loop_options.may_compress = [catalog = &node->state_->catalog()] {
-      return catalog->account().format_level >= kCompressionFormatLevel;
-    };
-  }
+  if (options.state.compresses)
+    loop_options.may_compress = CompressionGate(&node->state_->catalog());
   const auto on_fatal = [node = node.get()](absl::Status why) {
     node->OnFatal(why);
   };

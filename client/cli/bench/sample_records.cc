@@ -38,7 +38,9 @@ class EventWriter {
     event_ = absl::StrCat("{\"time\":", time_ms_);
     Add(absl::StrFormat(R"(,"type":"%s")", Pick(kEventTypes)));
     Add(absl::StrFormat(R"(,"user_id":%d)", 100'000 + Skewed(900'000)));
-    Add(absl::StrFormat(R"(,"session_id":"%016x")", random_()));
+    const uint64_t session = random_();
+    Add(absl::StrFormat(R"(,"session_id":"%016x%08x")", session,
+                        random_() >> 32));
     Add(absl::StrFormat(R"(,"country":"%s")", Pick(kCountries)));
     AddRequest();
     AddItems();

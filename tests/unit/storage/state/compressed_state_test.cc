@@ -134,6 +134,7 @@ TEST_F(CompressedStateTest, ALongerRetentionKeepsCompressedBlocks) {
   Command(raise);
   now_ += 48 * kHour;
   Put(101, 100);
+  ASSERT_OK(compressed_.state().DropExpired(now_));
   ASSERT_TRUE(compressed_.state().HasRaised(now_));
   ASSERT_OK(compressed_.state().KeepRaised(now_));
   ASSERT_FALSE(compressed_.state().HasRaised(now_));
