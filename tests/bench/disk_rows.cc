@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/subscriber.h"
 #include "storage/base/check.h"
+#include "tests/bench/echo.h"
 #include "tests/bench/producer_load.h"
 #include "tests/bench/rows.h"
 
@@ -124,7 +125,8 @@ Row MeasureDisk(const Scale& scale) {
 // Flushes bypass the page cache, so a backlog that is read for the first time
 // comes from the disk, as one that exceeds the machine's memory would.
 Row MeasureHistory(const Scale& scale) {
-  std::vector<double> alone, beside, read_rates;
+  const Echo echo(scale.places, Echo::Kind::kDurable, 1);
+  std::vector<double> alone, beside, echo_alone, echo_beside, read_rates;
   for (int repetition = 0; repetition < scale.repetitions; ++repetition) {
     Cluster cluster(scale.places, Cluster::Shape::kThreeProcesses,
                     {"memory: 512MiB\n"});
@@ -136,17 +138,20 @@ Row MeasureHistory(const Scale& scale) {
             .metrics.user_records_put;
     const PacedLoad load{.stream = cluster.MakeStream(4)};
     const Channels channels = cluster.ConnectToLeader(load.stream);
-    const auto p99 = [&] {
-      return Percentile(RunPaced(channels, load, scale.measured_s).latencies_ms,
+    const auto p99 = [&](const Channels& to) {
+      return Percentile(RunPaced(to, load, scale.measured_s).latencies_ms,
                         0.99);
     };
-    p99();  // The last flush of the backlog ends meanwhile.
-    alone.push_back(p99());
+    p99(echo.channels());  // The last flush of the backlog ends meanwhile.
+    echo_alone.push_back(p99(echo.channels()));
+    alone.push_back(p99(channels));
     const BacklogReader reader(cluster, backlog.stream_name);
-    beside.push_back(p99());
-    CHECK(reader.records() < records, "the reader has run out of records");
+    beside.push_back(p99(channels));
     read_rates.push_back(static_cast<double>(reader.records()) *
                          kDiskRecordBytes / 1e6 / scale.measured_s);
+    // The echo shares only the machine with the reader.
+    echo_beside.push_back(p99(echo.channels()));
+    CHECK(reader.records() < records, "the reader has run out of records");
   }
   Row row{.name = "history",
           .title = "ack p99 at 1,000/s while a backlog is read",
@@ -155,7 +160,9 @@ Row MeasureHistory(const Scale& scale) {
           .floor = Median(alone),
           .floor_title = "without the reader",
           .target = "<= 1.5 times that without",
-          .details = {{"read MB/s", Median(read_rates)}}};
+          .details = {{"read MB/s", Median(read_rates)},
+                      {"durable echo p99 ms", Median(echo_alone)},
+                      {"with the reader", Median(echo_beside)}}};
   row.reached = kHistoryP99TimesMax * row.floor / row.figure;
   return row;
 }

@@ -40,6 +40,14 @@ def events(count, first=0):
     ]
 
 
+def large_events(count, first=0):
+    """Distinct lines of JSON, each large enough for a leader to compress it."""
+    return [
+        json.dumps({"order": number, "items": [f"item {number}"] * 1_000})
+        for number in range(first, first + count)
+    ]
+
+
 def covers(*names):
     """Declares the commands and RPCs whose results a test checks.
 

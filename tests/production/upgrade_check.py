@@ -11,9 +11,10 @@ import unittest
 from clients import CallError, Client, Key
 from firehose_case import s3, source
 from processes import wait_for
-from production import ProductionTest, decoded, events
+from production import ProductionTest, decoded, events, large_events
 
 STREAM = "orders"
+PLAIN_STREAM = "clicks-in-the-clear"
 SCHEMA = '{"type":"string"}'
 TRUST = ("--issuer", "https://ci.test", "--audience", "trireme", "--subject", "job")
 PUT_ROLE = ("role put", "job", "--role", "view", *TRUST)
@@ -37,6 +38,15 @@ class UpgradeTest(ProductionTest):
         self.root.text("shard split", STREAM, step, "--wait")
         for shard in range(10 + 8 * step, 14 + 8 * step):
             self.move_shard(STREAM, shard)
+
+    def put_compressible_records(self):
+        """Returns those that some node has stored uncompressed."""
+        more = self.put(PLAIN_STREAM, large_events(24, len(self.large_lines)))
+        self.large_lines += more
+        for node in self.cluster.nodes:
+            stored = self.stored(PLAIN_STREAM, self.root.through(node))
+            self.assertCountEqual(stored, self.large_lines)
+        return self.on_disk(more)
 
     def use_every_feature(self, step, node):
         """What this creates through `node` is served by either release."""
@@ -62,7 +72,9 @@ class UpgradeTest(ProductionTest):
     def test_nothing_is_lost_and_both_releases_serve_together(self):
         self.lines, self.consumed, self.acknowledged = [], [], []
         self.queue_starts = {}
+        self.large_lines = []
         self.new_stream(STREAM)
+        self.root.text("stream create", PLAIN_STREAM, "--shards", 64, "--wait")
         roles = [f"produce:{STREAM}", f"consume:{STREAM}", "receive:*"]
         self.application = self.user(roles=roles)
         # Applications keep their old client.
@@ -93,10 +105,12 @@ class UpgradeTest(ProductionTest):
             self.use_every_feature(node.number, node)
             if node is not self.cluster.nodes[-1]:
                 self.assert_access_suits_both_releases(node)
+                self.assertEqual(len(self.put_compressible_records()), 24)
 
         self.assertTrue(self.root.cli("cluster finalize-upgrade")["Finalized"])
         plain = 'trireme_access_secrets{state="plain"}'
         wait_for("wrapped secrets", lambda: self.root.metrics()[plain] == 0)
+        self.assertEqual(self.put_compressible_records(), set())
         self.root.text(*PUT_ROLE)
         self.create_delivery_stream(self.root, **source(STREAM))
         self.root.aws("glue:CreateDatabase", DatabaseInput={"Name": "sales"})
