@@ -134,6 +134,10 @@ TEST_F(CompressedStateTest, ALongerRetentionKeepsCompressedBlocks) {
   Command(raise);
   now_ += 48 * kHour;
   Put(101, 100);
+  // A record of a stream with the short retention closes the old partition.
+  Command(OpenShards(2, {0}));
+  for (Replica* replica : {&plain_, &compressed_})
+    replica->Apply(1, RecordsPayload(now_, {{ShardOf(2, 0), {"later"}}}));
   ASSERT_OK(compressed_.state().DropExpired(now_));
   ASSERT_TRUE(compressed_.state().HasRaised(now_));
   ASSERT_OK(compressed_.state().KeepRaised(now_));
