@@ -138,7 +138,7 @@ std::string JsonKeywordInclusion::CheckMultiple() {
       IsMultipleOf(1, divisor) == Verdict::kYes) {
     return "";
   }
-  for (const JsonNode* const node : set_.satisfied) {
+  for (const Subschema* const node : set_.satisfied) {
     if (node->multiple_of &&
         IsMultipleOf(*node->multiple_of, divisor) == Verdict::kYes) {
       return "";
@@ -150,7 +150,7 @@ std::string JsonKeywordInclusion::CheckMultiple() {
 
 std::string JsonKeywordInclusion::CheckString() {
   if (reader_.pattern &&
-      absl::c_none_of(set_.satisfied, [this](const JsonNode* node) {
+      absl::c_none_of(set_.satisfied, [this](const Subschema* node) {
         return node->pattern == reader_.pattern;
       })) {
     return absl::StrCat(" may violate the reader's pattern ",
@@ -158,7 +158,7 @@ std::string JsonKeywordInclusion::CheckString() {
                         ", which the writer does not have");
   }
   for (const std::string& format : reader_.formats) {
-    if (absl::c_none_of(set_.satisfied, [&format](const JsonNode* node) {
+    if (absl::c_none_of(set_.satisfied, [&format](const Subschema* node) {
           return node->formats.contains(format);
         })) {
       return absl::StrCat(" may violate the reader's ", format);
@@ -170,19 +170,19 @@ std::string JsonKeywordInclusion::CheckString() {
 std::string JsonKeywordInclusion::CheckArray() {
   const long double count_max = set_.Range().high;
   if (reader_.has_unique_items && count_max > 1 &&
-      absl::c_none_of(set_.satisfied, [](const JsonNode* node) {
+      absl::c_none_of(set_.satisfied, [](const Subschema* node) {
         return node->has_unique_items;
       })) {
     return " may violate the reader's uniqueItems";
   }
   // All items from this index on have the same schemas.
   size_t last = reader_.first_items.size();
-  for (const JsonNode* const node : set_.satisfied)
+  for (const Subschema* const node : set_.satisfied)
     last = std::max(last, node->first_items.size());
   for (size_t i = 0; i <= last && i < count_max; ++i) {
-    const JsonNode* const item = i < reader_.first_items.size()
-                                     ? reader_.first_items[i]
-                                     : reader_.other_items;
+    const Subschema* const item = i < reader_.first_items.size()
+                                      ? reader_.first_items[i]
+                                      : reader_.other_items;
     if (item == nullptr) break;
     inclusion_.budget().Spend(set_.satisfied.size() / 32);
     const std::string problem = inclusion_.CheckPart(
@@ -195,7 +195,7 @@ std::string JsonKeywordInclusion::CheckArray() {
 
 std::string JsonKeywordInclusion::CheckContains() {
   if (reader_.contains == nullptr) return "";
-  const auto includes = [this](JsonNodes inner, const JsonNode& outer) {
+  const auto includes = [this](JsonNodes inner, const Subschema& outer) {
     return inclusion_
         .CheckPart(std::move(inner), outer, Undeclared::kMayBePresent)
         .empty();
@@ -206,7 +206,7 @@ std::string JsonKeywordInclusion::CheckContains() {
       needed.low <= 0 || (needed.low == 1 && items.low >= 1 &&
                           includes(set_.SchemasOfItem(0), *reader_.contains));
   bool has_few_enough = items.high <= needed.high;
-  for (const JsonNode* const node : set_.satisfied) {
+  for (const Subschema* const node : set_.satisfied) {
     if (node->contains == nullptr) continue;
     has_enough = has_enough || (node->contains_count.low >= needed.low &&
                                 includes({node->contains}, *reader_.contains));
@@ -230,7 +230,7 @@ std::string JsonKeywordInclusion::CheckObject() {
   for (const auto& [name, schema] : reader_.properties) names.insert(name);
   if (reader_.other_properties != nullptr ||
       !reader_.pattern_properties.empty()) {
-    for (const JsonNode* const node : set_.satisfied) {
+    for (const Subschema* const node : set_.satisfied) {
       for (const auto& [name, schema] : node->properties) names.insert(name);
     }
     budget.Spend(set_.weight);
@@ -263,7 +263,7 @@ std::string JsonKeywordInclusion::CheckPropertyNames() {
     return "";
   }
   JsonNodes written;
-  for (const JsonNode* const node : set_.satisfied) {
+  for (const Subschema* const node : set_.satisfied) {
     if (node->property_names != nullptr)
       written.push_back(node->property_names);
   }
@@ -276,7 +276,7 @@ std::string JsonKeywordInclusion::CheckPropertyNames() {
 std::string JsonKeywordInclusion::CheckProperty(const std::string& name) {
   if (inclusion_.budget().is_exhausted()) return kOutOfSteps;
   JsonSchemaValidator& validator = inclusion_.validator();
-  for (const JsonNode* const node : set_.satisfied) {
+  for (const Subschema* const node : set_.satisfied) {
     if (node->property_names != nullptr &&
         validator.Accepts(*node->property_names, name) == Verdict::kNo) {
       return "";
@@ -289,7 +289,7 @@ std::string JsonKeywordInclusion::CheckProperty(const std::string& name) {
     std::string problem =
         inclusion_.CheckPart(written, *read.schema, undeclared);
     if (problem.empty()) continue;
-    if (absl::c_all_of(written, [](const JsonNode* node) {
+    if (absl::c_all_of(written, [](const Subschema* node) {
           return node->signature.empty();
         })) {
       absl::StrAppend(&problem, " (the writer allows any value there)");
@@ -300,12 +300,12 @@ std::string JsonKeywordInclusion::CheckProperty(const std::string& name) {
 }
 
 std::string JsonKeywordInclusion::CheckUnnamedProperties(
-    const std::string* pattern, const JsonNode& schema) {
+    const std::string* pattern, const Subschema& schema) {
   inclusion_.budget().Spend(set_.weight);
   JsonNodes certain;
   // Of each list, at least one schema applies. Null accepts everything.
   std::vector<JsonNodes> uncertain;
-  for (const JsonNode* const node : set_.satisfied) {
+  for (const Subschema* const node : set_.satisfied) {
     JsonNodes possible = {node->other_properties};
     for (const auto& [written, its_schema] : node->pattern_properties) {
       if (pattern != nullptr && written == *pattern) {
@@ -328,7 +328,7 @@ std::string JsonKeywordInclusion::CheckUnnamedProperties(
       certain, schema, UndeclaredInPart(is_decided && uncertain.empty()));
   for (const JsonNodes& possible : uncertain) {
     if (problem.empty()) break;
-    for (const JsonNode* const one : possible) {
+    for (const Subschema* const one : possible) {
       JsonNodes written = certain;
       if (one != nullptr) written.push_back(one);
       problem = inclusion_.CheckPart(
@@ -343,13 +343,13 @@ std::string JsonKeywordInclusion::CheckUnnamedProperties(
 // True if the writer lists its properties and says nothing about this one.
 bool JsonKeywordInclusion::IsAssumedAbsent(const std::string& name) {
   bool lists_properties = false;
-  for (const JsonNode* const node : set_.satisfied) {
+  for (const Subschema* const node : set_.satisfied) {
     if (!inclusion_.IsOfWriter(*node)) continue;
     if (Mentions(*node, name)) return false;
     // A condition that was branched on may be the only place with the name.
-    for (const JsonNode::Choice& choice : node->choices) {
-      if (choice.kind != JsonNode::Choice::Kind::kAnyOf &&
-          choice.kind != JsonNode::Choice::Kind::kOneOf &&
+    for (const Subschema::Choice& choice : node->choices) {
+      if (choice.kind != Subschema::Choice::Kind::kAnyOf &&
+          choice.kind != Subschema::Choice::Kind::kOneOf &&
           MentionsAnywhere(*choice.branches[0], name)) {
         return false;
       }
@@ -363,27 +363,27 @@ bool JsonKeywordInclusion::IsAssumedAbsent(const std::string& name) {
 
 bool JsonKeywordInclusion::ChoicesMention(const std::string& name) {
   if (undeclared_ == Undeclared::kMayBePresent) return true;
-  for (const JsonNode::Choice* const choice : set_.choices) {
-    for (const JsonNode* const branch : choice->branches) {
+  for (const Subschema::Choice* const choice : set_.choices) {
+    for (const Subschema* const branch : choice->branches) {
       if (MentionsAnywhere(*branch, name)) return true;
     }
   }
   return false;
 }
 
-bool JsonKeywordInclusion::Mentions(const JsonNode& node,
+bool JsonKeywordInclusion::Mentions(const Subschema& node,
                                     const std::string& name) {
   return node.required.contains(name) || !node.opaque.empty() ||
          node.values.has_value() || node.property_names != nullptr ||
          !inclusion_.validator().SchemasOfProperty(node, name).empty();
 }
 
-bool JsonKeywordInclusion::MentionsAnywhere(const JsonNode& node,
+bool JsonKeywordInclusion::MentionsAnywhere(const Subschema& node,
                                             const std::string& name) {
   if (!inclusion_.budget().Spend(1 + node.children.size() / 32)) return true;
   if ((node.kinds & BitOf(JsonKind::kObject)) == 0) return false;
   return Mentions(node, name) ||
-         absl::c_any_of(InPlaceSubschemas(node), [&](const JsonNode* part) {
+         absl::c_any_of(InPlaceSubschemas(node), [&](const Subschema* part) {
            return MentionsAnywhere(*part, name);
          });
 }

@@ -20,7 +20,7 @@ absl::string_view DescribeJsonKind(JsonKind kind);
 class JsonKeywordInclusion {
  public:
   JsonKeywordInclusion(JsonSchemaInclusion* inclusion, const JsonValueSet& set,
-                       const JsonNode& reader, Undeclared undeclared)
+                       const Subschema& reader, Undeclared undeclared)
       : inclusion_(*inclusion),
         set_(set),
         reader_(reader),
@@ -41,13 +41,13 @@ class JsonKeywordInclusion {
   // Checks the properties that neither side declares by name: those that match
   // the reader's `pattern`, or none of its patterns if that is null.
   std::string CheckUnnamedProperties(const std::string* pattern,
-                                     const JsonNode& schema);
+                                     const Subschema& schema);
 
   bool IsAssumedAbsent(const std::string& name);
   bool ChoicesMention(const std::string& name);
-  bool Mentions(const JsonNode& node, const std::string& name);
+  bool Mentions(const Subschema& node, const std::string& name);
   // Whether `node` or one of its in-place subschemas mentions the property.
-  bool MentionsAnywhere(const JsonNode& node, const std::string& name);
+  bool MentionsAnywhere(const Subschema& node, const std::string& name);
   // The assumption holds for a part only if all schemas for it are known.
   Undeclared UndeclaredInPart(bool is_complete) const {
     return is_complete ? undeclared_ : Undeclared::kMayBePresent;
@@ -55,7 +55,7 @@ class JsonKeywordInclusion {
 
   JsonSchemaInclusion& inclusion_;
   const JsonValueSet& set_;
-  const JsonNode& reader_;
+  const Subschema& reader_;
   const Undeclared undeclared_;
 };
 

@@ -61,10 +61,10 @@ bool JsonRange::Contains(long double number) const {
          (excludes_high ? number < high : number <= high);
 }
 
-std::vector<const JsonNode*> InPlaceSubschemas(const JsonNode& node) {
-  std::vector<const JsonNode*> found = node.all_of;
+std::vector<const Subschema*> InPlaceSubschemas(const Subschema& node) {
+  std::vector<const Subschema*> found = node.all_of;
   if (node.negated != nullptr) found.push_back(node.negated);
-  for (const JsonNode::Choice& choice : node.choices)
+  for (const Subschema::Choice& choice : node.choices)
     found.insert(found.end(), choice.branches.begin(), choice.branches.end());
   return found;
 }

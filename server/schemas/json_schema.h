@@ -60,7 +60,7 @@ struct JsonRange {
 };
 
 // One schema or subschema. A null pointer means that the keyword is absent.
-struct JsonNode {
+struct Subschema {
   // A keyword that offers alternatives.
   struct Choice {
     enum class Kind : uint8_t { kAnyOf, kOneOf, kCondition, kDependency };
@@ -68,7 +68,7 @@ struct JsonNode {
     Kind kind = Kind::kAnyOf;
     // The last two kinds have three: "if", "then" and "else". The "if" of a
     // dependency is an object that has the property.
-    std::vector<const JsonNode*> branches;
+    std::vector<const Subschema*> branches;
   };
 
   JsonKinds kinds = kAllJsonKinds;
@@ -84,21 +84,21 @@ struct JsonNode {
   std::set<std::string> formats;
 
   JsonRange item_count;
-  std::vector<const JsonNode*> first_items;
-  const JsonNode* other_items = nullptr;
+  std::vector<const Subschema*> first_items;
+  const Subschema* other_items = nullptr;
   bool has_unique_items = false;
-  const JsonNode* contains = nullptr;
+  const Subschema* contains = nullptr;
   JsonRange contains_count;
 
   JsonRange property_count;
-  std::map<std::string, const JsonNode*> properties;
-  std::map<std::string, const JsonNode*> pattern_properties;
-  const JsonNode* other_properties = nullptr;
-  const JsonNode* property_names = nullptr;
+  std::map<std::string, const Subschema*> properties;
+  std::map<std::string, const Subschema*> pattern_properties;
+  const Subschema* other_properties = nullptr;
+  const Subschema* property_names = nullptr;
   std::set<std::string> required;
 
-  std::vector<const JsonNode*> all_of;  // Includes the target of `$ref`.
-  const JsonNode* negated = nullptr;
+  std::vector<const Subschema*> all_of;  // Includes the target of `$ref`.
+  const Subschema* negated = nullptr;
   std::vector<Choice> choices;
 
   // Describes a constraint whose meaning is unknown, such as a reference to
@@ -108,11 +108,11 @@ struct JsonNode {
   // Two nodes accept the same values if their signatures are equal and their
   // children, in order, accept the same values. Annotations are left out.
   std::string signature;
-  std::vector<const JsonNode*> children;
+  std::vector<const Subschema*> children;
 };
 
 // The subschemas that apply to the same value as `node`, not to a part of it.
-std::vector<const JsonNode*> InPlaceSubschemas(const JsonNode& node);
+std::vector<const Subschema*> InPlaceSubschemas(const Subschema& node);
 
 // Immutable once parsed. No node leads back to itself through
 // InPlaceSubschemas, and such chains have at most kSchemaDepthMax nodes.
@@ -122,15 +122,15 @@ class JsonSchema {
   static absl::StatusOr<std::unique_ptr<JsonSchema>> Parse(
       absl::string_view definition);
 
-  const JsonNode& root() const { return nodes_.front(); }
-  const std::deque<JsonNode>& nodes() const { return nodes_; }
+  const Subschema& root() const { return nodes_.front(); }
+  const std::deque<Subschema>& nodes() const { return nodes_; }
   // The first invalid keyword, with its location. Parse skips such keywords,
   // because earlier releases stored schemas that have them.
   const absl::Status& flaw() const { return flaw_; }
 
  private:
   nlohmann::json document_;  // The nodes' values point into it.
-  std::deque<JsonNode> nodes_;
+  std::deque<Subschema> nodes_;
   absl::Status flaw_;
 };
 

@@ -17,17 +17,17 @@ using nlohmann::json;
 
 struct CountKeyword {
   absl::string_view name;
-  JsonRange JsonNode::*range;
+  JsonRange Subschema::*range;
 };
 constexpr CountKeyword kCountKeywords[] = {
-    {"minLength", &JsonNode::length},
-    {"maxLength", &JsonNode::length},
-    {"minItems", &JsonNode::item_count},
-    {"maxItems", &JsonNode::item_count},
-    {"minContains", &JsonNode::contains_count},
-    {"maxContains", &JsonNode::contains_count},
-    {"minProperties", &JsonNode::property_count},
-    {"maxProperties", &JsonNode::property_count}};
+    {"minLength", &Subschema::length},
+    {"maxLength", &Subschema::length},
+    {"minItems", &Subschema::item_count},
+    {"maxItems", &Subschema::item_count},
+    {"minContains", &Subschema::contains_count},
+    {"maxContains", &Subschema::contains_count},
+    {"minProperties", &Subschema::property_count},
+    {"maxProperties", &Subschema::property_count}};
 
 constexpr std::pair<absl::string_view, JsonKinds> kJsonTypeNames[] = {
     {"object", BitOf(JsonKind::kObject)},
@@ -54,7 +54,7 @@ absl::Status AddJsonType(const json& type, JsonKinds* all) {
                 type);
 }
 
-absl::Status ReadJsonTypes(const json& value, JsonNode* node) {
+absl::Status ReadJsonTypes(const json& value, Subschema* node) {
   JsonKinds kinds = 0;
   if (value.is_array()) {
     for (const json& type : value) RETURN_IF_ERROR(AddJsonType(type, &kinds));
@@ -66,7 +66,7 @@ absl::Status ReadJsonTypes(const json& value, JsonNode* node) {
 }
 
 absl::Status ReadAllowedValues(const json& value, bool is_list,
-                               JsonNode* node) {
+                               Subschema* node) {
   if (is_list && !value.is_array()) return MustBe("an array", value);
   std::map<std::string, const json*> values;
   const auto add = [&](const json& one) {
@@ -84,7 +84,7 @@ absl::Status ReadAllowedValues(const json& value, bool is_list,
 }
 
 absl::Status ReadNumberBound(const json& schema, const std::string& name,
-                             JsonNode* node) {
+                             Subschema* node) {
   const json& value = schema[name];
   const bool is_low = absl::EndsWith(name, "inimum");
   bool is_exclusive = absl::StartsWith(name, "exclusive");
@@ -104,7 +104,7 @@ absl::Status ReadNumberBound(const json& schema, const std::string& name,
 }
 
 absl::Status ReadCount(const CountKeyword& keyword, const json& value,
-                       JsonNode* node) {
+                       Subschema* node) {
   if (KindOfJson(value) != JsonKind::kInteger || value.get<long double>() < 0)
     return MustBe("an integer of at least 0", value);
   JsonRange& range = node->*keyword.range;
@@ -116,7 +116,7 @@ absl::Status ReadCount(const CountKeyword& keyword, const json& value,
 // Returns nothing if `name` is not an assertion.
 std::optional<absl::Status> ReadKnownAssertion(const json& schema,
                                                const std::string& name,
-                                               JsonNode* node) {
+                                               Subschema* node) {
   const json& value = schema[name];
   if (name == "type") return ReadJsonTypes(value, node);
   if (name == "enum" || name == "const")
@@ -152,7 +152,7 @@ std::optional<absl::Status> ReadKnownAssertion(const json& schema,
 }  // namespace
 
 absl::Status ReadJsonAssertion(const json& schema, const std::string& name,
-                               JsonNode* node) {
+                               Subschema* node) {
   const std::optional<absl::Status> read =
       ReadKnownAssertion(schema, name, node);
   if (!read) return absl::OkStatus();
@@ -161,7 +161,7 @@ absl::Status ReadJsonAssertion(const json& schema, const std::string& name,
   return absl::OkStatus();
 }
 
-absl::Status ReadRequiredNames(const json& names, JsonNode* node) {
+absl::Status ReadRequiredNames(const json& names, Subschema* node) {
   if (!names.is_array() || !absl::c_all_of(names, [](const json& name) {
         return name.is_string();
       })) {

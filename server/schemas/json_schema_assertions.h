@@ -14,10 +14,10 @@ namespace trireme {
 // nothing for annotations, or for unknown or invalid keywords. The message of
 // InvalidArgument continues a sentence about the keyword: "must be a number".
 absl::Status ReadJsonAssertion(const nlohmann::json& schema,
-                               const std::string& name, JsonNode* node);
+                               const std::string& name, Subschema* node);
 
 // Reads an array of property names into `node->required`.
-absl::Status ReadRequiredNames(const nlohmann::json& names, JsonNode* node);
+absl::Status ReadRequiredNames(const nlohmann::json& names, Subschema* node);
 
 }  // namespace trireme
 

@@ -39,7 +39,7 @@ std::string JsonSchemaInclusion::Check() {
 }
 
 std::string JsonSchemaInclusion::CheckPart(JsonNodes writer,
-                                           const JsonNode& reader,
+                                           const Subschema& reader,
                                            Undeclared undeclared,
                                            JsonKinds kinds) {
   if (!budget_.Spend(8 + writer.size())) return kOutOfSteps;
@@ -57,7 +57,7 @@ std::string JsonSchemaInclusion::CheckPart(JsonNodes writer,
   for (int kind = 0; kind < kJsonKindCount && problem.empty(); ++kind) {
     JsonValueSet set{.kind = static_cast<JsonKind>(kind)};
     if ((kinds & BitOf(set.kind)) == 0) continue;
-    for (const JsonNode* const node : std::get<JsonNodes>(entry->first))
+    for (const Subschema* const node : std::get<JsonNodes>(entry->first))
       set.Add(*node, &budget_);
     problem = Prove(set, reader, undeclared);
   }
@@ -77,7 +77,7 @@ std::string JsonSchemaInclusion::CheckPart(JsonNodes writer,
 JsonNodes JsonSchemaInclusion::SchemasOfProperty(const JsonValueSet& set,
                                                  const std::string& name) {
   JsonNodes found;
-  for (const JsonNode* const node : set.satisfied) {
+  for (const Subschema* const node : set.satisfied) {
     for (const auto& one : validator_.SchemasOfProperty(*node, name)) {
       if (one.is_certain && !absl::c_linear_search(found, one.schema))
         found.push_back(one.schema);
@@ -88,7 +88,7 @@ JsonNodes JsonSchemaInclusion::SchemasOfProperty(const JsonValueSet& set,
 }
 
 std::string JsonSchemaInclusion::Prove(const JsonValueSet& set,
-                                       const JsonNode& reader,
+                                       const Subschema& reader,
                                        Undeclared undeclared) {
   if (depth_ == kComparisonDepthMax) budget_.Exhaust();
   if (!budget_.Spend(2 + (set.weight + set.violated.size()) / 32))
@@ -104,7 +104,7 @@ std::string JsonSchemaInclusion::Prove(const JsonValueSet& set,
 // Splits the set only when a proof for the whole fails, because the number of
 // cases grows exponentially with the number of choices.
 std::string JsonSchemaInclusion::ProveByCases(const JsonValueSet& set,
-                                              const JsonNode& reader,
+                                              const Subschema& reader,
                                               Undeclared undeclared) {
   std::string problem = ProveByKeywords(set, reader, undeclared);
   if (problem.empty() || IsContradictory(set)) return "";
@@ -120,8 +120,8 @@ std::string JsonSchemaInclusion::ProveByCases(const JsonValueSet& set,
 }
 
 std::optional<std::string> JsonSchemaInclusion::ProveByValues(
-    const JsonValueSet& set, const JsonNode& reader) {
-  for (const JsonNode* const node : set.satisfied) {
+    const JsonValueSet& set, const Subschema& reader) {
+  for (const Subschema* const node : set.satisfied) {
     if (node->values) budget_.Spend(node->values->size() / 4);
   }
   const auto candidates = set.Candidates();
@@ -132,7 +132,7 @@ std::optional<std::string> JsonSchemaInclusion::ProveByValues(
     const Verdict read = validator_.Accepts(reader, *value);
     if (read == Verdict::kYes) continue;
     const auto yields = [&](const JsonNodes& nodes, Verdict verdict) {
-      return absl::c_any_of(nodes, [&](const JsonNode* node) {
+      return absl::c_any_of(nodes, [&](const Subschema* node) {
         return validator_.Accepts(*node, *value) == verdict;
       });
     };
@@ -151,18 +151,18 @@ std::optional<std::string> JsonSchemaInclusion::ProveByValues(
 }
 
 std::string JsonSchemaInclusion::ProveByKeywords(const JsonValueSet& set,
-                                                 const JsonNode& reader,
+                                                 const Subschema& reader,
                                                  Undeclared undeclared) {
   std::string problem =
       JsonKeywordInclusion(this, set, reader, undeclared).Check();
   if (!problem.empty()) return problem;
-  for (const JsonNode* const part : reader.all_of) {
+  for (const Subschema* const part : reader.all_of) {
     problem = Prove(set, *part, undeclared);
     if (!problem.empty()) return problem;
   }
-  for (const JsonNode::Choice& choice : reader.choices) {
-    const bool is_union = choice.kind == JsonNode::Choice::Kind::kAnyOf ||
-                          choice.kind == JsonNode::Choice::Kind::kOneOf;
+  for (const Subschema::Choice& choice : reader.choices) {
+    const bool is_union = choice.kind == Subschema::Choice::Kind::kAnyOf ||
+                          choice.kind == Subschema::Choice::Kind::kOneOf;
     problem = is_union ? ProveAlternatives(set, choice, undeclared)
                        : ProveCondition(set, choice, undeclared);
     if (!problem.empty()) return problem;
@@ -173,13 +173,13 @@ std::string JsonSchemaInclusion::ProveByKeywords(const JsonValueSet& set,
 }
 
 std::string JsonSchemaInclusion::ProveCondition(const JsonValueSet& set,
-                                                const JsonNode::Choice& choice,
+                                                const Subschema::Choice& choice,
                                                 Undeclared undeclared) {
-  const JsonNode& condition = *choice.branches[0];
+  const Subschema& condition = *choice.branches[0];
   JsonValueSet matching = set;
   matching.Add(condition, &budget_);
   std::string problem = Prove(matching, *choice.branches[1], undeclared);
-  if (choice.kind == JsonNode::Choice::Kind::kDependency) {
+  if (choice.kind == Subschema::Choice::Kind::kDependency) {
     if (problem.empty()) return "";
     return absl::StrCat(problem, " (when ", *condition.required.begin(),
                         " is present)");
@@ -192,19 +192,19 @@ std::string JsonSchemaInclusion::ProveCondition(const JsonValueSet& set,
 }
 
 std::string JsonSchemaInclusion::ProveAlternatives(
-    const JsonValueSet& set, const JsonNode::Choice& choice,
+    const JsonValueSet& set, const Subschema::Choice& choice,
     Undeclared undeclared) {
   const JsonNodes& branches = choice.branches;
-  const bool is_one_of = choice.kind == JsonNode::Choice::Kind::kOneOf;
+  const bool is_one_of = choice.kind == Subschema::Choice::Kind::kOneOf;
   // The caller splits the set and asks again, so these attempts need not.
   JsonValueSet whole = set;
   whole.choices.clear();
   if (!set.choices.empty()) undeclared = Undeclared::kMayBePresent;
-  auto match = absl::c_find_if(branches, [&](const JsonNode* branch) {
+  auto match = absl::c_find_if(branches, [&](const Subschema* branch) {
     return HasSame(set.satisfied, *branch);
   });
   if (match == branches.end()) {
-    match = absl::c_find_if(branches, [&](const JsonNode* branch) {
+    match = absl::c_find_if(branches, [&](const Subschema* branch) {
       return Prove(whole, *branch, undeclared).empty();
     });
   }
@@ -228,7 +228,7 @@ std::string JsonSchemaInclusion::ProveAlternatives(
 }
 
 bool JsonSchemaInclusion::AreDisjoint(const JsonValueSet& set,
-                                      const JsonNode& node) {
+                                      const Subschema& node) {
   if (HasSame(set.violated, node)) return true;
   JsonValueSet both = set;
   both.Add(node, &budget_);
@@ -237,7 +237,7 @@ bool JsonSchemaInclusion::AreDisjoint(const JsonValueSet& set,
 
 bool JsonSchemaInclusion::IsContradictory(const JsonValueSet& set) {
   if (set.kind == JsonKind::kObject) {
-    for (const JsonNode* const node : set.satisfied) {
+    for (const Subschema* const node : set.satisfied) {
       for (const std::string& name : node->required) {
         if (budget_.is_exhausted()) return false;
         if (CheckPart(SchemasOfProperty(set, name), nothing_,
@@ -252,7 +252,7 @@ bool JsonSchemaInclusion::IsContradictory(const JsonValueSet& set) {
   JsonValueSet wider = set;
   wider.violated.clear();
   wider.choices.clear();
-  return absl::c_any_of(set.violated, [&](const JsonNode* node) {
+  return absl::c_any_of(set.violated, [&](const Subschema* node) {
     return Prove(wider, *node, Undeclared::kMayBePresent).empty();
   });
 }
@@ -262,9 +262,9 @@ bool JsonSchemaInclusion::IsContradictory(const JsonValueSet& set) {
 size_t JsonSchemaInclusion::PickChoice(const JsonValueSet& set) {
   std::optional<size_t> first_union;
   for (size_t i = 0; i < set.choices.size(); ++i) {
-    const JsonNode::Choice& choice = *set.choices[i];
-    if (choice.kind == JsonNode::Choice::Kind::kAnyOf ||
-        choice.kind == JsonNode::Choice::Kind::kOneOf) {
+    const Subschema::Choice& choice = *set.choices[i];
+    if (choice.kind == Subschema::Choice::Kind::kAnyOf ||
+        choice.kind == Subschema::Choice::Kind::kOneOf) {
       if (!first_union) first_union = i;
     } else if (HasSame(set.satisfied, *choice.branches[0]) ||
                HasSame(set.violated, *choice.branches[0])) {
@@ -275,9 +275,9 @@ size_t JsonSchemaInclusion::PickChoice(const JsonValueSet& set) {
 }
 
 bool JsonSchemaInclusion::HasSame(const JsonNodes& nodes,
-                                  const JsonNode& node) {
+                                  const Subschema& node) {
   if (!budget_.Spend(1 + nodes.size() / 4)) return false;
-  return absl::c_any_of(nodes, [&](const JsonNode* other) {
+  return absl::c_any_of(nodes, [&](const Subschema* other) {
     return shapes_.AreSame(*other, node);
   });
 }

@@ -42,13 +42,13 @@ class JsonSchemaInclusion {
   // Whether `reader` accepts the values of `kinds` that all of `writer` accept.
   // Call it only for a part of the current value: that makes it correct to
   // assume the result when a recursive schema leads to the same question.
-  std::string CheckPart(JsonNodes writer, const JsonNode& reader,
+  std::string CheckPart(JsonNodes writer, const Subschema& reader,
                         Undeclared undeclared, JsonKinds kinds = kAllJsonKinds);
 
   // The schemas that are certain to apply to a property of the set's objects.
   JsonNodes SchemasOfProperty(const JsonValueSet& set, const std::string& name);
 
-  bool IsOfWriter(const JsonNode& node) const {
+  bool IsOfWriter(const Subschema& node) const {
     return shapes_.IsOfSecond(node);
   }
   JsonSchemaValidator& validator() { return validator_; }
@@ -56,7 +56,7 @@ class JsonSchemaInclusion {
 
  private:
   using Question =
-      std::tuple<JsonNodes, const JsonNode*, Undeclared, JsonKinds>;
+      std::tuple<JsonNodes, const Subschema*, Undeclared, JsonKinds>;
   struct Answer {
     std::string problem;
     bool is_open = true;
@@ -64,30 +64,30 @@ class JsonSchemaInclusion {
   };
   using Answers = std::map<Question, Answer>;
 
-  std::string Prove(const JsonValueSet& set, const JsonNode& reader,
+  std::string Prove(const JsonValueSet& set, const Subschema& reader,
                     Undeclared undeclared);
-  std::string ProveByCases(const JsonValueSet& set, const JsonNode& reader,
+  std::string ProveByCases(const JsonValueSet& set, const Subschema& reader,
                            Undeclared undeclared);
   // Nothing if the set is no list, or the validator cannot decide.
   std::optional<std::string> ProveByValues(const JsonValueSet& set,
-                                           const JsonNode& reader);
-  std::string ProveByKeywords(const JsonValueSet& set, const JsonNode& reader,
+                                           const Subschema& reader);
+  std::string ProveByKeywords(const JsonValueSet& set, const Subschema& reader,
                               Undeclared undeclared);
   std::string ProveCondition(const JsonValueSet& set,
-                             const JsonNode::Choice& choice,
+                             const Subschema::Choice& choice,
                              Undeclared undeclared);
   std::string ProveAlternatives(const JsonValueSet& set,
-                                const JsonNode::Choice& choice,
+                                const Subschema::Choice& choice,
                                 Undeclared undeclared);
-  bool AreDisjoint(const JsonValueSet& set, const JsonNode& node);
+  bool AreDisjoint(const JsonValueSet& set, const Subschema& node);
   bool IsContradictory(const JsonValueSet& set);
   size_t PickChoice(const JsonValueSet& set);
-  bool HasSame(const JsonNodes& nodes, const JsonNode& node);
+  bool HasSame(const JsonNodes& nodes, const Subschema& node);
 
   const JsonSchema& reader_;
   const JsonSchema& writer_;
   const JsonSchemaShapes shapes_;
-  const JsonNode nothing_{.kinds = 0};
+  const Subschema nothing_{.kinds = 0};
   StepBudget budget_;
   JsonSchemaValidator validator_;
   Answers answers_;

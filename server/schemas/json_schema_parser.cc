@@ -20,7 +20,7 @@ namespace trireme {
 namespace {
 
 using nlohmann::json;
-using ChoiceKind = JsonNode::Choice::Kind;
+using ChoiceKind = Subschema::Choice::Kind;
 
 constexpr size_t kSchemaUriBytesMax = 2048;
 // Bounds the work of rewriting `unevaluatedProperties` and `unevaluatedItems`.
@@ -65,7 +65,7 @@ int DraftOf(const json& document) {
 // that recursion is bounded by the nesting of the document.
 class JsonSchemaParser {
  public:
-  JsonSchemaParser(const json& document, std::deque<JsonNode>* nodes,
+  JsonSchemaParser(const json& document, std::deque<Subschema>* nodes,
                    absl::Status* flaw)
       : document_(document),
         draft_(DraftOf(document)),
@@ -79,11 +79,11 @@ class JsonSchemaParser {
     while (!references_.empty()) {
       const Reference reference = std::move(references_.front());
       references_.pop_front();
-      const JsonNode* const target = Resolve(reference);
+      const Subschema* const target = Resolve(reference);
       reference.node->all_of.push_back(target);
       Link("$ref", target, reference.node);
     }
-    for (const JsonNode& node : nodes_)
+    for (const Subschema& node : nodes_)
       RETURN_IF_ERROR(HeightOf(node, 1).status());
     for (const auto& [node, schema] : unevaluated_properties_)
       RewriteUnevaluated(*schema, /*is_items=*/false, node);
@@ -97,10 +97,10 @@ class JsonSchemaParser {
   struct Scope {
     const json& schema;
     const std::string& base;  // A key of `resources_`.
-    JsonNode& node;
+    Subschema& node;
   };
   struct Reference {
-    JsonNode* node;
+    Subschema* node;
     const std::string* base;
     std::string text;
     bool is_dynamic;
@@ -119,10 +119,10 @@ class JsonSchemaParser {
     return holds;
   }
 
-  const JsonNode* Read(const json& schema, const std::string& outer_base) {
+  const Subschema* Read(const json& schema, const std::string& outer_base) {
     if (const auto known = read_.find(&schema); known != read_.end())
       return known->second;
-    JsonNode& node = nodes_.emplace_back();
+    Subschema& node = nodes_.emplace_back();
     read_[&schema] = &node;
     if (schema.is_boolean()) {
       if (!schema.get<bool>()) {
@@ -186,7 +186,7 @@ class JsonSchemaParser {
 
   void ReadKeyword(const Scope& scope, const std::string& name) {
     const json& value = scope.schema[name];
-    JsonNode& node = scope.node;
+    Subschema& node = scope.node;
     if (name == "$ref" || name == "$recursiveRef" || name == "$dynamicRef") {
       if (!Expect(value.is_string(), "a string", value)) return;
       references_.push_back(
@@ -236,28 +236,28 @@ class JsonSchemaParser {
     return items != schema.end() && items->is_array();
   }
 
-  static void Link(absl::string_view label, const JsonNode* child,
-                   JsonNode* parent) {
+  static void Link(absl::string_view label, const Subschema* child,
+                   Subschema* parent) {
     absl::StrAppend(&parent->signature, label.size(), ":", label, ";");
     parent->children.push_back(child);
   }
 
-  const JsonNode* ReadAt(const Scope& scope, std::string part,
-                         const json& schema) {
+  const Subschema* ReadAt(const Scope& scope, std::string part,
+                          const json& schema) {
     path_.push_back(std::move(part));
-    const JsonNode* const read = Read(schema, scope.base);
+    const Subschema* const read = Read(schema, scope.base);
     path_.pop_back();
     return read;
   }
 
-  const JsonNode* ReadOne(const Scope& scope, const std::string& name) {
-    const JsonNode* const child = Read(scope.schema[name], scope.base);
+  const Subschema* ReadOne(const Scope& scope, const std::string& name) {
+    const Subschema* const child = Read(scope.schema[name], scope.base);
     Link(name, child, &scope.node);
     return child;
   }
 
   void ReadList(const Scope& scope, const std::string& name,
-                std::vector<const JsonNode*>* children) {
+                std::vector<const Subschema*>* children) {
     const json& list = scope.schema[name];
     if (!Expect(list.is_array(), "an array of schemas", list)) return;
     absl::StrAppend(&scope.node.signature, name, "[");
@@ -268,7 +268,7 @@ class JsonSchemaParser {
   }
 
   void ReadUnion(const Scope& scope, const std::string& name) {
-    JsonNode::Choice choice{
+    Subschema::Choice choice{
         name == "anyOf" ? ChoiceKind::kAnyOf : ChoiceKind::kOneOf, {}};
     ReadList(scope, name, &choice.branches);
     if (scope.schema[name].is_array())
@@ -276,11 +276,11 @@ class JsonSchemaParser {
   }
 
   void ReadMap(const Scope& scope, const std::string& name,
-               std::map<std::string, const JsonNode*>* children) {
+               std::map<std::string, const Subschema*>* children) {
     const json& map = scope.schema[name];
     if (!Expect(map.is_object(), "an object", map)) return;
     for (auto entry = map.begin(); entry != map.end(); ++entry) {
-      const JsonNode* const child = ReadAt(scope, entry.key(), *entry);
+      const Subschema* const child = ReadAt(scope, entry.key(), *entry);
       (*children)[entry.key()] = child;
       Link(absl::StrCat(name, "/", entry.key()), child, &scope.node);
     }
@@ -293,7 +293,7 @@ class JsonSchemaParser {
   }
 
   void ReadCondition(const Scope& scope) {
-    JsonNode::Choice choice{ChoiceKind::kCondition, {}};
+    Subschema::Choice choice{ChoiceKind::kCondition, {}};
     for (const char* const name : {"if", "then", "else"}) {
       path_.back() = name;
       choice.branches.push_back(
@@ -305,18 +305,18 @@ class JsonSchemaParser {
   void ReadDependencies(const Scope& scope, const json& map) {
     if (!Expect(map.is_object(), "an object", map)) return;
     for (auto entry = map.begin(); entry != map.end(); ++entry) {
-      const JsonNode* const dependent =
+      const Subschema* const dependent =
           entry->is_array() ? ObjectWith(*entry)
                             : ReadAt(scope, entry.key(), *entry);
-      const JsonNode* const trigger = ObjectWith(json::array({entry.key()}));
+      const Subschema* const trigger = ObjectWith(json::array({entry.key()}));
       scope.node.choices.push_back(
           {ChoiceKind::kDependency, {trigger, dependent, Anything()}});
       Link(absl::StrCat("dependencies/", entry.key()), dependent, &scope.node);
     }
   }
 
-  const JsonNode* ObjectWith(const json& names) {
-    JsonNode& node = nodes_.emplace_back();
+  const Subschema* ObjectWith(const json& names) {
+    Subschema& node = nodes_.emplace_back();
     node.kinds = BitOf(JsonKind::kObject);
     node.signature = absl::StrCat("object with ", names.dump());
     const absl::Status read = ReadRequiredNames(names, &node);
@@ -324,19 +324,19 @@ class JsonSchemaParser {
     return &node;
   }
 
-  const JsonNode* Anything() {
+  const Subschema* Anything() {
     if (anything_ == nullptr) anything_ = &nodes_.emplace_back();
     return anything_;
   }
 
-  const JsonNode* Opaque(const std::string& description) {
-    JsonNode& node = nodes_.emplace_back();
+  const Subschema* Opaque(const std::string& description) {
+    Subschema& node = nodes_.emplace_back();
     node.opaque = description;
     node.signature = description;
     return &node;
   }
 
-  const JsonNode* Resolve(const Reference& reference) {
+  const Subschema* Resolve(const Reference& reference) {
     if (reference.is_dynamic && dynamic_resources_.size() > 1) {
       // The target depends on the path that leads to the reference. No such
       // node is the same as a node of another document.
@@ -362,7 +362,7 @@ class JsonSchemaParser {
   }
 
   // A cycle has no finite height, so the limit also rejects cycles.
-  absl::StatusOr<int> HeightOf(const JsonNode& node, int depth) {
+  absl::StatusOr<int> HeightOf(const Subschema& node, int depth) {
     int& height = heights_[&node];
     if (depth + std::max(height - 1, 0) > kSchemaDepthMax) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -372,7 +372,7 @@ class JsonSchemaParser {
     }
     if (height > 0) return height;
     int below = 0;
-    for (const JsonNode* const child : InPlaceSubschemas(node)) {
+    for (const Subschema* const child : InPlaceSubschemas(node)) {
       ASSIGN_OR_RETURN(const int one, HeightOf(*child, depth + 1));
       below = std::max(below, one);
     }
@@ -381,14 +381,14 @@ class JsonSchemaParser {
 
   // Rewrites an `unevaluated...` keyword as a node with `additional...`. This
   // is exact unless a choice decides which properties or items are evaluated.
-  void RewriteUnevaluated(const JsonNode& schema, bool is_items,
-                          JsonNode* node) {
-    JsonNode rewritten;
+  void RewriteUnevaluated(const Subschema& schema, bool is_items,
+                          Subschema* node) {
+    Subschema rewritten;
     bool is_exact = true;
-    std::set<const JsonNode*> seen = {node};
-    std::vector<const JsonNode*> pending = {node};
+    std::set<const Subschema*> seen = {node};
+    std::vector<const Subschema*> pending = {node};
     while (!pending.empty() && unevaluated_steps_ <= kUnevaluatedStepsMax) {
-      const JsonNode& part = *pending.back();
+      const Subschema& part = *pending.back();
       pending.pop_back();
       const auto& nested =
           is_items ? unevaluated_items_ : unevaluated_properties_;
@@ -399,7 +399,7 @@ class JsonSchemaParser {
       is_exact = is_exact && part.choices.empty() && part.opaque.empty() &&
                  !(is_items && part.contains != nullptr);
       AddEvaluated(part, &rewritten);
-      for (const JsonNode* const child : part.all_of) {
+      for (const Subschema* const child : part.all_of) {
         // Rewritten nodes have `additional...`, but evaluate nothing.
         if (!rewritten_.contains(child) && seen.insert(child).second)
           pending.push_back(child);
@@ -418,7 +418,7 @@ class JsonSchemaParser {
     rewritten_.insert(node->all_of.back());
   }
 
-  void AddEvaluated(const JsonNode& part, JsonNode* rewritten) {
+  void AddEvaluated(const Subschema& part, Subschema* rewritten) {
     unevaluated_steps_ += 1 + part.children.size() + part.signature.size() / 64;
     for (const auto& [name, schema] : part.properties)
       rewritten->properties[name] = Anything();
@@ -430,29 +430,29 @@ class JsonSchemaParser {
 
   const json& document_;
   const int draft_;
-  std::deque<JsonNode>& nodes_;
+  std::deque<Subschema>& nodes_;
   absl::Status& flaw_;
 
   std::vector<std::string> path_;  // The current location, for errors.
-  std::map<const json*, const JsonNode*> read_;
+  std::map<const json*, const Subschema*> read_;
   std::map<std::string, const json*> resources_;  // By their URIs.
   std::map<std::pair<const std::string*, std::string>, const json*> anchors_;
   std::deque<Reference> references_;  // Not resolved yet.
   // The URIs of the resources that have a dynamic anchor.
   std::set<const std::string*> dynamic_resources_;
-  const JsonNode* dynamic_target_ = nullptr;
-  std::map<const JsonNode*, int> heights_;
-  std::map<JsonNode*, const JsonNode*, std::less<>> unevaluated_properties_;
-  std::map<JsonNode*, const JsonNode*, std::less<>> unevaluated_items_;
-  std::set<const JsonNode*> rewritten_;
+  const Subschema* dynamic_target_ = nullptr;
+  std::map<const Subschema*, int> heights_;
+  std::map<Subschema*, const Subschema*, std::less<>> unevaluated_properties_;
+  std::map<Subschema*, const Subschema*, std::less<>> unevaluated_items_;
+  std::set<const Subschema*> rewritten_;
   size_t unevaluated_steps_ = 0;
-  const JsonNode* anything_ = nullptr;
+  const Subschema* anything_ = nullptr;
 };
 
 }  // namespace
 
 absl::Status ParseJsonSchemaNodes(const json& document,
-                                  std::deque<JsonNode>* nodes,
+                                  std::deque<Subschema>* nodes,
                                   absl::Status* flaw) {
   return JsonSchemaParser(document, nodes, flaw).Parse();
 }

@@ -14,7 +14,7 @@ namespace trireme {
 // fetched: a reference to another document becomes an opaque node. Invalid
 // keywords are skipped, and `flaw` describes the first of them.
 absl::Status ParseJsonSchemaNodes(const nlohmann::json& document,
-                                  std::deque<JsonNode>* nodes,
+                                  std::deque<Subschema>* nodes,
                                   absl::Status* flaw);
 
 }  // namespace trireme

@@ -18,10 +18,10 @@ constexpr size_t kRefinementStepsMax = 1'000'000;
 JsonSchemaShapes::JsonSchemaShapes(const JsonSchema& first,
                                    const JsonSchema& second)
     : first_count_(first.nodes().size()) {
-  std::vector<const JsonNode*> nodes;
+  std::vector<const Subschema*> nodes;
   std::map<absl::string_view, size_t> signatures;
   for (const JsonSchema* const schema : {&first, &second}) {
-    for (const JsonNode& node : schema->nodes()) {
+    for (const Subschema& node : schema->nodes()) {
       indexes_[&node] = nodes.size();
       nodes.push_back(&node);
       shapes_.push_back(
@@ -34,7 +34,7 @@ JsonSchemaShapes::JsonSchemaShapes(const JsonSchema& first,
     std::vector<size_t> refined(nodes.size());
     for (size_t i = 0; i < nodes.size(); ++i) {
       std::vector<size_t> key = {shapes_[i]};
-      for (const JsonNode* const child : nodes[i]->children)
+      for (const Subschema* const child : nodes[i]->children)
         key.push_back(shapes_[indexes_.at(child)]);
       steps += key.size();
       refined[i] = groups.emplace(std::move(key), groups.size()).first->second;
@@ -47,15 +47,15 @@ JsonSchemaShapes::JsonSchemaShapes(const JsonSchema& first,
   std::iota(shapes_.begin(), shapes_.end(), 0);
 }
 
-bool JsonSchemaShapes::AreSame(const JsonNode& one,
-                               const JsonNode& other) const {
+bool JsonSchemaShapes::AreSame(const Subschema& one,
+                               const Subschema& other) const {
   const auto left = indexes_.find(&one);
   const auto right = indexes_.find(&other);
   return left != indexes_.end() && right != indexes_.end() &&
          shapes_[left->second] == shapes_[right->second];
 }
 
-bool JsonSchemaShapes::IsOfSecond(const JsonNode& node) const {
+bool JsonSchemaShapes::IsOfSecond(const Subschema& node) const {
   const auto found = indexes_.find(&node);
   return found != indexes_.end() && found->second >= first_count_;
 }

@@ -17,11 +17,11 @@ class JsonSchemaShapes {
   JsonSchemaShapes(const JsonSchema& first, const JsonSchema& second);
 
   // True implies that both nodes accept the same values. False implies nothing.
-  bool AreSame(const JsonNode& one, const JsonNode& other) const;
-  bool IsOfSecond(const JsonNode& node) const;
+  bool AreSame(const Subschema& one, const Subschema& other) const;
+  bool IsOfSecond(const Subschema& node) const;
 
  private:
-  std::unordered_map<const JsonNode*, size_t> indexes_;
+  std::unordered_map<const Subschema*, size_t> indexes_;
   size_t first_count_;
   std::vector<size_t> shapes_;  // By index; equal for nodes that are the same.
 };

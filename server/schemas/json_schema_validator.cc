@@ -64,7 +64,7 @@ JsonSchemaValidator::JsonSchemaValidator(StepBudget* budget)
 
 JsonSchemaValidator::~JsonSchemaValidator() = default;
 
-Verdict JsonSchemaValidator::Accepts(const JsonNode& node, const json& value) {
+Verdict JsonSchemaValidator::Accepts(const Subschema& node, const json& value) {
   if (depth_ == kComparisonDepthMax) budget_.Exhaust();
   if (!budget_.Spend(1)) return Verdict::kUnknown;
   if ((node.kinds & BitOf(KindOfJson(value))) == 0) return Verdict::kNo;
@@ -72,11 +72,11 @@ Verdict JsonSchemaValidator::Accepts(const JsonNode& node, const json& value) {
   ++depth_;
   Verdict verdict = AcceptsByKind(node, value);
   if (!node.opaque.empty()) verdict = std::min(verdict, Verdict::kUnknown);
-  for (const JsonNode* const part : node.all_of) {
+  for (const Subschema* const part : node.all_of) {
     if (verdict == Verdict::kNo) break;
     verdict = std::min(verdict, Accepts(*part, value));
   }
-  for (const JsonNode::Choice& choice : node.choices) {
+  for (const Subschema::Choice& choice : node.choices) {
     if (verdict == Verdict::kNo) break;
     verdict = std::min(verdict, AcceptsChoice(choice, value));
   }
@@ -87,7 +87,7 @@ Verdict JsonSchemaValidator::Accepts(const JsonNode& node, const json& value) {
 }
 
 std::vector<JsonSchemaValidator::Applicable>
-JsonSchemaValidator::SchemasOfProperty(const JsonNode& node,
+JsonSchemaValidator::SchemasOfProperty(const Subschema& node,
                                        const std::string& name) {
   budget_.Spend(1 + name.size() / 256);
   std::vector<Applicable> found;
@@ -127,7 +127,7 @@ Verdict JsonSchemaValidator::Matches(const std::string& pattern,
   return VerdictOf(re2::RE2::PartialMatch(text, *expression));
 }
 
-Verdict JsonSchemaValidator::AcceptsByKind(const JsonNode& node,
+Verdict JsonSchemaValidator::AcceptsByKind(const Subschema& node,
                                            const json& value) {
   if (value.is_object()) return AcceptsObject(node, value);
   if (value.is_array()) return AcceptsArray(node, value);
@@ -140,7 +140,7 @@ Verdict JsonSchemaValidator::AcceptsByKind(const JsonNode& node,
                           : Verdict::kYes;
 }
 
-Verdict JsonSchemaValidator::AcceptsString(const JsonNode& node,
+Verdict JsonSchemaValidator::AcceptsString(const Subschema& node,
                                            const std::string& text) {
   budget_.Spend(text.size() / 64);
   const auto code_points =
@@ -150,7 +150,7 @@ Verdict JsonSchemaValidator::AcceptsString(const JsonNode& node,
                   node.formats.empty() ? Verdict::kYes : Verdict::kUnknown);
 }
 
-Verdict JsonSchemaValidator::AcceptsArray(const JsonNode& node,
+Verdict JsonSchemaValidator::AcceptsArray(const Subschema& node,
                                           const json& array) {
   if (!node.item_count.Contains(array.size())) return Verdict::kNo;
   Verdict verdict = Verdict::kYes;
@@ -160,7 +160,7 @@ Verdict JsonSchemaValidator::AcceptsArray(const JsonNode& node,
     if (!budget_.Spend(1)) return Verdict::kUnknown;
     if (node.has_unique_items && !keys.insert(KeyOf(array[i])).second)
       return Verdict::kNo;
-    const JsonNode* const item =
+    const Subschema* const item =
         i < node.first_items.size() ? node.first_items[i] : node.other_items;
     if (item != nullptr) verdict = std::min(verdict, Accepts(*item, array[i]));
     if (node.contains != nullptr)
@@ -170,7 +170,7 @@ Verdict JsonSchemaValidator::AcceptsArray(const JsonNode& node,
   return std::min(verdict, CountIsIn(contained, node.contains_count));
 }
 
-Verdict JsonSchemaValidator::AcceptsObject(const JsonNode& node,
+Verdict JsonSchemaValidator::AcceptsObject(const Subschema& node,
                                            const json& object) {
   if (!node.property_count.Contains(object.size())) return Verdict::kNo;
   for (const std::string& name : node.required) {
@@ -190,15 +190,15 @@ Verdict JsonSchemaValidator::AcceptsObject(const JsonNode& node,
   return verdict;
 }
 
-Verdict JsonSchemaValidator::AcceptsChoice(const JsonNode::Choice& choice,
+Verdict JsonSchemaValidator::AcceptsChoice(const Subschema::Choice& choice,
                                            const json& value) {
   std::vector<Verdict> verdicts;
   verdicts.reserve(choice.branches.size());
-  for (const JsonNode* const branch : choice.branches)
+  for (const Subschema* const branch : choice.branches)
     verdicts.push_back(Accepts(*branch, value));
-  if (choice.kind == JsonNode::Choice::Kind::kAnyOf)
+  if (choice.kind == Subschema::Choice::Kind::kAnyOf)
     return CountIsIn(verdicts, {.low = 1});
-  if (choice.kind == JsonNode::Choice::Kind::kOneOf)
+  if (choice.kind == Subschema::Choice::Kind::kOneOf)
     return CountIsIn(verdicts, {.low = 1, .high = 1});
   if (verdicts[0] == Verdict::kYes) return verdicts[1];
   if (verdicts[0] == Verdict::kNo) return verdicts[2];

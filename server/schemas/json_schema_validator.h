@@ -30,25 +30,25 @@ class JsonSchemaValidator {
  public:
   // A subschema, and whether it is certain to apply.
   struct Applicable {
-    const JsonNode* schema;
+    const Subschema* schema;
     bool is_certain;
   };
 
   explicit JsonSchemaValidator(StepBudget* budget);
   ~JsonSchemaValidator();
 
-  Verdict Accepts(const JsonNode& node, const nlohmann::json& value);
+  Verdict Accepts(const Subschema& node, const nlohmann::json& value);
   // The subschemas of `node` for the value of the property `name`.
-  std::vector<Applicable> SchemasOfProperty(const JsonNode& node,
+  std::vector<Applicable> SchemasOfProperty(const Subschema& node,
                                             const std::string& name);
 
  private:
   Verdict Matches(const std::string& pattern, const std::string& text);
-  Verdict AcceptsByKind(const JsonNode& node, const nlohmann::json& value);
-  Verdict AcceptsString(const JsonNode& node, const std::string& text);
-  Verdict AcceptsArray(const JsonNode& node, const nlohmann::json& array);
-  Verdict AcceptsObject(const JsonNode& node, const nlohmann::json& object);
-  Verdict AcceptsChoice(const JsonNode::Choice& choice,
+  Verdict AcceptsByKind(const Subschema& node, const nlohmann::json& value);
+  Verdict AcceptsString(const Subschema& node, const std::string& text);
+  Verdict AcceptsArray(const Subschema& node, const nlohmann::json& array);
+  Verdict AcceptsObject(const Subschema& node, const nlohmann::json& object);
+  Verdict AcceptsChoice(const Subschema::Choice& choice,
                         const nlohmann::json& value);
   std::string KeyOf(const nlohmann::json& value);
 

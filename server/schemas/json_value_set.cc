@@ -7,12 +7,12 @@
 namespace trireme {
 namespace {
 
-bool IsConditional(const JsonNode::Choice& choice) {
-  return choice.kind == JsonNode::Choice::Kind::kCondition ||
-         choice.kind == JsonNode::Choice::Kind::kDependency;
+bool IsConditional(const Subschema::Choice& choice) {
+  return choice.kind == Subschema::Choice::Kind::kCondition ||
+         choice.kind == Subschema::Choice::Kind::kDependency;
 }
 
-bool RejectsEverything(const JsonNode* node) {
+bool RejectsEverything(const Subschema* node) {
   return node != nullptr && node->kinds == 0;
 }
 
@@ -35,7 +35,7 @@ JsonRange IntegersOf(JsonRange range) {
 
 }  // namespace
 
-void JsonValueSet::Add(const JsonNode& node, StepBudget* budget) {
+void JsonValueSet::Add(const Subschema& node, StepBudget* budget) {
   if (!budget->Spend(1 + satisfied.size() / 32) ||
       absl::c_linear_search(satisfied, &node)) {
     return;
@@ -44,19 +44,19 @@ void JsonValueSet::Add(const JsonNode& node, StepBudget* budget) {
   weight += 1 + node.children.size() + node.required.size() +
             node.signature.size() / 256;
   if (node.negated != nullptr) violated.push_back(node.negated);
-  for (const JsonNode::Choice& choice : node.choices) {
-    if (choice.kind != JsonNode::Choice::Kind::kDependency ||
+  for (const Subschema::Choice& choice : node.choices) {
+    if (choice.kind != Subschema::Choice::Kind::kDependency ||
         kind == JsonKind::kObject) {
       choices.push_back(&choice);
     }
   }
   budget->Spend(node.choices.size() / 32);
-  for (const JsonNode* const part : node.all_of) Add(*part, budget);
+  for (const Subschema* const part : node.all_of) Add(*part, budget);
 }
 
 JsonValueSet JsonValueSet::Branch(size_t index, size_t alternative,
                                   StepBudget* budget) const {
-  const JsonNode::Choice& choice = *choices[index];
+  const Subschema::Choice& choice = *choices[index];
   JsonValueSet part = *this;
   part.choices.erase(part.choices.begin() + static_cast<ptrdiff_t>(index));
   if (IsConditional(choice)) {
@@ -69,7 +69,7 @@ JsonValueSet JsonValueSet::Branch(size_t index, size_t alternative,
     return part;
   }
   part.Add(*choice.branches[alternative], budget);
-  if (choice.kind == JsonNode::Choice::Kind::kOneOf) {
+  if (choice.kind == Subschema::Choice::Kind::kOneOf) {
     for (size_t i = 0; i < choice.branches.size(); ++i) {
       if (i != alternative) part.violated.push_back(choice.branches[i]);
     }
@@ -79,7 +79,7 @@ JsonValueSet JsonValueSet::Branch(size_t index, size_t alternative,
 
 JsonRange JsonValueSet::Range() const {
   JsonRange range;
-  for (const JsonNode* const node : satisfied)
+  for (const Subschema* const node : satisfied)
     range.Intersect(RangeFor(*node, kind));
   if (kind == JsonKind::kInteger) return IntegersOf(range);
   if (kind == JsonKind::kFraction) {
@@ -88,7 +88,7 @@ JsonRange JsonValueSet::Range() const {
     return range;
   }
   range.RaiseLow(0);
-  for (const JsonNode* const node : satisfied) {
+  for (const Subschema* const node : satisfied) {
     if (kind == JsonKind::kObject) range.RaiseLow(node->required.size());
     if (kind != JsonKind::kArray) continue;
     if (node->contains != nullptr) range.RaiseLow(node->contains_count.low);
@@ -97,7 +97,7 @@ JsonRange JsonValueSet::Range() const {
       range.LowerHigh(end - node->first_items.begin());
   }
   if (kind != JsonKind::kObject) return range;
-  for (const JsonNode* const node : satisfied) {
+  for (const Subschema* const node : satisfied) {
     if (RejectsEverything(node->other_properties) &&
         node->pattern_properties.empty()) {
       range.LowerHigh(node->properties.size());
@@ -107,7 +107,7 @@ JsonRange JsonValueSet::Range() const {
 }
 
 bool JsonValueSet::IsPlainlyEmpty() const {
-  for (const JsonNode* const node : satisfied) {
+  for (const Subschema* const node : satisfied) {
     if ((node->kinds & BitOf(kind)) == 0) return true;
     if (kind == JsonKind::kFraction && node->multiple_of &&
         std::floor(*node->multiple_of) == *node->multiple_of) {
@@ -125,7 +125,7 @@ std::optional<std::vector<const nlohmann::json*>> JsonValueSet::Candidates()
   std::vector<const nlohmann::json*> values;
   if (kind == JsonKind::kNull) return values = {&null_value};
   if (kind == JsonKind::kBoolean) return values = {&false_value, &true_value};
-  for (const JsonNode* const node : satisfied) {
+  for (const Subschema* const node : satisfied) {
     if (!node->values) continue;
     for (const auto& [key, value] : *node->values) {
       if (KindOfJson(*value) == kind) values.push_back(value);
@@ -137,23 +137,23 @@ std::optional<std::vector<const nlohmann::json*>> JsonValueSet::Candidates()
 
 JsonNodes JsonValueSet::SchemasOfItem(size_t index) const {
   JsonNodes found;
-  for (const JsonNode* const node : satisfied) {
-    const JsonNode* const item = index < node->first_items.size()
-                                     ? node->first_items[index]
-                                     : node->other_items;
+  for (const Subschema* const node : satisfied) {
+    const Subschema* const item = index < node->first_items.size()
+                                      ? node->first_items[index]
+                                      : node->other_items;
     if (item != nullptr) found.push_back(item);
   }
   return found;
 }
 
 bool JsonValueSet::Requires(const std::string& name) const {
-  return absl::c_any_of(satisfied, [&name](const JsonNode* node) {
+  return absl::c_any_of(satisfied, [&name](const Subschema* node) {
     return node->required.contains(name);
   });
 }
 
 std::optional<std::set<std::string>> JsonValueSet::PossibleNames() const {
-  for (const JsonNode* const node : satisfied) {
+  for (const Subschema* const node : satisfied) {
     if (!RejectsEverything(node->other_properties) ||
         !node->pattern_properties.empty()) {
       continue;
@@ -167,11 +167,11 @@ std::optional<std::set<std::string>> JsonValueSet::PossibleNames() const {
   return std::nullopt;
 }
 
-size_t AlternativeCount(const JsonNode::Choice& choice) {
+size_t AlternativeCount(const Subschema::Choice& choice) {
   return IsConditional(choice) ? 2 : choice.branches.size();
 }
 
-JsonRange RangeFor(const JsonNode& node, JsonKind kind) {
+JsonRange RangeFor(const Subschema& node, JsonKind kind) {
   switch (kind) {
     case JsonKind::kObject:
       return node.property_count;

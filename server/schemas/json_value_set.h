@@ -15,13 +15,13 @@
 
 namespace trireme {
 
-using JsonNodes = std::vector<const JsonNode*>;
+using JsonNodes = std::vector<const Subschema*>;
 
 // The functions ignore `violated` and `choices`, so what they report holds for
 // a superset. That is safe for a proof about all values of the set.
 struct JsonValueSet {
   // Restricts the set to the values that `node` accepts.
-  void Add(const JsonNode& node, StepBudget* budget);
+  void Add(const Subschema& node, StepBudget* budget);
   // The part of the set that takes one alternative of `choices[index]`.
   JsonValueSet Branch(size_t index, size_t alternative,
                       StepBudget* budget) const;
@@ -41,16 +41,16 @@ struct JsonValueSet {
   JsonKind kind = JsonKind::kNull;
   JsonNodes satisfied;  // With the members of their `allOf`.
   JsonNodes violated;
-  std::vector<const JsonNode::Choice*> choices;  // Not branched on yet.
+  std::vector<const Subschema::Choice*> choices;  // Not branched on yet.
   // The number of subschemas and names in `satisfied`, which is about the cost
   // of one of the functions above.
   size_t weight = 0;
 };
 
-size_t AlternativeCount(const JsonNode::Choice& choice);
+size_t AlternativeCount(const Subschema::Choice& choice);
 
 // The range of `node` that applies to values of `kind`.
-JsonRange RangeFor(const JsonNode& node, JsonKind kind);
+JsonRange RangeFor(const Subschema& node, JsonKind kind);
 
 }  // namespace trireme
 

@@ -278,6 +278,31 @@ TEST(TidyTest, NamesSayWhatAThingIs) {
   }
 }
 
+// The linker would silently use one type's destructor for the other.
+TEST(TidyTest, NoTwoTypesOfTheProductHaveTheSameName) {
+  const std::regex opens(R"(namespace ([\w:]*) ?\{)");
+  const std::regex defines(R"((?:class|struct) (\w+)(?: final)?(?: [:{].*)?)");
+  std::map<std::string, std::string> places;
+  for (const SourceFile& file : Sources()) {
+    if (StartsWith(file.path, "tests/")) continue;
+    std::vector<std::string> scopes = {""};
+    for (const std::string& line : file.lines) {
+      std::smatch match;
+      if (StartsWith(line, "}  // namespace") && scopes.size() > 1) {
+        scopes.pop_back();
+      } else if (std::regex_match(line, match, opens)) {
+        const std::string name = match.length(1) > 0 ? match[1] : file.path;
+        scopes.push_back(scopes.back() + name + "::");
+      } else if (std::regex_match(line, match, defines)) {
+        const std::string name = scopes.back() + match[1].str();
+        EXPECT_EQ(places.emplace(name, file.path).first->second, file.path)
+            << name;
+      }
+    }
+  }
+  EXPECT_TRUE(places.contains("trireme::Broker"));
+}
+
 TEST(TidyTest, HeadersHaveGuardsNamedAfterTheirPath) {
   for (const SourceFile& file : Sources()) {
     if (fs::path(file.path).extension() != ".h") continue;
