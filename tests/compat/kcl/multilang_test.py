@@ -82,14 +82,30 @@ class MultiLangDaemonTest(ProductionTest):
         self.addCleanup(os.killpg, self.daemon.pid, signal.SIGKILL)
 
     def processed(self, count):
-        """The first delivery of each record. A lost lease can repeat a batch."""
+        """Every delivery, once `count` different records are among them."""
 
         def records():
             self.assertIsNone(self.daemon.poll(), "the daemon has exited")
-            lines = dict.fromkeys(self.record_log.read_text().split("\n")[:-1])
-            return len(lines) >= count and [json.loads(line) for line in lines]
+            lines = self.record_log.read_text().split("\n")[:-1]
+            deliveries = [json.loads(line) for line in lines]
+            return len({one["Data"] for one in deliveries}) >= count and deliveries
 
         return wait_for(f"{count} processed records", records, 180)
+
+    def check_deliveries(self, deliveries, stored):
+        """Each lease gets exactly the records after the checkpoint that it began at.
+
+        A record may therefore be repeated only after a lost lease, and only if it
+        had not been checkpointed.
+        """
+        leases = {}
+        for one in deliveries:
+            leases.setdefault(tuple(one["Lease"]), []).append(one)
+        for (_, checkpoint), records in leases.items():
+            ((shard, received),) = by_shard(records).items()
+            positions = ["TRIM_HORIZON", *(one[1] for one in stored[shard])]
+            expected = stored[shard][positions.index(checkpoint) :]
+            self.assertEqual(received, expected[: len(received)])
 
     def checkpoints(self):
         leases = self.root.aws("dynamodb:Scan", TableName="billing")["Items"]
@@ -105,9 +121,7 @@ class MultiLangDaemonTest(ProductionTest):
 
         stored = by_shard(self.root.lines("get", stream))
         self.assertEqual(len(stored), 66)
-        processed = by_shard(self.processed(2500))
-        for shard, records in stored.items():
-            self.assertEqual(processed[shard], records)
+        self.check_deliveries(self.processed(2500), stored)
         del stored[shard_id(0)]  # The KCL deletes the lease of a finished parent.
         newest = {shard: records[-1][1] for shard, records in stored.items()}
         wait_for(

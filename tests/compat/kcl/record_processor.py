@@ -10,6 +10,7 @@ from amazon_kclpy.v3.processor import RecordProcessorBase
 class LoggingProcessor(RecordProcessorBase):
     def initialize(self, initialize_input):
         self.shard = initialize_input.shard_id
+        self.lease = [os.getpid(), initialize_input.sequence_number]
 
     def process_records(self, process_records_input):
         # Standard output belongs to the daemon's protocol.
@@ -20,6 +21,7 @@ class LoggingProcessor(RecordProcessorBase):
                     "SequenceNumber": record.sequence_number,
                     "PartitionKey": record.partition_key,
                     "Data": record.data,
+                    "Lease": self.lease,
                 }
                 log.write(json.dumps(fields).encode() + b"\n")
         process_records_input.checkpointer.checkpoint()
