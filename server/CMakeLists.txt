@@ -71,6 +71,7 @@ add_library(trireme_api STATIC
   api/shard_limit.cc
   api/shard_lineage.cc
   api/signed_token.cc
+  api/start_gate.cc
   api/tags.cc
   api/timers.cc
   api/type_names.cc
@@ -484,6 +485,7 @@ add_library(trireme_grpc_server STATIC
   grpc/record_messages.cc
   grpc/records_service.cc
   grpc/settings_methods.cc
+  grpc/start_interceptor.cc
   grpc/streams_service.cc
   grpc/subscribe_call.cc
   grpc/tls_credentials.cc

@@ -5,6 +5,7 @@ namespace trireme {
 Timers::~Timers() { Stop(); }
 
 void Timers::Start() {
+  if (thread_ != nullptr) return;
   thread_ = Machine::Current().StartThread("timers", [this] { Run(); });
 }
 

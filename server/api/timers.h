@@ -26,7 +26,7 @@ class Timers {
   explicit Timers(Clock* clock) : clock_(clock) {}
   ~Timers();
 
-  // Starts the thread. Without it RunDue does the work (tests).
+  // Starts the thread, unless it runs. Without it RunDue does the work (tests).
   void Start();
   // No callback runs, nor is there any, after this returns: what they hold may
   // need what is destroyed next.

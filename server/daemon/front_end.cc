@@ -107,8 +107,11 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
 FrontEnd::~FrontEnd() { Stop(absl::ZeroDuration()); }
 
 absl::Status FrontEnd::Listen() {
+  timers_.Start();
+  options_.grpc.gate = &gate_;
   ASSIGN_OR_RETURN(server_, GrpcServer::Start(options_.grpc));
   if (options_.kinesis.has_value()) {
+    options_.kinesis->gate = &gate_;
     absl::StatusOr<std::unique_ptr<AwsServer>> started =
         AwsServer::Start(*options_.kinesis, &access_);
     if (!started.ok()) {
@@ -286,19 +289,12 @@ void FrontEnd::Serve(Node* node) {
     cell_former_->Start();
   }
   history_.written().CountFrom(absl::ToUnixMillis(clock->WallNow()));
-  AfterCatchUp([this] {
-    // The cluster's clock is known now, in case this node's own is ahead.
-    history_.written().CountFrom(
-        absl::ToUnixMillis(broker_->clock()->WallNow()));
-    data_keys_.EndCatchUp();
-    access_.SetCurrent(true);
-    if (options_.access.closed) CloseCluster();
-  });
   WatchAccess(/*known=*/nullptr);
   WatchMasterKeys();
   RunEverySecond(0);
   if (server_ != nullptr) server_->Serve(broker_.get());
   if (kinesis_ != nullptr) kinesis_->Serve(broker_.get());
+  AfterCatchUp([this] { OnCaughtUp(); });
   read_pool_.Schedule([this, node] { MeasureReaders(node); });
   if (operations_ == nullptr) return;
   MetricSources sources{broker_.get(), &node->log_metrics(), &data_keys_,
@@ -313,12 +309,23 @@ void FrontEnd::Serve(Node* node) {
   operations_->Serve(sources);
 }
 
+void FrontEnd::OnCaughtUp() {
+  // The cluster's clock is known now, in case this node's own is ahead.
+  history_.written().CountFrom(absl::ToUnixMillis(broker_->clock()->WallNow()));
+  data_keys_.EndCatchUp();
+  access_.SetCurrent(true);
+  if (options_.access.closed) CloseCluster();
+  // The held calls must not run on a thread of the replication layer.
+  timers_.After(absl::ZeroDuration(), [this] { gate_.Open(); });
+}
+
 void FrontEnd::Retire(const std::string& why) {
   // Callers get the reason whatever their keys are.
   access_.SetCurrent(true);
   server_->Retire(why);
   if (kinesis_ != nullptr) kinesis_->Retire(why);
   if (operations_ != nullptr) operations_->Retire(why);
+  gate_.Open();
 }
 
 void FrontEnd::MeasureReaders(Node* node) {
@@ -355,6 +362,7 @@ void FrontEnd::StartDraining() {
 }
 
 void FrontEnd::Stop(absl::Duration grace) {
+  gate_.Open();  // The servers wait for their calls.
   // Those of both servers: they would last the whole grace.
   if (broker_ != nullptr) {
     broker_->kept_channels().Stop();

@@ -19,6 +19,7 @@
 #include "absl/time/time.h"
 #include "server/access/access.h"
 #include "server/access/audit_log.h"
+#include "server/api/start_gate.h"
 #include "server/api/timers.h"
 #include "server/api/work_pool.h"
 #include "server/broker/broker.h"
@@ -94,7 +95,7 @@ class FrontEnd {
   ~FrontEnd();
 
   AppliedObserver* observer() { return &observers_; }
-  // From here on callers are told that the node is starting.
+  // Opens the ports. Calls are held until the node can serve them (StartGate).
   absl::Status Listen();
   // `node` is open and not started yet: what it keeps counts.
   void Attach(Node* node);
@@ -140,6 +141,7 @@ class FrontEnd {
  private:
   // Once this node has applied what the meta group has committed by now.
   void AfterCatchUp(const std::function<void()>& then);
+  void OnCaughtUp();
   void CloseCluster();
   void ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change);
   void ReportLockedSecrets(const AccessDirectory& known);
@@ -164,6 +166,7 @@ class FrontEnd {
   WorkPool far_pool_;  // Its threads wait for other cells.
   WorkPool inspect_pool_;
   Timers timers_;
+  StartGate gate_{&timers_};
   ShardTails tails_;
   ShardClaims claims_;
   LoadMeter meter_;  // Of streams that the console shows, or others ask for.

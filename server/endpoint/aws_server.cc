@@ -10,8 +10,9 @@
 
 namespace trireme {
 
-AwsServer::AwsServer(const Access* access, std::vector<IssuerConfig> issuers)
+AwsServer::AwsServer(const AwsServerOptions& options, const Access* access)
     : access_(access),
+      gate_(options.gate),
       identity_(access, &served_),
       kinesis_(&served_),
       dynamodb_(&served_),
@@ -37,12 +38,12 @@ AwsServer::AwsServer(const Access* access, std::vector<IssuerConfig> issuers)
           [this](const HttpRequest& request, const RequestId& id) {
             return identity_.OfSigner(request, id);
           },
-          std::move(issuers)),
+          options.issuers),
       health_(&served_) {}
 
 absl::StatusOr<std::unique_ptr<AwsServer>> AwsServer::Start(
     const AwsServerOptions& options, const Access* access) {
-  std::unique_ptr<AwsServer> server(new AwsServer(access, options.issuers));
+  std::unique_ptr<AwsServer> server(new AwsServer(options, access));
   HttpServerOptions http;
   http.address = options.address;
   http.tls = options.tls;
@@ -54,8 +55,19 @@ absl::StatusOr<std::unique_ptr<AwsServer>> AwsServer::Start(
 }
 
 void AwsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
+  if (HealthCheck::Takes(exchange->request())) return health_.Serve(*exchange);
+  if (gate_ == nullptr || gate_->is_open()) {
+    return Dispatch(std::move(exchange));
+  }
+  gate_->Hold(StartGate::kHoldMax, [this, exchange] {
+    exchange->Post([this, exchange] {
+      if (!exchange->IsClosed()) Dispatch(exchange);
+    });
+  });
+}
+
+void AwsServer::Dispatch(std::shared_ptr<HttpExchange> exchange) {
   const HttpRequest& request = exchange->request();
-  if (HealthCheck::Takes(request)) return health_.Serve(*exchange);
   // A preflight may be answered: what follows it may not.
   if (!access_->directory()->AsksWho(Port::kAws) &&
       request.method != "OPTIONS" && IsFromForeignPage(request)) {

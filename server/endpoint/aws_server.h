@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "server/access/access.h"
+#include "server/api/start_gate.h"
 #include "server/aws/aws_endpoint.h"
 #include "server/broker/served_broker.h"
 #include "server/config/tls_files.h"
@@ -37,6 +38,7 @@ struct AwsServerOptions {
   int descriptors_max = INT_MAX;           // See HttpLimits.
   uint64_t body_bytes_total_max = HttpLimits().body_bytes_total_max;
   std::vector<IssuerConfig> issuers;
+  StartGate* gate = nullptr;  // Null: no call is held.
 };
 
 class AwsServer : public HttpService {
@@ -73,7 +75,8 @@ class AwsServer : public HttpService {
   void Serve(std::shared_ptr<HttpExchange> exchange) override;
 
  private:
-  AwsServer(const Access* access, std::vector<IssuerConfig> issuers);
+  AwsServer(const AwsServerOptions& options, const Access* access);
+  void Dispatch(std::shared_ptr<HttpExchange> exchange);
   // See MetricsSink::Checks.
   AwsOr<std::string> AuthorizeMetrics(
       const Caller& caller, const std::string& metric_namespace) const;
@@ -82,6 +85,7 @@ class AwsServer : public HttpService {
 
   // Set at construction.
   const Access* const access_;
+  StartGate* const gate_;
   const RequestIdentity identity_;
   KinesisApi kinesis_;
   DynamoDbApi dynamodb_;

@@ -21,6 +21,7 @@
 #include "server/grpc/queues_service.h"
 #include "server/grpc/records_service.h"
 #include "server/grpc/schemas_service.h"
+#include "server/grpc/start_interceptor.h"
 #include "server/grpc/streams_service.h"
 #include "server/grpc/tls_credentials.h"
 #include "server/limits/limits.h"
@@ -98,6 +99,7 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS,
                              kCallsPerConnectionMax);
   AddKeepalive(&builder);
+  if (options.gate != nullptr) HoldCallsAt(options.gate, &builder);
   grpc::ResourceQuota quota("clients");
   quota.Resize(options.transport_bytes_max);
   builder.SetResourceQuota(quota);

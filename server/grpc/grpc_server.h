@@ -27,12 +27,14 @@ namespace trireme {
 class CallbackWaker;
 class GrpcListener;
 class JsonCalls;
+class StartGate;
 
 struct GrpcServerOptions {
   std::string address = "127.0.0.1:7420";     // Port 0: any free one.
   int descriptors_max = INT_MAX;              // See GrpcListener.
   std::optional<TlsFiles> tls;                // None: plaintext.
   uint64_t transport_bytes_max = 512u << 20;  // Of all connections' buffers.
+  StartGate* gate = nullptr;                  // Null: no call is held.
 };
 
 class GrpcServer {

@@ -73,7 +73,7 @@ class HttpExchange {
 
   // Counts what a service keeps of the request beside its body, for as long as
   // the exchange lives. False: the bodies of all requests leave no room for it.
-  // Only from within Serve.
+  // Only on the connection's thread, before the response.
   virtual bool TakeRoom(uint64_t bytes) = 0;
 
   // The whole answer. Either this or BeginStream, once.

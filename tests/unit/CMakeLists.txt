@@ -144,6 +144,7 @@ trireme_test(server_test SOURCES
   server/broker/settings_operations_test.cc
   server/api/shard_filter_test.cc
   server/api/shard_iterator_test.cc
+  server/api/start_gate_test.cc
   server/api/timers_test.cc
   server/reading/shard_tail_test.cc
   server/leader/stream_lifecycle_test.cc

@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
+#include "proto/call_metadata.h"
 
 namespace trireme::client {
 namespace {
@@ -86,6 +87,7 @@ std::string CauseAt(const Endpoint& endpoint) {
 }  // namespace
 
 void Endpoint::Identify(grpc::ClientContext* context) const {
+  if (fails_fast) context->AddMetadata(kFailFastKey, "1");
   if (tokens == nullptr) return;
   context->AddMetadata("authorization",
                        absl::StrCat("Bearer ", tokens->TokenAt(absl::Now())));
@@ -129,6 +131,7 @@ absl::StatusOr<std::unique_ptr<Endpoints>> Endpoints::Create(
       return status;
     }
     result->endpoints_.push_back(result->Make(address));
+    result->endpoints_.back()->fails_fast = addresses.size() > 1;
   }
   return result;
 }
@@ -216,7 +219,10 @@ const Endpoint* Endpoints::At(const std::string& address) {
   }
   if (!CheckAddress(address).ok()) return nullptr;
   std::unique_ptr<Endpoint>& learned = learned_[address];
-  if (learned == nullptr) learned = Make(address);
+  if (learned == nullptr) {
+    learned = Make(address);
+    learned->fails_fast = true;
+  }
   return learned.get();
 }
 

@@ -53,6 +53,8 @@ struct Endpoint {
   std::unique_ptr<v1::Queues::Stub> queues;
   std::unique_ptr<v1::Schemas::Stub> schemas;
   std::shared_ptr<KeyTokens> tokens;  // Null: calls are nobody's.
+  // The client knows other nodes, so a starting node need not hold its calls.
+  bool fails_fast = false;
 
   // Says in a call whose it is; before the call begins.
   void Identify(grpc::ClientContext* context) const;
