@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/printable_ascii.h"
 
 namespace trireme {
 namespace {
@@ -28,13 +29,13 @@ std::optional<std::string> Named(const grpc::ServerContextBase& context,
                                  const char* key) {
   const auto found = context.client_metadata().find(key);
   if (found == context.client_metadata().end()) return std::nullopt;
-  return std::string(found->second.data(), found->second.size());
+  return ToPrintableAscii({found->second.data(), found->second.size()});
 }
 
 }  // namespace
 
 void PeerCaller::AddTo(grpc::ClientContext* context) const {
-  context->AddMetadata(kClusterKey, cluster);
+  context->AddMetadata(kClusterKey, ToPrintableAscii(cluster));
   context->AddMetadata(kNodeKey, absl::StrCat(node.value()));
   if (formation == nullptr) return;
   const Identity self = formation->Describe();
@@ -53,7 +54,7 @@ std::optional<std::string> RetirementIn(const absl::Status& rejection) {
 absl::Status PeerGate::Check(const grpc::ServerContextBase& context) {
   const Identity self = formation_->Describe();
   const std::string cluster = Named(context, kClusterKey).value_or("");
-  if (cluster != self.cluster) {
+  if (cluster != ToPrintableAscii(self.cluster)) {
     return Refuse(absl::StrCat("a node of cluster '", cluster, "'"),
                   absl::StrCat("belongs to cluster '", self.cluster, "'"));
   }

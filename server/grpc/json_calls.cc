@@ -14,6 +14,7 @@
 #include "server/grpc/call_access.h"
 #include "server/grpc/call_id.h"
 #include "server/grpc/record_messages.h"
+#include "storage/text/printable_ascii.h"
 
 namespace trireme {
 namespace {
@@ -109,8 +110,11 @@ void JsonCalls::Call(absl::string_view method, const std::string& request,
   call->context.AddMetadata(caller.secure ? kSecureCallerKey : kPlainCallerKey,
                             caller.address);
   if (caller.key.has_value()) {
+    // No key has an escape in its ID, so such a call is rejected and audited
+    // like any other with an unknown key.
     const std::string token =
-        MakeKeyToken(*caller.key, absl::Now(), kCallTokenLife);
+        MakeKeyToken({ToPrintableAscii(caller.key->id), caller.key->secret},
+                     absl::Now(), kCallTokenLife);
     call->context.AddMetadata("authorization", absl::StrCat("Bearer ", token));
   }
   stub_.UnaryCall(&call->context, absl::StrCat("/", method), {}, &call->request,

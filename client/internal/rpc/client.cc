@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
@@ -9,6 +10,7 @@
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/client_calls.h"
 #include "client/status_macros.h"
+#include "storage/text/printable_ascii.h"
 
 namespace trireme::client {
 namespace {
@@ -41,6 +43,33 @@ absl::StatusOr<bool> TakeSchemes(std::vector<std::string>* endpoints) {
       "for none");
 }
 
+// The ID and the session token are sent as metadata, of which a node accepts
+// 8 KiB. The secret is not sent.
+absl::Status CheckSendable(const AccessKey& key) {
+  constexpr size_t kKeyBytesMax = 4096;
+  CLIENT_RETURN_IF_ERROR(CheckPrintableAscii("the access key ID", key.id));
+  CLIENT_RETURN_IF_ERROR(
+      CheckPrintableAscii("the session token", key.session_token));
+  const size_t bytes = key.id.size() + key.session_token.size();
+  if (bytes <= kKeyBytesMax) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("the access key ID and the session token have ", bytes,
+                   " bytes together; the limit is ", kKeyBytesMax));
+}
+
+// A node only sees that a signature is wrong. The secret is not checked in
+// advance, because a cluster without authentication accepts any.
+absl::Status BlameSecret(const absl::Status& status, const AccessKey& key) {
+  const absl::Status secret =
+      CheckPrintableAscii("the secret access key", key.secret);
+  if (secret.ok()) return status;
+  absl::Status blamed(status.code(), secret.message());
+  status.ForEachPayload([&](absl::string_view url, const absl::Cord& payload) {
+    blamed.SetPayload(url, payload);
+  });
+  return blamed;
+}
+
 bool IsUnreachable(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
 }
@@ -58,6 +87,7 @@ absl::StatusOr<std::unique_ptr<Client>> Client::Create(ClientOptions options) {
   }
   std::shared_ptr<KeyTokens> tokens;
   if (options.access_key.has_value()) {
+    CLIENT_RETURN_IF_ERROR(CheckSendable(*options.access_key));
     tokens = std::make_shared<KeyTokens>(*options.access_key);
   }
   CLIENT_ASSIGN_OR_RETURN(
@@ -145,6 +175,8 @@ absl::Status Client::CallUntil(absl::Time deadline, absl::string_view name,
         CallOnce(name, repeat, endpoint, deadline, attempt);
     if (status.ok()) return status;
     if (cancellation_.cancelled()) return Cancelled(name);
+    if (absl::IsUnauthenticated(status) && options_.access_key.has_value())
+      return BlameSecret(status, *options_.access_key);
     const Failure failure = Classify(status);
     if (failure == Failure::kRefused) return status;
     if (failure == Failure::kUnknown && repeat == Repeat::kWhenNotDone) {
