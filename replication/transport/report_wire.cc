@@ -1,5 +1,7 @@
 #include "replication/transport/report_wire.h"
 
+#include "storage/text/utf8.h"
+
 namespace trireme {
 
 void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
@@ -42,7 +44,7 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
   for (const LostPeer& lost : report.lost_peers) {
     v1::LostPeer* const encoded = wire->add_lost_peers();
     encoded->set_node(lost.node.value());
-    encoded->set_why(lost.why);
+    encoded->set_why(ToUtf8(lost.why));
   }
   for (const ReaderReport& reader : report.readers) {
     v1::ReaderReport* const encoded = wire->add_readers();

@@ -12,6 +12,7 @@
 #include "server/channels/redelivery.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -138,7 +139,7 @@ absl::Duration ChannelRunner::AttachStream(const Channel& channel) {
 
 absl::Duration ChannelRunner::ReportProblem(const Channel& channel,
                                             const absl::Status& failure) {
-  const std::string problem(failure.message());
+  const std::string problem = ToUtf8(failure.message());
   if (problem == channel.row.firehose().problem()) return kStepPeriod;
   LogWarning(absl::StrCat(LogNameOf(channel), " is waiting: ", problem));
   const auto report = [problem](v1::ChannelRow* row) {

@@ -18,6 +18,7 @@
 #include "server/limits/memory_shares.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -41,12 +42,22 @@ std::optional<TlsFiles> ReadTls(ConfigSection* section, const std::string& key,
   return files;
 }
 
+// The value is sent in Protobuf strings, and a receiver cannot parse a message
+// in which one is not UTF-8.
+void CheckUtf8(ConfigSection* section, const std::string& key,
+               absl::string_view value) {
+  if (!IsUtf8(value))
+    section->AddError(key, "is not valid UTF-8; save the file as UTF-8");
+}
+
 void ReadPeers(ConfigSection* section, NodeConfig* config) {
   for (ConfigSection& entry : section->SectionsAt("peers")) {
     PeerConfig peer;
     peer.node = NodeId(entry.Number("id", 1, kNodeIdMax));
     peer.zone = entry.Text("zone");
     peer.address = entry.AddressAt("address");
+    CheckUtf8(&entry, "zone", peer.zone);
+    CheckUtf8(&entry, "address", peer.address);
     entry.RefuseOthers();
     config->peers.push_back(std::move(peer));
   }
@@ -132,6 +143,14 @@ void ReadAccount(ConfigSection* section, Account* account) {
                                               "'; it must be 12 digits, in "
                                               "quotes"));
   }
+}
+
+void CheckSentValues(ConfigSection* section, const NodeConfig& config) {
+  CheckUtf8(section, "cluster", config.cluster);
+  CheckUtf8(section, "zone", config.zone);
+  CheckUtf8(section, "advertise", config.advertise);
+  CheckUtf8(section, "peer_advertise", config.peer_advertise);
+  CheckUtf8(section, "region", config.account.region);
 }
 
 // Three nodes, three zones: what replication is built for.
@@ -311,6 +330,7 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   ReadAccount(section, &config.account);
   section->RefuseOthers();
 
+  CheckSentValues(section, config);
   CheckMembers(section, config);
   CheckExposures(section, config, "listen", config.listen,
                  config.tls.has_value());

@@ -16,6 +16,7 @@
 #include "server/tables/data_key_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -55,7 +56,7 @@ void ToMessage(const NodeStatus& node, v1::NodeStatus* message) {
   for (const LostPeer& lost : node.report.lost_peers) {
     v1::UnreachablePeer& added = *message->add_unreachable_peers();
     added.set_node_id(lost.node.value());
-    added.set_why(lost.why);
+    added.set_why(ToUtf8(lost.why));
   }
 }
 

@@ -80,7 +80,8 @@ std::string ProtoFieldPath(absl::string_view member) {
 grpc::Status ToGrpcStatus(const absl::Status& status, const RequestId& id) {
   if (status.ok()) return grpc::Status::OK;
   ErrorDescription error = DescribeError(status, id.text());
-  error.message = CutToFit(error.message, kMessageBytesMax);
+  // A client cannot parse the details if a string in them is not UTF-8.
+  error.message = CutToFit(ToUtf8(error.message), kMessageBytesMax);
   google::rpc::Status details;
   details.set_code(static_cast<int>(error.code));
   details.set_message(error.message);

@@ -209,7 +209,7 @@ void RecordSearch::Consider(const Candidate& candidate) {
       decoded.error.empty() ? matches.status().message() : decoded.error;
   if (problem.empty() || !filter_.reads_data()) return;
   if (response_.unreadable_records() == 0)
-    response_.set_unreadable_reason(std::string(problem));
+    response_.set_unreadable_reason(ToUtf8(problem));
   response_.set_unreadable_records(response_.unreadable_records() + 1);
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
 #include "storage/base/machine.h"
+#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -60,7 +61,7 @@ v1::QueueReply QueueErrorReply(const absl::Status& status) {
   v1::QueueError& error = *reply.mutable_error();
   error.set_code(static_cast<uint32_t>(status.code()));
   error.set_reason(static_cast<uint32_t>(ReasonOf(status)));
-  error.set_message(std::string(status.message()));
+  error.set_message(ToUtf8(status.message()));
   return reply;
 }
 
