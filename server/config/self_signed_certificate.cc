@@ -102,7 +102,9 @@ absl::StatusOr<TlsContents> LoadOrMakeCertificate(
   files.certificate = directory + "/kinesis-tls.crt";
   files.key = directory + "/kinesis-tls.key";
   // The certificate is written last: where it is, the key is too.
-  if (std::filesystem::exists(files.certificate)) return ReadTlsFiles(files);
+  std::error_code error;  // Reading the files reports it.
+  if (std::filesystem::exists(files.certificate, error) || error)
+    return ReadTlsFiles(files);
   ASSIGN_OR_RETURN(TlsContents contents, Make());
   RETURN_IF_ERROR(WritePrivateFile(files.key, contents.key));
   RETURN_IF_ERROR(WritePrivateFile(files.certificate, contents.certificate,

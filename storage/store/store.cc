@@ -71,11 +71,12 @@ absl::Status NoSpaceTo(absl::string_view change, absl::string_view directory) {
 absl::Status CheckNothingIsOrphaned(const std::string& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
+  if (!error && std::filesystem::exists(directory + "/CURRENT", error))
+    return absl::OkStatus();
   if (error) {
-    return absl::InternalError(
-        absl::StrCat("cannot create ", directory, ": ", error.message()));
+    return absl::InternalError(absl::StrCat("cannot create or open ", directory,
+                                            ": ", error.message()));
   }
-  if (std::filesystem::exists(directory + "/CURRENT")) return absl::OkStatus();
   for (const auto& file :
        std::filesystem::directory_iterator(directory, error)) {
     const std::string name = file.path().filename().string();
