@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "client/cli/format.h"
 #include "storage/objects/private_file.h"
 
@@ -70,8 +71,11 @@ absl::StatusOr<Contexts> Contexts::Load(const std::string& path) {
       contexts.all[name] = FromJson(context);
     }
   } catch (const Json::exception& error) {
+    // The rest of the message quotes the file, which has secrets.
+    const absl::string_view why = error.what();
     return absl::InvalidArgumentError(absl::StrCat(
-        "cannot parse the contexts file ", path, ": ", error.what(),
+        "cannot parse the contexts file ", path, ": ",
+        why.substr(0, why.find("; last read")),
         "; fix it, or delete it and run `trireme context save` again"));
   }
   return contexts;
