@@ -43,8 +43,13 @@ def tls_context(authority):
     return ssl.create_default_context(cafile=authority)
 
 
+def as_bytes(text):
+    """Python keeps a byte that is not UTF-8 as a lone surrogate."""
+    return text if isinstance(text, bytes) else text.encode(errors="surrogateescape")
+
+
 def sha256(text):
-    return hashlib.sha256(text.encode()).hexdigest()
+    return hashlib.sha256(as_bytes(text)).hexdigest()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -56,7 +61,7 @@ class Key:
     def token(self):
         """As docs/operate/security.md#tokens specifies it."""
         text = f"trireme-v1.{self.id}.{int(time.time())}.600"
-        mac = hmac.new(self.secret.encode(), text.encode(), hashlib.sha256)
+        mac = hmac.new(as_bytes(self.secret), as_bytes(text), hashlib.sha256)
         session = self.session_token and f"~{self.session_token}"
         return f"{text}.{mac.hexdigest()}{session}"
 
@@ -70,7 +75,7 @@ class Key:
         lines = "".join(f"{name}:{headers[name]}\n" for name in sorted(headers))
         request = f"POST\n/\n\n{lines}\n{names}\n{sha256(body)}"
         scope = f"{now[:8]}/us-east-1/{service}/aws4_request"
-        mac = f"AWS4{self.secret}".encode()
+        mac = as_bytes(f"AWS4{self.secret}")
         text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{sha256(request)}"
         for part in (*scope.split("/"), text):
             mac = hmac.digest(mac, part.encode(), "sha256")
