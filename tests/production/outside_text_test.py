@@ -79,8 +79,13 @@ class OutsideTextTest(ProductionTest):
             "oidc_issuers": [{"issuer": issuer.name, "jwks_file": str(issuer.key_set)}],
             "firehose": {"http_endpoints": [{"url": valid_requests.ENDPOINT_URL}]},
         }
-        cluster.start()
-        cluster.root.text("stream create", "orders", "--shards", 1, "--wait")
+        cls.start_empty_cluster()
+
+    @classmethod
+    def start_empty_cluster(cls):
+        cls.cluster.start()
+        for stream in ("orders", "witness"):  # The CLI's examples use the first.
+            cls.cluster.root.text("stream create", stream, "--shards", 1, "--wait")
 
     def setUp(self):
         super().setUp()
@@ -196,27 +201,37 @@ class OutsideTextTest(ProductionTest):
     def assert_all_nodes_serve(self):
         for node in self.cluster.nodes:
             client = self.root.through(node)
-            lines = self.put("orders", events(1, first=next(self.numbers)), client)
-            self.assertIn(lines[0], self.stored("orders", client))
+            lines = self.put("witness", events(1, first=next(self.numbers)), client)
+            self.assertIn(lines[0], self.stored("witness", client))
             client.metrics()
 
-    def test_no_request_harms_a_node(self):
-        for seed in self.seeds():
-            tenant = Tenant(self, f"tenant-{seed}")
-            self.send_headers(tenant.name)
-            self.send_fields(tenant)
-        self.assert_all_nodes_serve()
+    def stop_all_nodes(self):
+        """It raises if one of the processes had crashed."""
         self.ports.close()
         for node in self.cluster.nodes:
             node.process.terminate()
         for node in self.cluster.nodes:
-            node.stop()  # It raises if the process had crashed.
-        self.cluster.start()
-        self.assert_all_nodes_serve()
-        for node in self.cluster.nodes:
-            # Protobuf writes such a message, but nobody can parse it.
-            log = node.log.read_text(errors="replace")
-            self.assertEqual(set(UNREADABLE.findall(log)), set())
+            node.stop()
+
+    def test_no_request_harms_a_node(self):
+        for seed in self.seeds():
+            if seed != SEEDS[0]:
+                # The resources of many seeds would exceed the cluster's quotas.
+                self.stop_all_nodes()
+                for node in self.cluster.nodes:
+                    node.wipe()
+                self.start_empty_cluster()
+            tenant = Tenant(self, f"tenant-{seed}")
+            self.send_headers(tenant.name)
+            self.send_fields(tenant)
+            self.assert_all_nodes_serve()
+            self.stop_all_nodes()
+            self.cluster.start()
+            self.assert_all_nodes_serve()
+            for node in self.cluster.nodes:
+                # Protobuf writes such a message, but nobody can parse it.
+                log = node.log.read_text(errors="replace")
+                self.assertEqual(set(UNREADABLE.findall(log)), set())
 
     def test_a_mistyped_sign_in_is_unauthorized(self):
         key = self.root.key
