@@ -19,6 +19,10 @@ endfunction()
 add_library(trireme_free_ports STATIC free_ports.cc)
 target_link_libraries(trireme_free_ports PRIVATE trireme_warnings)
 
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS releases.txt)
+file(STRINGS releases.txt TRIREME_RELEASES REGEX "^[0-9]")
+list(TRANSFORM TRIREME_RELEASES REPLACE " .*" "")
+
 add_subdirectory(sim)
 add_subdirectory(unit)
 add_subdirectory(tidy)

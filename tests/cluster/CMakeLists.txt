@@ -69,7 +69,7 @@ if(TRIREME_ALL_TESTS)
   set_tests_properties(object_store_backup PROPERTIES
     LABELS cluster ${cluster_limits} SKIP_RETURN_CODE 77)
   # The first run builds the release.
-  foreach(release 0.1 0.2)
+  foreach(release ${TRIREME_RELEASES})
     add_test(NAME upgrade_from_${release}
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/upgrade ${release} ${CMAKE_BINARY_DIR})
     set_tests_properties(upgrade_from_${release} PROPERTIES

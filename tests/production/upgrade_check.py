@@ -1,13 +1,14 @@
-"""A cluster of the last release is upgraded node by node, with all kinds of data.
+"""A cluster of a release is upgraded node by node, with all kinds of data.
 
-tests/cluster/upgrade builds the release and names its directory of programs in
-TRIREME_RELEASED_BIN.
+tests/cluster/upgrade builds the release. It names the release in TRIREME_RELEASE,
+and its directory of programs in TRIREME_RELEASED_BIN.
 """
 
 import os
 import pathlib
 import unittest
 
+import releases
 from clients import CallError, Client, Key
 from firehose_case import s3, source
 from processes import wait_for
@@ -17,12 +18,62 @@ STREAM = "orders"
 PLAIN_STREAM = "clicks-in-the-clear"
 SCHEMA = '{"type":"string"}'
 TRUST = ("--issuer", "https://ci.test", "--audience", "trireme", "--subject", "job")
-PUT_ROLE = ("role put", "job", "--role", "view", *TRUST)
+RELEASED_LEVEL = releases.format_levels()[os.environ["TRIREME_RELEASE"]]
+# From this level on, nodes compress the entries of their logs.
+COMPRESSION_LEVEL = 3
+
+
+def put_role(client, name):
+    client.text("role put", name, "--role", "view", *TRUST)
+
+
+def create_delivery_stream(client, name, **request):
+    client.aws(
+        "firehose:CreateDeliveryStream",
+        DeliveryStreamName=name,
+        S3DestinationConfiguration=s3("clicks"),
+        **request,
+    )
+
+
+def create_delivery_stream_with_source(client, name):
+    create_delivery_stream(client, name, **source(STREAM))
+
+
+def create_database(client, name):
+    client.aws("glue:CreateDatabase", DatabaseInput={"Name": name})
+
+
+def list_roles(client):
+    return client.text("role list")
+
+
+def list_delivery_streams(client):
+    return str(client.aws("firehose:ListDeliveryStreams", Limit=100))
+
+
+def list_databases(client):
+    return str(client.aws("glue:GetDatabases"))
+
+
+# Each row has a format level, a function that creates a resource of that level,
+# one that lists such resources, and the error while an older node runs.
+GATED_FEATURES = (
+    (3, put_role, list_roles, "upgrade that node first"),
+    (3, create_database, list_databases, "^InvalidInput.*upgrade that node"),
+    *(
+        (3, create, list_delivery_streams, "delivery streams.*upgrade that")
+        for create in (create_delivery_stream, create_delivery_stream_with_source)
+    ),
+)
 
 
 class UpgradeTest(ProductionTest):
     @classmethod
     def setUpClass(cls):
+        level = releases.current_format_level()
+        if level not in (row[0] for row in GATED_FEATURES):
+            raise AssertionError(f"add the features of level {level} to GATED_FEATURES")
         cls.released = pathlib.Path(os.environ["TRIREME_RELEASED_BIN"])
         cls.cluster = cls.new_cluster()
         for node in cls.cluster.nodes:
@@ -73,6 +124,7 @@ class UpgradeTest(ProductionTest):
         self.lines, self.consumed, self.acknowledged = [], [], []
         self.queue_starts = {}
         self.large_lines = []
+        self.gated_resources = []
         self.new_stream(STREAM)
         self.root.text("stream create", PLAIN_STREAM, "--shards", 64, "--wait")
         roles = [f"produce:{STREAM}", f"consume:{STREAM}", "receive:*"]
@@ -90,7 +142,11 @@ class UpgradeTest(ProductionTest):
             "--freshness",
             1,
         )
+        self.new_bucket("clicks")
         self.use_every_feature(0, self.cluster.nodes[0])
+        # Release 0.2 does not know these operations, so it has other errors.
+        if RELEASED_LEVEL > 2:
+            self.use_gated_features(self.cluster.nodes[0], RELEASED_LEVEL)
         backup = self.cluster.directory / "backup"
         old_root = self.root.through(self.cluster.nodes[0])
         old_root.program = self.released / "trireme"
@@ -105,15 +161,13 @@ class UpgradeTest(ProductionTest):
             self.use_every_feature(node.number, node)
             if node is not self.cluster.nodes[-1]:
                 self.assert_access_suits_both_releases(node)
-                self.assertEqual(len(self.put_compressible_records()), 24)
+                self.assert_only_the_released_level_is_enabled(node)
 
         self.assertTrue(self.root.cli("cluster finalize-upgrade")["Finalized"])
         plain = 'trireme_access_secrets{state="plain"}'
         wait_for("wrapped secrets", lambda: self.root.metrics()[plain] == 0)
         self.assertEqual(self.put_compressible_records(), set())
-        self.root.text(*PUT_ROLE)
-        self.create_delivery_stream(self.root, **source(STREAM))
-        self.root.aws("glue:CreateDatabase", DatabaseInput={"Name": "sales"})
+        self.use_gated_features(self.cluster.nodes[0], releases.current_format_level())
         self.assertTrue(self.root.cli("cluster verify")["Same"])
         self.assert_queues_have_everything()
         self.assertEqual(set(self.delivered(bucket, len(self.lines))), set(self.lines))
@@ -124,24 +178,34 @@ class UpgradeTest(ProductionTest):
         self.root.text("backup restore", backup, STREAM, "--as", "copy")
         self.assertCountEqual(self.stored("copy"), backed_up)
 
-    @staticmethod
-    def create_delivery_stream(client, **request):
-        client.aws(
-            "firehose:CreateDeliveryStream",
-            DeliveryStreamName="clicks",
-            S3DestinationConfiguration=s3("clicks"),
-            **request,
-        )
+    def use_gated_features(self, node, enabled_level):
+        """Features above the level are rejected, and all nodes serve the others."""
+        root = self.root.through(node)
+        for level, create, list_all, error in GATED_FEATURES:
+            name = f"gated_{len(self.gated_resources):02}"
+            if level <= enabled_level:
+                create(root, name)
+                self.gated_resources.append((name, list_all))
+            else:
+                with self.assertRaisesRegex(CallError, error):
+                    create(root, name)
+        for each in self.cluster.nodes:
+            for name, list_all in self.gated_resources:
+                self.assertIn(name, list_all(self.root.through(each)))
+
+    def assert_only_the_released_level_is_enabled(self, upgraded):
+        root = self.root.through(upgraded)
+        if RELEASED_LEVEL < releases.current_format_level():
+            with self.assertRaisesRegex(CallError, "upgrade that node first"):
+                root.text("cluster finalize-upgrade")
+        else:
+            self.assertTrue(root.cli("cluster finalize-upgrade")["Finalized"])
+        self.use_gated_features(upgraded, RELEASED_LEVEL)
+        uncompressed = 24 if RELEASED_LEVEL < COMPRESSION_LEVEL else 0
+        self.assertEqual(len(self.put_compressible_records()), uncompressed)
 
     def assert_access_suits_both_releases(self, upgraded):
         root = self.root.through(upgraded)
-        for request in ({}, source(STREAM)):
-            with self.assertRaisesRegex(CallError, "delivery streams.*upgrade that"):
-                self.create_delivery_stream(root, **request)
-        with self.assertRaisesRegex(CallError, "upgrade that node first"):
-            root.text(*PUT_ROLE)
-        with self.assertRaisesRegex(CallError, "^InvalidInput.*upgrade that node"):
-            root.aws("glue:CreateDatabase", DatabaseInput={"Name": "sales"})
         made = root.cli("key create", f"new-{upgraded.number}", "--role", "view")
         key = Key(*(made["AccessKey"][n] for n in ("AccessKeyId", "SecretAccessKey")))
         for node in self.cluster.nodes:
