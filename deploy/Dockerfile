@@ -2,6 +2,9 @@
 #
 #   docker build -f deploy/Dockerfile -t trireme .
 #
+# If pip needs a private CA to reach PyPI, add --build-arg CA_BUNDLE=FILE, where
+# FILE is a PEM file in the build context. Only the first stage has it.
+#
 # Both stages start from the same Debian, so that what was linked is there.
 ARG DEBIAN=debian:bookworm-slim
 
@@ -11,7 +14,10 @@ RUN dpkg-query -W -f '${Package}\n' >/base-packages
 COPY deploy/packages.sh deploy/packages.sh
 RUN deploy/packages.sh ca-certificates python3-pip
 COPY deploy/fetch_duckdb deploy/fetch_duckdb
-RUN deploy/fetch_duckdb build/image/usr/local/lib/trireme
+ARG CA_BUNDLE
+# COPY needs a source even without a bundle. That copy is not used.
+COPY ${CA_BUNDLE:-deploy/fetch_duckdb} /ca-bundle
+RUN deploy/fetch_duckdb build/image/usr/local/lib/trireme ${CA_BUNDLE:+/ca-bundle}
 # Only what is compiled: a change elsewhere compiles nothing.
 COPY CMakeLists.txt CMakePresets.json ./
 COPY deploy/cmake deploy/cmake
