@@ -34,6 +34,8 @@ add_subdirectory(production)
 add_subdirectory(torture)
 add_test(NAME package_install COMMAND /usr/bin/python3 -B
   ${CMAKE_CURRENT_SOURCE_DIR}/package/install_test.py ${PROJECT_BINARY_DIR})
+add_test(NAME release_stages COMMAND /usr/bin/python3 -B
+  ${CMAKE_CURRENT_SOURCE_DIR}/release_test.py)
 if(TRIREME_ALL_TESTS)
   add_subdirectory(compat)
   add_subdirectory(docker)
