@@ -17,6 +17,12 @@ foreach(file ${files})
     PASS_REGULAR_EXPRESSION "\nRan [1-9][0-9]* tests? in [0-9.]+s\n\nOK\n"
     ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 endforeach()
+foreach(release ${TRIREME_RELEASES})
+  add_test(NAME stored_release_${release} COMMAND /usr/bin/python3 -B
+    ${CMAKE_CURRENT_SOURCE_DIR}/stored_release_check.py ${release})
+  set_tests_properties(stored_release_${release} PROPERTIES LABELS stored COST 20
+    ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+endforeach()
 # It uses the default ports, so it has a network namespace of its own.
 add_test(NAME dev_addresses COMMAND ${CMAKE_SOURCE_DIR}/tests/compat/isolated
   /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/dev_addresses.py)

@@ -1,0 +1,181 @@
+"""This build opens the data directories and the backup that a release wrote.
+
+Usage: stored_release_check.py RELEASE
+
+See docs/internals/testing.md#stored-releases.
+"""
+
+import http.client
+import json
+import sys
+import tarfile
+import unittest
+from typing import Any
+
+import releases
+from clients import CallError, Client, Key, tls_context
+from deployment import Cluster
+from production import ProductionTest, decoded, events
+from stored_release import (
+    ARCHIVES,
+    WRITTEN_AT,
+    as_written,
+    query,
+    read,
+    restart_at,
+    write,
+)
+
+# The visibility timeouts have passed by then, and nothing has expired.
+OPENED_AT = WRITTEN_AT + 3600
+
+
+def known_part(actual: Any, expected: Any) -> Any:
+    """Returns `actual` without the fields that were added after the release."""
+    if isinstance(actual, dict) and isinstance(expected, dict):
+        return {k: known_part(actual[k], v) for k, v in expected.items() if k in actual}
+    if isinstance(actual, list) and isinstance(expected, list):
+        return [*map(known_part, actual, expected), *actual[len(expected) :]]
+    return actual
+
+
+class KeepAliveClient(Client):
+    """It reuses connections, because TLS handshakes would take most of the time."""
+
+    def __init__(self, cluster: Cluster, key: Key) -> None:
+        super().__init__(cluster, key)
+        self.connections: dict[str, http.client.HTTPSConnection] = {}
+
+    def _request(self, address: str, *request: Any) -> tuple[int, str]:
+        if address not in self.connections:
+            context = tls_context(self.cluster.authority)
+            self.connections[address] = http.client.HTTPSConnection(
+                address, context=context, timeout=self.http_seconds
+            )
+        self.connections[address].request(*request)
+        response = self.connections[address].getresponse()
+        return response.status, response.read().decode()
+
+    def disconnect(self) -> None:
+        while self.connections:
+            self.connections.popitem()[1].close()
+
+
+class StoredReleaseTest(ProductionTest):
+    release = ""
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        path = ARCHIVES / f"{cls.release}.tar.xz"
+        if not path.exists():
+            command = f"tests/production/store_release.py {cls.release}"
+            raise AssertionError(f"{path} is missing; create it with `{command}`")
+        cls.cluster = cls.new_cluster(round_trip_ms=0)
+        cls.cluster.settings["auto_balance"] = False
+        with tarfile.open(path) as archive:
+            archive.extractall(cls.cluster.directory)
+        key = Key(*cls.cluster.access_keys.read_text().split())
+        cls.cluster.root = KeepAliveClient(cls.cluster, key)
+        cls.addClassCleanup(cls.cluster.root.disconnect)
+        cls.expected = json.loads((cls.cluster.directory / "expected.json").read_text())
+        for _, buckets in cls.expected["lakes"]:
+            for bucket in buckets:
+                (cls.cluster.buckets / bucket).mkdir()
+
+    def assert_records(self, records: dict[str, dict]) -> None:
+        for stream, expected in records.items():
+            actual = read(self.root, stream)
+            self.assertEqual(actual.keys(), expected.keys(), stream)
+            self.assertEqual(known_part(actual, expected), expected, stream)
+
+    def assert_stored_state(self) -> None:
+        self.assert_records(self.expected["records"])
+        self.assertTrue(self.root.cli("cluster verify")["Same"])
+        for name, arguments, expected in self.expected["queries"]:
+            actual = query(self.root, name, arguments)
+            self.assertEqual(known_part(actual, expected), expected, (name, arguments))
+        for stream, lines in self.expected["aggregated"]:
+            records = self.root.lines("get", stream, "--deaggregate")
+            self.assertCountEqual([decoded(one["Data"]) for one in records], lines)
+        for key_id, secret, is_enabled, stream in self.expected["keys"]:
+            user = Client(self.cluster, Key(key_id, secret))
+            if is_enabled:
+                user.aws("kinesis:ListShards", StreamName=stream)
+            error = "AccessDenied" if is_enabled else "UnrecognizedClient"
+            with self.assertRaisesRegex(CallError, error):
+                user.aws("kinesis:DeleteStream", StreamName=stream)
+
+    def assert_clients_resume(self, has_queue_progress: bool = True) -> None:
+        for request, numbers in self.expected["producers"]:
+            results = self.root.rpc("Records/PutRecords", **request)["records"]
+            self.assertEqual(
+                [(one["sequence_number"], one["duplicate"]) for one in results],
+                [(number, True) for number in numbers],
+            )
+        for stream, group, backlog in self.expected["groups"]:
+            consumed = self.consume(self.root, stream, group, len(backlog))
+            self.assertCountEqual(consumed, backlog)
+        for queue, due in self.expected["queues"]:
+            received = self.drain_queue(self.root, queue, due)
+            if has_queue_progress:
+                self.assertCountEqual(received, due)
+
+    def write_more(self) -> dict[str, dict]:
+        """Returns all records. The new ones must follow the old in each shard."""
+        lines, records = events(8, 1000), {}
+        for stream, old in self.expected["records"].items():
+            new = write(self.root, stream, [line.encode() for line in lines])
+            records[stream] = read(self.root, stream)
+            self.assertCountEqual(as_written(records[stream]), as_written(old) + new)
+            for shard, found in records[stream].items():
+                first = found[: len(old[shard])]
+                self.assertEqual(known_part(first, old[shard]), old[shard])
+                numbers = [int(one["SequenceNumber"]) for one in found]
+                self.assertEqual(numbers, sorted(set(numbers)))
+        for _, buckets in self.expected["lakes"]:
+            for bucket in buckets:
+                self.assertCountEqual(self.delivered(bucket, len(lines)), lines)
+        return records
+
+    def stop(self) -> None:
+        self.root.disconnect()
+        for node in self.cluster.nodes:
+            node.process.terminate()
+        for node in self.cluster.nodes:
+            node.stop()
+
+    def test_everything_is_there_and_the_cluster_continues(self) -> None:
+        self.cluster.start()
+        self.assert_stored_state()
+        self.assertTrue(self.root.cli("cluster finalize-upgrade")["Finalized"])
+        self.assert_clients_resume()
+        records = self.write_more()
+        self.stop()
+        self.cluster.start()
+        self.assert_records(records)
+        self.assertTrue(self.root.cli("cluster verify")["Same"])
+
+        level = releases.format_levels()[self.release]
+        if level == 1:
+            return  # Release 0.1 has no backups.
+        backup = self.cluster.directory / "backup"
+        self.root.text("backup verify", backup)
+        self.root.text("backup restore", backup, "flushed-secrets", "--as", "copy")
+        original = self.expected["records"]["flushed-secrets"]
+        self.assert_records({"copy": original})
+        self.stop()
+        for node in self.cluster.nodes:
+            node.wipe()
+        for path in self.objects("."):
+            path.unlink()
+        self.cluster.start("--restore", backup)
+        self.assert_stored_state()
+        # A backup of release 0.2 may lack it (docs/operate/backups.md).
+        self.assert_clients_resume(has_queue_progress=level > 2)
+        self.write_more()
+
+
+if __name__ == "__main__":
+    restart_at(OPENED_AT)
+    StoredReleaseTest.release = sys.argv.pop(1)
+    unittest.main()
