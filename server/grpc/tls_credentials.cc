@@ -90,21 +90,21 @@ class CheckedCertificates : public tls::CertificateProviderInterface {
   void Look() {
     const absl::StatusOr<TlsContents> contents = ReadTlsFiles(files_);
     // CertificateWatch tells of what is wrong with them.
-    if (!contents.ok()) return;
+    if (!contents.ok() || Joined(*contents) == copied_) return;
     const absl::StatusOr<TlsValidity> next =
         CheckReplacement(validity_, *contents, absl::Now());
     if (!next.ok()) return;
     validity_ = *next;
     Copy(*contents);
   }
+  static std::string Joined(const TlsContents& contents) {
+    return absl::StrCat(contents.key, contents.certificate, contents.ca);
+  }
   void Copy(const TlsContents& contents) {
-    std::string all =
-        absl::StrCat(contents.key, contents.certificate, contents.ca);
-    if (all == copied_) return;
     key_.Write(contents.key);
     certificate_.Write(contents.certificate);
     ca_.Write(contents.ca);
-    copied_ = std::move(all);
+    copied_ = Joined(contents);
   }
 
   const TlsFiles files_;
