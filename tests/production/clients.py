@@ -178,7 +178,6 @@ class Client:
             text=True,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
-            preexec_fn=die_with_parent,
             **options,
         ) as process:
             try:
@@ -226,7 +225,9 @@ class Client:
         """A context manager for a command that runs until it is stopped."""
         flags = self.connection_flags("30s")
         self.used.add(command)
-        return self._spawn([self.program, *flags, *command.split(), *arguments])
+        words = [self.program, *flags, *command.split(), *arguments]
+        # Other commands end by themselves, and start faster without this hook.
+        return self._spawn(words, preexec_fn=die_with_parent)
 
     @contextlib.contextmanager
     def stream(self, method, **first_request):

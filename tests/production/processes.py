@@ -36,9 +36,11 @@ def free_port():
 
 def wait_for(what, condition, seconds=60):
     """Polls `condition` and returns its first true value."""
-    deadline = time.monotonic() + seconds
+    start = time.monotonic()
     while not (value := condition()):
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - start
+        if waited > seconds:
             raise TimeoutError(f"waited {seconds} s for {what}")
-        time.sleep(0.05)
+        # Most conditions start a process, so a long wait polls less often.
+        time.sleep(min(0.05 + waited / 8, 0.5))
     return value
