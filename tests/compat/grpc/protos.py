@@ -16,7 +16,7 @@ from toolchain import (
     run,
 )
 
-RELEASE = "c52fbf9"  # 0.2.0
+RELEASE = (TOP / "tests/releases.txt").read_text().split()[-2]  # The newest commit.
 BUF = TOOLS / "node_modules/.bin/buf"
 ALL_PROTOS = sorted(PROTOS.rglob("*.proto"))
 
