@@ -110,6 +110,7 @@ int PruneRuns(Session& session, const PruneOptions& options) {
   const absl::Time now = absl::Now();
   const size_t count = CountRunsBefore(index, now - options.keep);
   std::vector<std::string> names;
+  names.reserve(count);
   for (size_t i = 0; i < count; ++i) names.push_back(index.runs[i].name);
   const std::string oldest = index.runs[count].name;
   const uint64_t before = BytesOf(index);

@@ -251,7 +251,7 @@ int Delete(Session& session, client::Client& client,
 template <typename Value>
 void AddChoice(CLI::App* command, const char* name, const char* help,
                const std::map<std::string, Value>& values,
-               std::function<void(Value)> set) {
+               const std::function<void(Value)>& set) {
   command
       ->add_option_function<std::string>(
           name,

@@ -33,7 +33,7 @@ std::string ErrorLineOf(absl::string_view fields, absl::string_view reason) {
 }
 
 absl::StatusOr<RejectedRecord> ParseErrorLine(absl::string_view line) {
-  const absl::Status foreign =
+  absl::Status foreign =
       absl::DataLossError("it contains a line that is not a rejected record");
   JsonTree tree;
   if (!tree.Parse(line).ok()) return foreign;

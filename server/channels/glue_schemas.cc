@@ -41,7 +41,7 @@ absl::StatusOr<const GlueSchema*> GlueSchemas::Find(
 
 absl::StatusOr<GlueSchema> GlueSchemas::Load(
     const std::string& version_id) const {
-  const absl::Status unknown =
+  absl::Status unknown =
       absl::NotFoundError("the version is not in the schema registry");
   const auto found = tables_ ? tables_->Find(kSchemaTable) : std::nullopt;
   if (!found) return unknown;

@@ -41,6 +41,7 @@ class Planning {
   // A cell is as many machines as another, however its groups compare.
   void EvenOut() {
     std::vector<Groups> cells;
+    cells.reserve(cells_.size());
     for (const auto& [cell, groups] : cells_) cells.push_back(groups);
     EvenOut(cells, rules_.cell_load_min);
     for (const Groups& cell : cells) {

@@ -65,7 +65,7 @@ absl::StatusOr<bool> TakePlace(Identity answer, const NodeConfig& config,
   }
   identity->group_count = answer.group_count;
   if (place == nodes.end()) {
-    const absl::Status complete = CheckNewNode(config);
+    absl::Status complete = CheckNewNode(config);
     if (!complete.ok()) return complete;
     return false;
   }

@@ -85,11 +85,11 @@ absl::StatusOr<CallAccess> CallAccess::Begin(
                     "the authorization metadata must have the form 'Bearer "
                     "TOKEN'; create a token with `trireme key token`"));
     }
-    const absl::Status opened = authorizer->access().OpenToken(token, &caller);
+    absl::Status opened = authorizer->access().OpenToken(token, &caller);
     if (absl::IsUnavailable(opened)) return opened;
     if (!opened.ok()) return authorizer->Refuse(caller, action, opened);
   }
-  const absl::Status known = authorizer->CheckKnown(caller, action);
+  absl::Status known = authorizer->CheckKnown(caller, action);
   if (!known.ok()) return known;
   return access;
 }

@@ -45,6 +45,7 @@ void WriteRecords(const std::vector<QueueRecord>& records, KinesisCall& call,
 }
 
 template <bool kDead>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a shared signature.
 void Receive(KinesisCallPtr call) {
   const MessageView in = call->input();
   ReceiveRequest request;

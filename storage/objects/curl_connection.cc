@@ -100,7 +100,7 @@ absl::StatusOr<CURLcode> RunTransfer(CURLM* multi, CURL* curl,
   size_t progress = 0;
   absl::Duration progress_at = retries.clock->Uptime();
   for (;;) {
-    const absl::Status cancelled = retries.CheckCancelled();
+    absl::Status cancelled = retries.CheckCancelled();
     if (!cancelled.ok()) return cancelled;
     int count = 0;
     CURLMcode code = curl_multi_perform(multi, &count);

@@ -138,7 +138,7 @@ absl::StatusOr<std::unique_ptr<ObjectWriter>> FolderStore::Create(
 
 absl::StatusOr<SmallObject> FolderStore::Get(const std::string& name) {
   SmallObject object;
-  const absl::Status read = Gather(
+  absl::Status read = Gather(
       name, [&](TakeBytes take) { return Read(name, take); }, &object.bytes);
   if (absl::IsNotFound(read)) return SmallObject();
   if (!read.ok()) return read;

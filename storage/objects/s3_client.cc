@@ -201,7 +201,7 @@ absl::StatusOr<S3Answer> S3Client::Attempt(Call& call) {
     absl::StatusOr<S3Answer> answer = connection_.Send(http, call.retries);
     if (!answer.ok()) return answer;
     has_responded_ = true;
-    const absl::Status checked = CheckAnswer(request, *answer);
+    absl::Status checked = CheckAnswer(request, *answer);
     if (checked.ok()) return answer;
     if (Correct(*answer, *key, call)) continue;
     last_error_code_ = XmlText(answer->body, "Code");

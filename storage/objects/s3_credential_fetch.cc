@@ -110,7 +110,7 @@ absl::StatusOr<S3Key> RunCredentialProcess(std::vector<std::string> command,
       return absl::FailedPreconditionError(
           absl::StrCat(*program, " ended with ", end->ToString()));
     }
-    const absl::Status cancelled = retries.CheckCancelled();
+    absl::Status cancelled = retries.CheckCancelled();
     if (!cancelled.ok()) return cancelled;
     if (retries.clock->Uptime() > deadline) {
       return absl::UnavailableError(

@@ -56,7 +56,7 @@ FoundSource WebIdentitySource(const AwsSettings& settings,
   if (role.value.empty() || absl::StartsWith(token_file.source, "AWS_")) {
     role = settings.Variable("AWS_ROLE_ARN");
   }
-  const absl::Status complete = CheckBothAreSet(token_file, role);
+  absl::Status complete = CheckBothAreSet(token_file, role);
   if (!complete.ok()) return complete;
   const absl::StatusOr<AwsSetting> endpoint = settings.Endpoint("sts");
   if (!endpoint.ok()) return endpoint.status();
@@ -124,7 +124,7 @@ std::optional<FoundSource> ProfileSource(const AwsSettings& settings,
   const AwsSetting id = settings.Profile("aws_access_key_id");
   const AwsSetting secret = settings.Profile("aws_secret_access_key");
   if (IsAnySet(id, secret)) {
-    const absl::Status complete = CheckBothAreSet(id, secret);
+    absl::Status complete = CheckBothAreSet(id, secret);
     if (!complete.ok()) return complete;
     S3CredentialSource source =
         NewSource(SourceKind::kProfile,
@@ -161,7 +161,7 @@ FoundSource S3CredentialSource::Find(const AwsSettings& settings,
     const AwsSetting id = settings.Variable(prefix + "ACCESS_KEY_ID");
     const AwsSetting secret = settings.Variable(prefix + "SECRET_ACCESS_KEY");
     if (!IsAnySet(id, secret)) continue;
-    const absl::Status complete = CheckBothAreSet(id, secret);
+    absl::Status complete = CheckBothAreSet(id, secret);
     if (!complete.ok()) return complete;
     S3CredentialSource source = NewSource(Kind::kVariables, id.source);
     source.key = {id.value, secret.value,

@@ -47,7 +47,7 @@ std::shared_ptr<S3Credentials> S3Credentials::For(
 absl::StatusOr<S3Key> S3Credentials::Get(const S3Retries& retries) {
   S3Clock& clock = *retries.clock;
   for (;;) {
-    const absl::Status cancelled = retries.CheckCancelled();
+    absl::Status cancelled = retries.CheckCancelled();
     if (!cancelled.ok()) return cancelled;
     const absl::MutexLock lock(&mu_);
     const absl::Time now = clock.Now();

@@ -29,7 +29,7 @@ absl::StatusOr<std::unique_ptr<ObjectWriter>> S3Store::Create(
 absl::StatusOr<SmallObject> S3Store::Get(const std::string& name) {
   for (int attempt = 1;; ++attempt) {
     SmallObject object;
-    const absl::Status read = Gather(
+    absl::Status read = Gather(
         name, [&](TakeBytes take) { return Read(name, take, &object.version); },
         &object.bytes);
     if (absl::IsNotFound(read)) return SmallObject();

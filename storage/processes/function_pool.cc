@@ -106,7 +106,7 @@ absl::StatusOr<FunctionPool::Process> FunctionPool::AcquireReady(
       return DropUnstarted(nullptr, acquired.status().message());
     }
     Process process = *std::move(acquired);
-    const absl::Status ready = process->AwaitReady(waiter.stops);
+    absl::Status ready = process->AwaitReady(waiter.stops);
     if (ready.ok()) return process;
     if (absl::IsCancelled(ready)) {
       Release(std::move(process));

@@ -34,7 +34,7 @@ struct AppliedBatch {
   Counter follows = 0;
 
   // What `written` points into.
-  const Payload& OwnerOr(const Payload& of_entry) const {
+  Payload OwnerOr(const Payload& of_entry) const {
     return rebuilt == nullptr ? of_entry : rebuilt;
   }
 };

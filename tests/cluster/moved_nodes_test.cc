@@ -18,6 +18,7 @@ constexpr char kWithOwnNames[] =
 class MovedNodesTest : public ClusterTest {
  protected:
   void SetUp() override {
+    // NOLINTNEXTLINE(bugprone-command-processor): the command is a constant.
     if (std::system("unshare --mount mount --bind /etc/hosts /etc/hosts") != 0)
       GTEST_SKIP() << "mount namespaces need root";
     for (int node = 0; node < ClusterProcess::kNodes; ++node) {

@@ -41,6 +41,7 @@ void RaftSwarm::ClientAction() {
   raft::Raft& core = nodes_[leader].replica.core();
   if (healing_ && core.membership().voters.size() < nodes_.size()) {
     std::vector<NodeId> all;
+    all.reserve(nodes_.size());
     for (const Node& node : nodes_) all.push_back(node.replica.node());
     (void)core.ProposeMembership(all, {});
     return AfterInput(leader);

@@ -36,6 +36,7 @@ inline Envelope Numbered(uint64_t number) {
 
 inline std::vector<uint64_t> UpTo(uint64_t count) {
   std::vector<uint64_t> numbers;
+  numbers.reserve(count);
   for (uint64_t i = 0; i < count; ++i) numbers.push_back(i);
   return numbers;
 }

@@ -19,7 +19,7 @@ class S3StoreTest : public ScriptedS3Fixture {
   }
   absl::StatusOr<std::string> Read() {
     std::string bytes;
-    const absl::Status read = store().Read("one", [&](absl::string_view piece) {
+    absl::Status read = store().Read("one", [&](absl::string_view piece) {
       absl::StrAppend(&bytes, piece);
       return absl::OkStatus();
     });

@@ -120,6 +120,7 @@ class ScriptedS3 : public HttpService {
   std::vector<std::string> calls() {
     const absl::MutexLock lock(&mu_);
     std::vector<std::string> calls;
+    calls.reserve(requests_.size());
     for (const HttpRequest& request : requests_) {
       calls.push_back(absl::StrCat(request.method, " ", request.target));
     }
