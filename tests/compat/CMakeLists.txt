@@ -132,3 +132,7 @@ trireme_compat_test(flink BUSY SERVERS --cells COMMAND
 trireme_compat_test(flink_windows BUSY SERVERS --production COMMAND
   ${python} ${here}/flink/windows.py ${compat_build}/java/flink
     ${PROJECT_SOURCE_DIR}/docs/guides/integrations/flink.md)
+
+# tests/release runs these, and CI does not.
+set_property(TEST compat_kcl2 compat_kcl_multilang compat_flink
+             compat_flink_windows APPEND PROPERTY LABELS slow)
