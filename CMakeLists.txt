@@ -18,6 +18,7 @@ if(PROJECT_IS_TOP_LEVEL)
   include(CTest)
 endif()
 include(Toolchain)     # Language level, warnings, ccache, sanitizers.
+include(Units)         # Which files are compiled together, and how.
 include(Dependencies)  # Everything we need from outside, in one place.
 
 # The sources that programs write: all that linters need of a build.

@@ -92,115 +92,37 @@ if(TRIREME_CLIENT_ONLY)
   return()
 endif()
 
-# Lambda's events and settings. Every record of a function passes through it.
-add_library(trireme_lambda STATIC
-  cli/lambda/event_source_mapping.cc
-  cli/lambda/function_stats.cc
-  cli/lambda/handler_response.cc
-  cli/lambda/lambda_destinations.cc
-  cli/lambda/lambda_event.cc
-  cli/lambda/lambda_function.cc
-)
-target_link_libraries(trireme_lambda
-  PUBLIC trireme_client trireme_processes
-  PRIVATE trireme_warnings trireme_objects trireme_text absl::str_format
-          nlohmann_json::nlohmann_json)
-
 # The data of `trireme bench`, which the benchmarks in tests/ also write.
-add_library(trireme_sample_records STATIC cli/bench/sample_records.cc)
+trireme_sources(sources cli/bench/sample_records)
+add_library(trireme_sample_records STATIC ${sources})
 target_link_libraries(trireme_sample_records
   PUBLIC absl::strings PRIVATE trireme_warnings absl::str_format)
 
-# The command line, all but main: tests run its commands in their process.
-add_library(trireme_cli STATIC
-  # The parser of options is compiled with each unit that has some.
-  cli/access_commands.cc
-  cli/account_commands.cc
-  cli/app.cc
-  cli/backup_command.cc
-  cli/backup_run_commands.cc
-  cli/backup_verify_command.cc
-  cli/balance_command.cc
-  cli/bench/bench_command.cc
-  cli/cell_commands.cc
-  cli/restore_command.cc
-  cli/capacity_commands.cc
-  cli/cert_commands.cc
-  cli/channel_commands.cc
-  cli/cluster_commands.cc
-  cli/consume_command.cc
-  cli/consumer_commands.cc
-  cli/context_commands.cc
-  cli/debug_command.cc
-  cli/demo/demo.cc
-  cli/get_command.cc
-  cli/group_commands.cc
-  cli/key_commands.cc
-  cli/lambda/function_flags.cc
-  cli/node_commands.cc
-  cli/put_command.cc
-  cli/queue_commands.cc
-  cli/record_format.cc
-  cli/reshard_commands.cc
-  cli/resource_commands.cc
-  cli/schema_commands.cc
-  cli/retention_commands.cc
-  cli/settings_commands.cc
-  cli/shard_commands.cc
-  cli/stream_commands.cc
-  cli/tail_command.cc
-  cli/verify_command.cc
-  cli/version_command.cc
-  cli/completion.cc
-  cli/usage_errors.cc
-  # What they call.
-  cli/bench/bench_readers.cc
-  cli/bench/bench_report.cc
-  cli/bench/bench_run.cc
-  cli/bench/bench_tally.cc
-  cli/bench/bench_writers.cc
-  cli/certificates.cc
-  cli/cluster_health.cc
-  cli/contexts.cc
-  cli/demo/demo_check.cc
-  cli/demo/demo_input.cc
-  cli/demo/demo_readers.cc
-  cli/demo/demo_report.cc
-  cli/format.cc
-  cli/group_text.cc
-  cli/hints.cc
-  cli/job_process.cc
-  cli/json_text.cc
-  cli/lambda/function_worker.cc
-  cli/latency.cc
-  cli/progress.cc
-  cli/policy_options.cc
-  cli/put_input.cc
-  cli/put_tally.cc
-  cli/queue_leases.cc
-  cli/queue_worker.cc
-  cli/role_commands.cc
-  cli/role_policy.cc
-  cli/session.cc
-  cli/shard_program.cc
-  cli/standard_output.cc
-  cli/stream_change.cc
-  cli/table.cc
-  cli/text_option.cc
-  cli/user_records.cc
-)
-target_link_libraries(trireme_cli
-  PUBLIC trireme_client PkgConfig::CLI11 nlohmann_json::nlohmann_json
-         absl::str_format trireme_sample_records
-  PRIVATE trireme_warnings trireme_backup trireme_lambda trireme_processes
-          trireme_text OpenSSL::Crypto)
-# It is mostly options and texts; records pass through the library.
+# The code of the command line that runs for each record.
+trireme_sources(sources cli/bench/bench_readers cli/bench/bench_tally
+  cli/bench/bench_writers cli/json_text cli/lambda/handler_response
+  cli/lambda/lambda_event cli/lambda/lambda_function cli/put_input cli/put_tally
+  cli/record_format cli/standard_output cli/user_records)
+add_library(trireme_cli_path OBJECT ${sources})
+trireme_sources(main cli/main)
+# The rest of the command line, all but main: tests run its commands in their
+# process.
+trireme_sources(sources cli/*)
+add_library(trireme_cli STATIC ${sources} $<TARGET_OBJECTS:trireme_cli_path>)
+foreach(target trireme_cli_path trireme_cli)
+  target_link_libraries(${target}
+    PUBLIC trireme_client trireme_processes trireme_sample_records
+           PkgConfig::CLI11 nlohmann_json::nlohmann_json absl::str_format
+    PRIVATE trireme_warnings trireme_backup trireme_text OpenSSL::Crypto)
+endforeach()
 trireme_seldom_called(trireme_cli)
 target_compile_definitions(trireme_cli
   PRIVATE TRIREME_VERSION="${PROJECT_VERSION}")
 
-add_executable(trireme cli/main.cc)
+add_executable(trireme ${main})
 target_link_libraries(trireme PRIVATE trireme_cli trireme_warnings
                       OpenSSL::Crypto)
+trireme_link_first(trireme trireme_client trireme_cli_path trireme_text
+                   trireme_processes)
 
 add_subdirectory(examples)

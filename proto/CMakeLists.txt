@@ -6,7 +6,7 @@ file(MAKE_DIRECTORY ${PROTO_GENERATED})
 # For the messages that hold records. Sanitizer builds have -O1 throughout, and
 # GCC 12 crashes on headers that were precompiled with less optimization.
 if(NOT TRIREME_SANITIZE)
-  set(hot_options "$<$<CONFIG:Release>:-O2;-g1>")
+  set(hot_options "$<$<CONFIG:Release>:-O2>")
 endif()
 
 function(trireme_protos target)
@@ -97,6 +97,8 @@ trireme_protos(trireme_command_proto FILES
   trireme/internal/data_key_rows.proto
   trireme/internal/search_cursor.proto
   trireme/internal/node_rows.proto)
+# Queues and calls between cells pass records in these messages.
+target_compile_options(trireme_command_proto PRIVATE $<$<CONFIG:Release>:-O1>)
 # Compiled while the common headers are.
 set_target_properties(trireme_command_proto PROPERTIES
                       DISABLE_PRECOMPILE_HEADERS ON)

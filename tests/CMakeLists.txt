@@ -1,8 +1,5 @@
 include(GoogleTest)
 
-# Tests change often, so their units are smaller.
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 20)
-
 option(TRIREME_ALL_TESTS
        "Also the tests that need more than the build packages (./test --all)" OFF)
 
@@ -13,7 +10,20 @@ function(trireme_test name)
   add_executable(${name} ${TEST_SOURCES})
   target_link_libraries(${name} PRIVATE trireme_warnings GTest::gmock
                         GTest::gtest_main ${TEST_LIBRARIES})
+  target_compile_definitions(${name} PRIVATE
+    TRIREME_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   gtest_discover_tests(${name} DISCOVERY_TIMEOUT 60)
+endfunction()
+
+# For tests that are compiled without optimization, which is quickest.
+trireme_common_headers(trireme_test_headers <gmock/gmock.h> <gtest/gtest.h>)
+target_link_libraries(trireme_test_headers PRIVATE GTest::gmock)
+target_compile_options(trireme_test_headers PRIVATE $<$<CONFIG:Release>:-O0>)
+function(trireme_unoptimized)
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O0>)
+    target_precompile_headers(${target} REUSE_FROM trireme_test_headers)
+  endforeach()
 endfunction()
 
 add_library(trireme_free_ports STATIC free_ports.cc)
@@ -36,6 +46,9 @@ add_test(NAME package_install COMMAND /usr/bin/python3 -B
   ${CMAKE_CURRENT_SOURCE_DIR}/package/install_test.py ${PROJECT_BINARY_DIR})
 add_test(NAME release_stages COMMAND /usr/bin/python3 -B
   ${CMAKE_CURRENT_SOURCE_DIR}/release_test.py)
+# tests/package/run builds this program on its own. The linter needs its flags.
+add_library(package_outside OBJECT EXCLUDE_FROM_ALL package/outside/main.cc)
+target_link_libraries(package_outside PRIVATE trireme_client)
 if(TRIREME_ALL_TESTS)
   add_subdirectory(compat)
   add_subdirectory(docker)

@@ -24,3 +24,5 @@ add_executable(order_enrichment
 )
 target_link_libraries(order_enrichment
   PRIVATE trireme_example_setup trireme_warnings PkgConfig::SQLITE)
+
+trireme_seldom_called(trireme_example_setup ad_conversion order_enrichment)

@@ -9,7 +9,8 @@ set(common_headers
   <absl/strings/cord.h> <absl/strings/str_cat.h> <absl/strings/str_join.h>
   <absl/synchronization/mutex.h> <absl/time/clock.h> <absl/time/time.h>
   <google/protobuf/generated_message_util.h> <google/protobuf/map_entry.h>
-  <google/protobuf/message.h> <google/protobuf/repeated_field.h>)
+  <google/protobuf/message.h> <google/protobuf/repeated_field.h>
+  <nlohmann/json.hpp>)
 
 # trireme_common_headers(<target> [more headers]): compiled with the options of
 # this directory, for the targets that trireme_share_headers gives it to.

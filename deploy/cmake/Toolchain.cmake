@@ -11,7 +11,7 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
 endif()
 # CHECKs are ours and always on; frame pointers keep profiles readable.
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG -fno-omit-frame-pointer")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -fno-omit-frame-pointer")
 
 # A compiler whose memory stands in huge pages needs an eighth less time.
 set(CMAKE_CXX_COMPILER_LAUNCHER
@@ -41,13 +41,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   endforeach()
 endif()
 
-# Most of a file's compile time goes into its headers, so several are compiled as
-# one: all take less than half the time. Files of a target therefore share no
-# name of a constant or function.
-option(TRIREME_UNITY "Compile several files of a target together" ON)
-set(CMAKE_UNITY_BUILD ${TRIREME_UNITY})
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)  # The whole target.
-
 option(TRIREME_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 # Each version of GCC sees other variables as maybe not initialized.
 set(gcc_guesses)
@@ -55,12 +48,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND
    CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
   set(gcc_guesses -Wno-error=maybe-uninitialized)
 endif()
-# For code that no record passes through. It is quicker to build.
-function(trireme_seldom_called)
-  foreach(target ${ARGN})
-    target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0>")
-  endforeach()
-endfunction()
 
 # Applied to our own targets only: generated and foreign code is not ours.
 add_library(trireme_warnings INTERFACE)
@@ -75,13 +62,16 @@ target_compile_options(trireme_warnings INTERFACE -Wall -Wextra
 
 set(TRIREME_SANITIZE "" CACHE STRING "address,undefined or thread")
 if(TRIREME_SANITIZE)
-  add_compile_options(-O1 -fsanitize=${TRIREME_SANITIZE} -fno-sanitize-recover=all)
+  add_compile_options(-O1 -g1 -fsanitize=${TRIREME_SANITIZE}
+                      -fno-sanitize-recover=all)
   # Checks indexes and empty optionals, which the sanitizers do not see.
   add_compile_definitions(_GLIBCXX_ASSERTIONS)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # Seen through the instrumentation, an empty optional looks uninitialized.
     # Asio has memory fences, which ThreadSanitizer ignores.
-    add_compile_options(-Wno-maybe-uninitialized -Wno-tsan)
+    # At -O1, GCC does not see that Asio's coroutine allocator frees what it gave.
+    add_compile_options(-Wno-maybe-uninitialized -Wno-tsan
+                        -Wno-mismatched-new-delete)
   endif()
   add_link_options(-fsanitize=${TRIREME_SANITIZE})
 endif()

@@ -95,7 +95,7 @@ uint64_t TakeVarint(absl::string_view* encoded) {
   }
 }
 
-absl::string_view TakeBytes(absl::string_view* encoded) {
+absl::string_view TakeField(absl::string_view* encoded) {
   const uint64_t length = TakeVarint(encoded);
   CHECK(length <= encoded->size(), "an encoded batch is cut off");
   const absl::string_view bytes = encoded->substr(0, length);
@@ -108,7 +108,7 @@ absl::string_view TakeFields(absl::string_view* encoded) {
   CHECK(!encoded->empty() && encoded->front() == kRecordsTag,
         "an encoded batch is not where its records are");
   encoded->remove_prefix(1);
-  return TakeBytes(encoded);
+  return TakeField(encoded);
 }
 
 // Bytes of the record at the front of `encoded`, its tag and length included.
@@ -168,7 +168,7 @@ EncodedRecord TakeRecord(absl::string_view* encoded) {
   while (!fields.empty()) {
     const char tag = fields.front();
     fields.remove_prefix(1);
-    const absl::string_view bytes = TakeBytes(&fields);
+    const absl::string_view bytes = TakeField(&fields);
     switch (tag) {
       case kSequenceNumberTag:
         record.sequence_number = bytes;

@@ -11,8 +11,8 @@
 namespace trireme {
 namespace {
 
-std::array<uint8_t, 32> HmacSha256(absl::string_view key,
-                                   absl::string_view message) {
+std::array<uint8_t, 32> TokenHmac(absl::string_view key,
+                                  absl::string_view message) {
   std::array<uint8_t, 32> digest;
   unsigned int digest_bytes = 0;
   const unsigned char* made =
@@ -26,7 +26,7 @@ std::array<uint8_t, 32> HmacSha256(absl::string_view key,
 }  // namespace
 
 TokenSigner::TokenSigner(absl::string_view cluster, absl::string_view secret)
-    : key_(HmacSha256(absl::StrCat("trireme token key:", secret), cluster)) {}
+    : key_(TokenHmac(absl::StrCat("trireme token key:", secret), cluster)) {}
 
 std::string TokenSigner::Sign(absl::string_view kind,
                               absl::string_view payload) const {
@@ -53,7 +53,7 @@ std::string TokenSigner::Tag(absl::string_view kind,
                              absl::string_view payload) const {
   const absl::string_view key(reinterpret_cast<const char*>(key_.data()),
                               key_.size());
-  const auto digest = HmacSha256(key, absl::StrCat(kind, ":", payload));
+  const auto digest = TokenHmac(key, absl::StrCat(kind, ":", payload));
   return std::string(reinterpret_cast<const char*>(digest.data()), kTagBytes);
 }
 

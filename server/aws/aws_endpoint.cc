@@ -24,7 +24,7 @@ constexpr char kExposedHeaders[] =
 constexpr char kPreflightMaxAge[] = "172800";  // Seconds: two days.
 
 // What a request says of itself before its body is looked at.
-struct Envelope {
+struct CallHead {
   std::string content_type;  // Without parameters; in lower case.
   absl::string_view target_prefix;
   absl::string_view operation;
@@ -39,8 +39,8 @@ struct Envelope {
   }
 };
 
-Envelope EnvelopeOf(const HttpRequest& request) {
-  Envelope envelope;
+CallHead EnvelopeOf(const HttpRequest& request) {
+  CallHead envelope;
   const std::pair<absl::string_view, absl::string_view> type =
       absl::StrSplit(request.Header("content-type"), absl::MaxSplits(';', 1));
   envelope.content_type =
@@ -124,7 +124,7 @@ void AwsEndpoint::Serve(std::shared_ptr<HttpExchange> exchange) {
   if (request.method != "POST") {
     return RespondXml(*exchange, 403, std::move(headers), kUndetermined);
   }
-  const Envelope envelope = EnvelopeOf(request);
+  const CallHead envelope = EnvelopeOf(request);
   AwsApi* const api = FindApi(envelope.target_prefix);
   const bool known = api != nullptr && api->Has(envelope.operation);
   const bool empty = request.body.empty();

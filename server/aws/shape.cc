@@ -17,8 +17,8 @@ namespace {
 using nlohmann::json;
 
 // Java's Integer, the type of all numbers that requests hold.
-constexpr double kIntegerMin = std::numeric_limits<int32_t>::min();
-constexpr double kIntegerMax = std::numeric_limits<int32_t>::max();
+constexpr double kInt32Min = std::numeric_limits<int32_t>::min();
+constexpr double kInt32Max = std::numeric_limits<int32_t>::max();
 constexpr double kTimeMillisMax = 9e15;  // Far beyond what absl::Time shows.
 
 constexpr char kNumberClass[] =
@@ -225,7 +225,7 @@ std::optional<std::string> Shape::CheckInteger(json* value) const {
     return CannotConvert(*value, "an Integer");
   }
   *value = static_cast<int64_t>(
-      std::clamp(std::floor(value->get<double>()), kIntegerMin, kIntegerMax));
+      std::clamp(std::floor(value->get<double>()), kInt32Min, kInt32Max));
   return std::nullopt;
 }
 

@@ -10,7 +10,7 @@
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kLookAgain = absl::Milliseconds(5);
+constexpr absl::Duration kPollPause = absl::Milliseconds(5);
 
 // Also what it took where it was a moment ago.
 double LoadOf(StreamId stream, const Shard& shard,
@@ -174,7 +174,7 @@ void BalanceOperations::AwaitMoves(const CallPtr& call, StreamId id) {
         const bool is_moving = (*stream)->status == StreamStatus::kActive &&
                                !(*stream)->reshards.empty();
         if (!is_moving) return MoveNext(call);
-        timers_->After(kLookAgain, [this, call, id] { AwaitMoves(call, id); });
+        timers_->After(kPollPause, [this, call, id] { AwaitMoves(call, id); });
       });
 }
 

@@ -20,7 +20,7 @@
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kStepTimeout = absl::Seconds(30);
+constexpr absl::Duration kRestoreStepTimeout = absl::Seconds(30);
 constexpr absl::Duration kAttemptTimeout = absl::Seconds(10);
 constexpr absl::Duration kRetryPause = absl::Milliseconds(100);
 constexpr size_t kCommandBytes = 1u << 20;
@@ -140,7 +140,7 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
     added.set_row(*std::move(row.row));
   }
   const ProposalOutcome outcome =
-      ProposeOnce(kMetaGroup, command, kStepTimeout);
+      ProposeOnce(kMetaGroup, command, kRestoreStepTimeout);
   RETURN_IF_ERROR(outcome.status);
   v1::CreateStreamReply reply;
   if (!reply.ParseFromString(outcome.reply)) {
@@ -160,8 +160,9 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
 
 absl::Status StreamRestore::RestoreRecords(NextChunk next_chunk) {
   if (!kept_->kms_key_id.empty()) {
-    RETURN_IF_ERROR(Await<absl::Status>(
-        [&](auto done) { keys_->Ensure(id_, kStepTimeout, std::move(done)); }));
+    RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
+      keys_->Ensure(id_, kRestoreStepTimeout, std::move(done));
+    }));
     ASSIGN_OR_RETURN(key_, keys_->KeyFor(id_));
   }
   std::set<GroupId> groups;
@@ -361,7 +362,7 @@ absl::StatusOr<std::string> StreamRestore::Renew(
 
 ProposalOutcome StreamRestore::Propose(GroupId group,
                                        const v1::Command& command) {
-  const absl::Duration deadline = clock_->MonotonicNow() + kStepTimeout;
+  const absl::Duration deadline = clock_->MonotonicNow() + kRestoreStepTimeout;
   while (true) {
     ProposalOutcome outcome = ProposeOnce(group, command, kAttemptTimeout);
     if (outcome.status.ok() || !MayPass(outcome.status) ||

@@ -9,7 +9,7 @@
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kPeriod = absl::Seconds(1);
+constexpr absl::Duration kUpgradePeriod = absl::Seconds(1);
 constexpr absl::Duration kUpgradeTimeout = absl::Seconds(10);
 
 }  // namespace
@@ -30,7 +30,7 @@ void Upgrade::Finish(absl::Duration timeout,
 }
 
 void Upgrade::FinishSoon(Timers* timers) {
-  timers->After(kPeriod, [this, timers] {
+  timers->After(kUpgradePeriod, [this, timers] {
     if (gate_->HasReached(kFormatLevel)) return;
     if (replicas_->LeaderOf(kMetaGroup) == replicas_->self()) {
       Finish(kUpgradeTimeout, [](const absl::Status& finished) {

@@ -217,9 +217,9 @@ std::optional<KinesisConfig> ReadKinesis(ConfigSection* section,
   return config;
 }
 
-std::optional<OperationsConfig> ReadOperations(ConfigSection* section,
-                                               bool has_access_keys,
-                                               bool insecure) {
+std::optional<OperationsConfig> ReadOperationsPort(ConfigSection* section,
+                                                   bool has_access_keys,
+                                                   bool insecure) {
   std::optional<ConfigSection> operations = section->SectionAt("operations");
   if (!operations.has_value()) return std::nullopt;
   OperationsConfig config;
@@ -321,7 +321,7 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.kinesis =
       ReadKinesis(section, !config.access_keys.empty(), config.insecure);
   config.operations =
-      ReadOperations(section, !config.access_keys.empty(), config.insecure);
+      ReadOperationsPort(section, !config.access_keys.empty(), config.insecure);
   if (joins) {
     ReadJoin(section, &config);
   } else {

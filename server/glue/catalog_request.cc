@@ -19,11 +19,11 @@ constexpr absl::string_view kNoFederation = "Trireme has no federated catalogs";
 constexpr absl::string_view kNoIceberg = "Trireme manages no Iceberg tables";
 constexpr absl::string_view kNoViews = "Trireme has no multi-dialect views";
 
-struct UnsupportedField {
+struct UnsupportedMember {
   absl::string_view name;
   absl::string_view why;
 };
-constexpr UnsupportedField kUnsupportedFields[] = {
+constexpr UnsupportedMember kUnsupportedFields[] = {
     {"AuditContext", kNoLakeFormation},
     {"Expression", "Trireme does not filter the list of tables"},
     {"FederatedDatabase", kNoFederation},
@@ -56,7 +56,7 @@ bool AsksForNothing(const nlohmann::json& value) {
 // `path` is empty or ends with a period.
 absl::Status CheckFieldsAreSupported(const nlohmann::json& structure,
                                      const std::string& path) {
-  for (const UnsupportedField& field : kUnsupportedFields) {
+  for (const UnsupportedMember& field : kUnsupportedFields) {
     const auto found = structure.find(field.name);
     if (found != structure.end() && !AsksForNothing(*found))
       return UnsupportedSetting(absl::StrCat(path, field.name), field.why);

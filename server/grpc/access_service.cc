@@ -74,7 +74,7 @@ void OnPutUser(UnaryCallPtr<v1::PutUserRequest, v1::PutUserResponse> call,
                    v1::PutUserResponse response;
                    response.set_created(*created);
                    AddPolicyWarnings(call, &response);
-                   call->Reply(std::move(response));
+                   call->Reply(response);
                  });
 }
 
@@ -104,7 +104,7 @@ void OnPutRole(UnaryCallPtr<v1::PutRoleRequest, v1::PutRoleResponse> call,
                                                  call->request().user_name()));
                    AddPolicyWarnings(call, &response);
                    AddIssuerWarning(call->request(), call->broker(), &response);
-                   call->Reply(std::move(response));
+                   call->Reply(response);
                  });
 }
 
@@ -125,7 +125,7 @@ void OnListUsers(UnaryCallPtr<v1::ListUsersRequest, v1::ListUsersResponse> call,
                 if (!known.ok()) return call->Reply(known.status());
                 v1::ListUsersResponse response;
                 ToMessage(**known, call->broker().account(), &response);
-                call->Reply(std::move(response));
+                call->Reply(response);
               });
 }
 
@@ -141,7 +141,7 @@ void OnCreateAccessKey(
         v1::CreateAccessKeyResponse response;
         response.set_access_key_id(made->id);
         response.set_secret_access_key(made->secret);
-        call->Reply(std::move(response));
+        call->Reply(response);
       });
 }
 
@@ -186,7 +186,7 @@ void OnGetCallerIdentity(
     response.set_user_name(user->name);
     response.set_access_key_id(call->caller().access_key_id);
   }
-  call->Reply(std::move(response));
+  call->Reply(response);
 }
 
 void OnSimulateAccess(

@@ -231,7 +231,7 @@ void OnListChannels(
         for (const FoundChannel& channel : found->outlets)
           ToMessage(channel, call->broker(), response.add_channels());
         response.set_next_token(found->next_token);
-        call->Reply(std::move(response));
+        call->Reply(response);
       });
 }
 

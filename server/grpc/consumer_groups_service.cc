@@ -15,7 +15,7 @@
 namespace trireme {
 namespace {
 
-using Kind = v1::ShardPosition::Kind;
+using PositionKind = v1::ShardPosition::Kind;
 
 // --- messages to structs; views into them ---
 
@@ -41,7 +41,7 @@ std::vector<LeaseRef> LeasesOf(
 
 absl::StatusOr<ShardCheckpoint> CheckpointOf(
     const v1::ShardCheckpoint& message) {
-  const Kind kind = message.checkpoint().kind();
+  const PositionKind kind = message.checkpoint().kind();
   if (kind != v1::ShardPosition::SEQUENCE_NUMBER &&
       kind != v1::ShardPosition::SHARD_END) {
     return BadEnum("checkpoint.kind", kind, {"SEQUENCE_NUMBER", "SHARD_END"});

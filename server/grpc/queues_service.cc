@@ -155,7 +155,7 @@ void ReplyWithBacklog(DescribeQueueCall call, const FoundQueue& queue,
           const absl::StatusOr<v1::MeasuredBacklog>& measured) mutable {
         if (!measured.ok()) {
           response.set_backlog_error(std::string(measured.status().message()));
-          return call->Reply(std::move(response));
+          return call->Reply(response);
         }
         v1::QueueBacklog& backlog = *response.mutable_backlog();
         backlog.set_waiting_records(measured->waiting());
@@ -163,7 +163,7 @@ void ReplyWithBacklog(DescribeQueueCall call, const FoundQueue& queue,
         backlog.set_in_flight_records(measured->in_flight());
         backlog.set_dead_letter_records(measured->dead());
         backlog.set_oldest_record_age_millis(measured->oldest_age_ms());
-        call->Reply(std::move(response));
+        call->Reply(response);
       });
 }
 
@@ -200,7 +200,7 @@ void OnListQueues(
         for (const FoundQueue& queue : found->outlets)
           ToMessage(queue, call->broker().account(), response.add_queues());
         response.set_next_token(found->next_token);
-        call->Reply(std::move(response));
+        call->Reply(response);
       });
 }
 

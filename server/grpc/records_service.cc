@@ -118,15 +118,17 @@ using EventsReactor = grpc::ServerWriteReactor<grpc::ByteBuffer>;
 grpc::ServerUnaryReactor* RecordsService::PutRecord(
     grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
     grpc::ByteBuffer* response) {
-  return PutRecordCall::Start(served_, *context, Declared().put_record,
-                              put_record_, *request, response, OnPutRecord);
+  static const auto* const prototype = new PutRecordCall(OnPutRecord);
+  return prototype->Start(served_, *context, Declared().put_record, put_record_,
+                          *request, response);
 }
 
 grpc::ServerUnaryReactor* RecordsService::PutRecords(
     grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
     grpc::ByteBuffer* response) {
-  return PutRecordsCall::Start(served_, *context, Declared().put_records,
-                               put_records_, *request, response, OnPutRecords);
+  static const auto* const prototype = new PutRecordsCall(OnPutRecords);
+  return prototype->Start(served_, *context, Declared().put_records,
+                          put_records_, *request, response);
 }
 
 PutsReactor* RecordsService::PutRecordsStream(
@@ -143,9 +145,9 @@ PutsReactor* RecordsService::PutRecordsStream(
 grpc::ServerUnaryReactor* RecordsService::GetShardIterator(
     grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
     grpc::ByteBuffer* response) {
-  return IteratorCall::Start(served_, *context, Declared().get_shard_iterator,
-                             get_shard_iterator_, *request, response,
-                             OnGetShardIterator);
+  static const auto* const prototype = new IteratorCall(OnGetShardIterator);
+  return prototype->Start(served_, *context, Declared().get_shard_iterator,
+                          get_shard_iterator_, *request, response);
 }
 
 grpc::ServerUnaryReactor* RecordsService::GetRecords(

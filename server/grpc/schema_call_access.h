@@ -1,12 +1,10 @@
-// Authorizes calls of the Schemas service in the same way as calls of Glue.
+// What a call of the Schemas service acts on. It is authorized in the same way
+// as a call of Glue.
 #ifndef TRIREME_SERVER_GRPC_SCHEMA_CALL_ACCESS_H_
 #define TRIREME_SERVER_GRPC_SCHEMA_CALL_ACCESS_H_
 
 #include <string>
-#include <utility>
 
-#include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "server/broker/schema_access.h"
 
 namespace trireme {
@@ -22,21 +20,12 @@ SchemaId SchemaIdOf(const Message& message) {
   return id;
 }
 
-// Passes the call to `run` if it is allowed, and ends it otherwise.
-template <typename Call, typename Run>
-void AuthorizeSchemaCall(Call call, const ApiOperation& operation,
-                         absl::Duration timeout, Run run) {
-  SchemaTarget target{SchemaIdOf(call->request())};
-  if constexpr (requires { call->request().schema_version_id(); })
-    target.version_id = call->request().schema_version_id();
-  Broker& broker = call->broker();
-  const Caller caller = call->caller();
-  CheckSchemaAccess(broker, caller, operation, target, timeout,
-                    [call = std::move(call), timeout,
-                     run](const absl::Status& allowed) mutable {
-                      if (!allowed.ok()) return call->Reply(allowed);
-                      run(std::move(call), timeout);
-                    });
+template <typename Message>
+SchemaTarget SchemaTargetOf(const Message& message) {
+  SchemaTarget target{SchemaIdOf(message)};
+  if constexpr (requires { message.schema_version_id(); })
+    target.version_id = message.schema_version_id();
+  return target;
 }
 
 }  // namespace trireme

@@ -156,7 +156,7 @@ void OnListSchemas(
     }
     if (response.schemas_size() < static_cast<int>(kSchemasOfPage))
       response.clear_next_token();
-    call->Reply(std::move(response));
+    call->Reply(response);
   });
 }
 

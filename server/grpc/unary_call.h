@@ -13,6 +13,7 @@
 #include <grpcpp/support/server_callback.h>
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -36,7 +37,7 @@ struct BegunCall {
   CallAccess access;
 };
 
-// Messages of the Schemas service. AuthorizeSchemaCall decides on them, because
+// Messages of the Schemas service. CheckSchemaAccess decides on them, because
 // it may have to wait for this node to catch up.
 template <typename Message>
 concept SchemaRequest = requires(Message message) {
@@ -45,20 +46,12 @@ concept SchemaRequest = requires(Message message) {
 
 // What every call begins with: there is a broker, the caller is authenticated,
 // and the bytes are a message.
-template <typename Message>
 absl::StatusOr<BegunCall> ParseCall(const ServedBroker& served,
                                     const grpc::ServerContextBase& context,
                                     const RequestId& id,
                                     const ApiOperation& operation,
                                     const grpc::ByteBuffer& request,
-                                    Message* message) {
-  ASSIGN_OR_RETURN(Broker* const broker, served.Get());
-  ASSIGN_OR_RETURN(
-      CallAccess access,
-      CallAccess::Begin(&broker->authorizer(), context, id, operation));
-  RETURN_IF_ERROR(ParseMessage(request, message));
-  return BegunCall{broker, std::move(access)};
-}
+                                    google::protobuf::Message* message);
 
 // The same with authorization, for calls that name no resource by its name, or
 // that are authorized again once they have found it.
@@ -75,105 +68,104 @@ absl::StatusOr<BegunCall> BeginCall(const ServedBroker& served,
   return begun;
 }
 
-template <typename Request, typename Response>
-class UnaryCall {
+// The part of a UnaryCall that does not depend on its messages. It is compiled
+// once, instead of once for each of the API's methods.
+class UntypedUnaryCall {
  public:
-  // Gets the call and the time that it has, and ends the call.
-  using Run = void (*)(std::unique_ptr<UnaryCall>, absl::Duration);
+  virtual ~UntypedUnaryCall() = default;
 
-  // Passes the call to `run` if it is valid and allowed, and ends it otherwise.
-  static grpc::ServerUnaryReactor* Start(const ServedBroker& served,
-                                         grpc::CallbackServerContext& context,
-                                         const ApiOperation& operation,
-                                         OperationMetrics* metrics,
-                                         const grpc::ByteBuffer& request,
-                                         grpc::ByteBuffer* response, Run run) {
-    // The context makes a new reactor each time it is asked.
-    grpc::ServerUnaryReactor* const reactor = context.DefaultReactor();
-    std::unique_ptr<UnaryCall> call(new UnaryCall(
-        AnswerWithId(context), &context, reactor, metrics, response));
-    const absl::StatusOr<BegunCall> begun = ParseCall(
-        served, context, call->id_, operation, request, &call->request_);
-    if (!begun.ok()) {
-      call->Finish(begun.status());
-      return reactor;
-    }
-    call->broker_ = begun->broker;
-    call->caller_ = begun->access.caller();
-    if constexpr (SchemaRequest<Request>) {
-      AuthorizeSchemaCall(std::move(call), operation, TimeLeft(context), run);
-    } else {
-      Authorize(std::move(call), begun->access, run);
-    }
-    return reactor;
-  }
+  // Starts a new call of the same method as this one, which only serves as the
+  // prototype. The call runs if it is valid and allowed, and ends otherwise.
+  grpc::ServerUnaryReactor* Start(const ServedBroker& served,
+                                  grpc::CallbackServerContext& context,
+                                  const ApiOperation& operation,
+                                  OperationMetrics* metrics,
+                                  const grpc::ByteBuffer& request,
+                                  grpc::ByteBuffer* response) const;
 
   Broker& broker() const { return *broker_; }
   const Caller& caller() const { return caller_; }
-  const Request& request() const { return request_; }
   // The caller has left: nobody hears the answer.
   bool IsCancelled() const { return context_->IsCancelled(); }
 
-  // One of these three ends the call.
+ protected:
+  void Respond(const google::protobuf::Message& message);
+  void Fail(const absl::Status& error);
 
-  // With the message as it is.
-  void Reply(const absl::StatusOr<Response>& message) {
-    if (message.ok()) *response_ = SerializeMessage(*message);
-    Finish(message.status());
+ private:
+  using Pointer = std::unique_ptr<UntypedUnaryCall>;
+
+  virtual UntypedUnaryCall* New() const = 0;
+  virtual google::protobuf::Message* mutable_request() = 0;
+  virtual AccessTarget Target(ActsOn acts_on) const = 0;
+  // None unless the request is a SchemaRequest.
+  virtual std::optional<SchemaTarget> TargetSchema() const = 0;
+  // Gives the ownership of this call to the method's function.
+  virtual void Run(absl::Duration timeout) = 0;
+
+  static void Authorize(Pointer call, const CallAccess& access);
+  static void RunIfAllowed(Pointer call, const absl::Status& allowed);
+  void Finish(const absl::Status& status);
+
+  // Set by Start.
+  RequestId id_;
+  CallTimer timer_;
+  Broker* broker_ = nullptr;
+  Caller caller_;
+
+  // gRPC's; not to be touched after Finish.
+  const grpc::CallbackServerContext* context_ = nullptr;
+  grpc::ServerUnaryReactor* reactor_ = nullptr;
+  grpc::ByteBuffer* response_ = nullptr;
+};
+
+template <typename Request, typename Response>
+class UnaryCall final : public UntypedUnaryCall {
+ public:
+  // Gets the call and the time that it has, and ends the call.
+  using Function = void (*)(std::unique_ptr<UnaryCall>, absl::Duration);
+
+  explicit UnaryCall(Function function) : function_(function) {}
+
+  const Request& request() const { return request_; }
+
+  // One of these ends the call.
+
+  // With the message as it is, or with an error.
+  void Reply(const Response& message) { Respond(message); }
+  void Reply(const absl::Status& error) { Fail(error); }
+  template <typename Message>
+  void Reply(const absl::StatusOr<Message>& message) {
+    message.ok() ? Reply(*message) : Reply(message.status());
   }
   // With what ToMessage makes of the result.
   template <typename Result>
   void Answer(const absl::StatusOr<Result>& result) {
-    if (!result.ok()) return Reply(result.status());
+    if (!result.ok()) return Fail(result.status());
     Response message;
     ToMessage(*result, &message);
-    Reply(std::move(message));
+    Respond(message);
   }
   // With an empty message.
   void Acknowledge(const absl::Status& status) {
-    if (!status.ok()) return Reply(status);
-    Reply(Response());
+    status.ok() ? Respond(Response()) : Fail(status);
   }
 
  private:
-  static void Authorize(std::unique_ptr<UnaryCall> call,
-                        const CallAccess& access, Run run) {
-    const absl::Duration timeout = TimeLeft(*call->context_);
-    if (const auto allowed = access.TryCheck(call->request_)) {
-      if (!allowed->ok()) return call->Finish(*allowed);
-      return run(std::move(call), timeout);
-    }
-    Broker& broker = call->broker();
-    broker.router().Refresh(timeout, [call = std::move(call), access,
-                                      run](absl::Status status) mutable {
-      if (status.ok()) status = access.Check(call->request_);
-      if (!status.ok()) return call->Finish(status);
-      const absl::Duration left = TimeLeft(*call->context_);
-      run(std::move(call), left);
-    });
+  UntypedUnaryCall* New() const override { return new UnaryCall(function_); }
+  google::protobuf::Message* mutable_request() override { return &request_; }
+  AccessTarget Target(ActsOn acts_on) const override {
+    return AccessTargetOf(request_, acts_on);
+  }
+  std::optional<SchemaTarget> TargetSchema() const override {
+    if constexpr (SchemaRequest<Request>) return SchemaTargetOf(request_);
+    return std::nullopt;
+  }
+  void Run(absl::Duration timeout) override {
+    function_(std::unique_ptr<UnaryCall>(this), timeout);
   }
 
-  UnaryCall(const RequestId& id, const grpc::CallbackServerContext* context,
-            grpc::ServerUnaryReactor* reactor, OperationMetrics* metrics,
-            grpc::ByteBuffer* response)
-      : id_(id),
-        context_(context),
-        reactor_(reactor), timer_(metrics), response_(response) {}
-
-  void Finish(const absl::Status& status) {
-    timer_.End(ErrorNameOf(status), id_.text());
-    reactor_->Finish(ToGrpcStatus(status, id_));
-  }
-
-  const RequestId id_;
-
-  // gRPC's; not to be touched after Finish.
-  const grpc::CallbackServerContext* const context_;
-  grpc::ServerUnaryReactor* const reactor_;
-  const CallTimer timer_;
-  grpc::ByteBuffer* const response_;
-  Broker* broker_ = nullptr;  // Set by Begin.
-  Caller caller_;
+  const Function function_;
   Request request_;
 };
 

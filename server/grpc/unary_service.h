@@ -17,6 +17,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "server/broker/served_broker.h"
@@ -40,18 +41,7 @@ class UnaryService : public Generated::Service {
   template <typename Request, typename Response>
   void Serve(const char* method,
              void (*run)(UnaryCallPtr<Request, Response>, absl::Duration)) {
-    using Handler = grpc::internal::CallbackUnaryHandler<grpc::ByteBuffer,
-                                                         grpc::ByteBuffer>;
-    this->MarkMethodRawCallback(
-        IndexOf(method),
-        new Handler([this, run, operation = OperationOfMethod(method),
-                     metrics = served_.calls().Of(method)](
-                        grpc::CallbackServerContext* context,
-                        const grpc::ByteBuffer* request,
-                        grpc::ByteBuffer* response) {
-          return UnaryCall<Request, Response>::Start(
-              served_, *context, *operation, metrics, *request, response, run);
-        }));
+    ServeLike(method, new UnaryCall<Request, Response>(run));
   }
 
   // Each call of `method`, which answers with a stream, is a `Call`: a reactor
@@ -86,6 +76,22 @@ class UnaryService : public Generated::Service {
   }
 
  private:
+  // Takes the ownership of `prototype`.
+  void ServeLike(const char* method, const UntypedUnaryCall* prototype) {
+    using Handler = grpc::internal::CallbackUnaryHandler<grpc::ByteBuffer,
+                                                         grpc::ByteBuffer>;
+    prototypes_.emplace_back(prototype);
+    this->MarkMethodRawCallback(
+        IndexOf(method),
+        new Handler([this, prototype, operation = OperationOfMethod(method),
+                     metrics = served_.calls().Of(method)](
+                        grpc::CallbackServerContext* context,
+                        const grpc::ByteBuffer* request,
+                        grpc::ByteBuffer* response) {
+          return prototype->Start(served_, *context, *operation, metrics,
+                                  *request, response);
+        }));
+  }
   static const ApiOperation* OperationOfMethod(const char* method) {
     return &OperationOf(Generated::service_full_name(), method);
   }
@@ -100,6 +106,7 @@ class UnaryService : public Generated::Service {
   }
 
   const ServedBroker& served_;
+  std::vector<std::unique_ptr<const UntypedUnaryCall>> prototypes_;
 };
 
 }  // namespace trireme

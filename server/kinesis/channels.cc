@@ -51,10 +51,10 @@ constexpr Pattern kOwnerPattern{R"(\d{12})", IsAccountId};
 constexpr Pattern kPrefixPattern{R"([0-9A-Za-z!\-_'.*()\/]+)", IsKeyPrefix};
 constexpr Pattern kTemplatePattern{R"([0-9A-Za-z!\-_'.*()\/=:{}]+)",
                                    IsKeyTemplate};
-constexpr Pattern kLogGroupPattern{
+constexpr Pattern kChannelLogGroup{
     R"([\.\-_/#A-Za-z0-9]+)",
     [](absl::string_view text) { return IsOf(text, ".-_/#"); }};
-constexpr Pattern kLogStreamPattern{R"([^:*]*)", [](absl::string_view text) {
+constexpr Pattern kChannelLogStream{R"([^:*]*)", [](absl::string_view text) {
                                       return text.find_first_of(":*") ==
                                              absl::string_view::npos;
                                     }};
@@ -320,10 +320,10 @@ Shape LogsShape() {
       {{"CloudWatchLogs",
         Structure({{"Enabled", Boolean().Required()},
                    {"LogGroupName", String()
-                                        .Matching(kLogGroupPattern)
+                                        .Matching(kChannelLogGroup)
                                         .Length(1, kLogNameCharactersMax)},
                    {"LogStreamName", String()
-                                         .Matching(kLogStreamPattern)
+                                         .Matching(kChannelLogStream)
                                          .Length(1, kLogNameCharactersMax)}})
             .Required()}});
 }

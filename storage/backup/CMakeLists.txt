@@ -16,3 +16,4 @@ add_library(trireme_backup STATIC
 target_link_libraries(trireme_backup
   PUBLIC trireme_formats trireme_objects
   PRIVATE trireme_warnings absl::random_random nlohmann_json::nlohmann_json)
+trireme_seldom_called(trireme_backup)

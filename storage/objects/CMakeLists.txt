@@ -23,3 +23,4 @@ target_link_libraries(trireme_objects
          absl::synchronization absl::time
   PRIVATE trireme_warnings trireme_processes trireme_text absl::random_random
           nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::CURL)
+trireme_seldom_called(trireme_objects)

@@ -61,8 +61,8 @@ add_executable(cluster_bench
   verify_row.cc
   write_rows.cc
 )
-target_link_libraries(cluster_bench PRIVATE trireme_warnings trireme_aws
-                      trireme_client trireme_free_ports trireme_http
+target_link_libraries(cluster_bench PRIVATE trireme_warnings trireme_server
+                      trireme_client trireme_free_ports
                       trireme_sample_records
                       PkgConfig::CLI11 PkgConfig::NGHTTP2
                       PkgConfig::ZSTD ZLIB::ZLIB
@@ -76,4 +76,4 @@ add_dependencies(cluster_bench triremed trireme echo_server durable_echo)
 
 # Not a benchmark by itself: what load generators of HTTP are pointed at.
 add_executable(http_echo http_echo.cc)
-target_link_libraries(http_echo PRIVATE trireme_warnings trireme_http)
+target_link_libraries(http_echo PRIVATE trireme_warnings trireme_server)

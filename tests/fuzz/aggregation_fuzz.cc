@@ -9,10 +9,11 @@
 #include "client/internal/format/compression.h"
 #include "client/unpack.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/input_message.h"
 
-namespace trireme {
+namespace trireme::aggregation_fuzz {
 namespace {
 
 using client::UserRecord;
@@ -95,10 +96,9 @@ void Run(Input input) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("aggregation_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::aggregation_fuzz

@@ -6,8 +6,9 @@
 #include "absl/strings/match.h"
 #include "storage/backup/backup_index.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 
-namespace trireme {
+namespace trireme::backup_fuzz {
 namespace {
 
 void CheckStaysInside(const BackupRun& run, const BackupPart& part) {
@@ -36,12 +37,13 @@ void CheckIndex(const std::string& text) {
   CHECK(again.ok() && again->Text() == written);
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+void Fuzz(const uint8_t* data, size_t size) {
   const std::string text(reinterpret_cast<const char*>(data), size);
-  trireme::CheckIndex(text);
-  trireme::CheckProgress(text);
-  return 0;
+  CheckIndex(text);
+  CheckProgress(text);
 }
+
+const FuzzTarget kTarget("backup_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::backup_fuzz

@@ -14,8 +14,9 @@
 #include "absl/strings/strip.h"
 #include "storage/base/check.h"
 #include "storage/text/csv_reader.h"
+#include "tests/fuzz/fuzz_targets.h"
 
-namespace trireme {
+namespace trireme::csv_fuzz {
 namespace {
 
 struct CsvReading {
@@ -91,20 +92,21 @@ void CheckRoundTrip(const std::string& text) {
   CHECK(ReadCsv(written, 3, written.size()).fields == table);
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  if (size == 0) return 0;
+void Fuzz(const uint8_t* data, size_t size) {
+  if (size == 0) return;
   const std::string bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
-  const std::string dense = trireme::ToCsvAlphabet(bytes);
+  const std::string dense = ToCsvAlphabet(bytes);
   // The first piece must be long enough to tell the encoding.
   const size_t piece_bytes = 16 + data[0];
   for (const std::string& text : {bytes, dense}) {
-    CHECK(trireme::ReadCsv(text, piece_bytes, 200) ==
-          trireme::ReadCsv(text, text.size() + 1, 200));
+    CHECK(ReadCsv(text, piece_bytes, 200) ==
+          ReadCsv(text, text.size() + 1, 200));
   }
-  trireme::CheckOnlyLineEndingsAreLeftOut(dense);
-  trireme::CheckRoundTrip(dense);
-  return 0;
+  CheckOnlyLineEndingsAreLeftOut(dense);
+  CheckRoundTrip(dense);
 }
+
+const FuzzTarget kTarget("csv_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::csv_fuzz

@@ -17,9 +17,10 @@
 #include "server/dynamodb/expressions/update.h"
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme::dynamodb {
+namespace trireme::dynamodb::dynamodb_expression_fuzz {
 namespace {
 
 constexpr uint64_t kDepthMax = 5;
@@ -202,10 +203,9 @@ void Run(Input input) {
                                     : UpdateText(choices));
 }
 
-}  // namespace
-}  // namespace trireme::dynamodb
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::dynamodb::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("dynamodb_expression_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::dynamodb::dynamodb_expression_fuzz

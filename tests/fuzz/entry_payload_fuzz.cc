@@ -12,10 +12,11 @@
 #include "storage/base/fixed_ints.h"
 #include "storage/base/record.h"
 #include "storage/store/block.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "trireme/internal/command.pb.h"
 
-namespace trireme {
+namespace trireme::entry_payload_fuzz {
 namespace {
 
 bool IsWithin(absl::string_view part, absl::string_view whole) {
@@ -194,10 +195,9 @@ void Run(Input input) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("entry_payload_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::entry_payload_fuzz

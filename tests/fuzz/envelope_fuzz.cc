@@ -15,10 +15,11 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/record.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/input_message.h"
 
-namespace trireme {
+namespace trireme::envelope_fuzz {
 namespace {
 
 void MakeRecords(Input& input, v1::PutBatch* put) {
@@ -101,10 +102,9 @@ void Run(Input input) {
   CHECK(wire.SerializeAsString() == bytes);
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("envelope_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::envelope_fuzz

@@ -11,9 +11,10 @@
 #include "client/error.h"
 #include "client/internal/batch/event_filter.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme::client {
+namespace trireme::client::event_filter_fuzz {
 namespace {
 
 constexpr uint64_t kDepthMax = 5;
@@ -133,10 +134,9 @@ void Run(Input input) {
   Check(absl::StrCat("{\"data\":", asked, "}"), data);
 }
 
-}  // namespace
-}  // namespace trireme::client
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::client::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("event_filter_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::client::event_filter_fuzz

@@ -10,9 +10,10 @@
 #include "server/aws/event_stream.h"
 #include "storage/base/check.h"
 #include "storage/base/fixed_ints.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::event_stream_fuzz {
 namespace {
 
 void Check(absl::Cord bytes) {
@@ -81,10 +82,9 @@ void Run(Input input) {
   Check(messages);
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("event_stream_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::event_stream_fuzz

@@ -22,9 +22,10 @@
 #include "server/firehose/delivery_plan.h"
 #include "server/firehose/destination_settings.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::firehose_fuzz {
 namespace {
 
 using nlohmann::json;
@@ -167,23 +168,23 @@ void CheckSettings(const std::string& text) {
       plan->firehose.delivery().endpoint().common_attributes()));
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
+void Fuzz(const uint8_t* bytes, size_t size) {
   const std::string text(reinterpret_cast<const char*>(bytes), size);
-  trireme::Input input(bytes, size);
-  for (const std::string& response :
-       {text, trireme::Altered(trireme::kResponse, input)}) {
-    trireme::CheckHandlerResponse(response);
-    trireme::CheckEndpointResponse(response);
+  Input input(bytes, size);
+  for (const std::string& response : {text, Altered(kResponse, input)}) {
+    CheckHandlerResponse(response);
+    CheckEndpointResponse(response);
   }
-  for (const std::string& path : {text, trireme::SomePath(input)}) {
-    trireme::CheckPrefixes(path, trireme::SomePath(input));
-    trireme::CheckUrl(path);
+  for (const std::string& path : {text, SomePath(input)}) {
+    CheckPrefixes(path, SomePath(input));
+    CheckUrl(path);
   }
-  trireme::CheckSettings(text);
-  trireme::CheckSettings(trireme::Altered(trireme::kS3Settings, input));
-  trireme::CheckSettings(trireme::Altered(trireme::kHttpSettings, input));
-  return 0;
+  CheckSettings(text);
+  CheckSettings(Altered(kS3Settings, input));
+  CheckSettings(Altered(kHttpSettings, input));
 }
+
+const FuzzTarget kTarget("firehose_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::firehose_fuzz

@@ -8,9 +8,10 @@
 
 #include "replication/transport/frame_reader.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::frame_fuzz {
 namespace {
 
 struct Split {
@@ -59,10 +60,9 @@ void Run(Input input) {
   CHECK(Read(bytes, sizes) == Read(bytes, "\xff"), "pieces make a difference");
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("frame_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::frame_fuzz

@@ -15,9 +15,10 @@
 #include "server/parquet/hive_rows.h"
 #include "storage/base/check.h"
 #include "storage/text/utf8.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::hive_rows_fuzz {
 namespace {
 
 // Each simple type, with a value at one of its limits.
@@ -104,16 +105,17 @@ void CheckConversion(const std::string& type, const std::string& record) {
   CHECK(table->Append(rows, &again).ok() && again == rows, rows);
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const std::pair<std::string, std::string> given = absl::StrSplit(
-      trireme::Input(data, size).Rest(), absl::MaxSplits('\n', 1));
-  trireme::CheckConversion(given.first, given.second);
-  for (trireme::Input input(data, size); !input.empty();) {
-    const auto [type, value] = trireme::TypeAndValue(&input, 3);
-    trireme::CheckConversion(type, absl::StrCat(R"({"V":)", value, "}{}"));
+void Fuzz(const uint8_t* data, size_t size) {
+  const std::pair<std::string, std::string> given =
+      absl::StrSplit(Input(data, size).Rest(), absl::MaxSplits('\n', 1));
+  CheckConversion(given.first, given.second);
+  for (Input input(data, size); !input.empty();) {
+    const auto [type, value] = TypeAndValue(&input, 3);
+    CheckConversion(type, absl::StrCat(R"({"V":)", value, "}{}"));
   }
-  return 0;
 }
+
+const FuzzTarget kTarget("hive_rows_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::hive_rows_fuzz

@@ -12,10 +12,11 @@
 #include "gtest/gtest.h"
 #include "server/http/http_server.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/unit/server/http/http_wire.h"
 
-namespace trireme {
+namespace trireme::http_fuzz {
 namespace {
 
 // Writes three pieces.
@@ -194,10 +195,7 @@ void Run(const uint8_t* data, size_t size) {
   CHECK(absl::StartsWith(next.ReceiveAll(), "HTTP/1.1 200 OK\r\n"));
 }
 
-}  // namespace
-}  // namespace trireme
+const FuzzTarget kTarget("http_fuzz", Run);
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(data, size);
-  return 0;
-}
+}  // namespace
+}  // namespace trireme::http_fuzz

@@ -14,11 +14,12 @@
 #include "server/intake/json_array.h"
 #include "server/intake/json_documents.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/unit/server/kinesis/fake_exchange.h"
 #include "tests/unit/storage/text/pack.h"
 
-namespace trireme {
+namespace trireme::intake_fuzz {
 namespace {
 
 constexpr auto kTypes = std::to_array<absl::string_view>(
@@ -118,10 +119,7 @@ void RunInput(const uint8_t* data, size_t size) {
   CheckSplit(body, " \t\r\n[],", SplitJsonArray);
 }
 
-}  // namespace
-}  // namespace trireme
+const FuzzTarget kTarget("intake_fuzz", RunInput);
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::RunInput(data, size);
-  return 0;
-}
+}  // namespace
+}  // namespace trireme::intake_fuzz

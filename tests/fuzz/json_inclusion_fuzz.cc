@@ -12,9 +12,10 @@
 #include "server/schemas/json_schema_inclusion.h"
 #include "server/schemas/json_schema_validator.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::json_inclusion_fuzz {
 namespace {
 
 constexpr const char* kLeaves[] = {"true",
@@ -97,19 +98,20 @@ void CheckPair(const std::string& reader, const std::string& writer) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  if (size < 3) return 0;
+void Fuzz(const uint8_t* data, size_t size) {
+  if (size < 3) return;
   // The first two bytes change one of the choices for the second schema.
   std::vector<uint8_t> choices(data + 2, data + size);
-  trireme::Input first(choices.data(), choices.size());
+  Input first(choices.data(), choices.size());
   choices[data[0] % 16 % choices.size()] = data[1];
-  trireme::Input second(choices.data(), choices.size());
-  const std::string one = trireme::MakeSchema(first, 0);
-  const std::string other = trireme::MakeSchema(second, 0);
-  trireme::CheckPair(one, other);
-  trireme::CheckPair(other, one);
-  return 0;
+  Input second(choices.data(), choices.size());
+  const std::string one = MakeSchema(first, 0);
+  const std::string other = MakeSchema(second, 0);
+  CheckPair(one, other);
+  CheckPair(other, one);
 }
+
+const FuzzTarget kTarget("json_inclusion_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::json_inclusion_fuzz

@@ -17,11 +17,12 @@
 #include "server/kinesis/kinesis_api.h"
 #include "server/kinesis/operations.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/kinesis/fake_exchange.h"
 
-namespace trireme {
+namespace trireme::kinesis_request_fuzz {
 namespace {
 
 constexpr char kJsonType[] = "application/x-amz-json-1.1";
@@ -224,10 +225,7 @@ void RunInput(const uint8_t* data, size_t size) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
+const FuzzTarget kTarget("kinesis_request_fuzz", RunInput);
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::RunInput(data, size);
-  return 0;
-}
+}  // namespace
+}  // namespace trireme::kinesis_request_fuzz

@@ -12,9 +12,10 @@
 #include "client/cli/lambda/handler_response.h"
 #include "client/cli/lambda/lambda_event.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme::cli {
+namespace trireme::cli::lambda_json_fuzz {
 namespace {
 
 using Keys = absl::Span<const char* const>;
@@ -102,10 +103,9 @@ void Run(Input input) {
   CheckMapping(Value(choices, kMappingKeys, 0));
 }
 
-}  // namespace
-}  // namespace trireme::cli
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::cli::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("lambda_json_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::cli::lambda_json_fuzz

@@ -7,17 +7,25 @@
 #include "server/aws/base64.h"
 #include "server/aws/message_reader.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  if (size == 0) return 0;
+namespace trireme::message_fuzz {
+namespace {
+
+void Fuzz(const uint8_t* data, size_t size) {
+  if (size == 0) return;
   const std::string body(reinterpret_cast<const char*>(data) + 1, size - 1);
-  const auto format = data[0] % 2 == 0 ? trireme::MessageFormat::kJson
-                                       : trireme::MessageFormat::kCbor;
-  if (const auto message = trireme::ReadMessage(format, body)) {
+  const auto format =
+      data[0] % 2 == 0 ? MessageFormat::kJson : MessageFormat::kCbor;
+  if (const auto message = ReadMessage(format, body)) {
     // Throws for text that is not UTF-8.
     CHECK(!message->dump().empty());
   }
   std::vector<uint8_t> bytes;
-  trireme::DecodeBase64(body, &bytes);
-  return 0;
+  DecodeBase64(body, &bytes);
 }
+
+const FuzzTarget kTarget("message_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::message_fuzz

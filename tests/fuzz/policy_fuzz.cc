@@ -11,9 +11,10 @@
 #include "server/access/policy.h"
 #include "server/access/policy_warnings.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::policy_fuzz {
 namespace {
 
 constexpr char kArn[] = "arn:aws:kinesis:us-east-1:000000000000:stream/s";
@@ -126,10 +127,9 @@ void Run(Input input) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("policy_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::policy_fuzz

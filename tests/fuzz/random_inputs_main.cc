@@ -1,8 +1,8 @@
 // Runs a fuzz target without libFuzzer: on the files named, or on a number of
 // random inputs made from fixed seeds.
 //
-//   some_fuzz --inputs=3000
-//   some_fuzz crash-0123abcd
+//   fuzz csv_fuzz --inputs=3000
+//   fuzz csv_fuzz crash-0123abcd
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -12,13 +12,14 @@
 #include <random>
 #include <string>
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
+#include "tests/fuzz/fuzz_targets.h"
 
 namespace {
 
+trireme::FuzzTarget::Function target = nullptr;
+
 void RunInput(const std::string& input) {
-  LLVMFuzzerTestOneInput(reinterpret_cast<const uint8_t*>(input.data()),
-                         input.size());
+  target(reinterpret_cast<const uint8_t*>(input.data()), input.size());
 }
 
 void RunRandomInputs(int count) {
@@ -45,7 +46,8 @@ int RunFile(const char* path) {
 
 int main(int argc, char** argv) {
   constexpr char kInputs[] = "--inputs=";
-  for (int i = 1; i < argc; ++i) {
+  target = trireme::FuzzTarget::Named(argv[1]);
+  for (int i = 2; i < argc; ++i) {
     if (std::strncmp(argv[i], kInputs, std::strlen(kInputs)) == 0) {
       RunRandomInputs(std::atoi(argv[i] + std::strlen(kInputs)));
     } else if (RunFile(argv[i]) != 0) {

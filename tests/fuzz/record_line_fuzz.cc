@@ -14,8 +14,9 @@
 #include "server/parquet/row_encoding.h"
 #include "server/parquet/schema_columns.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 
-namespace trireme {
+namespace trireme::record_line_fuzz {
 namespace {
 
 void CheckJsonLine(const std::string& line) {
@@ -80,14 +81,15 @@ void CheckRecord(const std::string& data) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
+void Fuzz(const uint8_t* bytes, size_t size) {
   const std::string data(reinterpret_cast<const char*>(bytes), size);
-  trireme::CheckRecord(data);
-  trireme::CheckAvro(data);
-  const auto columns = trireme::ColumnsOfSchema(data);
-  if (columns.ok()) trireme::CheckColumnList(*columns);
-  return 0;
+  CheckRecord(data);
+  CheckAvro(data);
+  const auto columns = ColumnsOfSchema(data);
+  if (columns.ok()) CheckColumnList(*columns);
 }
+
+const FuzzTarget kTarget("record_line_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::record_line_fuzz

@@ -11,8 +11,9 @@
 #include "server/inspection/record_filter.h"
 #include "storage/base/check.h"
 #include "storage/text/utf8.h"
+#include "tests/fuzz/fuzz_targets.h"
 
-namespace trireme {
+namespace trireme::record_search_fuzz {
 namespace {
 
 void CheckProtobuf(const std::string& payload) {
@@ -45,13 +46,14 @@ void CheckFilters(const std::string& data) {
   RecordFilter("", "items.price", "1.10").Matches("", data).IgnoreError();
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
+void Fuzz(const uint8_t* bytes, size_t size) {
   const std::string data(reinterpret_cast<const char*>(bytes), size);
-  trireme::CheckProtobuf(std::string(1, '\0') + data);
-  trireme::CheckLayers(data);
-  trireme::CheckFilters(data);
-  return 0;
+  CheckProtobuf(std::string(1, '\0') + data);
+  CheckLayers(data);
+  CheckFilters(data);
 }
+
+const FuzzTarget kTarget("record_search_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::record_search_fuzz

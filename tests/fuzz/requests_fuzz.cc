@@ -23,12 +23,13 @@
 #include "server/grpc/record_messages.h"
 #include "server/reading/read_operations.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/input_message.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "trireme/v1/streams.pb.h"
 
-namespace trireme {
+namespace trireme::requests_fuzz {
 namespace {
 
 // gRPC's default for what a client takes, less what else is in a trailer.
@@ -503,11 +504,12 @@ Node& SharedNode() {
   return *node;
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Input input(data, size);
-  trireme::SharedNode().Take(input);
-  return 0;
+void Fuzz(const uint8_t* data, size_t size) {
+  Input input(data, size);
+  SharedNode().Take(input);
 }
+
+const FuzzTarget kTarget("requests_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::requests_fuzz

@@ -12,9 +12,10 @@
 #include "storage/processes/request_reader.h"
 #include "storage/processes/runtime_api.h"
 #include "storage/text/utf8.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::runtime_request_fuzz {
 namespace {
 
 constexpr size_t kBodyBytesMax = 200;
@@ -74,10 +75,9 @@ void Run(Input input) {
   Requests(made, step);
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("runtime_request_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::runtime_request_fuzz

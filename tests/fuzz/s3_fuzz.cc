@@ -9,8 +9,9 @@
 #include "storage/objects/s3_answer.h"
 #include "storage/objects/s3_credential_fetch.h"
 #include "storage/objects/xml_text.h"
+#include "tests/fuzz/fuzz_targets.h"
 
-namespace trireme {
+namespace trireme::s3_fuzz {
 namespace {
 
 void CheckResponse(const std::string& text) {
@@ -49,14 +50,15 @@ void CheckCredentials(const std::string& text) {
   CHECK(!words.ok() || !words->front().empty());
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+void Fuzz(const uint8_t* data, size_t size) {
   const std::string text(reinterpret_cast<const char*>(data), size);
-  trireme::CheckResponse(text);
-  trireme::CheckXml(text);
-  trireme::CheckCredentials(text);
-  trireme::ReadAwsProfile(text, "default");
-  return 0;
+  CheckResponse(text);
+  CheckXml(text);
+  CheckCredentials(text);
+  ReadAwsProfile(text, "default");
 }
+
+const FuzzTarget kTarget("s3_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::s3_fuzz

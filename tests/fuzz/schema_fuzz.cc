@@ -7,9 +7,10 @@
 
 #include "server/schemas/schema_format.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::schema_fuzz {
 namespace {
 
 constexpr const char* kFormats[] = {"AVRO", "JSON", "PROTOBUF"};
@@ -65,10 +66,9 @@ void Run(Input input) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("schema_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::schema_fuzz

@@ -12,10 +12,11 @@
 #include "storage/base/check.h"
 #include "storage/base/crc32c.h"
 #include "storage/log/segment_log.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/sim/fault_disk.h"
 
-namespace trireme {
+namespace trireme::segment_log_fuzz {
 namespace {
 
 constexpr char kDirectory[] = "log";
@@ -123,10 +124,9 @@ void Run(Input input) {
     CHECK(again.groups[id].entries.size() == group.entries.size());
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("segment_log_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::segment_log_fuzz

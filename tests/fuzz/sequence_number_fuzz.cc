@@ -6,9 +6,10 @@
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::sequence_number_fuzz {
 namespace {
 
 constexpr uint64_t kSecondsMax = 16'025'174'999;
@@ -44,10 +45,9 @@ void Run(Input input) {
   RunNumber(input);
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("sequence_number_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::sequence_number_fuzz

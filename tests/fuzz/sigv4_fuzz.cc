@@ -16,10 +16,11 @@
 #include "server/aws/identity/canonical_request.h"
 #include "server/aws/identity/sigv4.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/unit/server/aws/identity/sigv4_examples.h"
 
-namespace trireme {
+namespace trireme::sigv4_fuzz {
 namespace {
 
 constexpr uint64_t kChangesMax = 6;
@@ -162,10 +163,9 @@ void Run(Input input) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("sigv4_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::sigv4_fuzz

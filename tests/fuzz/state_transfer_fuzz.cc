@@ -16,10 +16,11 @@
 #include "storage/shards/shard_table.h"
 #include "storage/state/state_transfer.h"
 #include "storage/store/block.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/unit/storage/state/state_fixture.h"
 
-namespace trireme {
+namespace trireme::state_transfer_fuzz {
 namespace {
 
 constexpr uint32_t kGroups = 3;
@@ -215,10 +216,9 @@ void Run(Input input) {
   }
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("state_transfer_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::state_transfer_fuzz

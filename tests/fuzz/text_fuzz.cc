@@ -8,8 +8,9 @@
 #include "storage/base/check.h"
 #include "storage/text/line_reader.h"
 #include "storage/text/text_decoder.h"
+#include "tests/fuzz/fuzz_targets.h"
 
-namespace trireme {
+namespace trireme::text_fuzz {
 namespace {
 
 struct Reading {
@@ -53,16 +54,16 @@ void CheckNothingIsLeftOut(absl::string_view text) {
   skip_line_ends(text.size());
 }
 
-}  // namespace
-}  // namespace trireme
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  if (size == 0) return 0;
+void Fuzz(const uint8_t* data, size_t size) {
+  if (size == 0) return;
   const std::string text(reinterpret_cast<const char*>(data) + 1, size - 1);
-  trireme::CheckNothingIsLeftOut(text);
+  CheckNothingIsLeftOut(text);
   // The first piece tells what it is.
   const size_t piece_bytes = 16 + data[0];
-  CHECK(trireme::ReadInPieces(text, piece_bytes) ==
-        trireme::ReadInPieces(text, text.size() + 1));
-  return 0;
+  CHECK(ReadInPieces(text, piece_bytes) == ReadInPieces(text, text.size() + 1));
 }
+
+const FuzzTarget kTarget("text_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::text_fuzz

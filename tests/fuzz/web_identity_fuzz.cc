@@ -12,9 +12,10 @@
 #include "server/sts/key_set.h"
 #include "server/sts/web_identity_login.h"
 #include "storage/base/check.h"
+#include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 
-namespace trireme {
+namespace trireme::web_identity_fuzz {
 namespace {
 
 // Mostly `usual`, so that the parsers get past their first checks.
@@ -81,10 +82,9 @@ void Run(Input input) {
              .ok());
 }
 
-}  // namespace
-}  // namespace trireme
+void Fuzz(const uint8_t* data, size_t size) { Run(Input(data, size)); }
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  trireme::Run(trireme::Input(data, size));
-  return 0;
-}
+const FuzzTarget kTarget("web_identity_fuzz", Fuzz);
+
+}  // namespace
+}  // namespace trireme::web_identity_fuzz

@@ -3,7 +3,7 @@
 add_executable(rpc_call rpc_call.cc)
 target_link_libraries(rpc_call PRIVATE trireme_warnings trireme_storage
                       gRPC::grpc++ protobuf::libprotobuf)
-target_compile_options(rpc_call PRIVATE $<$<CONFIG:Release>:-O0>)
+trireme_unoptimized(rpc_call)
 add_dependencies(rpc_call trireme triremed)
 
 # Each file has a cluster of its own.

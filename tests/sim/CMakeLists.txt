@@ -20,14 +20,6 @@ target_link_libraries(trireme_raft_sim PUBLIC trireme_raft trireme_restore
 add_executable(raft_swarm raft_swarm_main.cc)
 target_link_libraries(raft_swarm PRIVATE trireme_raft_sim trireme_warnings)
 
-trireme_test(raft_swarm_test SOURCES raft_swarm_test.cc
-             LIBRARIES trireme_raft_sim)
-
-trireme_test(raft_scenario_test SOURCES raft_scenario_test.cc
-             LIBRARIES trireme_raft_sim)
-target_compile_definitions(raft_scenario_test PRIVATE
-  TRIREME_RAFT_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/raft")
-
 # The whole cluster: real loop, segment log and core; network, disks, clocks
 # and state of the simulator.
 add_library(trireme_cluster_sim STATIC
@@ -53,12 +45,6 @@ target_link_libraries(trireme_cluster_sim
 add_executable(swarm swarm_main.cc)
 target_link_libraries(swarm PRIVATE trireme_cluster_sim trireme_warnings)
 
-trireme_test(catch_up_test SOURCES catch_up_test.cc
-             LIBRARIES trireme_cluster_sim spdlog::spdlog)
-trireme_test(group_loop_test SOURCES group_loop_test.cc
-             LIBRARIES trireme_cluster_sim spdlog::spdlog)
-trireme_test(cluster_sim_test SOURCES cluster_sim_test.cc
-             LIBRARIES trireme_cluster_sim)
 # With the server's life cycles: streams, and who reads them.
 add_library(trireme_stream_sim STATIC
   sim_workers.cc
@@ -66,27 +52,15 @@ add_library(trireme_stream_sim STATIC
   stream_sim.cc
 )
 target_link_libraries(trireme_stream_sim
-  PUBLIC trireme_cluster_sim trireme_leader
+  PUBLIC trireme_cluster_sim trireme_server
   PRIVATE trireme_warnings trireme_command_proto)
-trireme_test(stream_sim_test SOURCES
-  stream_scenario.cc
-  stream_scenario_test.cc
-  stream_sim_test.cc
-  LIBRARIES trireme_stream_sim spdlog::spdlog)
-# TRIREME_SEEDS=1..1000 build/bin/group_sim_test
-trireme_test(group_sim_test SOURCES group_sim_test.cc
-             LIBRARIES trireme_stream_sim spdlog::spdlog)
-# TRIREME_SEEDS=1..1000 build/bin/cell_sim_test
-trireme_test(cell_sim_test SOURCES cell_sim_test.cc
-             LIBRARIES trireme_stream_sim spdlog::spdlog trireme_command_proto)
-trireme_test(table_sim_test SOURCES table_sim_test.cc
-             LIBRARIES trireme_stream_sim spdlog::spdlog trireme_command_proto)
-target_compile_definitions(stream_sim_test PRIVATE
+
+trireme_sources(tests *_test stream_scenario)
+trireme_test(sim_test SOURCES ${tests}
+  LIBRARIES trireme_raft_sim trireme_stream_sim)
+target_compile_definitions(sim_test PRIVATE
+  TRIREME_RAFT_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/raft"
   TRIREME_STREAM_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/stream")
-trireme_test(cluster_scenario_test SOURCES
-  cluster_scenario_test.cc
-  disk_scenario_test.cc
-  limits_scenario_test.cc
-  LIBRARIES trireme_cluster_sim spdlog::spdlog)
+trireme_seldom_called(raft_swarm swarm sim_test)
 
 add_subdirectory(node)

@@ -17,7 +17,7 @@
 namespace trireme::sim {
 namespace {
 
-constexpr GroupId kGroup{0};
+constexpr GroupId kMeta{0};
 
 // A peer's state, or what is wrong with it.
 struct Peer {
@@ -105,18 +105,18 @@ class CatchUpTest : public ::testing::Test {
   }
 
   void Apply(SimState* state, LogIndex up_to) {
-    for (LogIndex i = state->Applied(kGroup).index + 1; i <= up_to; ++i) {
+    for (LogIndex i = state->Applied(kMeta).index + 1; i <= up_to; ++i) {
       while (commands_.size() < i) {
         commands_.push_back(MakePayload(EncodeCommandPayload(
             0, SimCommand(history_.NewRecord(), "note", ShardIndex(1)))));
       }
-      ASSERT_TRUE(state->Apply({kGroup, i, 1, true, commands_[i - 1]}).ok());
+      ASSERT_TRUE(state->Apply({kMeta, i, 1, true, commands_[i - 1]}).ok());
     }
   }
   // Nothing when there was no answer.
   std::optional<absl::StatusOr<AppliedPosition>> Pull() {
     result_.reset();
-    catch_up_.Start(kGroup, {NodeId(2), NodeId(3)});
+    catch_up_.Start(kMeta, {NodeId(2), NodeId(3)});
     EXPECT_TRUE(catch_up_.RunOnce());
     return result_;
   }
@@ -125,7 +125,7 @@ class CatchUpTest : public ::testing::Test {
     ASSERT_TRUE(result.has_value());
     ASSERT_TRUE(result->ok()) << result->status();
     EXPECT_EQ((*result)->index, index);
-    EXPECT_EQ(ours_.Applied(kGroup).index, index);
+    EXPECT_EQ(ours_.Applied(kMeta).index, index);
   }
 
   Events events_;
@@ -156,7 +156,7 @@ TEST_F(CatchUpTest, AStateOlderThanOursIsRefused) {
   const auto result = Pull();
   ASSERT_TRUE(result.has_value());
   EXPECT_TRUE(absl::IsUnavailable(result->status())) << result->status();
-  EXPECT_EQ(ours_.Applied(kGroup).index, 30u);
+  EXPECT_EQ(ours_.Applied(kMeta).index, 30u);
 }
 
 TEST_F(CatchUpTest, APeerThatIsGoneIsFollowedByTheNext) {

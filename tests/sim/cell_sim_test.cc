@@ -17,7 +17,7 @@
 namespace trireme::sim {
 namespace {
 
-constexpr char kName[] = "orders";
+constexpr char kCellStream[] = "orders";
 
 // Somebody who changes the cluster by dice.
 class Operator {
@@ -68,7 +68,7 @@ class Operator {
   }
   // All of them from drained cells, else one anywhere.
   void MoveShards() {
-    const std::shared_ptr<const Stream> stream = sim_->Find(kName);
+    const std::shared_ptr<const Stream> stream = sim_->Find(kCellStream);
     if (stream == nullptr) return;
     const Cells& cells = sim_->cluster().cells();
     const uint32_t groups = cells.group_count();
@@ -90,7 +90,7 @@ class Operator {
     for (int i = 0; i < sim_->cluster().node_count(); ++i)
       sim_->cluster().node(i).clock().JumpWall(absl::Hours(27));
     sim_->cluster().Run(70 * kSecond);  // Their logs are looked for by then.
-    sim_->StartProducers(kName, 2);
+    sim_->StartProducers(kCellStream, 2);
   }
 
   StreamSim* const sim_;
@@ -98,13 +98,13 @@ class Operator {
   int moves_ = 0;
 };
 
-void RunSeed(uint64_t seed) {
+void RunCellSeed(uint64_t seed) {
   SCOPED_TRACE(seed);
   StreamSim sim(seed, 1 + static_cast<int>(seed % 5));
-  ASSERT_TRUE(sim.Commit(CreateCommand(kName, 3)).ok());
-  ASSERT_NE(sim.Settle(kName), nullptr);
-  sim.StartProducers(kName, 2);
-  sim.workers().Start(kName, 2);
+  ASSERT_TRUE(sim.Commit(CreateCommand(kCellStream, 3)).ok());
+  ASSERT_NE(sim.Settle(kCellStream), nullptr);
+  sim.StartProducers(kCellStream, 2);
+  sim.workers().Start(kCellStream, 2);
   SimFaults faults(&sim.cluster());
   faults.Start();
   Operator changes(&sim);
@@ -127,7 +127,7 @@ void RunSeed(uint64_t seed) {
 
 TEST(CellSimTest, NothingIsLostWhereverCellsComeAndGo) {
   spdlog::set_level(spdlog::level::off);
-  ForEachSeed(10, RunSeed);
+  ForEachSeed(10, RunCellSeed);
 }
 
 }  // namespace

@@ -12,11 +12,11 @@
 namespace trireme::sim {
 namespace {
 
-constexpr char kName[] = "orders";
+constexpr char kReadStream[] = "orders";
 
 // Splits or merges what there is, if the stream can take it now.
 void ChangeShards(StreamSim* sim) {
-  const auto stream = sim->Find(kName);
+  const auto stream = sim->Find(kReadStream);
   if (stream == nullptr || stream->status != StreamStatus::kActive) return;
   const auto target =
       static_cast<uint32_t>(sim->cluster().random().Between(1, 4));
@@ -27,13 +27,13 @@ void ChangeShards(StreamSim* sim) {
   (void)sim->Commit(CountCommand(*stream, target));
 }
 
-void RunSeed(uint64_t seed) {
+void RunGroupSeed(uint64_t seed) {
   SCOPED_TRACE(seed);
   StreamSim sim(seed);
-  ASSERT_TRUE(sim.Commit(CreateCommand(kName, 2)).ok());
-  ASSERT_NE(sim.Settle(kName), nullptr);
-  sim.StartProducers(kName, 2);
-  sim.workers().Start(kName, 4);
+  ASSERT_TRUE(sim.Commit(CreateCommand(kReadStream, 2)).ok());
+  ASSERT_NE(sim.Settle(kReadStream), nullptr);
+  sim.StartProducers(kReadStream, 2);
+  sim.workers().Start(kReadStream, 4);
   sim.workers().set_mishaps(true);
   SimFaults faults(&sim.cluster());
   faults.Start();
@@ -57,7 +57,7 @@ void RunSeed(uint64_t seed) {
 
 TEST(GroupSimTest, NoShardIsSkippedOrReadByTwoWhateverFails) {
   spdlog::set_level(spdlog::level::off);
-  ForEachSeed(10, RunSeed);
+  ForEachSeed(10, RunGroupSeed);
 }
 
 }  // namespace

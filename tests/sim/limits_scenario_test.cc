@@ -16,7 +16,7 @@
 namespace trireme::sim {
 namespace {
 
-constexpr GroupId kGroup{1};
+constexpr GroupId kLimitedGroup{1};
 constexpr ShardKey kShard{StreamId(1), ShardIndex(0)};
 constexpr Rate kRecords{20, 20};
 constexpr Rate kBytes{1000, 4000};
@@ -50,7 +50,7 @@ class LimitsScenarioTest : public ::testing::Test {
                ProposalDone done) {
     SimNode& node = cluster_.node(i);
     node.loop()->Propose(
-        {kGroup, std::move(body), absl::Seconds(5), std::move(done)});
+        {kLimitedGroup, std::move(body), absl::Seconds(5), std::move(done)});
     node.Wake();
   }
 
@@ -64,7 +64,7 @@ class LimitsScenarioTest : public ::testing::Test {
     std::vector<RecordId> ids;
     for (int j = 0; j < kBatchRecords; ++j) {
       ids.push_back(cluster_.history().NewRecord(
-          Lane{node.id(), node.life(), kGroup, kShard}));
+          Lane{node.id(), node.life(), kLimitedGroup, kShard}));
       const std::string key = absl::StrCat(ids.back());
       AppendRecord({key, std::string(kRecordBytes - key.size(), 'd')},
                    &put.batch);
@@ -87,7 +87,8 @@ class LimitsScenarioTest : public ::testing::Test {
         continue;
       }
       ++acked_;
-      cluster_.history().OnAcked(ids[i], kGroup, outcome.places[0].first + i);
+      cluster_.history().OnAcked(ids[i], kLimitedGroup,
+                                 outcome.places[0].first + i);
     }
     if (status.ok()) return;
     EXPECT_EQ(ReasonOf(status), ErrorReason::kProvisionedThroughputExceeded)
@@ -125,11 +126,11 @@ TEST_F(LimitsScenarioTest, AShardTakesItsRateFromAllNodesTogether) {
 
 TEST_F(LimitsScenarioTest, AfterAChangeOfTheLeaderTheRateIsTheSame) {
   Flood(5 * kSecond);
-  const int leader = cluster_.LeaderOf(kGroup);
+  const int leader = cluster_.LeaderOf(kLimitedGroup);
   ASSERT_GE(leader, 0);
   cluster_.node(leader).Crash(SimNode::Stop::kKill);
   ASSERT_TRUE(cluster_.RunUntil(
-      [this] { return cluster_.LeaderOf(kGroup) >= 0; }, 5 * kSecond));
+      [this] { return cluster_.LeaderOf(kLimitedGroup) >= 0; }, 5 * kSecond));
   cluster_.node(leader).Start();
   cluster_.RunUntil([this] { return cluster_.AllServe(); }, 10 * kSecond);
   cluster_.Run(5 * kSecond);
@@ -208,7 +209,7 @@ class FloodScenarioTest : public ::testing::Test {
   void Put(int i, ShardKey shard, size_t bytes, Tally* tally) {
     SimNode& node = cluster_.node(i);
     const RecordId id = cluster_.history().NewRecord(
-        Lane{node.id(), node.life(), kGroup, shard});
+        Lane{node.id(), node.life(), kLimitedGroup, shard});
     auto body = std::make_shared<ProposalBody>();
     PutBatch& put = body->puts.emplace_back();
     put.shard = shard;
@@ -217,12 +218,13 @@ class FloodScenarioTest : public ::testing::Test {
     ++tally->asked;
     const Micros asked_at = cluster_.events().now();
     node.loop()->Propose(
-        {kGroup, std::move(body), absl::Seconds(30),
+        {kLimitedGroup, std::move(body), absl::Seconds(30),
          [this, id, tally, asked_at](ProposalOutcome outcome) {
            if (outcome.status.ok()) {
              ++tally->acked;
              tally->latencies.push_back(cluster_.events().now() - asked_at);
-             cluster_.history().OnAcked(id, kGroup, outcome.places[0].first);
+             cluster_.history().OnAcked(id, kLimitedGroup,
+                                        outcome.places[0].first);
              return;
            }
            ++tally->refused;
@@ -256,7 +258,7 @@ class FloodScenarioTest : public ::testing::Test {
 };
 
 TEST_F(FloodScenarioTest, AFloodOfOneStreamDoesNotStarveAnother) {
-  const int leader = cluster_.LeaderOf(kGroup);
+  const int leader = cluster_.LeaderOf(kLimitedGroup);
   ASSERT_GE(leader, 0);
   // Where its puts are written, and where they are forwarded from.
   for (const int i : {leader, (leader + 1) % SimCluster::kNodes}) {

@@ -139,7 +139,7 @@ class Writers {
   uint64_t conflicts_ = 0;
 };
 
-void RunSeed(uint64_t seed) {
+void RunTableSeed(uint64_t seed) {
   SCOPED_TRACE(seed);
   StreamSim sim(seed);
   ASSERT_TRUE(sim.Commit(CreateItemTable("leases")).ok());
@@ -161,7 +161,7 @@ void RunSeed(uint64_t seed) {
 
 TEST(TableSimTest, OfThoseWhoSawTheSameItemOneWritesItWhateverFails) {
   spdlog::set_level(spdlog::level::off);
-  ForEachSeed(20, RunSeed);
+  ForEachSeed(20, RunTableSeed);
 }
 
 }  // namespace

@@ -63,13 +63,13 @@ std::optional<absl::Time> ParseHttpDate(absl::string_view text) {
   return std::nullopt;
 }
 
-AwsError Invalid(std::string message) {
+AwsError InvalidTime(std::string message) {
   return {400, "InvalidSignatureException", std::move(message)};
 }
 
 AwsError Expired(absl::Time signed_at, absl::Time now, absl::Duration holds,
                  absl::string_view holds_text) {
-  return Invalid(
+  return InvalidTime(
       absl::StrCat("Signature expired: ", FormatSigningTime(signed_at),
                    " is now earlier than ", FormatSigningTime(now - holds),
                    " (", FormatSigningTime(now), " - ", holds_text, ")"));
@@ -98,7 +98,7 @@ AwsOr<absl::Time> ReadSigningTime(const HttpRequest& request,
 std::optional<AwsError> CheckSigningTime(const PresentedSignature& presented,
                                          absl::Time signed_at, absl::Time now) {
   if (signed_at > now + kSignatureSkew) {
-    return Invalid(absl::StrCat(
+    return InvalidTime(absl::StrCat(
         "Signature not yet current: ", FormatSigningTime(signed_at),
         " is still later than ", FormatSigningTime(now + kSignatureSkew), " (",
         FormatSigningTime(now), " + 5 min.)"));

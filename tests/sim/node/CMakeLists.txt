@@ -20,7 +20,7 @@ add_library(trireme_node_sim STATIC
   shard_readers.cc
 )
 target_link_libraries(trireme_node_sim
-  PUBLIC trireme_cluster_sim trireme_front_end
+  PUBLIC trireme_cluster_sim trireme_server
   PRIVATE trireme_warnings Boost::context nlohmann_json::nlohmann_json
           ${TRIREME_ROCKSDB} spdlog::spdlog)
 
@@ -30,10 +30,7 @@ target_link_libraries(node_swarm PRIVATE trireme_node_sim trireme_warnings
                       PkgConfig::CLI11)
 # Symbols are resolved once, not again in the process of each seed.
 target_link_options(node_swarm PRIVATE LINKER:-z,now)
-# It only parses the command line, and optimizing CLI11 takes long.
-target_compile_options(node_swarm PRIVATE $<$<CONFIG:Release>:-O1>)
-# Short units, so that the simulator builds on both cores.
-set_target_properties(trireme_node_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 6)
+trireme_seldom_called(trireme_node_sim node_swarm)
 
 # The short set, in two halves that can run concurrently.
 set(seeds 150)

@@ -15,7 +15,7 @@ namespace trireme::client {
 namespace {
 
 constexpr char kFirstShard[] = "shardId-000000000000";
-constexpr absl::Duration kPatience = absl::Seconds(20);
+constexpr absl::Duration kConsumerPatience = absl::Seconds(20);
 
 // What the processors of a consumer did, in order.
 class Journal {
@@ -29,7 +29,7 @@ class Journal {
     const auto enough = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
       return lines_.size() >= count;
     };
-    return mu_.AwaitWithTimeout(absl::Condition(&enough), kPatience);
+    return mu_.AwaitWithTimeout(absl::Condition(&enough), kConsumerPatience);
   }
   std::vector<std::string> lines() const {
     absl::MutexLock lock(&mu_);

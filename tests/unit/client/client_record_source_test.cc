@@ -16,7 +16,7 @@ namespace {
 using testing::FakeTrireme;
 
 constexpr char kShard[] = "shardId-000000000000";
-constexpr absl::Duration kPatience = absl::Seconds(20);
+constexpr absl::Duration kSourcePatience = absl::Seconds(20);
 
 TEST(RecordSourceTest, WhatWasPushedMeanwhileIsOnePage) {
   constexpr size_t kRecords = 60;
@@ -38,7 +38,7 @@ TEST(RecordSourceTest, WhatWasPushedMeanwhileIsOnePage) {
       PushFrom(**client, {"s", kShard, FromTrimHorizon()}, 1 << 20);
   // It subscribes again only when it has taken all that the first call pushed.
   ASSERT_TRUE(fake.AwaitCall("SubscribeToShard", /*times=*/2));
-  const auto page = source->Next(absl::Now() + kPatience);
+  const auto page = source->Next(absl::Now() + kSourcePatience);
   ASSERT_TRUE(page.ok() && page->has_value());
   const std::vector<UserRecord>& got = (*page)->records;
   ASSERT_EQ(got.size(), kRecords);

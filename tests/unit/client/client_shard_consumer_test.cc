@@ -15,7 +15,7 @@
 namespace trireme::client {
 namespace {
 
-constexpr char kOnlyShard[] = "shardId-000000000000";
+constexpr char kTheShard[] = "shardId-000000000000";
 
 class ShardConsumerTest : public FakeClientTest {
  protected:
@@ -35,7 +35,7 @@ class ShardConsumerTest : public FakeClientTest {
         ShardContext{*client_, reading_, factory_, "s", "g", "w", [] {},
                      [](absl::string_view, const absl::Status&) {}});
     v1::WorkerLease lease;
-    lease.set_shard_id(kOnlyShard);
+    lease.set_shard_id(kTheShard);
     lease.mutable_details()->mutable_checkpoint()->set_kind(
         v1::ShardPosition::TRIM_HORIZON);
     consumer_.emplace(std::move(context), v1::WorkerHandle(), lease,
@@ -74,7 +74,7 @@ TEST_F(ShardConsumerTest, AShardIsCompleteOnlyAfterItsLastRecord) {
   Put(2);
   const auto records = fake_.records("s");
   const auto complete = [&](size_t read, absl::Time time) {
-    return IsCompleteUntil(*client_, "s", kOnlyShard,
+    return IsCompleteUntil(*client_, "s", kTheShard,
                            records[read].sequence_number(), time)
         .value();
   };

@@ -23,7 +23,7 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 
 constexpr int64_t kStart = 1'700'000'000'000;
-constexpr GroupId kGroup{1};
+constexpr GroupId kDigestGroup{1};
 
 class NobodysReceiver : public EnvelopeReceiver {
  public:
@@ -76,7 +76,7 @@ TEST_F(DigestCallsTest, APeersDigestIsWhatItSaysItself) {
   const auto peer = Start(2);
   peer->Connect(&receiver_, &theirs_.state(), &crew_);
   const auto transport = Start(1);
-  auto source = transport->OpenDigest(NodeId(2), kGroup);
+  auto source = transport->OpenDigest(NodeId(2), kDigestGroup);
   ASSERT_OK(source);
   EXPECT_EQ((*source)->first(), 6u);
   (*source)->Choose(RangeAt(7, kStart));
@@ -103,28 +103,28 @@ TEST_F(DigestCallsTest, APeersDigestIsWhatItSaysItself) {
 TEST_F(DigestCallsTest, WhatCannotBeGivenIsAnError) {
   auto peer = Start(2);
   const auto transport = Start(1);
-  EXPECT_TRUE(
-      absl::IsNotFound(transport->OpenDigest(NodeId(9), kGroup).status()));
-  EXPECT_TRUE(
-      absl::IsUnavailable(transport->OpenDigest(NodeId(2), kGroup).status()))
+  EXPECT_TRUE(absl::IsNotFound(
+      transport->OpenDigest(NodeId(9), kDigestGroup).status()));
+  EXPECT_TRUE(absl::IsUnavailable(
+      transport->OpenDigest(NodeId(2), kDigestGroup).status()))
       << "it is starting";
   peer->Connect(&receiver_, &theirs_.state(), &crew_);
   EXPECT_TRUE(absl::IsInvalidArgument(
       transport->OpenDigest(NodeId(2), GroupId(3)).status()));
-  auto source = transport->OpenDigest(NodeId(2), kGroup);
+  auto source = transport->OpenDigest(NodeId(2), kDigestGroup);
   ASSERT_OK(source);
   (*source)->Choose(RangeAt(1));
   EXPECT_TRUE(absl::IsFailedPrecondition((*source)->Next().status()));
   peer.reset();
-  EXPECT_TRUE(
-      absl::IsUnavailable(transport->OpenDigest(NodeId(2), kGroup).status()));
+  EXPECT_TRUE(absl::IsUnavailable(
+      transport->OpenDigest(NodeId(2), kDigestGroup).status()));
 }
 
 TEST_F(DigestCallsTest, OurStopEndsOneThatIsHalfRead) {
   const auto peer = Start(2);
   peer->Connect(&receiver_, &theirs_.state(), &crew_);
   const auto transport = Start(1);
-  auto source = transport->OpenDigest(NodeId(2), kGroup);
+  auto source = transport->OpenDigest(NodeId(2), kDigestGroup);
   ASSERT_OK(source);
   (*source)->Choose(RangeAt((*source)->first()));
   ASSERT_OK((*source)->Next());
@@ -137,7 +137,7 @@ TEST_F(DigestCallsTest, OnlyNodesOfTheClusterAreServed) {
   peer->Connect(&receiver_, &theirs_.state(), &crew_);
   const auto stranger = Start(1, "another");
   EXPECT_TRUE(absl::IsPermissionDenied(
-      stranger->OpenDigest(NodeId(2), kGroup).status()));
+      stranger->OpenDigest(NodeId(2), kDigestGroup).status()));
   EXPECT_TRUE(
       absl::IsPermissionDenied(stranger->Distrust(NodeId(2), "no reason")));
   EXPECT_OK(theirs_.state().damage());
@@ -159,8 +159,8 @@ TEST_F(DigestCallsTest, AnEarlierVersionDoesNotKnowTheCalls) {
   const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
   ASSERT_NE(server, nullptr);
   const auto transport = Start(1);
-  EXPECT_TRUE(
-      absl::IsUnimplemented(transport->OpenDigest(NodeId(2), kGroup).status()));
+  EXPECT_TRUE(absl::IsUnimplemented(
+      transport->OpenDigest(NodeId(2), kDigestGroup).status()));
   EXPECT_TRUE(absl::IsUnimplemented(transport->Distrust(NodeId(2), "why")));
 }
 

@@ -41,8 +41,8 @@ std::string When(const std::string& condition,
                       condition, "}}");
 }
 
-std::string ErrorOf(const std::string& json,
-                    Policy::Kind kind = Policy::Kind::kOfUser) {
+std::string PolicyErrorOf(const std::string& json,
+                          Policy::Kind kind = Policy::Kind::kOfUser) {
   return std::string(Policy::Parse(json, kind).status().message());
 }
 
@@ -73,7 +73,7 @@ TEST(PolicyTest, VariablesAreFilledInAndTakenAsTheyStand) {
   EXPECT_EQ(Decide(policy, facts), PolicyEffect::kAllow);
   facts.user = "*";
   EXPECT_EQ(Decide(policy, facts), PolicyEffect::kNone);
-  EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*",
+  EXPECT_THAT(PolicyErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*",
                          "Resource": "${aws:nobody}"}})"),
               HasSubstr("the unknown variable ${aws:nobody}"));
 }
@@ -304,40 +304,43 @@ TEST(PolicyTest, AResourceNamesWhoMay) {
 }
 
 TEST(PolicyTest, ErrorsNameWhatCannotBeRead) {
-  EXPECT_THAT(ErrorOf("[]"), HasSubstr("not a JSON object"));
-  EXPECT_THAT(ErrorOf("{}"), HasSubstr("has no Statement"));
-  EXPECT_THAT(ErrorOf(R"({"Statement": [{}, 1]})"),
+  EXPECT_THAT(PolicyErrorOf("[]"), HasSubstr("not a JSON object"));
+  EXPECT_THAT(PolicyErrorOf("{}"), HasSubstr("has no Statement"));
+  EXPECT_THAT(PolicyErrorOf(R"({"Statement": [{}, 1]})"),
               HasSubstr("Statement[0]: Effect is null"));
-  EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "allow"}})"),
+  EXPECT_THAT(PolicyErrorOf(R"({"Statement": {"Effect": "allow"}})"),
               HasSubstr(R"(Effect is "allow"; it must be "Allow" or "Deny")"));
-  EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Allow", "Effect": "Deny",
+  EXPECT_THAT(
+      PolicyErrorOf(R"({"Statement": {"Effect": "Allow", "Effect": "Deny",
                          "Action": "*", "Resource": "*"}})"),
-              HasSubstr(R"(duplicate field "Effect")"));
-  EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Deny", "Aktion": "*"}})"),
-              HasSubstr(R"(unknown field "Aktion")"));
-  EXPECT_THAT(ErrorOf(When(R"({"StringEqual": {"aws:username": "a"}})")),
+      HasSubstr(R"(duplicate field "Effect")"));
+  EXPECT_THAT(
+      PolicyErrorOf(R"({"Statement": {"Effect": "Deny", "Aktion": "*"}})"),
+      HasSubstr(R"(unknown field "Aktion")"));
+  EXPECT_THAT(PolicyErrorOf(When(R"({"StringEqual": {"aws:username": "a"}})")),
               HasSubstr("unknown condition operator 'StringEqual'"));
   EXPECT_THAT(
-      ErrorOf(When(R"({"IpAddress": {"aws:SourceIp": "10.0.0.0/33"}})")),
+      PolicyErrorOf(When(R"({"IpAddress": {"aws:SourceIp": "10.0.0.0/33"}})")),
       HasSubstr("'10.0.0.0/33', which is not a valid value for IpAddress"));
-  EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*",
+  EXPECT_THAT(PolicyErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*",
                          "Resource": "*", "Principal": "*"}})"),
               HasSubstr("allowed only in resource policies"));
-  EXPECT_THAT(ErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*"}})",
-                      Policy::Kind::kOfResource),
-              HasSubstr("Principal or NotPrincipal is required"));
-  EXPECT_THAT(ErrorOf(std::string(10'000, '[')),
+  EXPECT_THAT(
+      PolicyErrorOf(R"({"Statement": {"Effect": "Allow", "Action": "*"}})",
+                    Policy::Kind::kOfResource),
+      HasSubstr("Principal or NotPrincipal is required"));
+  EXPECT_THAT(PolicyErrorOf(std::string(10'000, '[')),
               HasSubstr("nested too deeply"));
 }
 
 TEST(PolicyTest, WhatIsNoJsonIsToldWithItsPlace) {
-  EXPECT_EQ(ErrorOf("{\n  \"Statement\": [\n    {\"Effect\" 1}]}"),
+  EXPECT_EQ(PolicyErrorOf("{\n  \"Statement\": [\n    {\"Effect\" 1}]}"),
             "the policy is not valid JSON: syntax error at line 3, byte 15");
-  EXPECT_EQ(ErrorOf("{\"Statement\": []\n"),
+  EXPECT_EQ(PolicyErrorOf("{\"Statement\": []\n"),
             "the policy is not valid JSON: syntax error at line 2, byte 1");
-  EXPECT_EQ(ErrorOf(""),
+  EXPECT_EQ(PolicyErrorOf(""),
             "the policy is not valid JSON: syntax error at line 1, byte 1");
-  EXPECT_EQ(ErrorOf(R"({"Statement": 1e999})"),
+  EXPECT_EQ(PolicyErrorOf(R"({"Statement": 1e999})"),
             "the policy contains a number that is out of range");
 }
 

@@ -24,7 +24,7 @@ EncodedBatch Encoded(const std::vector<RecordView>& records) {
           static_cast<uint32_t>(records.size()), kOrigin.arrival_ms};
 }
 
-v1::GetRecordsResponse Parse(const RecordRun& run) {
+v1::GetRecordsResponse ParseRun(const RecordRun& run) {
   std::string bytes;
   for (const EncodedSpan& span : run.spans) bytes += std::string(span.bytes);
   v1::GetRecordsResponse message;
@@ -82,7 +82,7 @@ TEST(RecordEncodingTest, ARunBeginsInTheMiddleOfABatch) {
   RecordRun run;
   run.next = batch.first + 1;
   EXPECT_TRUE(AppendToRun(batch, {100, 1000}, &run));
-  const auto message = Parse(run);
+  const auto message = ParseRun(run);
   ASSERT_EQ(message.records_size(), 2);
   EXPECT_EQ(message.records(0).data(), "1");
   EXPECT_EQ(run.next, batch.first + 3);
@@ -96,7 +96,7 @@ TEST(RecordEncodingTest, ARunEndsAtItsNumberOfRecords) {
   const EncodedBatch batch = Encoded({{"k", "0"}, {"k", "1"}, {"k", "2"}});
   RecordRun run;
   EXPECT_FALSE(AppendToRun(batch, {2, 1 << 20}, &run));
-  EXPECT_EQ(Parse(run).records_size(), 2);
+  EXPECT_EQ(ParseRun(run).records_size(), 2);
   EXPECT_EQ(run.next, batch.first + 2);
 }
 
@@ -106,7 +106,7 @@ TEST(RecordEncodingTest, ARunEndsAtItsBytesButTakesOneRecordOfAnySize) {
   RecordRun run;
   EXPECT_FALSE(AppendToRun(batch, {100, 1000}, &run));
   EXPECT_EQ(run.record_count, 1u);
-  EXPECT_EQ(Parse(run).records(0).data(), big);
+  EXPECT_EQ(ParseRun(run).records(0).data(), big);
 }
 
 }  // namespace

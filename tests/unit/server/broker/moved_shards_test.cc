@@ -14,7 +14,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-constexpr char kShard[] = "shardId-000000000000";
+constexpr char kMovedShard[] = "shardId-000000000000";
 
 class MovedShardsTest : public ::testing::Test {
  protected:
@@ -48,7 +48,7 @@ class MovedShardsTest : public ::testing::Test {
       ShardIteratorType type, const std::string& number = "",
       std::optional<absl::Time> time = std::nullopt) {
     std::vector<std::string> data;
-    auto iterator = node_.Iterator("s", kShard, type, number, time);
+    auto iterator = node_.Iterator("s", kMovedShard, type, number, time);
     EXPECT_OK(iterator);
     while (iterator.ok() && !iterator->empty()) {
       const auto read = node_.Get(*iterator);
@@ -86,7 +86,8 @@ TEST_F(MovedShardsTest, RecordsAreReadOnAcrossItsMoves) {
 }
 
 TEST_F(MovedShardsTest, AnIteratorOfBeforeGoesOn) {
-  const auto iterator = node_.Iterator("s", kShard, ShardIteratorType::kLatest);
+  const auto iterator =
+      node_.Iterator("s", kMovedShard, ShardIteratorType::kLatest);
   ASSERT_OK(iterator);
   ASSERT_OK(Move());
   Put("a");
@@ -114,7 +115,7 @@ TEST_F(MovedShardsTest, ATimeIsFoundWhereverItsRecordsAre) {
 TEST_F(MovedShardsTest, ASubscriptionGoesOnByItself) {
   Sink sink;
   const auto subscription = node_.broker.subscriptions().Subscribe(
-      {{"s", ""}, kShard, {ShardIteratorType::kLatest, "", std::nullopt}},
+      {{"s", ""}, kMovedShard, {ShardIteratorType::kLatest, "", std::nullopt}},
       TestNode::kTimeout, &sink);
   ASSERT_OK(subscription);
   node_.Settle();
@@ -179,7 +180,7 @@ TEST_F(MovedShardsTest, ItIsSplitAsAnyOther) {
   Put("a");
   ASSERT_OK(Move());
   const std::string last = Put("b");
-  ASSERT_OK(node_.Split("s", kShard, "1000"));
+  ASSERT_OK(node_.Split("s", kMovedShard, "1000"));
   ASSERT_EQ(stream()->open.size(), 2u);
   EXPECT_GT(EndingSequenceNumber(shard()), last);
   EXPECT_THAT(ReadFrom(kTrimHorizon), ElementsAre("a", "b"));
@@ -190,7 +191,7 @@ TEST_F(MovedShardsTest, WhatChangesTheStreamWaitsForIt) {
   ASSERT_OK(Move());
   absl::Status split = absl::UnknownError("waits");
   node_.broker.reshards().SplitShard(
-      {{"s", ""}, kShard, "1000"}, TestNode::kTimeout,
+      {{"s", ""}, kMovedShard, "1000"}, TestNode::kTimeout,
       [&split](const absl::Status& got) { split = got; });
   node_.Advance(absl::Milliseconds(20));
   EXPECT_EQ(split.message(), "waits");
@@ -214,7 +215,7 @@ TEST_F(MovedShardsTest, WhatExpiredIsForgottenWhereItWas) {
   };
   EXPECT_TRUE(is_there());
   node_.Advance(absl::Hours(25));
-  const std::string newest = Put("c");
+  Put("c");
   node_.lifecycle.RunOnce();
   node_.Settle();
   node_.lifecycle.RunOnce();

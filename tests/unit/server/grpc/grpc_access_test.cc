@@ -30,7 +30,7 @@ constexpr char kRoot[] = "ROOTKEY";
 constexpr char kRootSecret[] = "the-secret-of-root";
 constexpr char kNothing[] =
     R"({"Statement": {"Effect": "Deny", "Action": "*", "Resource": "*"}})";
-constexpr char kArn[] = "arn:aws:kinesis:us-east-1:000000000000:stream/s";
+constexpr char kGrpcArn[] = "arn:aws:kinesis:us-east-1:000000000000:stream/s";
 
 std::string PolicyFor(const std::string& action, const std::string& resource) {
   return absl::StrCat(R"({"Statement": {"Effect": "Allow", "Action": ")",
@@ -81,7 +81,7 @@ class GrpcAccessTest : public GrpcServerTest {
       return true;
     };
     set("stream_name", "s");
-    set("resource_arn", kArn);
+    set("resource_arn", kGrpcArn);
     set("consumer_name", "c");
     set("queue", "q");
     set("channel", "c");
@@ -138,7 +138,7 @@ TEST_F(GrpcAccessTest, NoMethodServesStrangersNorThoseWhoMayNot) {
 
 TEST_F(GrpcAccessTest, AUserDoesWhatHisPolicySaysAndNothingElse) {
   const client::AccessKey key =
-      MakeUser("ann", PolicyFor("kinesis:PutRecord*", kArn));
+      MakeUser("ann", PolicyFor("kinesis:PutRecord*", kGrpcArn));
   Close();
   CreateStreamAs(*Root(), "other");
   const auto ann = ClientOf(key);
@@ -171,7 +171,7 @@ TEST_F(GrpcAccessTest, TheStreamsPolicyAllowsAndDeniesToo) {
   v1::PutRecordRequest put;
   put.set_stream_name("s");
   put.set_partition_key("k");
-  ASSERT_OK(root->PutResourcePolicy(kArn, R"({"Statement": [
+  ASSERT_OK(root->PutResourcePolicy(kGrpcArn, R"({"Statement": [
           {"Effect": "Deny", "Principal": "*", "Action": "kinesis:PutRecord"},
           {"Effect": "Allow", "Action": "kinesis:ListShards", "Principal":
            {"AWS": "arn:aws:iam::000000000000:user/ann"}}]})"));
@@ -186,7 +186,7 @@ TEST_F(GrpcAccessTest, TheStreamsPolicyAllowsAndDeniesToo) {
       kMetaGroup, command.SerializeAsString(), TestNode::kTimeout,
       [](const ProposalOutcome& outcome) { EXPECT_OK(outcome.status); }));
   EXPECT_TRUE(absl::IsPermissionDenied(ann->PutRecord(put).status()));
-  ASSERT_OK(root->DeleteResourcePolicy(kArn));
+  ASSERT_OK(root->DeleteResourcePolicy(kGrpcArn));
   EXPECT_OK(ann->PutRecord(put));
 }
 
@@ -216,7 +216,7 @@ TEST_F(GrpcAccessTest, AQueueIsItselfByNameAndByArn) {
 
 TEST_F(GrpcAccessTest, WhatReadsByATokenIsOfTheTokensStream) {
   const client::AccessKey reader =
-      MakeUser("reader", PolicyFor("kinesis:*", kArn));
+      MakeUser("reader", PolicyFor("kinesis:*", kGrpcArn));
   Close();
   const auto root = Root();
   CreateStreamAs(*root, "other");

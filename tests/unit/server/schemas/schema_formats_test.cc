@@ -29,22 +29,22 @@ std::string Avro(const std::string& fields) {
   return absl::StrCat(R"({"type": "record", "name": "shop.Order", "fields": [)",
                       fields, "]}");
 }
-constexpr char kId[] = R"({"name": "id", "type": "int"})";
+constexpr char kIdField[] = R"({"name": "id", "type": "int"})";
 
 TEST(AvroFormatTest, FieldsComeAndGoWithDefaults) {
   const std::string with_default = absl::StrCat(
-      kId, R"(, {"name": "note", "type": "string", "default": ""})");
+      kIdField, R"(, {"name": "note", "type": "string", "default": ""})");
   const std::string without =
-      absl::StrCat(kId, R"(, {"name": "note", "type": "string"})");
-  EXPECT_EQ(Problem("AVRO", Avro(with_default), Avro(kId)), "");
-  EXPECT_EQ(Problem("AVRO", Avro(kId), Avro(without)), "");
-  EXPECT_EQ(Problem("AVRO", Avro(without), Avro(kId)),
+      absl::StrCat(kIdField, R"(, {"name": "note", "type": "string"})");
+  EXPECT_EQ(Problem("AVRO", Avro(with_default), Avro(kIdField)), "");
+  EXPECT_EQ(Problem("AVRO", Avro(kIdField), Avro(without)), "");
+  EXPECT_EQ(Problem("AVRO", Avro(without), Avro(kIdField)),
             "Order.note is missing from the writer's schema, and has no "
             "default in the reader's");
   EXPECT_EQ(
       Problem("AVRO",
               Avro(R"({"name": "key", "aliases": ["id"], "type": "int"})"),
-              Avro(kId)),
+              Avro(kIdField)),
       "");
 }
 
@@ -92,7 +92,7 @@ TEST(AvroFormatTest, WhatIsNoSchemaSaysWhy) {
             "the definition is not a valid Avro schema: it is not valid JSON");
   EXPECT_THAT(NormalOf("AVRO", R"("money")"),
               HasSubstr("the type 'money' is not defined"));
-  EXPECT_THAT(NormalOf("AVRO", Avro(absl::StrCat(kId, ",", kId))),
+  EXPECT_THAT(NormalOf("AVRO", Avro(absl::StrCat(kIdField, ",", kIdField))),
               HasSubstr("shop.Order has the field id twice"));
   std::string deep = R"("int")";
   for (int i = 0; i < 100; ++i)
@@ -180,11 +180,11 @@ TEST(ProtobufFormatTest, FieldsAreTheirNumbers) {
 }
 
 TEST(SchemaCompatibilityTest, ModesSayWhoReadsWhom) {
-  const std::string one = Avro(kId);
+  const std::string one = Avro(kIdField);
   const std::string two = Avro(absl::StrCat(
-      kId, R"(, {"name": "note", "type": "string", "default": ""})"));
+      kIdField, R"(, {"name": "note", "type": "string", "default": ""})"));
   const std::string three =
-      Avro(absl::StrCat(kId, R"(, {"name": "note", "type": "string"})"));
+      Avro(absl::StrCat(kIdField, R"(, {"name": "note", "type": "string"})"));
   const auto check = [&](const char* mode) {
     return std::string(CheckMayFollow(*SchemaFormatNamed("AVRO"), mode, three,
                                       {{1, one}, {2, two}})

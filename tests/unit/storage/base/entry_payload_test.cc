@@ -8,7 +8,7 @@
 namespace trireme {
 namespace {
 
-ShardKey Key(uint32_t stream, uint32_t shard) {
+ShardKey ShardAt(uint32_t stream, uint32_t shard) {
   return {StreamId(stream), ShardIndex(shard)};
 }
 
@@ -23,17 +23,17 @@ TEST(EntryPayloadTest, PiecesOfAShardBecomeOneBatch) {
   const std::string a2 = BatchOf(3, "two");
   const std::string b = BatchOf(1, "three");
   const std::vector<ShardBatch> pieces = {
-      {Key(1, 5), 2, a1}, {Key(1, 5), 3, a2}, {Key(1, 2), 1, b}};
+      {ShardAt(1, 5), 2, a1}, {ShardAt(1, 5), 3, a2}, {ShardAt(1, 2), 1, b}};
   const std::string payload = EncodeRecordsPayload(123'456, pieces);
   const auto decoded = DecodePayload(payload);
   ASSERT_TRUE(decoded.ok()) << decoded.status();
   EXPECT_EQ(decoded->kind, PayloadKind::kRecords);
   EXPECT_EQ(decoded->stamp_ms, 123'456);
   ASSERT_EQ(decoded->batches.size(), 2u);
-  EXPECT_EQ(decoded->batches[0].shard, Key(1, 5));
+  EXPECT_EQ(decoded->batches[0].shard, ShardAt(1, 5));
   EXPECT_EQ(decoded->batches[0].record_count, 5u);
   EXPECT_EQ(decoded->batches[0].batch, a1 + a2);
-  EXPECT_EQ(decoded->batches[1].shard, Key(1, 2));
+  EXPECT_EQ(decoded->batches[1].shard, ShardAt(1, 2));
   EXPECT_EQ(decoded->batches[1].batch, b);
 }
 
@@ -44,10 +44,10 @@ struct StampedPieces {
       return std::make_shared<const ProducerStamp>(
           ProducerStamp{std::move(producer), 3, 1, std::move(numbers)});
     };
-    pieces = {{Key(1, 5), 2, two},
-              {Key(1, 5), 3, three, {{0, stamp("p", {7, 8, 9})}}},
-              {Key(1, 5), 2, two, {{0, stamp("q", {1, 2})}}},
-              {Key(1, 6), 3, three, {{1, stamp("p", {10})}}}};
+    pieces = {{ShardAt(1, 5), 2, two},
+              {ShardAt(1, 5), 3, three, {{0, stamp("p", {7, 8, 9})}}},
+              {ShardAt(1, 5), 2, two, {{0, stamp("q", {1, 2})}}},
+              {ShardAt(1, 6), 3, three, {{1, stamp("p", {10})}}}};
   }
 
   const std::string two = BatchOf(2, "two");
@@ -93,7 +93,7 @@ TEST(EntryPayloadTest, AStampOfRecordsThatAreNotThereIsDataLoss) {
   const std::string batch = BatchOf(3, "data");
   const auto decode = [&](std::vector<StampedRecords> stamped) {
     const std::vector<ShardBatch> pieces = {
-        {Key(1, 1), 3, batch, std::move(stamped)}};
+        {ShardAt(1, 1), 3, batch, std::move(stamped)}};
     return DecodePayload(EncodeRecordsPayload(1, pieces)).status();
   };
   EXPECT_TRUE(decode({{1, stamp}}).ok());
@@ -116,7 +116,8 @@ TEST(EntryPayloadTest, CommandsRoundTrip) {
 TEST(EntryPayloadTest, EveryCutOfARecordsPayloadIsDataLoss) {
   const std::string a = BatchOf(2, "one");
   const std::string b = BatchOf(1, "two");
-  const std::vector<ShardBatch> pieces = {{Key(1, 1), 2, a}, {Key(1, 2), 1, b}};
+  const std::vector<ShardBatch> pieces = {{ShardAt(1, 1), 2, a},
+                                          {ShardAt(1, 2), 1, b}};
   const std::string payload = EncodeRecordsPayload(1, pieces);
   for (size_t size = 0; size < payload.size(); ++size) {
     const auto decoded =
@@ -128,8 +129,8 @@ TEST(EntryPayloadTest, EveryCutOfARecordsPayloadIsDataLoss) {
 
 TEST(EntryPayloadTest, ChangedBytesNeverReadOutside) {
   const std::string a = BatchOf(20, "some data");
-  const std::vector<ShardBatch> pieces = {{Key(1, 1), 20, a},
-                                          {Key(1, 2), 20, a}};
+  const std::vector<ShardBatch> pieces = {{ShardAt(1, 1), 20, a},
+                                          {ShardAt(1, 2), 20, a}};
   const std::string good = EncodeRecordsPayload(1, pieces);
   std::mt19937_64 random(3);
   int refused = 0;
@@ -158,7 +159,8 @@ TEST(EntryPayloadTest, ChangedBytesNeverReadOutside) {
 
 TEST(EntryPayloadTest, RefusesAShardThatComesTwice) {
   const std::string a = BatchOf(1, "x");
-  const std::vector<ShardBatch> pieces = {{Key(1, 1), 1, a}, {Key(1, 2), 1, a}};
+  const std::vector<ShardBatch> pieces = {{ShardAt(1, 1), 1, a},
+                                          {ShardAt(1, 2), 1, a}};
   std::string payload = EncodeRecordsPayload(1, pieces);
   const size_t second_shard =
       kPayloadHeaderBytes + kShardBatchHeaderBytes + a.size() + 4;

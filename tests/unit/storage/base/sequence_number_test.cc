@@ -8,7 +8,7 @@
 namespace trireme {
 namespace {
 
-constexpr uint64_t kCreated = 1'700'000'000;
+constexpr uint64_t kCreatedAt = 1'700'000'000;
 
 TEST(SequenceNumberTest, PrintsTheContractsVectors) {
   struct Vector {
@@ -16,13 +16,13 @@ TEST(SequenceNumberTest, PrintsTheContractsVectors) {
     const char* text;
   };
   const Vector vectors[] = {
-      {{kCreated, ShardIndex(0), 0, kCreated},
+      {{kCreatedAt, ShardIndex(0), 0, kCreatedAt},
        "49646437577108476416916876405825929425585429676275269634"},
-      {{kCreated, ShardIndex(0), 1, kCreated + 5},
+      {{kCreatedAt, ShardIndex(0), 1, kCreatedAt + 5},
        "49646437577108476416916876405827138351405044649047359490"},
-      {{kCreated, ShardIndex(1), 0, kCreated},
+      {{kCreatedAt, ShardIndex(1), 0, kCreatedAt},
        "49646437577130777162115407028967465143858078037781250066"},
-      {{kCreated, ShardIndex(0), kCounterMax, kCreated + 600},
+      {{kCreatedAt, ShardIndex(0), kCounterMax, kCreatedAt + 600},
        "49646437577119626789516141717395488358902180459539595266"},
   };
   for (const Vector& vector : vectors) {
@@ -66,13 +66,13 @@ TEST(SequenceNumberTest, RoundTripsAndOrdersByCounter) {
 
 TEST(SequenceNumberTest, AppendsBehindWhatIsThere) {
   std::string out = "x";
-  SequenceNumber{kCreated, ShardIndex(0), 0, kCreated}.AppendTo(&out);
+  SequenceNumber{kCreatedAt, ShardIndex(0), 0, kCreatedAt}.AppendTo(&out);
   EXPECT_EQ(out, "x49646437577108476416916876405825929425585429676275269634");
 }
 
 TEST(SequenceNumberTest, RefusesOtherLayouts) {
   const std::string good =
-      SequenceNumber{kCreated, ShardIndex(3), 99, kCreated}.ToString();
+      SequenceNumber{kCreatedAt, ShardIndex(3), 99, kCreatedAt}.ToString();
   std::vector<std::string> bad = {
       "",
       "0",
@@ -92,9 +92,9 @@ TEST(SequenceNumberTest, RefusesOtherLayouts) {
   // A shard made in the far future.
   bad.push_back(SequenceNumber{16'025'175'000, ShardIndex(3), 0, 0}.ToString());
   bad.push_back(
-      SequenceNumber{kCreated, ShardIndex(0x80000000u), 0, 0}.ToString());
+      SequenceNumber{kCreatedAt, ShardIndex(0x80000000u), 0, 0}.ToString());
   bad.push_back(
-      SequenceNumber{kCreated, ShardIndex(0), kCounterMax + 1, 0}.ToString());
+      SequenceNumber{kCreatedAt, ShardIndex(0), kCounterMax + 1, 0}.ToString());
   for (const std::string& text : bad) {
     const auto parsed = SequenceNumber::Parse(text);
     ASSERT_FALSE(parsed.ok()) << text;

@@ -14,9 +14,9 @@ namespace {
 
 using ::testing::ElementsAre;
 
-constexpr uint64_t kNow = 1'700'000'000;
+constexpr uint64_t kReshardTime = 1'700'000'000;
 
-Stream MakeStream(uint32_t shards) {
+Stream StreamWithShards(uint32_t shards) {
   Stream stream;
   stream.id = StreamId(1);
   stream.name = "s";
@@ -27,7 +27,7 @@ Stream MakeStream(uint32_t shards) {
     shard.index = ShardIndex(i);
     shard.group = GroupId(1);
     shard.range = ranges[i];
-    shard.created_s = kNow;
+    shard.created_s = kReshardTime;
     stream.shards.push_back(shard);
   }
   ListOpenShards(&stream);
@@ -35,7 +35,7 @@ Stream MakeStream(uint32_t shards) {
 }
 
 // What CompleteReshards does to the shards.
-void Complete(Stream* stream) {
+void CompleteReshards(Stream* stream) {
   for (const Reshard& reshard : stream->reshards) {
     for (const ShardIndex parent : reshard.parents)
       stream->shards[parent.value()].end = MakeCounter(9, 0);
@@ -48,15 +48,15 @@ void Complete(Stream* stream) {
 
 void Reshape(std::vector<Reshard> reshards, Stream* stream) {
   ShardPlaces places({0, 0, 0});
-  BeginReshards(std::move(reshards), kNow, &places, stream);
+  BeginReshards(std::move(reshards), kReshardTime, &places, stream);
   // The row says so too, and is checked when it is read.
   ASSERT_OK(DecodeStream(EncodeStream(*stream)));
-  Complete(stream);
+  CompleteReshards(stream);
   ASSERT_OK(DecodeStream(EncodeStream(*stream)));
 }
 
 TEST(ReshardingTest, ASplitGivesTwoChildrenTheLowerFirst) {
-  Stream stream = MakeStream(2);
+  Stream stream = StreamWithShards(2);
   const HashKey middle = stream.shards[1].range.start + 1000;
   auto plan = PlanSplit(stream, ShardIndex(1), middle);
   ASSERT_OK(plan);
@@ -72,13 +72,13 @@ TEST(ReshardingTest, ASplitGivesTwoChildrenTheLowerFirst) {
     EXPECT_EQ(child.parent, ShardIndex(1));
     EXPECT_EQ(child.adjacent_parent, std::nullopt);
     // Its sequence numbers are above its parent's.
-    EXPECT_EQ(child.created_s, kNow + 1);
+    EXPECT_EQ(child.created_s, kReshardTime + 1);
   }
   EXPECT_NE(lower.group, upper.group);
 }
 
 TEST(ReshardingTest, AMergeNamesItsParentsInTheOrderAsked) {
-  Stream stream = MakeStream(3);
+  Stream stream = StreamWithShards(3);
   auto plan = PlanMerge(stream, ShardIndex(2), ShardIndex(1));
   ASSERT_OK(plan);
   Reshape({*plan}, &stream);
@@ -90,7 +90,7 @@ TEST(ReshardingTest, AMergeNamesItsParentsInTheOrderAsked) {
 }
 
 TEST(ReshardingTest, ASplitsHashKeyIsWellInsideTheShard) {
-  const Stream stream = MakeStream(2);
+  const Stream stream = StreamWithShards(2);
   const HashKeyRange range = stream.shards[1].range;
   const auto reason = [&](HashKey start) {
     return ReasonOf(PlanSplit(stream, ShardIndex(1), start).status());
@@ -105,7 +105,7 @@ TEST(ReshardingTest, ASplitsHashKeyIsWellInsideTheShard) {
 }
 
 TEST(ReshardingTest, OnlyOpenNeighboursMerge) {
-  Stream stream = MakeStream(3);
+  Stream stream = StreamWithShards(3);
   const auto reason = [&](uint32_t a, uint32_t b) {
     return ReasonOf(PlanMerge(stream, ShardIndex(a), ShardIndex(b)).status());
   };
@@ -133,7 +133,7 @@ int RoundsTowards(uint32_t target, Stream* stream) {
 TEST(ReshardingTest, AnyTargetIsReachedInAFewRounds) {
   for (uint32_t from = 1; from <= 12; ++from) {
     for (uint32_t target = 1; target <= 24; ++target) {
-      Stream stream = MakeStream(from);
+      Stream stream = StreamWithShards(from);
       EXPECT_LE(RoundsTowards(target, &stream), 12) << from << " " << target;
       EXPECT_EQ(stream.open.size(), target) << "from " << from;
       // Nearly equal: none differs from the even share by a hundredth.
@@ -150,7 +150,7 @@ TEST(ReshardingTest, AnyTargetIsReachedInAFewRounds) {
 
 TEST(ReshardingTest, DoublingSplitsEachShardOnceAndHalvingMergesPairs) {
   for (const uint32_t shards : {1u, 3u, 7u, 10u}) {
-    Stream stream = MakeStream(shards);
+    Stream stream = StreamWithShards(shards);
     EXPECT_EQ(RoundsTowards(2 * shards, &stream), 1);
     EXPECT_EQ(stream.shards.size(), 3 * shards);
     EXPECT_EQ(RoundsTowards(shards, &stream), 1);
@@ -160,7 +160,7 @@ TEST(ReshardingTest, DoublingSplitsEachShardOnceAndHalvingMergesPairs) {
 
 TEST(ReshardingTest, ARandomHistoryNeverLosesAKey) {
   std::mt19937_64 random(3);
-  Stream stream = MakeStream(4);
+  Stream stream = StreamWithShards(4);
   for (int i = 0; i < 300; ++i) {
     const size_t at = random() % stream.open.size();
     const Shard& shard = stream.shards[stream.open[at]];
@@ -180,10 +180,10 @@ TEST(ReshardingTest, ARandomHistoryNeverLosesAKey) {
 }
 
 TEST(ReshardingTest, ADamagedRowOfAReshardIsDataLoss) {
-  Stream stream = MakeStream(2);
+  Stream stream = StreamWithShards(2);
   ShardPlaces places({0, 0, 0});
-  BeginReshards({*PlanSplit(stream, ShardIndex(0), 1000)}, kNow, &places,
-                &stream);
+  BeginReshards({*PlanSplit(stream, ShardIndex(0), 1000)}, kReshardTime,
+                &places, &stream);
   ASSERT_OK(DecodeStream(EncodeStream(stream)));
   Stream gap = stream;
   gap.reshards[0].children[1].range.start += 1;

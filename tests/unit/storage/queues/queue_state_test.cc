@@ -12,9 +12,9 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-constexpr ShardIndex kShard(3);
-constexpr QueuePlace kFirst{kShard, 100};
-constexpr QueuePlace kSecond{kShard, 101};
+constexpr ShardIndex kIndex(3);
+constexpr QueuePlace kFirst{kIndex, 100};
+constexpr QueuePlace kSecond{kIndex, 101};
 
 v1::QueueChange Change(v1::QueueChange::Kind kind, int64_t at_ms,
                        std::initializer_list<QueuePlace> places,
@@ -39,9 +39,9 @@ v1::QueueChange Received(int64_t at_ms,
 
 TEST(QueueStateTest, ARecordIsVisibleAgainAfterItsTime) {
   QueueState state;
-  EXPECT_EQ(state.NextOf(kShard), std::nullopt);
+  EXPECT_EQ(state.NextOf(kIndex), std::nullopt);
   state.Apply(Received(10, {kFirst, kSecond}, 40));
-  EXPECT_EQ(state.NextOf(kShard), 102u);
+  EXPECT_EQ(state.NextOf(kIndex), 102u);
   EXPECT_EQ(state.in_flight(), 2u);
   EXPECT_EQ(state.NextVisibleMs(/*dead=*/false), 40);
 

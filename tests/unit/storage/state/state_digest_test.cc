@@ -22,7 +22,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-v1::Command SetRetention(uint32_t hours) {
+v1::Command RetentionCommand(uint32_t hours) {
   v1::Command command;
   command.mutable_set_retention()->set_stream_id(1);
   command.mutable_set_retention()->set_retention_hours(hours);
@@ -40,7 +40,7 @@ v1::Command Claim(uint64_t subscription) {
   return command;
 }
 
-v1::Command Join(const std::string& worker) {
+v1::Command JoinCommand(const std::string& worker) {
   v1::Command command;
   v1::JoinGroupCommand& join =
       *command.mutable_consumer_groups()->mutable_join_group();
@@ -147,10 +147,10 @@ TEST_F(StateDigestTest, LeavesOutWhatMayHaveExpired) {
 
 TEST_F(StateDigestTest, IsTheSameWhateverPartitionsHoldTheRecords) {
   PutHours(30);
-  ApplyToBoth(CommandPayload(now_, SetRetention(168)));
+  ApplyToBoth(CommandPayload(now_, RetentionCommand(168)));
   const int64_t raised = now_ - 24 * kHour;
   PutHours(20);
-  ApplyToBoth(CommandPayload(now_, SetRetention(8760)));
+  ApplyToBoth(CommandPayload(now_, RetentionCommand(8760)));
   PutHours(20);
   // Only one has moved what outlived its partitions.
   Upkeep(a_);
@@ -165,7 +165,7 @@ TEST_F(StateDigestTest, IsTheSameWhateverPartitionsHoldTheRecords) {
 
 TEST_F(StateDigestTest, CountsBlocksOnceThatAreMovedMeanwhile) {
   PutHours(30);
-  ApplyToBoth(CommandPayload(now_, SetRetention(168)));
+  ApplyToBoth(CommandPayload(now_, RetentionCommand(168)));
   const int64_t raised = now_ - 24 * kHour;
   auto source = a_.state().OpenDigest(GroupId(1));
   ASSERT_OK(source);
@@ -354,8 +354,8 @@ INSTANTIATE_TEST_SUITE_P(
              {"records"}},
         Fork{"Shard",
              1,
-             [] { return Commanded(SetRetention(25)); },
-             [] { return Commanded(SetRetention(26)); },
+             [] { return Commanded(RetentionCommand(25)); },
+             [] { return Commanded(RetentionCommand(26)); },
              {"shard"}},
         Fork{"Producers",
              1,
@@ -384,8 +384,8 @@ INSTANTIATE_TEST_SUITE_P(
              {"account"}},
         Fork{"ConsumerGroups",
              0,
-             [] { return Commanded(Join("w1")); },
-             [] { return Commanded(Join("w2")); },
+             [] { return Commanded(JoinCommand("w1")); },
+             [] { return Commanded(JoinCommand("w2")); },
              {"consumer groups"}},
         Fork{"ItemTable",
              0,

@@ -25,7 +25,7 @@ StateMachineOptions TinyPartitions() {
 }
 
 // The next entry of a group's log, the same for every replica.
-Payload LogEntry(LogIndex index) {
+Payload EntryToApply(LogIndex index) {
   if (index == 1) return CommandPayload(kStart, OpenShards(1, {0, 1, 2}));
   if (index == 40) return CommandPayload(kStart + 4000, OpenShards(1, {3}));
   if (index == 70) return CommandPayload(kStart + 7000, SealShard(1, 1));
@@ -47,7 +47,8 @@ Payload LogEntry(LogIndex index) {
 
 void ApplyUpTo(Replica* replica, LogIndex last) {
   while (replica->state().Applied(GroupId(1)).index < last)
-    replica->Apply(1, LogEntry(replica->state().Applied(GroupId(1)).index + 1));
+    replica->Apply(
+        1, EntryToApply(replica->state().Applied(GroupId(1)).index + 1));
 }
 
 std::vector<std::string> ChunksFor(Replica* source, Replica* target,
