@@ -34,11 +34,11 @@ include(CommonHeaders)
 trireme_common_headers(trireme_headers)
 
 add_subdirectory(proto)
+# The largest units come first, so that no core is idle at the end.
+add_subdirectory(server)
+add_subdirectory(client)
 add_subdirectory(storage)
 add_subdirectory(replication)
-# Its few large sources come first, so that no core is idle at the end.
-add_subdirectory(client)
-add_subdirectory(server)
 if(BUILD_TESTING)
   add_subdirectory(tests)
 endif()
