@@ -99,5 +99,5 @@ add_executable(cluster_soak soak/cluster_soak.cc)
 target_link_libraries(cluster_soak PRIVATE trireme_warnings PkgConfig::CLI11
                       trireme_cluster_processes)
 
-trireme_unoptimized(cluster_test upgrade_test examples_test group_worker)
-trireme_seldom_called(trireme_cluster_processes cluster_soak)
+# cluster_test is optimized, because its checks must keep up with the load.
+trireme_seldom_called(upgrade_test examples_test group_worker cluster_soak)
