@@ -120,7 +120,9 @@ class LoneNodeTest(ProductionTest):
         held = self.pool.submit(root.aws, "kinesis:ListStreams")
         self.assertEqual(root.https(node.kinesis_address, "GET", "/health")[0], 503)
         for path, status in ("/healthz", 200), ("/readyz", 503), ("/metrics", 503):
-            self.assertEqual(root.https(node.operations_address, "GET", path)[0], status)
+            self.assertEqual(
+                root.https(node.operations_address, "GET", path)[0], status
+            )
         with self.assertRaisesRegex(CallError, "UNAVAILABLE: this node is starting"):
             root.rpc("Cluster/GetClusterStatus")
         self.assertFalse(held.done())

@@ -94,7 +94,9 @@ def fingerprint(build, flags, paths, files):
         str(path): [scan(path, build)[0], path in files]
         for path in reached(build, paths)
     }
-    text = json.dumps([toolchain(), flags, list(map(str, paths)), inputs], sort_keys=True)
+    text = json.dumps(
+        [toolchain(), flags, list(map(str, paths)), inputs], sort_keys=True
+    )
     return hashlib.sha256(text.replace(str(ROOT), "").encode()).hexdigest()
 
 
