@@ -40,7 +40,7 @@ function(trireme_sources variable)
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-# For code that does no work for each record. It builds in half the time. GCC's
+# For code that does no work for each record. It is quicker to build. GCC's
 # guesses about uninitialized variables need more optimization.
 set(TRIREME_COLD_OPTIONS -Og $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 function(trireme_seldom_called)
