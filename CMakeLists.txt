@@ -32,6 +32,8 @@ endif()
 
 include(CommonHeaders)
 trireme_common_headers(trireme_headers)
+trireme_common_headers(trireme_cold_headers)
+target_compile_options(trireme_cold_headers PRIVATE "${TRIREME_COLD_OPTIONS}")
 
 add_subdirectory(proto)
 # The largest units come first, so that no core is idle at the end.

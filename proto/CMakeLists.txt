@@ -3,11 +3,15 @@
 set(PROTO_GENERATED ${PROJECT_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${PROTO_GENERATED})
 
-# For the messages that hold records. Sanitizer builds have -O1 throughout, and
-# GCC 12 crashes on headers that were precompiled with less optimization.
-if(NOT TRIREME_SANITIZE)
-  set(hot_options "$<$<CONFIG:Release>:-O2>")
-endif()
+# Optimizes the generated files whose messages hold records. Sanitizer builds
+# have their own level.
+function(trireme_hot_protos)
+  if(NOT TRIREME_SANITIZE)
+    list(TRANSFORM ARGN PREPEND ${PROTO_GENERATED}/trireme/)
+    set_source_files_properties(${ARGN} PROPERTIES
+      COMPILE_OPTIONS $<$<CONFIG:Release>:-O2> SKIP_PRECOMPILE_HEADERS ON)
+  endif()
+endfunction()
 
 function(trireme_protos target)
   cmake_parse_arguments(PROTO "GRPC" "" "FILES" ${ARGN})
@@ -72,10 +76,7 @@ trireme_protos(trireme_api_proto GRPC FILES
   trireme/v1/consumer_groups.proto)
 target_include_directories(trireme_api_proto SYSTEM PUBLIC
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/trireme>)
-set_source_files_properties(
-  ${PROTO_GENERATED}/trireme/v1/aggregated_record.pb.cc
-  ${PROTO_GENERATED}/trireme/v1/records.pb.cc
-  PROPERTIES COMPILE_OPTIONS "${hot_options}")
+trireme_hot_protos(v1/aggregated_record.pb.cc v1/records.pb.cc)
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()
@@ -106,7 +107,4 @@ set_target_properties(trireme_command_proto PROPERTIES
 trireme_protos(trireme_replication_proto GRPC FILES
   trireme/internal/replication.proto)
 target_link_libraries(trireme_replication_proto PUBLIC trireme_command_proto)
-
-set_source_files_properties(
-  ${PROTO_GENERATED}/trireme/internal/replication.pb.cc
-  PROPERTIES COMPILE_OPTIONS "${hot_options}")
+trireme_hot_protos(internal/replication.pb.cc)

@@ -34,7 +34,7 @@ trireme_server_unit(data_path
   metrics/* encryption/* limits/* api/* peers/* reading/* queues/*
   access/access access/access_directory access/address_range access/audit_log
   access/authorizer access/key_token access/policy_conditions
-  access/policy_evaluator access/resource_finder access/sha256
+  access/policy_evaluator access/resource_finder
   tables/data_key_operations broker/broker broker/direct_put_streams
   broker/heartbeats broker/put_* broker/subscribe_operations)
 trireme_server_unit(delivery_path
@@ -53,8 +53,9 @@ trireme_server_unit(aws_path
   kinesis/get_records kinesis/kinesis_api kinesis/put_record*
   kinesis/queue_records kinesis/subscribe_to_shard)
 trireme_server_unit(grpc_path
-  grpc/call_* grpc/grpc_status grpc/put_records_stream grpc/queues_service
-  grpc/record* grpc/start_interceptor grpc/subscribe_call grpc/unary_call)
+  grpc/api_service grpc/call_* grpc/grpc_status grpc/put_records_stream
+  grpc/queues_service grpc/record* grpc/start_interceptor grpc/subscribe_call
+  grpc/unary_call)
 
 # The rest of each directory.
 trireme_server_unit(administration

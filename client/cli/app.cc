@@ -184,6 +184,24 @@ CLI::Option* AddLimitOption(CLI::App& app, uint64_t& value,
       });
 }
 
+CLI::Option* AddFormatOption(CLI::App& app,
+                             std::optional<RecordFormat>& format) {
+  return app
+      .add_option_function<std::string>(
+          "--format",
+          [&format](const std::string& text) {
+            absl::StatusOr<RecordFormat> parsed = RecordFormat::Parse(text);
+            if (!parsed.ok()) {
+              throw CLI::ValidationError(
+                  "--format", std::string(parsed.status().message()));
+            }
+            format = *std::move(parsed);
+          },
+          "How to print records: json, raw, or a template such as '%k %s\\n'. "
+          "It takes precedence over --output")
+      ->type_name("FORMAT");
+}
+
 CLI::Option* AddDeaggregateFlag(CLI::App& app, bool& value) {
   return app.add_flag("--deaggregate", value,
                       "Decompress records, and split aggregated records into "

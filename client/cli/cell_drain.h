@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "client/cli/session.h"
-#include "client/client.h"
+#include "client/client_class.h"
 
 namespace trireme::cli {
 

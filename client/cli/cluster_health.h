@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "client/cli/console.h"
 #include "client/cli/session.h"
-#include "client/client.h"
+#include "client/client_class.h"
 #include "trireme/v1/cluster.pb.h"
 
 namespace trireme::cli {

@@ -6,9 +6,11 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "absl/time/time.h"
+#include "client/cli/record_format.h"
 #include "client/cli/session.h"
 
 namespace trireme::cli {
@@ -74,6 +76,10 @@ CLI::Option* AddDurationOption(CLI::App& app, const std::string& name,
 // --limit: 1 record or more.
 CLI::Option* AddLimitOption(CLI::App& app, uint64_t& value,
                             const std::string& help);
+
+// Adds --format. `format` stays empty if the option is not given.
+CLI::Option* AddFormatOption(CLI::App& app,
+                             std::optional<RecordFormat>& format);
 
 // --deaggregate.
 CLI::Option* AddDeaggregateFlag(CLI::App& app, bool& value);

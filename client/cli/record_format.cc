@@ -1,6 +1,6 @@
 #include "client/cli/record_format.h"
 
-#include <CLI/CLI.hpp>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -137,24 +137,6 @@ void RecordFormat::Print(std::ostream& out, absl::string_view shard_id,
     out << part.text;
     PrintTemplateValue(out, part.verb, shard_id, record);
   }
-}
-
-CLI::Option* AddFormatOption(CLI::App& app,
-                             std::optional<RecordFormat>& format) {
-  return app
-      .add_option_function<std::string>(
-          "--format",
-          [&format](const std::string& text) {
-            absl::StatusOr<RecordFormat> parsed = RecordFormat::Parse(text);
-            if (!parsed.ok()) {
-              throw CLI::ValidationError(
-                  "--format", std::string(parsed.status().message()));
-            }
-            format = *std::move(parsed);
-          },
-          "How to print records: json, raw, or a template such as '%k %s\\n'. "
-          "It takes precedence over --output")
-      ->type_name("FORMAT");
 }
 
 }  // namespace trireme::cli

@@ -3,7 +3,6 @@
 #ifndef TRIREME_CLIENT_CLI_RECORD_FORMAT_H_
 #define TRIREME_CLIENT_CLI_RECORD_FORMAT_H_
 
-#include <optional>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -12,11 +11,6 @@
 #include "absl/strings/string_view.h"
 #include "client/cli/format.h"
 #include "client/user_record.h"
-
-namespace CLI {
-class App;
-class Option;
-}  // namespace CLI
 
 namespace trireme::cli {
 
@@ -40,10 +34,6 @@ class RecordFormat {
 
   std::vector<Part> parts_;  // Empty: JSON.
 };
-
-// Adds --format. `format` stays empty if the option is not given.
-CLI::Option* AddFormatOption(CLI::App& app,
-                             std::optional<RecordFormat>& format);
 
 // A paragraph for the footer of a command that has --format.
 inline constexpr char kRecordFormatHelp[] = R"(

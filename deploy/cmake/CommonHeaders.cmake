@@ -1,6 +1,9 @@
 # Headers of others that nearly every file uses are read once for all targets:
 # a tenth of the compiler's time. Files include what they use all the same;
 # tests/tidy/lint compiles them without this.
+#
+# Each optimization level needs its own copy. GCC accepts headers that were
+# precompiled for another level, but then applies that level to the whole unit.
 set(common_headers
   <algorithm> <atomic> <functional> <map> <memory> <optional> <set> <string>
   <thread> <variant> <vector>

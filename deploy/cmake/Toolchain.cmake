@@ -1,6 +1,4 @@
 # Language level, warnings, sanitizers, output places.
-include(CheckCXXCompilerFlag)
-
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -31,14 +29,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     --param=ggc-min-expand=100)
   # So that ccache knows the precompiled headers that a file uses.
   add_compile_options(-fpch-preprocess)
-  # What -O2 sets and -O1 does not, on some versions: both use the same
-  # precompiled headers.
-  foreach(flag munroll-only-small-loops mvzeroupper)
-    check_cxx_compiler_flag(-${flag} HAS_${flag})
-    if(HAS_${flag})
-      add_compile_options(-${flag})
-    endif()
-  endforeach()
 endif()
 
 option(TRIREME_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})

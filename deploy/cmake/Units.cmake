@@ -42,11 +42,14 @@ endfunction()
 
 # For code that does no work for each record. It is quicker to build. GCC's
 # guesses about uninitialized variables need more optimization.
-set(TRIREME_COLD_OPTIONS -Og $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+set(TRIREME_COLD_OPTIONS
+    "$<$<CONFIG:Release>:-Og;$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>>")
 function(trireme_seldom_called)
   foreach(target ${ARGN})
-    target_compile_options(${target} PRIVATE
-                           "$<$<CONFIG:Release>:${TRIREME_COLD_OPTIONS}>")
+    target_compile_options(${target} PRIVATE "${TRIREME_COLD_OPTIONS}")
+    if(TARGET trireme_cold_headers)
+      target_precompile_headers(${target} REUSE_FROM trireme_cold_headers)
+    endif()
   endforeach()
 endfunction()
 

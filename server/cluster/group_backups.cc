@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/access/sha256.h"
 #include "server/api/await.h"
+#include "server/api/sha256.h"
 #include "server/encryption/data_keys.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

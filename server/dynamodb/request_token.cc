@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "server/access/sha256.h"
+#include "server/api/sha256.h"
 #include "server/dynamodb/expressions/json_fields.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

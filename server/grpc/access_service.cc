@@ -205,7 +205,7 @@ void OnSimulateAccess(
 }  // namespace
 
 AccessService::AccessService(const ServedBroker* served)
-    : UnaryService(served) {
+    : ApiService("trireme.v1.Access", served) {
   Serve("PutUser", OnPutUser);
   Serve("PutRole", OnPutRole);
   Serve("DeleteUser", OnDeleteUser);

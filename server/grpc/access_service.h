@@ -3,12 +3,12 @@
 #ifndef TRIREME_SERVER_GRPC_ACCESS_SERVICE_H_
 #define TRIREME_SERVER_GRPC_ACCESS_SERVICE_H_
 
-#include "server/grpc/unary_service.h"
-#include "trireme/v1/access.grpc.pb.h"
+#include "server/grpc/api_service.h"
+#include "trireme/v1/access.pb.h"
 
 namespace trireme {
 
-class AccessService : public UnaryService<v1::Access> {
+class AccessService : public ApiService {
  public:
   // `served` must outlive the service.
   explicit AccessService(const ServedBroker* served);

@@ -94,6 +94,18 @@ absl::StatusOr<CallAccess> CallAccess::Begin(
   return access;
 }
 
+absl::Status CallAccess::CheckTarget(FindTarget target) const {
+  if (authorizer_->IsOpenToAll()) return absl::OkStatus();
+  return authorizer_->Check(caller_, *operation_, target(operation_->acts_on));
+}
+
+std::optional<absl::Status> CallAccess::TryCheckTarget(
+    FindTarget target) const {
+  if (authorizer_->IsOpenToAll()) return absl::OkStatus();
+  return authorizer_->TryCheck(caller_, *operation_,
+                               target(operation_->acts_on));
+}
+
 absl::Status CallAccess::RetryIfNewlyClosed(absl::Status checked) const {
   const bool said_nothing =
       caller_.access_key_id.empty() && caller_.certificate_name.empty();

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -38,17 +39,20 @@ class CallAccess {
   // kAccessDenied, and what else Authorizer::Check says.
   template <typename Message>
   absl::Status Check(const Message& request) const {
-    if (authorizer_->IsOpenToAll()) return absl::OkStatus();
-    return authorizer_->Check(caller_, *operation_,
-                              AccessTargetOf(request, operation_->acts_on));
+    return CheckTarget(
+        [&](ActsOn acts_on) { return AccessTargetOf(request, acts_on); });
   }
   // See Authorizer::TryCheck.
   template <typename Message>
   std::optional<absl::Status> TryCheck(const Message& request) const {
-    if (authorizer_->IsOpenToAll()) return absl::OkStatus();
-    return authorizer_->TryCheck(caller_, *operation_,
-                                 AccessTargetOf(request, operation_->acts_on));
+    return TryCheckTarget(
+        [&](ActsOn acts_on) { return AccessTargetOf(request, acts_on); });
   }
+  // The same for a request of any type. Without authentication, `target` is not
+  // called.
+  using FindTarget = absl::FunctionRef<AccessTarget(ActsOn)>;
+  absl::Status CheckTarget(FindTarget target) const;
+  std::optional<absl::Status> TryCheckTarget(FindTarget target) const;
   // The same of a call that has begun some time ago. Unavailable when the
   // cluster asks who calls since then: who calls anew can say so.
   template <typename Message>

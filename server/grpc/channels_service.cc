@@ -238,7 +238,7 @@ void OnListChannels(
 }  // namespace
 
 ChannelsService::ChannelsService(const ServedBroker* served)
-    : UnaryService(served) {
+    : ApiService("trireme.v1.Channels", served) {
   Serve("CreateChannel", OnCreateChannel);
   Serve("UpdateChannel", OnUpdateChannel);
   Serve("DeleteChannel", OnDeleteChannel);

@@ -3,12 +3,12 @@
 #ifndef TRIREME_SERVER_GRPC_CHANNELS_SERVICE_H_
 #define TRIREME_SERVER_GRPC_CHANNELS_SERVICE_H_
 
-#include "server/grpc/unary_service.h"
-#include "trireme/v1/channels.grpc.pb.h"
+#include "server/grpc/api_service.h"
+#include "trireme/v1/channels.pb.h"
 
 namespace trireme {
 
-class ChannelsService : public UnaryService<v1::Channels> {
+class ChannelsService : public ApiService {
  public:
   // `served` must outlive the service.
   explicit ChannelsService(const ServedBroker* served);

@@ -314,7 +314,7 @@ void OnFinalizeUpgrade(
 }  // namespace
 
 ClusterService::ClusterService(const ServedBroker* served)
-    : UnaryService(served) {
+    : ApiService("trireme.v1.Cluster", served) {
   Serve("GetClusterStatus", OnGetClusterStatus);
   Serve("ReplaceNode", OnReplaceNode);
   Serve("DrainNode", OnDrainNode);

@@ -3,12 +3,12 @@
 #define TRIREME_SERVER_GRPC_CLUSTER_SERVICE_H_
 
 #include "server/broker/served_broker.h"
-#include "server/grpc/unary_service.h"
-#include "trireme/v1/cluster.grpc.pb.h"
+#include "server/grpc/api_service.h"
+#include "trireme/v1/cluster.pb.h"
 
 namespace trireme {
 
-class ClusterService : public UnaryService<v1::Cluster> {
+class ClusterService : public ApiService {
  public:
   // `served` must outlive the service.
   explicit ClusterService(const ServedBroker* served);

@@ -1,10 +1,10 @@
 // The calls of streams.proto about registered consumers, as functions that
-// UnaryService serves.
+// ApiService serves.
 #ifndef TRIREME_SERVER_GRPC_CONSUMER_CALLS_H_
 #define TRIREME_SERVER_GRPC_CONSUMER_CALLS_H_
 
 #include "absl/time/time.h"
-#include "server/grpc/unary_service.h"
+#include "server/grpc/api_service.h"
 #include "trireme/v1/streams.pb.h"
 
 namespace trireme {

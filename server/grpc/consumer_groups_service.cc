@@ -380,7 +380,7 @@ void OnDelete(UnaryCallPtr<v1::DeleteConsumerGroupRequest,
 }  // namespace
 
 ConsumerGroupsService::ConsumerGroupsService(const ServedBroker* served)
-    : UnaryService(served) {
+    : ApiService("trireme.v1.ConsumerGroups", served) {
   Serve("JoinConsumerGroup", OnJoin);
   Serve("Heartbeat", OnHeartbeat);
   Serve("Checkpoint", OnCheckpoint);

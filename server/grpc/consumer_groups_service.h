@@ -4,12 +4,12 @@
 #define TRIREME_SERVER_GRPC_CONSUMER_GROUPS_SERVICE_H_
 
 #include "server/broker/served_broker.h"
-#include "server/grpc/unary_service.h"
-#include "trireme/v1/consumer_groups.grpc.pb.h"
+#include "server/grpc/api_service.h"
+#include "trireme/v1/consumer_groups.pb.h"
 
 namespace trireme {
 
-class ConsumerGroupsService : public UnaryService<v1::ConsumerGroups> {
+class ConsumerGroupsService : public ApiService {
  public:
   // `served` must outlive the service.
   explicit ConsumerGroupsService(const ServedBroker* served);

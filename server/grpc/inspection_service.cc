@@ -115,7 +115,7 @@ void OnReadRejectedRecords(UnaryCallPtr<v1::ReadRejectedRecordsRequest,
 }  // namespace
 
 InspectionService::InspectionService(const ServedBroker* served)
-    : UnaryService(served) {
+    : ApiService("trireme.v1.Inspection", served) {
   Serve("ListAccessibleResources", OnListAccessibleResources);
   Serve("GetStreamMetrics", OnGetStreamMetrics);
   Serve("GetReaderLag", OnGetReaderLag);

@@ -2,12 +2,12 @@
 #ifndef TRIREME_SERVER_GRPC_INSPECTION_SERVICE_H_
 #define TRIREME_SERVER_GRPC_INSPECTION_SERVICE_H_
 
-#include "server/grpc/unary_service.h"
-#include "trireme/v1/inspection.grpc.pb.h"
+#include "server/grpc/api_service.h"
+#include "trireme/v1/inspection.pb.h"
 
 namespace trireme {
 
-class InspectionService : public UnaryService<v1::Inspection> {
+class InspectionService : public ApiService {
  public:
   // `served` must outlive the service.
   explicit InspectionService(const ServedBroker* served);

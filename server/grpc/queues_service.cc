@@ -305,7 +305,7 @@ void OnSettle(
 }  // namespace
 
 QueuesService::QueuesService(const ServedBroker* served)
-    : UnaryService(served) {
+    : ApiService("trireme.v1.Queues", served) {
   using Kind = v1::DeliveriesCall;
   Serve("CreateQueue", OnCreateQueue);
   Serve("UpdateQueue", OnUpdateQueue);

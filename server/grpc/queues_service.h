@@ -3,12 +3,12 @@
 #ifndef TRIREME_SERVER_GRPC_QUEUES_SERVICE_H_
 #define TRIREME_SERVER_GRPC_QUEUES_SERVICE_H_
 
-#include "server/grpc/unary_service.h"
-#include "trireme/v1/queues.grpc.pb.h"
+#include "server/grpc/api_service.h"
+#include "trireme/v1/queues.pb.h"
 
 namespace trireme {
 
-class QueuesService : public UnaryService<v1::Queues> {
+class QueuesService : public ApiService {
  public:
   // `served` must outlive the service.
   explicit QueuesService(const ServedBroker* served);

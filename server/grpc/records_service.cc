@@ -9,15 +9,13 @@
 #include "server/grpc/subscribe_call.h"
 #include "server/grpc/unary_call.h"
 #include "server/reading/read_operations.h"
+#include "trireme/v1/records.pb.h"
 
 namespace trireme {
 namespace {
 
 struct RecordOperations {
-  const ApiOperation& put_record = DeclaredOperation("kinesis:PutRecord");
   const ApiOperation& put_records = DeclaredOperation("kinesis:PutRecords");
-  const ApiOperation& get_shard_iterator =
-      DeclaredOperation("kinesis:GetShardIterator");
   const ApiOperation& get_records = DeclaredOperation("kinesis:GetRecords");
   const ApiOperation& subscribe = DeclaredOperation("kinesis:SubscribeToShard");
 };
@@ -110,61 +108,50 @@ class Refusal : public Reactor {
   }
   void OnDone() override { delete this; }
 };
-using PutsReactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
-using EventsReactor = grpc::ServerWriteReactor<grpc::ByteBuffer>;
+
+ExchangeReactor* StartPutRecordsStream(const ServedBroker& served,
+                                       grpc::CallbackServerContext* context) {
+  const RequestId id = AnswerWithId(*context);
+  const absl::StatusOr<Broker*> broker = served.Get();
+  if (!broker.ok()) return new Refusal<ExchangeReactor>(broker.status(), id);
+  absl::StatusOr<CallAccess> access = CallAccess::Begin(
+      &(*broker)->authorizer(), *context, id, Declared().put_records);
+  if (!access.ok()) return new Refusal<ExchangeReactor>(access.status(), id);
+  return new PutRecordsStream(*broker, *std::move(access), context);
+}
+
+StreamReactor* StartSubscription(const ServedBroker& served,
+                                 grpc::CallbackServerContext* context,
+                                 const grpc::ByteBuffer& request) {
+  const RequestId id = AnswerWithId(*context);
+  v1::SubscribeToShardRequest message;
+  absl::StatusOr<BegunCall> begun =
+      BeginCall(served, *context, id, Declared().subscribe, request, &message);
+  if (!begun.ok()) return new Refusal<StreamReactor>(begun.status(), id);
+  return new SubscribeCall(*std::move(begun), context, std::move(message));
+}
 
 }  // namespace
 
-grpc::ServerUnaryReactor* RecordsService::PutRecord(
-    grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
-    grpc::ByteBuffer* response) {
-  static const auto* const prototype = new PutRecordCall(OnPutRecord);
-  return prototype->Start(served_, *context, Declared().put_record, put_record_,
-                          *request, response);
-}
-
-grpc::ServerUnaryReactor* RecordsService::PutRecords(
-    grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
-    grpc::ByteBuffer* response) {
-  static const auto* const prototype = new PutRecordsCall(OnPutRecords);
-  return prototype->Start(served_, *context, Declared().put_records,
-                          put_records_, *request, response);
-}
-
-PutsReactor* RecordsService::PutRecordsStream(
-    grpc::CallbackServerContext* context) {
-  const RequestId id = AnswerWithId(*context);
-  const absl::StatusOr<Broker*> broker = served_.Get();
-  if (!broker.ok()) return new Refusal<PutsReactor>(broker.status(), id);
-  absl::StatusOr<CallAccess> access = CallAccess::Begin(
-      &(*broker)->authorizer(), *context, id, Declared().put_records);
-  if (!access.ok()) return new Refusal<PutsReactor>(access.status(), id);
-  return new trireme::PutRecordsStream(*broker, *std::move(access), context);
-}
-
-grpc::ServerUnaryReactor* RecordsService::GetShardIterator(
-    grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
-    grpc::ByteBuffer* response) {
-  static const auto* const prototype = new IteratorCall(OnGetShardIterator);
-  return prototype->Start(served_, *context, Declared().get_shard_iterator,
-                          get_shard_iterator_, *request, response);
-}
-
-grpc::ServerUnaryReactor* RecordsService::GetRecords(
-    grpc::CallbackServerContext* context, const grpc::ByteBuffer* request,
-    grpc::ByteBuffer* response) {
-  return new GetRecordsCall(served_, *context, get_records_, *request,
-                            response);
-}
-
-EventsReactor* RecordsService::SubscribeToShard(
-    grpc::CallbackServerContext* context, const grpc::ByteBuffer* request) {
-  const RequestId id = AnswerWithId(*context);
-  v1::SubscribeToShardRequest message;
-  absl::StatusOr<BegunCall> begun = BeginCall(
-      served_, *context, id, Declared().subscribe, *request, &message);
-  if (!begun.ok()) return new Refusal<EventsReactor>(begun.status(), id);
-  return new SubscribeCall(*std::move(begun), context, std::move(message));
+RecordsService::RecordsService(const ServedBroker* served)
+    : ApiService("trireme.v1.Records", served) {
+  Serve("PutRecord", OnPutRecord);
+  Serve("PutRecords", OnPutRecords);
+  AddExchange("PutRecordsStream",
+              [served](grpc::CallbackServerContext* context) {
+                return StartPutRecordsStream(*served, context);
+              });
+  Serve("GetShardIterator", OnGetShardIterator);
+  AddUnary("GetRecords", [served, metrics = served->calls().Of("GetRecords")](
+                             grpc::CallbackServerContext* context,
+                             const grpc::ByteBuffer* request,
+                             grpc::ByteBuffer* response) {
+    return new GetRecordsCall(*served, *context, metrics, *request, response);
+  });
+  AddStream("SubscribeToShard", [served](grpc::CallbackServerContext* context,
+                                         const grpc::ByteBuffer* request) {
+    return StartSubscription(*served, context, *request);
+  });
 }
 
 }  // namespace trireme

@@ -191,7 +191,7 @@ void OnDeleteSchema(
 }  // namespace
 
 SchemasService::SchemasService(const ServedBroker* served)
-    : UnaryService(served) {
+    : ApiService("trireme.v1.Schemas", served) {
   Serve("CreateSchema", OnCreateSchema);
   Serve("RegisterSchemaVersion", OnRegisterSchemaVersion);
   Serve("GetSchemaVersion", OnGetSchemaVersion);

@@ -3,12 +3,12 @@
 #ifndef TRIREME_SERVER_GRPC_SCHEMAS_SERVICE_H_
 #define TRIREME_SERVER_GRPC_SCHEMAS_SERVICE_H_
 
-#include "server/grpc/unary_service.h"
-#include "trireme/v1/schemas.grpc.pb.h"
+#include "server/grpc/api_service.h"
+#include "trireme/v1/schemas.pb.h"
 
 namespace trireme {
 
-class SchemasService : public UnaryService<v1::Schemas> {
+class SchemasService : public ApiService {
  public:
   // `served` must outlive the service.
   explicit SchemasService(const ServedBroker* served);

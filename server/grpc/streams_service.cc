@@ -489,7 +489,7 @@ void OnListTagsForResource(UnaryCallPtr<v1::ListTagsForResourceRequest,
 }  // namespace
 
 StreamsService::StreamsService(const ServedBroker* served)
-    : UnaryService(served) {
+    : ApiService("trireme.v1.Streams", served) {
   Serve("CreateStream", OnCreateStream);
   Serve("DeleteStream", OnDeleteStream);
   Serve("DescribeStream", OnDescribeStream);

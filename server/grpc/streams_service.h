@@ -4,12 +4,12 @@
 #define TRIREME_SERVER_GRPC_STREAMS_SERVICE_H_
 
 #include "server/broker/served_broker.h"
-#include "server/grpc/unary_service.h"
-#include "trireme/v1/streams.grpc.pb.h"
+#include "server/grpc/api_service.h"
+#include "trireme/v1/streams.pb.h"
 
 namespace trireme {
 
-class StreamsService : public UnaryService<v1::Streams> {
+class StreamsService : public ApiService {
  public:
   // `served` must outlive the service.
   explicit StreamsService(const ServedBroker* served);

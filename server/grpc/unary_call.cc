@@ -44,28 +44,23 @@ grpc::ServerUnaryReactor* UntypedUnaryCall::Start(
 
 void UntypedUnaryCall::Authorize(Pointer call, const CallAccess& access) {
   Broker& broker = call->broker();
-  const ApiOperation& operation = access.operation();
   if (const std::optional<SchemaTarget> schema = call->TargetSchema()) {
     const absl::Duration timeout = TimeLeft(*call->context_);
     return CheckSchemaAccess(
-        broker, access.caller(), operation, *schema, timeout,
+        broker, access.caller(), access.operation(), *schema, timeout,
         [call = std::move(call)](const absl::Status& allowed) mutable {
           RunIfAllowed(std::move(call), allowed);
         });
   }
-  Authorizer& authorizer = broker.authorizer();
-  if (authorizer.IsOpenToAll())
-    return RunIfAllowed(std::move(call), absl::OkStatus());
-  if (const auto allowed = authorizer.TryCheck(call->caller_, operation,
-                                               call->Target(operation.acts_on)))
+  const auto target = [typed = call.get()](ActsOn acts_on) {
+    return typed->Target(acts_on);
+  };
+  if (const auto allowed = access.TryCheckTarget(target))
     return RunIfAllowed(std::move(call), *allowed);
   const absl::Duration timeout = TimeLeft(*call->context_);
-  broker.router().Refresh(timeout, [call = std::move(call), &authorizer,
-                                    &operation](absl::Status status) mutable {
-    if (status.ok()) {
-      status = authorizer.Check(call->caller_, operation,
-                                call->Target(operation.acts_on));
-    }
+  broker.router().Refresh(timeout, [call = std::move(call), access,
+                                    target](absl::Status status) mutable {
+    if (status.ok()) status = access.CheckTarget(target);
     RunIfAllowed(std::move(call), status);
   });
 }

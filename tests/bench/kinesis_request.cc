@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
-#include "server/access/sha256.h"
+#include "server/api/sha256.h"
 #include "server/aws/message_writer.h"
 #include "storage/base/check.h"
 #include "tests/bench/load.h"

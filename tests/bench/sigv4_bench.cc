@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "server/access/sha256.h"
+#include "server/api/sha256.h"
 #include "server/aws/identity/canonical_request.h"
 #include "server/aws/identity/sigv4.h"
 #include "storage/base/check.h"

@@ -12,7 +12,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
-#include "server/access/sha256.h"
+#include "server/api/sha256.h"
 
 namespace trireme {
 

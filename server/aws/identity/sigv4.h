@@ -19,7 +19,7 @@
 
 #include "absl/time/time.h"
 #include "server/access/access_keys.h"
-#include "server/access/sha256.h"
+#include "server/api/sha256.h"
 #include "server/aws/aws_error.h"
 #include "server/aws/identity/presented_signature.h"
 #include "server/aws/identity/signing_keys.h"

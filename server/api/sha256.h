@@ -1,6 +1,6 @@
 // SHA-256 and HMAC-SHA256, as AWS's signatures use them.
-#ifndef TRIREME_SERVER_ACCESS_SHA256_H_
-#define TRIREME_SERVER_ACCESS_SHA256_H_
+#ifndef TRIREME_SERVER_API_SHA256_H_
+#define TRIREME_SERVER_API_SHA256_H_
 
 #include <array>
 #include <cstdint>
@@ -24,4 +24,4 @@ std::string ToHex(const Sha256Digest& digest);
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_ACCESS_SHA256_H_
+#endif  // TRIREME_SERVER_API_SHA256_H_

@@ -1,4 +1,4 @@
-#include "server/access/sha256.h"
+#include "server/api/sha256.h"
 
 #include <openssl/evp.h>
 
