@@ -1,5 +1,9 @@
 #include "storage/base/logging.h"
 
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "spdlog/spdlog.h"
 
 namespace trireme {
@@ -21,11 +25,27 @@ spdlog::level::level_enum LevelOf(LogLevel level) {
   return spdlog::level::critical;
 }
 
+// A text may quote a client, which must not be able to add a line to the log or
+// to control the reader's terminal.
+std::string EscapeControlCharacters(absl::string_view text) {
+  std::string line;
+  for (const char& c : text) {
+    if (absl::ascii_iscntrl(static_cast<unsigned char>(c))) {
+      line += absl::CHexEscape(absl::string_view(&c, 1));
+    } else {
+      line += c;
+    }
+  }
+  return line;
+}
+
 }  // namespace
 
 void Log(LogLevel level, absl::string_view text) {
-  spdlog::default_logger_raw()->log(
-      LevelOf(level), spdlog::string_view_t(text.data(), text.size()));
+  spdlog::logger* const logger = spdlog::default_logger_raw();
+  if (!logger->should_log(LevelOf(level))) return;
+  const std::string line = EscapeControlCharacters(text);
+  logger->log(LevelOf(level), spdlog::string_view_t(line));
 }
 
 void EndLogging() { spdlog::shutdown(); }
