@@ -3,7 +3,9 @@
 #include <memory>
 #include <string>
 
+#include "client/client.h"
 #include "gmock/gmock.h"
+#include "server/api/start_gate.h"
 #include "server/grpc/grpc_server.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/grpc/raw_call.h"
@@ -79,6 +81,32 @@ TEST_F(GrpcServerStartTest, ReflectionDescribesEveryServiceItLists) {
             ->DebugString();
     EXPECT_THAT(described, HasSubstr("file_descriptor_response")) << service;
   }
+}
+
+TEST(GrpcStartGateTest, OnlyAClientWithoutAnotherNodeIsHeld) {
+  ManualClock clock;  // It stands still, so a held call stays held.
+  Timers timers(&clock);
+  StartGate gate(&timers);
+  const auto server =
+      GrpcServer::Start({.address = "127.0.0.1:0", .gate = &gate});
+  ASSERT_OK(server);
+  const auto list_streams = [&](size_t addresses, absl::Duration timeout) {
+    client::ClientOptions options;
+    options.endpoints.assign(addresses,
+                             "127.0.0.1:" + std::to_string((*server)->port()));
+    const auto client = client::Client::Create(options);
+    const client::Endpoint& endpoint = (*client)->endpoints().current();
+    EXPECT_OK(endpoint.Connect("ListStreams", absl::Minutes(1)));
+    grpc::ClientContext context;
+    context.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
+    endpoint.Identify(&context);
+    v1::ListStreamsResponse response;
+    return endpoint.streams->ListStreams(&context, {}, &response);
+  };
+  EXPECT_EQ(ReasonIn(list_streams(2, absl::Minutes(1))), "NodeStarting");
+  EXPECT_EQ(list_streams(1, absl::Milliseconds(200)).error_code(),
+            grpc::StatusCode::DEADLINE_EXCEEDED);
+  gate.Open();
 }
 
 }  // namespace
