@@ -5,7 +5,9 @@ phase() {
   local -r name=$1 start=$SECONDS
   local status=0
   "${@:2}" || status=$?
-  printf 'time: %2d min %02d s  %s\n' $(((SECONDS - start) / 60)) \
-    $(((SECONDS - start) % 60)) "$name" | tee -a "${TRIREME_PHASES:-/dev/null}"
+  print_time $((SECONDS - start)) "$name" | tee -a "${TRIREME_PHASES:-/dev/null}"
   return "$status"
 }
+
+# print_time SECONDS NAME
+print_time() { printf 'time: %2d min %02d s  %s\n' $(($1 / 60)) $(($1 % 60)) "$2"; }

@@ -53,14 +53,15 @@ target_link_libraries(cluster_test PRIVATE trireme_warnings GTest::gmock
                       trireme_free_ports nlohmann_json::nlohmann_json)
 target_compile_definitions(cluster_test PRIVATE
   COMPOSE_PATH="${CMAKE_SOURCE_DIR}/deploy/docker-compose.yml")
-set(cluster_limits PROCESSORS 2 TIMEOUT 180)
+# They start first, because smaller tests would take every slot that becomes free.
+set(cluster_limits PROCESSORS 2 COST 70 TIMEOUT 180)
 if(TRIREME_SANITIZE STREQUAL "thread")
-  set(cluster_limits PROCESSORS 4 TIMEOUT 900)
+  set(cluster_limits PROCESSORS 4 COST 70 TIMEOUT 900)
 elseif(TRIREME_SANITIZE)
-  set(cluster_limits PROCESSORS 2 TIMEOUT 600)
+  set(cluster_limits PROCESSORS 2 COST 70 TIMEOUT 600)
 endif()
 gtest_discover_tests(cluster_test DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS cluster ${cluster_limits} COST 10)
+  PROPERTIES LABELS cluster ${cluster_limits})
 
 if(TRIREME_ALL_TESTS)
   # Skipped where there is no MinIO.
@@ -92,7 +93,7 @@ target_compile_definitions(examples_test PRIVATE
   ORDER_ENRICHMENT_PATH="$<TARGET_FILE:order_enrichment>")
 add_dependencies(examples_test ad_conversion order_enrichment)
 gtest_discover_tests(examples_test DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS cluster ${cluster_limits} COST 10)
+  PROPERTIES LABELS cluster ${cluster_limits})
 
 # cluster_soak --minutes 10 [--seed S]; not in ctest.
 add_executable(cluster_soak soak/cluster_soak.cc)

@@ -1,6 +1,7 @@
 #include "tests/cluster/history.h"
 
 #include <algorithm>
+#include <cstring>
 #include <optional>
 #include <utility>
 
@@ -18,11 +19,15 @@ constexpr size_t kFindingsMax = 12;
 std::string DataOf(uint64_t id, size_t bytes) {
   std::string data = absl::StrCat(id, ":");
   uint64_t state = id * 0x9E3779B97F4A7C15 + 1;
-  while (data.size() < bytes) {
+  const size_t start = data.size();
+  data.resize(std::max(start, bytes));
+  for (size_t i = start; i < bytes; i += sizeof(state)) {
     state ^= state << 13;
     state ^= state >> 7;
     state ^= state << 17;
-    data.push_back(static_cast<char>('a' + state % 26));
+    // Eight printable characters, with five random bits in each.
+    const uint64_t letters = (state & 0x1F1F1F1F1F1F1F1F) | 0x4040404040404040;
+    std::memcpy(&data[i], &letters, std::min(sizeof(letters), bytes - i));
   }
   return data;
 }

@@ -1,9 +1,9 @@
 # Every command and every public RPC against a cluster that is configured for
 # production (docs/internals/testing.md#the-production-profile).
 add_executable(rpc_call rpc_call.cc)
-target_link_libraries(rpc_call PRIVATE trireme_warnings trireme_storage
+target_link_libraries(rpc_call PRIVATE trireme_warnings absl::strings
                       gRPC::grpc++ protobuf::libprotobuf)
-trireme_unoptimized(rpc_call)
+trireme_seldom_called(rpc_call)
 add_dependencies(rpc_call trireme triremed)
 
 # Each file has a cluster of its own.
@@ -28,7 +28,5 @@ add_test(NAME dev_addresses COMMAND ${CMAKE_SOURCE_DIR}/tests/compat/isolated
   /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/dev_addresses.py)
 set_tests_properties(dev_addresses PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120
   ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-# It makes thousands of calls, so it starts first.
-set_tests_properties(production_authorization PROPERTIES COST 200 TIMEOUT 900)
-set_tests_properties(production_backups production_busy_backup
-  production_disasters PROPERTIES COST 60 TIMEOUT 900)
+set_tests_properties(production_authorization production_backups
+  production_busy_backup production_disasters PROPERTIES COST 60 TIMEOUT 900)

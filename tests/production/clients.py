@@ -11,6 +11,7 @@ import http.client
 import json
 import os
 import re
+import select
 import ssl
 import subprocess
 import time
@@ -90,33 +91,96 @@ class CallError(AssertionError):
     """The message begins with the exit code, or the name of the status or error."""
 
 
+class HttpsConnection(http.client.HTTPSConnection):
+    is_between_calls = True
+
+    def call(self, seconds, *request):
+        self.is_between_calls = False
+        self.timeout = seconds
+        if self.sock:
+            self.sock.settimeout(seconds)
+        self.request(*request)
+        response = self.getresponse()
+        if "eventstream" in response.getheader("content-type", ""):
+            return response.status, "{}"  # It would not end.
+        body = response.read().decode()
+        self.is_between_calls = True
+        return response.status, body
+
+    def is_reusable(self):
+        """An idle socket becomes readable when the node closes it."""
+        if not (self.is_between_calls and self.sock):
+            return False
+        poll = select.poll()
+        poll.register(self.sock, select.POLLIN)
+        return not poll.poll(0)
+
+
+class RpcConnection:
+    """A process of rpc_call, which makes one gRPC call after another."""
+
+    def __init__(self, cluster, address):
+        program = cluster.bin / "rpc_call"
+        self.process = subprocess.Popen(
+            [program, surface.PROTO_DIRECTORY, address, cluster.authority],
+            text=True,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
+        self.is_between_calls = True
+
+    def write(self, line):
+        print(line, file=self.process.stdin, flush=True)
+
+    def read(self):
+        line = self.process.stdout.readline()
+        if not line:
+            raise RuntimeError(f"rpc_call has ended with {self.process.wait()}")
+        return line.strip()
+
+    def is_reusable(self):
+        return self.is_between_calls
+
+    def close(self):
+        with self.process:
+            self.process.kill()
+
+
 class Stream:
     """A gRPC call in progress."""
 
-    def __init__(self, process, on_response):
-        self.process = process
+    def __init__(self, connection, method, token, on_response):
+        self.connection = connection
         self.on_response = on_response
+        self.is_sending = self.is_receiving = True
+        connection.is_between_calls = False
+        connection.write(" ".join([*surface.rpcs()[method], token]))
 
     def send(self, **request):
-        print(json.dumps(request), file=self.process.stdin, flush=True)
+        self.connection.write(json.dumps(request))
 
     def end_requests(self):
-        self.process.stdin.close()
+        if self.is_sending:
+            self.is_sending = False
+            self.connection.write("")
 
     def __iter__(self):
         return self
 
     def __next__(self):
-        if line := self.process.stdout.readline().strip():
+        if not self.is_receiving:
+            raise StopIteration
+        if line := self.connection.read():
             self.on_response()
             return json.loads(line)
+        self.is_receiving = False
         self.end_requests()
-        message = self.process.stdout.read()
-        code = self.process.wait()
-        if code < 0:
-            raise RuntimeError(f"rpc_call was ended by signal {-code}")
-        if code > 0:
-            raise CallError(f"{STATUS_NAMES.split()[code]}: {message}")
+        code, _, message = self.connection.read().partition(" ")
+        name = STATUS_NAMES.split()[int(code)]
+        # A channel that could not connect would fail the next call, too.
+        self.connection.is_between_calls = name != "UNAVAILABLE"
+        if name != "OK":
+            raise CallError(f"{name}: {base64.b64decode(message).decode()}")
         raise StopIteration
 
 
@@ -158,8 +222,6 @@ class Client:
             environment["AWS_ACCESS_KEY_ID"] = self.key.id
             environment["AWS_SECRET_ACCESS_KEY"] = self.key.secret
             environment["AWS_SESSION_TOKEN"] = self.key.session_token
-        if self.token or self.key:
-            environment["RPC_TOKEN"] = self.token or self.key.token()
         return environment
 
     def connection_flags(self, timeout):
@@ -231,14 +293,11 @@ class Client:
 
     @contextlib.contextmanager
     def stream(self, method, **first_request):
-        file, full_name = surface.rpcs()[method]
-        words = [
-            self.cluster.bin / "rpc_call",
-            *(surface.PROTO_DIRECTORY, file),
-            *(self.next_node().address, self.cluster.authority, full_name),
-        ]
-        with self._spawn(words) as process:
-            stream = Stream(process, on_response=lambda: self.used.add(method))
+        address = self.next_node().address
+        token = self.token or (self.key.token() if self.key else "")
+        connect = functools.partial(RpcConnection, self.cluster, address)
+        with self.cluster.connections.use(address, connect) as connection:
+            stream = Stream(connection, method, token, lambda: self.used.add(method))
             stream.send(**first_request)
             yield stream
 
@@ -263,15 +322,9 @@ class Client:
 
     def _request(self, address, method, path, body, headers):
         context = tls_context(self.cluster.authority)
-        connection = http.client.HTTPSConnection(
-            address, context=context, timeout=self.http_seconds
-        )
-        with contextlib.closing(connection):
-            connection.request(method, path, body, headers)
-            response = connection.getresponse()
-            if "eventstream" in response.getheader("content-type", ""):
-                return response.status, "{}"  # It would not end.
-            return response.status, response.read().decode()
+        connect = functools.partial(HttpsConnection, address, context=context)
+        with self.cluster.connections.use(address, connect) as connection:
+            return connection.call(self.http_seconds, method, path, body, headers)
 
     def api(self, method, **request):
         """Calls a gRPC method through the JSON API of the operations port."""

@@ -16,11 +16,13 @@ import sys
 import tempfile
 
 from clients import Client, Key
+from connections import Connections
 from processes import die_with_parent, free_port, wait_for
 
 ROUND_TRIP_MS = 4
 FOUNDERS = 3
 STOP_SECONDS = 30
+IDLE_SECONDS = 60
 LOG_TAIL_BYTES = 6000
 
 
@@ -111,6 +113,7 @@ class Node:
         return {key: value for key, value in configuration.items() if value is not None}
 
     def start(self, *flags):
+        self.cluster.connections.close()
         path = self.data.with_suffix(".yaml")
         path.write_text(json.dumps(self.configuration()))  # JSON is YAML, too.
         with self.log.open("ab") as log:
@@ -123,17 +126,19 @@ class Node:
             )
 
     def signal(self, number):
+        # The signal may end the node, or make it load another certificate.
+        self.cluster.connections.close()
         self.process.send_signal(number)
 
     def kill(self):
-        self.process.kill()
+        self.signal(signal.SIGKILL)
         self.process.wait()
         self.process = None
 
     def stop(self):
         """Stops the node with SIGTERM, and raises unless it exits with 0."""
+        self.signal(signal.SIGTERM)
         process, self.process = self.process, None
-        process.terminate()
         process.send_signal(signal.SIGCONT)
         try:
             code = process.wait(STOP_SECONDS)
@@ -148,6 +153,8 @@ class Node:
 
 
 class Cluster:
+    idle_seconds = IDLE_SECONDS
+
     def __init__(self, binaries, round_trip_ms=ROUND_TRIP_MS):
         self.bin = pathlib.Path(binaries).resolve()
         self.round_trip_ms = round_trip_ms
@@ -162,6 +169,7 @@ class Cluster:
         self.nodes = []
         self.proxies = []
         self.users = 0
+        self.connections = Connections(self.idle_seconds)
 
         offline = Client(self, None)
         offline.local("cert authority", "--dir", self.certificates)
@@ -221,8 +229,11 @@ class Cluster:
                 for each in self.running():
                     if each.process.poll() is not None:
                         raise RuntimeError(f"node {each.number} has exited")
-                status = client.attempt("cluster status", "--check", timeout="2s")
-                return status.returncode == 0
+                # Only --check responds immediately, and only --wait polls by itself.
+                return any(
+                    client.attempt("cluster status", flag, timeout="2s").returncode == 0
+                    for flag in ("--check", "--wait")
+                )
 
             wait_for(f"node {node.number} to report a healthy cluster", is_healthy)
 
@@ -249,7 +260,7 @@ class Cluster:
         client = Client(self, Key(made["AccessKeyId"], made["SecretAccessKey"]), name)
         # A node accepts a key once it has applied it, and this read waits for that.
         for node in self.running():
-            self.root.through(node).cli("key list")
+            self.root.through(node).rpc("Access/ListUsers")
         return client
 
     def print_logs(self):
@@ -257,19 +268,23 @@ class Cluster:
             tail = log.read_bytes()[-LOG_TAIL_BYTES:].decode(errors="replace")
             print(f"--- the end of {log.name}:\n{tail}", flush=True)
 
-    def close(self):
+    def stop(self):
         """Raises if a node has crashed or does not stop cleanly."""
+        for node in self.running():
+            node.signal(signal.SIGTERM)
+        for node in self.running():
+            node.stop()
+
+    def close(self):
         try:
-            for node in self.running():
-                node.signal(signal.SIGTERM)
-            for node in self.running():
-                node.stop()
+            self.stop()
         except BaseException:
             self.print_logs()
             raise
         finally:
             for node in self.running():
                 node.kill()
+            self.connections.close()
             for proxy in self.proxies:
                 proxy.kill()
                 proxy.wait()

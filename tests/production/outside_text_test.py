@@ -18,6 +18,7 @@ import valid_requests
 from clients import COMMAND_SECONDS, Key, as_bytes
 from issuer import Issuer
 from ports import Ports
+from processes import wait_for
 from production import ProductionTest, events
 from tenant import Tenant
 from valid_requests import CLUSTER_NAME, NEW_NAME, VERSION
@@ -208,10 +209,7 @@ class OutsideTextTest(ProductionTest):
     def stop_all_nodes(self):
         """It raises if one of the processes had crashed."""
         self.ports.close()
-        for node in self.cluster.nodes:
-            node.process.terminate()
-        for node in self.cluster.nodes:
-            node.stop()
+        self.cluster.stop()
 
     def test_no_request_harms_a_node(self):
         for seed in self.seeds():
@@ -240,6 +238,22 @@ class OutsideTextTest(ProductionTest):
             self.assertEqual(self.send(call, Key(key.id + text, key.secret)), 401)
             self.assertEqual(self.send(call, Key(key.id, key.secret + text)), 401)
         self.assertEqual(self.send(call, key), 200)
+
+    def test_a_name_cannot_add_a_line_to_the_log(self):
+        self.root.api(
+            "ConsumerGroups/JoinConsumerGroup",
+            stream_name="witness",
+            group_name="silent",
+            worker_id="a\r\nforged\x1b[2J é",
+            settings={"lease_duration_ms": 1000},
+        )
+
+        def logged():
+            logs = b"".join(node.log.read_bytes() for node in self.cluster.nodes)
+            return re.search(rb"(?s)removing worker '([^']*forged.*?)'", logs)
+
+        name = wait_for("the worker's removal", logged)[1].decode()
+        self.assertEqual(name, r"a\r\nforged\x1b[2J é")
 
     def command(self, *words, stdin="", **variables):
         """The exit code and the error output. A crash has a negative code."""

@@ -1,11 +1,11 @@
-// rpc_call makes one gRPC call over TLS, knowing only the .proto files:
+// rpc_call makes gRPC calls over TLS, knowing only the .proto files:
 //
-//   rpc_call PROTO_DIRECTORY PROTO_FILE ADDRESS CA_FILE METHOD
+//   rpc_call PROTO_DIRECTORY ADDRESS CA_FILE
 //
-// It sends each line of its input as a request in protobuf's JSON, and prints
-// each response as a line of JSON. An empty line follows the last response.
-// When the input has ended too, it prints the error message, if any, and exits
-// with the gRPC status code. RPC_TOKEN in the environment is the bearer token.
+// The input of each call is a line "PROTO_FILE METHOD [BEARER_TOKEN]", one line
+// for each request in protobuf's JSON, and an empty line. Its output is one
+// line of JSON for each response, an empty line, and a line with the status
+// code and the error message in Base64.
 #include <google/protobuf/compiler/importer.h>
 #include <google/protobuf/descriptor_database.h>
 #include <google/protobuf/dynamic_message.h>
@@ -22,7 +22,10 @@
 #include <memory>
 #include <sstream>
 #include <string>
+#include <vector>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_split.h"
 #include "storage/base/check.h"
 
 namespace {
@@ -37,23 +40,26 @@ class Call
  public:
   explicit Call(const protobuf::MethodDescriptor* method) : method_(method) {}
 
-  grpc::Status Run(const std::shared_ptr<grpc::Channel>& channel) {
+  grpc::Status Run(const std::shared_ptr<grpc::Channel>& channel,
+                   const std::string& token) {
     context_.set_deadline(std::chrono::system_clock::now() + kTimeout);
-    if (const char* const token = std::getenv("RPC_TOKEN"))
-      context_.AddMetadata("authorization", std::string("Bearer ") + token);
+    if (!token.empty())
+      context_.AddMetadata("authorization", "Bearer " + token);
     grpc::GenericStub stub(channel);
     stub.PrepareBidiStreamingCall(
         &context_,
         "/" + method_->service()->full_name() + "/" + method_->name(), {},
         this);
+    std::future<grpc::Status> status = status_.get_future();
     AddHold();
     StartRead(&response_);
     StartCall();
-    for (std::string line; std::getline(std::cin, line) && Send(line);) {
-    }
+    bool is_open = true;
+    for (std::string line; std::getline(std::cin, line) && !line.empty();)
+      is_open = is_open && Send(line);
     StartWritesDone();
     RemoveHold();
-    return status_.get_future().get();
+    return status.get();
   }
 
  private:
@@ -76,7 +82,7 @@ class Call
     return written.get();
   }
 
-  // The promise is moved, because Send replaces it as soon as it has a value.
+  // The promises are moved, because each may be gone as soon as it has a value.
   void OnWriteDone(bool ok) override {
     std::promise<bool>(std::move(written_)).set_value(ok);
   }
@@ -97,7 +103,7 @@ class Call
   }
 
   void OnDone(const grpc::Status& status) override {
-    status_.set_value(status);
+    std::promise<grpc::Status>(std::move(status_)).set_value(status);
   }
 
   const protobuf::MethodDescriptor* const method_;
@@ -123,20 +129,26 @@ std::shared_ptr<grpc::Channel> Connect(const char* address,
 }  // namespace
 
 int main(int argc, char** argv) {
-  CHECK(argc == 6, "usage: PROTO_DIRECTORY PROTO_FILE ADDRESS CA_FILE METHOD");
+  CHECK(argc == 4, "usage: PROTO_DIRECTORY ADDRESS CA_FILE");
   protobuf::compiler::DiskSourceTree sources;
   sources.MapPath("", argv[1]);
   protobuf::DescriptorPoolDatabase well_known(
       *protobuf::DescriptorPool::generated_pool());
   protobuf::compiler::SourceTreeDescriptorDatabase files(&sources, &well_known);
   const protobuf::DescriptorPool pool(&files);
-  CHECK(pool.FindFileByName(argv[2]) != nullptr, argv[2]);
-  const protobuf::MethodDescriptor* const method =
-      pool.FindMethodByName(argv[5]);
-  CHECK(method != nullptr, argv[5]);
-  Call call(method);
-  const grpc::Status status = call.Run(Connect(argv[3], argv[4]));
-  std::cout << status.error_message() << std::flush;
-  // gRPC's threads may still be leaving the call, and its shutdown is slow.
-  std::_Exit(status.error_code());
+  const auto channel = Connect(argv[2], argv[3]);
+  for (std::string line; std::getline(std::cin, line);) {
+    std::vector<std::string> words =
+        absl::StrSplit(line, absl::MaxSplits(' ', 2));
+    words.resize(3);
+    CHECK(pool.FindFileByName(words[0]) != nullptr, line);
+    const protobuf::MethodDescriptor* const method =
+        pool.FindMethodByName(words[1]);
+    CHECK(method != nullptr, line);
+    const grpc::Status status = Call(method).Run(channel, words[2]);
+    std::cout << status.error_code() << ' '
+              << absl::Base64Escape(status.error_message()) << '\n'
+              << std::flush;
+  }
+  std::_Exit(0);  // gRPC's shutdown is slow.
 }

@@ -5,7 +5,6 @@ Usage: stored_release_check.py RELEASE
 See docs/internals/testing.md#stored-releases.
 """
 
-import http.client
 import json
 import sys
 import tarfile
@@ -13,8 +12,7 @@ import unittest
 from typing import Any
 
 import releases
-from clients import CallError, Client, Key, tls_context
-from deployment import Cluster
+from clients import CallError, Client, Key
 from production import ProductionTest, decoded, events
 from stored_release import (
     ARCHIVES,
@@ -39,28 +37,6 @@ def known_part(actual: Any, expected: Any) -> Any:
     return actual
 
 
-class KeepAliveClient(Client):
-    """It reuses connections, because TLS handshakes would take most of the time."""
-
-    def __init__(self, cluster: Cluster, key: Key) -> None:
-        super().__init__(cluster, key)
-        self.connections: dict[str, http.client.HTTPSConnection] = {}
-
-    def _request(self, address: str, *request: Any) -> tuple[int, str]:
-        if address not in self.connections:
-            context = tls_context(self.cluster.authority)
-            self.connections[address] = http.client.HTTPSConnection(
-                address, context=context, timeout=self.http_seconds
-            )
-        self.connections[address].request(*request)
-        response = self.connections[address].getresponse()
-        return response.status, response.read().decode()
-
-    def disconnect(self) -> None:
-        while self.connections:
-            self.connections.popitem()[1].close()
-
-
 class StoredReleaseTest(ProductionTest):
     release = ""
 
@@ -75,8 +51,7 @@ class StoredReleaseTest(ProductionTest):
         with tarfile.open(path) as archive:
             archive.extractall(cls.cluster.directory)
         key = Key(*cls.cluster.access_keys.read_text().split())
-        cls.cluster.root = KeepAliveClient(cls.cluster, key)
-        cls.addClassCleanup(cls.cluster.root.disconnect)
+        cls.cluster.root = Client(cls.cluster, key)
         cls.expected = json.loads((cls.cluster.directory / "expected.json").read_text())
         for _, buckets in cls.expected["lakes"]:
             for bucket in buckets:
@@ -137,20 +112,13 @@ class StoredReleaseTest(ProductionTest):
                 self.assertCountEqual(self.delivered(bucket, len(lines)), lines)
         return records
 
-    def stop(self) -> None:
-        self.root.disconnect()
-        for node in self.cluster.nodes:
-            node.process.terminate()
-        for node in self.cluster.nodes:
-            node.stop()
-
     def test_everything_is_there_and_the_cluster_continues(self) -> None:
         self.cluster.start()
         self.assert_stored_state()
         self.assertTrue(self.root.cli("cluster finalize-upgrade")["Finalized"])
         self.assert_clients_resume()
         records = self.write_more()
-        self.stop()
+        self.cluster.stop()
         self.cluster.start()
         self.assert_records(records)
         self.assertTrue(self.root.cli("cluster verify")["Same"])
@@ -163,7 +131,7 @@ class StoredReleaseTest(ProductionTest):
         self.root.text("backup restore", backup, "flushed-secrets", "--as", "copy")
         original = self.expected["records"]["flushed-secrets"]
         self.assert_records({"copy": original})
-        self.stop()
+        self.cluster.stop()
         for node in self.cluster.nodes:
             node.wipe()
         for path in self.objects("."):

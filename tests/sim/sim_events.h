@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -25,8 +26,9 @@ class Events {
   Micros now() const { return now_; }
 
   void At(Micros time, Run run) {
-    heap_.push_back({std::max(time, now_), next_number_++, std::move(run)});
-    std::push_heap(heap_.begin(), heap_.end(), Later);
+    heap_.push_back({std::max(time, now_), next_number_++,
+                     std::make_unique<Run>(std::move(run))});
+    std::push_heap(heap_.begin(), heap_.end(), Later());
   }
   void After(Micros delay, Run run) { At(now_ + delay, std::move(run)); }
 
@@ -40,19 +42,21 @@ class Events {
   struct Event {
     Micros time;
     uint64_t number;
-    Run run;
+    std::unique_ptr<Run> run;  // The heap moves a pointer much faster.
   };
 
-  static bool Later(const Event& a, const Event& b) {
-    return a.time != b.time ? a.time > b.time : a.number > b.number;
-  }
+  struct Later {
+    bool operator()(const Event& a, const Event& b) const {
+      return a.time != b.time ? a.time > b.time : a.number > b.number;
+    }
+  };
 
   void RunNext() {
-    std::pop_heap(heap_.begin(), heap_.end(), Later);
+    std::pop_heap(heap_.begin(), heap_.end(), Later());
     Event event = std::move(heap_.back());
     heap_.pop_back();
     now_ = event.time;
-    event.run();
+    (*event.run)();
   }
 
   Micros now_ = 0;

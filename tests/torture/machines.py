@@ -14,6 +14,8 @@ EXITS_BEFORE_WIPE = 3
 
 
 class Machines(Cluster):
+    idle_seconds = 0  # A fault can break a connection without closing it.
+
     def __init__(self, binaries, report):
         """`report` is told of each exit that no fault explains."""
         create_network()
