@@ -114,6 +114,8 @@ struct GroupLoopOptions {
   // yes. Empty: entries are never compressed.
   std::function<bool()> may_compress;
   size_t compressed_batch_bytes_min = kCompressedBatchBytesMin;
+  // Rejects a command that would stop every replica once it was committed.
+  absl::Status (*check_command)(absl::string_view) = nullptr;
 };
 
 class GroupLoop final : public Replicas, public EnvelopeReceiver {

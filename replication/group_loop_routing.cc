@@ -17,9 +17,10 @@ void GroupLoop::Propose(Proposal proposal) {
         MakeError(ErrorReason::kNoLeader,
                   absl::StrCat("replication group ", pending.group.value(),
                                " does not exist on this node yet; try again"));
-  } else {
-    refusal = AdmitTo(&pending);
+  } else if (options_.check_command && !pending.body->command.empty()) {
+    refusal = options_.check_command(pending.body->command);
   }
+  if (refusal.ok()) refusal = AdmitTo(&pending);
   if (refusal.ok()) return inbox_.PushProposal(std::move(pending));
   ProposalOutcome outcome;
   outcome.status = std::move(refusal);

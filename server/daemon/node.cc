@@ -176,6 +176,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   loop_options.log_own_leaderships_only = options.log_own_leaderships_only;
   loop_options.put_limits =
       PutLimitsOf(options.limits, &node->state_->catalog());
+  loop_options.check_command = StateMachine::CheckCommand;
   if (options.state.compresses)
     loop_options.may_compress = CompressionGate(&node->state_->catalog());
   const auto on_fatal = [node = node.get()](absl::Status why) {

@@ -149,6 +149,15 @@ absl::Status StateMachine::PutBatches(
 
 // --- commands ---
 
+absl::Status StateMachine::CheckCommand(absl::string_view bytes) {
+  v1::Command command;
+  if (command.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return absl::OkStatus();
+  return MakeError(ErrorReason::kValidation,
+                   "cannot store the request; check that all of its text is "
+                   "valid UTF-8");
+}
+
 absl::StatusOr<ApplyResult> StateMachine::ApplyCommand(
     const CommittedEntry& entry, absl::string_view bytes, int64_t stamp_ms) {
   const auto command = std::make_shared<v1::Command>();

@@ -78,6 +78,10 @@ class StateMachine : public ReplicatedState {
       const std::string& directory, const StateMachineOptions& options);
   ~StateMachine() override;
 
+  // Whether a serialized command can be parsed. Protobuf serializes text that
+  // is not UTF-8, but does not parse it. Errors: kValidation.
+  static absl::Status CheckCommand(absl::string_view bytes);
+
   // ReplicatedState
   absl::StatusOr<ApplyResult> Apply(const CommittedEntry& entry) override;
   AppliedPosition Applied(GroupId group) const override;

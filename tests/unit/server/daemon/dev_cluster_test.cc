@@ -128,6 +128,15 @@ TEST_F(DevClusterTest, AnyNodeTakesAPutAndAnyNodeReadsItBack) {
   }
 }
 
+TEST_F(DevClusterTest, ACommandThatNoReplicaCouldParseIsNotProposed) {
+  v1::Command command;
+  command.mutable_create_stream()->set_name("\xff");
+  EXPECT_EQ(ReasonOf(ProposeCommand(0, kMetaGroup, command).status),
+            ErrorReason::kValidation);
+  OpenShard();
+  EXPECT_GT(Put(0, "the cluster still serves"), 0u);
+}
+
 TEST_F(DevClusterTest, ARestartKeepsWhatWasAcknowledged) {
   OpenShard();
   std::vector<std::string> sent;
