@@ -100,9 +100,10 @@ target_link_libraries(trireme_sample_records
 
 # The code of the command line that runs for each record.
 trireme_sources(sources cli/bench/bench_readers cli/bench/bench_tally
-  cli/bench/bench_writers cli/json_text cli/lambda/handler_response
-  cli/lambda/lambda_event cli/lambda/lambda_function cli/put_input cli/put_tally
-  cli/record_format cli/standard_output cli/user_records)
+  cli/bench/bench_writers cli/format cli/json_text cli/lambda/handler_response
+  cli/lambda/lambda_event cli/lambda/lambda_function cli/latency cli/put_input
+  cli/put_tally cli/record_format cli/shard_program cli/standard_output
+  cli/user_records)
 add_library(trireme_cli_path OBJECT ${sources})
 trireme_sources(main cli/main)
 # The rest of the command line, all but main: tests run its commands in their
@@ -123,6 +124,6 @@ add_executable(trireme ${main})
 target_link_libraries(trireme PRIVATE trireme_cli trireme_warnings
                       OpenSSL::Crypto)
 trireme_link_first(trireme trireme_client trireme_cli_path trireme_text
-                   trireme_processes)
+                   trireme_processes trireme_sample_records)
 
 add_subdirectory(examples)
