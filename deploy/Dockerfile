@@ -26,11 +26,10 @@ COPY storage storage
 COPY replication replication
 COPY client client
 COPY server server
-# What triremed uses of RocksDB is half of its library.
-RUN cmake --preset release -DBUILD_TESTING=OFF -DTRIREME_ROCKSDB=RocksDB::rocksdb \
- && cmake --build build --target triremed trireme
+RUN cmake --preset image && cmake --build build-image --target triremed trireme
 COPY deploy/image_files deploy/image_files
-RUN deploy/image_files build/image /base-packages build/bin/triremed build/bin/trireme
+RUN deploy/image_files build/image /base-packages \
+    build-image/bin/triremed build-image/bin/trireme
 
 FROM ${DEBIAN}
 COPY --from=build /src/build/image/ /

@@ -31,6 +31,16 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-fpch-preprocess)
 endif()
 
+# gold is part of binutils, and links four times as fast as the default linker.
+# That one makes the smaller programs that the image needs.
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=gold HAS_GOLD)
+  if(HAS_GOLD)
+    add_link_options(-fuse-ld=gold)
+  endif()
+endif()
+
 option(TRIREME_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 # Each version of GCC sees other variables as maybe not initialized.
 set(gcc_guesses)
