@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "client/client_class.h"
 #include "client/internal/format/utf8.h"
+#include "storage/text/control_characters.h"
 #include "storage/text/time_text.h"
 
 namespace trireme::cli {
@@ -25,13 +26,7 @@ bool AllDigits(absl::string_view text) {
 bool IsPrintable(absl::string_view text) {
   for (size_t i = 0; i < text.size();) {
     const size_t bytes = client::Utf8CharacterBytes(text, i);
-    if (bytes == 0) return false;
-    const auto c = static_cast<unsigned char>(text[i]);
-    if (bytes == 1 && c != '\t' && (c < 0x20 || c == 0x7F)) return false;
-    // C1 controls.
-    if (c == 0xC2 && static_cast<unsigned char>(text[i + 1]) < 0xA0) {
-      return false;
-    }
+    if (bytes == 0 || ControlCharacterBytes(text.substr(i)) > 0) return false;
     i += bytes;
   }
   return true;

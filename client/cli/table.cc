@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/internal/format/utf8.h"
+#include "storage/text/control_characters.h"
 
 namespace trireme::cli {
 namespace {
@@ -28,6 +29,7 @@ void PrintRule(std::ostream& out, const std::vector<size_t>& widths,
 
 void Table::AddRow(std::vector<std::string> cells) {
   cells.resize(columns_.size());
+  for (std::string& cell : cells) cell = EscapeControlCharacters(cell);
   rows_.push_back(std::move(cells));
 }
 

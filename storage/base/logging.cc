@@ -2,9 +2,8 @@
 
 #include <string>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "spdlog/spdlog.h"
+#include "storage/text/control_characters.h"
 
 namespace trireme {
 namespace {
@@ -23,20 +22,6 @@ spdlog::level::level_enum LevelOf(LogLevel level) {
       return spdlog::level::critical;
   }
   return spdlog::level::critical;
-}
-
-// A text may quote a client, which must not be able to add a line to the log or
-// to control the reader's terminal.
-std::string EscapeControlCharacters(absl::string_view text) {
-  std::string line;
-  for (const char& c : text) {
-    if (absl::ascii_iscntrl(static_cast<unsigned char>(c))) {
-      line += absl::CHexEscape(absl::string_view(&c, 1));
-    } else {
-      line += c;
-    }
-  }
-  return line;
 }
 
 }  // namespace
