@@ -1,15 +1,19 @@
 #include "client/cli/session.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
 #include "client/cli/hints.h"
 #include "client/error.h"
 #include "client/status_macros.h"
+#include "storage/text/control_characters.h"
 
 namespace trireme::cli {
 namespace {
@@ -21,6 +25,28 @@ int CodeOf(const absl::Status& status) {
   }
   if (absl::IsInvalidArgument(status)) return kExitUsage;
   return kExitFailed;
+}
+
+// An error may have several lines, and may quote another client.
+std::string EscapeEachLine(absl::string_view message) {
+  return absl::StrJoin(absl::StrSplit(message, '\n'), "\n",
+                       [](std::string* out, absl::string_view line) {
+                         *out += EscapeControlCharacters(line);
+                       });
+}
+
+// Otherwise the saved key, which may be an administrator's, would be used
+// instead of the key that the user meant.
+absl::Status CheckNoPartialKey() {
+  const auto is_set = [](const char* name) {
+    const char* const value = std::getenv(name);
+    return value != nullptr && *value != '\0';
+  };
+  if (is_set("AWS_ACCESS_KEY_ID") == is_set("AWS_SECRET_ACCESS_KEY"))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; set "
+      "both, or unset both to use the saved key");
 }
 
 }  // namespace
@@ -55,6 +81,8 @@ absl::StatusOr<ClusterContext> Session::FindCluster() const {
   if (access_key.has_value()) {
     found.access_key = access_key;
   } else if (context.empty() || !found.access_key.has_value()) {
+    if (found.access_key.has_value())
+      CLIENT_RETURN_IF_ERROR(CheckNoPartialKey());
     const auto key = client::AccessKeyOfEnvironment();
     if (key.has_value()) found.access_key = key;
   }
@@ -121,8 +149,8 @@ int Session::Fail(const absl::Status& status) {
     return CodeOf(status);
   }
   console_.err << "trireme: " << (call.empty() ? "" : call + ": ")
-               << (reason.empty() ? "" : reason + ": ") << message << " ("
-               << code << ")\n";
+               << (reason.empty() ? "" : reason + ": ")
+               << EscapeEachLine(message) << " (" << code << ")\n";
   if (!hint.empty()) console_.err << "  hint: " << hint << "\n";
   if (!request.empty()) console_.err << "  request: " << request << "\n";
   return CodeOf(status);

@@ -239,14 +239,21 @@ class OutsideTextTest(ProductionTest):
             self.assertEqual(self.send(call, Key(key.id, key.secret + text)), 401)
         self.assertEqual(self.send(call, key), 200)
 
-    def test_a_name_cannot_add_a_line_to_the_log(self):
-        self.root.api(
-            "ConsumerGroups/JoinConsumerGroup",
-            stream_name="witness",
-            group_name="silent",
-            worker_id="a\r\nforged\x1b[2J é",
-            settings={"lease_duration_ms": 1000},
+    def test_a_name_cannot_add_a_line_to_the_log_or_to_a_table(self):
+        for group, lease_ms in ("silent", 1000), ("patient", 3_600_000):
+            self.root.api(
+                "ConsumerGroups/JoinConsumerGroup",
+                stream_name="witness",
+                group_name=group,
+                worker_id="a\r\nforged\x1b[2J é",
+                settings={"lease_duration_ms": lease_ms},
+            )
+        table = self.root.local(
+            "group describe",
+            *("witness", "patient", "--endpoint", f"https://{self.node.address}"),
+            *("--tls-ca", self.cluster.authority),
         )
+        self.assertIn(r"a\r\nforged\x1b[2J é", table)
 
         def logged():
             logs = b"".join(node.log.read_bytes() for node in self.cluster.nodes)
@@ -287,6 +294,27 @@ class OutsideTextTest(ProductionTest):
         self.assertIn("the limit is 4096", errors)
         _, errors = self.command("login", stdin=f"josé\n{key.secret}\n")
         self.assertIn("the access key ID has", errors)
+
+    def test_login_reads_windows_files_and_half_a_key_is_an_error(self):
+        key = self.root.key
+        saved = {"TRIREME_CONTEXTS": str(self.cluster.directory / "windows.json")}
+        self.assertEqual(self.command("context", "save", "first", **saved), (0, ""))
+        text = (
+            f"\ufeffexport AWS_ACCESS_KEY_ID={key.id}\r\n"
+            f"export AWS_SECRET_ACCESS_KEY={key.secret}\r\n"
+        )
+        for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
+            login = ("--context", "first", "login")
+            code, errors = self.command(*login, stdin=text.encode(encoding), **saved)
+            self.assertEqual(code, 0, errors)
+        done = subprocess.run(
+            [self.root.program, "whoami"],
+            env={**saved, "AWS_SECRET_ACCESS_KEY": "of another user"},
+            capture_output=True,
+            check=False,
+        )
+        self.assertEqual(done.returncode, 2)
+        self.assertIn(b"only one of AWS_ACCESS_KEY_ID and", done.stderr)
 
     def test_an_error_in_the_contexts_file_does_not_show_its_secret(self):
         path = self.cluster.directory / "broken.json"
