@@ -32,6 +32,9 @@ constexpr int kInspectThreads = 2;
 constexpr size_t kInspectionsMax = 64;  // That wait for a thread.
 constexpr absl::Duration kHearTimeout = absl::Seconds(10);
 constexpr absl::Duration kHearPause = absl::Milliseconds(100);
+// A node that has not caught up by then lacks a quorum, and is not just
+// starting.
+constexpr absl::Duration kStartGateMax = absl::Seconds(20);
 constexpr absl::Duration kAccessPeriod = absl::Milliseconds(250);
 constexpr uint64_t kExpirySeconds = 10;
 constexpr absl::Duration kMasterKeysPeriod = absl::Seconds(30);
@@ -295,6 +298,7 @@ void FrontEnd::Serve(Node* node) {
   if (server_ != nullptr) server_->Serve(broker_.get());
   if (kinesis_ != nullptr) kinesis_->Serve(broker_.get());
   AfterCatchUp([this] { OnCaughtUp(); });
+  timers_.After(kStartGateMax, [this] { gate_.Open(); });
   read_pool_.Schedule([this, node] { MeasureReaders(node); });
   if (operations_ == nullptr) return;
   MetricSources sources{broker_.get(), &node->log_metrics(), &data_keys_,
