@@ -44,7 +44,7 @@ endfunction()
 set(python /usr/bin/python3)
 set(production SERVERS --production --limited)
 
-trireme_compat_test(aws_cli ${production} COMMAND ${here}/cli/client)
+trireme_compat_test(aws_cli BUSY ${production} COMMAND ${here}/cli/client)
 trireme_compat_test(boto3 ${production} COMMAND ${python} ${here}/python/client.py)
 trireme_compat_test(conformance COMMAND
   ${python} ${here}/python/conformance.py ${compat_build}/python)

@@ -125,7 +125,8 @@ class AuthorizationTest(ProductionTest):
         super().setUp()
         # This node has applied each change of a policy before the next call.
         self.root = self.root.through(self.cluster.nodes[0])
-        self.caller = self.user(allow("ListStreams")).through(self.cluster.nodes[0])
+        caller = self.user(allow("ListStreams")).through(self.cluster.nodes[0])
+        self.caller = caller.reusing_connections()  # It makes thousands of calls.
 
     def grant(self, *statements):
         self.root.api(

@@ -19,6 +19,7 @@ import urllib.parse
 from xml.etree import ElementTree
 
 import surface
+from connections import Connections
 from processes import die_with_parent
 
 COMMAND_SECONDS = 120
@@ -196,12 +197,18 @@ class Client:
         self.token = None  # For gRPC, in place of the key.
         self.calls = 0
         self.http_seconds = 30
+        self.connections = Connections(idle_seconds=0)
         # The commands and RPCs that have succeeded. Its copies share the set.
         self.used = set()
 
     def through(self, node):
         client = copy.copy(self)
         client.node = node
+        return client
+
+    def reusing_connections(self):
+        client = copy.copy(self)
+        client.connections = self.cluster.connections
         return client
 
     def next_node(self):
@@ -296,7 +303,7 @@ class Client:
         address = self.next_node().address
         token = self.token or (self.key.token() if self.key else "")
         connect = functools.partial(RpcConnection, self.cluster, address)
-        with self.cluster.connections.use(address, connect) as connection:
+        with self.connections.use(address, connect) as connection:
             stream = Stream(connection, method, token, lambda: self.used.add(method))
             stream.send(**first_request)
             yield stream
@@ -323,7 +330,7 @@ class Client:
     def _request(self, address, method, path, body, headers):
         context = tls_context(self.cluster.authority)
         connect = functools.partial(HttpsConnection, address, context=context)
-        with self.cluster.connections.use(address, connect) as connection:
+        with self.connections.use(address, connect) as connection:
             return connection.call(self.http_seconds, method, path, body, headers)
 
     def api(self, method, **request):

@@ -178,7 +178,7 @@ class Cluster:
         self.master_keys.write_text(new_master_key())
         self.buckets.mkdir()
         # It sets tests up and inspects their results. It runs nothing under test.
-        self.root = Client(self, Key(*line.split()))
+        self.root = Client(self, Key(*line.split())).reusing_connections()
         for _ in range(FOUNDERS):
             self.add_node()
 

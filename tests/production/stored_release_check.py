@@ -51,7 +51,7 @@ class StoredReleaseTest(ProductionTest):
         with tarfile.open(path) as archive:
             archive.extractall(cls.cluster.directory)
         key = Key(*cls.cluster.access_keys.read_text().split())
-        cls.cluster.root = Client(cls.cluster, key)
+        cls.cluster.root = Client(cls.cluster, key).reusing_connections()
         cls.expected = json.loads((cls.cluster.directory / "expected.json").read_text())
         for _, buckets in cls.expected["lakes"]:
             for bucket in buckets:

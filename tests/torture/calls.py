@@ -12,7 +12,6 @@ import types
 
 import grpc
 from clients import CallError, Client, Key
-from connections import Connections
 
 CALL_SECONDS = 4
 RETRY_SECONDS = 0.2
@@ -48,7 +47,6 @@ class Calls:
             bin=pathlib.Path(self.plan["bin"]),
             authority=self.plan["authority"],
             directory=self.directory,
-            connections=Connections(idle_seconds=0),
         )
         return Client(cluster, Key(*self.plan["keys"][user]))
 

@@ -43,7 +43,7 @@ foreach(first 1 151)
   add_test(NAME node_sim_from_seed_${first}
            COMMAND node_swarm --seed ${first} --seeds ${seeds} --jobs 1)
   set_tests_properties(node_sim_from_seed_${first} PROPERTIES
-                       TIMEOUT 600 COST 60)
+                       PROCESSORS 2 TIMEOUT 600 COST 80)
 endforeach()
 # A queue starts from a cluster clock that runs late, and is then taken over.
 add_test(NAME node_sim_seed_358 COMMAND node_swarm --seed 358 --seeds 1)
