@@ -113,6 +113,13 @@ void Router::Refresh(absl::Duration timeout,
        }});
 }
 
+void Router::AwaitCommitted(absl::Duration timeout,
+                            absl::AnyInvocable<void(absl::Status)> done) {
+  Refresh(timeout, [done = std::move(done)](const absl::Status&) mutable {
+    done(absl::OkStatus());
+  });
+}
+
 absl::StatusOr<const Shard*> ShardOf(const Stream& stream,
                                      absl::string_view partition_key,
                                      absl::string_view explicit_hash_key) {

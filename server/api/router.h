@@ -62,6 +62,12 @@ class Router {
   // Calls `done` on the pool once the catalogue here is fresh.
   void Refresh(absl::Duration timeout,
                absl::AnyInvocable<void(absl::Status)> done);
+  // Calls `done` on the pool once this node has applied a change that was just
+  // committed. Authorization reads this node's replica, so the caller's next
+  // call is then subject to the change. It reports success even if the node
+  // cannot catch up in time, because the change stands.
+  void AwaitCommitted(absl::Duration timeout,
+                      absl::AnyInvocable<void(absl::Status)> done);
 
  private:
   absl::StatusOr<StreamPtr> Lookup(absl::string_view name) const;

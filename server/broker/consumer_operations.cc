@@ -197,8 +197,12 @@ void ConsumerOperations::Change(const ConsumerAddress& consumer,
          replicas_->Propose(ProposalOfCommand(
              kMetaGroup, command->SerializeAsString(),
              deadline - clock_->MonotonicNow(),
-             [named = std::move(named), account,
+             [this, deadline, named = std::move(named), account,
               done = std::move(done)](ProposalOutcome outcome) mutable {
+               if (outcome.status.ok()) {
+                 return router_->AwaitCommitted(
+                     deadline - clock_->MonotonicNow(), std::move(done));
+               }
                // It, or its stream, was there a moment ago.
                const ErrorReason reason = ReasonOf(outcome.status);
                if (reason == ErrorReason::kResourceNotFound ||

@@ -18,20 +18,6 @@ v1::Command SetPolicy(const Stream& stream, const std::string& policy) {
   return command;
 }
 
-// Authorization reads this node's replica, so the response waits for it. The
-// caller's next call through this node is then subject to the change.
-PolicyOperations::StatusDone AfterLocalApply(
-    Router* router, absl::Duration timeout, PolicyOperations::StatusDone done) {
-  return [=, done = std::move(done)](absl::Status changed) mutable {
-    if (!changed.ok()) return done(std::move(changed));
-    // The change is committed, even if this node cannot catch up in time.
-    router->Refresh(timeout,
-                    [done = std::move(done)](const absl::Status&) mutable {
-                      done(absl::OkStatus());
-                    });
-  };
-}
-
 }  // namespace
 
 void PolicyOperations::Put(const PutPolicyRequest& request,
@@ -43,7 +29,7 @@ void PolicyOperations::Put(const PutPolicyRequest& request,
       [policy = std::string(request.policy)](const Stream& stream) {
         return SetPolicy(stream, policy);
       },
-      AfterLocalApply(router_, timeout, std::move(done)));
+      std::move(done));
 }
 
 void PolicyOperations::Get(const StreamAddress& resource,
@@ -68,7 +54,7 @@ void PolicyOperations::Delete(const StreamAddress& resource,
         if (stream.policy.empty()) return NoPolicy(arn);
         return SetPolicy(stream, "");
       },
-      AfterLocalApply(router_, timeout, std::move(done)));
+      std::move(done));
 }
 
 }  // namespace trireme

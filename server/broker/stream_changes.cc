@@ -63,8 +63,11 @@ void StreamChanges::Try(const CallPtr& call) {
 void StreamChanges::OnOutcome(const CallPtr& call, StreamPtr stream,
                               ProposalOutcome outcome) {
   if (outcome.status.ok()) {
-    return call->done(
-        ChangedStream{std::move(stream), std::move(outcome.reply)});
+    return router_->AwaitCommitted(
+        call->deadline - clock_->MonotonicNow(),
+        [call,
+         changed = ChangedStream{std::move(stream), std::move(outcome.reply)}](
+            const absl::Status&) { call->done(changed); });
   }
   // Somebody was faster, and is seen by now; or a shard is being moved, which
   // no client is to notice.

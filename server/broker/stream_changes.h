@@ -1,6 +1,7 @@
 // StreamChanges is how every operation changes an ACTIVE stream: find it after
 // a read barrier, plan the command for it as it is, propose that to the meta
-// group, and say a refusal in the words that all operations use.
+// group, and say a refusal in the words that all operations use. It responds
+// once this node has applied the change.
 //
 // Owned by the Broker, shared by its operations; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_STREAM_CHANGES_H_

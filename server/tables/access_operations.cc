@@ -485,11 +485,8 @@ void AccessOperations::Change(Planner planner, absl::Duration timeout,
       timeout,
       [this, deadline, done = std::move(done)](absl::Status status) mutable {
         if (!status.ok()) return done(std::move(status));
-        // Who calls here next finds it done.
-        tables_->Refresh(deadline - tables_->clock()->MonotonicNow(),
-                         [done = std::move(done)](const absl::Status&) mutable {
-                           done(absl::OkStatus());
-                         });
+        tables_->router().AwaitCommitted(
+            deadline - tables_->clock()->MonotonicNow(), std::move(done));
       });
 }
 

@@ -60,6 +60,7 @@ class TableOperations {
   void Refresh(absl::Duration timeout, StatusDone done) {
     router_->Refresh(timeout, std::move(done));
   }
+  Router& router() const { return *router_; }
 
   // --- as this node knows them ---
   std::optional<FoundTable> Find(absl::string_view name) const;

@@ -148,5 +148,27 @@ TEST_F(PolicyOperationsTest, AConsumerHasAPolicyOfItsOwn) {
             "{\"Statement\": []}");
 }
 
+TEST_F(PolicyOperationsTest, TheResponseWaitsForThisNodeButDoesNotFailWithIt) {
+  TestNode::Answer<FoundConsumer> answer;
+  node_.broker.consumers().Register({{"s"}, "app", {}}, TestNode::kTimeout,
+                                    answer.Callback());
+  const auto consumer = node_.Take(answer);
+  ASSERT_OK(consumer);
+  for (const std::string& arn :
+       {std::string(kArnOfStream),
+        absl::StrCat(kArnOfStream, "/consumer/app:", consumer->created_s)}) {
+    InstantReplicas& replicas = node_.replicas;
+    const size_t before = replicas.proposals.size();
+    replicas.barrier_status = absl::OkStatus();
+    replicas.at_barrier = [&](GroupId) {
+      if (replicas.proposals.size() > before)
+        replicas.barrier_status = MakeError(ErrorReason::kNoLeader, "none");
+    };
+    EXPECT_OK(Put("{\"Statement\": []}", arn));
+    EXPECT_FALSE(replicas.barrier_status.ok()) << "no barrier after " << arn;
+    replicas.at_barrier = nullptr;
+  }
+}
+
 }  // namespace
 }  // namespace trireme
