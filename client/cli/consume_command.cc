@@ -24,6 +24,7 @@
 #include "client/cli/worker_errors.h"
 #include "client/consumer.h"
 #include "storage/processes/child_process.h"
+#include "storage/text/control_characters.h"
 
 namespace trireme::cli {
 namespace {
@@ -196,7 +197,7 @@ class Consumption {
           << std::endl;
       return;
     }
-    err << "trireme: worker " << metrics.worker_id
+    err << "trireme: worker " << EscapeControlCharacters(metrics.worker_id)
         << " stopped: " << Counted(acknowledged_, "record")
         << " acknowledged in " << DurationText(took);
     if (not_checkpointed_ > 0) {

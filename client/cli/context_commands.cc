@@ -2,10 +2,9 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <cstdint>
 #include <filesystem>
-#include <iterator>
 #include <memory>
-#include <sstream>
 #include <string>
 #include <utility>
 
@@ -17,8 +16,9 @@
 #include "client/cli/commands.h"
 #include "client/cli/conclude.h"
 #include "client/cli/contexts.h"
+#include "client/cli/line_source.h"
 #include "client/cli/table.h"
-#include "storage/text/text_decoder.h"
+#include "storage/text/line_reader.h"
 
 namespace trireme::cli {
 namespace {
@@ -43,32 +43,12 @@ class HiddenTyping {
   const bool is_terminal_;
 };
 
-// Reads the user's answers, or the lines of a file in any encoding that
-// TextDecoder knows.
-class Questions {
- public:
-  explicit Questions(Console* console) : console_(*console) {}
-
-  std::string Ask(const std::string& question) {
-    if (console_.err_is_terminal) console_.err << question << std::flush;
-    if (in_ != &file_ && isatty(STDIN_FILENO) == 0 && in_->peek() >= kMarkMin) {
-      const std::string bytes(std::istreambuf_iterator<char>(*in_), {});
-      file_.str(std::string(TextDecoder().Decode(bytes)));
-      in_ = &file_;
-    }
-    std::string line;
-    std::getline(*in_, line);
-    return std::string(absl::StripAsciiWhitespace(line));
-  }
-
- private:
-  // Each byte order mark starts with at least this byte, and no key does.
-  static constexpr int kMarkMin = 0xEF;
-
-  Console& console_;
-  std::istringstream file_;
-  std::istream* in_ = &console_.in;
-};
+std::string Ask(Console& console, LineReader& lines,
+                const std::string& question) {
+  if (console.err_is_terminal) console.err << question << std::flush;
+  absl::string_view line;
+  return lines.Next(&line) ? std::string(absl::StripAsciiWhitespace(line)) : "";
+}
 
 absl::Status NoSuchContext(const Contexts& contexts, const std::string& name) {
   std::string known =
@@ -91,15 +71,20 @@ std::string ValueOf(absl::string_view line, absl::string_view variable) {
 // Asks for an id and a secret; takes the file that `trireme key create` or
 // `trireme key generate` has made, too.
 client::AccessKey AskForKey(Console& console) {
-  Questions questions(&console);
-  const std::string first = questions.Ask("Access key ID: ");
+  uint64_t bytes_read = 0;
+  // An empty answer ends the input, or the reader would wait for another line.
+  LineReader lines([source = LineSource(console.in, &bytes_read)]() mutable {
+    const absl::string_view piece = source();
+    return piece == "\n" ? "" : piece;
+  });
+  const std::string first = Ask(console, lines, "Access key ID: ");
   const std::pair<std::string, std::string> both =
       absl::StrSplit(first, absl::MaxSplits(' ', 1));
   if (!both.second.empty() && both.first != "export") {
     return {both.first, std::string(absl::StripAsciiWhitespace(both.second))};
   }
   const HiddenTyping hidden;
-  const std::string second = questions.Ask("Secret access key: ");
+  const std::string second = Ask(console, lines, "Secret access key: ");
   return {ValueOf(first, "AWS_ACCESS_KEY_ID="),
           ValueOf(second, "AWS_SECRET_ACCESS_KEY=")};
 }
