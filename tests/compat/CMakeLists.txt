@@ -133,6 +133,8 @@ trireme_compat_test(flink_windows BUSY SERVERS --production COMMAND
   ${python} ${here}/flink/windows.py ${compat_build}/java/flink
     ${PROJECT_SOURCE_DIR}/docs/guides/integrations/flink.md)
 
-# tests/release runs these, and CI does not.
-set_property(TEST compat_kcl2 compat_kcl_multilang compat_flink
-             compat_flink_windows APPEND PROPERTY LABELS slow)
+# tests/release runs these, and CI does not. Each starts several JVMs, which miss
+# their deadlines if the others start at the same time.
+set(slow compat_kcl2 compat_kcl_multilang compat_flink compat_flink_windows)
+set_property(TEST ${slow} APPEND PROPERTY LABELS slow)
+set_property(TEST ${slow} APPEND PROPERTY RESOURCE_LOCK slow_client)
