@@ -122,6 +122,8 @@ const Hint kHints[] = {
     {"AccessDeniedException", "",
      "run `trireme whoami` to see your user; an administrator can see and "
      "change its permissions with `trireme key policy USER`"},
+    {"DiskFull", "",
+     "run `trireme cluster status` to see each node's free disk space"},
     {"NoLeader", "",
      "a leader election is in progress, or there is no quorum; retry, or run "
      "`trireme cluster status`"},

@@ -1,7 +1,9 @@
 #include "server/api/record_encoding.h"
 
+#include "absl/strings/str_cat.h"
 #include "server/encryption/data_keys.h"
 #include "storage/base/check.h"
+#include "storage/base/errors.h"
 #include "storage/base/record.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
@@ -129,6 +131,14 @@ int64_t ArrivalMs(absl::string_view timestamp) {
   return static_cast<int64_t>(ms);
 }
 
+// A reader needs the sequence number to continue after a record without a key.
+absl::Status NameRecord(const absl::Status& status, absl::string_view number) {
+  if (ReasonOf(status) != ErrorReason::kKmsNotFound) return status;
+  return MakeError(
+      ErrorReason::kKmsNotFound,
+      absl::StrCat("cannot decrypt record ", number, ": ", status.message()));
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
@@ -147,14 +157,17 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
   RecordBatchReader reader(batch);
   std::string opened;
   while (reader.Next(&record)) {
+    number_text.clear();
+    number.AppendTo(&number_text);
     if (record.is_sealed) {
       if (keys == nullptr)
         return absl::DataLossError(
             "cannot decrypt a record: no data keys are available");
-      ASSIGN_OR_RETURN(record, keys->Open(origin.stream, record, &opened));
+      const absl::StatusOr<RecordView> plain =
+          keys->Open(origin.stream, record, &opened);
+      if (!plain.ok()) return NameRecord(plain.status(), number_text);
+      record = *plain;
     }
-    number_text.clear();
-    number.AppendTo(&number_text);
     AppendEncoded(record, number_text, arrival, &out);
     ++number.counter;
   }

@@ -42,6 +42,18 @@ SequenceNumber NumberInShard(const Shard& shard, const Extent& extent,
   return number;
 }
 
+// Whatever has happened to the key's own write, no record was written.
+absl::Status NoDataKey(const Stream& stream, const absl::Status& why) {
+  const ErrorReason reason = ReasonOf(why);
+  if (reason == ErrorReason::kDiskFull || reason == ErrorReason::kKmsNotFound)
+    return why;
+  return MakeError(
+      ErrorReason::kNoLeader,
+      absl::StrCat("cannot create a new data key for stream '", stream.name,
+                   "': ", why.ok() ? "the request timed out" : why.message(),
+                   "; nothing was written, so retry"));
+}
+
 bool IsOfShardRate(const absl::Status& status) {
   return ReasonOf(status) == ErrorReason::kProvisionedThroughputExceeded;
 }
@@ -78,6 +90,7 @@ struct PutOperations::Call {
   Done<PutRecordsResponse> done;
 
   StreamPtr stream;
+  DataKeyPtr key;  // Null: the records are not encrypted.
   std::vector<Plan> plans;
   std::atomic<size_t> outcomes_due{0};
 
@@ -104,11 +117,9 @@ struct PutOperations::Call {
 
   // What a put to the stream must fulfil.
   absl::Status CheckFor(const Stream& of) const;
-  // `auto_turn`: of the put, if the stream is AUTO. `key` is what its records
-  // are encrypted with; null: they are not.
-  absl::Status Route(uint32_t auto_turn, const DataKey* key);
-  void Encode(const std::vector<uint32_t>& batch, const DataKey* key,
-              PutBatch* put) const;
+  // `auto_turn`: of the put, if the stream is AUTO.
+  absl::Status Route(uint32_t auto_turn);
+  void Encode(const std::vector<uint32_t>& batch, PutBatch* put) const;
   std::shared_ptr<const ProducerStamp> StampOf(
       const std::vector<uint32_t>& batch) const;
   void AddRecord(
@@ -117,8 +128,7 @@ struct PutOperations::Call {
 };
 
 // Sorts `unplaced` into batches by shard and plans by group.
-absl::Status PutOperations::Call::Route(uint32_t auto_turn,
-                                        const DataKey* key) {
+absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
   plans.clear();
   const bool is_auto = stream->distribution == RecordDistribution::kAuto;
   const bool names_shards = !shards_stream_id.empty() &&
@@ -145,14 +155,14 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn,
   }
   for (Plan& plan : plans) {
     for (size_t i = 0; i < plan.records.size(); ++i) {
-      Encode(plan.records[i], key, &plan.body->puts[i]);
+      Encode(plan.records[i], &plan.body->puts[i]);
     }
   }
   return absl::OkStatus();
 }
 
 void PutOperations::Call::Encode(const std::vector<uint32_t>& batch,
-                                 const DataKey* key, PutBatch* put) const {
+                                 PutBatch* put) const {
   const auto view = [this](uint32_t record) {
     return RecordView{records[record].partition_key, records[record].data};
   };
@@ -314,9 +324,30 @@ bool PutOperations::BeginWith(CallPtr call, absl::StatusOr<StreamPtr> stream) {
 
 bool PutOperations::BeginChecked(CallPtr call, StreamPtr stream) {
   call->stream = std::move(stream);
-  if (call->ordering.empty()) return ProposeInTurn(std::move(call));
+  if (call->ordering.empty()) return ProposeWithKey(std::move(call));
   CheckOrdering(std::move(call));
   return true;
+}
+
+bool PutOperations::ProposeWithKey(CallPtr call) {
+  call->key = nullptr;
+  if (!IsEncrypted(*call->stream)) return ProposeInTurn(std::move(call));
+  absl::StatusOr<DataKeyPtr> key = keys_->KeyFor(call->stream->id);
+  if (!key.ok()) {
+    call->FailRequest(key.status());
+    return true;
+  }
+  call->key = *std::move(key);
+  if (call->key != nullptr || keys_->PredatesEncryption())
+    return ProposeInTurn(std::move(call));
+  keys_->Renew(call->stream->id, [this, call](const absl::Status& made) {
+    if (made.ok() && TimeLeft(*call) > absl::ZeroDuration()) {
+      ProposeWithKey(call);
+    } else {
+      call->FailRequest(NoDataKey(*call->stream, made));
+    }
+  });
+  return false;
 }
 
 bool PutOperations::ProposeInTurn(CallPtr call) {
@@ -353,8 +384,10 @@ void PutOperations::CheckOrdering(CallPtr call) {
     const Shard* const now = of.FindShard(index);
     return now != nullptr && counter < StateOfShard(*logs_, of.id, *now).next;
   };
-  if (counter == 0 || is_known(stream, (*shard)->index))
-    return Propose(std::move(call));
+  if (counter == 0 || is_known(stream, (*shard)->index)) {
+    ProposeWithKey(std::move(call));
+    return;
+  }
   // This replica may lag behind the record the number was given to, or not know
   // where the shard has moved; after a barrier a number that is still ahead was
   // never given to anyone.
@@ -363,8 +396,10 @@ void PutOperations::CheckOrdering(CallPtr call) {
                           const absl::StatusOr<StreamPtr>& fresh) {
                         if (!fresh.ok()) return call->Finish(fresh.status());
                         call->stream = *fresh;
-                        if (is_known(*call->stream, index))
-                          return Propose(call);
+                        if (is_known(*call->stream, index)) {
+                          ProposeWithKey(call);
+                          return;
+                        }
                         call->Finish(BadOrderingNumber(
                             call->ordering, *call->stream, router_->account()));
                       });
@@ -373,10 +408,7 @@ void PutOperations::CheckOrdering(CallPtr call) {
 void PutOperations::Propose(CallPtr call) {
   ++call->tries;
   const uint32_t turn = auto_turn_.fetch_add(1, std::memory_order_relaxed);
-  absl::StatusOr<DataKeyPtr> key = nullptr;
-  if (IsEncrypted(*call->stream)) key = keys_->KeyFor(call->stream->id);
-  if (!key.ok()) return call->Finish(key.status());
-  if (absl::Status routed = call->Route(turn, key->get()); !routed.ok()) {
+  if (absl::Status routed = call->Route(turn); !routed.ok()) {
     return call->Finish(std::move(routed));
   }
   if (call->dry_run) return call->Finish(DryRunSucceeded());
@@ -493,7 +525,7 @@ void PutOperations::RerouteNow(CallPtr call) {
               StreamNotFound(stream.name, router_->account()));
         }
         call->stream = *std::move(found);
-        ProposeInTurn(std::move(call));
+        ProposeWithKey(std::move(call));
       });
 }
 

@@ -58,6 +58,7 @@ class PutOperations {
   bool Begin(CallPtr call);
   bool BeginWith(CallPtr call, absl::StatusOr<StreamPtr> stream);
   bool BeginChecked(CallPtr call, StreamPtr stream);
+  bool ProposeWithKey(CallPtr call);
   bool ProposeInTurn(CallPtr call);
   void Propose(CallPtr call);
   void OnOutcome(const CallPtr& call, size_t plan, ProposalOutcome outcome);

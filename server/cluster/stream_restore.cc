@@ -159,12 +159,6 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
 }
 
 absl::Status StreamRestore::RestoreRecords(NextChunk next_chunk) {
-  if (!kept_->kms_key_id.empty()) {
-    RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
-      keys_->Ensure(id_, kRestoreStepTimeout, std::move(done));
-    }));
-    ASSIGN_OR_RETURN(key_, keys_->KeyFor(id_));
-  }
   std::set<GroupId> groups;
   for (const Shard& shard : kept_->shards) {
     for (const Extent& extent : shard.Extents()) groups.insert(extent.group);
@@ -340,21 +334,32 @@ absl::Status StreamRestore::Send(ShardFeed* feed) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> StreamRestore::Renew(
-    absl::string_view batch) const {
+absl::Status StreamRestore::EnsureKey() {
+  while (key_ == nullptr) {
+    RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
+      keys_->Ensure(id_, kRestoreStepTimeout, std::move(done));
+    }));
+    ASSIGN_OR_RETURN(key_, keys_->KeyFor(id_));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> StreamRestore::Renew(absl::string_view batch) {
   std::string renewed;
   std::string text;
   Nonce nonce = Nonce::Random();
   RecordBatchReader records(batch);
   for (RecordView record; records.Next(&record);) {
+    // A record stays encrypted, even if its stream no longer is.
+    if (!record.is_sealed && !IsEncrypted(*kept_)) {
+      AppendRecord(record, &renewed);
+      continue;
+    }
     if (record.is_sealed) {
       ASSIGN_OR_RETURN(record, kept_keys_.Open(kept_->id, record, &text));
     }
-    if (key_ == nullptr) {
-      AppendRecord(record, &renewed);
-    } else {
-      key_->AppendSealed(record, nonce.Next(), &renewed);
-    }
+    RETURN_IF_ERROR(EnsureKey());
+    key_->AppendSealed(record, nonce.Next(), &renewed);
   }
   RETURN_IF_ERROR(records.status());
   return renewed;

@@ -91,8 +91,9 @@ class StreamRestore {
   void RestoreReaders(const RestoreRequest& request);
   absl::Status TakeBlock(const BlockView& block, ShardFeed* feed);
   absl::Status Send(ShardFeed* feed);
-  // Sealed with the new stream's key, or in the clear, as that is.
-  absl::StatusOr<std::string> Renew(absl::string_view batch) const;
+  // Encrypts with the new stream's key, if the records or the stream were.
+  absl::StatusOr<std::string> Renew(absl::string_view batch);
+  absl::Status EnsureKey();
   // Again until it is done or its time is over: repeating it does no harm.
   ProposalOutcome Propose(GroupId group, const v1::Command& command);
   ProposalOutcome ProposeOnce(GroupId group, const v1::Command& command,
@@ -118,7 +119,7 @@ class StreamRestore {
   std::optional<RestoredLayout> layout_;
   uint32_t retention_hours_ = 0;
   int64_t horizon_ms_ = 0;  // What arrived before has expired.
-  DataKeyPtr key_;          // Null: it is not encrypted.
+  DataKeyPtr key_;          // Null until a record needs it.
   RestoredStream restored_;
 };
 

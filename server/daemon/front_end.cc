@@ -15,6 +15,7 @@
 #include "server/reading/subscriptions.h"
 #include "server/reading/written_elsewhere.h"
 #include "server/tables/access_operations.h"
+#include "server/tables/data_key_operations.h"
 #include "storage/base/clock.h"
 #include "storage/base/logging.h"
 #include "storage/base/machine.h"
@@ -243,6 +244,7 @@ void FrontEnd::RunEverySecond(uint64_t second) {
 }
 
 void FrontEnd::ExpireItems() {
+  read_pool_.Schedule([this] { broker_->data_keys().RemoveOutlived(); });
   for (dynamodb::TablePtr& table :
        dynamodb::TablesWithTimeToLive(&broker_->tables())) {
     read_pool_.Schedule([this, table = std::move(table)] {

@@ -14,6 +14,18 @@ namespace {
 constexpr absl::Duration kRemember = absl::Seconds(1);
 constexpr absl::Duration kRetryAfter = absl::Milliseconds(100);
 
+absl::Duration AgeOf(const v1::DataKeyRow& row, absl::Time now) {
+  return now - absl::FromUnixMillis(row.created_ms());
+}
+
+absl::Status DataKeyIsLost(StreamId stream, DataKeyNumber number) {
+  return MakeError(
+      ErrorReason::kKmsNotFound,
+      absl::StrCat("the data key ", DataKeyRowName(stream, number),
+                   " that encrypted it no longer exists; restore the stream "
+                   "from an earlier backup, or read from a later position"));
+}
+
 }  // namespace
 
 void DataKeys::Attach(const ItemTableSet* tables, Clock* clock) {
@@ -86,7 +98,9 @@ absl::StatusOr<DataKeys::Current> DataKeys::CurrentOf(StreamId stream) const {
   const std::optional<Row> row =
       NewestRow(*tables, stream, now, &current.is_due);
   if (row.has_value()) {
+    // Also if it is too old: a node without its master key must not replace it.
     ASSIGN_OR_RETURN(current.key, Unwrap(stream, *row));
+    if (AgeOf(row->row, now) >= kUsableFor) current.key = nullptr;
   }
   absl::MutexLock lock(&mu_);
   if (current_.size() >= kOpenedMax) current_.clear();
@@ -113,8 +127,8 @@ std::optional<DataKeys::Row> DataKeys::NewestRow(const ItemTableSet& tables,
           !row.row.ParseFromString(*item->second.bytes)) {
         return;
       }
-      const absl::Duration age =
-          now - absl::FromUnixMillis(row.row.created_ms());
+      const absl::Duration age = AgeOf(row.row, now);
+      if (newest.has_value() && age >= kUsableFor) return;
       if (age < kLife) *is_due = false;
       newest = std::move(row);
       if (age >= kRest) return;
@@ -129,16 +143,20 @@ absl::StatusOr<DataKeyPtr> DataKeys::Find(StreamId stream,
   {
     absl::MutexLock lock(&mu_);
     const auto opened = opened_.find({stream, number});
-    if (opened != opened_.end()) return opened->second;
+    if (opened != opened_.end()) return opened->second.key;
     tables = tables_;
   }
   const std::string name = DataKeyRowName(stream, number);
   std::optional<Row> found;
+  bool has_later_key = false;
   if (tables != nullptr) {
     tables->Read([&](const ItemTables& all) {
       const auto* const table = all.Find(kDataKeyTable);
-      const StoredItem* const item =
-          table == nullptr ? nullptr : FindItem(table->second, name);
+      if (table == nullptr) return;
+      const auto later = table->second.items.upper_bound(name);
+      has_later_key = later != table->second.items.end() &&
+                      absl::StartsWith(later->first, DataKeyRowPrefix(stream));
+      const StoredItem* const item = FindItem(table->second, name);
       if (item == nullptr) return;
       found.emplace();
       found->number = number;
@@ -146,6 +164,7 @@ absl::StatusOr<DataKeyPtr> DataKeys::Find(StreamId stream,
     });
   }
   if (found.has_value()) return Unwrap(stream, *found);
+  if (has_later_key) return DataKeyIsLost(stream, number);
   return WithRetryAfter(
       MakeError(ErrorReason::kNodeStarting,
                 absl::StrCat("this node has not replicated the data key ", name,
@@ -157,7 +176,9 @@ absl::StatusOr<DataKeyPtr> DataKeys::Unwrap(StreamId stream,
                                             const Row& found) const {
   absl::MutexLock lock(&mu_);
   const auto opened = opened_.find({stream, found.number});
-  if (opened != opened_.end()) return opened->second;
+  const int64_t created_ms = found.row.created_ms();
+  if (opened != opened_.end() && opened->second.created_ms == created_ms)
+    return opened->second.key;
   const std::string& master_key = found.row.master_key();
   if (catch_ups_ > 0 && !master_keys_.Has(master_key)) {
     return WithRetryAfter(
@@ -177,7 +198,7 @@ absl::StatusOr<DataKeyPtr> DataKeys::Unwrap(StreamId stream,
   }
   auto key = std::make_shared<const DataKey>(stream, found.number, secret);
   if (opened_.size() >= kOpenedMax) opened_.clear();
-  opened_.emplace(KeyName(stream, found.number), key);
+  opened_[KeyName(stream, found.number)] = {key, created_ms};
   return key;
 }
 
@@ -185,15 +206,15 @@ absl::StatusOr<RecordView> DataKeys::Open(StreamId stream,
                                           const RecordView& sealed,
                                           std::string* text) const {
   const std::optional<DataKeyNumber> number = KeyNumberOf(sealed);
-  std::optional<RecordView> record;
-  if (number.has_value()) {
-    ASSIGN_OR_RETURN(const DataKeyPtr key, Find(stream, *number));
-    record = key->Open(sealed, text);
+  if (!number.has_value()) {
+    return absl::DataLossError(absl::StrCat(
+        "an encrypted record of stream ", stream.ToString(), " is truncated"));
   }
-  if (record.has_value()) return *record;
-  return absl::DataLossError(
-      absl::StrCat("an encrypted record of stream ", stream.ToString(),
-                   " is corrupt and cannot be decrypted"));
+  ASSIGN_OR_RETURN(const DataKeyPtr key, Find(stream, *number));
+  const std::optional<RecordView> record = key->Open(sealed, text);
+  // Its block's checksum is correct, so another key has had this number.
+  if (!record.has_value()) return DataKeyIsLost(stream, *number);
+  return *record;
 }
 
 }  // namespace trireme

@@ -35,6 +35,8 @@ class DataKeys {
  public:
   // How long a key is put with, before there is to be another one.
   static constexpr absl::Duration kLife = absl::Hours(24);
+  // No put uses an older key. It waits for a new one instead.
+  static constexpr absl::Duration kUsableFor = absl::Hours(48);
   // A new key beside an older one waits: meanwhile all nodes hear of it.
   static constexpr absl::Duration kRest = absl::Seconds(10);
   static constexpr size_t kOpenedMax = 10'000;
@@ -65,15 +67,15 @@ class DataKeys {
   }
 
   struct Current {
-    DataKeyPtr key;       // Null: the stream has none yet.
+    DataKeyPtr key;       // Null: the stream has none that is young enough.
     bool is_due = false;  // It is time for another one.
   };
   // What records are put with now. Errors: those of MasterKeys::Unwrap.
   absl::StatusOr<Current> CurrentOf(StreamId stream) const;
 
-  // The record as it was put; views of `text`. Errors: the same, DataLoss for
-  // one that is damaged, and Unavailable when this node has not heard of its
-  // key yet.
+  // The record as it was put; views of `text`. Errors: the same, kKmsNotFound
+  // if its key no longer exists, and kNodeStarting if this node has not
+  // replicated its key yet.
   absl::StatusOr<RecordView> Open(StreamId stream, const RecordView& sealed,
                                   std::string* text) const;
 
@@ -82,6 +84,10 @@ class DataKeys {
   struct Row {
     DataKeyNumber number = 0;
     v1::DataKeyRow row;
+  };
+  struct Opened {
+    DataKeyPtr key;
+    int64_t created_ms = 0;  // Nodes of release 0.3 may reuse a number.
   };
   struct Remembered {
     Current current;
@@ -102,7 +108,7 @@ class DataKeys {
   Clock* clock_ ABSL_GUARDED_BY(mu_) = nullptr;
   MasterKeys master_keys_ ABSL_GUARDED_BY(mu_);
   size_t closed_count_ ABSL_GUARDED_BY(mu_) = 0;
-  mutable absl::flat_hash_map<KeyName, DataKeyPtr> opened_ ABSL_GUARDED_BY(mu_);
+  mutable absl::flat_hash_map<KeyName, Opened> opened_ ABSL_GUARDED_BY(mu_);
   mutable absl::flat_hash_map<StreamId, Remembered> current_
       ABSL_GUARDED_BY(mu_);
 };

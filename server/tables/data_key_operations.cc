@@ -12,15 +12,19 @@
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/shards/retention.h"
 
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kRenewTimeout = absl::Seconds(30);
-// Between two tries to make a key for a stream.
+constexpr absl::Duration kRenewTimeout = absl::Seconds(5);
+constexpr absl::Duration kRemoveTimeout = absl::Seconds(10);
 constexpr absl::Duration kRenewPause = absl::Minutes(1);
-// No stream keeps its records longer, and keys are put with for a day or two.
-constexpr absl::Duration kOutlivedAfter = absl::Hours(24 * (365 + 7));
+// From the creation of the next key. No stream keeps records for more than 365
+// days, also if it is restored with a longer retention period. The other days
+// cover the puts of nodes that have not replicated the next key yet.
+constexpr absl::Duration kOutlivedAfter =
+    absl::Hours(kRetentionHoursMax + 7 * 24);
 constexpr size_t kChangesMax = 100;  // Of one command.
 
 std::string RandomKey() {
@@ -46,6 +50,17 @@ RowName ParseRowName(const std::string& name) {
   return row;
 }
 
+// The lowest name after the rows of the stream.
+std::string RowsAfter(StreamId stream) {
+  return DataKeyRowPrefix(StreamId(stream.value() + 1));
+}
+
+bool IsCreatedBefore(const FoundItem& row, absl::Time time) {
+  v1::DataKeyRow key;
+  return key.ParseFromString(*row.item.bytes) &&
+         key.created_ms() < absl::ToUnixMillis(time);
+}
+
 ItemRange AllOf(TableNumber table) {
   return {.table = table, .items_max = SIZE_MAX, .bytes_max = UINT64_MAX};
 }
@@ -60,14 +75,13 @@ TableWrite PutKey(TableNumber table, const std::string& name,
 absl::StatusOr<DataKeyPtr> DataKeyOperations::KeyFor(StreamId stream) {
   ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
   if (!current.is_due) return current.key;
-  const absl::Duration now = tables_->clock()->MonotonicNow();
   {
     absl::MutexLock lock(&mu_);
-    const auto [begun, is_new] = begun_.try_emplace(stream, now);
-    if (!is_new && now - begun->second < kRenewPause) return current.key;
-    begun->second = now;
+    if (renewing_.contains(stream) ||
+        tables_->clock()->MonotonicNow() < paused_until_)
+      return current.key;
   }
-  Ensure(stream, kRenewTimeout, [stream](const absl::Status& made) {
+  Renew(stream, [stream](const absl::Status& made) {
     if (made.ok()) return;
     LogWarning(absl::StrCat("cannot rotate the data key of stream number ",
                             stream.value(), " yet: ", made.message()));
@@ -75,45 +89,67 @@ absl::StatusOr<DataKeyPtr> DataKeyOperations::KeyFor(StreamId stream) {
   return current.key;
 }
 
-void DataKeyOperations::Ensure(StreamId stream, absl::Duration timeout,
-                               StatusDone done) {
-  absl::Status may = gate_->Check("read encrypted records");
-  if (!may.ok()) return done(std::move(may));
-  const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
-  tables_->OpenOwn(kDataKeyTable, timeout,
-                   [this, stream, deadline, done = std::move(done)](
-                       const absl::StatusOr<FoundTable>& table) mutable {
-                     if (!table.ok()) return done(table.status());
-                     const absl::StatusOr<DataKeys::Current> current =
-                         keys_->CurrentOf(stream);
-                     if (!current.ok()) return done(current.status());
-                     if (!current->is_due) return done(absl::OkStatus());
-                     const absl::Duration left =
-                         deadline - tables_->clock()->MonotonicNow();
-                     Make(*table, stream, left,
-                          [this, stream, left, done = std::move(done)](
-                              const absl::StatusOr<bool>& made) mutable {
-                            if (!made.ok()) return done(made.status());
-                            // Made by this or, at the same time, by somebody
-                            // else.
-                            if (!*made)
-                              return Ensure(stream, left, std::move(done));
-                            // Who puts here next has it.
-                            tables_->Refresh(left, std::move(done));
-                          });
-                   });
+// The table is created only after the gate has opened.
+absl::Status DataKeyOperations::CheckEncryptionWorks() const {
+  if (tables_->Find(kDataKeyTable).has_value()) return absl::OkStatus();
+  return gate_->Check("read encrypted records");
 }
 
-// False: another one was quicker.
-void DataKeyOperations::Make(const FoundTable& table, StreamId stream,
-                             absl::Duration timeout, Done<bool> done) {
-  const FoundItems rows = tables_->List(AllOf(table.number));
-  DataKeyNumber newest = 0;
-  for (const FoundItem& row : rows.items) {
-    const RowName name = ParseRowName(row.key);
-    if (name.stream == stream) newest = name.number;
+void DataKeyOperations::Renew(StreamId stream, StatusDone done) {
+  {
+    absl::MutexLock lock(&mu_);
+    std::vector<StatusDone>& callers = renewing_[stream];
+    callers.push_back(std::move(done));
+    if (callers.size() > 1) return;
   }
-  const std::string name = DataKeyRowName(stream, newest + 1);
+  Ensure(stream, kRenewTimeout, [this, stream](const absl::Status& status) {
+    OnRenewed(stream, status);
+  });
+}
+
+void DataKeyOperations::OnRenewed(StreamId stream, const absl::Status& status) {
+  std::vector<StatusDone> callers;
+  {
+    absl::MutexLock lock(&mu_);
+    callers = std::move(renewing_.extract(stream).mapped());
+    if (!status.ok())
+      paused_until_ = tables_->clock()->MonotonicNow() + kRenewPause;
+  }
+  for (StatusDone& done : callers) done(status);
+}
+
+void DataKeyOperations::Ensure(StreamId stream, absl::Duration timeout,
+                               StatusDone done) {
+  absl::Status may = CheckEncryptionWorks();
+  if (!may.ok()) return done(std::move(may));
+  const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
+  tables_->ChangeOwn(
+      kDataKeyTable,
+      [this, stream](const FoundTable& table) {
+        return PlanKey(table, stream);
+      },
+      timeout,
+      [this, deadline, done = std::move(done)](absl::Status made) mutable {
+        if (!made.ok()) return done(std::move(made));
+        // The next put on this node must find the key.
+        tables_->Refresh(deadline - tables_->clock()->MonotonicNow(),
+                         std::move(done));
+      });
+}
+
+absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanKey(
+    const FoundTable& table, StreamId stream) const {
+  // Read first: if another node adds a key after this, the write conflicts.
+  const FoundItems newest = tables_->List({.table = table.number,
+                                           .from = DataKeyRowPrefix(stream),
+                                           .to = RowsAfter(stream),
+                                           .backwards = true,
+                                           .items_max = 1});
+  ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
+  if (!current.is_due) return std::vector<TableWrite>();
+  const DataKeyNumber number =
+      newest.items.empty() ? 1 : ParseRowName(newest.items[0].key).number + 1;
+  const std::string name = DataKeyRowName(stream, number);
   const MasterKeys master_keys = keys_->master_keys();
   v1::DataKeyRow row;
   row.set_master_key(master_keys.current_id());
@@ -125,34 +161,43 @@ void DataKeyOperations::Make(const FoundTable& table, StreamId stream,
                      " is stored unencrypted next to its records; set "
                      "`master_keys` in the configuration to protect it"));
   }
-  std::vector<TableWrite> writes = Outlived(rows);
-  for (TableWrite& write : writes) write.table = table.number;
-  writes.push_back(PutKey(table.number, name, 0, row));
-  tables_->Write(
-      writes, timeout,
-      [done = std::move(done)](
-          const absl::StatusOr<std::vector<WriteConflict>>& conflicts) mutable {
-        if (!conflicts.ok()) return done(conflicts.status());
-        done(conflicts->empty());
+  return std::vector{PutKey(table.number, name, 0, row)};
+}
+
+void DataKeyOperations::RemoveOutlived() {
+  const std::optional<FoundTable> table = tables_->Find(kDataKeyTable);
+  if (!table.has_value() || Outlived(*table).empty()) return;
+  tables_->ChangeOwn(
+      kDataKeyTable,
+      [this](const FoundTable& fresh) { return Outlived(fresh); },
+      kRemoveTimeout,
+      [](const absl::Status& removed) {
+        if (removed.ok()) return;
+        LogWarning(absl::StrCat("cannot remove unused data keys yet: ",
+                                removed.message()));
       });
 }
 
-// Keys that open nothing any more.
+// A stream's newest key stays, so that its number is never used again.
 std::vector<TableWrite> DataKeyOperations::Outlived(
-    const FoundItems& rows) const {
-  const int64_t before_ms =
-      absl::ToUnixMillis(tables_->clock()->WallNow() - kOutlivedAfter);
+    const FoundTable& table) const {
+  const absl::Time limit = tables_->clock()->WallNow() - kOutlivedAfter;
   std::vector<TableWrite> removals;
-  for (const FoundItem& row : rows.items) {
-    v1::DataKeyRow key;
-    const bool is_old =
-        key.ParseFromString(*row.item.bytes) && key.created_ms() < before_ms;
-    if (!is_old && catalog_->Find(ParseRowName(row.key).stream) != nullptr) {
+  ItemRange range = {.table = table.number, .items_max = 2};
+  while (removals.size() < kChangesMax) {
+    const std::vector<FoundItem> rows = tables_->List(range).items;
+    if (rows.empty()) break;
+    const StreamId stream = ParseRowName(rows[0].key).stream;
+    const bool is_replaced = rows.size() == 2 &&
+                             ParseRowName(rows[1].key).stream == stream &&
+                             IsCreatedBefore(rows[1], limit);
+    if (!is_replaced && catalog_->Find(stream) != nullptr) {
+      range.from = RowsAfter(stream);
       continue;
     }
-    removals.push_back(
-        {0, row.key, row.item.version, WriteAction::kRemove, ""});
-    if (removals.size() == kChangesMax) break;
+    removals.push_back({table.number, rows[0].key, rows[0].item.version,
+                        WriteAction::kRemove, ""});
+    range.from = rows[0].key + '\0';
   }
   return removals;
 }

@@ -34,13 +34,20 @@ class DataKeyOperations {
                     TableOperations* tables, const FeatureGate* gate)
       : keys_(keys), catalog_(catalog), tables_(tables), gate_(gate) {}
 
-  // What records are put with now; one that is old is replaced meanwhile. Null:
-  // version 0.1 only noted that the stream is encrypted, and no key is made
-  // yet.
+  // The key for a put now. A key that is due is replaced in the background.
+  // Null: the put must wait for Renew.
   absl::StatusOr<DataKeyPtr> KeyFor(StreamId stream);
+  // True while a cluster may still have nodes of release 0.1. They report a
+  // stream as encrypted, but can neither encrypt nor decrypt its records.
+  bool PredatesEncryption() const { return !CheckEncryptionWorks().ok(); }
   // There is a key of today when it is done. Errors: kResourceInUse while a
   // node runs a version that cannot read encrypted records.
   void Ensure(StreamId stream, absl::Duration timeout, StatusDone done);
+  // The same for many callers, who share one attempt.
+  void Renew(StreamId stream, StatusDone done);
+  // Removes, in the background, the keys that no record can need
+  // (docs/internals/storage-format.md#data-keys).
+  void RemoveOutlived();
   MasterKeys master_keys() const { return keys_->master_keys(); }
   // Its id; empty: there is none.
   std::string current_master_key() const {
@@ -52,9 +59,11 @@ class DataKeyOperations {
  private:
   struct Rewrapping;
 
-  void Make(const FoundTable& table, StreamId stream, absl::Duration timeout,
-            Done<bool> done);
-  std::vector<TableWrite> Outlived(const FoundItems& rows) const;
+  absl::Status CheckEncryptionWorks() const;
+  void OnRenewed(StreamId stream, const absl::Status& status);
+  absl::StatusOr<std::vector<TableWrite>> PlanKey(const FoundTable& table,
+                                                  StreamId stream) const;
+  std::vector<TableWrite> Outlived(const FoundTable& table) const;
   void RewrapSome(const std::shared_ptr<Rewrapping>& work);
 
   // Set at construction.
@@ -64,8 +73,11 @@ class DataKeyOperations {
   const FeatureGate* const gate_;
 
   absl::Mutex mu_;
-  // When a new key was last begun, because it was time. Monotonic.
-  absl::flat_hash_map<StreamId, absl::Duration> begun_ ABSL_GUARDED_BY(mu_);
+  // The callers of each attempt of Renew that is in flight.
+  absl::flat_hash_map<StreamId, std::vector<StatusDone>> renewing_
+      ABSL_GUARDED_BY(mu_);
+  // After a failure, no background rotation starts before this. Monotonic.
+  absl::Duration paused_until_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
 };
 
 }  // namespace trireme

@@ -23,6 +23,7 @@ struct ShardLog::Reading {
   size_t bytes = 0;
   bool full = false;
   std::string expanded = {};
+  absl::Status take_status = {};
 
   absl::Status Add(const StoredBlock& stored) {
     full = bytes > 0 && bytes + stored.batch_bytes > bytes_max;
@@ -30,8 +31,9 @@ struct ShardLog::Reading {
     ASSIGN_OR_RETURN(const BlockView block, stored.Expand(&expanded));
     bytes += block.batch.size();
     from = block.last() + 1;
-    ASSIGN_OR_RETURN(const bool goes_on, take(block));
-    full = !goes_on || bytes >= bytes_max;
+    const absl::StatusOr<bool> goes_on = take(block);
+    take_status = goes_on.status();
+    full = !goes_on.value_or(false) || bytes >= bytes_max;
     return absl::OkStatus();
   }
 };
@@ -59,6 +61,7 @@ absl::StatusOr<bool> ShardLog::TryRead(GroupId group, ShardKey shard,
   const uint64_t moves = partitions_->moves();
   Reading reading{group, shard, from, bytes_max, horizon_ms, take};
   RETURN_IF_ERROR(store_->NoteRead(ReadOnce(reading)));
+  RETURN_IF_ERROR(reading.take_status);
   return partitions_->moves() == moves;
 }
 

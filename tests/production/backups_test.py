@@ -9,7 +9,7 @@ from backup_case import BackupTestCase
 from clients import CallError
 from deployment import allow, new_master_key
 from processes import wait_for
-from production import covers, events
+from production import KEY_ALIAS, covers, events
 
 BACKING_UP = allow("trireme:BackupGroup", "trireme:GetClusterStatus")
 RESTORING = allow("trireme:RestoreStream", "trireme:GetClusterStatus")
@@ -59,6 +59,23 @@ class PointInTimeTest(BackupTestCase):
         self.assertEqual(operator.cli("backup verify", self.place)["Runs"], 1)
         operator.text("backup restore", self.place, "by-default", "--as", "pruned")
         self.assertCountEqual(self.stored("pruned"), early + late)
+
+    def test_restored_records_stay_encrypted_after_encryption_was_stopped(self):
+        stream = self.new_stream("mixed")
+        secret = self.put(stream, ["put while the stream was encrypted"])
+        self.root.text(
+            "stream stop-stream-encryption", stream, "--key-id", KEY_ALIAS, "--wait"
+        )
+        plain = self.put(stream, ["put after encryption was stopped"])
+        self.back_up()
+        self.root.text("backup restore", self.place, stream, "--as", "mixed-copy")
+        self.assertCountEqual(self.stored("mixed-copy"), secret + plain)
+        # A backup has the records as they are stored, but uncompressed.
+        self.back_up()
+        files = [path for path in self.place.rglob("*") if path.is_file()]
+        content = b"".join(path.read_bytes() for path in files)
+        self.assertEqual(content.count(plain[0].encode()), 2)
+        self.assertEqual(content.count(secret[0].encode()), 0)
 
     def test_a_restored_stream_brings_its_queue_and_channel_back(self):
         stream = self.new_stream("tasks")

@@ -2,11 +2,15 @@
 
 #include <gmock/gmock.h>
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "server/broker/retention_operations.h"
 #include "server/broker/settings_operations.h"
+#include "server/reading/shard_reader.h"
 #include "server/tables/data_key_operations.h"
 #include "storage/base/record.h"
 #include "tests/unit/server/broker/broker_fixture.h"
@@ -14,8 +18,11 @@
 namespace trireme {
 namespace {
 
+using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Not;
+
+constexpr absl::Duration kOneDay = absl::Hours(24);
 
 MasterKeys MasterKeysOf(const std::string& text) {
   const absl::StatusOr<MasterKeys> keys = MasterKeys::Parse(text, "keys");
@@ -122,6 +129,51 @@ class EncryptedStreamTest : public testing::Test {
     });
     return count;
   }
+  void KeepForAYear() {
+    node_.broker.retention().Increase(
+        {{"s", ""}, 8760}, TestNode::kTimeout,
+        [](const absl::Status& status) { EXPECT_OK(status); });
+    node_.Settle();
+    node_.lifecycle.RunOnce();
+    node_.Settle();
+  }
+  // Lets time pass on a node that removes keys, and then forgets the cached
+  // ones.
+  void Age(absl::Duration time) {
+    node_.Advance(time);
+    node_.broker.data_keys().RemoveOutlived();
+    node_.Settle();
+    node_.data_keys.ReplaceMasterKeys(MasterKeys());
+  }
+  // Changes a key's row, as a node of release 0.3 might have.
+  void WriteKey(DataKeyNumber number, std::optional<absl::Time> created,
+                char secret = 'k') {
+    v1::DataKeyRow row;
+    row.set_secret(std::string(AesGcm::kKeyBytes, secret));
+    row.set_created_ms(absl::ToUnixMillis(created.value_or(absl::UnixEpoch())));
+    TableOperations& tables = node_.broker.tables();
+    TestNode::Answer<std::vector<WriteConflict>> written;
+    tables.Write({{tables.Find(kDataKeyTable)->number,
+                   DataKeyRowName(stream_->id, number), std::nullopt,
+                   created ? WriteAction::kPut : WriteAction::kRemove,
+                   row.SerializeAsString()}},
+                 TestNode::kTimeout, written.Callback());
+    ASSERT_OK(node_.Take(written));
+  }
+  void RemoveKey(DataKeyNumber number) { WriteKey(number, std::nullopt); }
+  std::optional<DataKeyNumber> KeyOfLastPut() const {
+    const std::string batch = LastBatch();
+    RecordView record;
+    if (!RecordBatchReader(batch).Next(&record) || !record.is_sealed)
+      return std::nullopt;
+    return KeyNumberOf(record);
+  }
+  // From the store, because the tail buffer has decrypted records.
+  absl::StatusOr<ShardRead> ReadStored(Counter from) {
+    const StreamPtr stream = node_.replica.state().catalog().Find("s");
+    return node_.broker.reader().ReadLog(*stream, stream->shards[0], from,
+                                         {100, 1 << 20});
+  }
 
   TestNode node_;
   StreamPtr stream_;
@@ -156,9 +208,115 @@ TEST_F(EncryptedStreamTest, EachDayHasItsKeyAndOldOnesGo) {
   EXPECT_EQ(second->key->number(), 2u);
   EXPECT_FALSE(second->is_due);
   EXPECT_EQ(ReadAll().size(), 1u);  // The first record has expired.
-  node_.Advance(absl::Hours(24 * 400));
-  ASSERT_OK(node_.Put("s", "k", "c"));
+  Age(400 * kOneDay);
   EXPECT_EQ(KeyCount(), 1u);
+}
+
+TEST_F(EncryptedStreamTest, AKeyOutlivesTheRecordsThatWerePutAfterAPause) {
+  KeepForAYear();
+  ASSERT_OK(SetEncryption(true));
+  for (const int days : {90, 110, 173}) {
+    Age(days * kOneDay);
+    ASSERT_OK(node_.Put("s", "k", absl::StrCat("after ", days)));
+  }
+  Age(kOneDay);
+  EXPECT_THAT(DataOf(ReadStored(0)->run),
+              ElementsAre("after 90", "after 110", "after 173"));
+}
+
+TEST_F(EncryptedStreamTest, AKeyOfAnEarlierReleaseStaysWhileItsRecordsDo) {
+  KeepForAYear();
+  ASSERT_OK(SetEncryption(true));
+  // The first put after a pause used the old key, and then created the next.
+  const absl::Time now = node_.clock.WallNow();
+  WriteKey(1, now);
+  ASSERT_OK(node_.Put("s", "k", "late"));
+  WriteKey(1, now - 300 * kOneDay);
+  WriteKey(2, now);
+  Age(365 * kOneDay);
+  EXPECT_THAT(DataOf(ReadStored(0)->run), ElementsAre("late"));
+  Age(8 * kOneDay);
+  EXPECT_EQ(KeyCount(), 1u);
+}
+
+TEST_F(EncryptedStreamTest, AnIdleStreamGetsANewKeyWithANewNumber) {
+  ASSERT_OK(SetEncryption(true));
+  Age(380 * kOneDay);
+  ASSERT_OK(node_.Put("s", "k", "secret"));
+  EXPECT_EQ(KeyOfLastPut(), 2u);
+  EXPECT_THAT(ReadAll(), ElementsAre("secret"));
+}
+
+TEST_F(EncryptedStreamTest, APutWithoutAKeyFailsUntilOneCanBeCreated) {
+  ASSERT_OK(SetEncryption(true));
+  RemoveKey(1);
+  // Nor does a node that has not reported its version permit plaintext.
+  node_.replicas.known.pop_back();
+  const size_t proposals = node_.replicas.proposals.size();
+  node_.replicas.barrier_status = MakeError(ErrorReason::kOutcomeUnknown, "no");
+  const absl::Status refused = node_.Put("s", "k", "secret").status();
+  EXPECT_EQ(ReasonOf(refused), ErrorReason::kNoLeader);
+  EXPECT_THAT(refused.message(), HasSubstr("data key for stream 's'"));
+  EXPECT_EQ(node_.replicas.proposals.size(), proposals);
+
+  node_.replicas.barrier_status = absl::OkStatus();
+  ASSERT_OK(node_.Put("s", "k", "secret"));
+  EXPECT_TRUE(KeyOfLastPut().has_value());
+}
+
+TEST_F(EncryptedStreamTest, PutsThatWaitForAKeyShareItAndKeepTheirOrder) {
+  ASSERT_OK(SetEncryption(true));
+  Age(DataKeys::kUsableFor);
+  const size_t proposals = node_.replicas.proposals.size();
+  const std::vector<std::string> data = {"a", "b", "c"};
+  PutRecordsRequest request;
+  request.stream.name = "s";
+  request.sequence = std::make_shared<PutSequence>();
+  for (const std::string& one : data) {
+    request.records = {{one, "k", ""}};
+    EXPECT_FALSE(node_.broker.puts().PutRecords(
+        request, TestNode::kTimeout,
+        [](const absl::StatusOr<PutRecordsResponse>& put) { EXPECT_OK(put); }));
+  }
+  node_.Settle();
+  EXPECT_EQ(node_.replicas.proposals.size(), proposals + 1 + data.size());
+  EXPECT_EQ(ReadAll(), data);
+}
+
+TEST_F(EncryptedStreamTest, TheKeysOfADeletedStreamAreRemoved) {
+  ASSERT_OK(SetEncryption(true));
+  WriteKey(2, node_.clock.WallNow());
+  Age(absl::Seconds(10));
+  ASSERT_EQ(KeyCount(), 2u);
+  node_.broker.streams().DeleteStream(
+      {{"s", ""}}, TestNode::kTimeout,
+      [](const absl::Status& status) { EXPECT_OK(status); });
+  node_.Settle();
+  node_.lifecycle.RunOnce();
+  Age(absl::Seconds(10));
+  EXPECT_EQ(KeyCount(), 0u);
+}
+
+TEST_F(EncryptedStreamTest, ARecordWhoseKeyIsLostIsNamedAndIsNoCorruption) {
+  ASSERT_OK(SetEncryption(true));
+  const auto lost = node_.Put("s", "k", "lost");
+  ASSERT_OK(lost);
+  // An earlier release has removed the key, and used its number again.
+  WriteKey(1, node_.clock.WallNow() + absl::Seconds(1), 'x');
+  ASSERT_OK(node_.Put("s", "k", "kept"));
+  Age(absl::Seconds(2));
+  const absl::Status reused = ReadStored(0).status();
+  EXPECT_EQ(ReasonOf(reused), ErrorReason::kKmsNotFound);
+  EXPECT_THAT(reused.message(), HasSubstr(lost->sequence_number.ToString()));
+  EXPECT_THAT(DataOf(ReadStored(lost->sequence_number.counter + 1)->run),
+              ElementsAre("kept"));
+
+  RemoveKey(1);
+  Age(absl::Seconds(2));
+  EXPECT_EQ(ReasonOf(ReadStored(0).status()), ErrorReason::kNodeStarting);
+  WriteKey(2, node_.clock.WallNow());
+  EXPECT_EQ(ReasonOf(ReadStored(0).status()), ErrorReason::kKmsNotFound);
+  EXPECT_OK(node_.replica.state().damage());
 }
 
 TEST_F(EncryptedStreamTest, ALostMasterKeyIsToldByNameAndRefusesPuts) {

@@ -147,6 +147,20 @@ TEST(ShardLogTest, ReadStopsAtTheBytesAskedFor) {
   EXPECT_EQ(read(1 << 20), 10u);
 }
 
+TEST(ShardLogTest, AnErrorOfTheReaderIsNoCorruptionOfTheStore) {
+  Replica replica;
+  replica.Command(1, OpenShards(1, {0}), kStart);
+  replica.Apply(1, RecordsPayload(kStart, {{ShardOf(1, 0), {"a"}}}));
+  const absl::Status error = absl::DataLossError("cannot decode it");
+  const auto fail = [&](const BlockView&) -> absl::StatusOr<bool> {
+    return error;
+  };
+  const ShardLog& log = replica.state().shard_log();
+  EXPECT_EQ(log.TryRead(GroupId(1), ShardOf(1, 0), 0, 100, 0, fail).status(),
+            error);
+  EXPECT_OK(replica.state().damage());
+}
+
 TEST(ShardLogTest, ThePositionsOfAnEmptyShard) {
   Replica replica;
   replica.Command(1, OpenShards(1, {0}), kStart);
