@@ -77,6 +77,8 @@ add_library(trireme_storage STATIC
   log/segment_scan.cc
   shards/partition_table.cc
   shards/producers.cc
+  shards/reclaimer.cc
+  shards/rewrite_policy.cc
   shards/shard_commands.cc
   shards/shard_cursor.cc
   shards/shard_log.cc
@@ -96,7 +98,9 @@ add_library(trireme_storage STATIC
   state/state_machine_transfer.cc
   state/state_transfer.cc
   state/state_watch.cc
+  store/block_index.cc
   store/block_sizes.cc
+  store/dead_block_filters.cc
   store/flush_compression.cc
   store/held_blocks.cc
   store/held_rows.cc

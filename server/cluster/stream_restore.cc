@@ -159,6 +159,7 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
 }
 
 absl::Status StreamRestore::RestoreRecords(NextChunk next_chunk) {
+  if (IsEncrypted(*kept_)) RETURN_IF_ERROR(EnsureKey());
   std::set<GroupId> groups;
   for (const Shard& shard : kept_->shards) {
     for (const Extent& extent : shard.Extents()) groups.insert(extent.group);

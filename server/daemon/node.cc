@@ -20,7 +20,7 @@ namespace {
 
 constexpr absl::Duration kUpkeepPeriod = absl::Milliseconds(500);
 constexpr absl::Duration kDrainCheckPeriod = absl::Milliseconds(50);
-constexpr absl::Duration kExpiryPeriod = absl::Seconds(30);
+constexpr absl::Duration kExpiryPeriod = absl::Seconds(10);
 constexpr absl::Duration kExpiryBarrierTimeout = absl::Seconds(2);
 // A quiet node flushes too, so that a restart replays little and the segment
 // log's files can be recycled.
@@ -265,6 +265,8 @@ void Node::Start() {
       machine_.StartThread("upkeep" + suffix, [this] { RunUpkeep(); }));
   threads_.push_back(
       machine_.StartThread("flush" + suffix, [this] { RunFlushes(); }));
+  threads_.push_back(
+      machine_.StartThread("reclaim" + suffix, [this] { RunReclaimer(); }));
 }
 
 void Node::Drain(absl::Duration timeout) {
@@ -324,15 +326,46 @@ void Node::RunUpkeep() {
 }
 
 absl::Status Node::Expire() {
-  const int64_t time_ms = ExpiryTimeMs() - kExpirySlackMs;
-  if (!state_->HasExpired(time_ms) || !AwaitFresh()) return absl::OkStatus();
-  return state_->DropExpired(time_ms);
+  if (!state_->HasExpired(ExpiryTimeMs())) return absl::OkStatus();
+  const std::optional<int64_t> time_ms = ConfirmedExpiryTimeMs();
+  return time_ms ? state_->DropExpired(*time_ms) : absl::OkStatus();
 }
 
-absl::Status Node::KeepRaised() {
-  const int64_t time_ms = ExpiryTimeMs() - kExpirySlackMs;
-  if (!state_->HasRaised(time_ms) || !AwaitFresh()) return absl::OkStatus();
-  return state_->KeepRaised(time_ms);
+absl::StatusOr<bool> Node::KeepRaised() {
+  const uint64_t free = LookAtDisk().value_or(FolderLimit::Room()).free;
+  if (!state_->HasRaised(ExpiryTimeMs(), free)) return false;
+  const std::optional<int64_t> time_ms = ConfirmedExpiryTimeMs();
+  if (!time_ms) return false;
+  RETURN_IF_ERROR(state_->KeepRaised(*time_ms, free));
+  return true;
+}
+
+void Node::RunReclaimer() {
+  for (absl::Duration pause = kUpkeepPeriod; !stop_.WaitFor(pause);) {
+    pause = kExpiryPeriod;
+    const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();
+    if (!disk.ok()) continue;
+    const absl::Duration begun = machine_.clock()->MonotonicNow();
+    const absl::StatusOr<bool> has_worked =
+        state_->Reclaim(ExpiryTimeMs(), {disk->used + disk->free, disk->free},
+                        [this] { return ConfirmedExpiryTimeMs(); });
+    // Damage is met by ReplaceDamagedStore.
+    if (!has_worked.ok() && !absl::IsDataLoss(has_worked.status()))
+      OnFatal(has_worked.status());
+    if (!has_worked.value_or(false)) continue;
+    // Puts get the disk half of the time, unless they need the space.
+    pause = disk->free < kBackgroundFreeBytesMin
+                ? absl::ZeroDuration()
+                : machine_.clock()->MonotonicNow() - begun;
+  }
+}
+
+std::optional<int64_t> Node::ConfirmedExpiryTimeMs() {
+  // Before the barriers, the node may have heard no clock but its own. After
+  // them, a retention period may have been raised already.
+  const int64_t before_ms = ExpiryTimeMs();
+  if (!AwaitFresh()) return std::nullopt;
+  return std::min(before_ms, ExpiryTimeMs());
 }
 
 bool Node::AwaitFresh() {
@@ -365,9 +398,12 @@ void Node::RunFlushes() {
     if (!state_->FlushDue() && now < next_flush) continue;
     next_flush = now + kFlushPeriod;
     absl::Status status = state_->FlushAtLeisure();
-    if (status.ok()) status = KeepRaised();
-    // One partition at a time, so that a stop does not wait for all of them.
-    if (state_->HasRaised(ExpiryTimeMs() - kExpirySlackMs)) next_flush = now;
+    if (status.ok()) {
+      // One partition at a time, so that a stop does not wait for all of them.
+      const absl::StatusOr<bool> has_moved = KeepRaised();
+      if (has_moved.value_or(false)) next_flush = now;
+      status = has_moved.status();
+    }
     // Damage is met by ReplaceDamagedStore.
     if (!status.ok() && ReasonOf(status) != ErrorReason::kDiskFull &&
         !absl::IsDataLoss(status)) {
@@ -421,17 +457,8 @@ void Node::ReplaceDamagedStore() {
       "; restart the node, and it copies its state from its peers")));
 }
 
-// By the cluster's clock, and never ahead of the newest stamp in the logs: a
-// node that has just started may have heard no clock but its own, and that one
-// may be wrong (docs/internals/architecture.md#time).
 int64_t Node::ExpiryTimeMs() const {
-  int64_t newest_stamp_ms = 0;
-  for (uint32_t i = 0; i < state_->catalog().group_count(); ++i) {
-    newest_stamp_ms =
-        std::max(newest_stamp_ms, state_->Applied(GroupId(i)).stamp_ms);
-  }
-  return std::min(newest_stamp_ms,
-                  absl::ToUnixMillis(loop_->cluster_clock().WallNow()));
+  return absl::ToUnixMillis(loop_->cluster_clock().WallNow()) - kExpirySlackMs;
 }
 
 absl::StatusOr<FolderLimit::Room> Node::LookAtDisk() const {

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -105,11 +106,18 @@ class Node : private AppliedObserver {
   // A thread of its own: on a full disk it waits for space that expiry may
   // make. What outlives its partition is moved here, for the same reason.
   void RunFlushes();
+  // A thread of its own too, because a rewrite takes seconds.
+  void RunReclaimer();
   // False: the node stops.
   bool PauseUpkeep();
+  // The first only shows whether anything is due. Records are removed by the
+  // second, which is nothing without a quorum
+  // (docs/internals/architecture.md#time).
   int64_t ExpiryTimeMs() const;
+  std::optional<int64_t> ConfirmedExpiryTimeMs();
   absl::Status Expire();
-  absl::Status KeepRaised();
+  // True if it has moved a partition.
+  absl::StatusOr<bool> KeepRaised();
   // True once all groups here have applied what was committed before: a replica
   // that lags may not know yet that a retention was raised.
   bool AwaitFresh();

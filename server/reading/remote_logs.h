@@ -38,12 +38,6 @@ namespace trireme {
 
 class ShardClaims;
 
-// A log and the group that has it.
-struct LogPlace {
-  GroupId group;
-  ShardKey log;
-};
-
 class RemoteLogs {
  public:
   // All pointers must outlive it.

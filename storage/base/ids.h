@@ -63,6 +63,19 @@ struct ShardKey {
   }
 };
 
+// The log of one extent of a shard, in the group that stores it.
+struct LogPlace {
+  GroupId group;
+  ShardKey log;
+
+  friend constexpr auto operator<=>(const LogPlace&, const LogPlace&) = default;
+
+  template <typename H>
+  friend H AbslHashValue(H h, const LogPlace& place) {
+    return H::combine(std::move(h), place.group, place.log);
+  }
+};
+
 // Raft terms and log indexes are plain integers with names: the core counts,
 // compares and subtracts them all the time (Raft §5.1, §5.3).
 using Term = uint64_t;      // 0 = before the first election.

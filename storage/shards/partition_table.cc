@@ -25,11 +25,10 @@ absl::StatusOr<std::unique_ptr<PartitionTable>> PartitionTable::Open(
   return table;
 }
 
-absl::Status PartitionTable::Resume(GroupId group, LogIndex last_index,
-                                    int64_t last_stamp_ms) {
+void PartitionTable::Resume(GroupId group, LogIndex last_index,
+                            int64_t last_stamp_ms) {
   for (const auto& partitions : classes_)
-    RETURN_IF_ERROR(partitions->Resume(group, last_index, last_stamp_ms));
-  return absl::OkStatus();
+    partitions->Resume(group, last_index, last_stamp_ms);
 }
 
 absl::Status PartitionTable::PrepareNext() {
@@ -43,6 +42,19 @@ size_t PartitionTable::partition_count() const {
   for (const auto& partitions : classes_)
     count += partitions->partition_count();
   return count;
+}
+
+std::vector<TimePartitions::Listed> PartitionTable::List() const {
+  std::vector<TimePartitions::Listed> all;
+  for (const auto& partitions : classes_) {
+    const std::vector<TimePartitions::Listed> listed = partitions->List();
+    all.insert(all.end(), listed.begin(), listed.end());
+  }
+  return all;
+}
+
+void PartitionTable::LimitBytes(uint64_t bytes) {
+  for (const auto& partitions : classes_) partitions->LimitBytes(bytes);
 }
 
 }  // namespace trireme

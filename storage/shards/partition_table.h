@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -33,10 +34,11 @@ class PartitionTable {
   }
 
   // As TimePartitions, for all of them.
-  absl::Status Resume(GroupId group, LogIndex last_index,
-                      int64_t last_stamp_ms);
+  void Resume(GroupId group, LogIndex last_index, int64_t last_stamp_ms);
   absl::Status PrepareNext();
   size_t partition_count() const;
+  std::vector<TimePartitions::Listed> List() const;
+  void LimitBytes(uint64_t bytes);
 
   // A block may be moved to another class: copied there, then gone here.
   // Whoever reads several partitions, and finds that this number has changed

@@ -30,7 +30,6 @@ class ShardCursor {
         partitions_(partitions),
         group_(group),
         shard_(shard),
-        restored_(record.restored),
         imported_(record.imported),
         horizon_ms_(horizon_ms) {}
 
@@ -41,28 +40,17 @@ class ShardCursor {
   // Null at the end. Good until the next move.
   const StoredBlock* block() const { return block_ ? &*block_ : nullptr; }
 
-  // The lowest counter whose record arrived at or after `time_ms`; nothing
-  // when there is none here. Moves the cursor.
-  absl::StatusOr<std::optional<Counter>> FindTime(int64_t time_ms);
-
  private:
-  // Log indexes of the group: from `begin` to before `end`.
-  struct IndexRange {
-    LogIndex begin = 0;
-    LogIndex end = 0;
-  };
-
+  // False if the partition is known to have no block that the cursor wants.
+  bool MayHaveBlocks(const PartitionView& partition) const;
   void Open(std::optional<PartitionView> partition);
   // To the first block of the partition whose entry has this index or more.
   absl::Status SeekIndex(LogIndex index);
   absl::Status Take();
   // Out of partitions that have no more, into the next, over what is expired.
   absl::Status Settle();
-  // Where in the group's log the second of `time_ms` lies, or would lie, in
-  // the partition. Nothing when all of the partition is older. Of a restored
-  // shard anywhere.
-  absl::StatusOr<std::optional<IndexRange>> FindSecond(int64_t time_ms) const;
-  absl::Status FindTimeHere(int64_t time_ms);
+  // From an expired block to the partition's first that is not expired.
+  absl::Status SkipExpired();
   absl::Status NameShard(const absl::Status& status) const;
 
   // Set at construction.
@@ -70,7 +58,6 @@ class ShardCursor {
   const TimePartitions* const partitions_;
   const GroupId group_;
   const ShardKey shard_;
-  const bool restored_;
   const bool imported_;
   const int64_t horizon_ms_;
 

@@ -115,10 +115,10 @@ absl::StatusOr<Counter> ShardLog::FindTimeOnce(GroupId group, ShardKey shard,
     const ShardPlace place = record.PlaceIn(retention);
     if (place.until == 0 || place.last_ms < time_ms) continue;
     ShardCursor cursor(store_, &partitions_->of(retention), group, shard,
-                       record, 0);
-    ASSIGN_OR_RETURN(const std::optional<Counter> found,
-                     cursor.FindTime(time_ms));
-    if (found) lowest = std::min(lowest, *found);
+                       record, time_ms);
+    RETURN_IF_ERROR(cursor.Seek(0));
+    if (cursor.block() != nullptr)
+      lowest = std::min(lowest, cursor.block()->stored.id.first);
   }
   return lowest;
 }

@@ -8,6 +8,13 @@
 
 namespace trireme {
 
+// The retention of a log that a catch-up brought ahead is not known yet. A
+// queue needs its journal until it drops it, even after a long outage.
+uint32_t ShardRecord::KeptHours(const ShardKey& log) const {
+  return opened && log.stream < kFirstJournalStream ? retention_hours
+                                                    : kRetentionHoursMax;
+}
+
 ShardPlace ShardRecord::PlaceIn(RetentionClass retention) const {
   if (retention == newest_in) return {retention, next, last_arrival_ms};
   for (const ShardPlace& place : elsewhere) {
@@ -132,14 +139,26 @@ std::map<uint32_t, int64_t> ShardTable::NewestByRetention(
     for (const auto& [shard, record] : shards) {
       const ShardPlace place = record.PlaceIn(retention);
       if (place.until == 0 || record.dropped) continue;
-      // What a catch-up brought ahead: its retention is not known yet.
-      const uint32_t hours =
-          record.opened ? record.retention_hours : kRetentionHoursMax;
+      const uint32_t hours = record.KeptHours(shard);
       int64_t& last_ms = newest.try_emplace(hours, place.last_ms).first->second;
       last_ms = std::max(last_ms, place.last_ms);
     }
   }
   return newest;
+}
+
+LogHorizons ShardTable::HorizonsAt(int64_t now_ms) const {
+  LogHorizons horizons;
+  absl::MutexLock lock(&mu_);
+  for (const auto& [group, shards] : groups_) {
+    for (const auto& [shard, record] : shards) {
+      horizons.Set({group, shard},
+                   record.dropped
+                       ? LogHorizons::kAllIsDead
+                       : now_ms - HoursToMs(record.KeptHours(shard)));
+    }
+  }
+  return horizons;
 }
 
 void ShardTable::Publish(GroupId group, std::span<const ShardChange> changes) {

@@ -22,6 +22,7 @@
 #include "storage/base/ids.h"
 #include "storage/shards/shard_log.h"
 #include "storage/store/keys.h"
+#include "storage/store/log_horizons.h"
 
 namespace trireme {
 
@@ -44,8 +45,7 @@ struct ShardRecord {
   bool dropped = false;  // Stays, so that a late OpenShards cannot revive it.
   uint32_t retention_hours = 24;
   uint32_t retention_change = 0;  // Which change of the stream made it so.
-  // From a backup, with counters and times of its own: the time rows of its
-  // group (time_partitions.h) say nothing of it.
+  // From a backup, with counters and times of its own.
   bool restored = false;
   // Restored with counters that may be beyond its group's log. It takes no
   // puts, and the log indexes of time partitions say nothing about it.
@@ -56,6 +56,8 @@ struct ShardRecord {
   std::vector<ShardPlace> elsewhere;  // Each class once.
 
   bool exists() const { return opened && !dropped; }
+  // How long this node keeps the blocks of the log, unless it is dropped.
+  uint32_t KeptHours(const ShardKey& log) const;
   // Until 0: never any.
   ShardPlace PlaceIn(RetentionClass retention) const;
   // Before its next block is written to `retention`.
@@ -83,6 +85,7 @@ class ShardTable {
   // Who wants what a class of partitions holds: of all shards with the same
   // retention, when the newest block there arrived.
   std::map<uint32_t, int64_t> NewestByRetention(RetentionClass retention) const;
+  LogHorizons HorizonsAt(int64_t now_ms) const;
 
   void Publish(GroupId group, std::span<const ShardChange> changes);
 

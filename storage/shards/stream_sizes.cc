@@ -34,7 +34,7 @@ absl::Status AddUnflushedBlocks(Store::Iterator& rows,
   rows.Seek(Key(KeyKind::kBlock).view());
   while (rows.Valid()) {
     const std::optional<BlockId> block = DecodeBlockKey(rows.key());
-    if (!block) break;  // The time rows follow the blocks.
+    if (!block) return absl::DataLossError("malformed key of a block");
     const StreamId stream = block->shard.stream;
     const auto wanted = streams.lower_bound(stream);
     if (wanted == streams.end() || !groups.contains(block->group)) {

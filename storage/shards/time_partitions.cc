@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
-#include "storage/base/fixed_ints.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 #include "trireme/internal/command.pb.h"
@@ -90,42 +89,25 @@ absl::Status TimePartitions::SortOutFamilies() {
   }
   if (!partitions_.empty()) open_ = partitions_.rbegin()->first;
   for (const auto& [number, partition] : partitions_) {
-    if (number != open_) store_->Seal(*partition.family);
+    if (number != open_) store_->Seal(*partition.family, /*is_flushed=*/true);
   }
   return store_->Write(&forget);
 }
 
-absl::Status TimePartitions::Resume(GroupId group, LogIndex last_index,
-                                    int64_t last_stamp_ms) {
-  Store::FamilyRef family;
-  {
-    absl::MutexLock lock(&mu_);
-    auto& spans = spans_[group];
-    if (!open_ || spans.empty() || spans.back().number != *open_)
-      return absl::OkStatus();
-    spans.back().last = std::max(spans.back().last, last_index);
-    Partition& partition = partitions_[*open_];
-    partition.times.last_ms = std::max(partition.times.last_ms, last_stamp_ms);
-    family = partition.family;
-  }
-  const Key prefix = GroupTimesKey(group);
-  const auto times = store_->NewIterator(family, prefix.PrefixEnd());
-  times->SeekForPrev(prefix.PrefixEnd());
-  if (!times->Valid()) return times->status();
-  const std::optional<SecondId> id = DecodeTimeKey(times->key());
-  if (!id || id->group != group) return absl::OkStatus();
-  if (times->value().size() != sizeof(LogIndex))
-    return absl::DataLossError("malformed time index row");
-  newest_moments_[group] = {id->second,
-                            LoadLittle<LogIndex>(times->value().data())};
-  return absl::OkStatus();
+void TimePartitions::Resume(GroupId group, LogIndex last_index,
+                            int64_t last_stamp_ms) {
+  absl::MutexLock lock(&mu_);
+  auto& spans = spans_[group];
+  if (!open_ || spans.empty() || spans.back().number != *open_) return;
+  spans.back().last = std::max(spans.back().last, last_index);
+  Partition& partition = partitions_[*open_];
+  partition.times.last_ms = std::max(partition.times.last_ms, last_stamp_ms);
 }
 
 // --- the writer ---
 
-absl::StatusOr<Store::FamilyRef> TimePartitions::Place(
-    const Arrival& arrival, std::span<const Moment> moments,
-    Store::Batch* batch) {
+absl::StatusOr<Store::FamilyRef> TimePartitions::Place(const Arrival& arrival,
+                                                       Store::Batch* batch) {
   if (MustRoll(arrival)) RETURN_IF_ERROR(Roll(arrival.first_ms, batch));
   Store::FamilyRef family;
   std::string row;
@@ -138,8 +120,6 @@ absl::StatusOr<Store::FamilyRef> TimePartitions::Place(
   }
   if (!row.empty())
     batch->Put(*store_->tables(), PartitionKey(IdOf(*open_)).view(), row);
-  for (const Moment& moment : moments)
-    RETURN_IF_ERROR(NoteMoment(family, arrival.group, moment, batch));
   return family;
 }
 
@@ -149,8 +129,8 @@ bool TimePartitions::MustRoll(const Arrival& arrival) const {
   const Partition& open = partitions_.at(*open_);
   // Stamps are not negative, so this cannot overflow, however wrong a clock.
   return arrival.first_ms - options_.partition_ms >= open.begun_ms ||
-         (open.bytes > 0 &&
-          open.bytes + arrival.bytes > options_.partition_bytes_max);
+         open.must_close ||
+         (open.bytes > 0 && open.bytes + arrival.bytes > bytes_max_);
 }
 
 absl::Status TimePartitions::Roll(int64_t stamp_ms, Store::Batch* batch) {
@@ -166,7 +146,6 @@ absl::Status TimePartitions::Roll(int64_t stamp_ms, Store::Batch* batch) {
     store_->Seal(*partitions_[*open_].family);
   }
   open_ = spare->first;
-  newest_moments_.clear();
   Partition& partition = partitions_[spare->first];
   partition.family = std::move(spare->second);
   partition.begun_ms = stamp_ms;
@@ -194,30 +173,6 @@ bool TimePartitions::Extend(uint64_t number, const Arrival& arrival) {
   return is_new || is_older;
 }
 
-absl::Status TimePartitions::NoteMoment(const Store::FamilyRef& family,
-                                        GroupId group, const Moment& moment,
-                                        Store::Batch* batch) {
-  const Key key = TimeKey({group, moment.second});
-  const auto [newest, first] = newest_moments_.try_emplace(group, moment);
-  if (!first && newest->second.second == moment.second &&
-      newest->second.index <= moment.index)
-    return absl::OkStatus();  // Nearly every entry: its second has begun.
-  LogIndex index = moment.index;
-  if (!first && moment.second <= newest->second.second) {
-    // Catch-up brings shard after shard, each from its oldest block.
-    ASSIGN_OR_RETURN(const std::optional<std::string> row,
-                     store_->Get(*family, key.view()));
-    if (row && row->size() == sizeof(LogIndex))
-      index = std::min(index, LoadLittle<LogIndex>(row->data()));
-  }
-  if (first || moment.second >= newest->second.second)
-    newest->second = {moment.second, index};
-  std::string value;
-  AppendLittle(index, &value);
-  batch->Put(*family, key.view(), value);
-  return absl::OkStatus();
-}
-
 std::string TimePartitions::EncodeRow(uint64_t number) const {
   const Partition& partition = partitions_.at(number);
   v1::PartitionRow row;
@@ -236,23 +191,24 @@ std::string TimePartitions::EncodeRow(uint64_t number) const {
 }
 
 std::vector<TimePartitions::Expired> TimePartitions::TakeExpired(
-    absl::FunctionRef<bool(const PartitionTimes&)> is_unwanted) {
+    Predicate is_unwanted) {
   std::vector<Expired> expired;
   absl::MutexLock lock(&mu_);
   std::vector<uint64_t> unwanted;
   for (const auto& [number, partition] : partitions_) {
-    if (is_unwanted(partition.times)) unwanted.push_back(number);
+    if (is_unwanted(partition.times, partition.index.get()))
+      unwanted.push_back(number);
   }
   for (const uint64_t number : unwanted) expired.push_back(Hide(number));
   return expired;
 }
 
-bool TimePartitions::Any(
-    absl::FunctionRef<bool(const PartitionTimes&)> is_such) const {
+bool TimePartitions::Any(Predicate is_such) const {
   absl::MutexLock lock(&mu_);
   return std::any_of(partitions_.begin(), partitions_.end(),
                      [&](const auto& entry) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-                       return is_such(entry.second.times);
+                       return is_such(entry.second.times,
+                                      entry.second.index.get());
                      });
 }
 
@@ -338,7 +294,8 @@ TimePartitions::TakeSpare() {
 
 PartitionView TimePartitions::View(const Span& span) const {
   const Partition& partition = partitions_.at(span.number);
-  return {span.number, partition.family, partition.times.last_ms, span.last};
+  return {span.number, partition.family, partition.times.last_ms, span.last,
+          partition.index};
 }
 
 std::optional<PartitionView> TimePartitions::FirstFrom(GroupId group,
@@ -368,6 +325,33 @@ std::optional<PartitionView> TimePartitions::After(GroupId group,
 size_t TimePartitions::partition_count() const {
   absl::MutexLock lock(&mu_);
   return partitions_.size();
+}
+
+std::vector<TimePartitions::Listed> TimePartitions::List() const {
+  absl::MutexLock lock(&mu_);
+  std::vector<Listed> all;
+  all.reserve(partitions_.size());
+  for (const auto& [number, partition] : partitions_)
+    all.push_back({IdOf(number), partition.family});
+  return all;
+}
+
+void TimePartitions::SetIndex(uint64_t number,
+                              std::shared_ptr<const BlockIndex> index) {
+  absl::MutexLock lock(&mu_);
+  const auto found = partitions_.find(number);
+  if (found != partitions_.end()) found->second.index = std::move(index);
+}
+
+void TimePartitions::Close(uint64_t number) {
+  absl::MutexLock lock(&mu_);
+  const auto found = partitions_.find(number);
+  if (found != partitions_.end()) found->second.must_close = true;
+}
+
+void TimePartitions::LimitBytes(uint64_t bytes) {
+  absl::MutexLock lock(&mu_);
+  bytes_max_ = std::min(bytes, options_.partition_bytes_max);
 }
 
 }  // namespace trireme

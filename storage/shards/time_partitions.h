@@ -1,8 +1,7 @@
 // TimePartitions cuts the node's blocks of one retention class into column
 // families by time of arrival, so that retention drops whole families
 // (docs/internals/design.md#time-partitions). It knows the log indexes each
-// partition holds of each group and, by the second, where in the log a time
-// begins.
+// partition holds of each group, and the block index of each closed partition.
 //
 // Owned by a PartitionTable. Writing methods run under its writer's lock;
 // reading is thread-safe. Rows of partitions are written with the blocks; the
@@ -14,7 +13,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -25,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/base/ids.h"
+#include "storage/store/block_index.h"
 #include "storage/store/keys.h"
 #include "storage/store/store.h"
 
@@ -42,6 +41,8 @@ struct PartitionView {
   Store::FamilyRef family;
   int64_t last_stamp_ms = 0;  // Of any group's newest block.
   LogIndex last_index = 0;    // Of the group's newest block.
+  // It may still list blocks that have been removed. Null: not known yet.
+  std::shared_ptr<const BlockIndex> index;
 };
 
 // When the blocks of a partition arrived: the oldest and the newest.
@@ -60,12 +61,6 @@ struct Arrival {
   uint64_t bytes = 0;
 };
 
-// The lowest log index of the arrival in one second.
-struct Moment {
-  uint64_t second = 0;
-  LogIndex index = 0;
-};
-
 class TimePartitions {
  public:
   // Reads the rows; `store` must outlive the object.
@@ -74,8 +69,7 @@ class TimePartitions {
 
   // After Open: the group's newest block in the store has at most this index
   // and stamp. They matter if the group has blocks in the newest partition.
-  absl::Status Resume(GroupId group, LogIndex last_index,
-                      int64_t last_stamp_ms);
+  void Resume(GroupId group, LogIndex last_index, int64_t last_stamp_ms);
 
   // --- the writer ---
 
@@ -83,7 +77,6 @@ class TimePartitions {
   // new one when the newest is full or its time is over. Adds to `batch` what
   // must be stored with the blocks.
   absl::StatusOr<Store::FamilyRef> Place(const Arrival& arrival,
-                                         std::span<const Moment> moments,
                                          Store::Batch* batch);
   // Takes the partitions that nobody wants any more out of sight. The caller
   // drops their families, then deletes their rows.
@@ -91,9 +84,11 @@ class TimePartitions {
     PartitionId id;
     Store::FamilyRef family;
   };
-  std::vector<Expired> TakeExpired(
-      absl::FunctionRef<bool(const PartitionTimes&)> is_unwanted);
-  bool Any(absl::FunctionRef<bool(const PartitionTimes&)> is_such) const;
+  // The index is null if it is not known yet.
+  using Predicate =
+      absl::FunctionRef<bool(const PartitionTimes&, const BlockIndex*)>;
+  std::vector<Expired> TakeExpired(Predicate is_unwanted);
+  bool Any(Predicate is_such) const;
   // The oldest partition, if all in it arrived before `cutoff_ms` and no more
   // is written to it.
   struct Sealed {
@@ -117,6 +112,21 @@ class TimePartitions {
   // The next one, after partition `number`, that holds blocks of the group.
   std::optional<PartitionView> After(GroupId group, uint64_t number) const;
   size_t partition_count() const;
+  int64_t partition_ms() const { return options_.partition_ms; }
+
+  struct Listed {
+    PartitionId id;
+    Store::FamilyRef family;
+  };
+  // Oldest first.
+  std::vector<Listed> List() const;
+  // These two do nothing if the partition has been dropped. The index must have
+  // all blocks that the partition will ever have.
+  void SetIndex(uint64_t number, std::shared_ptr<const BlockIndex> index);
+  // The next block begins a new partition, if this one is still open.
+  void Close(uint64_t number);
+  // Closes partitions at this size, if that is less than the option.
+  void LimitBytes(uint64_t bytes);
 
  private:
   struct Partition {
@@ -124,6 +134,8 @@ class TimePartitions {
     int64_t begun_ms = 0;  // Of the entry that began it.
     PartitionTimes times;
     uint64_t bytes = 0;  // Since the start of the process, about.
+    bool must_close = false;
+    std::shared_ptr<const BlockIndex> index;
   };
   // The indexes of a group in a partition.
   struct Span {
@@ -147,8 +159,6 @@ class TimePartitions {
     return {options_.retention, number};
   }
   Expired Hide(uint64_t number) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  absl::Status NoteMoment(const Store::FamilyRef& family, GroupId group,
-                          const Moment& moment, Store::Batch* batch);
   std::string EncodeRow(uint64_t number) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // True when the row must be written: the group is new in the partition, or
@@ -163,13 +173,12 @@ class TimePartitions {
 
   // Owned by the writer.
   std::optional<uint64_t> open_;  // The partition that is written to.
-  // The group's newest second with a row in the open partition.
-  absl::flat_hash_map<GroupId, Moment> newest_moments_;
 
   mutable absl::Mutex mu_;
   // Without a row yet: partitions made ahead of time.
   std::map<uint64_t, Store::FamilyRef> spares_ ABSL_GUARDED_BY(mu_);
   bool creating_spare_ ABSL_GUARDED_BY(mu_) = false;
+  uint64_t bytes_max_ ABSL_GUARDED_BY(mu_) = options_.partition_bytes_max;
   uint64_t next_number_ ABSL_GUARDED_BY(mu_) = 1;
   std::map<uint64_t, Partition> partitions_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<GroupId, std::vector<Span>> spans_ ABSL_GUARDED_BY(mu_);

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/check.h"
-#include "storage/base/clock.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/errors.h"
 #include "storage/base/fixed_ints.h"
@@ -126,12 +125,11 @@ absl::Status StateMachine::PutBatches(
   uint64_t bytes = 0;
   for (const AppliedBatch* batch : batches)
     bytes += batch->written.batch.size();
-  const Moment moment = {UnixSecondOf(stamp_ms), entry.index};
   ASSIGN_OR_RETURN(
       const Store::FamilyRef family,
       partitions_->of(retention).Place(
           {entry.group, entry.index, entry.index, stamp_ms, stamp_ms, bytes},
-          std::span(&moment, 1), &batch_));
+          &batch_));
   for (const AppliedBatch* applied : batches) {
     const ShardBatch& batch = applied->written;
     const Key key =
@@ -361,7 +359,10 @@ absl::Status StateMachine::FlushAtLeisure() {
     positions = applied_;  // Written before this moment, so flushed below.
   }
   const uint64_t bytes = unflushed_bytes_.exchange(0);
-  if (absl::Status flushed = store_->Flush(); !flushed.ok()) {
+  flushing_bytes_ = bytes;
+  absl::Status flushed = store_->Flush();
+  flushing_bytes_ = 0;
+  if (!flushed.ok()) {
     unflushed_bytes_.fetch_add(bytes);
     return flushed;
   }

@@ -29,6 +29,7 @@
 #include "storage/shards/claims.h"
 #include "storage/shards/partition_table.h"
 #include "storage/shards/producers.h"
+#include "storage/shards/reclaimer.h"
 #include "storage/shards/shard_log.h"
 #include "storage/shards/shard_table.h"
 #include "storage/shards/stream_sizes.h"
@@ -120,10 +121,14 @@ class StateMachine : public ReplicatedState {
   bool HasExpired(int64_t now_ms);
   // Moves what outlives one partition, since the retention of its stream was
   // raised, to partitions that are longer, so that the partition can go.
-  // Flushes; called by whoever may wait for that, as long as HasRaised.
-  absl::Status KeepRaised(int64_t now_ms);
+  // Flushes; called by whoever may wait for that, as long as HasRaised. It
+  // leaves a partition alone if the copies would take most of `free_bytes`.
+  absl::Status KeepRaised(int64_t now_ms, uint64_t free_bytes = UINT64_MAX);
   // True when KeepRaised would move something.
-  bool HasRaised(int64_t now_ms);
+  bool HasRaised(int64_t now_ms, uint64_t free_bytes = UINT64_MAX);
+  // One step of the Reclaimer. `disk.free` is what is free now.
+  absl::StatusOr<bool> Reclaim(int64_t now_ms, Reclaimer::Disk disk,
+                               Reclaimer::Confirm confirm);
   // What Apply has left for a moment in which nobody waits, as in Store.
   bool BlocksAreDue() const { return store_->BlocksAreDue(); }
   absl::Status WriteBlocks() { return store_->WriteBlocks(); }
@@ -155,7 +160,7 @@ class StateMachine : public ReplicatedState {
   absl::Status LoadAccount();
   absl::Status LoadConsumerGroups();
   absl::Status LoadTables();
-  absl::Status ResumePartitions();
+  void ResumePartitions();
 
   // --- state_machine.cc ---
   // kDiskFull when a flush is due behind one that waits for space.
@@ -266,7 +271,8 @@ class StateMachine : public ReplicatedState {
   // The oldest partition of the class that no stream is kept in for long
   // enough, if any.
   std::optional<TimePartitions::Sealed> FindRaised(RetentionClass retention,
-                                                   int64_t now_ms)
+                                                   int64_t now_ms,
+                                                   uint64_t free_bytes)
       ABSL_LOCKS_EXCLUDED(write_mu_);
   // Copies what is still wanted at `now_ms` of the partition.
   absl::Status Copy(const TimePartitions::Sealed& partition,
@@ -308,6 +314,7 @@ class StateMachine : public ReplicatedState {
   ItemTableSet tables_;
   std::unique_ptr<ShardLog> shard_log_;        // Set by Open.
   std::unique_ptr<StreamSizes> stream_sizes_;  // Set by Open.
+  std::unique_ptr<Reclaimer> reclaimer_;       // Set by Open.
 
   // The writer: the applier mostly, sometimes a catch-up. Under it only
   // the locks inside the objects above are taken, each on its own.
@@ -345,6 +352,7 @@ class StateMachine : public ReplicatedState {
   // memory besides what is being flushed.
   absl::Mutex flush_mu_ ABSL_ACQUIRED_BEFORE(positions_mu_);
   std::atomic<uint64_t> unflushed_bytes_ = 0;
+  std::atomic<uint64_t> flushing_bytes_ = 0;
 };
 
 }  // namespace trireme

@@ -7,9 +7,9 @@
 #include <map>
 #include <utility>
 
-#include "storage/base/clock.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
+#include "storage/shards/rewrite_policy.h"
 #include "storage/state/state_machine.h"
 
 namespace trireme {
@@ -29,12 +29,22 @@ bool IsWanted(const std::map<uint32_t, int64_t>& newest,
   });
 }
 
+// Whether nothing in a partition of the class is wanted any more. Without its
+// index, the times of the partition and of the shards have to show that.
+auto IsUnwanted(const ShardTable& shards, const LogHorizons& horizons,
+                RetentionClass retention, int64_t now_ms) {
+  return [newest = shards.NewestByRetention(retention), &horizons, now_ms](
+             const PartitionTimes& times, const BlockIndex* index) {
+    return index != nullptr ? IsAllDead(*index, horizons)
+                            : !IsWanted(newest, times, now_ms);
+  };
+}
+
 // By the shard, of a partition of these times.
-bool IsWanted(const ShardRecord& record, const PartitionTimes& times,
-              int64_t now_ms) {
+bool IsWanted(const ShardKey& shard, const ShardRecord& record,
+              const PartitionTimes& times, int64_t now_ms) {
   if (record.dropped) return false;
-  return !record.opened ||
-         times.last_ms >= now_ms - HoursToMs(record.retention_hours);
+  return times.last_ms >= now_ms - HoursToMs(record.KeptHours(shard));
 }
 
 // Blocks on their way from one partition to another, as they are stored.
@@ -63,7 +73,6 @@ absl::Status StateMachine::PutBlocks(GroupId group, RetentionClass retention,
   std::optional<LogIndex> first_index;
   arrival.first_ms = blocks.front()->arrival_ms;
   arrival.last_ms = blocks.front()->arrival_ms;
-  std::map<uint64_t, LogIndex> moments;
   for (const BlockView* block : blocks) {
     arrival.first_ms = std::min(arrival.first_ms, block->arrival_ms);
     arrival.last_ms = std::max(arrival.last_ms, block->arrival_ms);
@@ -73,18 +82,10 @@ absl::Status StateMachine::PutBlocks(GroupId group, RetentionClass retention,
     const LogIndex index = CounterIndex(block->id.first);
     first_index = std::min(first_index.value_or(index), index);
     arrival.last_index = std::max(arrival.last_index, index);
-    if (record.restored) continue;
-    const uint64_t second = UnixSecondOf(block->arrival_ms);
-    LogIndex& lowest = moments.try_emplace(second, index).first->second;
-    lowest = std::min(lowest, index);
   }
   arrival.first_index = first_index.value_or(0);
-  std::vector<Moment> moment_list;
-  for (const auto& [second, index] : moments)
-    moment_list.push_back({second, index});
-  ASSIGN_OR_RETURN(
-      const Store::FamilyRef family,
-      partitions_->of(retention).Place(arrival, moment_list, &batch_));
+  ASSIGN_OR_RETURN(const Store::FamilyRef family,
+                   partitions_->of(retention).Place(arrival, &batch_));
   for (const BlockView* block : blocks)
     batch_.Put(*family, BlockKey(block->id).view(), block->value);
   return absl::OkStatus();
@@ -106,26 +107,21 @@ ShardRecord StateMachine::RecordOnceWritten(GroupId group,
 // --- dropping ---
 
 bool StateMachine::HasExpired(int64_t now_ms) {
-  for (const RetentionClass retention : kRetentionClasses) {
-    const auto newest = shards_.NewestByRetention(retention);
-    if (partitions_->of(retention).Any([&](const PartitionTimes& times) {
-          return !IsWanted(newest, times, now_ms);
-        }))
-      return true;
-  }
-  return false;
+  const LogHorizons horizons = shards_.HorizonsAt(now_ms);
+  return std::ranges::any_of(kRetentionClasses, [&](RetentionClass retention) {
+    return partitions_->of(retention).Any(
+        IsUnwanted(shards_, horizons, retention, now_ms));
+  });
 }
 
 std::vector<TimePartitions::Expired> StateMachine::TakeExpired(int64_t now_ms) {
   std::vector<TimePartitions::Expired> expired;
   // No writer meanwhile: what is in a partition is in the table of shards.
   absl::MutexLock lock(&write_mu_);
+  const LogHorizons horizons = shards_.HorizonsAt(now_ms);
   for (const RetentionClass retention : kRetentionClasses) {
-    const auto newest = shards_.NewestByRetention(retention);
     const auto taken = partitions_->of(retention).TakeExpired(
-        [&](const PartitionTimes& times) {
-          return !IsWanted(newest, times, now_ms);
-        });
+        IsUnwanted(shards_, horizons, retention, now_ms));
     expired.insert(expired.end(), taken.begin(), taken.end());
   }
   KeepForWatches(expired);
@@ -151,26 +147,39 @@ absl::Status StateMachine::Drop(
   return store_->Write(&batch_);
 }
 
+absl::StatusOr<bool> StateMachine::Reclaim(int64_t now_ms, Reclaimer::Disk disk,
+                                           Reclaimer::Confirm confirm) {
+  disk.free -= std::min(disk.free, unflushed_bytes_ + flushing_bytes_);
+  // The file system does not report every limit, a quota for example.
+  if (waits_for_space()) disk.free = 0;
+  return reclaimer_->Step(now_ms, disk, confirm);
+}
+
 // --- moving ---
 
 std::optional<TimePartitions::Sealed> StateMachine::FindRaised(
-    RetentionClass retention, int64_t now_ms) {
+    RetentionClass retention, int64_t now_ms, uint64_t free_bytes) {
   if (!KeptIn(retention)) return std::nullopt;
   const int64_t cutoff_ms = now_ms - HoursToMs(RetentionHoursOf(retention));
   absl::MutexLock lock(&write_mu_);
-  return partitions_->of(retention).OldestBefore(cutoff_ms);
+  auto oldest = partitions_->of(retention).OldestBefore(cutoff_ms);
+  if (!oldest) return std::nullopt;
+  const uint64_t bytes = store_->family_bytes_on_disk(*oldest->family);
+  if (bytes + kBackgroundFreeBytesMin > free_bytes) return std::nullopt;
+  return oldest;
 }
 
-bool StateMachine::HasRaised(int64_t now_ms) {
-  return std::any_of(kRetentionClasses.begin(), kRetentionClasses.end(),
-                     [&](RetentionClass retention) {
-                       return FindRaised(retention, now_ms).has_value();
-                     });
+bool StateMachine::HasRaised(int64_t now_ms, uint64_t free_bytes) {
+  return std::any_of(
+      kRetentionClasses.begin(), kRetentionClasses.end(),
+      [&](RetentionClass retention) {
+        return FindRaised(retention, now_ms, free_bytes).has_value();
+      });
 }
 
-absl::Status StateMachine::KeepRaised(int64_t now_ms) {
+absl::Status StateMachine::KeepRaised(int64_t now_ms, uint64_t free_bytes) {
   for (const RetentionClass retention : kRetentionClasses) {
-    const auto oldest = FindRaised(retention, now_ms);
+    const auto oldest = FindRaised(retention, now_ms, free_bytes);
     if (!oldest) continue;
     RETURN_IF_ERROR(Copy(*oldest, *KeptIn(retention), now_ms));
     // The copies are on disk before the only other one goes.
@@ -214,7 +223,7 @@ absl::Status StateMachine::CopyGroup(GroupId group,
     const std::string end = ShardBlocksKey(group, shard).PrefixEnd();
     const ShardRecord record =
         shards_.Find(group, shard).value_or(ShardRecord());
-    if (!IsWanted(record, partition.times, now_ms)) {
+    if (!IsWanted(shard, record, partition.times, now_ms)) {
       rows->Seek(end);
       continue;
     }

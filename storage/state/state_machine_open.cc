@@ -16,7 +16,8 @@
 namespace trireme {
 namespace {
 
-constexpr uint32_t kFormatVersion = 1;
+// Version 2 writes no time rows. Releases that need them must not open it.
+constexpr uint32_t kFormatVersion = 2;
 
 // Calls `row` with key and value of each row of `kind`.
 template <typename Row>
@@ -84,11 +85,13 @@ absl::Status StateMachine::Load() {
       PartitionTable::Open(store_.get(),
                            {RetentionClass::kDay, options_.partition_ms,
                             options_.partition_bytes_max}));
-  RETURN_IF_ERROR(ResumePartitions());
+  ResumePartitions();
   shard_log_ =
       std::make_unique<ShardLog>(store_.get(), partitions_.get(), &shards_);
   stream_sizes_ =
       std::make_unique<StreamSizes>(store_.get(), partitions_.get());
+  reclaimer_ =
+      std::make_unique<Reclaimer>(store_.get(), partitions_.get(), &shards_);
   return partitions_->PrepareNext();
 }
 
@@ -96,17 +99,20 @@ absl::Status StateMachine::CheckFormat() {
   ASSIGN_OR_RETURN(const std::optional<std::string> row,
                    store_->Get(*store_->tables(), FormatKey().view()));
   if (row) {
-    if (row->size() == sizeof(uint32_t) &&
-        LoadLittle<uint32_t>(row->data()) == kFormatVersion)
-      return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        "it was written by another version of Trireme; upgrade this node");
+    const uint32_t version =
+        row->size() == sizeof(uint32_t) ? LoadLittle<uint32_t>(row->data()) : 0;
+    if (version == kFormatVersion) return absl::OkStatus();
+    if (version != 1) {
+      return absl::FailedPreconditionError(
+          "it was written by another version of Trireme; upgrade this node");
+    }
   }
   std::string value;
   AppendLittle(kFormatVersion, &value);
   Store::Batch batch;
   batch.Put(*store_->tables(), FormatKey().view(), value);
   RETURN_IF_ERROR(store_->Write(&batch));
+  if (row) return absl::OkStatus();
   // Durable at once: a store that is new at the second start was lost.
   created_ = true;
   return store_->Flush();
@@ -227,7 +233,7 @@ absl::Status StateMachine::LoadTables() {
   return absl::OkStatus();
 }
 
-absl::Status StateMachine::ResumePartitions() {
+void StateMachine::ResumePartitions() {
   for (uint32_t number = 0; number < catalog_.group_count(); ++number) {
     const GroupId group(number);
     LogIndex last_index = Applied(group).index;
@@ -238,9 +244,8 @@ absl::Status StateMachine::ResumePartitions() {
         last_index = std::max(last_index, CounterIndex(shard.record.next));
       last_stamp_ms = std::max(last_stamp_ms, shard.record.last_arrival_ms);
     }
-    RETURN_IF_ERROR(partitions_->Resume(group, last_index, last_stamp_ms));
+    partitions_->Resume(group, last_index, last_stamp_ms);
   }
-  return absl::OkStatus();
 }
 
 }  // namespace trireme

@@ -197,22 +197,6 @@ std::optional<BlockId> DecodeBlockKey(absl::string_view key) {
   return id;
 }
 
-Key GroupTimesKey(GroupId group) {
-  return Key(KeyKind::kTime).Then(group.value());
-}
-
-Key TimeKey(const SecondId& id) {
-  return GroupTimesKey(id.group).Then(id.second);
-}
-
-std::optional<SecondId> DecodeTimeKey(absl::string_view key) {
-  uint32_t group = 0;
-  SecondId id;
-  if (!Decode(key, KeyKind::kTime, &group, &id.second)) return std::nullopt;
-  id.group = GroupId(group);
-  return id;
-}
-
 std::string PartitionName(const PartitionId& id) {
   return absl::StrCat("part-", kClassNames[PlaceOf(id.retention)], "-",
                       id.number);

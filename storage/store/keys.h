@@ -37,7 +37,7 @@ enum class KeyKind : uint8_t {
   kItem = 12,       // table, the item's key -> u64, its version, and its bytes.
   // --- in the families of time partitions ---
   kBlock = 32,  // group, stream, shard, counter of the first record -> block.
-  kTime = 33,   // group, Unix second -> u64, the first log index of it here.
+  kTime = 33,   // Written up to release 0.3, and no longer read.
 };
 
 // Whose blocks a time partition holds, by the retention of their streams when
@@ -119,10 +119,6 @@ struct BlockId {
   ShardKey shard;
   Counter first = 0;
 };
-struct SecondId {
-  GroupId group;
-  uint64_t second = 0;
-};
 
 // What a row of a consumer group is of. Written to disk; never renumber.
 enum class ConsumerGroupPart : uint8_t { kGroup = 0, kWorker = 1, kLease = 2 };
@@ -180,10 +176,6 @@ std::optional<BlockId> DecodeBlockKey(absl::string_view key);
 // Begins every block key of the shard, or of the group.
 Key ShardBlocksKey(GroupId group, ShardKey shard);
 Key GroupBlocksKey(GroupId group);
-
-Key TimeKey(const SecondId& id);
-std::optional<SecondId> DecodeTimeKey(absl::string_view key);
-Key GroupTimesKey(GroupId group);
 
 // The column family of a time partition: "part-day-17".
 std::string PartitionName(const PartitionId& id);

@@ -6,19 +6,16 @@
 #include <rocksdb/table.h>
 
 #include <algorithm>
-#include <limits>
-#include <optional>
+#include <utility>
 
 #include "storage/base/batch_compression.h"
+#include "storage/store/block_index.h"
 #include "storage/store/block_sizes.h"
 #include "storage/store/keys.h"
 #include "storage/store/store_log.h"
 
 namespace trireme {
 namespace {
-
-// Files, or levels, of a long partition that a read has to merge.
-constexpr int kSortedRunsMax = 16;
 
 // Which rows are written one behind the other, or again and again: RocksDB then
 // looks for a new one's place beside the last one's, not through all that it
@@ -78,8 +75,8 @@ rocksdb::ColumnFamilyOptions PartitionOptions(uint64_t write_buffer_bytes,
                                               const TableFactoryRef& tables) {
   rocksdb::ColumnFamilyOptions options =
       CommonOptions(write_buffer_bytes, tables);
-  // Records are written once and dropped with their partition
-  // (docs/internals/design.md#time-partitions).
+  // Records are dropped with their partition, and only Store::Rewrite merges
+  // files (docs/internals/design.md#time-partitions).
   options.disable_auto_compactions = true;
   options.level0_file_num_compaction_trigger = 1 << 30;
   options.level0_slowdown_writes_trigger = 1 << 30;
@@ -87,24 +84,8 @@ rocksdb::ColumnFamilyOptions PartitionOptions(uint64_t write_buffer_bytes,
   options.soft_pending_compaction_bytes_limit = 0;
   options.hard_pending_compaction_bytes_limit = 0;
   options.table_properties_collector_factories.push_back(MakeBlockCounters());
-  return options;
-}
-
-// For partitions that are open for hours or days: with a file for each flush a
-// read would touch thousands. Runs of about the same size are merged, many at a
-// time, so that a record is rewritten a few times at most.
-rocksdb::ColumnFamilyOptions LongPartitionOptions(
-    uint64_t write_buffer_bytes, const TableFactoryRef& tables) {
-  rocksdb::ColumnFamilyOptions options =
-      PartitionOptions(write_buffer_bytes, tables);
-  options.disable_auto_compactions = false;
-  options.compaction_style = rocksdb::kCompactionStyleUniversal;
-  options.level0_file_num_compaction_trigger = kSortedRunsMax;
-  options.compaction_options_universal.min_merge_width = kSortedRunsMax / 2;
-  // Nothing is ever written twice, so there is no dead space to win.
-  options.compaction_options_universal.max_size_amplification_percent =
-      std::numeric_limits<unsigned>::max();
-  options.compaction_options_universal.allow_trivial_move = true;
+  options.table_properties_collector_factories.push_back(
+      BlockIndex::Collectors());
   return options;
 }
 
@@ -126,17 +107,14 @@ TableFactoryRef MakeTableFactory(const StoreOptions& options) {
       rocksdb::NewBlockBasedTableFactory(table));
 }
 
-rocksdb::ColumnFamilyOptions FamilyOptions(const std::string& name,
-                                           uint64_t write_buffer_bytes,
-                                           bool compresses,
-                                           const TableFactoryRef& tables) {
+rocksdb::ColumnFamilyOptions FamilyOptions(
+    const std::string& name, uint64_t write_buffer_bytes, bool compresses,
+    const TableFactoryRef& tables, std::shared_ptr<DeadBlockFilters> filters) {
   if (name == rocksdb::kDefaultColumnFamilyName)
     return TablesOptions(write_buffer_bytes, tables);
-  const std::optional<PartitionId> partition = ParsePartitionName(name);
   rocksdb::ColumnFamilyOptions options =
-      partition && partition->retention != RetentionClass::kDay
-          ? LongPartitionOptions(write_buffer_bytes, tables)
-          : PartitionOptions(write_buffer_bytes, tables);
+      PartitionOptions(write_buffer_bytes, tables);
+  options.compaction_filter_factory = std::move(filters);
   if (compresses) options.compression = rocksdb::kZSTD;
   return options;
 }
@@ -145,7 +123,6 @@ rocksdb::Status SetFlushCompression(rocksdb::DB& db,
                                     rocksdb::ColumnFamilyHandle* family,
                                     bool compresses) {
   const rocksdb::Options options = db.GetOptions(family);
-  // Compactions use the same option, and would expand what is compressed.
   if (!options.disable_auto_compactions ||
       compresses == (options.compression == rocksdb::kZSTD))
     return rocksdb::Status::OK();

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "storage/store/dead_block_filters.h"
 #include "storage/store/store.h"
 
 namespace trireme {
@@ -18,11 +19,10 @@ using TableFactoryRef = std::shared_ptr<rocksdb::TableFactory>;
 // One for all families, which so share a cache.
 TableFactoryRef MakeTableFactory(const StoreOptions& options);
 // By its name: of the tables, or of a partition.
-rocksdb::ColumnFamilyOptions FamilyOptions(const std::string& name,
-                                           uint64_t write_buffer_bytes,
-                                           bool compresses,
-                                           const TableFactoryRef& tables);
-// Changes only the families that are never compacted.
+rocksdb::ColumnFamilyOptions FamilyOptions(
+    const std::string& name, uint64_t write_buffer_bytes, bool compresses,
+    const TableFactoryRef& tables, std::shared_ptr<DeadBlockFilters> filters);
+// Changes only the families of partitions.
 rocksdb::Status SetFlushCompression(rocksdb::DB& db,
                                     rocksdb::ColumnFamilyHandle* family,
                                     bool compresses);

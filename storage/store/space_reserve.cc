@@ -19,9 +19,9 @@ SpaceReserve::SpaceReserve(std::string path) : path_(std::move(path)) {
   if (!none) bytes_ = bytes;
 }
 
-bool SpaceReserve::empty() const {
+uint64_t SpaceReserve::bytes() const {
   absl::MutexLock lock(&mu_);
-  return bytes_ == 0;
+  return bytes_;
 }
 
 void SpaceReserve::Restore() {

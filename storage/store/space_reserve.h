@@ -24,7 +24,8 @@ class SpaceReserve {
   explicit SpaceReserve(std::string path);
 
   const std::string& path() const { return path_; }
-  bool empty() const;
+  uint64_t bytes() const;
+  bool empty() const { return bytes() == 0; }
   // Makes it, or what there is space for of it.
   void Restore();
   // False: there was nothing to give up.

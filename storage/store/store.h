@@ -11,11 +11,13 @@
 #ifndef TRIREME_STORAGE_STORE_STORE_H_
 #define TRIREME_STORAGE_STORE_STORE_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -25,6 +27,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/base/monotonic_event.h"
+#include "storage/store/block_index.h"
 #include "storage/store/block_sizes.h"
 #include "storage/store/held_blocks.h"
 
@@ -40,7 +43,9 @@ class TableFactory;
 
 namespace trireme {
 
+class DeadBlockFilters;
 class FolderLimit;
+class LogHorizons;
 struct StoreChanges;
 class StoreFiles;
 class StoreWriter;
@@ -62,6 +67,15 @@ struct StoreOptions {
   // Where RocksDB keeps its files. Null: on the real disk, with direct I/O and
   // a space reserve.
   std::shared_ptr<rocksdb::FileSystem> file_system;
+};
+
+// One of the files of a time partition.
+struct TableFile {
+  std::string name;
+  int level = 0;  // Only earlier releases wrote to the levels above 0.
+  uint64_t bytes = 0;
+  bool is_compressed = false;
+  std::optional<BlockIndex> index;
 };
 
 class Store {
@@ -166,7 +180,7 @@ class Store {
   // The family of small tables, compacted as RocksDB usually does.
   const FamilyRef& tables() const { return tables_; }
   // All other families, by name. Those are written in ascending time and
-  // dropped as a whole; partitions of a day (keys.h) are never compacted.
+  // dropped as a whole, and RocksDB never compacts them on its own.
   std::vector<FamilyRef> families() const;
 
   // Both write RocksDB's manifest and take milliseconds. On a full disk
@@ -177,8 +191,23 @@ class Store {
   // Promises that nothing is written to the family any more: once flushed, it
   // is no part of later flushes, and dropping it returns its space even while
   // one of those waits for space.
-  void Seal(const Family& family);
+  // `is_flushed` says that it has no rows in memory.
+  void Seal(const Family& family, bool is_flushed = false);
+  // True once a sealed family's files have all of its rows.
+  bool IsFinal(const Family& family) const;
   absl::Status DropFamily(const FamilyRef& family);
+
+  // One thread at a time may call these two. The files of level 0 come oldest
+  // first.
+  absl::StatusOr<std::vector<TableFile>> FilesOf(const Family& family) const;
+  // Atomically replaces neighboring files of one level with one that has only
+  // their live blocks, or with none. Snapshots lose the dead blocks, too. The
+  // caller makes sure that the result fits: it cannot be interrupted.
+  absl::Status Rewrite(const Family& family, std::span<const TableFile> files,
+                       const LogHorizons& horizons, uint64_t output_bytes_max);
+  // The size of the largest result that fits even on a full disk.
+  uint64_t reserve_for_rewrites() const;
+  bool HasSnapshots() const;
 
   // The batch is to be cleared before it is written again.
   absl::Status Write(Batch* batch);
@@ -203,6 +232,8 @@ class Store {
   // Makes everything written before this call durable. Blocks, on a full disk
   // until there is space or StopWaiting() was called.
   absl::Status Flush();
+  // True once a Flush() of this process has succeeded.
+  bool has_flushed() const { return has_flushed_; }
   // True while something waits for space: what is written stays in memory.
   bool waits_for_space() const;
   // What waits for space fails, now and later: for an owner that is about to
@@ -243,6 +274,7 @@ class Store {
   uint64_t write_buffer_bytes_ = 0;
   bool compresses_ = false;
   std::shared_ptr<rocksdb::TableFactory> table_factory_;
+  std::shared_ptr<DeadBlockFilters> filters_;
   std::shared_ptr<FlushWatch> flush_watch_;
   std::shared_ptr<rocksdb::DB> db_;
   FamilyRef tables_;
@@ -254,6 +286,7 @@ class Store {
   // that it holds something, but not what it holds.
   bool flushing_ ABSL_GUARDED_BY(families_mu_) = false;
   MonotonicEvent flush_ended_;
+  std::atomic<bool> has_flushed_ = false;
   enum class Writes { kOpen, kSealed, kSealedAndFlushed };
   struct KnownFamily {
     FamilyRef family;

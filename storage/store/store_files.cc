@@ -75,11 +75,17 @@ class StoreFiles::WaitingFile final
     end_ = offset + data.size();
     for (rocksdb::Slice rest = data; !rest.empty();) {
       const size_t bytes = std::min(rest.size(), AwaitPiece(offset));
-      rocksdb::IOStatus written = files_->WriteWithSpace(path_, [&] {
-        const rocksdb::IOStatus room = files_->TakeRoom(path_, bytes);
-        if (!room.ok()) return room;
-        return target()->PositionedAppend({rest.data(), bytes}, offset, options,
-                                          debug);
+      const bool is_urgent =
+          !IsTable(path_) || (files_->lends_reserve_ && !IsFlush());
+      rocksdb::IOStatus last;
+      rocksdb::IOStatus written = files_->WriteWithSpace(is_urgent, [&] {
+        if (!last.ok() && !is_urgent && files_->lends_reserve_) return last;
+        last = is_urgent ? rocksdb::IOStatus::OK() : files_->TakeRoom(bytes);
+        if (last.ok()) {
+          last = target()->PositionedAppend({rest.data(), bytes}, offset,
+                                            options, debug);
+        }
+        return last;
       });
       if (!written.ok()) return written;
       rest.remove_prefix(bytes);
@@ -93,6 +99,10 @@ class StoreFiles::WaitingFile final
                                      const rocksdb::DataVerificationInfo&,
                                      rocksdb::IODebugContext* debug) override {
     return PositionedAppend(data, offset, options, debug);
+  }
+  // A rewrite would allocate the size of its input, however little it keeps.
+  void SetPreallocationBlockSize(size_t size) override {
+    if (!IsTable(path_) || IsFlush()) target()->SetPreallocationBlockSize(size);
   }
   // A failed sync is never repeated, not even for want of space: the kernel may
   // have dropped the pages.
@@ -110,16 +120,17 @@ class StoreFiles::WaitingFile final
   }
 
  private:
+  // So RocksDB marks the files of a flush.
+  bool IsFlush() { return GetIOPriority() == rocksdb::Env::IO_HIGH; }
+
   // How much may be written at `offset`, once its time has come.
   size_t AwaitPiece(uint64_t offset) {
     const auto flushed = static_cast<uint64_t>(static_cast<double>(offset) *
                                                files_->compression_ratio_);
     const FlushPace::Piece piece =
         pace_.Next(flushed, files_->arrived_bytes_ - arrived_before_);
-    // So RocksDB marks the files of a flush. A compaction writes records
-    // several times over, and would not keep up.
-    const bool is_flush = GetIOPriority() == rocksdb::Env::IO_HIGH;
-    if (piece.follows_pause && is_flush && files_->in_a_hurry_ == 0)
+    // A compaction writes records several times over, and would not keep up.
+    if (piece.follows_pause && IsFlush() && files_->in_a_hurry_ == 0)
       files_->stop_.WaitFor(FlushPace::kPause);
     return piece.bytes_max;
   }
@@ -167,6 +178,15 @@ absl::Status StoreFiles::failure() const {
   return failure_;
 }
 
+void StoreFiles::BeginRewrite(uint64_t output_bytes_max) {
+  lends_reserve_ = output_bytes_max <= reserve_for_rewrites();
+}
+
+void StoreFiles::EndRewrite() {
+  reserve_.Restore();
+  lends_reserve_ = false;
+}
+
 void StoreFiles::OpeningEnds() {
   absl::MutexLock lock(&mu_);
   stop_opening_ = nullptr;
@@ -183,17 +203,17 @@ bool StoreFiles::Pause() {
   return !OpeningIsStopped() && !stop_.WaitFor(kTryAgainPeriod);
 }
 
-rocksdb::IOStatus StoreFiles::WriteWithSpace(absl::string_view path,
+rocksdb::IOStatus StoreFiles::WriteWithSpace(bool may_use_reserve,
                                              Attempt write) {
   rocksdb::IOStatus status = write();
-  if (IsNoSpace(status) && !IsTable(path) && reserve_.GiveUp()) {
+  if (IsNoSpace(status) && may_use_reserve && reserve_.GiveUp()) {
     status = write();
   }
   return Keep(Repeat(std::move(status), write));
 }
 
-rocksdb::IOStatus StoreFiles::TakeRoom(absl::string_view path, uint64_t bytes) {
-  if (limit_ == nullptr || !IsTable(path)) return rocksdb::IOStatus::OK();
+rocksdb::IOStatus StoreFiles::TakeRoom(uint64_t bytes) {
+  if (limit_ == nullptr) return rocksdb::IOStatus::OK();
   const absl::Status taken = limit_->Take(bytes);
   if (taken.ok()) return rocksdb::IOStatus::OK();
   return rocksdb::IOStatus::NoSpace(std::string(taken.message()));
@@ -228,9 +248,9 @@ rocksdb::IOStatus StoreFiles::NewWritableFile(
     return rocksdb::IOStatus::NotSupported("options are not kept in files");
   }
   std::unique_ptr<rocksdb::FSWritableFile> made;
-  rocksdb::IOStatus status = WriteWithSpace(path, [&] {
-    return target()->NewWritableFile(path, options, &made, debug);
-  });
+  rocksdb::IOStatus status = WriteWithSpace(
+      !IsTable(path) || lends_reserve_,
+      [&] { return target()->NewWritableFile(path, options, &made, debug); });
   if (status.ok()) {
     *file = std::make_unique<WaitingFile>(this, path, std::move(made));
   }
@@ -261,8 +281,9 @@ rocksdb::IOStatus StoreFiles::RenameFile(const std::string& from,
                                          const std::string& to,
                                          const rocksdb::IOOptions& options,
                                          rocksdb::IODebugContext* debug) {
-  return WriteWithSpace(
-      to, [&] { return target()->RenameFile(from, to, options, debug); });
+  return WriteWithSpace(!IsTable(to), [&] {
+    return target()->RenameFile(from, to, options, debug);
+  });
 }
 
 }  // namespace trireme

@@ -54,6 +54,11 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   void BeginHurry() { ++in_a_hurry_; }
   void EndHurry() { --in_a_hurry_; }
   void RestoreReserve() { reserve_.Restore(); }
+  // A rewrite whose result is at most this large may use the reserve, and
+  // exceed the limit. Until it ends, a waiting flush leaves that space to it.
+  uint64_t reserve_for_rewrites() const { return reserve_.bytes() / 2; }
+  void BeginRewrite(uint64_t output_bytes_max);
+  void EndRewrite();
   void OpeningEnds();
   // Writes that wait fail from now on: the owner closes the store.
   void StopWaiting();
@@ -82,9 +87,9 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   using Attempt = absl::FunctionRef<rocksdb::IOStatus()>;
 
   // Tries `write`, which may be repeated, until it finds space.
-  rocksdb::IOStatus WriteWithSpace(absl::string_view path, Attempt write);
-  // NoSpace when the limit leaves no room for `bytes` more of the file.
-  rocksdb::IOStatus TakeRoom(absl::string_view path, uint64_t bytes);
+  rocksdb::IOStatus WriteWithSpace(bool may_use_reserve, Attempt write);
+  // NoSpace when the limit leaves no room for `bytes` more of a table.
+  rocksdb::IOStatus TakeRoom(uint64_t bytes);
   // Goes on trying after `status`, its first outcome, while that may pass.
   rocksdb::IOStatus Repeat(rocksdb::IOStatus status, Attempt attempt);
   // Keeps an error for failure(); what cannot be repeated goes through here.
@@ -103,6 +108,7 @@ class StoreFiles final : public rocksdb::FileSystemWrapper {
   std::atomic<uint64_t> arrived_bytes_{0};
   std::atomic<double> compression_ratio_{1};
   std::atomic<int> in_a_hurry_{0};
+  std::atomic<bool> lends_reserve_{false};
   // For all files but tables: those are small, and what makes room again
   // (dropping a family) or lets a node start (a new manifest) must not wait for
   // room.

@@ -169,6 +169,29 @@ TEST_F(FullDiskTest, ExpiryMakesTheSpaceAFlushWaitsFor) {
   EXPECT_EQ(CountRecords(), 2u);
 }
 
+TEST_F(FullDiskTest, DeletingAStreamMakesTheSpaceAFlushWaitsFor) {
+  Apply(CommandPayload(kStart, OpenShards(8, {0})));
+  Apply(RecordsPayload(kStart, {{ShardOf(8, 0), {"shares the file"}}}));
+  for (int i = 0; i < 3; ++i) Apply(Megabyte());
+  ASSERT_OK(state_->Flush());
+  Apply(Megabyte(kStart + 2 * kHour));
+  ASSERT_OK(state_->Flush());
+  Apply(Megabyte(kStart + 2 * kHour));
+  FillDisk();
+  std::thread flush([&] { EXPECT_OK(state_->Flush()); });
+  AwaitWaiting();
+  Apply(CommandPayload(kStart + 2 * kHour, DropShards(7, {0})));
+  const int64_t now_ms = kStart + 2 * kHour;
+  const auto step =
+      state_->Reclaim(now_ms, {kDiskBytes, 0}, [&] { return now_ms; });
+  EXPECT_TRUE(step.value_or(false)) << step.status();
+  if (!step.value_or(false)) state_->StopWaiting();
+  flush.join();
+  EXPECT_THAT(*state_->shard_log().Read(GroupId(1), ShardOf(8, 0), 0, 100, 0),
+              ::testing::SizeIs(1));
+  EXPECT_EQ(std::filesystem::file_size(reserve()), SpaceReserve::kBytes);
+}
+
 TEST_F(FullDiskTest, AnOpeningThatWaitsForSpaceCanBeStopped) {
   Apply(Megabyte());
   ASSERT_OK(state_->Flush());

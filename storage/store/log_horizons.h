@@ -1,0 +1,38 @@
+// LogHorizons says which blocks of a store are dead: those of dropped logs, and
+// those that arrived before their log's horizon.
+#ifndef TRIREME_STORAGE_STORE_LOG_HORIZONS_H_
+#define TRIREME_STORAGE_STORE_LOG_HORIZONS_H_
+
+#include <cstdint>
+#include <limits>
+
+#include "absl/container/flat_hash_map.h"
+#include "storage/base/ids.h"
+
+namespace trireme {
+
+// In Unix milliseconds.
+class LogHorizons {
+ public:
+  static constexpr int64_t kNothingIsDead = 0;
+  static constexpr int64_t kAllIsDead = std::numeric_limits<int64_t>::max();
+
+  void Set(const LogPlace& place, int64_t horizon_ms) {
+    ms_[place] = horizon_ms;
+  }
+  int64_t Of(const LogPlace& place) const {
+    const auto found = ms_.find(place);
+    return found == ms_.end() ? kNothingIsDead : found->second;
+  }
+  bool IsDead(const LogPlace& place, int64_t arrival_ms) const {
+    const int64_t horizon_ms = Of(place);
+    return horizon_ms == kAllIsDead || arrival_ms < horizon_ms;
+  }
+
+ private:
+  absl::flat_hash_map<LogPlace, int64_t> ms_;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_STORAGE_STORE_LOG_HORIZONS_H_
