@@ -47,8 +47,8 @@ class FewFilesTest : public ClusterTest {
  protected:
   FewFilesTest() {
     cluster_.RunBy({"/usr/bin/prlimit", "--nofile=1024:1024"});
-    // So that the logs need new files soon. With a sanitizer, connecting takes
-    // minutes, and that much load would not fit into the test's memory.
+    // So that the logs need new files soon. With a sanitizer, reading that
+    // much back can exhaust the machine's memory.
     options_.data_bytes = ScaledDown(50'000);
     rlimit ours = {};
     getrlimit(RLIMIT_NOFILE, &ours);
