@@ -1,16 +1,12 @@
 #include "storage/store/store.h"
 
 #include <fcntl.h>
-#include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
 #include <rocksdb/write_batch.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -21,26 +17,13 @@
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/store/rocksdb_options.h"
+#include "storage/store/rocksdb_status.h"
 #include "storage/store/slices.h"
 #include "storage/store/store_files.h"
 #include "storage/store/store_writer.h"
 
 namespace trireme {
 namespace {
-
-absl::Status ToStatus(const rocksdb::Status& status) {
-  if (status.ok()) return absl::OkStatus();
-  if (status.IsCorruption()) return absl::DataLossError(status.ToString());
-  return absl::InternalError(status.ToString());
-}
-
-// A table file that is missing or has an unreadable sector is corrupt, too.
-absl::Status ToReadStatus(const rocksdb::Status& status) {
-  if (status.IsPathNotFound() ||
-      absl::StrContains(status.ToString(), std::strerror(EIO)))
-    return absl::DataLossError(status.ToString());
-  return ToStatus(status);
-}
 
 absl::Status Damaged(const std::string& directory, absl::string_view what) {
   return absl::DataLossError(absl::StrCat(
@@ -363,70 +346,6 @@ absl::Status Store::DropFamily(const FamilyRef& family) {
   RETURN_IF_ERROR(ToStatus(db_->DropColumnFamily(family->handle_)));
   families_.erase(family->name());
   return absl::OkStatus();
-}
-
-absl::StatusOr<std::vector<TableFile>> Store::FilesOf(
-    const Family& family) const {
-  // In this order, a concurrent flush adds no file without properties.
-  rocksdb::ColumnFamilyMetaData listed;
-  db_->GetColumnFamilyMetaData(family.handle_, &listed);
-  rocksdb::TablePropertiesCollection properties;
-  RETURN_IF_ERROR(
-      ToReadStatus(db_->GetPropertiesOfAllTables(family.handle_, &properties)));
-  std::vector<TableFile> files;
-  for (const rocksdb::LevelMetaData& level : listed.levels) {
-    for (const rocksdb::SstFileMetaData& file : level.files) {
-      const std::string path = file.db_path + file.name;
-      const auto found = properties.find(path);
-      if (found == properties.end())
-        return absl::InternalError(absl::StrCat(path, " has no properties"));
-      files.push_back(
-          {path, level.level, file.size,
-           found->second->compression_name != "NoCompression",
-           BlockIndex::OfFile(found->second->user_collected_properties)});
-    }
-  }
-  std::ranges::reverse(files);
-  return files;
-}
-
-absl::Status Store::Rewrite(const Family& family,
-                            std::span<const TableFile> files,
-                            const LogHorizons& horizons,
-                            uint64_t output_bytes_max) {
-  // If a compaction found the corruption, RocksDB would reject all writes, and
-  // the node could not keep serving until its store is replaced.
-  rocksdb::Options options = db_->GetOptions(family.handle_);
-  options.info_log = nullptr;  // It would warn that it knows no file's ID.
-  std::vector<std::string> names;
-  for (const TableFile& file : files) {
-    RETURN_IF_ERROR(ToReadStatus(rocksdb::VerifySstFileChecksum(
-        options, rocksdb::EnvOptions(), file.name)));
-    names.push_back(file.name);
-  }
-  rocksdb::CompactionOptions compaction;
-  // The result must be no larger than its input, whatever the setting is now.
-  compaction.compression =
-      compresses_ || std::ranges::any_of(files, &TableFile::is_compressed)
-          ? rocksdb::kZSTD
-          : rocksdb::kNoCompression;
-  filters_->Use(&horizons);
-  files_->BeginRewrite(output_bytes_max);
-  const rocksdb::Status status =
-      db_->CompactFiles(compaction, family.handle_, names, files[0].level);
-  files_->EndRewrite();
-  filters_->Use(nullptr);
-  return status.IsColumnFamilyDropped() ? absl::OkStatus() : ToStatus(status);
-}
-
-uint64_t Store::reserve_for_rewrites() const {
-  return files_->reserve_for_rewrites();
-}
-
-bool Store::HasSnapshots() const {
-  uint64_t count = 0;
-  return !db_->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &count) ||
-         count > 0;
 }
 
 absl::Status Store::Write(Batch* batch) {

@@ -62,20 +62,21 @@ class PointInTimeTest(BackupTestCase):
 
     def test_restored_records_stay_encrypted_after_encryption_was_stopped(self):
         stream = self.new_stream("mixed")
-        secret = self.put(stream, ["put while the stream was encrypted"])
+        secret, plain = "put while it was encrypted", "put after that"
+        self.root.text("put", stream, "--key", "k", "--data", secret)
         self.root.text(
             "stream stop-stream-encryption", stream, "--key-id", KEY_ALIAS, "--wait"
         )
-        plain = self.put(stream, ["put after encryption was stopped"])
+        self.root.text("put", stream, "--key", "k", "--data", plain)
         self.back_up()
         self.root.text("backup restore", self.place, stream, "--as", "mixed-copy")
-        self.assertCountEqual(self.stored("mixed-copy"), secret + plain)
+        self.assertEqual(self.stored("mixed-copy"), [secret, plain])
         # A backup has the records as they are stored, but uncompressed.
         self.back_up()
         files = [path for path in self.place.rglob("*") if path.is_file()]
         content = b"".join(path.read_bytes() for path in files)
-        self.assertEqual(content.count(plain[0].encode()), 2)
-        self.assertEqual(content.count(secret[0].encode()), 0)
+        self.assertEqual(content.count(plain.encode()), 2)
+        self.assertEqual(content.count(secret.encode()), 0)
 
     def test_a_restored_stream_brings_its_queue_and_channel_back(self):
         stream = self.new_stream("tasks")
