@@ -179,7 +179,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   loop_options.check_command = StateMachine::CheckCommand;
   if (options.state.compresses)
     loop_options.may_compress = CompressionGate(&node->state_->catalog());
-  const auto on_fatal = [node = node.get()](absl::Status why) {
+  const auto on_fatal = [node = node.get()](const absl::Status& why) {
     node->OnFatal(why);
   };
   node->observer_ = observer;
@@ -331,12 +331,18 @@ absl::Status Node::Expire() {
   return time_ms ? state_->DropExpired(*time_ms) : absl::OkStatus();
 }
 
+// The copies bound the number of partitions. That grows only with new entries,
+// so their time counts, and an idle node rewrites nothing.
 absl::StatusOr<bool> Node::KeepRaised() {
+  int64_t newest_ms = 0;
+  for (uint32_t i = 0; i < state_->catalog().group_count(); ++i)
+    newest_ms = std::max(newest_ms, state_->Applied(GroupId(i)).stamp_ms);
+  const int64_t time_ms = std::min(newest_ms - kExpirySlackMs, ExpiryTimeMs());
   const uint64_t free = LookAtDisk().value_or(FolderLimit::Room()).free;
-  if (!state_->HasRaised(ExpiryTimeMs(), free)) return false;
-  const std::optional<int64_t> time_ms = ConfirmedExpiryTimeMs();
-  if (!time_ms) return false;
-  RETURN_IF_ERROR(state_->KeepRaised(*time_ms, free));
+  if (!state_->HasRaised(time_ms, free)) return false;
+  const std::optional<int64_t> confirmed_ms = ConfirmedExpiryTimeMs();
+  if (!confirmed_ms) return false;
+  RETURN_IF_ERROR(state_->KeepRaised(std::min(time_ms, *confirmed_ms), free));
   return true;
 }
 

@@ -359,7 +359,7 @@ TEST_F(ReclaimerTest, EveryUnexpiredRecordStaysAndDeadOnesDoNotAccumulate) {
   const std::string data = NoiseBytes(kRecordBytes);
   std::vector<Model> streams(4);
   uint32_t next_id = 1;
-  for (const int64_t end = now_ + 3 * 365 * kDayMs; now_ < end;) {
+  for (const int64_t end = now_ + kDayMs * 365 * 3; now_ < end;) {
     Model& stream = streams[random() % streams.size()];
     if (const uint64_t dice = random() % 30; stream.id == 0 || dice == 0) {
       if (stream.id != 0) Delete(stream.id);
