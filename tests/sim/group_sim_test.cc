@@ -37,7 +37,9 @@ void RunGroupSeed(uint64_t seed) {
   sim.workers().set_mishaps(true);
   SimFaults faults(&sim.cluster());
   faults.Start();
-  for (int round = 0; round < 10; ++round) {
+  // Seeds such as 887 need more rounds to test enough.
+  const auto is_enough = [&] { return sim.workers().steps() > 20; };
+  for (int round = 0; round < (is_enough() ? 10 : 20); ++round) {
     sim.cluster().Run(4 * kSecond);
     ChangeShards(&sim);
   }
