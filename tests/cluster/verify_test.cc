@@ -52,6 +52,11 @@ TEST_F(VerifyTest, OneChangedBlockIsFoundAndRepairedWhileWritersWrite) {
   ASSERT_TRUE(changed.ok()) << changed.status().ToString();
   cluster_.Start(kChangedNode);
   ASSERT_OK(cluster_.WaitReady());
+  // The comparing node skips a peer until it has a recent report of it.
+  ASSERT_TRUE(Await([&] {
+    const auto status = cluster_.ClientOf(0)->GetClusterStatus();
+    return status.ok() && status->nodes(kChangedNode).health() == v1::HEALTHY;
+  }));
 
   for (const auto& [id, group] : Verify(/*repair=*/true)) {
     if (id != kChangedGroup) {

@@ -54,7 +54,9 @@ inline absl::StatusOr<BlockId> ChangeStore(const std::string& directory,
     return absl::NotFoundError(
         absl::StrCat("no blocks of group ", group.value(), " in ", directory));
   }
-  ASSIGN_OR_RETURN(const BlockView block, VerifyBlock(key, value));
+  std::string expanded;
+  ASSIGN_OR_RETURN(const BlockView block,
+                   ReadStoredBlock(key, value, &expanded));
   std::string batch(block.batch);
   Store::Batch edit;
   switch (change) {
