@@ -31,6 +31,37 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} will be full within a day at the current rate; add space or lower the retention'
+      - alert: TriremeReclaimBlocked
+        expr: trireme_disk_reclaim_blocked_seconds > 6 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has been unable to free disk space for {{ $value | humanizeDuration }}; see its log for the cause'
+      - alert: TriremeClockSkew
+        expr: abs(trireme_clock_offset_seconds) > 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}; check NTP on all nodes'
+      # A stream that drops its oldest records reaches its limit only briefly.
+      - alert: TriremeStreamFull
+        expr: >
+          max by (stream) (avg_over_time(
+            (trireme_stream_size_bytes >= bool trireme_stream_size_limit_bytes)[5m:10s]))
+          > 0.5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Stream {{ $labels.stream }} is at its size limit, so it rejects puts or cannot drop its oldest records; raise the limit or trim it'
+      # The second part finds a series that began with a skip.
+      - alert: TriremeReadersSkippedRecords
+        expr: >
+          sum by (stream) (
+            increase(trireme_stream_expired_skips_total[1h]) > 0
+            or (trireme_stream_expired_skips_total > 0
+              unless last_over_time(trireme_stream_expired_skips_total[1d] offset 1h)))
+        labels: {severity: critical}
+        annotations:
+          summary: 'Records of stream {{ $labels.stream }} expired or were trimmed before a reader got them; raise the retention or the size limit'
       - alert: TriremeMasterKeyMissing
         expr: trireme_data_keys_without_master_key > 0
         for: 1m
