@@ -51,6 +51,7 @@ SECTIONS = {
         "trireme_cell_*": "cell",
         "trireme_log_*": "",
         "trireme_disk_*": "",
+        "trireme_clock_*": "",
         "trireme_last_backup_*": "",
     },
     "Security": {
