@@ -73,6 +73,19 @@ class AdministrationTest(ConsoleTest):
         expect(tab.row("Users and roles", "root")).to_be_visible()
         expect(tab.row("Users and roles", "analyst")).to_have_count(0)
 
+    def test_a_clock_offset_above_30_seconds_is_a_problem(self):
+        tab = self.open("/cluster")
+        status = self.root.api("Cluster/GetClusterStatus")
+        # The nodes share one clock, so the test changes the response.
+        offsets_ms = (30_000, 45_000, -600_000)
+        for node, offset_ms in zip(status["nodes"], offsets_ms, strict=True):
+            node["clock_offset_ms"] = str(offset_ms)
+        tab.page.route("**/GetClusterStatus", lambda route: route.fulfill(json=status))
+        expect(tab.panel("Problems").locator(".callout")).to_contain_text(
+            ["45 s ahead of the cluster's time", "10 min behind the cluster's time"]
+        )
+        expect(tab.panel("Problems")).not_to_contain_text("30 s")
+
     def test_the_cluster_shows_its_parts_and_a_lost_node_on_every_page(self):
         self.root.api("Cluster/RecordBackup", run_name="nightly-7")
         tab = self.open("/cluster", self.user(roles=["view"]))

@@ -67,6 +67,9 @@ class Tab:
     def stat(self, name):
         return self.page.locator(f".stats dt:text-is({json.dumps(name)}) + dd")
 
+    def fact(self, name):
+        return self.page.locator(f".facts dt:text-is({json.dumps(name)}) + dd")
+
     def fill(self, within, values):
         """Sets the fields of a form, by their names."""
         for name, value in values.items():

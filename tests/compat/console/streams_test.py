@@ -2,10 +2,12 @@
 
 import re
 import unittest
+from datetime import datetime, timedelta, timezone
 
 from browser import MARKUP, ConsoleTest, Tab, expect
 from clients import Key
 from deployment import allow
+from processes import wait_for
 from production import arn, shard_id
 from sample_readers import put_bytes, stopped_group
 
@@ -55,6 +57,65 @@ class StreamsTest(ConsoleTest):
         self.assertEqual(self.summary("made")["stream_status"], "ACTIVE")
         tab.dialog("Delete stream", confirm="made")
         expect(tab.panel("All streams")).not_to_contain_text(re.compile("Loading|made"))
+
+    def test_a_stream_gets_a_short_retention_and_a_size_limit_and_is_trimmed(self):
+        self.root.text("stream create", "short", "--shards", 1, "--wait")
+        tab = self.open("/stream/short/settings", timezone_id="Asia/Tokyo")
+        expect(tab.fact("Size limit")).to_contain_text("None")
+        tab.dialog("Change the retention", hours=0, minutes=20, seconds=30)
+        expect(tab.fact("Retention")).to_contain_text("20 min 30 s")
+        self.settled("short")
+        tab.dialog("Change the size limit", mib=1.5, when_full="REJECT_PUTS")
+        expect(tab.fact("Size limit")).to_contain_text("1.5 MiB, then reject puts")
+        retention = self.settled("short")["retention"]
+        self.assertEqual(retention["period_seconds"], 1230)
+        self.assertEqual(int(retention["size_limit_bytes"]), 3 << 19)
+        self.assertEqual(retention["when_full"], "REJECT_PUTS")
+
+        tokyo = timezone(timedelta(hours=9))
+        self.put("short", ["old"])
+        cut = datetime.now(tokyo).replace(microsecond=0) + timedelta(seconds=1)
+        wait_for("the time of the trim", lambda: datetime.now(tokyo) > cut)
+        self.put("short", ["new"])
+        expect(tab.fact("Size")).to_have_text(re.compile(r"^[1-9].*B$"))
+        expect(tab.fact("On disk")).to_have_text(re.compile(r"^\d.*B$"))
+        # The browser accepts only the shortest form of a time.
+        time = cut.strftime("%Y-%m-%dT%H:%M:%S").removesuffix(":00")
+        for values, error in (
+            ({"time": time, "confirm": "shor"}, "Nothing was changed"),
+            ({"confirm": "short"}, "Enter a date and a time"),
+            ({"before": "now", "time": time, "confirm": "short"}, "or clear it"),
+        ):
+            rejected = tab.try_dialog("Trim", **values)
+            expect(rejected).to_contain_text("Local time (Asia/Tokyo)")
+            expect(rejected.get_by_role("alert")).to_contain_text(error)
+            tab.button("Cancel").click()
+        self.assertEqual(self.stored("short"), ["old", "new"])
+        tab.dialog("Trim", time=time, confirm="short")
+        self.assertEqual(self.stored("short"), ["new"])
+        tab.dialog("Trim", before="now", confirm="short")
+        self.assertEqual(self.stored("short"), [])
+        tab.follow("Streams")
+        cells = tab.row("All streams", "short").locator("td")
+        expect(cells.nth(-2)).to_have_text("20 min 30 s")
+        expect(cells.last).to_have_text(re.compile(r"^\d.*B$"))
+
+    def test_the_permissions_of_kinesis_allow_whole_hours_and_show_no_sizes(self):
+        self.root.text("stream create", "plain", "--shards", 1, "--wait")
+        actions = ("DescribeStreamSummary", "IncreaseStreamRetentionPeriod")
+        user = self.user(allow(*actions, on=arn("plain")))
+        tab = self.open("/stream/plain/settings", user)
+        tab.dialog("Change the retention", hours=25)
+        expect(tab.fact("Retention")).to_contain_text("25 h")
+        denied = tab.try_dialog("Change the retention", hours=1)
+        expect(denied.get_by_role("alert")).to_contain_text("UpdateStreamRetention")
+        tab.button("Cancel").click()
+        for name in ("Size", "On disk"):
+            expect(tab.fact(name)).to_have_text("–")
+        with tab.page.expect_response("**/ListStreams"):
+            tab.follow("Streams")
+        expect(tab.row("All streams", "plain").locator("td").last).to_have_text("–")
+        expect(tab.page.locator("main .callout")).to_have_count(0)
 
     def test_a_team_signs_in_at_a_link_and_sees_only_its_own_stream(self):
         for name in ("orders", "secret"):

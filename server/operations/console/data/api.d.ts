@@ -45,12 +45,15 @@ declare namespace v1 {
     'Streams/IncreaseStreamRetentionPeriod': object;
     'Streams/ListScalingDecisions': ListScalingDecisionsResponse;
     'Streams/ListShards': ListShardsResponse;
+    'Streams/ListStreams': ListStreamsResponse;
     'Streams/ListTagsForStream': ListTagsForStreamResponse;
     'Streams/MergeShards': object;
     'Streams/RemoveTagsFromStream': object;
     'Streams/SplitShard': object;
+    'Streams/TrimStream': TrimStreamResponse;
     'Streams/UpdateShardCount': UpdateShardCountResponse;
     'Streams/UpdateStreamMode': object;
+    'Streams/UpdateStreamRetention': object;
   }
 
   interface AccessKey {
@@ -78,7 +81,7 @@ declare namespace v1 {
     status: string;
     on_demand: boolean;
     open_shard_count: number;
-    retention_period_hours: number;
+    retention_period_seconds: number;
     records_per_second?: number;
     bytes_per_second?: number;
     millis_behind?: string;
@@ -297,6 +300,11 @@ declare namespace v1 {
     next_token: string;
   }
 
+  interface ListStreamsResponse {
+    next_token: string;
+    stream_summaries: StreamSummary[];
+  }
+
   interface ListTagsForStreamResponse {
     tags: Tag[];
   }
@@ -331,6 +339,7 @@ declare namespace v1 {
     cell: number;
     certificates: CertificateStatus[];
     locked_secret_count: string;
+    clock_offset_ms?: string;
   }
 
   interface PutRecordResponse {
@@ -515,22 +524,39 @@ declare namespace v1 {
     stream_name: string;
     stream_arn: string;
     stream_status: string;
-    retention_period_hours: number;
     stream_creation_timestamp: string;
     open_shard_count: number;
     max_record_size_in_kib: number;
     encryption_type: string;
     key_id: string;
     stream_mode_details: StreamModeDetails;
+    retention: StreamRetention;
+    size_bytes?: string;
+    disk_bytes?: string;
   }
 
   interface StreamModeDetails {
     stream_mode: string;
   }
 
+  interface StreamRetention {
+    period_seconds: number;
+    size_limit_bytes: string;
+    when_full: string;
+  }
+
+  interface StreamSummary {
+    stream_name: string;
+    disk_bytes?: string;
+  }
+
   interface Tag {
     key: string;
     value: string;
+  }
+
+  interface TrimStreamResponse {
+    trimmed_before: string;
   }
 
   interface TrustRule {

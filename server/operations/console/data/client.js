@@ -83,7 +83,7 @@ export class Client {
 
   /**
    * Follows `next_token`, and returns all pages.
-   * @template {'Streams/ListShards'|'Schemas/ListSchemas'|
+   * @template {'Streams/ListShards'|'Streams/ListStreams'|'Schemas/ListSchemas'|
    *            'ConsumerGroups/DescribeConsumerGroup'} Method
    * @param {Method} method
    * @param {object} first

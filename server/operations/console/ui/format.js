@@ -43,9 +43,16 @@ export const duration = orUnknown((ms) => {
   return `${Math.round(seconds / 86400)} days`;
 });
 
-/** @param {number} value */
-export const hours = (value) =>
-  value > 24 && value % 24 === 0 ? `${value / 24} days` : `${value} h`;
+/** @param {number} seconds */
+export const hoursMinutesSeconds = (seconds) =>
+  [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60];
+
+/** Formats seconds without rounding, such as "1 h 30 min". */
+export const period = orUnknown((seconds) =>
+  seconds > 86400 && seconds % 86400 === 0
+    ? `${seconds / 86400} days`
+    : hoursMinutesSeconds(seconds).flatMap((part, i) =>
+      part > 0 ? `${part} ${['h', 'min', 's'][i]}` : []).join(' '));
 
 /**
  * The local time in ISO form, without a zone.

@@ -7,6 +7,7 @@ import {bytes, count, counted, duration} from '/ui/format.js';
 import {callout, link} from '/ui/widgets.js';
 
 const REPLICA_LAG_MAX = 100_000;
+const CLOCK_OFFSET_MAX_MS = 30_000;
 export const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 const BACKUP_AGE_MAX_MS = 26 * 3_600_000;
 
@@ -53,6 +54,12 @@ function* problemsOfNode(status, node) {
   const lag = replicaLag(status, node) ?? 0;
   if (lag > REPLICA_LAG_MAX) {
     yield warn(`${name} is ${count(lag)} entries behind a leader.`);
+  }
+  const offset = Number(node.clock_offset_ms ?? 0);
+  if (Math.abs(offset) > CLOCK_OFFSET_MAX_MS) {
+    yield warn(`${name} has a clock that is ${duration(Math.abs(offset))} ` +
+               `${offset > 0 ? 'ahead of' : 'behind'} the cluster's time. ` +
+               'Check NTP on all nodes.');
   }
   for (const peer of node.unreachable_peers) {
     const other = status.nodes.find((one) => one.node_id === peer.node_id);

@@ -1,10 +1,10 @@
 // The streams that the user may describe.
 import {call} from '/data/client.js';
-import {accessible} from '/data/source.js';
+import {accessible, Source} from '/data/source.js';
 import {go} from '/ui/address.js';
 import {action} from '/ui/dialog.js';
 import {between} from '/ui/form.js';
-import {byteRate, count, hours, numberOf} from '/ui/format.js';
+import {byteRate, bytes, count, numberOf, period} from '/ui/format.js';
 import {live, panel} from '/ui/panel.js';
 import {tableOf} from '/ui/table.js';
 import {
@@ -30,8 +30,8 @@ const COLUMNS = [
    value: (one) => numberOf(one.millis_behind),
    cell: (one) => lag(one.millis_behind)},
   {title: 'Retention', numeric: true,
-   value: (one) => one.retention_period_hours,
-   cell: (one) => hours(one.retention_period_hours)},
+   value: (one) => one.retention_period_seconds,
+   cell: (one) => period(one.retention_period_seconds)},
 ];
 
 /** @returns {DialogOptions} */
@@ -72,13 +72,29 @@ function totals(streams) {
   ]);
 }
 
+/**
+ * The bytes on disk, by stream name. This needs more permissions than the list
+ * does, so an error only leaves the sizes unknown.
+ * @param {AbortSignal} signal
+ */
+const diskUsage = (signal) => new Source(signal, async (client) => new Map(
+  (await client.pages('Streams/ListStreams', {include_usage: true}))
+    .flatMap((page) => page.stream_summaries)
+    .map((one) => [one.stream_name, numberOf(one.disk_bytes)])), 30_000);
+
 /** @type {Page} */
 export function streamsPage(signal) {
   const source = accessible(signal, 'streams');
+  const usage = diskUsage(signal);
+  /** @param {v1.AccessibleStream} one */
+  const onDisk = (one) => usage.value?.get(one.stream_name);
   const table = tableOf(source, (all) => all.streams, {
-    id: 'streams', label: 'Streams', columns: COLUMNS, sort: 'Name',
+    id: 'streams', label: 'Streams', sort: 'Name',
+    columns: [...COLUMNS, {title: 'On disk', numeric: true, value: onDisk,
+                           cell: (one) => bytes(onDisk(one))}],
     empty: 'There are no streams, or none that you may describe.',
   });
+  usage.onValue(() => source.value && table.show());
   return [
     pageHeader('Streams', {
       actions: action('Create stream', createDialog, {class: 'primary'}),

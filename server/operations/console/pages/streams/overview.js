@@ -5,7 +5,7 @@ import {href} from '/ui/address.js';
 import {chart} from '/ui/chart.js';
 import {html} from '/ui/dom.js';
 import {
-  byteRate, count, counted, duration, hours, time,
+  byteRate, count, counted, duration, period, time,
 } from '/ui/format.js';
 import {errorOf, live, panel} from '/ui/panel.js';
 import {plainTable} from '/ui/table.js';
@@ -17,7 +17,7 @@ const summaryStats = (about) => stats([
   ['Open shards', count(about.open_shard_count)],
   ['Capacity mode', about.stream_mode_details.stream_mode === 'ON_DEMAND'
     ? 'On-demand' : 'Provisioned'],
-  ['Retention', hours(about.retention_period_hours)],
+  ['Retention', period(about.retention.period_seconds)],
   ['Encryption', about.encryption_type === 'KMS' ? 'On' : 'Off'],
   ['Created', time(about.stream_creation_timestamp).slice(0, 10)],
 ]);

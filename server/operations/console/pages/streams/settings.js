@@ -1,37 +1,17 @@
 // The settings and the tags of a stream, and its deletion.
 import {call} from '/data/client.js';
 import {Source} from '/data/source.js';
+import {
+  retentionDialog, sizeLimitDialog, sizeLimitText, trimDialog,
+} from '/pages/streams/retention.js';
 import {go} from '/ui/address.js';
 import {action} from '/ui/dialog.js';
-import {between} from '/ui/form.js';
-import {bytes, hours, time} from '/ui/format.js';
+import {bytes, period, time} from '/ui/format.js';
 import {card, panel} from '/ui/panel.js';
 import {tableOf} from '/ui/table.js';
 import {code, facts, note, statusBadge} from '/ui/widgets.js';
 
 /** @import {Summary, Tab} from '/pages/streams/stream.js' */
-
-/**
- * @param {v1.StreamDescriptionSummary} about
- * @param {Summary} summary
- * @returns {DialogOptions}
- */
-const retentionDialog = ({stream_name, retention_period_hours}, summary) => ({
-  title: 'Change the retention',
-  text: 'A shorter retention removes older records immediately and for good.',
-  fields: [{name: 'hours', label: 'Hours', value: retention_period_hours,
-            ...between(24, 8760), hint: 'From 24 to 8,760, which is a year.'}],
-  submit: 'Save',
-  async run(values) {
-    const wanted = Number(values.hours);
-    await call(wanted < retention_period_hours
-      ? 'Streams/DecreaseStreamRetentionPeriod'
-      : 'Streams/IncreaseStreamRetentionPeriod',
-    {stream_name, retention_period_hours: wanted});
-    summary.refresh();
-    return `The retention of ${stream_name} is now ${hours(wanted)}.`;
-  },
-});
 
 /**
  * @param {v1.StreamDescriptionSummary} about
@@ -116,9 +96,14 @@ function tagsPanel(signal, stream_name) {
 export const settingsTab = (signal, name, summary) => [
   panel('Settings', summary, (about) => facts([
     ['Status', statusBadge(about.stream_status)],
-    ['Retention', [hours(about.retention_period_hours), action(
+    ['Retention', [period(about.retention.period_seconds), action(
       'Change', () => retentionDialog(about, summary),
       {'aria-label': 'Change the retention'})]],
+    ['Size limit', [sizeLimitText(about.retention), action(
+      'Change', () => sizeLimitDialog(about, summary),
+      {'aria-label': 'Change the size limit'})]],
+    ['Size', bytes(about.size_bytes)],
+    ['On disk', bytes(about.disk_bytes)],
     ['Capacity mode', [
       about.stream_mode_details.stream_mode === 'ON_DEMAND'
         ? 'On-demand' : 'Provisioned',
@@ -130,6 +115,8 @@ export const settingsTab = (signal, name, summary) => [
     ['ARN', code(about.stream_arn)],
   ])),
   tagsPanel(signal, name),
+  card('Trim the stream', note('Remove old records before they expire.'),
+       action('Trim', () => trimDialog(name, summary), {class: 'danger'})),
   card('Delete the stream', note('Delete its queues and channels first.'),
        action('Delete stream', () => deleteDialog(name), {class: 'danger'})),
 ];

@@ -28,8 +28,10 @@ const TABS = [
 export function streamPage(signal, name, current = '', reader = '') {
   if (current === 'group') return groupPage(signal, name, reader);
   if (current === 'kcl') return kclPage(signal, name, reader);
+  // Measuring the size involves every cell, and only the settings show it.
+  const request = {stream_name: name, include_usage: current === 'settings'};
   const summary = new Source(signal, async (client) =>
-    (await client.call('Streams/DescribeStreamSummary', {stream_name: name}))
+    (await client.call('Streams/DescribeStreamSummary', request))
       .stream_description_summary, 3000);
   const tab = TABS.find(([part]) => part === current)?.[2];
   return [
