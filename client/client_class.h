@@ -114,6 +114,13 @@ class Client {
   // 24..8760 hours; the stream is UPDATING, then ACTIVE.
   absl::Status IncreaseRetentionPeriod(absl::string_view name, int hours);
   absl::Status DecreaseRetentionPeriod(absl::string_view name, int hours);
+  // Any period from a minute on, and the size limit. With a new period, the
+  // stream is UPDATING, then ACTIVE.
+  absl::Status UpdateStreamRetention(
+      const v1::UpdateStreamRetentionRequest& request);
+  // Removes the records that arrived before that time, for good.
+  absl::StatusOr<v1::TrimStreamResponse> TrimStream(absl::string_view name,
+                                                    absl::Time before);
   absl::StatusOr<v1::DescribeLimitsResponse> DescribeLimits();
   absl::Status AddTags(absl::string_view name,
                        const std::map<std::string, std::string>& tags);
@@ -150,6 +157,9 @@ class Client {
   absl::StatusOr<v1::StreamDescription> DescribeStream(absl::string_view name);
   absl::StatusOr<v1::StreamDescriptionSummary> DescribeStreamSummary(
       absl::string_view name);
+  // With `include_usage` it has the stream's sizes.
+  absl::StatusOr<v1::StreamDescriptionSummary> DescribeStreamSummary(
+      const v1::DescribeStreamSummaryRequest& request);
   absl::StatusOr<std::vector<v1::StreamSummary>> ListStreams();
   // All pages of it. With `include_usage` it has sizes and write rates.
   absl::StatusOr<std::vector<v1::StreamSummary>> ListStreams(

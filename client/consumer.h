@@ -53,9 +53,9 @@ struct ConsumerOptions {
   // How records come and are given.
   ReadingOptions reading;
 
-  // Optional: what went wrong and is tried again, and what ends the consumer.
-  // `shard_id` is empty when it is about the worker. On any of the consumer's
-  // threads.
+  // Optional: what went wrong and is tried again, what ends the consumer,
+  // and records that expired unread (kRecordsSkipped in error.h). `shard_id` is
+  // empty when it is about the worker. On any of the consumer's threads.
   std::function<void(absl::string_view shard_id, const absl::Status& status)>
       on_error;
 };

@@ -24,6 +24,12 @@ inline constexpr char kCancelled[] = "Cancelled";  // By Client::Cancel.
 inline constexpr char kExpired[] = "Expired";
 // TryPut found no room; nothing was taken.
 inline constexpr char kProducerFull[] = "ProducerFull";
+// Records expired or were trimmed before a reader got them. It continues with
+// the oldest that is left.
+inline constexpr char kRecordsSkipped[] = "RecordsSkipped";
+inline constexpr char kRecordsSkippedText[] =
+    "some records expired or were trimmed before they were read; continuing "
+    "with the oldest remaining record";
 // The server's, of a node that has left its cluster for good.
 inline constexpr char kNodeRetired[] = "NodeRetired";
 

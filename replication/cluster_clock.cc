@@ -1,7 +1,8 @@
 #include "replication/cluster_clock.h"
 
 #include <algorithm>
-#include <vector>
+
+#include "absl/container/inlined_vector.h"
 
 namespace trireme {
 
@@ -17,19 +18,36 @@ void ClusterClock::KeepOnly(const std::set<NodeId>& peers) {
                  [&](const auto& peer) { return !peers.contains(peer.first); });
 }
 
-absl::Time ClusterClock::WallNow() const {
+absl::Time ClusterClock::WallNow() const { return MiddleClocks().first; }
+
+std::optional<absl::Time> ClusterClock::ArrivalNow() const {
+  // A data key outlives its records by a week, which must cover this.
+  constexpr absl::Duration kDisagreementMax = absl::Hours(4 * 24);
+  const auto [earlier, later] = MiddleClocks();
+  if (later - earlier > kDisagreementMax) return std::nullopt;
+  return later;
+}
+
+std::optional<absl::Duration> ClusterClock::OffsetOf(NodeId peer) const {
+  const absl::Time epoch = WallNow() - own_->MonotonicNow();
+  absl::MutexLock lock(&mu_);
+  const auto found = peer_epochs_.find(peer);
+  if (found == peer_epochs_.end()) return std::nullopt;
+  return found->second - epoch;
+}
+
+std::pair<absl::Time, absl::Time> ClusterClock::MiddleClocks() const {
+  constexpr size_t kUsualNodes = 12;
   const absl::Duration now = own_->MonotonicNow();
-  std::vector<absl::Time> clocks = {own_->WallNow()};
+  absl::InlinedVector<absl::Time, kUsualNodes> clocks = {own_->WallNow()};
   {
     absl::MutexLock lock(&mu_);
     for (const auto& [peer, epoch] : peer_epochs_) {
       clocks.push_back(epoch + now);
     }
   }
-  const auto median =
-      clocks.begin() + static_cast<ptrdiff_t>((clocks.size() - 1) / 2);
-  std::nth_element(clocks.begin(), median, clocks.end());
-  return *median;
+  std::sort(clocks.begin(), clocks.end());
+  return {clocks[(clocks.size() - 1) / 2], clocks[clocks.size() / 2]};
 }
 
 }  // namespace trireme

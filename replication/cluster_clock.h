@@ -9,7 +9,9 @@
 #ifndef TRIREME_REPLICATION_CLUSTER_CLOCK_H_
 #define TRIREME_REPLICATION_CLUSTER_CLOCK_H_
 
+#include <optional>
 #include <set>
+#include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
@@ -38,7 +40,20 @@ class ClusterClock final : public Clock {
   absl::Time WallNow() const override;
   absl::Duration MonotonicNow() const override { return own_->MonotonicNow(); }
 
+  // The arrival time of new records. Of two clocks it is the later one, which
+  // also keeps records longer. Nothing if the two are days apart: the earlier
+  // one might lose the records, and the later one would distort the times of
+  // all that follow, because those never decrease.
+  std::optional<absl::Time> ArrivalNow() const;
+  // How far a peer's clock, or our own, is ahead of WallNow. Nothing for a peer
+  // that has not spoken.
+  std::optional<absl::Duration> OffsetOf(NodeId peer) const;
+  absl::Duration own_offset() const { return own_->WallNow() - WallNow(); }
+
  private:
+  // The two in the middle, or the one twice.
+  std::pair<absl::Time, absl::Time> MiddleClocks() const;
+
   const Clock* const own_;  // Set at construction.
 
   mutable absl::Mutex mu_;

@@ -423,8 +423,12 @@ void GroupLoop::ProposeWaiting(RaftGroup& group) {
 // tell may be trimmed, and time may have gone back since
 // (docs/internals/architecture.md#time).
 int64_t GroupLoop::StampFor(GroupId group) const {
-  return std::max(absl::ToUnixMillis(cluster_clock_.WallNow()),
-                  state_->Applied(group).stamp_ms);
+  // The meta group's stamps decide what has expired, so they err the other way.
+  const std::optional<absl::Time> arrival =
+      group == kMetaGroup ? std::nullopt : cluster_clock_.ArrivalNow();
+  return std::max(
+      absl::ToUnixMillis(arrival ? *arrival : cluster_clock_.WallNow()),
+      state_->Applied(group).stamp_ms);
 }
 
 void GroupLoop::TakeReadys(Group& group) {

@@ -278,7 +278,8 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   // group_loop_upkeep.cc: what happens as time passes.
   void OnTick(absl::Duration now);
   void Expire(absl::Duration now);
-  void BoundMemory();
+  void EraseOldLog(absl::Duration now);
+  void BoundMemory(absl::Duration now);
   void TellLeader(Group& group, absl::Duration now) const;
   void RefreshReport(absl::Duration now);
   NodeReport DescribeGroups() const;
@@ -348,6 +349,9 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   uint64_t next_batch_bytes_ = 0;  // Of its payloads.
   Sends writing_sends_;
   Sends next_sends_;
+
+  std::optional<absl::Time> next_erasing_;  // By the cluster's clock.
+  absl::Duration trims_erased_from_;        // Monotonic.
 
   absl::Duration next_tick_;
   absl::Duration spares_due_ = absl::InfiniteDuration();

@@ -87,6 +87,16 @@ void GroupLoop::Enqueue(PendingProposal proposal) {
   const GroupId id = proposal.group;
   if (!proposal.body->puts.empty() && disks_.IsOutOfSpace(id))
     return Refuse(std::move(proposal), disks_.DiskFullError(id));
+  if (!proposal.body->puts.empty() && !cluster_clock_.ArrivalNow()) {
+    return Refuse(
+        std::move(proposal),
+        MakeError(
+            ErrorReason::kNoLeader,
+            absl::StrCat("cannot write to replication group ", id.value(),
+                         ": the clocks of the running nodes are days apart; "
+                         "run `trireme cluster status`, and correct the wrong "
+                         "clock or start another node")));
+  }
   if (shard_rates_.has_value() && !LimitPuts(&proposal)) return;
   group.raft->Enqueue(std::move(proposal));
 }

@@ -11,6 +11,12 @@
 namespace trireme {
 namespace {
 
+constexpr absl::Duration kErasingPeriod = absl::Hours(24);
+// A peer that is restarting too still finds the entries that it lacks.
+constexpr absl::Duration kFirstErasingDelay = absl::Hours(1);
+// For followers to receive the newest entries before those are trimmed.
+constexpr absl::Duration kErasingGrace = absl::Seconds(10);
+
 // A node of a later cell gets the meta group before it learns of its own
 // groups, so only those count there.
 bool IsCatchingUp(const GroupLoopOptions& options, const NodeReport& report) {
@@ -31,7 +37,8 @@ void GroupLoop::OnTick(absl::Duration now) {
   }
   applier_->OnTick(now);
   Expire(now);
-  BoundMemory();
+  EraseOldLog(now);
+  BoundMemory(now);
   for (Group& group : groups_) {
     disks_.Judge(*group.raft);
     group.leads_at_home = balancer_.LeadsAtHome(*group.raft);
@@ -66,7 +73,30 @@ void GroupLoop::Expire(absl::Duration now) {
   for (auto& [id, barriers] : barriers_elsewhere_) barriers.Expire(now);
 }
 
-void GroupLoop::BoundMemory() {
+// Deleted and expired records would otherwise stay in the log's files until
+// later puts overwrite them.
+void GroupLoop::EraseOldLog(absl::Duration now) {
+  const absl::Time time = cluster_clock_.WallNow();
+  if (!next_erasing_.has_value()) {
+    int64_t newest_ms = 0;
+    for (const Group& group : groups_)
+      newest_ms =
+          std::max(newest_ms, state_->Applied(group.raft->id()).stamp_ms);
+    const bool was_idle =
+        newest_ms > 0 &&
+        absl::FromUnixMillis(newest_ms) + kErasingPeriod < time;
+    next_erasing_ = was_idle ? time : time + kFirstErasingDelay;
+  }
+  // The second condition holds after the time has been set back.
+  if (time >= *next_erasing_ || time + 2 * kErasingPeriod < *next_erasing_) {
+    next_erasing_ = time + kErasingPeriod;
+    trims_erased_from_ = now + kErasingGrace;
+    log_->Erase();
+  }
+  if (log_->ErasingIsDue()) log_marked_ = false;
+}
+
+void GroupLoop::BoundMemory(absl::Duration now) {
   std::vector<uint64_t> cached;
   std::vector<uint64_t> kept;
   for (Group& group : groups_) {
@@ -78,7 +108,8 @@ void GroupLoop::BoundMemory() {
       FairShare(std::move(cached), options_.cached_payload_bytes);
   const uint64_t kept_max = FairShare(std::move(kept), options_.log_bytes_kept);
   absl::flat_hash_map<GroupId, LogIndex> excess;
-  for (const auto& [group, last] : log_->FindExcess(options_.log_bytes_kept))
+  for (const auto& [group, last] : log_->FindExcess(
+           options_.log_bytes_kept, /*erases=*/now >= trims_erased_from_))
     excess[group] = last;
   for (Group& group : groups_) {
     const GroupId id = group.raft->id();
@@ -210,7 +241,11 @@ void GroupLoop::DescribeKeys(KeyReport keys) {
 std::vector<KnownNode> GroupLoop::KnownNodes() const {
   std::vector<KnownNode> known = reports_.All(clock_->MonotonicNow());
   known.front().report.lost_peers = LostPeers();
-  for (KnownNode& node : known) node.has_room = disks_.HasRoom(node.report);
+  for (KnownNode& node : known) {
+    node.has_room = disks_.HasRoom(node.report);
+    node.clock_offset = cluster_clock_.OffsetOf(node.report.node);
+  }
+  known.front().clock_offset = cluster_clock_.own_offset();
   std::sort(known.begin(), known.end(),
             [](const KnownNode& a, const KnownNode& b) {
               return a.report.node < b.report.node;

@@ -4,6 +4,7 @@
 #define TRIREME_REPLICATION_NODE_REPORT_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -93,6 +94,8 @@ struct NodeReport {
   // A node that lacks these addresses may be unable to reach the meta group's
   // leader, so it cannot wait to read them in the meta group.
   std::vector<MovedNode> moved_nodes;
+  // For how long it has been unable to free disk space. Not sent to peers.
+  absl::Duration reclaim_blocked;
 };
 
 // A node that was not heard of for longer counts as gone: three reports in a
@@ -104,6 +107,8 @@ struct KnownNode {
   NodeReport report;
   absl::Duration age;
   bool has_room = true;  // On its disk, to lead groups.
+  // How far its clock is ahead of the cluster's time.
+  std::optional<absl::Duration> clock_offset = std::nullopt;
 };
 
 }  // namespace trireme

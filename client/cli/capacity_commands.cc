@@ -46,6 +46,9 @@ Json SummaryJson(const v1::StreamDescriptionSummary& summary) {
       {"MaxRecordSizeInKiB", summary.max_record_size_in_kib()},
       {"EncryptionType", v1::EncryptionType_Name(summary.encryption_type())}};
   if (!summary.key_id().empty()) json["KeyId"] = summary.key_id();
+  AddRetentionJson(summary.retention(), json);
+  if (summary.has_size_bytes()) json["SizeBytes"] = summary.size_bytes();
+  if (summary.has_disk_bytes()) json["DiskBytes"] = summary.disk_bytes();
   if (summary.has_warm_throughput()) {
     json["WarmThroughput"] = WarmJson(summary.warm_throughput());
   }
@@ -58,7 +61,10 @@ Json SummaryJson(const v1::StreamDescriptionSummary& summary) {
 
 int DescribeSummary(Session& session, client::Client& client,
                     const CapacityOptions& options) {
-  const auto summary = client.DescribeStreamSummary(options.stream);
+  v1::DescribeStreamSummaryRequest request;
+  request.set_stream_name(options.stream);
+  request.set_include_usage(true);
+  const auto summary = client.DescribeStreamSummary(request);
   if (!summary.ok()) return session.Fail(summary.status());
   Console& console = session.console();
   if (session.json()) {
@@ -71,6 +77,10 @@ int DescribeSummary(Session& session, client::Client& client,
   AddStreamRows(table, *summary);
   table.AddRow({"id", summary->stream_id()});
   table.AddRow({"open shards", absl::StrCat(summary->open_shard_count())});
+  if (summary->has_size_bytes())
+    table.AddRow({"size", FormatBytes(summary->size_bytes())});
+  if (summary->has_disk_bytes())
+    table.AddRow({"on disk", FormatBytes(summary->disk_bytes())});
   table.AddRow({"consumers", absl::StrCat(summary->consumer_count())});
   table.AddRow({"max record size",
                 absl::StrCat(summary->max_record_size_in_kib(), " KiB")});

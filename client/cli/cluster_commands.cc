@@ -152,6 +152,8 @@ Json NodeJson(const v1::NodeStatus& node) {
           {"Cell", node.cell()},
           {"Version", node.version()},
           {"LockedSecretCount", node.locked_secret_count()},
+          {"ClockOffsetMillis",
+           node.has_clock_offset_ms() ? Json(node.clock_offset_ms()) : Json()},
           {"Certificates", CertificatesJson(node)}};
 }
 

@@ -65,6 +65,20 @@ void AddLostConnections(const v1::GetClusterStatusResponse& status,
   }
 }
 
+void AddClockSkew(const v1::NodeStatus& node,
+                  std::vector<std::string>* troubles) {
+  constexpr absl::Duration kOffsetMax = absl::Seconds(30);
+  const absl::Duration offset = absl::Milliseconds(node.clock_offset_ms());
+  if (node.health() == v1::UNREACHABLE ||
+      absl::AbsDuration(offset) <= kOffsetMax)
+    return;
+  troubles->push_back(
+      absl::StrCat("the clock of node ", node.node_id(), " in ", node.zone(),
+                   " is ", DurationText(absl::AbsDuration(offset)),
+                   offset > absl::ZeroDuration() ? " ahead of" : " behind",
+                   " the cluster's time; check NTP on all nodes"));
+}
+
 void AddTroublesOf(const v1::GetClusterStatusResponse& status,
                    const v1::NodeStatus& node,
                    std::vector<std::string>* troubles) {
@@ -144,6 +158,7 @@ std::vector<std::string> ClusterTroubles(
   if (!scope.only_answering) {
     for (const v1::NodeStatus& node : status.nodes()) {
       AddLostConnections(status, node, &troubles);
+      AddClockSkew(node, &troubles);
     }
   }
   if (status.groups().empty())

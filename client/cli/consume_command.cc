@@ -153,6 +153,8 @@ class Consumption {
   }
   // What is tried again until it works is told once.
   void OnError(absl::string_view shard, const absl::Status& status) {
+    if (client::Reason(status) == client::kRecordsSkipped)
+      return Tell(shard, client::kRecordsSkippedText);
     if (!IsRetriedError(shard, status)) return;
     absl::MutexLock lock(&mu_);
     std::string& told = told_[std::string(shard)];

@@ -7,11 +7,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/cli/commands.h"
+#include "client/cli/conclude.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/progress.h"
 #include "client/cli/record_printer.h"
 #include "client/cli/tail.h"
 #include "client/cli/user_records.h"
+#include "client/error.h"
 #include "client/shard_reader.h"
 
 namespace trireme::cli {
@@ -93,6 +95,8 @@ class Printout {
   }
 
   void PrintPage(const std::string& shard, const v1::GetRecordsResponse& page) {
+    if (page.skipped_expired_records())
+      Warn(session_, absl::StrCat(shard, ": ", client::kRecordsSkippedText));
     for (const v1::Record& record : page.records()) {
       if (!what_.deaggregate) {
         PrintOne(shard, record);

@@ -122,6 +122,10 @@ const Hint kHints[] = {
     {"AccessDeniedException", "",
      "run `trireme whoami` to see your user; an administrator can see and "
      "change its permissions with `trireme key policy USER`"},
+    {"LimitExceededException", "",
+     "change the limit with `trireme stream update-retention`, or remove "
+     "records with `trireme stream trim`",
+     "its size limit"},
     {"DiskFull", "",
      "run `trireme cluster status` to see each node's free disk space"},
     {"NoLeader", "",

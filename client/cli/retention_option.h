@@ -1,19 +1,37 @@
-// --retention, which `stream create` and `stream update-retention` share.
+// --retention, --max-size and --when-full, which `stream create` and `stream
+// update-retention` share.
 #ifndef TRIREME_CLIENT_CLI_RETENTION_OPTION_H_
 #define TRIREME_CLIENT_CLI_RETENTION_OPTION_H_
 
 #include <CLI/CLI.hpp>
 #include <string>
 
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "client/cli/format.h"
+#include "client/client_class.h"
+
 namespace trireme::cli {
 
-// A new stream has the shortest retention period.
-inline constexpr int kShortestRetentionHours = 24;
-inline constexpr int kLongestRetentionHours = 8'760;
+inline constexpr absl::Duration kDefaultRetention = absl::Hours(24);
 
-// Accepts a duration of whole hours in that range. `help_suffix` ends the help.
-CLI::Option* AddRetentionOption(CLI::App& app, int& hours,
-                                const std::string& help_suffix = "");
+// The options set the fields of `change`. `is_creation` adds their defaults to
+// the help.
+void AddRetentionOptions(CLI::App& app,
+                         v1::UpdateStreamRetentionRequest& change,
+                         bool is_creation);
+
+// Uses the calls of Kinesis if they can make the change, because policies and
+// older nodes know those. `current` is the stream's period.
+absl::Status ChangeRetention(client::Client& client, const std::string& stream,
+                             v1::UpdateStreamRetentionRequest change,
+                             absl::Duration current);
+
+// The fields that `change` sets.
+Json RetentionChangeJson(const v1::UpdateStreamRetentionRequest& change);
+// The options that make it, each after a space.
+std::string RetentionOptionsText(
+    const v1::UpdateStreamRetentionRequest& change);
 
 }  // namespace trireme::cli
 

@@ -29,7 +29,7 @@ struct StreamOptions {
   std::string distribution;  // Empty: the default.
   int warm_mibps = -1;       // -1: none.
   int record_kib = 0;        // 0: the default.
-  int retention_hours = 0;   // 0: not given.
+  v1::UpdateStreamRetentionRequest retention;
   bool wait = false;
   bool enforce_consumer_deletion = false;
 };
@@ -39,9 +39,9 @@ int FailRetention(Session& session, const StreamOptions& options,
                   const absl::Status& cause) {
   const std::string state = absl::StrCat(
       "stream '", options.name,
-      "' was created, but its retention period may still be 24h; set it with "
+      "' was created, but its retention may still be the default; set it with "
       "`trireme stream update-retention ",
-      options.name, " --retention ", options.retention_hours, "h`");
+      options.name, RetentionOptionsText(options.retention), "`");
   // After Ctrl-C, Fail prints no message.
   if (session.interrupt().cancelled()) Warn(session, state);
   absl::Status status(cause.code(), absl::StrCat(cause.message(), "; ", state));
@@ -51,17 +51,23 @@ int FailRetention(Session& session, const StreamOptions& options,
   return session.Fail(status);
 }
 
-// CreateStream takes no retention period, so it is set in a second step.
+bool ChangesPeriod(const StreamOptions& options) {
+  return options.retention.has_period_seconds() &&
+         absl::Seconds(options.retention.period_seconds()) != kDefaultRetention;
+}
+
+// CreateStream takes no retention settings, so they are set in a second step.
 int SetFirstRetention(Session& session, client::Client& client,
                       const StreamOptions& options) {
   absl::Status status = client.WaitUntilActive(options.name, session.timeout);
   if (status.ok()) {
-    status =
-        client.IncreaseRetentionPeriod(options.name, options.retention_hours);
+    status = ChangeRetention(client, options.name, options.retention,
+                             kDefaultRetention);
   }
   if (!status.ok()) return FailRetention(session, options, status);
-  return ConcludeChange(session, client, options.name, options.wait, status,
-                        {{"RetentionPeriodHours", options.retention_hours}});
+  return ConcludeChange(session, client, options.name,
+                        options.wait || !ChangesPeriod(options), status,
+                        RetentionChangeJson(options.retention));
 }
 
 int Create(Session& session, const StreamOptions& options) {
@@ -88,18 +94,17 @@ int Create(Session& session, const StreamOptions& options) {
   request.set_record_distribution_strategy(
       ParseDistribution(options.distribution));
   absl::Status status = (*client)->CreateStream(request);
-  if (status.ok() && options.retention_hours > kShortestRetentionHours) {
+  if (status.ok() &&
+      (ChangesPeriod(options) || options.retention.size_limit_bytes() != 0 ||
+       options.retention.when_full() == v1::REJECT_PUTS)) {
     return SetFirstRetention(session, **client, options);
   }
   if (status.ok() && options.wait) {
     status = (*client)->WaitUntilActive(options.name, session.timeout);
   }
-  Json details;
-  if (options.retention_hours > 0) {
-    details["RetentionPeriodHours"] = options.retention_hours;
-  }
   return ConcludeState(session, status, options.name,
-                       options.wait ? "ACTIVE" : "CREATING", details);
+                       options.wait ? "ACTIVE" : "CREATING",
+                       RetentionChangeJson(options.retention));
 }
 
 int Delete(Session& session, const StreamOptions& options) {
@@ -122,6 +127,7 @@ Json ListedStreamJson(const v1::StreamSummary& stream) {
             {"StreamCreationTimestamp",
              FormatTime(stream.stream_creation_timestamp())}};
   if (stream.has_size_bytes()) json["SizeBytes"] = stream.size_bytes();
+  if (stream.has_disk_bytes()) json["DiskBytes"] = stream.disk_bytes();
   if (stream.has_write_bytes_per_second()) {
     json["WriteBytesPerSecond"] = stream.write_bytes_per_second();
   }
@@ -144,6 +150,7 @@ std::vector<std::string> ListedStreamRow(const v1::StreamSummary& stream) {
           v1::StreamStatus_Name(stream.stream_status()),
           FormatTime(stream.stream_creation_timestamp()),
           stream.has_size_bytes() ? FormatBytes(stream.size_bytes()) : "-",
+          stream.has_disk_bytes() ? FormatBytes(stream.disk_bytes()) : "-",
           stream.has_write_bytes_per_second()
               ? FormatBytes(bytes_per_second) + "/s"
               : "-",
@@ -172,6 +179,7 @@ int List(Session& session) {
                {"STATUS"},
                {"CREATED"},
                {"SIZE", Align::kRight},
+               {"ON DISK", Align::kRight},
                {"WRITE RATE", Align::kRight},
                {"RECORDS/S", Align::kRight}});
   for (const v1::StreamSummary& stream : *streams) {
@@ -191,6 +199,7 @@ Json DescriptionJson(const v1::StreamDescription& stream) {
   }
   json["HasMoreShards"] = false;
   json["RetentionPeriodHours"] = stream.retention_period_hours();
+  AddRetentionJson(stream.retention(), json);
   json["StreamCreationTimestamp"] =
       FormatTime(stream.stream_creation_timestamp());
   json["EnhancedMonitoring"] = Json::array();
@@ -245,22 +254,23 @@ Examples:
 )";
 
 constexpr char kCreateStreamFooter[] = R"(
-With a --retention above 24h, the command waits for the new stream and then
-increases its retention period. That also needs the permissions
-kinesis:DescribeStreamSummary and kinesis:IncreaseStreamRetentionPeriod. If this
-step fails, the stream remains and the error says how to finish.
+With --retention or --max-size, the command waits for the new stream and then
+does what `stream update-retention` does, which needs the same permissions. If
+this step fails, the stream remains and the error says how to finish.
 
 Examples:
   trireme stream create orders --shards 4 --retention 7d --wait
+  trireme stream create logs --retention 6h --max-size 50GiB
   trireme stream create orders --tags team=billing
   trireme stream create clicks --stream-mode ON_DEMAND
 )";
 
 constexpr char kListStreamsFooter[] = R"(
-SIZE is what one replica stores. The rates cover the last complete 10-second
-period. A dash means that the value is unknown: you lack the permission
-trireme:GetMetrics, the node has just started, a cell does not respond, or
-release 0.2 still runs or wrote some of the stored data.
+SIZE is that of the unexpired records before compression. ON DISK is what one
+replica stores after compression, including expired records whose space is not
+free yet. The rates cover the last complete 10-second period. A dash means that
+the value is unknown: you lack the permission trireme:GetMetrics, the node has
+just started, a cell does not respond, or an upgrade is not finished.
 
 Examples:
   trireme stream list
@@ -281,7 +291,7 @@ void AddCreateStream(CLI::App& stream, Session& session) {
                    "Number of shards of a provisioned stream, from 1 to 10,000 "
                    "[default: 1]")
       ->check(InRange(1, 10'000));
-  AddRetentionOption(*create, options->retention_hours, " [default: 24h]");
+  AddRetentionOptions(*create, options->retention, /*is_creation=*/true);
   AddModeOption(*create, options->mode, " [default: PROVISIONED]");
   AddDistributionOption(*create, options->distribution,
                         " [default: USER_PARTITION_KEY]");

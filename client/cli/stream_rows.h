@@ -12,6 +12,24 @@ namespace trireme::cli {
 
 // `Message`: StreamDescription or StreamDescriptionSummary.
 template <typename Message>
+absl::Duration RetentionPeriodOf(const Message& stream) {
+  return stream.has_retention()
+             ? absl::Seconds(stream.retention().period_seconds())
+             : absl::Hours(stream.retention_period_hours());
+}
+
+inline void AddRetentionJson(const v1::StreamRetention& retention, Json& json) {
+  if (retention.period_seconds() == 0) return;  // Release 0.3 sends nothing.
+  json["RetentionPeriodSeconds"] = retention.period_seconds();
+  if (retention.size_limit_bytes() != 0) {
+    json["SizeLimitBytes"] = retention.size_limit_bytes();
+    json["WhenFull"] = v1::SizeLimitAction_Name(retention.when_full());
+  }
+  if (retention.has_trimmed_before())
+    json["TrimmedBefore"] = FormatTime(retention.trimmed_before());
+}
+
+template <typename Message>
 void AddStreamRows(Table& table, const Message& stream) {
   table.AddRow({"name", stream.stream_name()});
   table.AddRow({"arn", stream.stream_arn()});
@@ -19,8 +37,20 @@ void AddStreamRows(Table& table, const Message& stream) {
   table.AddRow({"mode", v1::StreamMode_Name(
                             stream.stream_mode_details().stream_mode())});
   table.AddRow({"created", FormatTime(stream.stream_creation_timestamp())});
-  table.AddRow(
-      {"retention", absl::StrCat(stream.retention_period_hours(), " hours")});
+  const int hours = stream.retention_period_hours();
+  const absl::Duration period = RetentionPeriodOf(stream);
+  table.AddRow({"retention", hours > 1 && period == absl::Hours(hours)
+                                 ? absl::StrCat(hours, " hours")
+                                 : absl::FormatDuration(period)});
+  const v1::StreamRetention& retention = stream.retention();
+  if (retention.size_limit_bytes() != 0) {
+    table.AddRow({"size limit", FormatBytes(retention.size_limit_bytes())});
+    table.AddRow({"when full", retention.when_full() == v1::REJECT_PUTS
+                                   ? "reject"
+                                   : "drop-oldest"});
+  }
+  if (retention.has_trimmed_before())
+    table.AddRow({"trimmed before", FormatTime(retention.trimmed_before())});
   if (stream.encryption_type() == v1::KMS) {
     table.AddRow({"encryption key", stream.key_id()});
   }

@@ -10,6 +10,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "client/cli/commands.h"
+#include "client/cli/conclude.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/record_printer.h"
 #include "client/cli/tail.h"
@@ -103,6 +104,8 @@ class Tail {
                const v1::SubscribeToShardEvent& event) {
     absl::MutexLock lock(&mu_);
     OnConnected(shard);
+    if (event.skipped_expired_records())
+      Warn(session_, absl::StrCat(shard, ": ", client::kRecordsSkippedText));
     for (const v1::Record& record : event.records()) {
       if (!options_.deaggregate) {
         PrintOne(shard, record);

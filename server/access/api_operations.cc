@@ -36,6 +36,8 @@ constexpr ApiOperation kOperations[] = {
     {"kinesis:UpdateMaxRecordSize", kStream},
     {"kinesis:IncreaseStreamRetentionPeriod", kStream},
     {"kinesis:DecreaseStreamRetentionPeriod", kStream},
+    {"kinesis:UpdateStreamRetention", kStream},
+    {"kinesis:TrimStream", kStream},
     {"kinesis:AddTagsToStream", kStream},
     {"kinesis:RemoveTagsFromStream", kStream},
     {"kinesis:ListTagsForStream", kStream},

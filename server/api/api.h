@@ -126,6 +126,7 @@ struct GetRecordsResponse {
   std::string next_shard_iterator;
   int64_t millis_behind_latest = 0;
   std::vector<ChildShard> child_shards;
+  bool skipped_expired = false;  // See ShardRead.
   bool encrypted = false;  // The stream is.
   Ticket ticket;  // Held until the answer has left the node.
 };
@@ -144,6 +145,7 @@ struct SubscriptionEvent {
   std::string continuation_sequence_number;
   int64_t millis_behind_latest = 0;
   std::vector<ChildShard> child_shards;  // In that event only.
+  bool skipped_expired = false;          // See ShardRead.
   bool encrypted = false;                // The stream is.
 };
 
@@ -208,6 +210,18 @@ struct UpdateMaxRecordSizeRequest {
 struct RetentionPeriodRequest {
   StreamAddress stream;
   int32_t retention_period_hours = 0;
+};
+// What is absent stays as it is.
+struct UpdateRetentionRequest {
+  StreamAddress stream;
+  std::optional<absl::Duration> period = std::nullopt;
+  std::optional<uint64_t> size_limit_bytes = std::nullopt;  // 0: none.
+  std::optional<bool> rejects_when_full = std::nullopt;
+};
+struct TrimStreamRequest {
+  StreamAddress stream;
+  absl::Time before;
+  uint64_t size_limit_bytes = 0;  // See v1::TrimStreamCommand.
 };
 struct DescribeLimitsResponse {
   uint64_t shard_limit = 0;

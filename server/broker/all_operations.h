@@ -24,6 +24,7 @@
 #include "server/broker/retention_operations.h"
 #include "server/broker/settings_operations.h"
 #include "server/broker/settled_streams.h"
+#include "server/broker/size_limits.h"
 #include "server/broker/stream_changes.h"
 #include "server/broker/stream_operations.h"
 #include "server/broker/subscribe_operations.h"
@@ -86,11 +87,12 @@ struct Broker::Operations : BrokerCore {
   NodeOperations nodes;
   BalanceOperations balance;
   GroupGrowth group_growth;
+  RetentionOperations retention;
+  SizeLimits size_limits;
   PutOperations puts;
   ReadOperations reads;
   ReshardOperations reshards;
   SettingsOperations settings;
-  RetentionOperations retention;
   StreamOperations streams;
   ConsumerOperations consumers;
   ConsumerGroupOperations consumer_groups;

@@ -26,6 +26,7 @@ ReshardOperations& Broker::reshards() { return operations_->reshards; }
 ConsumerOperations& Broker::consumers() { return operations_->consumers; }
 SettingsOperations& Broker::settings() { return operations_->settings; }
 RetentionOperations& Broker::retention() { return operations_->retention; }
+SizeLimits& Broker::size_limits() { return operations_->size_limits; }
 CapacityOperations& Broker::capacity() { return operations_->capacity; }
 ResourceOperations& Broker::resources() { return operations_->resources; }
 AccountOperations& Broker::account_settings() {
@@ -79,6 +80,21 @@ BrokerLoad Broker::load() const {
           operations_->reader.not_here_yet_count(),
           operations_->reader.gap_count(),
           room ? room->eviction_count() : 0};
+}
+
+// Users can create and delete these without end.
+void Broker::ForgetDeletedTraffic() {
+  TrafficMetrics& traffic = operations_->traffic;
+  traffic.Forget(
+      [&](StreamId stream) { return catalog_->Find(stream) == nullptr; });
+  traffic.ForgetShards([&](ShardKey key) {
+    const StreamPtr stream = catalog_->Find(key.stream);
+    return stream == nullptr || stream->FindShard(key.shard) == nullptr;
+  });
+  traffic.ForgetConsumers([&](const TrafficMetrics::ConsumerKey& key) {
+    const StreamPtr stream = catalog_->Find(key.first);
+    return stream == nullptr || !stream->consumers.by_name.contains(key.second);
+  });
 }
 
 std::vector<ReaderReport> Broker::DescribeReaders() const {

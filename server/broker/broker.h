@@ -63,6 +63,7 @@ class SettingsOperations;
 class ShardClaims;
 class ShardReader;
 class ShardTails;
+class SizeLimits;
 class StateMachine;
 class StreamHistory;
 class StreamLoads;
@@ -178,6 +179,7 @@ class Broker {
   ConsumerOperations& consumers();
   SettingsOperations& settings();
   RetentionOperations& retention();
+  SizeLimits& size_limits();
   CapacityOperations& capacity();
   ResourceOperations& resources();
   AccountOperations& account_settings();
@@ -205,6 +207,7 @@ class Broker {
   KeptChannels& kept_channels();  // The same.
   const DeliveryStreamOperations& delivery_streams() const;
   TrafficMetrics& traffic();
+  void ForgetDeletedTraffic();
   const Inspection& inspection() const;
   const StreamUsageMeter& usage() const;
   // Null: there are no peers to compare with.

@@ -324,6 +324,19 @@ bool PutOperations::BeginWith(CallPtr call, absl::StatusOr<StreamPtr> stream) {
 
 bool PutOperations::BeginChecked(CallPtr call, StreamPtr stream) {
   call->stream = std::move(stream);
+  if (call->stream->size_limit_bytes != 0) {
+    const std::optional<absl::Status> fits =
+        size_limits_->CheckPut(*call->stream);
+    if (!fits.has_value()) {
+      size_limits_->MeasureFirst(
+          call->stream, [this, call] { BeginChecked(call, call->stream); });
+      return false;
+    }
+    if (!fits->ok()) {
+      call->FailUnplaced(*fits);
+      return true;
+    }
+  }
   if (call->ordering.empty()) return ProposeWithKey(std::move(call));
   CheckOrdering(std::move(call));
   return true;

@@ -18,6 +18,7 @@
 #include "server/api/api.h"
 #include "server/api/router.h"
 #include "server/api/timers.h"
+#include "server/broker/size_limits.h"
 #include "server/limits/admission.h"
 #include "server/metrics/traffic_metrics.h"
 #include "server/reading/shard_extents.h"
@@ -31,14 +32,15 @@ class PutOperations {
   // All pointers must outlive this.
   PutOperations(Router* router, Replicas* replicas, const ShardLogs* logs,
                 FreshShards* fresh_shards, Admission* admission,
-                DataKeyOperations* keys, TrafficMetrics* traffic,
-                Timers* timers, Clock* clock)
+                DataKeyOperations* keys, SizeLimits* size_limits,
+                TrafficMetrics* traffic, Timers* timers, Clock* clock)
       : router_(router),
         replicas_(replicas),
         logs_(logs),
         fresh_shards_(fresh_shards),
         admission_(admission),
         keys_(keys),
+        size_limits_(size_limits),
         traffic_(traffic),
         timers_(timers),
         clock_(clock) {}
@@ -79,6 +81,7 @@ class PutOperations {
   FreshShards* const fresh_shards_;
   Admission* const admission_;
   DataKeyOperations* const keys_;
+  SizeLimits* const size_limits_;
   TrafficMetrics* const traffic_;
   Timers* const timers_;
   Clock* const clock_;

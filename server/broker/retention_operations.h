@@ -1,6 +1,6 @@
-// RetentionOperations are IncreaseStreamRetentionPeriod and
-// DecreaseStreamRetentionPeriod (docs/reference/contract.md#retention): they
-// check the request and begin the change; StreamLifecycle drives it to its end.
+// RetentionOperations change which records a stream keeps
+// (docs/reference/contract.md#retention). They check the request and begin the
+// change. StreamLifecycle completes that of a retention period.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_RETENTION_OPERATIONS_H_
@@ -12,6 +12,7 @@
 #include "replication/replicas.h"
 #include "server/api/api.h"
 #include "server/api/call_meter.h"
+#include "server/api/feature_gate.h"
 #include "server/api/router.h"
 #include "server/broker/stream_changes.h"
 #include "storage/base/clock.h"
@@ -26,13 +27,25 @@ class RetentionOperations {
   using StatusDone = absl::AnyInvocable<void(absl::Status)>;
 
   // All pointers must outlive this.
-  RetentionOperations(StreamChanges* changes, const CallMeter* meter)
-      : changes_(changes), meter_(meter) {}
+  RetentionOperations(Router* router, StreamChanges* changes,
+                      Replicas* replicas, const FeatureGate* gate,
+                      const CallMeter* meter, Clock* clock)
+      : router_(router),
+        changes_(changes),
+        replicas_(replicas),
+        gate_(gate),
+        meter_(meter),
+        clock_(clock) {}
 
   void Increase(const RetentionPeriodRequest& request, absl::Duration timeout,
                 StatusDone done);
   void Decrease(const RetentionPeriodRequest& request, absl::Duration timeout,
                 StatusDone done);
+  void Update(const UpdateRetentionRequest& request, absl::Duration timeout,
+              StatusDone done);
+  // Responds with the time before which it has trimmed.
+  void Trim(const TrimStreamRequest& request, absl::Duration timeout,
+            Done<absl::Time> done);
 
  private:
   // These follow the checks of the public method of the same name.
@@ -42,13 +55,26 @@ class RetentionOperations {
                    absl::Duration timeout, StatusDone done);
 
   // OK, or why the other operation is the one to use.
-  using CheckDirection = absl::Status (*)(const Stream& stream, uint32_t hours);
+  using CheckDirection = absl::Status (*)(const Stream& stream,
+                                          absl::Duration period);
   void Change(const RetentionPeriodRequest& request, absl::Duration timeout,
               CheckDirection check_direction, StatusDone done);
 
+  // Responds with `time`, or with an earlier one, such that no record will be
+  // given an arrival time before it from now on.
+  void FenceGroups(absl::Time time, absl::Duration timeout,
+                   Done<absl::Time> done);
+  void CommitTrim(const StreamPtr& stream, absl::Time before,
+                  uint64_t size_limit_bytes, absl::Duration deadline,
+                  Done<absl::Time> done);
+
   // Set at construction.
+  Router* const router_;
   StreamChanges* const changes_;
+  Replicas* const replicas_;
+  const FeatureGate* const gate_;
   const CallMeter* const meter_;
+  Clock* const clock_;
 };
 
 }  // namespace trireme

@@ -52,6 +52,17 @@ PositionChange SetProblem(std::string problem) {
   };
 }
 
+// A short retention period or a size limit may remove records before they reach
+// the channel's freshness.
+bool WillLeaveSoon(const Stream& stream, absl::Duration age, double bytes,
+                   absl::Time now) {
+  const absl::Duration kept =
+      now - absl::FromUnixMillis(stream.TrimHorizonMs(now));
+  return age >= kept / 4 ||
+         (stream.size_limit_bytes != 0 && !stream.rejects_when_full &&
+          bytes >= static_cast<double>(stream.size_limit_bytes) / 8);
+}
+
 }  // namespace
 
 ChannelDelivery::ChannelDelivery(const DeliveryParts* parts,
@@ -143,7 +154,8 @@ void ChannelDelivery::StartWorker(const Channel& channel, const Stream& stream,
       bytes_not_due_ += load->second * seconds;
   }
   const absl::Duration age = now - waiting_.Summarize(now).not_due_since;
-  if (age >= channel.freshness() || IsDueBySize(channel, stream)) {
+  if (age >= channel.freshness() || IsDueBySize(channel, stream) ||
+      WillLeaveSoon(stream, age, bytes_not_due_, parts_.clock->WallNow())) {
     waiting_.MakeAllDue();
     bytes_not_due_ = 0;
   }
@@ -229,8 +241,7 @@ void ChannelDelivery::CountBacklog(const Channel& channel, const Stream& stream,
   const DeliveryCounts current = counts();
   const absl::Duration now = parts_.clock->MonotonicNow();
   const bool is_in_danger =
-      current.is_failing ||
-      current.waiting > absl::Hours(stream.retention_hours) / 2;
+      current.is_failing || current.waiting > stream.retention / 2;
   if (!is_in_danger || now < next_count_) return;
   next_count_ = now + kCountPeriod;
   const ShardFeed feed(parts_.reader, &stream, parts_.clock);

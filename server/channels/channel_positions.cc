@@ -1,5 +1,6 @@
 #include "server/channels/channel_positions.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 
@@ -29,6 +30,16 @@ v1::ChannelPositionRow RowOf(const std::optional<StoredItem>& item) {
   v1::ChannelPositionRow row;
   if (item.has_value()) row.ParseFromString(*item->bytes);
   return row;
+}
+
+// The backlog of an expired shard has expired with it.
+void AddTotals(const v1::ChannelPositionRow& row, v1::ChannelPositionRow* sum) {
+  sum->set_delivered_records(sum->delivered_records() +
+                             row.delivered_records());
+  sum->set_rejected_records(sum->rejected_records() + row.rejected_records());
+  sum->set_expired_records(sum->expired_records() + row.expired_records() +
+                           BacklogCount(row).records());
+  sum->set_expired_ms(std::max(sum->expired_ms(), row.expired_ms()));
 }
 
 }  // namespace
@@ -96,15 +107,50 @@ absl::Status ChannelPositions::Change(const Channel& channel,
   return absl::OkStatus();
 }
 
+absl::Status ChannelPositions::FoldExpired(const Channel& channel,
+                                           const Stream& stream) const {
+  std::vector<std::string> keys;
+  for (const auto& [shard, row] : All(channel)) {
+    if (stream.HasForgotten(shard) && keys.size() < kPositionsPerCommand)
+      keys.push_back(KeyOf(channel, shard));
+  }
+  if (keys.empty()) return absl::OkStatus();
+  auto plan =
+      [this, channel, keys, heir = stream.shards.back().index](
+          const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
+    std::vector<TableWrite> removals;
+    v1::ChannelPositionRow totals;
+    for (const std::string& key : keys) {
+      const std::optional<StoredItem> item = tables_->Get(table.number, key);
+      if (!item.has_value()) continue;
+      AddTotals(RowOf(item), &totals);
+      removals.push_back({0, key, item->version, WriteAction::kRemove, ""});
+    }
+    const auto add = [&totals](v1::ChannelPositionRow* row) {
+      AddTotals(totals, row);
+    };
+    ASSIGN_OR_RETURN(std::vector<TableWrite> writes,
+                     Plan(table.number, channel, {{heir, add}}));
+    writes.insert(writes.end(), removals.begin(), removals.end());
+    return writes;
+  };
+  return Await<absl::Status>([&](auto answer) {
+    tables_->ChangeOwn(kChannelKind.table, std::move(plan), kPositionTimeout,
+                       std::move(answer));
+  });
+}
+
 absl::StatusOr<std::vector<TableWrite>> ChannelPositions::Plan(
     TableNumber table, const Channel& channel,
     const PositionChanges& changes) const {
   const std::string owner_key = absl::StrCat(kChannelKind.resource, channel.id);
   const std::optional<StoredItem> owner = tables_->Get(table, owner_key);
-  // A restored channel has the same ID, but another stream.
+  // A restored channel has the same ID, but another stream. A deletion may have
+  // listed the rows already.
   v1::ChannelRow current;
   if (!owner || !current.ParseFromString(*owner->bytes) ||
-      current.stream_id() != channel.row.stream_id())
+      current.stream_id() != channel.row.stream_id() ||
+      current.status() == static_cast<uint32_t>(OutletStatus::kDeleting))
     return OutletNotFound(kChannelKind, channel.row.name());
   std::vector<TableWrite> writes;
   for (const auto& [shard, change] : changes) {

@@ -55,6 +55,9 @@ class ChannelPositions {
   // kResourceNotFound if the channel is gone.
   absl::Status Change(const Channel& channel,
                       const PositionChanges& changes) const;
+  // Removes the rows of expired shards, and adds their totals to that of the
+  // newest shard. Blocks.
+  absl::Status FoldExpired(const Channel& channel, const Stream& stream) const;
 
  private:
   std::vector<FoundItem> ItemsOf(const Channel& channel) const;

@@ -95,6 +95,11 @@ absl::Duration ChannelRunner::Step() {
   }
   if (leads && channel->row.redelivery().running())
     StartRedelivery(*channel, *stream);
+  if (leads) {
+    const ChannelPositions positions(parts_.tables);
+    positions.FoldExpired(*channel, *stream).IgnoreError();
+    positions.FoldExpired(channel->SourceBackup(), *stream).IgnoreError();
+  }
   delivery_.Step(*channel, *stream, *loads_());
   has_source_backup_ = channel->has_source_backup();
   if (has_source_backup_)

@@ -126,6 +126,10 @@ absl::StatusOr<bool> ShardFeed::Step(const Shard& shard,
     fed->rest->not_before = clock_->MonotonicNow() + kPauseAfterBadRead;
     return false;
   }
+  // The backlog was not counted, but at least one record of it is gone.
+  if (read->skipped_expired && read->run.record_count > 0 &&
+      progress.backlog.empty())
+    ++progress.expired;
   for (const EncodedSpan& span : read->run.spans) {
     for (absl::string_view rest = span.bytes; !rest.empty();) {
       const EncodedRecord record = TakeRecord(&rest);

@@ -31,6 +31,7 @@ NodeStatus StatusOf(const ClusterMember& member,
   status.report = found->report;
   status.age = found->age;
   status.has_room = found->has_room;
+  status.clock_offset = found->clock_offset;
   const bool is_lost = std::any_of(
       lost.begin(), lost.end(),
       [&](const LostPeer& peer) { return peer.node == member.node; });

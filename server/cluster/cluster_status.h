@@ -27,6 +27,7 @@ struct NodeStatus {
   int groups_led = 0;
   bool is_drained = false;  // Somebody wants it to lead nothing.
   uint32_t cell = 1;        // The first.
+  std::optional<absl::Duration> clock_offset;  // See KnownNode.
 };
 
 struct GroupStatus {

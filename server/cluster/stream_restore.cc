@@ -16,6 +16,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/catalog/catalog_tables.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
+#include "storage/shards/retention.h"
 
 namespace trireme {
 namespace {
@@ -127,6 +128,11 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
 }
 
 absl::Status StreamRestore::Create(const RestoreRequest& request) {
+  if (kept_->size_limit_bytes != 0 || kept_->rejects_when_full ||
+      StoredRetention::Of(kept_->retention).seconds != 0) {
+    RETURN_IF_ERROR(gate_->Check("restore this stream's retention settings",
+                                 kRetentionFormatLevel));
+  }
   v1::Command command;
   v1::RestoreStreamCommand& restore = *command.mutable_restore_stream();
   restore.set_name(request.name);
@@ -150,10 +156,10 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
   id_ = StreamId(reply.stream_id());
   Stream renewed = *kept_;
   if (request.retention_hours != 0) {
-    renewed.retention_hours = request.retention_hours;
+    renewed.retention = absl::Hours(request.retention_hours);
     renewed.trimmed_until_ms = 0;
   }
-  retention_hours_ = renewed.retention_hours;
+  retention_ = renewed.retention;
   horizon_ms_ = renewed.TrimHorizonMs(clock_->WallNow());
   return absl::OkStatus();
 }
@@ -188,7 +194,7 @@ absl::StatusOr<StreamRestore::ShardFeeds> StreamRestore::OpenFeeds(
       feed.shard().set_stream_id(id_.value());
       feed.shard().set_shard(extent.log.value());
       feed.shard().set_created_s(shard.created_s);
-      feed.shard().set_retention_hours(retention_hours_);
+      WriteRetention(retention_, &feed.shard());
       feed.shard().set_retention_change(kept_->retention_change);
       feed.shard().set_imported(layout_.has_value());
       // Opens it, even if there is no record.
@@ -272,7 +278,7 @@ absl::StatusOr<std::map<GroupId, LogIndex>> StreamRestore::OpenNewLogs(
     const Shard& shard = *layout_->stream().FindShard(*feed.open_shard);
     v1::OpenShardsCommand& open = *commands[shard.group].mutable_open_shards();
     open.set_stream_id(id_.value());
-    open.set_retention_hours(retention_hours_);
+    WriteRetention(retention_, &open);
     open.set_retention_change(kept_->retention_change);
     v1::ShardToOpen& added = *open.add_shards();
     added.set_shard(shard.moved_log.value());
@@ -321,6 +327,7 @@ absl::Status StreamRestore::TakeBlock(const BlockView& block, ShardFeed* feed) {
   added.set_first_counter(block.id.first);
   added.set_record_count(block.record_count);
   added.set_arrival_ms(block.arrival_ms);
+  added.set_link(block.link);
   ASSIGN_OR_RETURN(*added.mutable_batch(), Renew(block.batch));
   restored_.record_count += block.record_count;
   feed->imported.last_arrival_ms = block.arrival_ms;

@@ -117,7 +117,7 @@ class StreamRestore {
   // Nothing while a node runs release 0.2: each log then returns to its group,
   // which must have counted beyond it.
   std::optional<RestoredLayout> layout_;
-  uint32_t retention_hours_ = 0;
+  absl::Duration retention_;
   int64_t horizon_ms_ = 0;  // What arrived before has expired.
   DataKeyPtr key_;          // Null until a record needs it.
   RestoredStream restored_;

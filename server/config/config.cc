@@ -12,12 +12,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "server/config/address.h"
-#include "server/config/byte_size.h"
 #include "server/config/config_reader.h"
 #include "server/config/endpoint_url.h"
+#include "server/config/machine_memory.h"
 #include "server/limits/memory_shares.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
+#include "storage/text/byte_size.h"
 #include "storage/text/utf8.h"
 
 namespace trireme {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/config/address.h"
-#include "server/config/byte_size.h"
+#include "storage/text/byte_size.h"
 #include "storage/text/closest_word.h"
 
 namespace trireme {

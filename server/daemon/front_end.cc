@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "server/broker/size_limits.h"
 #include "server/channels/kept_channels.h"
 #include "server/cluster/upgrade.h"
 #include "server/dynamodb/item_expiry.h"
@@ -284,6 +285,7 @@ void FrontEnd::Serve(Node* node) {
   node->transport().AnswerBy(node_call_receiver_.get());
   broker_->kept_queues().Start();
   broker_->kept_channels().Start();
+  broker_->size_limits().Start();
   broker_->upgrade().FinishSoon(&timers_);
   if (options_.auto_balance) {
     balancer_.emplace(&broker_->balance(), &node->loop(), &timers_);
@@ -336,6 +338,7 @@ void FrontEnd::Retire(const std::string& why) {
 
 void FrontEnd::MeasureReaders(Node* node) {
   const absl::Duration now = Machine::Current().clock()->MonotonicNow();
+  broker_->ForgetDeletedTraffic();
   node->loop().DescribeReaders(broker_->DescribeReaders());
   std::vector<ReaderLag> lags = broker_->inspection().MeasureLags(
       dynamodb::ReadKclTables(broker_->tables()));

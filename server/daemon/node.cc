@@ -20,7 +20,14 @@ namespace {
 
 constexpr absl::Duration kUpkeepPeriod = absl::Milliseconds(500);
 constexpr absl::Duration kDrainCheckPeriod = absl::Milliseconds(50);
-constexpr absl::Duration kExpiryPeriod = absl::Seconds(10);
+// Longer than a reader relies on its catalog (server/reading/trim_horizons.cc),
+// as StateMachine::AdoptTrims requires.
+constexpr absl::Duration kExpiryPeriod = absl::Seconds(6);
+constexpr absl::Duration kReclaimPeriod = absl::Seconds(10);
+constexpr absl::Duration kObstacleLogDelay = absl::Minutes(1);
+constexpr absl::Duration kObstacleLogPeriod = absl::Hours(1);
+constexpr absl::Duration kDroppedLogLife = absl::Hours(24);
+constexpr size_t kForgottenLogsMax = 10'000;  // In one entry.
 constexpr absl::Duration kExpiryBarrierTimeout = absl::Seconds(2);
 // A quiet node flushes too, so that a restart replays little and the segment
 // log's files can be recycled.
@@ -318,6 +325,8 @@ void Node::RunUpkeep() {
     const absl::Duration now = machine_.clock()->MonotonicNow();
     if (now < next_expiry) continue;
     next_expiry = now + kExpiryPeriod;
+    if (state_->AdoptTrims()) has_new_trims_ = true;
+    ForgetDroppedLogs();
     const absl::Status status = Expire();
     if (!status.ok() && ReasonOf(status) != ErrorReason::kDiskFull) {
       OnFatal(status);
@@ -329,6 +338,28 @@ absl::Status Node::Expire() {
   if (!state_->HasExpired(ExpiryTimeMs())) return absl::OkStatus();
   const std::optional<int64_t> time_ms = ConfirmedExpiryTimeMs();
   return time_ms ? state_->DropExpired(*time_ms) : absl::OkStatus();
+}
+
+void Node::ForgetDroppedLogs() {
+  if (state_->catalog().format_level() < kRetentionFormatLevel) return;
+  for (uint32_t number = 1; number < state_->catalog().group_count();
+       ++number) {
+    const GroupId group(number);
+    if (loop_->LeaderOf(group) != self_) continue;
+    v1::Command command;
+    for (const ShardKey& log : state_->DroppedBefore(
+             group, HorizonOf(kDroppedLogLife, ExpiryTimeMs()),
+             kForgottenLogsMax)) {
+      auto& named = *command.mutable_forget_logs()->add_logs();
+      named.set_stream_id(log.stream.value());
+      named.set_shard(log.shard.value());
+    }
+    if (!command.has_forget_logs()) continue;
+    // After a failure, the next round finds them again.
+    loop_->Propose(ProposalOfCommand(group, command.SerializeAsString(),
+                                     kExpiryPeriod,
+                                     [](const ProposalOutcome&) {}));
+  }
 }
 
 // The copies bound the number of partitions. That grows only with new entries,
@@ -347,23 +378,46 @@ absl::StatusOr<bool> Node::KeepRaised() {
 }
 
 void Node::RunReclaimer() {
+  absl::Duration next_round = machine_.clock()->MonotonicNow();
   for (absl::Duration pause = kUpkeepPeriod; !stop_.WaitFor(pause);) {
-    pause = kExpiryPeriod;
-    const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();
-    if (!disk.ok()) continue;
+    pause = kUpkeepPeriod;
     const absl::Duration begun = machine_.clock()->MonotonicNow();
+    if (!has_new_trims_.exchange(false) && begun < next_round) continue;
+    next_round = begun + kReclaimPeriod;
+    const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();
+    if (!disk.ok()) {
+      NoteReclaimObstacle(std::string(disk.status().message()));
+      continue;
+    }
     const absl::StatusOr<bool> has_worked =
         state_->Reclaim(ExpiryTimeMs(), {disk->used + disk->free, disk->free},
                         [this] { return ConfirmedExpiryTimeMs(); });
+    NoteReclaimObstacle(state_->reclaim_obstacle());
     // Damage is met by ReplaceDamagedStore.
     if (!has_worked.ok() && !absl::IsDataLoss(has_worked.status()))
       OnFatal(has_worked.status());
     if (!has_worked.value_or(false)) continue;
+    next_round = begun;
     // Puts get the disk half of the time, unless they need the space.
     pause = disk->free < kBackgroundFreeBytesMin
                 ? absl::ZeroDuration()
                 : machine_.clock()->MonotonicNow() - begun;
   }
+}
+
+void Node::NoteReclaimObstacle(const std::string& obstacle) {
+  const absl::Duration now = machine_.clock()->MonotonicNow();
+  absl::MutexLock lock(&obstacle_mu_);
+  if (obstacle.empty()) return obstructed_since_.reset();
+  if (!obstructed_since_.has_value()) {
+    obstructed_since_ = now;
+    next_obstacle_log_ = now + kObstacleLogDelay;
+  }
+  if (now < next_obstacle_log_) return;
+  next_obstacle_log_ = now + kObstacleLogPeriod;
+  LogWarning(absl::StrCat(
+      "node ", self_.value(),
+      " cannot free the space of deleted or expired records yet: ", obstacle));
 }
 
 std::optional<int64_t> Node::ConfirmedExpiryTimeMs() {
@@ -494,6 +548,11 @@ void Node::DescribeDisk() {
     report.disk_free_bytes =
         state_->waits_for_space() ? 1 : std::max<uint64_t>(disk->free, 1);
     report.disk_used_bytes = disk->used;
+  }
+  {
+    absl::MutexLock lock(&obstacle_mu_);
+    const absl::Duration now = machine_.clock()->MonotonicNow();
+    report.reclaim_blocked = now - obstructed_since_.value_or(now);
   }
   loop_->DescribeSelf(std::move(report));
 }

@@ -116,6 +116,12 @@ class Node : private AppliedObserver {
   int64_t ExpiryTimeMs() const;
   std::optional<int64_t> ConfirmedExpiryTimeMs();
   absl::Status Expire();
+  // Removes the rows of logs that were dropped a day ago, in the groups that
+  // this node leads.
+  void ForgetDroppedLogs();
+  // Empty: nothing keeps the reclaimer from its work.
+  void NoteReclaimObstacle(const std::string& obstacle)
+      ABSL_LOCKS_EXCLUDED(obstacle_mu_);
   // True if it has moved a partition.
   absl::StatusOr<bool> KeepRaised();
   // True once all groups here have applied what was committed before: a replica
@@ -155,6 +161,11 @@ class Node : private AppliedObserver {
   std::unique_ptr<GroupLoop> loop_;
 
   bool told_of_damage_ = false;  // Upkeep thread only.
+  std::atomic<bool> has_new_trims_ = false;  // For the reclaimer.
+  absl::Mutex obstacle_mu_;
+  // Both are monotonic.
+  std::optional<absl::Duration> obstructed_since_ ABSL_GUARDED_BY(obstacle_mu_);
+  absl::Duration next_obstacle_log_ ABSL_GUARDED_BY(obstacle_mu_);
   // Works at the loop, the log and the applier.
   const std::unique_ptr<Crew> crew_;  // Null: see NodeOptions::stages.
   Stages& stages_;

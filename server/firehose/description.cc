@@ -40,7 +40,7 @@ void WriteSource(const Account& account, const Channel& channel,
 // this excludes the others that take long.
 bool IsChangingEncryption(const Stream& stream) {
   return stream.status == StreamStatus::kUpdating && stream.reshards.empty() &&
-         stream.shard_count_target == 0 && stream.retention_hours_next == 0;
+         stream.shard_count_target == 0 && !stream.retention_next.has_value();
 }
 
 void WriteFailure(absl::string_view problem, MessageWriter* writer) {

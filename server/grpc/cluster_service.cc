@@ -47,6 +47,8 @@ void ToMessage(const NodeStatus& node, v1::NodeStatus* message) {
   message->set_disk_full(!node.has_room);
   message->set_drained(node.is_drained);
   message->set_cell(node.cell);
+  if (node.clock_offset.has_value())
+    message->set_clock_offset_ms(absl::ToInt64Milliseconds(*node.clock_offset));
   message->set_locked_secret_count(node.report.keys.locked_secrets);
   for (const CertificateReport& certificate : node.report.keys.certificates) {
     v1::CertificateStatus& added = *message->add_certificates();

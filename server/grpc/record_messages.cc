@@ -238,6 +238,7 @@ grpc::ByteBuffer ToBuffer(const GetRecordsResponse& response) {
   v1::GetRecordsResponse rest;
   rest.set_next_shard_iterator(response.next_shard_iterator);
   rest.set_millis_behind_latest(response.millis_behind_latest);
+  rest.set_skipped_expired_records(response.skipped_expired);
   for (const ChildShard& child : response.child_shards) {
     ToMessage(child, rest.add_child_shards());
   }
@@ -248,6 +249,7 @@ grpc::ByteBuffer ToBuffer(const SubscriptionEvent& event) {
   v1::SubscribeToShardEvent rest;
   rest.set_continuation_sequence_number(event.continuation_sequence_number);
   rest.set_millis_behind_latest(event.millis_behind_latest);
+  rest.set_skipped_expired_records(event.skipped_expired);
   for (const ChildShard& child : event.child_shards) {
     ToMessage(child, rest.add_child_shards());
   }

@@ -9,6 +9,7 @@
 #include "server/broker/account_operations.h"
 #include "server/broker/capacity_operations.h"
 #include "server/broker/resource_operations.h"
+#include "server/broker/retention_operations.h"
 #include "server/broker/settings_operations.h"
 #include "server/grpc/record_messages.h"
 #include "server/grpc/stream_messages.h"
@@ -250,9 +251,45 @@ void OnUpdateAccountSettings(UnaryCallPtr<v1::UpdateAccountSettingsRequest,
                   ToAccount<v1::UpdateAccountSettingsResponse>));
 }
 
+void OnUpdateStreamRetention(UnaryCallPtr<v1::UpdateStreamRetentionRequest,
+                                          v1::UpdateStreamRetentionResponse>
+                                 call,
+                             absl::Duration timeout) {
+  const v1::UpdateStreamRetentionRequest& message = call->request();
+  UpdateRetentionRequest request{AddressOf(message)};
+  if (message.has_period_seconds())
+    request.period = absl::Seconds(message.period_seconds());
+  if (message.has_size_limit_bytes())
+    request.size_limit_bytes = message.size_limit_bytes();
+  if (!v1::SizeLimitAction_IsValid(message.when_full()))
+    return call->Reply(BadEnum("whenFull", message.when_full(),
+                               {"DROP_OLDEST", "REJECT_PUTS"}));
+  if (message.when_full() != v1::SIZE_LIMIT_ACTION_UNSPECIFIED)
+    request.rejects_when_full = message.when_full() == v1::REJECT_PUTS;
+  RetentionOperations& retention = call->broker().retention();
+  retention.Update(request, timeout, Acknowledge(std::move(call)));
+}
+
+void OnTrimStream(
+    UnaryCallPtr<v1::TrimStreamRequest, v1::TrimStreamResponse> call,
+    absl::Duration timeout) {
+  const TrimStreamRequest request{AddressOf(call->request()),
+                                  TimeOf(call->request().before())};
+  RetentionOperations& retention = call->broker().retention();
+  retention.Trim(
+      request, timeout,
+      RespondWith(std::move(call), [](absl::Time before, const Account&) {
+        v1::TrimStreamResponse response;
+        ToTimestamp(before, response.mutable_trimmed_before());
+        return response;
+      }));
+}
+
 }  // namespace
 
 void StreamsService::ServeSettings() {
+  Serve("UpdateStreamRetention", OnUpdateStreamRetention);
+  Serve("TrimStream", OnTrimStream);
   Serve("EnableEnhancedMonitoring", OnEnableEnhancedMonitoring);
   Serve("DisableEnhancedMonitoring", OnDisableEnhancedMonitoring);
   Serve("StartStreamEncryption", OnStartStreamEncryption);

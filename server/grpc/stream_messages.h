@@ -112,6 +112,18 @@ void SetSettings(const Stream& stream, Description* message) {
   }
   message->set_encryption_type(IsEncrypted(stream) ? v1::KMS : v1::NONE);
   message->set_key_id(stream.kms_key_id);
+  message->set_retention_period_hours(
+      static_cast<int32_t>(stream.retention_hours()));
+  v1::StreamRetention& retention = *message->mutable_retention();
+  retention.set_period_seconds(
+      static_cast<uint32_t>(absl::ToInt64Seconds(stream.retention)));
+  retention.set_size_limit_bytes(stream.size_limit_bytes);
+  retention.set_when_full(stream.rejects_when_full ? v1::REJECT_PUTS
+                                                   : v1::DROP_OLDEST);
+  const absl::Time trimmed = absl::FromUnixMillis(stream.trimmed_until_ms);
+  // Raising the period of a young stream sets a time before its creation.
+  if (trimmed > stream.created)
+    ToTimestamp(trimmed, retention.mutable_trimmed_before());
 }
 
 }  // namespace trireme

@@ -76,8 +76,6 @@ v1::DescribeStreamResponse ToResponse(const DescribeStreamResponse& found,
   v1::DescribeStreamResponse response;
   v1::StreamDescription& description = *response.mutable_stream_description();
   SetCommon(*found.stream, account, &description);
-  description.set_retention_period_hours(
-      static_cast<int32_t>(found.stream->retention_hours));
   SetSettings(*found.stream, &description);
   for (const Shard* shard : found.shards) {
     ToMessage(*shard, description.add_shards());
@@ -93,8 +91,6 @@ v1::DescribeStreamSummaryResponse ToResponse(const StreamPtr& found,
   v1::StreamDescriptionSummary& summary =
       *response.mutable_stream_description_summary();
   SetCommon(stream, account, &summary);
-  summary.set_retention_period_hours(
-      static_cast<int32_t>(stream.retention_hours));
   SetSettings(stream, &summary);
   summary.set_stream_id(StreamIdToString(stream.id));
   if (stream.warm) {
@@ -243,15 +239,6 @@ void OnDescribeStream(
       timeout, Respond(std::move(call)));
 }
 
-void OnDescribeStreamSummary(UnaryCallPtr<v1::DescribeStreamSummaryRequest,
-                                          v1::DescribeStreamSummaryResponse>
-                                 call,
-                             absl::Duration timeout) {
-  const v1::DescribeStreamSummaryRequest& message = call->request();
-  call->broker().streams().DescribeStreamSummary(AddressOf(message), timeout,
-                                                 Respond(std::move(call)));
-}
-
 using ListStreamsCall =
     UnaryCallPtr<v1::ListStreamsRequest, v1::ListStreamsResponse>;
 
@@ -261,8 +248,46 @@ bool MayReadUsage(Authorizer& authorizer, const Caller& caller) {
   return authorizer.Allows(caller, "trireme:GetMetrics", {"*"});
 }
 
-void SetUsage(const StreamUsage& usage, v1::StreamSummary* summary) {
+template <typename Summary>
+void SetSizes(const StreamUsage& usage, Summary* summary) {
   if (usage.size_bytes) summary->set_size_bytes(*usage.size_bytes);
+  if (usage.disk_bytes) summary->set_disk_bytes(*usage.disk_bytes);
+}
+
+using SummaryCall = UnaryCallPtr<v1::DescribeStreamSummaryRequest,
+                                 v1::DescribeStreamSummaryResponse>;
+
+void ReplyWithSummary(SummaryCall call, const StreamPtr& stream,
+                      absl::Duration timeout) {
+  Broker& broker = call->broker();
+  v1::DescribeStreamSummaryResponse response =
+      ToResponse(stream, broker.account());
+  if (!call->request().include_usage() ||
+      !MayReadUsage(broker.authorizer(), call->caller()))
+    return call->Reply(std::move(response));
+  broker.usage().Measure(
+      {stream}, timeout,
+      [call = std::move(call), response = std::move(response)](
+          const std::vector<StreamUsage>& usages) mutable {
+        SetSizes(usages.front(), response.mutable_stream_description_summary());
+        call->Reply(std::move(response));
+      });
+}
+
+void OnDescribeStreamSummary(SummaryCall call, absl::Duration timeout) {
+  const StreamAddress address = AddressOf(call->request());
+  StreamOperations& streams = call->broker().streams();
+  streams.DescribeStreamSummary(
+      address, timeout,
+      [call = std::move(call),
+       timeout](const absl::StatusOr<StreamPtr>& found) mutable {
+        if (!found.ok()) return call->Reply(found.status());
+        ReplyWithSummary(std::move(call), *found, timeout);
+      });
+}
+
+void SetUsage(const StreamUsage& usage, v1::StreamSummary* summary) {
+  SetSizes(usage, summary);
   if (!usage.write_rate) return;
   summary->set_write_bytes_per_second(usage.write_rate->bytes);
   summary->set_write_records_per_second(usage.write_rate->records);

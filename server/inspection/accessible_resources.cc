@@ -73,7 +73,9 @@ void AccessibleResources::AddStream(const Stream& stream) {
   row.set_status(std::string(StreamStatusName(stream.status)));
   row.set_on_demand(stream.mode == StreamMode::kOnDemand);
   row.set_open_shard_count(static_cast<uint32_t>(stream.open.size()));
-  row.set_retention_period_hours(stream.retention_hours);
+  row.set_retention_period_hours(stream.retention_hours());
+  row.set_retention_period_seconds(
+      static_cast<uint32_t>(absl::ToInt64Seconds(stream.retention)));
   if (!Allows("trireme:GetStreamMetrics", stream)) return;
   if (const auto rate = Newest({stream.id, Kind::kRecordsWritten, ""}))
     row.set_records_per_second(*rate);

@@ -4,6 +4,7 @@
 
 #include "server/api/consumer_names.h"
 #include "server/api/error_map.h"
+#include "storage/base/errors.h"
 #include "storage/base/ids.h"
 #include "storage/base/shard_id.h"
 
@@ -86,7 +87,7 @@ void WriteSummary(const Stream& stream, const Account& account,
 }
 
 void WriteSettings(const Stream& stream, MessageWriter* writer) {
-  writer->Key("RetentionPeriodHours").Integer(stream.retention_hours);
+  writer->Key("RetentionPeriodHours").Integer(stream.retention_hours());
   writer->Key("EnhancedMonitoring").BeginList();
   writer->BeginMap();
   WriteStrings("ShardLevelMetrics", stream.shard_metrics.Names(), writer);
@@ -130,7 +131,12 @@ void WritePlace(const PutResult& put, MessageWriter* writer) {
 void WritePlaceOrError(const PutResult& put, MessageWriter* writer) {
   if (put.status.ok()) return WritePlace(put, writer);
   const RecordError error = DescribeRecordError(put.status);
-  writer->Key("ErrorCode").String(error.code);
+  // Kinesis has no other code for a record that was not written.
+  const bool is_over_limit =
+      ReasonOf(put.status) == ErrorReason::kLimitExceeded;
+  writer->Key("ErrorCode")
+      .String(is_over_limit ? "ProvisionedThroughputExceededException"
+                            : error.code);
   writer->Key("ErrorMessage").String(error.message);
 }
 

@@ -86,6 +86,11 @@ void Autoscaler::RunOnce() {
     return stream->mode != StreamMode::kOnDemand;
   });
   loads_->Look(streams, now);
+  {
+    absl::MutexLock lock(&mu_);
+    absl::erase_if(not_before_,
+                   [now](const auto& pause) { return pause.second <= now; });
+  }
 
   const auto still_cold = std::exchange(cold_since_, {});
   for (const auto& stream : streams) {

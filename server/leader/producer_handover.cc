@@ -4,9 +4,12 @@
 #include <map>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "storage/base/status_macros.h"
+#include "storage/shards/producers.h"
+#include "storage/shards/retention.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -135,6 +138,17 @@ absl::StatusOr<std::vector<ProducerRow>> ProducerHandover::ReadParents(
       rows.push_back(std::move(row));
     }
   }
+  // A shard evicts idle producers only when another one puts to it.
+  const int64_t since_ms =
+      static_cast<int64_t>(reshard.children.front().created_s) * 1000 -
+      kProducerIdleMaxMs - kExpirySlackMs;
+  absl::flat_hash_set<std::string> active;
+  for (const ProducerRow& row : rows) {
+    if (row.stamp_ms >= since_ms) active.insert(row.producer);
+  }
+  std::erase_if(rows, [&](const ProducerRow& row) {
+    return !active.contains(row.producer);
+  });
   return rows;
 }
 

@@ -143,37 +143,39 @@ struct StreamLifecycle::Round {
   std::map<GroupId, LogIndex> opened;  // Where its shards there were.
   ShardEnds ends;
   ShardSet with_producers;  // Of those that have an end.
+  bool notes_seal_times = false;  // Older nodes would ignore them.
 
   absl::Status TakeReply(GroupId group, const v1::Command& command,
-                         const std::string& reply);
+                         const ProposalOutcome& outcome);
   absl::Status TakeEnds(const v1::SealShardsCommand& seal,
-                        const v1::SealShardsReply& reply);
+                        const v1::SealShardsReply& reply, int64_t stamp_ms);
 };
 
 absl::Status StreamLifecycle::Round::TakeReply(GroupId group,
                                                const v1::Command& command,
-                                               const std::string& reply) {
+                                               const ProposalOutcome& outcome) {
   if (command.has_open_shards()) {
     // Empty from an older node, and then it says nothing.
     v1::OpenShardsReply open;
-    if (!open.ParseFromString(reply))
+    if (!open.ParseFromString(outcome.reply))
       return absl::DataLossError(
           "the response to a command that opens shards is malformed");
     opened[group] = open.index();
   } else if (command.has_seal_shards()) {
     v1::SealShardsReply seal;
-    if (!seal.ParseFromString(reply) ||
+    if (!seal.ParseFromString(outcome.reply) ||
         seal.end_counters_size() != command.seal_shards().shards_size())
       return absl::DataLossError(
           "the response to a command that closes shards is malformed");
-    return TakeEnds(command.seal_shards(), seal);
+    return TakeEnds(command.seal_shards(), seal, outcome.stamp_ms);
   }
   return absl::OkStatus();
 }
 
 // The groups speak of logs, the catalogue of shards.
-absl::Status StreamLifecycle::Round::TakeEnds(
-    const v1::SealShardsCommand& seal, const v1::SealShardsReply& reply) {
+absl::Status StreamLifecycle::Round::TakeEnds(const v1::SealShardsCommand& seal,
+                                              const v1::SealShardsReply& reply,
+                                              int64_t stamp_ms) {
   absl::flat_hash_map<uint32_t, Counter> sealed;
   for (int i = 0; i < seal.shards_size(); ++i)
     sealed[seal.shards(i)] = reply.end_counters(i);
@@ -192,6 +194,7 @@ absl::Status StreamLifecycle::Round::TakeEnds(
       ended.set_end_counter(extent.InShard(end->second));
       ended.set_log(shard.moved_log.value());
       ended.set_without_records(empty.contains(extent.log.value()));
+      if (notes_seal_times) ended.set_sealed_ms(stamp_ms);
       if (reshard.is_move())
         ended.set_opened_index(opened[reshard.children.front().group]);
       if (known.contains(extent.log.value())) with_producers.insert(parent);
@@ -203,6 +206,7 @@ absl::Status StreamLifecycle::Round::TakeEnds(
 void StreamLifecycle::Begin(StreamPtr stream) {
   auto round = std::make_shared<Round>();
   round->steps = StepsOf(*stream);
+  round->notes_seal_times = catalog_->format_level() >= kRetentionFormatLevel;
   // Release 0.2 could restore a stream into a removed cell. It has no logs
   // there.
   const Cells cells = catalog_->cells();
@@ -218,15 +222,20 @@ void StreamLifecycle::Begin(StreamPtr stream) {
   // must not seal them.
   std::set<GroupId> groups;
   for (const Reshard& reshard : round->stream->reshards) {
+    groups.insert(kMetaGroup);
     for (const ShardIndex parent : reshard.parents)
       groups.insert(round->stream->FindShard(parent)->group);
   }
-  AwaitBarriers(groups, kStepTimeout, replicas_,
-                [this, round](const absl::Status& status) {
-                  if (status.ok()) return TakeStep(round);
-                  TellFailure(*round->stream, status);
-                  EndRound(round->stream->id, false);
-                });
+  AwaitBarriers(
+      groups, kStepTimeout, replicas_,
+      [this, round](const absl::Status& status) {
+        // After a long pause, this node might open a log whose row
+        // has been dropped and removed since.
+        if (status.ok() && replicas_->LeaderOf(kMetaGroup) == replicas_->self())
+          return TakeStep(round);
+        if (!status.ok()) TellFailure(*round->stream, status);
+        EndRound(round->stream->id, false);
+      });
 }
 
 // Only where all parents of a reshard are sealed: children are told once, of
@@ -272,7 +281,7 @@ void StreamLifecycle::OnReply(const RoundPtr& round, GroupId group,
     absl::MutexLock lock(&mu_);
     round->failure.Update(outcome.status);
     if (outcome.status.ok())
-      round->failure.Update(round->TakeReply(group, command, outcome.reply));
+      round->failure.Update(round->TakeReply(group, command, outcome));
     if (--round->replies_due > 0) return;
     ++round->step;
     failure = round->failure;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "storage/shards/retention.h"
 #include "storage/text/quantity.h"
 
 namespace trireme {
@@ -11,7 +12,7 @@ namespace {
 void AddOpen(const Stream& stream, const Shard& shard, StreamStep* step) {
   v1::OpenShardsCommand& open = *(*step)[shard.group].mutable_open_shards();
   open.set_stream_id(stream.id.value());
-  open.set_retention_hours(stream.retention_hours);
+  WriteRetention(stream.retention, &open);
   open.set_retention_change(stream.retention_change);
   v1::ShardToOpen& opened = *open.add_shards();
   opened.set_shard(shard.NewestExtent().log.value());
@@ -34,7 +35,7 @@ void AddRetention(const Stream& stream, const Extent& extent,
                   StreamStep* step) {
   v1::SetRetentionCommand& set = *(*step)[extent.group].mutable_set_retention();
   set.set_stream_id(stream.id.value());
-  set.set_retention_hours(stream.retention_hours_next);
+  WriteRetention(*stream.retention_next, &set);
   set.set_change(stream.retention_change);
   set.add_shards(extent.log.value());
 }
@@ -125,7 +126,7 @@ std::vector<StreamStep> StepsOf(const Stream& stream) {
       return {std::move(open)};
     }
     case StreamStatus::kUpdating:
-      if (stream.retention_hours_next != 0) return {RetentionStep(stream)};
+      if (stream.retention_next.has_value()) return {RetentionStep(stream)};
       return ReshardSteps(stream);
     case StreamStatus::kDeleting:
       return {DropStep(stream)};
@@ -143,7 +144,7 @@ v1::Command FinishOf(const Stream& stream, const ShardEnds& ends) {
       command.mutable_remove_stream()->set_stream_id(stream.id.value());
       break;
     case StreamStatus::kUpdating: {
-      if (stream.retention_hours_next != 0) {
+      if (stream.retention_next.has_value()) {
         v1::CompleteRetentionCommand& complete =
             *command.mutable_complete_retention();
         complete.set_stream_id(stream.id.value());
@@ -173,9 +174,9 @@ std::string DescribeFinish(const Stream& stream) {
     case StreamStatus::kDeleting:
       return absl::StrCat("deleted ", name);
     case StreamStatus::kUpdating:
-      if (stream.retention_hours_next != 0) {
+      if (stream.retention_next.has_value()) {
         return absl::StrCat("changed the retention period of ", name, " to ",
-                            stream.retention_hours_next, " hours");
+                            absl::FormatDuration(*stream.retention_next));
       }
       if (!stream.reshards.empty()) return absl::StrCat("resharded ", name);
       // The row does not say which of the two has changed.

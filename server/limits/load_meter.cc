@@ -20,6 +20,11 @@ void LoadMeter::Look(std::span<const StreamId> streams, int64_t now_ms) {
     interests_.try_emplace(stream, Interest{now_ms, now_ms})
         .first->second.last_ms = now_ms;
   }
+  Prune(now_ms);
+}
+
+void LoadMeter::Prune(int64_t now_ms) {
+  pruned_ms_ = now_ms;
   absl::erase_if(interests_, [now_ms](const auto& interest) {
     return interest.second.last_ms < now_ms - kInterestMs;
   });
@@ -61,6 +66,7 @@ ShardLoad LoadMeter::LoadOf(ShardKey shard, int64_t now_ms) const {
 void LoadMeter::OnApplied(const CommittedEntry&, const ApplyResult& result) {
   if (!measures_ || result.batches.empty()) return;
   absl::MutexLock lock(&mu_);
+  if (result.stamp_ms >= pruned_ms_ + kInterestMs) Prune(result.stamp_ms);
   for (const AppliedBatch& applied : result.batches) {
     const ShardBatch& batch = applied.written;
     if (!applied.status.ok() || !interests_.contains(batch.shard.stream))

@@ -78,6 +78,7 @@ class LoadMeter : public AppliedObserver {
     uint64_t records_unsampled = 0;
   };
 
+  void Prune(int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Add(const ShardBatch& batch, int64_t stamp_ms, Meter* meter) const;
 
   // Set at construction.
@@ -85,6 +86,7 @@ class LoadMeter : public AppliedObserver {
 
   std::atomic<bool> measures_ = false;
   mutable absl::Mutex mu_;
+  int64_t pruned_ms_ ABSL_GUARDED_BY(mu_) = 0;
   absl::flat_hash_map<StreamId, Interest> interests_ ABSL_GUARDED_BY(mu_);
   absl::flat_hash_map<ShardKey, Meter> meters_ ABSL_GUARDED_BY(mu_);
 };

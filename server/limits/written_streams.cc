@@ -33,6 +33,12 @@ bool WrittenStreams::has_rates() const {
   return has_rates_;
 }
 
+uint64_t WrittenStreams::TotalBytesOf(StreamId stream) const {
+  absl::MutexLock lock(&mu_);
+  const auto found = written_.find(stream);
+  return found == written_.end() ? 0 : found->second.total_bytes;
+}
+
 void WrittenStreams::OnApplied(const CommittedEntry& /*entry*/,
                                const ApplyResult& result) {
   if (result.batches.empty() || result.stamp_ms < first_stamp_ms_) return;
@@ -41,6 +47,7 @@ void WrittenStreams::OnApplied(const CommittedEntry& /*entry*/,
     if (!applied.status.ok()) continue;
     Written& written = written_[applied.written.shard.stream];
     written.bytes += applied.written.record_bytes();
+    written.total_bytes += applied.written.record_bytes();
     written.records += applied.written.record_count;
   }
 }

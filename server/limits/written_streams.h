@@ -39,6 +39,9 @@ class WrittenStreams : public AppliedObserver {
   // False until a first period has been measured.
   bool has_rates() const;
 
+  // It grows with each put, and begins at 0 again after kKept without one.
+  uint64_t TotalBytesOf(StreamId stream) const;
+
   // Leaves out entries with an earlier stamp, in Unix milliseconds. A node that
   // starts applies old entries, which would look like a burst of writes.
   void CountFrom(int64_t stamp_ms) { first_stamp_ms_ = stamp_ms; }
@@ -52,6 +55,7 @@ class WrittenStreams : public AppliedObserver {
   struct Written {
     uint64_t bytes = 0;
     uint64_t records = 0;
+    uint64_t total_bytes = 0;
     absl::Duration last;  // When there was something.
   };
 

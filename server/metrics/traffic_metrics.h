@@ -24,11 +24,13 @@ struct Flow {
   uint64_t records = 0;
   uint64_t bytes = 0;      // Data and partition keys.
   uint64_t throttled = 0;  // Records that were put, or reads.
+  uint64_t skips = 0;      // Reads that passed over expired records.
 
   Flow& operator+=(const Flow& more) {
     records += more.records;
     bytes += more.bytes;
     throttled += more.throttled;
+    skips += more.skips;
     return *this;
   }
 };

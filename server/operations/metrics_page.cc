@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
+#include "server/broker/size_limits.h"
 #include "server/channels/channel_operations.h"
 #include "server/channels/kept_channels.h"
 #include "server/metrics/metric_text.h"
@@ -74,22 +75,8 @@ struct Counted {
   Traffic traffic;
 };
 
-// Users can create and delete these without end.
-void ForgetDeleted(const Catalog& catalog, TrafficMetrics& traffic) {
-  traffic.Forget(
-      [&](StreamId stream) { return catalog.Find(stream) == nullptr; });
-  traffic.ForgetShards([&](ShardKey key) {
-    const StreamPtr stream = catalog.Find(key.stream);
-    return stream == nullptr || stream->FindShard(key.shard) == nullptr;
-  });
-  traffic.ForgetConsumers([&](const TrafficMetrics::ConsumerKey& key) {
-    const StreamPtr stream = catalog.Find(key.first);
-    return stream == nullptr || !stream->consumers.by_name.contains(key.second);
-  });
-}
-
 void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
-  ForgetDeleted(broker.catalog(), broker.traffic());
+  broker.ForgetDeletedTraffic();
   const TrafficMetrics::Counts counts = broker.traffic().Read();
   const auto add = [&](StreamId id, MetricLabels labels, const Traffic& traffic,
                        std::vector<Counted>* to) {
@@ -110,6 +97,12 @@ void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
   for (const auto& [key, traffic] : counts.consumers) {
     add(key.first, {{"consumer", key.second}}, traffic, &consumers);
   }
+  text->Begin(
+      "trireme_stream_expired_skips_total", Kind::kCounter,
+      "Reads through this node that passed over records which had expired or "
+      "been trimmed before their reader got them. By `stream` name.");
+  for (const Counted& stream : streams)
+    text->Add(stream.labels, static_cast<double>(stream.traffic.out.skips));
   for (const TrafficFamily& family : kTraffic) {
     text->Begin(absl::StrCat("trireme_stream_", family.name), family.kind,
                 absl::StrCat(family.help, " By `stream` name."));
@@ -135,6 +128,26 @@ void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
     for (const Counted& consumer : consumers) {
       text->Add(consumer.labels, family.value(consumer.traffic, now));
     }
+  }
+}
+
+void AddSizeLimits(Broker& broker, MetricText* text) {
+  const Catalog& catalog = broker.catalog();
+  std::vector<StreamPtr> limited = catalog.List("", catalog.stream_count());
+  std::erase_if(
+      limited, [](const StreamPtr& one) { return one->size_limit_bytes == 0; });
+  text->Begin("trireme_stream_size_limit_bytes", Kind::kGauge,
+              "Size limit of each `stream` that has one, in bytes.");
+  for (const StreamPtr& stream : limited)
+    text->Add({{"stream", stream->name}},
+              static_cast<double>(stream->size_limit_bytes));
+  text->Begin(
+      "trireme_stream_size_bytes", Kind::kGauge,
+      "Uncompressed size of each `stream` that has a size limit, in bytes. "
+      "It is absent while this node cannot measure it.");
+  for (const StreamPtr& stream : limited) {
+    if (const auto bytes = broker.size_limits().SizeOf(stream->id))
+      text->Add({{"stream", stream->name}}, static_cast<double>(*bytes));
   }
 }
 
@@ -395,6 +408,15 @@ void AddNode(const ClusterStatus& status, MetricText* text) {
                  "1 if this node has enough free disk space to lead "
                  "replication groups, and 0 otherwise.",
                  node.has_room ? 1 : 0);
+    text->Single("trireme_disk_reclaim_blocked_seconds", Kind::kGauge,
+                 "Time for which this node has been unable to rewrite files to "
+                 "free disk space, in seconds. Its log has the reason.",
+                 absl::ToDoubleSeconds(node.report.reclaim_blocked));
+    text->Begin("trireme_clock_offset_seconds", Kind::kGauge,
+                "Time by which this node's clock is ahead of the cluster's "
+                "time, in seconds.");
+    if (node.clock_offset)
+      text->Add({}, absl::ToDoubleSeconds(*node.clock_offset));
   }
   text->Single("trireme_streams", Kind::kGauge,
                "Number of streams in the cluster.",
@@ -466,6 +488,7 @@ std::string RenderMetrics(const MetricSources& sources, absl::Time now) {
   AddCells(DescribePlacement(sources.broker->catalog()).cells, &text);
   AddCalls(sources, &text);
   AddTraffic(*sources.broker, now, &text);
+  AddSizeLimits(*sources.broker, &text);
   AddConsumerGroups(sources, status, &text);
   AddQueues(*sources.broker, &text);
   AddChannels(*sources.broker, &text);

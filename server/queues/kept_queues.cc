@@ -255,13 +255,13 @@ void KeptQueues::TakeOver(const Queue& queue, GroupId home) {
   std::shared_ptr<QueueKeeper> keeper = KeeperOf(queue.id);
   if (IsToBeTakenOver(keeper, home)) {
     QueueSteps steps = StepsOf(queue);
-    absl::StatusOr<KeptQueue> kept =
-        TakeQueueOver(&steps, parts_.replicas, queue.row,
-                      {home,
-                       std::min(stream->retention_hours + kRetentionMarginHours,
-                                kRetentionHoursMax),
-                       parts_.keeper.clock->WallNow()},
-                      [&] { return Begin(queue); });
+    absl::StatusOr<KeptQueue> kept = TakeQueueOver(
+        &steps, parts_.replicas, queue.row,
+        {home,
+         std::min(stream->retention_hours() + kRetentionMarginHours,
+                  kRetentionHoursMax),
+         parts_.keeper.clock->WallNow(), stream.get()},
+        [&] { return Begin(queue); });
     if (!kept.ok()) return NoteTakeover(queue, kept.status());
     const std::shared_ptr<QueueKeeper> former = std::move(keeper);
     keeper = std::make_shared<QueueKeeper>(parts_.keeper, queue.row,

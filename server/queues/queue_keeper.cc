@@ -427,14 +427,17 @@ void QueueKeeper::ArmTimer(absl::Duration now) {
   }
   if (next >= timer_at_) return;
   timer_at_ = next;
-  parts_.timers->After(next - now + kTimerSlack, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->turns_.Take([self] {
-      self->timer_at_ = absl::InfiniteDuration();
-      self->Serve();
-    });
-  });
+  parts_.timers->After(next - now + kTimerSlack,
+                       [weak = weak_from_this(), next] {
+                         const auto self = weak.lock();
+                         if (self == nullptr) return;
+                         self->turns_.Take([self, next] {
+                           if (self->timer_at_ != next)
+                             return;  // An earlier timer has replaced it.
+                           self->timer_at_ = absl::InfiniteDuration();
+                           self->Serve();
+                         });
+                       });
 }
 
 void QueueKeeper::Write(v1::QueueChange change, QueueJournal::StatusDone done) {

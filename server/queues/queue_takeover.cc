@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/api/outlets.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/queues/journal_replay.h"
@@ -76,6 +77,12 @@ absl::Status WriteSnapshot(TakeoverSteps* steps, const LogPlace& place,
 absl::Status NoteJournal(TakeoverSteps* steps,
                          const v1::QueueJournalPlace& place) {
   return steps->UpdateRow([place](v1::QueueRow* row) {
+    // A deletion may have listed the journals already.
+    if (row->status() == static_cast<uint32_t>(OutletStatus::kDeleting)) {
+      return MakeError(
+          ErrorReason::kResourceInUse,
+          absl::StrCat("queue ", row->name(), " is being deleted"));
+    }
     const int last = row->journals_size() - 1;
     if (last >= 0 && row->journals(last).log() >= place.log()) {
       return MakeError(
@@ -87,6 +94,26 @@ absl::Status NoteJournal(TakeoverSteps* steps,
   });
 }
 
+// One that never began. Each failed takeover leaves such a journal.
+absl::Status RemoveJournal(TakeoverSteps* steps, const LogPlace& place) {
+  RETURN_IF_ERROR(DropJournal(steps, place));
+  return steps->UpdateRow([log = place.log.shard.value()](v1::QueueRow* row) {
+    auto& journals = *row->mutable_journals();
+    const auto found =
+        std::find_if(journals.begin(), journals.end(),
+                     [log](const auto& one) { return one.log() == log; });
+    if (found != journals.end()) journals.erase(found);
+    return absl::OkStatus();
+  });
+}
+
+void ForgetExpiredShards(const Stream& stream, QueueState* state) {
+  const auto positions = state->positions();
+  for (const auto& [shard, next] : positions) {
+    if (stream.HasForgotten(shard)) state->ForgetPosition(shard);
+  }
+}
+
 // Of all journals. The newest that began says all; those after it never got
 // that far. Nothing: none began.
 absl::StatusOr<std::optional<QueueState>> SealAndRead(TakeoverSteps* steps,
@@ -94,12 +121,14 @@ absl::StatusOr<std::optional<QueueState>> SealAndRead(TakeoverSteps* steps,
   for (int i = row.journals_size() - 1; i >= 0; --i) {
     const LogPlace place = PlaceOfJournal(row.number(), row.journals(i));
     ASSIGN_OR_RETURN(const bool was_open, SealJournal(steps, place));
-    if (!was_open) continue;
     JournalReplay told;
-    RETURN_IF_ERROR(steps->Read(
-        place, [&told](absl::string_view batch) { return told.Add(batch); }));
+    if (was_open) {
+      RETURN_IF_ERROR(steps->Read(
+          place, [&told](absl::string_view batch) { return told.Add(batch); }));
+    }
     told.state.ExtendTimeouts(told.clock_lag_ms);
     if (told.begins) return std::optional<QueueState>(std::move(told.state));
+    RETURN_IF_ERROR(RemoveJournal(steps, place));
   }
   return std::optional<QueueState>();
 }
@@ -123,6 +152,7 @@ absl::StatusOr<KeptQueue> TakeQueueOver(
     ASSIGN_OR_RETURN(told, begin());
   }
   told->Advance(absl::ToUnixMillis(wanted.now));
+  if (wanted.stream != nullptr) ForgetExpiredShards(*wanted.stream, &*told);
   RETURN_IF_ERROR(WriteSnapshot(steps, place, *told));
   // Who takes it over next finds them again if this fails.
   DropJournals(steps, row, known).IgnoreError();

@@ -18,6 +18,7 @@
 #include "replication/proposal.h"
 #include "replication/replicas.h"
 #include "server/queues/queue_journal.h"
+#include "storage/catalog/catalog.h"
 #include "storage/queues/queue_state.h"
 #include "trireme/internal/queue_rows.pb.h"
 
@@ -48,6 +49,8 @@ struct NewJournal {
   GroupId group;
   uint32_t retention_hours = 0;
   absl::Time now;
+  // The queue's. The positions in its expired shards are left out.
+  const Stream* stream = nullptr;
 };
 
 // `row` as this node knows it. `begin` says where a queue begins that has no

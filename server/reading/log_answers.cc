@@ -209,6 +209,7 @@ class LogAnswers::Call : public TailWaiter,
       added.set_record_count(block.record_count);
       added.set_arrival_ms(block.arrival_ms);
       added.set_batch(std::string(block.batch));
+      added.set_link(block.link);
       return true;
     };
     for (bool is_whole = false; !is_whole;) {

@@ -1,5 +1,6 @@
 #include "server/reading/read_operations.h"
 
+#include <algorithm>
 #include <limits>
 #include <string>
 #include <utility>
@@ -176,8 +177,11 @@ void ReadOperations::Locate(std::shared_ptr<PositionCall> call) {
       position.next = state.next;
       break;
     case ShardIteratorType::kAtTimestamp: {
-      const absl::StatusOr<Counter> next = reader_->FindTime(
-          *position.stream, *position.shard, *call->request.position.timestamp);
+      // Expired records may still be stored, but this reader misses none.
+      const absl::StatusOr<Counter> next =
+          reader_->FindTime(*position.stream, *position.shard,
+                            std::max(*call->request.position.timestamp,
+                                     reader_->ExpiredBefore(*position.stream)));
       if (!next.ok()) return call->done(next.status());
       position.next = *next;
       break;
@@ -321,11 +325,14 @@ GetRecordsResponse ReadOperations::ResponseOf(const ReadCall& call,
   const uint64_t bytes = CountedBytes(read.run);
   rates_->CountRead(*call.stream, *call.shard, bytes);
   traffic_->AddRead(call.iterator.shard, "",
-                    {.records = read.run.record_count, .bytes = bytes},
+                    {.records = read.run.record_count,
+                     .bytes = bytes,
+                     .skips = read.skipped_expired ? 1u : 0u},
                     absl::Milliseconds(read.millis_behind_latest),
                     clock_->WallNow());
   GetRecordsResponse response;
   response.millis_behind_latest = read.millis_behind_latest;
+  response.skipped_expired = read.skipped_expired;
   // The last records come with an iterator, as from a shard that goes on, and
   // the end after them: some readers overlook records without an iterator.
   if (read.outcome == ReadOutcome::kEnd)

@@ -55,6 +55,7 @@ absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
     view.record_count = block.record_count();
     view.arrival_ms = block.arrival_ms();
     view.batch = block.batch();
+    view.link = block.link();
     ASSIGN_OR_RETURN(const bool goes_on, take(view));
     if (!goes_on) break;
   }

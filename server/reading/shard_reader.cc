@@ -134,9 +134,16 @@ absl::StatusOr<ShardRead> ShardReader::ReadLog(const Stream& stream,
     RETURN_IF_ERROR(logs_->Learn({extent.group, {stream.id, extent.log}}));
   TrimHorizon horizon = horizons_.Of(stream);
   do {
-    ASSIGN_OR_RETURN(std::optional<ShardRead> read,
-                     ReadExtents(stream, shard, from, limits, horizon));
-    if (read.has_value()) return *std::move(read);
+    bool has_skipped = false;
+    ASSIGN_OR_RETURN(
+        std::optional<ShardRead> read,
+        ReadExtents(stream, shard, from, limits, horizon, &has_skipped));
+    if (read.has_value()) {
+      // Counter 0 is no record's, so the position after it is the beginning
+      // too.
+      read->skipped_expired = has_skipped && from > 1;
+      return *std::move(read);
+    }
     horizons_.Confirm();
     horizon = horizons_.Of(stream);
   } while (horizon.is_recent);
@@ -145,7 +152,8 @@ absl::StatusOr<ShardRead> ShardReader::ReadLog(const Stream& stream,
 
 absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadExtents(
     const Stream& stream, const Shard& shard, Counter from,
-    const RunLimits& limits, const TrimHorizon& horizon) const {
+    const RunLimits& limits, const TrimHorizon& horizon,
+    bool* skipped_expired) const {
   const ShardState state = StateOf(stream, shard);
   Counter next = from;
   for (const Extent& extent : shard.earlier) {
@@ -156,9 +164,12 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadExtents(
       ASSIGN_OR_RETURN(ExtentRead read, ReadExtent(stream, shard, extent, next,
                                                    limits, horizon));
       if (read.is_in_doubt) return std::nullopt;
+      *skipped_expired |= read.skipped_expired;
       if (read.run.record_count > 0)
         return Conclude(shard, state, from, std::move(read.run));
       if (!IsComplete(read.log)) return Lagging(read.run.next);
+    } else {
+      *skipped_expired |= StateOf(stream, extent).next > extent.InLog(next);
     }
     next = extent.end;
   }
@@ -166,6 +177,7 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadExtents(
       ExtentRead read,
       ReadExtent(stream, shard, shard.NewestExtent(), next, limits, horizon));
   if (read.is_in_doubt) return std::nullopt;
+  *skipped_expired |= read.skipped_expired;
   const bool lacks_log =
       !read.log.exists || (shard.end.has_value() && !IsComplete(read.log));
   if (read.run.record_count == 0 && lacks_log) return Lagging(read.run.next);
@@ -200,7 +212,8 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
     read.is_in_doubt =
         !horizon.is_recent && block.arrival_ms < horizon.likely_ms;
     if (read.is_in_doubt) return false;
-    is_any = true;
+    if (!std::exchange(is_any, true))
+      read.skipped_expired = block.LeavesGapAfter(extent.InLog(from));
     const Counter first = extent.InShard(block.id.first);
     ASSIGN_OR_RETURN(std::string bytes,
                      EncodeRecords({shard.index, shard.created_s, first,
@@ -221,13 +234,14 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
   if (is_any || read.is_in_doubt || !read.log.exists) return read;
   // If the newest record was to be found, it must have expired. An interrupted
   // catch-up may leave `next` at the start of an entry instead of at a record.
-  if (read.log.next > extent.InLog(from) &&
-      CounterPosition(read.log.next) != 0 &&
-      read.log.last_arrival_ms >= horizon.likely_ms) {
+  const bool passes_records =
+      read.log.next > extent.InLog(from) && CounterPosition(read.log.next) != 0;
+  if (passes_records && read.log.last_arrival_ms >= horizon.likely_ms) {
     if (horizon.is_recent) return ReportGap(stream, shard, from);
     read.is_in_doubt = true;
     return read;
   }
+  read.skipped_expired = passes_records;
   read.run.next = std::max(from, extent.InShard(read.log.next));
   return read;
 }

@@ -51,6 +51,9 @@ struct ShardRead {
   // to say whether the shard was closed or moved.
   bool is_sealed = false;
   int64_t millis_behind_latest = 0;
+  // The read has passed over records that have expired or were trimmed. A read
+  // from the shard's beginning never has.
+  bool skipped_expired = false;
 };
 
 // The retryable error for a caller that cannot wait for a lagging replica.
@@ -85,6 +88,10 @@ class ShardReader {
   absl::StatusOr<Counter> FindTime(const Stream& stream, const Shard& shard,
                                    absl::Time time) const;
 
+  absl::Time ExpiredBefore(const Stream& stream) const {
+    return absl::FromUnixMillis(horizons_.Of(stream).certain_ms);
+  }
+
   // As the shard counts.
   ShardState StateOf(const Stream& stream, const Shard& shard) const;
   // Of one extent, as its log counts.
@@ -111,12 +118,14 @@ class ShardReader {
     // Whether the next record has expired depends on a newer catalog. The run
     // is empty.
     bool is_in_doubt = false;
+    bool skipped_expired = false;
   };
 
   // Nothing: the horizon must be confirmed first.
   absl::StatusOr<std::optional<ShardRead>> ReadExtents(
       const Stream& stream, const Shard& shard, Counter from,
-      const RunLimits& limits, const TrimHorizon& horizon) const;
+      const RunLimits& limits, const TrimHorizon& horizon,
+      bool* skipped_expired) const;
   absl::StatusOr<ExtentRead> ReadExtent(const Stream& stream,
                                         const Shard& shard,
                                         const Extent& extent, Counter from,

@@ -28,8 +28,10 @@ void AddUsageOfGroups(const StateMachine& state, const WrittenStreams* written,
   for (const v1::UsageCall::Stream& one : call.streams()) {
     const StreamId stream(one.stream());
     v1::CellUsage& usage = *reply->add_usage();
-    if (sizes.ok() && sizes->contains(stream))
-      usage.set_size_bytes(sizes->at(stream));
+    if (sizes.ok() && sizes->contains(stream)) {
+      usage.set_size_bytes(sizes->at(stream).bytes);
+      usage.set_disk_bytes(sizes->at(stream).disk_bytes);
+    }
     if (!has_rates) continue;
     usage.mutable_written()->set_bytes_per_second(rates[stream].bytes);
     usage.mutable_written()->set_records_per_second(rates[stream].records);
@@ -44,8 +46,11 @@ void AddUsageOfCell(const v1::NodeReply& reply,
     const v1::CellUsage& part = next < reply.usage_size()
                                     ? reply.usage(next++)
                                     : v1::CellUsage::default_instance();
+    sum.size_bytes_min += part.size_bytes();
     if (!part.has_size_bytes()) sum.size_bytes.reset();
     if (sum.size_bytes) *sum.size_bytes += part.size_bytes();
+    if (!part.has_disk_bytes()) sum.disk_bytes.reset();
+    if (sum.disk_bytes) *sum.disk_bytes += part.disk_bytes();
     if (!part.has_written()) sum.write_rate.reset();
     if (!sum.write_rate) continue;
     sum.write_rate->bytes += part.written().bytes_per_second();
@@ -101,7 +106,8 @@ std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
     others = GroupsOfOtherCells(cells, *parts_.replicas);
 
   std::vector<StreamUsage> sums(
-      streams.size(), StreamUsage{uint64_t{0}, WrittenStreams::Rate()});
+      streams.size(),
+      StreamUsage{uint64_t{0}, uint64_t{0}, WrittenStreams::Rate()});
   v1::NodeReply own;
   usage.set_time_limit_ms(absl::ToInt64Milliseconds(left() / 2));
   AddUsageOfGroups(*parts_.state, parts_.written, clock,
@@ -110,8 +116,10 @@ std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
   AddUsageOfCell(own, &sums);
   for (const GroupId group : others) {
     const absl::Duration time = left();
-    if (time <= absl::ZeroDuration())
-      return std::vector<StreamUsage>(streams.size());
+    if (time <= absl::ZeroDuration()) {
+      AddUsageOfCell({}, &sums);
+      break;
+    }
     call.set_group(group.value());
     usage.set_time_limit_ms(absl::ToInt64Milliseconds(time / 2));
     AddUsageOfCell(parts_.remote->Ask(call, time).value_or(v1::NodeReply()),

@@ -26,7 +26,9 @@ namespace trireme {
 // A value is absent unless every cell has reported its part.
 struct StreamUsage {
   std::optional<uint64_t> size_bytes;  // Of one replica.
+  std::optional<uint64_t> disk_bytes;  // The same. See StreamSizes.
   std::optional<WrittenStreams::Rate> write_rate;
+  uint64_t size_bytes_min = 0;  // The sum of the parts that were reported.
 };
 
 // All must outlive the meter.
@@ -49,11 +51,11 @@ class StreamUsageMeter {
 
   // Uses only a part of `timeout`, so that the caller can still respond.
   void Measure(Streams streams, absl::Duration timeout, Measured done) const;
-
- private:
+  // Blocks, until that monotonic time at most.
   std::vector<StreamUsage> MeasureUntil(const Streams& streams,
                                         absl::Duration deadline) const;
 
+ private:
   const StreamUsageParts parts_;  // Set at construction.
 };
 

@@ -323,7 +323,8 @@ void Subscription::Deliver(absl::StatusOr<ShardRead> read) {
     closing_ = !children.empty();
     if (closing_) return Send(*std::move(read), std::move(children));
   }
-  if (read->outcome == ReadOutcome::kRecords) return Send(*std::move(read), {});
+  if (read->outcome == ReadOutcome::kRecords || read->skipped_expired)
+    return Send(*std::move(read), {});
   Wait(*read);
 }
 
@@ -370,16 +371,19 @@ void Subscription::Send(ShardRead read, std::vector<ChildShard> children) {
     event.continuation_sequence_number = Continuation(read);
   }
   event.millis_behind_latest = read.millis_behind_latest;
+  event.skipped_expired = read.skipped_expired;
   const uint64_t bytes = CountedBytes(read.run);
   if (rate_.has_value()) {
     pushed_.Take(*rate_, bytes, context_.clock->MonotonicNow());
   }
   if (context_.traffic != nullptr) {
-    context_.traffic->AddRead(
-        {position_->stream->id, position_->shard->index}, position_->consumer,
-        {.records = read.run.record_count, .bytes = bytes},
-        absl::Milliseconds(read.millis_behind_latest),
-        context_.clock->WallNow());
+    context_.traffic->AddRead({position_->stream->id, position_->shard->index},
+                              position_->consumer,
+                              {.records = read.run.record_count,
+                               .bytes = bytes,
+                               .skips = read.skipped_expired ? 1u : 0u},
+                              absl::Milliseconds(read.millis_behind_latest),
+                              context_.clock->WallNow());
   }
   event.records = std::move(read.run);
   event.child_shards = std::move(children);

@@ -3,6 +3,7 @@
 #ifndef TRIREME_STORAGE_BACKUP_BACKUP_INDEX_H_
 #define TRIREME_STORAGE_BACKUP_BACKUP_INDEX_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -44,6 +45,9 @@ struct BackupRun {
   absl::Time started() const;
   // The cluster's time when the run ended, as far as its logs show.
   absl::Time newest_stamp() const;
+  // What had expired by then may be left out. One wrong clock can put a group's
+  // stamps in the future, so it is no later than the start of the run.
+  absl::Time expiry_time() const { return std::min(newest_stamp(), started()); }
   std::vector<const BackupPart*> AllParts() const;
   // Those with a data group's records, oldest first.
   std::vector<const BackupPart*> PartsOf(uint32_t group) const;

@@ -10,6 +10,7 @@
 #include "storage/backup/backup_parts.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
+#include "storage/store/log_horizons.h"
 
 namespace trireme {
 namespace {
@@ -20,6 +21,7 @@ constexpr int kCommitAttempts = 5;
 // records.
 absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
                                      GroupId group,
+                                     const LogHorizons::Trims& trims,
                                      const std::string& directory) {
   const BackupRun& run = backup.index.runs[base];
   BackupPart part = run.groups[group.value()];
@@ -38,8 +40,8 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
     chunks.Next().AddProducer({group, producer.shard, producer.id},
                               EncodeProducerRow(producer.row));
   }
-  const int64_t now_ms =
-      absl::ToUnixMillis(run.newest_stamp()) - kExpirySlackMs;
+  const int64_t now_ms = absl::ToUnixMillis(run.expiry_time()) - kExpirySlackMs;
+  const LogHorizons trimmed(trims);
   RETURN_IF_ERROR(
       ReadBlocksUpTo(backup, base, group, [&](const BlockView& block) {
         const ShardRecord log = header.RecordOf(block.id.shard);
@@ -53,7 +55,8 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
                            "happen after a salvage; keep the older run too"));
         }
         if (log.exists() &&
-            block.arrival_ms >= now_ms - HoursToMs(log.retention_hours))
+            block.arrival_ms >= HorizonOf(log.retention, now_ms) &&
+            block.arrival_ms >= trimmed.TrimOf(block.id.shard.stream))
           chunks.Next().AddBlock(block);
         return chunks.status();
       }));
@@ -88,9 +91,15 @@ absl::Status PruneBackup(OpenedBackup* backup, size_t count, absl::Time now) {
   BackupRun base = backup->index.runs[count];
   if (count > 0) {
     base.resumed.clear();
+    ASSIGN_OR_RETURN(const GroupInstall meta,
+                     ReadPartHeader(*backup, base, base.groups.front()));
+    LogHorizons::Trims trims;
+    for (const auto& stream : meta.streams())
+      trims[stream->id] = stream->trimmed_until_ms;
     for (uint32_t group = 1; group < base.groups.size(); ++group) {
-      ASSIGN_OR_RETURN(base.groups[group],
-                       FoldGroup(*backup, count, GroupId(group), directory));
+      ASSIGN_OR_RETURN(
+          base.groups[group],
+          FoldGroup(*backup, count, GroupId(group), trims, directory));
     }
   }
   for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {

@@ -144,8 +144,9 @@ absl::Status RestorePoint::SendRecords(GroupId group, ChunkStream* chunks) {
          {.created_s = log.shard->created_s,
           .end = log.end,
           .opened = true,
-          .retention_hours = std::max(log.stream->retention_hours,
-                                      log.stream->retention_hours_next),
+          .retention = std::max(
+              log.stream->retention,
+              log.stream->retention_next.value_or(absl::ZeroDuration())),
           .retention_change = log.stream->retention_change,
           .restored = found.restored,
           .imported = found.imported}});
@@ -156,13 +157,14 @@ absl::Status RestorePoint::SendRecords(GroupId group, ChunkStream* chunks) {
                                EncodeProducerRow(producer.row));
   }
   GroupContents contents;
+  const absl::Time now = backup_->index.runs[run_].expiry_time();
   RETURN_IF_ERROR(
       ReadBlocksUpTo(*backup_, run_, group, [&](const BlockView& block) {
         contents[block.id.shard].Add(block);
         const auto log = logs.find(block.id.shard);
         if (log == logs.end()) return absl::OkStatus();
         const Stream& stream = *log->second.stream;
-        if (skips_expired_ && block.arrival_ms < stream.TrimHorizonMs(time_))
+        if (skips_expired_ && block.arrival_ms < stream.TrimHorizonMs(now))
           return absl::OkStatus();
         // Readers would wait for that key forever. CheckGroup reports the loss.
         const std::optional<uint32_t> key = DataKeyOf(block);
@@ -229,7 +231,7 @@ std::string RestorePoint::LossOf(const Log& log, const ShardRecord& record,
     return "its log ends before the shard was closed or moved";
   const int64_t horizon_ms =
       std::max(stream.TrimHorizonMs(time_),
-               absl::ToUnixMillis(time_) - HoursToMs(record.retention_hours)) +
+               HorizonOf(record.retention, absl::ToUnixMillis(time_))) +
       kExpirySlackMs;
   // An interrupted catch-up may leave `next` at the start of an entry.
   if (record.next > contents.next && CounterPosition(record.next) != 0 &&

@@ -1,8 +1,8 @@
 #include "storage/backup/restored_catalog.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -24,13 +24,13 @@ bool IsRestorable(const Stream& stream) {
 
 // The groups were read at different steps of a reshard or a move, so it cannot
 // continue. Its parents are open again, and its children do not exist.
-std::shared_ptr<const Stream> WithoutReshards(const Stream& stream) {
+std::shared_ptr<Stream> WithoutReshards(const Stream& stream) {
   auto settled = std::make_shared<Stream>(stream);
   settled->reshards.clear();
   settled->shard_count_target = 0;
   settled->forgotten.clear();
   if (stream.status == StreamStatus::kUpdating &&
-      stream.retention_hours_next == 0)
+      !stream.retention_next.has_value())
     settled->status = StreamStatus::kActive;
   return settled;
 }
@@ -67,9 +67,9 @@ void CopyReaders(const ItemTables& from, StreamId stream,
 RestoredCatalog RestoredCatalog::Of(const GroupInstall& before,
                                     const GroupInstall& after) {
   // The groups no longer send the records of a stream that has been deleted.
-  std::set<StreamId> surviving;
+  std::map<StreamId, const Stream*> surviving;
   for (const auto& stream : after.streams()) {
-    if (IsRestorable(*stream)) surviving.insert(stream->id);
+    if (IsRestorable(*stream)) surviving[stream->id] = stream.get();
   }
   RestoredCatalog catalog;
   catalog.next_stream_id =
@@ -80,7 +80,10 @@ RestoredCatalog RestoredCatalog::Of(const GroupInstall& before,
     catalog.tables.Apply({.table = keys->first, .removed = true});
   for (const auto& stream : before.streams()) {
     if (!IsRestorable(*stream) || !surviving.contains(stream->id)) continue;
-    catalog.streams[stream->id] = WithoutReshards(*stream);
+    const std::shared_ptr<Stream> settled = WithoutReshards(*stream);
+    // Nor do they send what has been trimmed meanwhile.
+    settled->trimmed_until_ms = surviving[stream->id]->trimmed_until_ms;
+    catalog.streams[stream->id] = settled;
     ForConsumerGroupsOf(
         stream->id, before.groups(),
         [&](const ConsumerGroupId& id, const ConsumerGroup& group) {

@@ -80,10 +80,13 @@ struct AddedGroups {
   friend bool operator==(const AddedGroups&, const AddedGroups&) = default;
 };
 
-// The newest format that this build reads. Release 0.1 has level 1; 0.2 has 2.
-inline constexpr uint32_t kFormatLevel = 3;
+// The newest format that this build reads. Release 0.N has level N.
+inline constexpr uint32_t kFormatLevel = 4;
 // From this level on, log entries may contain compressed batches.
 inline constexpr uint32_t kCompressionFormatLevel = 3;
+// This one has trimming, size limits, retention periods of any length, links
+// between blocks, and the removal of dropped logs' rows.
+inline constexpr uint32_t kRetentionFormatLevel = 4;
 
 struct AccountSettings {
   uint32_t format_level = 1;  // That all nodes read, for good.

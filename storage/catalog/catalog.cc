@@ -76,9 +76,19 @@ uint32_t Stream::moves_done() const {
   return moves_begun - static_cast<uint32_t>(under_way);
 }
 
+// A reshard in progress may show its children in any order.
+bool Stream::HasForgotten(ShardIndex index) const {
+  return reshards.empty() && !shards.empty() && index < shards.back().index &&
+         FindShard(index) == nullptr;
+}
+
+uint32_t Stream::retention_hours() const {
+  return StoredRetention::Of(retention).hours;
+}
+
 int64_t Stream::TrimHorizonMs(absl::Time now) const {
   return std::max(trimmed_until_ms,
-                  absl::ToUnixMillis(now) - HoursToMs(retention_hours));
+                  HorizonOf(retention, absl::ToUnixMillis(now)));
 }
 
 bool Stream::IsExpired(const Shard& shard, absl::Time now) const {
@@ -173,6 +183,11 @@ size_t Catalog::on_demand_stream_count() const {
 AccountSettings Catalog::account() const {
   absl::MutexLock lock(&mu_);
   return account_;
+}
+
+uint32_t Catalog::format_level() const {
+  absl::MutexLock lock(&mu_);
+  return account_.format_level;
 }
 
 void Catalog::Put(std::shared_ptr<const Stream> stream) {

@@ -112,12 +112,14 @@ struct Stream {
   std::string name;
   StreamStatus status = StreamStatus::kCreating;
   absl::Time created;
-  uint32_t retention_hours = 24;
-  uint32_t retention_hours_next = 0;  // While it is being changed; 0: no.
-  uint32_t retention_change = 0;      // The number of the newest change.
-  // Records that arrived before had expired when the retention was raised, and
-  // do not come back.
+  absl::Duration retention = absl::Hours(24);
+  std::optional<absl::Duration> retention_next;  // While it is being changed.
+  uint32_t retention_change = 0;  // The number of the newest change.
+  // Records that arrived before were trimmed, or had expired when the retention
+  // was raised. They do not come back.
   int64_t trimmed_until_ms = 0;
+  uint64_t size_limit_bytes = 0;   // 0: none.
+  bool rejects_when_full = false;  // Otherwise its oldest records are trimmed.
   uint64_t record_bytes_max = 1u << 20;
   std::vector<Shard> shards;   // By index, ascending.
   std::vector<uint32_t> open;  // Positions in `shards` of the open ones,
@@ -141,11 +143,16 @@ struct Stream {
   std::vector<ScalingDecision> scaling_decisions;  // The newest, by age.
 
   const Shard* FindShard(ShardIndex index) const;
+  // The shard has expired and left the stream. A lagging catalog lacks new
+  // shards too, for which this is false.
+  bool HasForgotten(ShardIndex index) const;
   // Whose log it is, as groups call them (extent.h).
   const Shard* FindLog(ShardIndex log) const;
   // The open shard that owns `key`. Open shards cover the whole space.
   const Shard& ShardFor(HashKey key) const;
   uint32_t moves_done() const;
+  // Rounded up, for the fields that count in hours.
+  uint32_t retention_hours() const;
   // Records that arrived before this, in Unix milliseconds, have expired.
   int64_t TrimHorizonMs(absl::Time now) const;
   // Closed, and all its records have expired.
@@ -171,6 +178,7 @@ class Catalog {
   size_t stream_count() const;
   size_t on_demand_stream_count() const;
   AccountSettings account() const;
+  uint32_t format_level() const;
   // Of the cluster, the meta group included.
   uint32_t group_count() const;
   // Which nodes have which groups.

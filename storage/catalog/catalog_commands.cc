@@ -72,7 +72,7 @@ CatalogDecision Create(const CatalogState& state,
   stream->name = command.name();
   stream->status = StreamStatus::kCreating;
   stream->created = absl::FromUnixMillis(stamp_ms);
-  stream->retention_hours = command.retention_hours();
+  stream->retention = absl::Hours(command.retention_hours());
   stream->record_bytes_max = command.record_bytes_max();
   SetTags(command.tags(), &stream->tags);
   stream->mode = static_cast<StreamMode>(command.mode() & 1);
@@ -210,6 +210,7 @@ bool IsCatalogCommand(const v1::Command& command) {
     case v1::Command::kUpdateStreamSettings:
     case v1::Command::kUpdateRetention:
     case v1::Command::kCompleteRetention:
+    case v1::Command::kTrimStream:
     case v1::Command::kForgetShards:
     case v1::Command::kCompleteForget:
     case v1::Command::kRegisterConsumer:
@@ -260,6 +261,8 @@ CatalogDecision DecideCatalogCommand(const CatalogState& state,
       return UpdateRetention(state, command.update_retention());
     case v1::Command::kCompleteRetention:
       return CompleteRetention(state, command.complete_retention(), stamp_ms);
+    case v1::Command::kTrimStream:
+      return TrimStream(state, command.trim_stream());
     case v1::Command::kForgetShards:
       return ForgetShards(state, command.forget_shards(), stamp_ms);
     case v1::Command::kCompleteForget:

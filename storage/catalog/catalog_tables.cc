@@ -8,6 +8,7 @@
 #include "storage/base/status_macros.h"
 #include "storage/catalog/resharding.h"
 #include "storage/catalog/tag_rows.h"
+#include "storage/shards/retention.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -166,6 +167,30 @@ absl::StatusOr<ScalingDecision> DecodeDecision(
   return decision;
 }
 
+void EncodeRetention(const Stream& stream, v1::StreamRow* row) {
+  WriteRetention(stream.retention, row);
+  if (stream.retention_next.has_value()) {
+    const StoredRetention next = StoredRetention::Of(*stream.retention_next);
+    row->set_retention_hours_next(next.hours);
+    row->set_retention_seconds_next(next.seconds);
+  }
+  row->set_retention_change(stream.retention_change);
+  row->set_trimmed_until_ms(stream.trimmed_until_ms);
+  row->set_size_limit_bytes(stream.size_limit_bytes);
+  row->set_rejects_when_full(stream.rejects_when_full);
+}
+
+void DecodeRetention(const v1::StreamRow& row, Stream* stream) {
+  stream->retention = RetentionIn(row);
+  const StoredRetention next = {row.retention_hours_next(),
+                                row.retention_seconds_next()};
+  if (next.hours != 0) stream->retention_next = next.period();
+  stream->retention_change = row.retention_change();
+  stream->trimmed_until_ms = row.trimmed_until_ms();
+  stream->size_limit_bytes = row.size_limit_bytes();
+  stream->rejects_when_full = row.rejects_when_full();
+}
+
 absl::StatusOr<std::shared_ptr<const Stream>> Decode(absl::string_view bytes) {
   v1::StreamRow row;
   if (!row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
@@ -177,10 +202,7 @@ absl::StatusOr<std::shared_ptr<const Stream>> Decode(absl::string_view bytes) {
     return absl::DataLossError(absl::StrCat("unknown status ", row.status()));
   stream->status = static_cast<StreamStatus>(row.status());
   stream->created = absl::FromUnixMillis(row.created_ms());
-  stream->retention_hours = row.retention_hours();
-  stream->retention_hours_next = row.retention_hours_next();
-  stream->retention_change = row.retention_change();
-  stream->trimmed_until_ms = row.trimmed_until_ms();
+  DecodeRetention(row, stream.get());
   stream->record_bytes_max = row.record_bytes_max();
   stream->shards.reserve(static_cast<size_t>(row.shards_size()));
   for (const v1::ShardRow& shard_row : row.shards()) {
@@ -234,10 +256,7 @@ std::string EncodeStream(const Stream& stream) {
   row.set_name(stream.name);
   row.set_status(static_cast<uint32_t>(stream.status));
   row.set_created_ms(absl::ToUnixMillis(stream.created));
-  row.set_retention_hours(stream.retention_hours);
-  row.set_retention_hours_next(stream.retention_hours_next);
-  row.set_retention_change(stream.retention_change);
-  row.set_trimmed_until_ms(stream.trimmed_until_ms);
+  EncodeRetention(stream, &row);
   row.set_record_bytes_max(stream.record_bytes_max);
   for (const Shard& shard : stream.shards) EncodeShard(shard, row.add_shards());
   for (const Reshard& reshard : stream.reshards) {

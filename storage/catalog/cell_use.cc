@@ -42,7 +42,7 @@ class Counting {
     if (closed_s == 0) return;  // It never had a record.
     const absl::Time until =
         absl::FromUnixSeconds(static_cast<int64_t>(closed_s)) +
-        absl::Hours(stream.retention_hours);
+        stream.retention;
     use.closed_until = std::max(use.closed_until.value_or(until), until);
   }
 

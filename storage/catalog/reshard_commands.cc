@@ -51,13 +51,18 @@ absl::StatusOr<Reshard> PlanOf(const Stream& stream,
   return PlanSplit(stream, ShardIndex(command.shard()), new_start);
 }
 
+// The log is dropped once this time has expired, so no record may be later.
+uint64_t ClosedSecond(const v1::ShardEnd& end, uint64_t now_s) {
+  return std::max(now_s, UnixSecondOf(end.sealed_ms()));
+}
+
 // `shard` as it goes on in another log, which counts on from its end here.
 Shard GoOn(const Shard& shard, const v1::ShardEnd& end, uint64_t now_s,
            Shard moved) {
   moved.earlier = shard.Extents();
   Extent& ended = moved.earlier.back();
   ended.end = end.end_counter();
-  ended.closed_s = end.without_records() ? 0 : now_s;
+  ended.closed_s = end.without_records() ? 0 : ClosedSecond(end, now_s);
   // Its records come behind the entry that opened the log.
   const LogIndex begin = end.opened_index();
   const LogIndex next = CounterIndex(ended.end + kEntryPositionsMax - 1);
@@ -94,7 +99,7 @@ void Complete(const Ends& ends, uint64_t now_s, Stream* stream) {
     for (const ShardIndex parent : reshard.parents) {
       Shard& closed = known(parent);
       closed.end = ends.at(parent).end_counter();
-      closed.closed_s = now_s;
+      closed.closed_s = ClosedSecond(ends.at(parent), now_s);
     }
     shards.insert(shards.end(), reshard.children.begin(),
                   reshard.children.end());
@@ -211,7 +216,7 @@ CatalogDecision CompleteReshards(const CatalogState& state,
   const bool is_under_way = found->status == StreamStatus::kActive
                                 ? !found->reshards.empty()
                                 : found->status == StreamStatus::kUpdating &&
-                                      found->retention_hours_next == 0;
+                                      !found->retention_next.has_value();
   if (!is_under_way) return CatalogDecision();
   Ends ends;
   for (const v1::ShardEnd& end : command.ends())

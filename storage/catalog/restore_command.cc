@@ -27,11 +27,11 @@ absl::StatusOr<std::shared_ptr<Stream>> Renewed(
   stream->restoring = true;
   stream->created = absl::FromUnixMillis(stamp_ms);
   if (command.retention_hours() != 0) {
-    stream->retention_hours = command.retention_hours();
+    stream->retention = absl::Hours(command.retention_hours());
     stream->trimmed_until_ms = 0;
   }
   // What was under way is not taken up again.
-  stream->retention_hours_next = 0;
+  stream->retention_next.reset();
   stream->reshards.clear();
   stream->forgotten.clear();
   stream->shard_count_target = 0;

@@ -11,6 +11,7 @@ namespace trireme {
 
 namespace v1 {
 class CompleteRetentionCommand;
+class TrimStreamCommand;
 class UpdateRetentionCommand;
 }  // namespace v1
 
@@ -19,6 +20,8 @@ CatalogDecision UpdateRetention(const CatalogState& state,
 CatalogDecision CompleteRetention(const CatalogState& state,
                                   const v1::CompleteRetentionCommand& command,
                                   int64_t stamp_ms);
+CatalogDecision TrimStream(const CatalogState& state,
+                           const v1::TrimStreamCommand& command);
 
 }  // namespace trireme
 

@@ -187,6 +187,16 @@ absl::Status SegmentFiles::PrepareSpare() {
   return CreateSpare(segment_bytes_);
 }
 
+absl::Status SegmentFiles::ReplaceSpares() {
+  RETURN_IF_ERROR(CreateSpare(segment_bytes_));
+  while (spares_.size() > 1) {
+    const std::string used = spares_.front();
+    spares_.erase(spares_.begin());
+    RETURN_IF_ERROR(file_system_->RemoveFile(used));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SegmentFiles::Quarantine(uint64_t id) {
   const std::string path = SegmentPath(id);
   return file_system_->RenameFile(path, absl::StrCat(path, kDamagedSuffix));

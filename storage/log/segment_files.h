@@ -42,7 +42,10 @@ class SegmentFiles {
   absl::Status Discard(uint64_t id);
   // Makes a spare when there is none, so that Take() is quick and has space.
   absl::Status PrepareSpare();
-  // Whether that has something to do.
+  // Replaces all spares with one that has never been written to.
+  // ResourceExhausted when there is no space; nothing changed then.
+  absl::Status ReplaceSpares();
+  // Whether PrepareSpare has something to do.
   bool NeedsSpare() const { return newest_file_ == nullptr || spares_.empty(); }
   // Puts the segment aside for people to look at; never deleted by us.
   absl::Status Quarantine(uint64_t id);

@@ -215,11 +215,42 @@ bool SegmentLog::HasRoomFor(uint64_t bytes) const {
 
 absl::Status SegmentLog::Write(const LogBatch& batch) {
   RETURN_IF_ERROR(failure_);
+  if (ErasingIsDue()) {
+    absl::Status written = WriteAndErase(batch);
+    if (!absl::IsResourceExhausted(written)) return written;
+    absl::MutexLock lock(&mu_);
+    erased_below_ = 0;
+  }
   if (!HasRoomFor(FramesBytes(batch))) return WriteToNewSegment(batch);
   BatchEncoder encoder(current_.id, next_batch_, current_end_);
   WrittenBatch written{.segment = current_.id};
   AddFrames(batch, encoder, written);
   return WriteFrames(batch, encoder, std::move(written));
+}
+
+void SegmentLog::Erase() {
+  absl::MutexLock lock(&mu_);
+  erasing_is_requested_ = true;
+}
+
+bool SegmentLog::ErasingIsDue() const {
+  absl::MutexLock lock(&mu_);
+  return erasing_is_requested_ ||
+         (!segments_.empty() && segments_.begin()->first < erased_below_ &&
+          OldestNeeded(UINT64_MAX) >= erased_below_);
+}
+
+absl::Status SegmentLog::WriteAndErase(const LogBatch& batch) {
+  bool begins = false;
+  {
+    absl::MutexLock lock(&mu_);
+    begins = std::exchange(erasing_is_requested_, false);
+    if (begins) erased_below_ = next_segment_;
+  }
+  const absl::Status replaced =
+      begins ? files_.ReplaceSpares() : absl::OkStatus();
+  if (absl::IsResourceExhausted(replaced)) return replaced;
+  return replaced.ok() ? WriteToNewSegment(batch) : Fail(replaced);
 }
 
 absl::Status SegmentLog::WriteToNewSegment(const LogBatch& batch) {
@@ -368,8 +399,10 @@ absl::Status SegmentLog::QuarantineDamaged() {
 // The start frame that declares files below `oldest` unneeded is durable.
 void SegmentLog::RecycleBelow(uint64_t oldest) {
   std::vector<SegmentFile> unneeded;
+  uint64_t erased_below = 0;
   {
     absl::MutexLock lock(&mu_);
+    erased_below = erased_below_;
     while (!segments_.empty() && segments_.begin()->first < oldest) {
       unneeded.push_back(std::move(segments_.begin()->second));
       segments_.erase(segments_.begin());
@@ -377,8 +410,11 @@ void SegmentLog::RecycleBelow(uint64_t oldest) {
   }
   // A file that cannot be removed costs space, not correctness: the next
   // Open() finds it again.
-  for (const SegmentFile& segment : unneeded)
-    files_.GiveBack(segment.id, segment.bytes).IgnoreError();
+  for (const SegmentFile& segment : unneeded) {
+    (segment.id < erased_below ? files_.Discard(segment.id)
+                               : files_.GiveBack(segment.id, segment.bytes))
+        .IgnoreError();
+  }
 }
 
 absl::Status SegmentLog::PrepareNextSegment() {
@@ -428,7 +464,8 @@ void SegmentLog::Trim(GroupId group, LogIndex index) {
   index_.Trim(group, index);
 }
 
-std::vector<SegmentLog::Excess> SegmentLog::FindExcess(uint64_t bytes) const {
+std::vector<SegmentLog::Excess> SegmentLog::FindExcess(uint64_t bytes,
+                                                       bool erases) const {
   std::vector<Excess> excess;
   absl::MutexLock lock(&mu_);
   uint64_t newer = 0;
@@ -438,6 +475,7 @@ std::vector<SegmentLog::Excess> SegmentLog::FindExcess(uint64_t bytes) const {
     newer += file->second.bytes;
     oldest = file->first;
   }
+  if (erases) oldest = std::max(oldest, erased_below_);
   for (const auto& [group, entries] : index_.groups()) {
     const LogIndex last = index_.LastBelow(group, oldest);
     if (last > 0) excess.push_back({group, last});

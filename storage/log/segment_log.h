@@ -116,7 +116,15 @@ class SegmentLog {
     GroupId group;
     LogIndex last = 0;
   };
-  std::vector<Excess> FindExcess(uint64_t bytes) const;
+  // With `erases`, the entries in files that are to be erased count too.
+  std::vector<Excess> FindExcess(uint64_t bytes, bool erases = false) const;
+
+  // Has all present files deleted instead of recycled, once their entries are
+  // trimmed. That takes two writes that start a segment. On a full disk, or
+  // after a restart, it has to be requested again.
+  void Erase();
+  // True when the next Write() would take one of those steps.
+  bool ErasingIsDue() const;
 
   // Bytes of files that hold entries someone needs.
   uint64_t live_bytes() const;
@@ -150,6 +158,7 @@ class SegmentLog {
   void Report(const ReplayedLog& replayed, Replay* replay) const
       ABSL_LOCKS_EXCLUDED(mu_);
 
+  absl::Status WriteAndErase(const LogBatch& batch) ABSL_LOCKS_EXCLUDED(mu_);
   bool HasRoomFor(uint64_t bytes) const;
   absl::Status WriteToNewSegment(const LogBatch& batch);
   absl::Status WriteFrames(const LogBatch& batch, BatchEncoder& encoder,
@@ -182,6 +191,8 @@ class SegmentLog {
   EntryIndex index_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, SegmentFile> segments_ ABSL_GUARDED_BY(mu_);
   std::deque<WrittenBatch> written_ ABSL_GUARDED_BY(mu_);
+  bool erasing_is_requested_ ABSL_GUARDED_BY(mu_) = false;
+  uint64_t erased_below_ ABSL_GUARDED_BY(mu_) = 0;  // A segment's ID.
 
   // Written by the log writer, read by any thread.
   std::atomic<uint64_t> syncs_{0};

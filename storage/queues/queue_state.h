@@ -67,6 +67,7 @@ class QueueState {
   }
   // The queue begins there.
   void Begin(ShardIndex shard, Counter next) { next_[shard] = next; }
+  void ForgetPosition(ShardIndex shard) { next_.erase(shard); }
 
   // Null: never received, or settled.
   const OpenRecord* Find(const QueuePlace& place) const;

@@ -34,7 +34,8 @@ constexpr uint64_t kLargeFileBytes = 192u << 20;
 
 absl::StatusOr<bool> Reclaimer::Step(int64_t now_ms, const Disk& disk,
                                      Confirm confirm) {
-  if (!store_->damage().ok()) return false;
+  obstacle_.clear();
+  if (!store_->damage().ok()) return Postpone("the store is corrupt");
   partitions_->LimitBytes(
       std::max(disk.bytes / kPartitionsPerDisk, kPartitionBytesMin));
   std::optional<Job> job;
@@ -45,15 +46,19 @@ absl::StatusOr<bool> Reclaimer::Step(int64_t now_ms, const Disk& disk,
     if (!is_complete) return true;
     ASSIGN_OR_RETURN(job, Choose(partitions, now_ms, disk));
   }
-  if (!job.has_value() || !store_->CheckSpace().ok()) return false;
+  if (!job.has_value()) return false;
+  if (!store_->CheckSpace().ok()) return Postpone("the disk has no space left");
   // By a much earlier time, the job would remove nothing and be chosen again.
   const int64_t confirmed_ms = confirm().value_or(0);
-  if (confirmed_ms < now_ms - kClockJitterMs) return false;
-  const LogHorizons horizons = shards_->HorizonsAt(confirmed_ms);
+  if (confirmed_ms < now_ms - kClockJitterMs)
+    return Postpone("a replication group has no quorum, or this node lags");
+  const LogHorizons horizons = horizons_at_(confirmed_ms);
   // A backup, a transfer or a digest that began earlier may need dead blocks.
-  if (store_->HasSnapshots()) return false;
+  if (store_->HasSnapshots())
+    return Postpone(
+        "a backup, a snapshot transfer or a verification is running");
   summaries_.at(job->family->name()).version = 0;
-  lacks_space_ = false;
+  obstacle_.clear();
   RETURN_IF_ERROR(store_->NoteRead(store_->Rewrite(
       *job->family, job->files, horizons, job->output_bytes_max)));
   return true;
@@ -65,6 +70,11 @@ absl::StatusOr<bool> Reclaimer::Summarize(
   for (const Partition& partition : partitions)
     existing.insert(summaries_.extract(partition.family->name()));
   summaries_ = std::move(existing);
+  uint64_t ranges = 0;
+  for (const auto& [name, summary] : summaries_) {
+    if (summary.index != nullptr) ranges += summary.index->ranges().size();
+  }
+  store_->ChargeCache(ranges * sizeof(LogRange));
   int read = 0;
   for (const Partition& partition : partitions) {
     Summary& summary = summaries_[partition.family->name()];
@@ -125,7 +135,7 @@ Reclaimer::Plan Reclaimer::Choose(const std::vector<Partition>& partitions,
     }
     return std::nullopt;
   };
-  const LogHorizons horizons = shards_->HorizonsAt(now_ms);
+  const LogHorizons horizons = horizons_at_(now_ms);
   Plan plan = first_job([&](const Partition& partition) {
     return PlanPurge(partition, horizons, now_ms, disk);
   });
@@ -221,12 +231,13 @@ bool Reclaimer::Fits(const Job& job, const Disk& disk) {
       (bytes > kLargeFileBytes ? kBackgroundFreeBytesMin : kRewriteSlackBytes);
   if (needed <= disk.free || bytes <= store_->reserve_for_rewrites())
     return true;
-  if (!std::exchange(lacks_space_, true)) {
-    LogWarning(
-        absl::StrCat("store: cannot remove deleted or expired records from ",
-                     job.family->name(), " yet: that needs ", needed,
-                     " free bytes for a moment, but the disk has ", disk.free));
-  }
+  return Postpone(
+      absl::StrCat("a rewrite in ", job.family->name(), " needs ", needed,
+                   " free bytes for a moment, but the disk has ", disk.free));
+}
+
+bool Reclaimer::Postpone(std::string obstacle) {
+  obstacle_ = std::move(obstacle);
   return false;
 }
 

@@ -10,17 +10,18 @@
 #define TRIREME_STORAGE_SHARDS_RECLAIMER_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "storage/shards/partition_table.h"
-#include "storage/shards/shard_table.h"
 #include "storage/store/block_index.h"
 #include "storage/store/log_horizons.h"
 #include "storage/store/store.h"
@@ -41,13 +42,20 @@ class Reclaimer {
   // every longer retention period. Nothing if that cannot be confirmed.
   using Confirm = absl::FunctionRef<std::optional<int64_t>()>;
 
-  // All pointers must outlive it.
-  Reclaimer(Store* store, PartitionTable* partitions, const ShardTable* shards)
-      : store_(store), partitions_(partitions), shards_(shards) {}
+  // Knows every log that had a block when it was called.
+  using Horizons = std::function<LogHorizons(int64_t now_ms)>;
+
+  // Both pointers must outlive it.
+  Reclaimer(Store* store, PartitionTable* partitions, Horizons horizons_at)
+      : store_(store),
+        partitions_(partitions),
+        horizons_at_(std::move(horizons_at)) {}
 
   // Does one piece of work. False if there is none that it can do now. Errors:
   // DataLoss for a corrupt file, and those of the disk.
   absl::StatusOr<bool> Step(int64_t now_ms, const Disk& disk, Confirm confirm);
+  // Why the last step left work undone, for people. Empty if it did not.
+  const std::string& obstacle() const { return obstacle_; }
 
  private:
   // What is known of a partition's files.
@@ -78,16 +86,17 @@ class Reclaimer {
                  int64_t now_ms, const Disk& disk);
   Plan PlanMerge(const Partition& partition, const Disk& disk);
   Plan PlanMigration(const Partition& partition, const Disk& disk);
+  bool Postpone(std::string obstacle);
   // For a job that may free space.
   bool Fits(const Job& job, const Disk& disk);
 
   // Set at construction.
   Store* const store_;
   PartitionTable* const partitions_;
-  const ShardTable* const shards_;
+  const Horizons horizons_at_;
 
   std::map<std::string, Summary> summaries_;  // By the name of the family.
-  bool lacks_space_ = false;                  // Since the last rewrite.
+  std::string obstacle_;
 };
 
 }  // namespace trireme

@@ -2,26 +2,34 @@
 
 namespace trireme {
 
-RetentionClass ClassOfRetention(uint32_t hours) {
-  if (hours <= RetentionHoursOf(RetentionClass::kDay))
+StoredRetention StoredRetention::Of(absl::Duration retention) {
+  const absl::Duration rounded = absl::Ceil(retention, absl::Hours(1));
+  const int64_t seconds =
+      rounded == retention ? 0 : absl::ToInt64Seconds(retention);
+  return {static_cast<uint32_t>(absl::ToInt64Hours(rounded)),
+          static_cast<uint32_t>(seconds)};
+}
+
+RetentionClass ClassOfRetention(absl::Duration period) {
+  if (period <= LongestRetentionOf(RetentionClass::kDay))
     return RetentionClass::kDay;
-  if (hours <= RetentionHoursOf(RetentionClass::kWeek))
+  if (period <= LongestRetentionOf(RetentionClass::kWeek))
     return RetentionClass::kWeek;
   return RetentionClass::kYear;
 }
 
-uint32_t RetentionHoursOf(RetentionClass retention) {
+absl::Duration LongestRetentionOf(RetentionClass retention) {
   switch (retention) {
     case RetentionClass::kDay:
-      return 24;
+      return absl::Hours(24);
     case RetentionClass::kWeek:
-      return 7 * 24;
+      return absl::Hours(7 * 24);
     case RetentionClass::kYear:
     case RetentionClass::kKeptOfDay:
     case RetentionClass::kKeptOfWeek:
       break;
   }
-  return kRetentionHoursMax;
+  return kRetentionMax;
 }
 
 std::optional<RetentionClass> KeptIn(RetentionClass retention) {

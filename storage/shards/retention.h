@@ -7,12 +7,15 @@
 #include <cstdint>
 #include <optional>
 
+#include "absl/time/time.h"
 #include "storage/store/keys.h"
 
 namespace trireme {
 
-inline constexpr uint32_t kRetentionHoursMin = 24;
+inline constexpr uint32_t kRetentionHoursMin = 24;    // In Kinesis.
 inline constexpr uint32_t kRetentionHoursMax = 8760;  // 365 days.
+inline constexpr absl::Duration kRetentionMin = absl::Minutes(1);
+inline constexpr absl::Duration kRetentionMax = absl::Hours(kRetentionHoursMax);
 
 // How much longer than their retention records are kept: the stamps of
 // different groups may differ by that much.
@@ -24,12 +27,38 @@ constexpr bool EndedBefore(int64_t horizon_ms, uint64_t ended_s) {
   return static_cast<int64_t>(ended_s + 1) * 1000 + kExpirySlackMs < horizon_ms;
 }
 
-constexpr int64_t HoursToMs(uint32_t hours) { return hours * 3'600'000LL; }
+// Records that arrived before this have outlived the retention period.
+inline int64_t HorizonOf(absl::Duration retention, int64_t now_ms) {
+  return now_ms - absl::ToInt64Milliseconds(retention);
+}
+
+// A retention period as rows and commands have it
+// (proto/trireme/internal/command.proto).
+struct StoredRetention {
+  static StoredRetention Of(absl::Duration retention);
+  absl::Duration period() const {
+    return seconds != 0 ? absl::Seconds(seconds) : absl::Hours(hours);
+  }
+
+  uint32_t hours = 0;    // Rounded up.
+  uint32_t seconds = 0;  // 0 for whole hours.
+};
+template <typename Message>
+absl::Duration RetentionIn(const Message& message) {
+  return StoredRetention{message.retention_hours(), message.retention_seconds()}
+      .period();
+}
+template <typename Message>
+void WriteRetention(absl::Duration retention, Message* message) {
+  const StoredRetention stored = StoredRetention::Of(retention);
+  message->set_retention_hours(stored.hours);
+  message->set_retention_seconds(stored.seconds);
+}
 
 // Where new blocks of a stream with this retention go.
-RetentionClass ClassOfRetention(uint32_t hours);
+RetentionClass ClassOfRetention(absl::Duration period);
 // The longest retention that class is for.
-uint32_t RetentionHoursOf(RetentionClass retention);
+absl::Duration LongestRetentionOf(RetentionClass retention);
 // Where blocks go that outlive their partition, since the retention was raised
 // after they were written. Nothing: their partition stays.
 std::optional<RetentionClass> KeptIn(RetentionClass retention);

@@ -47,7 +47,11 @@ DeadBytes CountDead(const BlockIndex& index, const LogHorizons& horizons,
     }
     const int64_t overstay_ms =
         std::max(partition_ms, (now_ms - horizon_ms) / kOverstayShare);
-    dead.all += index.last_ms() < horizon_ms
+    // A trim need not advance, so waiting for it to pass the range is useless.
+    const bool is_trimmed =
+        range.first_ms < horizons.TrimOf(range.place.log.stream);
+    if (is_trimmed) dead.deleted += range.bytes;
+    dead.all += is_trimmed || index.last_ms() < horizon_ms
                     ? range.bytes
                     : ExpiredBytes(range, horizon_ms, overstay_ms);
     if (range.last_ms >= horizon_ms) dead.live_max += range.bytes;

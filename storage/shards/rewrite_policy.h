@@ -20,7 +20,7 @@ struct DeadBytes {
   // An estimate. It leaves out expired blocks whose neighbors expire soon, so
   // that a file is rewritten once and not for each of them.
   uint64_t all = 0;
-  uint64_t deleted = 0;  // The part that belongs to dropped logs of streams.
+  uint64_t deleted = 0;  // The part that users have deleted or trimmed.
   // No less than what a rewrite keeps.
   uint64_t live_max = 0;
   bool is_all_dead_by_next_sweep = true;

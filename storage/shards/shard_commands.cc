@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
+#include "storage/shards/retention.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -27,14 +28,14 @@ ShardDecision Open(const ShardTable& shards, GroupId group, LogIndex index,
     if (record.opened || record.dropped) continue;
     record.opened = true;
     record.created_s = shard.created_s();
-    record.retention_hours = command.retention_hours();
+    record.retention = RetentionIn(command);
     record.retention_change = command.retention_change();
     decision.changes.push_back({key, record});
   }
   return decision;
 }
 
-ShardDecision Drop(const ShardTable& shards, GroupId group,
+ShardDecision Drop(const ShardTable& shards, GroupId group, int64_t stamp_ms,
                    const v1::DropShardsCommand& command) {
   ShardDecision decision;
   for (const uint32_t shard : command.shards()) {
@@ -42,7 +43,20 @@ ShardDecision Drop(const ShardTable& shards, GroupId group,
     ShardRecord record = shards.Find(group, key).value_or(ShardRecord());
     if (record.dropped) continue;
     record.dropped = true;
+    record.dropped_ms = stamp_ms;
     decision.changes.push_back({key, record});
+  }
+  return decision;
+}
+
+ShardDecision Forget(const ShardTable& shards, GroupId group,
+                     const v1::ForgetLogsCommand& command) {
+  ShardDecision decision;
+  for (const v1::ForgetLogsCommand::Log& log : command.logs()) {
+    const ShardKey key{StreamId(log.stream_id()), ShardIndex(log.shard())};
+    const std::optional<ShardRecord> record = shards.Find(group, key);
+    if (record && record->dropped)
+      decision.changes.push_back({key, *record, /*is_removed=*/true});
   }
   return decision;
 }
@@ -56,7 +70,7 @@ ShardDecision SetRetention(const ShardTable& shards, GroupId group,
     if (!record || !record->exists()) continue;
     // One of a driver that was deposed may come late.
     if (command.change() < record->retention_change) continue;
-    record->retention_hours = command.retention_hours();
+    record->retention = RetentionIn(command);
     record->retention_change = command.change();
     decision.changes.push_back({key, *std::move(record)});
   }
@@ -131,6 +145,7 @@ bool IsShardCommand(const v1::Command& command) {
     case v1::Command::kClaimShards:
     case v1::Command::kImportProducers:
     case v1::Command::kRestoreShard:
+    case v1::Command::kForgetLogs:
       return true;
     default:
       return false;
@@ -139,12 +154,15 @@ bool IsShardCommand(const v1::Command& command) {
 
 ShardDecision DecideShardCommand(const ShardTable& shards,
                                  const Producers& producers, GroupId group,
-                                 LogIndex index, const v1::Command& command) {
+                                 LogIndex index, int64_t stamp_ms,
+                                 const v1::Command& command) {
   switch (command.command_case()) {
     case v1::Command::kOpenShards:
       return Open(shards, group, index, command.open_shards());
     case v1::Command::kDropShards:
-      return Drop(shards, group, command.drop_shards());
+      return Drop(shards, group, stamp_ms, command.drop_shards());
+    case v1::Command::kForgetLogs:
+      return Forget(shards, group, command.forget_logs());
     case v1::Command::kSealShards:
       return Seal(shards, producers, group, index, command.seal_shards());
     case v1::Command::kImportProducers:

@@ -35,7 +35,8 @@ bool IsShardCommand(const v1::Command& command);
 // group's log: the end of what it seals.
 ShardDecision DecideShardCommand(const ShardTable& shards,
                                  const Producers& producers, GroupId group,
-                                 LogIndex index, const v1::Command& command);
+                                 LogIndex index, int64_t stamp_ms,
+                                 const v1::Command& command);
 
 }  // namespace trireme
 

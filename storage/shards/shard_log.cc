@@ -46,7 +46,7 @@ absl::StatusOr<std::vector<Block>> ShardLog::Read(GroupId group, ShardKey shard,
     std::vector<Block> blocks;
     const auto copy = [&](const BlockView& block) {
       blocks.push_back({block.id.first, block.record_count, block.arrival_ms,
-                        std::string(block.batch)});
+                        std::string(block.batch), block.link});
       return true;
     };
     ASSIGN_OR_RETURN(const bool is_whole,

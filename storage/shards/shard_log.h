@@ -30,6 +30,7 @@ struct Block {
   uint32_t record_count = 0;
   int64_t arrival_ms = 0;  // Unix milliseconds; never decreases along a shard.
   std::string batch;       // See record.h; its checksum has been verified.
+  uint32_t link = kNoLink;
 
   Counter last() const { return first + record_count - 1; }
 };

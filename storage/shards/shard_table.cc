@@ -10,9 +10,8 @@ namespace trireme {
 
 // The retention of a log that a catch-up brought ahead is not known yet. A
 // queue needs its journal until it drops it, even after a long outage.
-uint32_t ShardRecord::KeptHours(const ShardKey& log) const {
-  return opened && log.stream < kFirstJournalStream ? retention_hours
-                                                    : kRetentionHoursMax;
+absl::Duration ShardRecord::KeptFor(const ShardKey& log) const {
+  return opened && log.stream < kFirstJournalStream ? retention : kRetentionMax;
 }
 
 ShardPlace ShardRecord::PlaceIn(RetentionClass retention) const {
@@ -49,7 +48,8 @@ std::string EncodeShardRecord(const ShardRecord& record) {
   row.set_last_arrival_ms(record.last_arrival_ms);
   if (record.end) row.set_end_counter(*record.end);
   row.set_dropped(record.dropped);
-  row.set_retention_hours(record.retention_hours);
+  row.set_dropped_ms(record.dropped_ms);
+  WriteRetention(record.retention, &row);
   row.set_retention_change(record.retention_change);
   row.set_restored(record.restored);
   row.set_imported(record.imported);
@@ -74,7 +74,8 @@ absl::StatusOr<ShardRecord> DecodeShardRecord(absl::string_view bytes) {
   record.last_arrival_ms = row.last_arrival_ms();
   if (row.has_end_counter()) record.end = row.end_counter();
   record.dropped = row.dropped();
-  record.retention_hours = row.retention_hours();
+  record.dropped_ms = row.dropped_ms();
+  record.retention = RetentionIn(row);
   record.retention_change = row.retention_change();
   record.restored = row.restored();
   record.imported = row.imported();
@@ -131,31 +132,45 @@ std::vector<ShardChange> ShardTable::List(GroupId group) const {
   return shards;
 }
 
-std::map<uint32_t, int64_t> ShardTable::NewestByRetention(
+std::map<absl::Duration, int64_t> ShardTable::NewestByRetention(
     RetentionClass retention) const {
-  std::map<uint32_t, int64_t> newest;
+  std::map<absl::Duration, int64_t> newest;
   absl::MutexLock lock(&mu_);
   for (const auto& [group, shards] : groups_) {
     for (const auto& [shard, record] : shards) {
       const ShardPlace place = record.PlaceIn(retention);
       if (place.until == 0 || record.dropped) continue;
-      const uint32_t hours = record.KeptHours(shard);
-      int64_t& last_ms = newest.try_emplace(hours, place.last_ms).first->second;
+      int64_t& last_ms = newest[record.KeptFor(shard)];
       last_ms = std::max(last_ms, place.last_ms);
     }
   }
   return newest;
 }
 
-LogHorizons ShardTable::HorizonsAt(int64_t now_ms) const {
-  LogHorizons horizons;
+std::vector<ShardKey> ShardTable::DroppedBefore(GroupId group, int64_t time_ms,
+                                                size_t count_max) const {
+  std::vector<ShardKey> logs;
+  {
+    absl::MutexLock lock(&mu_);
+    const auto found = groups_.find(group);
+    if (found == groups_.end()) return logs;
+    for (const auto& [shard, record] : found->second) {
+      if (record.dropped && record.dropped_ms < time_ms) logs.push_back(shard);
+    }
+  }
+  std::ranges::sort(logs);
+  logs.resize(std::min(logs.size(), count_max));
+  return logs;
+}
+
+LogHorizons ShardTable::HorizonsAt(int64_t now_ms,
+                                   const LogHorizons::Trims& trims) const {
+  LogHorizons horizons(trims);
   absl::MutexLock lock(&mu_);
   for (const auto& [group, shards] : groups_) {
     for (const auto& [shard, record] : shards) {
-      horizons.Set({group, shard},
-                   record.dropped
-                       ? LogHorizons::kAllIsDead
-                       : now_ms - HoursToMs(record.KeptHours(shard)));
+      if (!record.dropped)
+        horizons.Set({group, shard}, HorizonOf(record.KeptFor(shard), now_ms));
     }
   }
   return horizons;
@@ -165,8 +180,13 @@ void ShardTable::Publish(GroupId group, std::span<const ShardChange> changes) {
   if (changes.empty()) return;
   absl::MutexLock lock(&mu_);
   auto& shards = groups_[group];
-  for (const ShardChange& change : changes)
-    shards[change.shard] = change.record;
+  for (const ShardChange& change : changes) {
+    if (change.is_removed) {
+      shards.erase(change.shard);
+    } else {
+      shards[change.shard] = change.record;
+    }
+  }
 }
 
 }  // namespace trireme

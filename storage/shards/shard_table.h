@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "storage/base/ids.h"
 #include "storage/shards/shard_log.h"
 #include "storage/store/keys.h"
@@ -42,8 +43,10 @@ struct ShardRecord {
   std::optional<Counter> end;  // Sealed there.
   // False while only catch-up has brought blocks of it (FinishInstall opens).
   bool opened = false;
-  bool dropped = false;  // Stays, so that a late OpenShards cannot revive it.
-  uint32_t retention_hours = 24;
+  // The row stays for a day, so that a late OpenShards cannot revive the log.
+  bool dropped = false;
+  int64_t dropped_ms = 0;
+  absl::Duration retention = absl::Hours(24);
   uint32_t retention_change = 0;  // Which change of the stream made it so.
   // From a backup, with counters and times of its own.
   bool restored = false;
@@ -57,7 +60,7 @@ struct ShardRecord {
 
   bool exists() const { return opened && !dropped; }
   // How long this node keeps the blocks of the log, unless it is dropped.
-  uint32_t KeptHours(const ShardKey& log) const;
+  absl::Duration KeptFor(const ShardKey& log) const;
   // Until 0: never any.
   ShardPlace PlaceIn(RetentionClass retention) const;
   // Before its next block is written to `retention`.
@@ -70,6 +73,7 @@ struct ShardRecord {
 struct ShardChange {
   ShardKey shard;
   ShardRecord record;
+  bool is_removed = false;  // The row is deleted instead.
 };
 
 // The value of a shard's row. Decode gives DataLoss for what is not one.
@@ -84,8 +88,13 @@ class ShardTable {
   std::vector<ShardChange> List(GroupId group) const;
   // Who wants what a class of partitions holds: of all shards with the same
   // retention, when the newest block there arrived.
-  std::map<uint32_t, int64_t> NewestByRetention(RetentionClass retention) const;
-  LogHorizons HorizonsAt(int64_t now_ms) const;
+  std::map<absl::Duration, int64_t> NewestByRetention(
+      RetentionClass retention) const;
+  // Up to `count_max` logs of the group that were dropped before that time.
+  std::vector<ShardKey> DroppedBefore(GroupId group, int64_t time_ms,
+                                      size_t count_max) const;
+  // The caller must keep writers out, because a block without a row is dead.
+  LogHorizons HorizonsAt(int64_t now_ms, const LogHorizons::Trims& trims) const;
 
   void Publish(GroupId group, std::span<const ShardChange> changes);
 

@@ -43,11 +43,27 @@ absl::Status AddUnflushedBlocks(Store::Iterator& rows,
       rows.Seek(
           ShardBlocksKey(block->group, {wanted->first, ShardIndex(0)}).view());
     } else {
-      (*bytes)[stream] += ExpandedBlockBytes(rows.value());
+      StreamSizes::Size& size = (*bytes)[stream];
+      size.disk_bytes += rows.value().size();
+      if (ArrivalOfBlock(rows.value()) >= wanted->second.horizon_ms)
+        size.bytes += ExpandedBlockBytes(rows.value());
       rows.Next();
     }
   }
   return rows.status();
+}
+
+// Calls `take` with each share of the streams in the groups.
+template <typename Take>
+void ForEachShare(const BlockSizes& sizes, const StreamSizes::Streams& streams,
+                  const std::set<GroupId>& groups, Take take) {
+  for (const auto& [stream, lifetime] : streams) {
+    for (auto at = sizes.shares.lower_bound({stream, GroupId(0)});
+         at != sizes.shares.end() && at->first.first == stream; ++at) {
+      if (groups.contains(at->first.second))
+        take(stream, lifetime.horizon_ms, at->second);
+    }
+  }
 }
 
 }  // namespace
@@ -56,8 +72,9 @@ absl::StatusOr<StreamSizes::Bytes> StreamSizes::Measure(
     const Streams& streams, const std::set<GroupId>& groups,
     absl::FunctionRef<bool()> has_time) const {
   ForgetDroppedPartitions();
+  const uint64_t copy_steps = copy_steps_;
   Bytes total;
-  for (const auto& [stream, lifetime] : streams) total[stream] = 0;
+  for (const auto& [stream, lifetime] : streams) total[stream] = {};
   for (const auto& [name, partition] :
        PartitionsOfGroups(*partitions_, groups)) {
     if (!has_time())
@@ -66,15 +83,18 @@ absl::StatusOr<StreamSizes::Bytes> StreamSizes::Measure(
                      MeasurePartition(partition.family, streams, groups));
     for (const auto& [stream, lifetime] : streams) {
       const auto sum = total.find(stream);
-      if (sum == total.end() || partition.last_stamp_ms < lifetime.horizon_ms)
-        continue;
-      if (!found.complete && partition.last_stamp_ms >= lifetime.created_ms) {
+      if (sum == total.end()) continue;
+      sum->second.disk_bytes += found.bytes[stream].disk_bytes;
+      if (partition.last_stamp_ms < lifetime.horizon_ms) continue;
+      sum->second.bytes += found.bytes[stream].bytes;
+      if ((!found.complete && partition.last_stamp_ms >= lifetime.created_ms) ||
+          (found.untimed.contains(stream) &&
+           partition.first_stamp_ms < lifetime.horizon_ms))
         total.erase(sum);
-      } else {
-        sum->second += found.bytes[stream];
-      }
     }
   }
+  if (copy_steps % 2 != 0 || copy_steps != copy_steps_)
+    return absl::AbortedError("blocks are being copied to another partition");
   return total;
 }
 
@@ -83,6 +103,18 @@ absl::StatusOr<StreamSizes::PartitionBytes> StreamSizes::MeasurePartition(
     const std::set<GroupId>& groups) const {
   for (int attempt = 0; attempt < kSizeAttemptsMax; ++attempt) {
     ASSIGN_OR_RETURN(const std::shared_ptr<const Files> files, FilesOf(family));
+    // The cache has only totals. Few partitions have a horizon in their midst.
+    BlockSizes::Horizons horizons;
+    ForEachShare(
+        files->sizes, streams, groups,
+        [&](StreamId stream, int64_t horizon_ms, const auto& share) {
+          if (share.first_ms < horizon_ms && horizon_ms <= share.last_ms)
+            horizons[stream] = horizon_ms;
+        });
+    BlockSizes cut;
+    if (!horizons.empty()) {
+      ASSIGN_OR_RETURN(cut, store_->FlushedBlockSizes(*family, horizons));
+    }
     const auto unflushed = store_->NewUnflushedScan(family);
     // A flush between the two steps would hide its blocks from both.
     if (store_->FamilyVersion(*family) != files->version) continue;
@@ -90,14 +122,14 @@ absl::StatusOr<StreamSizes::PartitionBytes> StreamSizes::MeasurePartition(
     found.complete = files->sizes.complete;
     RETURN_IF_ERROR(
         AddUnflushedBlocks(*unflushed, streams, groups, &found.bytes));
-    const auto& flushed = files->sizes.bytes;
-    for (const auto& [stream, lifetime] : streams) {
-      for (auto at = flushed.lower_bound({stream, GroupId(0)});
-           at != flushed.end() && at->first.first == stream; ++at) {
-        if (groups.contains(at->first.second))
-          found.bytes[stream] += at->second;
-      }
-    }
+    ForEachShare(horizons.empty() ? files->sizes : cut, streams, groups,
+                 [&](StreamId stream, int64_t horizon_ms, const auto& share) {
+                   Size& size = found.bytes[stream];
+                   size.disk_bytes += share.disk_bytes;
+                   if (share.last_ms == BlockSizes::kUntimedMs)
+                     found.untimed.insert(stream);
+                   if (share.last_ms >= horizon_ms) size.bytes += share.bytes;
+                 });
     return found;
   }
   return absl::AbortedError("the files of a partition keep changing");

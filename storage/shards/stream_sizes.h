@@ -6,6 +6,7 @@
 #ifndef TRIREME_STORAGE_SHARDS_STREAM_SIZES_H_
 #define TRIREME_STORAGE_SHARDS_STREAM_SIZES_H_
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -31,20 +32,27 @@ class StreamSizes {
     int64_t horizon_ms = 0;  // Records that arrived earlier have expired.
   };
   using Streams = std::map<StreamId, Lifetime>;
-  using Bytes = std::map<StreamId, uint64_t>;
+  struct Size {
+    uint64_t bytes = 0;       // Of unexpired records, before compression.
+    uint64_t disk_bytes = 0;  // Of all that is stored, or about to be flushed.
+  };
+  using Bytes = std::map<StreamId, Size>;
 
   // Both must outlive the object.
   StreamSizes(const Store* store, const PartitionTable* partitions)
       : store_(store), partitions_(partitions) {}
 
-  // The bytes of the streams' blocks in `groups`. Expired records count until
-  // their whole partition is before the horizon. A stream is missing from the
+  // The bytes of the streams' blocks in `groups`. A stream is missing from the
   // result if it may have blocks in a file without counts. Blocks on the disk.
   // Errors: those of the store, and DeadlineExceeded once `has_time` is false;
   // a later call resumes from the cache.
   absl::StatusOr<Bytes> Measure(const Streams& streams,
                                 const std::set<GroupId>& groups,
                                 absl::FunctionRef<bool()> has_time) const;
+
+  // To be called before and after blocks are in two partitions. Measurements
+  // meanwhile fail with Aborted.
+  void NoteCopying() { ++copy_steps_; }
 
  private:
   struct Files {
@@ -55,6 +63,7 @@ class StreamSizes {
   struct PartitionBytes {
     Bytes bytes;
     bool complete = true;
+    std::set<StreamId> untimed;  // They have blocks in files of release 0.3.
   };
 
   absl::StatusOr<PartitionBytes> MeasurePartition(
@@ -67,6 +76,8 @@ class StreamSizes {
   // Set at construction.
   const Store* const store_;
   const PartitionTable* const partitions_;
+
+  std::atomic<uint64_t> copy_steps_ = 0;  // Odd during a copy.
 
   mutable absl::Mutex mu_;
   // By the name of the family.

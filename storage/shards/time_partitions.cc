@@ -294,8 +294,8 @@ TimePartitions::TakeSpare() {
 
 PartitionView TimePartitions::View(const Span& span) const {
   const Partition& partition = partitions_.at(span.number);
-  return {span.number, partition.family, partition.times.last_ms, span.last,
-          partition.index};
+  return {span.number, partition.family, partition.times.last_ms,
+          span.last,   partition.index,  partition.times.first_ms};
 }
 
 std::optional<PartitionView> TimePartitions::FirstFrom(GroupId group,

@@ -43,6 +43,7 @@ struct PartitionView {
   LogIndex last_index = 0;    // Of the group's newest block.
   // It may still list blocks that have been removed. Null: not known yet.
   std::shared_ptr<const BlockIndex> index;
+  int64_t first_stamp_ms = 0;  // Of any group's oldest block.
 };
 
 // When the blocks of a partition arrived: the oldest and the newest.

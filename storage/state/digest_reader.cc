@@ -177,16 +177,15 @@ absl::Status DigestReader::AddBlock(absl::string_view key,
   const ShardKey shard = id->shard;
   const auto record = shards_.find(shard);
   const auto horizon_ms = range_.horizons_ms.find(shard.stream);
-  if (horizon_ms == range_.horizons_ms.end() ||
-      (record != shards_.end() && record->second.dropped)) {
+  if (horizon_ms == range_.horizons_ms.end() || record == shards_.end() ||
+      record->second.dropped) {
     skip_to_ = ShardBlocksKey(group_, shard).PrefixEnd();
     return absl::OkStatus();
   }
   std::string expanded;
   ASSIGN_OR_RETURN(const BlockView block, ReadStoredBlock(key, row, &expanded));
   if (block.arrival_ms < horizon_ms->second) return absl::OkStatus();
-  if (record != shards_.end() && IsCopied(record->second, id->first))
-    return absl::OkStatus();
+  if (IsCopied(record->second, id->first)) return absl::OkStatus();
   Part(DigestKind::kRecords, shard).AddBlock(key, block);
   return absl::OkStatus();
 }

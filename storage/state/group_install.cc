@@ -38,6 +38,7 @@ std::string EncodeHeld(std::span<const ShardChange> shards) {
   std::string held;
   AppendLittle(kTransferVersion, &held);
   for (const ShardChange& shard : shards) {
+    if (shard.record.dropped) continue;
     AppendLittle(shard.shard.stream.value(), &held);
     AppendLittle(shard.shard.shard.value(), &held);
     AppendLittle(shard.record.next, &held);

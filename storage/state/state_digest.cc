@@ -51,7 +51,10 @@ void PartDigest::AddRow(absl::string_view key, absl::string_view row) {
 }
 
 void PartDigest::AddBlock(absl::string_view key, const BlockView& block) {
-  AddRow(key, block.value.substr(0, kBlockHeaderBytes));
+  // Without the link, which replicas begin to write at different entries.
+  const auto header =
+      MakeBlockHeader(key, block.record_count, block.arrival_ms, block.batch);
+  AddRow(key, absl::string_view(header.data(), header.size()));
   first = records == 0 ? block.id.first : std::min(first, block.id.first);
   last = std::max(last, block.last());
   records += block.record_count;

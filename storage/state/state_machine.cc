@@ -94,7 +94,7 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
     result.batches.back().follows = std::min(record->next, first);
     // An interrupted catch-up may have brought the block already.
     if (record->next > first || written.record_count == 0) continue;
-    const auto retention = ClassOfRetention(record->retention_hours);
+    const auto retention = ClassOfRetention(record->retention);
     record->GoOnIn(retention);
     record->next = first + written.record_count;
     record->last_arrival_ms = stamp_ms;
@@ -130,13 +130,14 @@ absl::Status StateMachine::PutBatches(
       partitions_->of(retention).Place(
           {entry.group, entry.index, entry.index, stamp_ms, stamp_ms, bytes},
           &batch_));
+  const bool links = catalog_.format_level() >= kRetentionFormatLevel;
   for (const AppliedBatch* applied : batches) {
     const ShardBatch& batch = applied->written;
     const Key key =
         BlockKey({entry.group, batch.shard, MakeCounter(entry.index, 0)});
-    const auto header =
-        MakeBlockHeader(key.view(), batch.record_count, stamp_ms, batch.batch,
-                        batch.is_compressed());
+    const auto header = MakeBlockHeader(
+        key.view(), batch.record_count, stamp_ms, batch.batch,
+        batch.is_compressed(), links ? LinkTo(applied->follows) : kNoLink);
     batch_.PutBlock(*family, {.key = key,
                               .header = {header.begin(), header.end()},
                               .records = batch.batch,
@@ -182,7 +183,8 @@ absl::StatusOr<ApplyResult> StateMachine::Execute(const CommittedEntry& entry,
     return ApplyClaims(entry.group, command.claim_shards(), stamp_ms);
   if (command.has_restore_shard() && !is_meta)
     return RestoreShard(entry, command.restore_shard(), stamp_ms);
-  if (IsShardCommand(command) && !is_meta) return ApplyToShards(entry, command);
+  if (IsShardCommand(command) && !is_meta)
+    return ApplyToShards(entry, command, stamp_ms);
   ApplyResult result;
   if (IsCatalogCommand(command) || IsShardCommand(command) ||
       command.has_consumer_groups() || command.has_tables()) {
@@ -223,10 +225,11 @@ ApplyResult StateMachine::ApplyToCatalog(LogIndex index,
 }
 
 ApplyResult StateMachine::ApplyToShards(const CommittedEntry& entry,
-                                        const v1::Command& command) {
+                                        const v1::Command& command,
+                                        int64_t stamp_ms) {
   ShardDecision decision =
       DecideShardCommand(shards_, producers_[entry.group.value()], entry.group,
-                         entry.index, command);
+                         entry.index, stamp_ms, command);
   for (const ShardChange& change : decision.changes)
     PutShard(entry.group, change);
   PutProducers(entry.group, std::move(decision.producers));
@@ -264,8 +267,12 @@ void StateMachine::BeginBatch() {
 }
 
 void StateMachine::PutShard(GroupId group, const ShardChange& change) {
-  batch_.Put(*store_->tables(), ShardStateKey({group, change.shard}).view(),
-             EncodeShardRecord(change.record));
+  const Key key = ShardStateKey({group, change.shard});
+  if (change.is_removed) {
+    batch_.Delete(*store_->tables(), key.view());
+  } else {
+    batch_.Put(*store_->tables(), key.view(), EncodeShardRecord(change.record));
+  }
   shard_changes_.push_back(change);
 }
 

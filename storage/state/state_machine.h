@@ -126,9 +126,20 @@ class StateMachine : public ReplicatedState {
   absl::Status KeepRaised(int64_t now_ms, uint64_t free_bytes = UINT64_MAX);
   // True when KeepRaised would move something.
   bool HasRaised(int64_t now_ms, uint64_t free_bytes = UINT64_MAX);
+  // Lets records be removed by the trims that the previous call found in the
+  // catalog. The delay gives other nodes' readers time to learn of a trim. True
+  // if more can be removed now.
+  bool AdoptTrims();
+  // See ShardTable.
+  std::vector<ShardKey> DroppedBefore(GroupId group, int64_t time_ms,
+                                      size_t count_max) const {
+    return shards_.DroppedBefore(group, time_ms, count_max);
+  }
   // One step of the Reclaimer. `disk.free` is what is free now.
   absl::StatusOr<bool> Reclaim(int64_t now_ms, Reclaimer::Disk disk,
                                Reclaimer::Confirm confirm);
+  // For the thread that calls Reclaim. See Reclaimer.
+  const std::string& reclaim_obstacle() const { return reclaimer_->obstacle(); }
   // What Apply has left for a moment in which nobody waits, as in Store.
   bool BlocksAreDue() const { return store_->BlocksAreDue(); }
   absl::Status WriteBlocks() { return store_->WriteBlocks(); }
@@ -190,7 +201,7 @@ class StateMachine : public ReplicatedState {
                              int64_t stamp_ms)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   ApplyResult ApplyToShards(const CommittedEntry& entry,
-                            const v1::Command& command)
+                            const v1::Command& command, int64_t stamp_ms)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   ApplyResult ApplyClaims(GroupId group, const v1::ClaimShardsCommand& command,
                           int64_t stamp_ms)
@@ -265,6 +276,7 @@ class StateMachine : public ReplicatedState {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   ShardRecord RecordOnceWritten(GroupId group, const ShardKey& shard) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  LogHorizons HorizonsAt(int64_t now_ms) ABSL_LOCKS_EXCLUDED(write_mu_);
   std::vector<TimePartitions::Expired> TakeExpired(int64_t now_ms)
       ABSL_LOCKS_EXCLUDED(write_mu_);
   absl::Status Drop(std::span<const TimePartitions::Expired> partitions);
@@ -341,6 +353,8 @@ class StateMachine : public ReplicatedState {
   uint32_t next_stream_id_ ABSL_GUARDED_BY(write_mu_) = 1;
   absl::flat_hash_map<GroupId, GroupInstall> installs_
       ABSL_GUARDED_BY(write_mu_);
+  LogHorizons::Trims trims_ ABSL_GUARDED_BY(write_mu_);
+  LogHorizons::Trims next_trims_ ABSL_GUARDED_BY(write_mu_);
   // Those of digests that are being made.
   std::vector<std::weak_ptr<StateWatch>> watches_ ABSL_GUARDED_BY(write_mu_);
 

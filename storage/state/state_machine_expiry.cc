@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
 #include "storage/shards/rewrite_policy.h"
@@ -19,13 +20,13 @@ namespace {
 constexpr size_t kCopyBytes = 4u << 20;
 
 // By any shard that has blocks in a partition of these times. `newest`: when
-// the newest block in partitions of its class arrived, by hours of retention.
-bool IsWanted(const std::map<uint32_t, int64_t>& newest,
+// the newest block in partitions of its class arrived, by retention period.
+bool IsWanted(const std::map<absl::Duration, int64_t>& newest,
               const PartitionTimes& times, int64_t now_ms) {
   return std::any_of(newest.begin(), newest.end(), [&](const auto& shards) {
-    const auto& [hours, last_ms] = shards;
+    const auto& [period, last_ms] = shards;
     return last_ms >= times.first_ms &&
-           times.last_ms >= now_ms - HoursToMs(hours);
+           times.last_ms >= HorizonOf(period, now_ms);
   });
 }
 
@@ -44,7 +45,7 @@ auto IsUnwanted(const ShardTable& shards, const LogHorizons& horizons,
 bool IsWanted(const ShardKey& shard, const ShardRecord& record,
               const PartitionTimes& times, int64_t now_ms) {
   if (record.dropped) return false;
-  return times.last_ms >= now_ms - HoursToMs(record.KeptHours(shard));
+  return times.last_ms >= HorizonOf(record.KeptFor(shard), now_ms);
 }
 
 // Blocks on their way from one partition to another, as they are stored.
@@ -106,8 +107,25 @@ ShardRecord StateMachine::RecordOnceWritten(GroupId group,
 
 // --- dropping ---
 
+bool StateMachine::AdoptTrims() {
+  LogHorizons::Trims newest;
+  for (const auto& stream : catalog_.List("", catalog_.stream_count())) {
+    if (stream->trimmed_until_ms > 0)
+      newest[stream->id] = stream->trimmed_until_ms;
+  }
+  absl::MutexLock lock(&write_mu_);
+  const bool has_changed = trims_ != next_trims_;
+  trims_ = std::exchange(next_trims_, std::move(newest));
+  return has_changed;
+}
+
+LogHorizons StateMachine::HorizonsAt(int64_t now_ms) {
+  absl::MutexLock lock(&write_mu_);
+  return shards_.HorizonsAt(now_ms, trims_);
+}
+
 bool StateMachine::HasExpired(int64_t now_ms) {
-  const LogHorizons horizons = shards_.HorizonsAt(now_ms);
+  const LogHorizons horizons = HorizonsAt(now_ms);
   return std::ranges::any_of(kRetentionClasses, [&](RetentionClass retention) {
     return partitions_->of(retention).Any(
         IsUnwanted(shards_, horizons, retention, now_ms));
@@ -118,7 +136,7 @@ std::vector<TimePartitions::Expired> StateMachine::TakeExpired(int64_t now_ms) {
   std::vector<TimePartitions::Expired> expired;
   // No writer meanwhile: what is in a partition is in the table of shards.
   absl::MutexLock lock(&write_mu_);
-  const LogHorizons horizons = shards_.HorizonsAt(now_ms);
+  const LogHorizons horizons = shards_.HorizonsAt(now_ms, trims_);
   for (const RetentionClass retention : kRetentionClasses) {
     const auto taken = partitions_->of(retention).TakeExpired(
         IsUnwanted(shards_, horizons, retention, now_ms));
@@ -160,7 +178,7 @@ absl::StatusOr<bool> StateMachine::Reclaim(int64_t now_ms, Reclaimer::Disk disk,
 std::optional<TimePartitions::Sealed> StateMachine::FindRaised(
     RetentionClass retention, int64_t now_ms, uint64_t free_bytes) {
   if (!KeptIn(retention)) return std::nullopt;
-  const int64_t cutoff_ms = now_ms - HoursToMs(RetentionHoursOf(retention));
+  const int64_t cutoff_ms = HorizonOf(LongestRetentionOf(retention), now_ms);
   absl::MutexLock lock(&write_mu_);
   auto oldest = partitions_->of(retention).OldestBefore(cutoff_ms);
   if (!oldest) return std::nullopt;
@@ -181,6 +199,8 @@ absl::Status StateMachine::KeepRaised(int64_t now_ms, uint64_t free_bytes) {
   for (const RetentionClass retention : kRetentionClasses) {
     const auto oldest = FindRaised(retention, now_ms, free_bytes);
     if (!oldest) continue;
+    stream_sizes_->NoteCopying();
+    const absl::Cleanup ends_copy = [this] { stream_sizes_->NoteCopying(); };
     RETURN_IF_ERROR(Copy(*oldest, *KeptIn(retention), now_ms));
     // The copies are on disk before the only other one goes.
     RETURN_IF_ERROR(Flush());
@@ -222,7 +242,7 @@ absl::Status StateMachine::CopyGroup(GroupId group,
     const ShardKey shard = first->shard;
     const std::string end = ShardBlocksKey(group, shard).PrefixEnd();
     const ShardRecord record =
-        shards_.Find(group, shard).value_or(ShardRecord());
+        shards_.Find(group, shard).value_or(ShardRecord{.dropped = true});
     if (!IsWanted(shard, record, partition.times, now_ms)) {
       rows->Seek(end);
       continue;
@@ -250,9 +270,10 @@ absl::Status StateMachine::WriteCopies(GroupId group, RetentionClass target,
     const BlockView& block = blocks[i];
     const ShardKey shard = block.id.shard;
     if (i + 1 < blocks.size() && blocks[i + 1].id.shard == shard) continue;
-    ShardRecord record = shards_.Find(group, shard).value_or(ShardRecord());
-    record.AddPlace({target, block.last() + 1, block.arrival_ms});
-    PutShard(group, {shard, std::move(record)});
+    std::optional<ShardRecord> record = shards_.Find(group, shard);
+    if (!record.has_value()) continue;  // It was forgotten meanwhile.
+    record->AddPlace({target, block.last() + 1, block.arrival_ms});
+    PutShard(group, {shard, *std::move(record)});
   }
   return WriteBatch(group);
 }

@@ -90,8 +90,9 @@ absl::Status StateMachine::Load() {
       std::make_unique<ShardLog>(store_.get(), partitions_.get(), &shards_);
   stream_sizes_ =
       std::make_unique<StreamSizes>(store_.get(), partitions_.get());
-  reclaimer_ =
-      std::make_unique<Reclaimer>(store_.get(), partitions_.get(), &shards_);
+  reclaimer_ = std::make_unique<Reclaimer>(
+      store_.get(), partitions_.get(),
+      [this](int64_t now_ms) { return HorizonsAt(now_ms); });
   return partitions_->PrepareNext();
 }
 

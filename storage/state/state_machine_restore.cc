@@ -108,22 +108,26 @@ absl::StatusOr<ApplyResult> StateMachine::RestoreShard(
     record.imported = command.imported();
     record.created_s = command.created_s();
     if (command.has_end_counter()) record.end = command.end_counter();
-    record.retention_hours = command.retention_hours();
+    record.retention = RetentionIn(command);
     record.retention_change = command.retention_change();
   }
   if (record.imported && command.has_end_counter())
     record.end = command.end_counter();
-  const RetentionClass retention = ClassOfRetention(record.retention_hours);
+  const RetentionClass retention = ClassOfRetention(record.retention);
   record.GoOnIn(retention);
   std::deque<std::string> values;  // That the blocks are views of.
   std::vector<BlockView> blocks;
+  const bool links = catalog_.format_level() >= kRetentionFormatLevel;
   for (const v1::RestoredBlock& block : command.blocks()) {
     // It came before, by this command or by a catch-up.
     if (block.first_counter() < record.next) continue;
     const BlockId id = {entry.group, shard, block.first_counter()};
-    const auto header =
-        MakeBlockHeader(BlockKey(id).view(), block.record_count(),
-                        block.arrival_ms(), block.batch());
+    // The backup's link also tells of expired blocks that were left out.
+    const uint32_t link =
+        block.link() != kNoLink ? block.link() : LinkTo(record.next);
+    const auto header = MakeBlockHeader(
+        BlockKey(id).view(), block.record_count(), block.arrival_ms(),
+        block.batch(), /*is_compressed=*/false, links ? link : kNoLink);
     values.push_back(absl::StrCat(
         absl::string_view(header.data(), header.size()), block.batch()));
     blocks.push_back({id, block.record_count(), block.arrival_ms(),

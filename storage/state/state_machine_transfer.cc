@@ -30,6 +30,18 @@ void HideBlocksBeyond(LogIndex index, std::vector<ShardChange>* shards) {
   }
 }
 
+// Whether the source has dropped one of our logs and removed its row since. An
+// interrupted transfer from a newer source may have brought logs that it has
+// yet to open.
+bool WasForgotten(const ShardChange& own, bool is_of_deleted_stream,
+                  const GroupInstall& install) {
+  const ShardRecord theirs = install.RecordOf(own.shard);
+  if (theirs.opened || theirs.dropped) return false;
+  return own.record.opened || own.record.dropped || is_of_deleted_stream ||
+         (!own.record.imported &&
+          CounterIndex(own.record.next) <= install.position().index);
+}
+
 }  // namespace
 
 // One that was added is known once the catalogue here tells of it.
@@ -110,7 +122,7 @@ absl::Status StateMachine::InstallBlocks(GroupId group,
     ShardRecord& record = at->second;
     if (block.id.first < record.next || record.dropped) continue;
     const ShardRecord source = install.RecordOf(block.id.shard);
-    const RetentionClass retention = ClassOfRetention(source.retention_hours);
+    const RetentionClass retention = ClassOfRetention(source.retention);
     record.imported = source.imported;
     record.GoOnIn(retention);
     record.next = block.last() + 1;
@@ -157,6 +169,13 @@ absl::Status StateMachine::FinishInstall(GroupId group,
 
 absl::Status StateMachine::InstallShards(GroupId group,
                                          const GroupInstall& install) {
+  for (ShardChange& own : shards_.List(group)) {
+    const StreamId stream = own.shard.stream;
+    const bool is_deleted =
+        stream.value() < next_stream_id_ && catalog_.Find(stream) == nullptr;
+    own.is_removed = WasForgotten(own, is_deleted, install);
+    if (own.is_removed) PutShard(group, own);
+  }
   for (const ShardChange& shard : install.shards()) {
     ShardChange merged = shard;
     // Where the source has its blocks is its own affair.

@@ -128,9 +128,9 @@ class ShardSource : public StateSource {
     for (const Block& block : blocks) {
       if (IsLater(shard, block.first)) break;
       const BlockId id = {group_, shard, block.first};
-      const auto header =
-          MakeBlockHeader(BlockKey(id).view(), block.record_count,
-                          block.arrival_ms, block.batch);
+      const auto header = MakeBlockHeader(
+          BlockKey(id).view(), block.record_count, block.arrival_ms,
+          block.batch, /*is_compressed=*/false, block.link);
       const std::string value = absl::StrCat(
           absl::string_view(header.data(), header.size()), block.batch);
       chunk->AddBlock({id, block.record_count, block.arrival_ms, {}, value});

@@ -15,6 +15,8 @@ namespace {
 constexpr uint8_t kBlockVersion = 1;
 constexpr uint8_t kCompressedBlockVersion = 2;
 constexpr size_t kCrcBytes = 4;
+constexpr size_t kArrivalOffset = 12;
+constexpr int kVersionBits = 8;
 
 absl::Status Damaged(const BlockId& id, absl::string_view what) {
   return absl::DataLossError(
@@ -29,16 +31,22 @@ uint8_t VersionOf(absl::string_view value) {
 
 }  // namespace
 
-std::array<char, kBlockHeaderBytes> MakeBlockHeader(absl::string_view key,
-                                                    uint32_t record_count,
-                                                    int64_t arrival_ms,
-                                                    absl::string_view batch,
-                                                    bool is_compressed) {
+uint32_t LinkTo(Counter end) {
+  constexpr uint32_t kPrime = 16'777'213;  // The largest of 24 bits.
+  // An interrupted catch-up may leave a log's end at the start of an entry.
+  if (end != 0 && CounterPosition(end) == 0) return kNoLink;
+  return end == 0 ? 1 : 2 + static_cast<uint32_t>(end % kPrime);
+}
+
+std::array<char, kBlockHeaderBytes> MakeBlockHeader(
+    absl::string_view key, uint32_t record_count, int64_t arrival_ms,
+    absl::string_view batch, bool is_compressed, uint32_t link) {
   std::array<char, kBlockHeaderBytes> header = {};
-  header[kCrcBytes] = static_cast<char>(is_compressed ? kCompressedBlockVersion
-                                                      : kBlockVersion);
+  const uint32_t version =
+      is_compressed ? kCompressedBlockVersion : kBlockVersion;
+  StoreLittle(link << kVersionBits | version, header.data() + kCrcBytes);
   StoreLittle(record_count, header.data() + 8);
-  StoreLittle(arrival_ms, header.data() + 12);
+  StoreLittle(arrival_ms, header.data() + kArrivalOffset);
   const absl::string_view rest(header.data() + kCrcBytes,
                                header.size() - kCrcBytes);
   StoreLittle(Crc32c(batch, Crc32c(rest, Crc32c(key))), header.data());
@@ -65,7 +73,8 @@ absl::StatusOr<StoredBlock> StoredBlock::Verify(absl::string_view key,
   BlockView block;
   block.id = *id;
   block.record_count = LoadLittle<uint32_t>(value.data() + 8);
-  block.arrival_ms = LoadLittle<int64_t>(value.data() + 12);
+  block.arrival_ms = ArrivalOfBlock(value);
+  block.link = LoadLittle<uint32_t>(value.data() + kCrcBytes) >> kVersionBits;
   block.batch = value.substr(kBlockHeaderBytes);
   block.value = value;
   // From here on the bytes are what somebody wrote, though perhaps a later
@@ -89,9 +98,9 @@ absl::StatusOr<BlockView> StoredBlock::Expand(std::string* buffer) const {
   BlockView block = stored;
   block.value = *buffer;
   block.batch = block.value.substr(kBlockHeaderBytes);
-  const auto header =
-      MakeBlockHeader(BlockKey(block.id).view(), block.record_count,
-                      block.arrival_ms, block.batch);
+  const auto header = MakeBlockHeader(
+      BlockKey(block.id).view(), block.record_count, block.arrival_ms,
+      block.batch, /*is_compressed=*/false, block.link);
   std::copy(header.begin(), header.end(), buffer->begin());
   return block;
 }
@@ -109,6 +118,11 @@ size_t ExpandedBlockBytes(absl::string_view value) {
     return value.size();
   return kBlockHeaderBytes +
          ExpandedBytes(value.substr(kBlockHeaderBytes)).value_or(0);
+}
+
+int64_t ArrivalOfBlock(absl::string_view value) {
+  if (value.size() < kBlockHeaderBytes) return 0;
+  return LoadLittle<int64_t>(value.data() + kArrivalOffset);
 }
 
 }  // namespace trireme

@@ -3,7 +3,7 @@
 // stand in another's place unnoticed (docs/internals/storage-format.md,
 // "Block").
 //
-//   block = crc32c u32 | version u8 | zero u8 u16 | record_count u32 |
+//   block = crc32c u32 | version u8 | link u24 | record_count u32 |
 //           arrival_ms i64 | batch
 // The version is 1, or 2 if the batch is compressed.
 // Integers are little-endian. crc32c is over the key, then all after itself.
@@ -23,12 +23,18 @@ namespace trireme {
 
 inline constexpr size_t kBlockHeaderBytes = 20;
 
+// A block's link is a hash of the counter at which the log ended before it, so
+// a reader can tell that it has missed records although counters have gaps.
+inline constexpr uint32_t kNoLink = 0;  // Before format level 4.
+uint32_t LinkTo(Counter end);
+
 // The header of the block with this key and batch.
 std::array<char, kBlockHeaderBytes> MakeBlockHeader(absl::string_view key,
                                                     uint32_t record_count,
                                                     int64_t arrival_ms,
                                                     absl::string_view batch,
-                                                    bool is_compressed = false);
+                                                    bool is_compressed = false,
+                                                    uint32_t link = kNoLink);
 
 // A verified block inside somebody else's bytes.
 struct BlockView {
@@ -37,7 +43,14 @@ struct BlockView {
   int64_t arrival_ms = 0;
   absl::string_view batch;
   absl::string_view value;  // All of it, as it is stored.
+  uint32_t link = kNoLink;
 
+  // Whether the log had records between `from` and this block. `from` is the
+  // counter of a record, or the one after it.
+  bool LeavesGapAfter(Counter from) const {
+    return from < id.first && link != kNoLink && link != LinkTo(0) &&
+           link != LinkTo(from);
+  }
   Counter last() const { return id.first + record_count - 1; }
 };
 
@@ -70,6 +83,8 @@ absl::StatusOr<BlockView> ReadStoredBlock(absl::string_view key,
 
 // The size of the expanded value, without verifying it.
 size_t ExpandedBlockBytes(absl::string_view value);
+// Its arrival time, without verifying it.
+int64_t ArrivalOfBlock(absl::string_view value);
 
 }  // namespace trireme
 

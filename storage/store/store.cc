@@ -230,6 +230,8 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(
 absl::Status Store::OpenDatabase(const StoreOptions& options) {
   write_buffer_bytes_ = options.write_buffer_bytes;
   compresses_ = options.compresses;
+  if (options.cache_holds_indexes)
+    chargeable_cache_bytes_ = options.cache_bytes;
   table_factory_ = MakeTableFactory(options);
   filters_ = std::make_shared<DeadBlockFilters>();
   files_ =
@@ -518,13 +520,14 @@ uint64_t Store::bytes_on_disk() const {
 }
 
 absl::StatusOr<BlockSizes> Store::FlushedBlockSizes(
-    const Family& family) const {
+    const Family& family, const BlockSizes::Horizons& horizons) const {
   rocksdb::TablePropertiesCollection files;
   RETURN_IF_ERROR(
       ToStatus(db_->GetPropertiesOfAllTables(family.handle_, &files)));
   BlockSizes sizes;
   for (const auto& [path, file] : files)
-    sizes.AddFile(file->user_collected_properties);
+    sizes.AddFile(file->user_collected_properties,
+                  file->data_size + file->index_size, horizons);
   return sizes;
 }
 

@@ -208,6 +208,9 @@ class Store {
   // The size of the largest result that fits even on a full disk.
   uint64_t reserve_for_rewrites() const;
   bool HasSnapshots() const;
+  // With StoreOptions::cache_holds_indexes, shrinks the cache by this much
+  // memory that its owner needs for indexes, down to a quarter of its size.
+  void ChargeCache(uint64_t bytes);
 
   // The batch is to be cleared before it is written again.
   absl::Status Write(Batch* batch);
@@ -246,7 +249,8 @@ class Store {
   uint64_t bytes_on_disk() const;
   uint64_t family_bytes_on_disk(const Family& family) const;
   // Reads the properties of each of the family's files.
-  absl::StatusOr<BlockSizes> FlushedBlockSizes(const Family& family) const;
+  absl::StatusOr<BlockSizes> FlushedBlockSizes(
+      const Family& family, const BlockSizes::Horizons& horizons = {}) const;
   // Changes with every flush and compaction of the family.
   uint64_t FamilyVersion(const Family& family) const;
 
@@ -273,6 +277,7 @@ class Store {
   std::shared_ptr<StoreFiles> files_;
   uint64_t write_buffer_bytes_ = 0;
   bool compresses_ = false;
+  uint64_t chargeable_cache_bytes_ = 0;
   std::shared_ptr<rocksdb::TableFactory> table_factory_;
   std::shared_ptr<DeadBlockFilters> filters_;
   std::shared_ptr<FlushWatch> flush_watch_;

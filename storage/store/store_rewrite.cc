@@ -1,7 +1,9 @@
 // Store's operations on the single files of a time partition
 // (docs/internals/decisions/0022-reclaiming-space.md).
+#include <rocksdb/cache.h>
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
+#include <rocksdb/table.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -84,6 +86,13 @@ absl::Status Store::Rewrite(const Family& family,
 
 uint64_t Store::reserve_for_rewrites() const {
   return files_->reserve_for_rewrites();
+}
+
+void Store::ChargeCache(uint64_t bytes) {
+  const uint64_t whole = chargeable_cache_bytes_;
+  if (whole == 0) return;
+  table_factory_->GetOptions<rocksdb::BlockBasedTableOptions>()
+      ->block_cache->SetCapacity(whole - std::min(bytes, whole / 4 * 3));
 }
 
 bool Store::HasSnapshots() const {

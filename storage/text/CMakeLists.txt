@@ -1,5 +1,6 @@
 # Text from outside, for the server and the command line alike.
 add_library(trireme_text STATIC
+  byte_size.cc
   closest_word.cc
   csv_reader.cc
   line_reader.cc

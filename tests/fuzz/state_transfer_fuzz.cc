@@ -45,7 +45,7 @@ std::string ShardRow(Input& input) {
   record.last_arrival_ms = static_cast<int64_t>(input.Number());
   if (!input.Mostly(4)) record.end = input.Number();
   record.dropped = !input.Mostly(4);
-  record.retention_hours = static_cast<uint32_t>(input.Number());
+  record.retention = absl::Seconds(static_cast<uint32_t>(input.Number()));
   record.opened = input.Mostly(4);
   return EncodeShardRecord(record);
 }
@@ -56,7 +56,7 @@ std::string StreamRow(Input& input) {
   stream.name = std::string(1, static_cast<char>('a' + input.Below(3)));
   stream.status = static_cast<StreamStatus>(1 + input.Below(4));
   stream.created = absl::FromUnixMillis(static_cast<int64_t>(input.Number()));
-  stream.retention_hours = static_cast<uint32_t>(input.Number());
+  stream.retention = absl::Seconds(static_cast<uint32_t>(input.Number()));
   const uint64_t shards = 1 + input.Below(2);
   for (uint64_t i = 0; i < shards; ++i) {
     Shard& shard = stream.shards.emplace_back();

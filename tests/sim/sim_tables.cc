@@ -85,8 +85,9 @@ void ApplyToShards(const SimEntryPlace& place, const v1::Command& command,
   for (const auto& [shard, record] : tables->shards)
     all.push_back({shard, record});
   shards.Publish(place.group, all);
-  ShardDecision decision = DecideShardCommand(
-      shards, tables->producers, place.group, place.index, command);
+  ShardDecision decision =
+      DecideShardCommand(shards, tables->producers, place.group, place.index,
+                         place.stamp_ms, command);
   result->status = std::move(decision.status);
   result->reply = std::move(decision.reply);
   for (ShardChange& change : decision.changes) {

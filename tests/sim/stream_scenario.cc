@@ -240,7 +240,7 @@ std::string StreamScenario::ExpectOfStream(const Words& words) {
   } else if (words[1] == "extents") {
     for (const Shard& shard : stream->shards) actual += shard.Extents().size();
   } else if (words[1] == "retention") {
-    actual = stream->retention_hours;
+    actual = stream->retention_hours();
   } else {
     return "not an expectation";
   }

@@ -423,7 +423,7 @@ void StreamSim::CheckExtent(const Stream& stream, const Shard& shard,
   if (end) end = extent.InShard(*end);
   if (end != (extent.end > 0 ? extent.end : shard.end))
     history.Fail("catalogue", name + " has two ends");
-  if (log->second.retention_hours != stream.retention_hours)
+  if (log->second.retention != stream.retention)
     history.Fail("catalogue", name + " has another retention");
 }
 

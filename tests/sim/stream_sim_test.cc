@@ -45,7 +45,7 @@ const Change kChanges[] = {
      [](const Stream* s) { return s->open.size() == 4; }},
     {"RaiseRetention",
      [](const Stream* s) { return RetentionCommand(*s, 100); },
-     [](const Stream* s) { return s->retention_hours == 100; }},
+     [](const Stream* s) { return s->retention_hours() == 100; }},
 };
 
 // Runs the change with the kill; how many proposals its driver made.

@@ -313,6 +313,8 @@ class FunctionWorker {
   }
 
   void OnError(absl::string_view shard, const absl::Status& status) {
+    if (client::Reason(status) == client::kRecordsSkipped)
+      return Log(shard, client::kRecordsSkippedText);
     // The batches' own errors only repeat what the function has logged.
     const bool is_paused = absl::IsUnavailable(status) &&
                            client::FailedCall(status).empty() && !shard.empty();

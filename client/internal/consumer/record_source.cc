@@ -23,6 +23,11 @@ absl::Duration TimeTo(absl::Time until) {
   return std::clamp(until - absl::Now(), absl::ZeroDuration(), absl::Hours(24));
 }
 
+absl::Status RecordsSkipped() {
+  return MakeError(absl::StatusCode::kOutOfRange, kRecordsSkipped, "",
+                   kRecordsSkippedText);
+}
+
 class PushSource : public RecordSource {
  public:
   PushSource(Client& client, const ShardStart& start, size_t bytes_max)
@@ -32,7 +37,10 @@ class PushSource : public RecordSource {
     options.shard_id = start.shard_id;
     options.from = start.from;
     options.consumer_arn = start.consumer_arn;
-    options.on_event = [this](const v1::SubscribeToShardEvent& event) {
+    options.on_event = [this, on_error = start.on_error](
+                           const v1::SubscribeToShardEvent& event) {
+      if (event.skipped_expired_records() && on_error)
+        on_error(RecordsSkipped());
       Add(event);
     };
     options.on_end = [this](const absl::Status& status) { End(status); };
@@ -151,6 +159,8 @@ class PollSource : public RecordSource {
       return std::nullopt;
     }
     backoff_.Reset();
+    if (read->skipped_expired_records() && on_error_)
+      on_error_(RecordsSkipped());
     const bool more = !read->records().empty() || reader_.at_end();
     next_poll_ = more ? absl::InfinitePast() : absl::Now() + idle_interval_;
     RecordPage page;

@@ -306,6 +306,11 @@ absl::StatusOr<v1::StreamDescriptionSummary> Client::DescribeStreamSummary(
     absl::string_view name) {
   v1::DescribeStreamSummaryRequest request;
   request.set_stream_name(std::string(name));
+  return DescribeStreamSummary(request);
+}
+
+absl::StatusOr<v1::StreamDescriptionSummary> Client::DescribeStreamSummary(
+    const v1::DescribeStreamSummaryRequest& request) {
   v1::DescribeStreamSummaryResponse response;
   CLIENT_RETURN_IF_ERROR(Call("DescribeStreamSummary", Repeat::kFreely,
                               &v1::Streams::Stub::DescribeStreamSummary,

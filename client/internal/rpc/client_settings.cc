@@ -27,6 +27,25 @@ absl::Status Client::UpdateMaxRecordSize(absl::string_view name, int kib) {
               &v1::Streams::Stub::UpdateMaxRecordSize, request, &response);
 }
 
+absl::Status Client::UpdateStreamRetention(
+    const v1::UpdateStreamRetentionRequest& request) {
+  v1::UpdateStreamRetentionResponse response;
+  return Call("UpdateStreamRetention", Repeat::kFreely,
+              &v1::Streams::Stub::UpdateStreamRetention, request, &response);
+}
+
+absl::StatusOr<v1::TrimStreamResponse> Client::TrimStream(
+    absl::string_view name, absl::Time before) {
+  v1::TrimStreamRequest request;
+  request.set_stream_name(std::string(name));
+  *request.mutable_before() = FromTime(before).timestamp();
+  v1::TrimStreamResponse response;
+  CLIENT_RETURN_IF_ERROR(Call("TrimStream", Repeat::kFreely,
+                              &v1::Streams::Stub::TrimStream, request,
+                              &response));
+  return response;
+}
+
 absl::StatusOr<std::vector<v1::ScalingDecision>> Client::ListScalingDecisions(
     absl::string_view name) {
   v1::ListScalingDecisionsRequest request;

@@ -92,5 +92,24 @@ TEST_F(ClusterClockTest, PeersThatFellSilentGoOnCounting) {
   EXPECT_EQ(clock_.WallNow(), start_ + absl::Hours(5));
 }
 
+TEST_F(ClusterClockTest, OfTwoClocksTheLaterStampsRecords) {
+  clock_.OnPeerTime(kPeer, start_ + absl::Hours(48));
+  EXPECT_EQ(clock_.ArrivalNow(), start_ + absl::Hours(48));
+  clock_.OnPeerTime(kPeer, start_ + absl::Hours(24 * 365));
+  EXPECT_EQ(clock_.ArrivalNow(), std::nullopt);
+  clock_.OnPeerTime(kOtherPeer, start_);
+  EXPECT_EQ(clock_.ArrivalNow(), start_);
+}
+
+TEST_F(ClusterClockTest, OnlyAWrongClockHasAnOffset) {
+  EXPECT_EQ(clock_.OffsetOf(kPeer), std::nullopt);
+  HearBoth();
+  clock_.OnPeerTime(kOtherPeer, start_ - absl::Minutes(2));
+  own_.Advance(absl::Hours(1));
+  EXPECT_EQ(clock_.own_offset(), absl::ZeroDuration());
+  EXPECT_EQ(clock_.OffsetOf(kPeer), absl::ZeroDuration());
+  EXPECT_EQ(clock_.OffsetOf(kOtherPeer), -absl::Minutes(2));
+}
+
 }  // namespace
 }  // namespace trireme

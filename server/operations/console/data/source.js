@@ -75,6 +75,10 @@ export class Source {
       if (hasStatus(error, 401, 403, 404)) this.value = undefined;
       // Repeating a denied call would only fill the audit log.
       this.waitMs = hasStatus(error, 401, 403) ? Infinity : RETRY_MS;
+      // Polling faster than usual would use up the rate that programs need.
+      if (hasStatus(error, 429) && this.periodMs < Infinity) {
+        this.waitMs = Math.max(this.periodMs, RETRY_MS);
+      }
     }
     if (this.waitMs < Infinity) {
       pause(this.waitMs).then(() => isCurrent() ? this.refresh() : undefined);

@@ -23,11 +23,22 @@ TEST_F(CliTest, AStreamIsCreatedWithARetentionPeriod) {
 }
 
 TEST_F(CliTest, AnInvalidRetentionPeriodCreatesNoStream) {
-  for (const char* period : {"48", "23h", "366d", "30h30m", "week", "inf"}) {
+  for (const char* period : {"48", "59s", "366d", "90.5s", "week", "inf"}) {
     EXPECT_EQ(Run({"stream", "create", "s", "--retention", period}), kExitUsage)
         << period;
   }
   EXPECT_EQ(fake_.calls("CreateStream"), 0);
+}
+
+TEST_F(CliTest, AnInvalidSizeLimitOrTrimTimeIsAUsageError) {
+  for (const char* size : {"0", "1000", "-1GB", "10%", "large"}) {
+    EXPECT_EQ(Run({"stream", "create", "s", "--max-size", size}), kExitUsage)
+        << size;
+  }
+  EXPECT_EQ(Run({"stream", "update-retention", "s"}), kExitUsage);
+  EXPECT_EQ(Run({"stream", "trim", "s"}), kExitUsage);
+  EXPECT_EQ(Run({"stream", "trim", "s", "--before", "soon"}), kExitUsage);
+  EXPECT_THAT(err_, HasSubstr("'soon' is not a time"));
 }
 
 TEST_F(CliTest, ARetentionPeriodThatWasNotSetIsReportedWithItsRemedy) {
@@ -47,7 +58,7 @@ TEST_F(CliTest, ARetentionPeriodThatWasNotSetIsReportedWithItsRemedy) {
 TEST_F(CliTest, UsageThatTheServerDoesNotReportIsNotShownAsZero) {
   MakeStream();
   ASSERT_EQ(Run({"stream", "list"}), kExitOk);
-  EXPECT_THAT(out_, ::testing::ContainsRegex("Z +- +- +-\n"));
+  EXPECT_THAT(out_, ::testing::ContainsRegex("Z +- +- +- +-\n"));
   ASSERT_EQ(Run({"stream", "list", "--output", "json"}), kExitOk);
   EXPECT_FALSE(Json::parse(out_)["StreamSummaries"][0].contains("SizeBytes"));
 }

@@ -26,6 +26,7 @@
 #include "server/broker/reshard_operations.h"
 #include "server/broker/stream_operations.h"
 #include "server/broker/subscribe_operations.h"
+#include "server/cluster/upgrade.h"
 #include "server/encryption/data_keys.h"
 #include "server/inspection/stream_history.h"
 #include "server/leader/stream_lifecycle.h"
@@ -307,6 +308,11 @@ class TestNode {
     return std::move(**answer.value);
   }
 
+  // Enables the newest format level.
+  void FinishUpgrade() {
+    broker.upgrade().Finish(
+        kTimeout, [](const absl::Status& status) { EXPECT_OK(status); });
+  }
   absl::Status Create(const std::string& name, int shards, int record_kib = 0) {
     absl::Status status = absl::InternalError("not answered");
     broker.streams().CreateStream({name, shards, record_kib}, kTimeout,
@@ -330,6 +336,19 @@ class TestNode {
                                  [&](absl::Status got) { status = got; });
     Settle();
     return status;
+  }
+  absl::Status UpdateRetention(const UpdateRetentionRequest& request) {
+    absl::Status status = absl::InternalError("not answered");
+    broker.retention().Update(request, kTimeout,
+                              [&](absl::Status got) { status = got; });
+    Settle();
+    return status;
+  }
+  absl::StatusOr<absl::Time> Trim(const std::string& stream,
+                                  absl::Time before) {
+    Answer<absl::Time> answer;
+    broker.retention().Trim({{stream}, before}, kTimeout, answer.Callback());
+    return Take(answer);
   }
   absl::StatusOr<PutResult> Put(const std::string& stream,
                                 const std::string& key, const std::string& data,

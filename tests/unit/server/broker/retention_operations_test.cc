@@ -1,7 +1,9 @@
 #include "server/broker/retention_operations.h"
 
 #include "gmock/gmock.h"
+#include "storage/catalog/catalog_tables.h"
 #include "tests/unit/server/broker/broker_fixture.h"
+#include "tests/unit/server/reading/subscription_sink.h"
 
 namespace trireme {
 namespace {
@@ -52,11 +54,11 @@ class RetentionOperationsTest : public ::testing::Test {
 TEST_F(RetentionOperationsTest, ARaiseIsUpdatingUntilTheShardsKnow) {
   ASSERT_OK(Increase(100));
   EXPECT_EQ(Found()->status, StreamStatus::kUpdating);
-  EXPECT_EQ(Found()->retention_hours, 24u);
+  EXPECT_EQ(Found()->retention_hours(), 24u);
   EXPECT_THAT(std::string(Increase(200).message()), HasSubstr("UPDATING"));
   node_.Settle();
   EXPECT_EQ(Found()->status, StreamStatus::kActive);
-  EXPECT_EQ(Found()->retention_hours, 100u);
+  EXPECT_EQ(Found()->retention_hours(), 100u);
   // The same again is no change.
   ASSERT_OK(Increase(100));
   EXPECT_EQ(Found()->status, StreamStatus::kActive);
@@ -100,7 +102,7 @@ TEST_F(RetentionOperationsTest, ANewMetaLeaderFinishesTheChange) {
   node_.lifecycle.RunOnce();
   node_.Settle();
   EXPECT_EQ(Found()->status, StreamStatus::kActive);
-  EXPECT_EQ(Found()->retention_hours, 48u);
+  EXPECT_EQ(Found()->retention_hours(), 48u);
 }
 
 TEST_F(RetentionOperationsTest, WrongPeriodsAreRefused) {
@@ -126,6 +128,157 @@ TEST_F(RetentionOperationsTest, WrongPeriodsAreRefused) {
           "IncreaseRetentionPeriod API.");
   absl::Status unknown = Increase(48, "none");
   EXPECT_EQ(ReasonOf(unknown), ErrorReason::kResourceNotFound);
+}
+
+TEST_F(RetentionOperationsTest, TheNewControlsWaitForAllNodes) {
+  node_.replicas.known[2].report.format_level = 3;
+  EXPECT_THAT(node_.UpdateRetention({{"s"}, absl::Hours(1)}).message(),
+              HasSubstr("upgrade that node"));
+  EXPECT_THAT(node_.Trim("s", node_.clock.WallNow()).status().message(),
+              HasSubstr("upgrade that node"));
+}
+
+TEST_F(RetentionOperationsTest, APeriodOfSecondsIsExactAndSurvivesARestart) {
+  ASSERT_OK(node_.UpdateRetention({{"s"}, absl::Seconds(90)}));
+  ASSERT_OK(node_.Put("s", "a", "brief"));
+  node_.Advance(absl::Seconds(89));
+  EXPECT_THAT(ReadFromHorizon(), ElementsAre("brief"));
+  node_.Advance(absl::Seconds(2));
+  EXPECT_THAT(ReadFromHorizon(), IsEmpty());
+  EXPECT_EQ(Found()->retention_hours(), 1u);
+  EXPECT_EQ(DecodeStream(EncodeStream(*Found())).value()->retention,
+            absl::Seconds(90));
+  ASSERT_OK(Increase(24));
+  node_.Settle();
+  EXPECT_EQ(Found()->retention, absl::Hours(24));
+  EXPECT_THAT(ReadFromHorizon(), IsEmpty());
+}
+
+TEST_F(RetentionOperationsTest, WrongSettingsChangeNothing) {
+  const auto error_of = [&](UpdateRetentionRequest request) {
+    request.stream.name = "s";
+    const absl::Status status = node_.UpdateRetention(request);
+    EXPECT_EQ(ReasonOf(status), ErrorReason::kInvalidArgument);
+    return std::string(status.message());
+  };
+  EXPECT_THAT(error_of({}), HasSubstr("changes nothing"));
+  EXPECT_THAT(error_of({.period = absl::Seconds(59)}),
+              HasSubstr("is 59 seconds; it must be from 60"));
+  EXPECT_THAT(error_of({.period = absl::Hours(8761)}), HasSubstr("365 days"));
+  EXPECT_THAT(error_of({.period = absl::Hours(1), .size_limit_bytes = 1000}),
+              HasSubstr("is 1000 bytes; it must be from 1 MiB"));
+  EXPECT_EQ(Found()->retention, absl::Hours(24));
+}
+
+TEST_F(RetentionOperationsTest,
+       ATrimRemovesOnlyEarlierRecordsAndNeverGoesBack) {
+  const absl::Time start = node_.clock.WallNow();
+  for (const char* data : {"0", "1", "2"}) {
+    ASSERT_OK(node_.Put("s", "a", data));
+    node_.Advance(absl::Milliseconds(1));
+  }
+  ASSERT_OK(node_.Trim("s", start + absl::Milliseconds(1)));
+  EXPECT_THAT(ReadFromHorizon(), ElementsAre("1", "2"));
+  ASSERT_OK(node_.Trim("s", start - absl::Hours(1)));
+  ASSERT_OK(Increase(100));
+  node_.Settle();
+  EXPECT_THAT(ReadFromHorizon(), ElementsAre("1", "2"));
+}
+
+TEST_F(RetentionOperationsTest, ATrimNeverHidesARecordThatIsPutAfterIt) {
+  const absl::Time now = node_.clock.WallNow();
+  EXPECT_EQ(ReasonOf(node_.Trim("s", now + absl::Hours(1)).status()),
+            ErrorReason::kInvalidArgument);
+  EXPECT_EQ(node_.Trim("s", now + absl::Seconds(20)).value(), now);
+  // The groups' leaders have a slower clock than the node that is asked.
+  node_.Advance(absl::Seconds(10));
+  node_.replicas.when_applied = [&] {
+    node_.clock.JumpWall(-absl::Seconds(1));
+  };
+  const absl::StatusOr<absl::Time> trimmed =
+      node_.Trim("s", node_.clock.WallNow());
+  EXPECT_EQ(trimmed.value(), now + absl::Seconds(9));
+}
+
+TEST_F(RetentionOperationsTest, ATrimFailsIfAGroupCannotBeReached) {
+  ASSERT_OK(node_.Put("s", "a", "stays"));
+  node_.Advance(absl::Seconds(1));
+  node_.replicas.refuse_with = {MakeError(ErrorReason::kNoLeader, "no leader")};
+  EXPECT_EQ(ReasonOf(node_.Trim("s", node_.clock.WallNow()).status()),
+            ErrorReason::kNoLeader);
+  EXPECT_THAT(ReadFromHorizon(), ElementsAre("stays"));
+}
+
+// The records "0" to "3" are a second apart, with other entries between them.
+class SkippedRecordsTest : public RetentionOperationsTest {
+ protected:
+  SkippedRecordsTest() {
+    node_.FinishUpgrade();
+    node_.CreateActive("other", 2);
+    for (const char* data : {"0", "1", "2", "3"}) {
+      numbers_.push_back(node_.Put("s", "a", data)->sequence_number);
+      for (const char* key : {"a", "b", "c"})
+        EXPECT_OK(node_.Put("other", key, "x"));
+      node_.Advance(absl::Seconds(1));
+    }
+  }
+
+  bool Skips(ShardIteratorType type, const std::string& number = "",
+             std::optional<absl::Time> time = std::nullopt) {
+    const std::string iterator =
+        node_.Iterator("s", "0", type, number, time).value();
+    return node_.Get(iterator).value().skipped_expired;
+  }
+  bool SkipsAfter(size_t record) {
+    return Skips(ShardIteratorType::kAfterSequenceNumber, numbers_[record]);
+  }
+
+  const absl::Time start_ = node_.clock.WallNow();
+  std::vector<std::string> numbers_;
+};
+
+TEST_F(SkippedRecordsTest, OnlyAReaderThatMissesARecordIsTold) {
+  EXPECT_FALSE(SkipsAfter(0));
+  ASSERT_OK(node_.Trim("s", start_ + absl::Seconds(2)));
+  EXPECT_TRUE(SkipsAfter(0));
+  EXPECT_TRUE(Skips(ShardIteratorType::kAtSequenceNumber, numbers_[1]));
+  EXPECT_FALSE(SkipsAfter(1));
+  EXPECT_FALSE(Skips(kTrimHorizon));
+  EXPECT_FALSE(Skips(ShardIteratorType::kAtTimestamp, "", start_));
+  EXPECT_EQ(node_.broker.traffic().Read().streams.at(Found()->id).out.skips,
+            2u);
+}
+
+TEST_F(SkippedRecordsTest, AReaderIsToldOnceAfterAllHasExpired) {
+  node_.Advance(absl::Hours(30));
+  ASSERT_OK(node_.replica.state().DropExpired(
+      absl::ToUnixMillis(node_.clock.WallNow())));
+  EXPECT_FALSE(SkipsAfter(3));
+  const auto first = node_.Get(*node_.Iterator(
+      "s", "0", ShardIteratorType::kAfterSequenceNumber, numbers_[2]));
+  EXPECT_TRUE(first.value().skipped_expired);
+  ASSERT_OK(node_.Put("s", "a", "new"));
+  const auto second = node_.Get(first->next_shard_iterator);
+  EXPECT_THAT(DataOf(second.value().records), ElementsAre("new"));
+  EXPECT_FALSE(second->skipped_expired);
+  EXPECT_TRUE(SkipsAfter(2));
+}
+
+TEST_F(SkippedRecordsTest, ASubscriberIsToldToo) {
+  ASSERT_OK(node_.Trim("s", start_ + absl::Seconds(2)));
+  Sink sink;
+  const auto subscription = node_.broker.subscriptions().Subscribe(
+      {{"s", ""},
+       "0",
+       {ShardIteratorType::kAfterSequenceNumber, numbers_[0], std::nullopt}},
+      TestNode::kTimeout, &sink);
+  node_.Settle();
+  ASSERT_EQ(sink.events.size(), 1u);
+  EXPECT_TRUE(sink.events[0].skipped_expired);
+  EXPECT_THAT(DataOf(sink.events[0]), ElementsAre("2", "3"));
+  sink.writing = false;
+  subscription.value()->OnWritten(false);
+  node_.Settle();
 }
 
 }  // namespace

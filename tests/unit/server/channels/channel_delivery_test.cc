@@ -196,6 +196,54 @@ TEST_F(ChannelDeliveryTest, AnUncountedBacklogIsNoticedWhenItHasExpired) {
   EXPECT_EQ(Progress().expired, 1U);
 }
 
+TEST_F(ChannelDeliveryTest, RecordsAreDeliveredBeforeAShortRetentionEnds) {
+  channel_.row.set_freshness_s(300);
+  Start();
+  ASSERT_OK(node_.UpdateRetention({{"s"}, absl::Minutes(1)}));
+  Put("1");
+  StepAfter(absl::Seconds(14));
+  EXPECT_EQ(Delivered(), "");
+  StepAfter(absl::Seconds(2));
+  EXPECT_EQ(Delivered(), "1\n");
+}
+
+TEST_F(ChannelDeliveryTest, RecordsThatWereTrimmedBeforeDeliveryAreReported) {
+  node_.FinishUpgrade();
+  Start();
+  Put("1");
+  StepAfter(absl::Seconds(5));
+  Put("2");
+  node_.Advance(absl::Seconds(1));
+  ASSERT_OK(node_.Trim("s", node_.clock.WallNow()));
+  Put("3");
+  StepAfter(absl::Seconds(5));
+  EXPECT_EQ(Progress().delivered, 2U);
+  EXPECT_EQ(Progress().expired, 1U);
+}
+
+TEST_F(ChannelDeliveryTest, ThePositionOfAnExpiredShardGoesButItsTotalStays) {
+  Start();
+  Put("1");
+  ASSERT_OK(node_.Split("s", "0", "1000"));
+  Put("2");
+  for (int i = 0; i < 2; ++i) StepAfter(absl::Seconds(5));
+  const ChannelPositions positions(parts_.tables);
+  const auto has_parent = [&] {
+    RunBlocking([&] {
+      EXPECT_OK(positions.FoldExpired(channel_, *parts_.catalog->Find("s")));
+    });
+    return positions.All(channel_).contains(ShardIndex(0));
+  };
+  EXPECT_TRUE(has_parent());
+  node_.Advance(absl::Hours(26));
+  node_.lifecycle.RunOnce();
+  node_.Settle();
+  EXPECT_FALSE(has_parent());
+  StepAfter(absl::Seconds(5));
+  EXPECT_EQ(Progress().delivered, 2U);
+  EXPECT_EQ(Progress().expired, 0U);
+}
+
 TEST_F(ChannelDeliveryTest, OnlyAggregatesAreUnpackedForBytes) {
   channel_.row.set_format(static_cast<uint32_t>(RecordFormat::kByteArray));
   Start();

@@ -1,9 +1,10 @@
-#include "server/config/byte_size.h"
+#include "storage/text/byte_size.h"
 
 #include <filesystem>
 #include <fstream>
 
 #include "gtest/gtest.h"
+#include "server/config/machine_memory.h"
 #include "tests/unit/storage/state/state_fixture.h"
 
 namespace trireme {

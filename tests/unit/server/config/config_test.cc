@@ -8,7 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "server/config/address.h"
-#include "server/config/byte_size.h"
+#include "server/config/machine_memory.h"
 #include "tests/unit/server/config/scratch_home.h"
 
 namespace trireme {

@@ -62,7 +62,7 @@ TEST(StreamLifecycleTest, TheLogSaysWhichChangeHasFinished) {
   EXPECT_EQ(
       DescribeFinish(stream),
       "finished changing the encryption or capacity settings of stream s");
-  stream.retention_hours_next = 48;
+  stream.retention_next = absl::Hours(48);
   EXPECT_EQ(DescribeFinish(stream),
             "changed the retention period of stream s to 48 hours");
   stream.status = StreamStatus::kActive;

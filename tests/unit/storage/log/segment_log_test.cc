@@ -1,5 +1,6 @@
 #include "storage/log/segment_log.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
@@ -112,6 +113,48 @@ TEST_F(SegmentLogTest, GroupsAreInterleavedWithoutTouchingEachOther) {
     Write(batch);
   }
   model_.ExpectReadable(*log_);
+  Open();
+  ExpectReplayMatches();
+}
+
+TEST_F(SegmentLogTest, ErasingLeavesNoTraceOfTrimmedEntries) {
+  const auto has_secret = [&] {
+    return std::ranges::any_of(Files(""), [&](const std::string& name) {
+      return absl::StrContains(disk_.Content(directory_ + "/" + name),
+                               "secret");
+    });
+  };
+  Open();
+  for (LogIndex index = 1; index <= 20; ++index) {
+    Append(1, index, 1, "secret");
+    Trim(1, index - 1);
+  }
+  log_->Erase();
+  Append(2, 1, 1, "newer");
+  EXPECT_FALSE(log_->ErasingIsDue());
+  model_.ExpectReadable(*log_);
+  EXPECT_TRUE(log_->FindExcess(UINT64_MAX).empty());
+  const auto excess = log_->FindExcess(UINT64_MAX, /*erases=*/true);
+  ASSERT_EQ(excess.size(), 1u);
+  ASSERT_TRUE(has_secret());
+
+  Trim(1, excess[0].last);
+  ASSERT_TRUE(log_->ErasingIsDue());
+  Write({});
+  EXPECT_FALSE(has_secret());
+  EXPECT_FALSE(log_->ErasingIsDue());
+  disk_.Crash();
+  Open();
+  ExpectReplayMatches();
+}
+
+TEST_F(SegmentLogTest, ErasingGivesWayToWritesOnAFullDisk) {
+  Open();
+  Append(1, 1, 1, "before");
+  disk_.SetFreeBytes(0);
+  log_->Erase();
+  Append(1, 2, 1, "after");
+  EXPECT_FALSE(log_->ErasingIsDue());
   Open();
   ExpectReplayMatches();
 }

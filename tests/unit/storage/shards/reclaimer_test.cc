@@ -174,6 +174,40 @@ TEST_F(ReclaimerTest, TheLastByteOfADeletedStreamIsGoneAfterADay) {
   EXPECT_THAT(Stored(2), SizeIs(1));
 }
 
+TEST_F(ReclaimerTest, TrimmedRecordsLeaveTheDiskOnceReadersKnowOfTheTrim) {
+  replica_.Command(0, CreateStream("s", 1), now_);
+  v1::Command command;
+  command.mutable_activate_stream()->set_stream_id(1);
+  replica_.Command(0, command, now_);
+  Open(1, 30);
+  Put(1, NoiseBytes(1 << 20));
+  now_ += 1000;
+  Put(1, "stays");
+  command.mutable_trim_stream()->set_stream_id(1);
+  command.mutable_trim_stream()->set_before_ms(now_);
+  ASSERT_OK(replica_.Command(0, command, now_).status);
+  EXPECT_FALSE(replica_.state().AdoptTrims());
+  Settle();
+  EXPECT_THAT(Stored(1), SizeIs(2));
+  EXPECT_TRUE(replica_.state().AdoptTrims());
+  Settle();
+  EXPECT_THAT(Stored(1), ::testing::ElementsAre(At(3, 0, "stays")));
+  EXPECT_LT(replica_.state().bytes_on_disk(), 32u << 10);
+}
+
+TEST_F(ReclaimerTest, TheBlocksOfAForgottenLogAreDead) {
+  Open(1, 365);
+  Open(2, 365);
+  Put(1, NoiseBytes(1 << 20));
+  Put(2, "stays");
+  Delete(1);
+  replica_.Command(1, ForgetLog(1, 0), now_);
+  replica_.Command(1, ForgetLog(2, 0), now_);
+  Settle();
+  EXPECT_LT(replica_.state().bytes_on_disk(), 32u << 10);
+  EXPECT_THAT(Stored(2), SizeIs(1));
+}
+
 TEST_F(ReclaimerTest, FilesThatExpireTogetherAreNeverRewritten) {
   Open(1, 2);
   const std::string data = NoiseBytes(600 << 10);

@@ -84,11 +84,11 @@ class RetentionTest : public ::testing::Test {
 };
 
 TEST(RetentionClassTest, EachRetentionHasItsClass) {
-  EXPECT_EQ(ClassOfRetention(24), RetentionClass::kDay);
-  EXPECT_EQ(ClassOfRetention(25), RetentionClass::kWeek);
-  EXPECT_EQ(ClassOfRetention(168), RetentionClass::kWeek);
-  EXPECT_EQ(ClassOfRetention(169), RetentionClass::kYear);
-  EXPECT_EQ(ClassOfRetention(8760), RetentionClass::kYear);
+  EXPECT_EQ(ClassOfRetention(absl::Hours(24)), RetentionClass::kDay);
+  EXPECT_EQ(ClassOfRetention(absl::Hours(25)), RetentionClass::kWeek);
+  EXPECT_EQ(ClassOfRetention(absl::Hours(168)), RetentionClass::kWeek);
+  EXPECT_EQ(ClassOfRetention(absl::Hours(169)), RetentionClass::kYear);
+  EXPECT_EQ(ClassOfRetention(absl::Hours(8760)), RetentionClass::kYear);
 }
 
 TEST_F(RetentionTest, StreamsOfDifferentRetentionExpireEachInItsTime) {
@@ -299,7 +299,7 @@ TEST(RetentionChangeTest, OneThatComesLateDoesNothing) {
   const auto chunk = (*source)->Next();
   ASSERT_OK(chunk);
   ASSERT_OK(install.Add(GroupId(1), *chunk, &blocks));
-  EXPECT_EQ(install.RecordOf(ShardOf(7, 0)).retention_hours, 168u);
+  EXPECT_EQ(install.RecordOf(ShardOf(7, 0)).retention, absl::Hours(168));
 
   replica.Command(0, CreateStream("s", 1), 1'700'000'000'000);
   v1::Command command;
@@ -316,7 +316,7 @@ TEST(RetentionChangeTest, OneThatComesLateDoesNothing) {
     done.mutable_complete_retention()->set_stream_id(1);
     done.mutable_complete_retention()->set_change(change);
     EXPECT_OK(replica.Command(0, done, 1'700'000'000'000).status);
-    return replica.state().catalog().Find("s")->retention_hours;
+    return replica.state().catalog().Find("s")->retention_hours();
   };
   update(100);
   EXPECT_EQ(complete(1), 100u);

@@ -7,6 +7,7 @@
 #include "gtest/gtest.h"
 #include "storage/store/block.h"
 #include "storage/store/block_sizes.h"
+#include "tests/unit/storage/sample_bytes.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/state/test_time.h"
 
@@ -42,7 +43,8 @@ class StreamSizesTest : public ::testing::Test {
         .Measure({{StreamId(stream), {0, horizon_ms}}}, groups,
                  [] { return true; })
         .value()
-        .at(StreamId(stream));
+        .at(StreamId(stream))
+        .bytes;
   }
 
   Replica replica_;
@@ -80,6 +82,34 @@ TEST_F(StreamSizesTest, PartitionsBeforeTheHorizonDoNotCount) {
   EXPECT_EQ(SizeOf(1, kStart + kHour), Stored(20));
 }
 
+TEST_F(StreamSizesTest, AHorizonInsideAFileOverstatesTheSizeOnlySlightly) {
+  for (int i = 0; i < 1000; ++i) Put(1, 1, 1000, kStart + i);
+  EXPECT_EQ(SizeOf(1, kStart + 400), 600 * Stored(1000));
+  ASSERT_TRUE(replica_.state().Flush().ok());
+  for (const uint64_t left : {1, 10, 600, 999}) {
+    const uint64_t size = SizeOf(1, kStart + 1000 - static_cast<int64_t>(left));
+    EXPECT_GE(size, left * Stored(1000));
+    EXPECT_LE(size, left * Stored(1000) * 33 / 32 + 2048);
+  }
+}
+
+TEST_F(StreamSizesTest, BytesOnDiskAreCompressedAndIncludeExpiredRecords) {
+  Put(1, 1, 1 << 20);
+  replica_.Apply(
+      1, RecordsPayload(kStart, {{ShardOf(2, 1), {NoiseBytes(1 << 20)}}}));
+  ASSERT_TRUE(replica_.state().Flush().ok());
+  const StreamSizes::Bytes sizes =
+      replica_.state()
+          .stream_sizes()
+          .Measure({{StreamId(1), {}}, {StreamId(2), {0, kStart + 1}}},
+                   {GroupId(1)}, [] { return true; })
+          .value();
+  EXPECT_LT(sizes.at(StreamId(1)).disk_bytes, 10'000u);
+  EXPECT_NEAR(static_cast<double>(sizes.at(StreamId(2)).disk_bytes), 1 << 20,
+              10'000);
+  EXPECT_EQ(sizes.at(StreamId(2)).bytes, 0u);
+}
+
 TEST_F(StreamSizesTest, NoPartialSumIsReportedWhenTimeRunsOut) {
   Put(1, 1, 10);
   const auto sizes = replica_.state().stream_sizes().Measure(
@@ -89,12 +119,12 @@ TEST_F(StreamSizesTest, NoPartialSumIsReportedWhenTimeRunsOut) {
 
 TEST(BlockSizesTest, AFileWithoutValidCountsMakesTheSumIncomplete) {
   BlockSizes sizes;
-  sizes.AddFile({{"trireme.block.sizes", ""}});
+  sizes.AddFile({{"trireme.block.sizes", ""}}, 0);
   EXPECT_TRUE(sizes.complete);
-  sizes.AddFile({});
+  sizes.AddFile({}, 0);
   EXPECT_FALSE(sizes.complete);
   BlockSizes truncated;
-  truncated.AddFile({{"trireme.block.sizes", "12345"}});
+  truncated.AddFile({{"trireme.block.sizes", "12345"}}, 0);
   EXPECT_FALSE(truncated.complete);
 }
 

@@ -67,7 +67,8 @@ class CompressedStateTest : public ::testing::Test {
         .stream_sizes()
         .Measure({{StreamId(1), {0, 0}}}, {GroupId(1)}, [] { return true; })
         .value()
-        .at(StreamId(1));
+        .at(StreamId(1))
+        .bytes;
   }
 
   void ExpectSameAsPlain(Replica& replica, size_t records) {

@@ -114,6 +114,24 @@ class StateDigestTest : public ::testing::Test {
   int64_t now_ = kStart;
 };
 
+TEST_F(StateDigestTest, ReplicasMayBeginToLinkBlocksAtDifferentEntries) {
+  v1::Command raise;
+  raise.mutable_raise_format_level()->set_level(kRetentionFormatLevel);
+  a_.Command(0, raise);
+  PutHours(2);
+  const auto newest_link = [](Replica& replica) {
+    return replica.state()
+        .shard_log()
+        .Read(GroupId(1), ShardOf(1, 0), MakeCounter(3, 0), 1, 0)
+        .value()
+        .front()
+        .link;
+  };
+  EXPECT_EQ(newest_link(a_), LinkTo(MakeCounter(2, 2)));
+  EXPECT_EQ(newest_link(b_), kNoLink);
+  EXPECT_THAT(Difference(), IsEmpty());
+}
+
 TEST_F(StateDigestTest, CountsWhatAShardHolds) {
   PutHours(5);
   const auto digest = DigestOf(a_, 1);

@@ -112,6 +112,14 @@ inline v1::Command DropShards(uint32_t stream, std::vector<uint32_t> shards) {
   return command;
 }
 
+inline v1::Command ForgetLog(uint32_t stream, uint32_t shard) {
+  v1::Command command;
+  v1::ForgetLogsCommand::Log& log = *command.mutable_forget_logs()->add_logs();
+  log.set_stream_id(stream);
+  log.set_shard(shard);
+  return command;
+}
+
 inline v1::Command CreateStream(const std::string& name, uint32_t shards) {
   v1::Command command;
   auto* create = command.mutable_create_stream();

@@ -1,6 +1,6 @@
 // Amounts of bytes as people write them: 512MiB, 2GB, 1.5G, or plain bytes.
-#ifndef TRIREME_SERVER_CONFIG_BYTE_SIZE_H_
-#define TRIREME_SERVER_CONFIG_BYTE_SIZE_H_
+#ifndef TRIREME_STORAGE_TEXT_BYTE_SIZE_H_
+#define TRIREME_STORAGE_TEXT_BYTE_SIZE_H_
 
 #include <cstdint>
 #include <optional>
@@ -21,14 +21,6 @@ std::optional<uint64_t> ParseByteSizeOrPart(absl::string_view text,
 // What ParseByteSize reads as just that: 512MiB, 1000000.
 std::string ByteSizeText(uint64_t bytes);
 
-// The lowest memory limit of this process's cgroup and its ancestors, in cgroup
-// v1 or v2. `root` is the directory that has `proc` and `sys`.
-std::optional<uint64_t> CgroupMemoryLimit(const std::string& root);
-
-// What this process may have of the machine: its memory, or what its container
-// or service is given, if that is less. 0: the system does not say.
-uint64_t MachineMemoryBytes();
-
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_CONFIG_BYTE_SIZE_H_
+#endif  // TRIREME_STORAGE_TEXT_BYTE_SIZE_H_
