@@ -82,7 +82,8 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
     const Stream& stream, const Shard& shard, Counter from,
     const RunLimits& limits) const {
   // What came before the shard was moved is on disk.
-  if (!shard.earlier.empty() && from < shard.earlier.back().end)
+  if (stream.restoring ||
+      (!shard.earlier.empty() && from < shard.earlier.back().end))
     return std::nullopt;
   const Extent extent = shard.NewestExtent();
   if (!logs_->Knows({extent.group, {stream.id, extent.log}}))
@@ -127,6 +128,8 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
 absl::StatusOr<ShardRead> ShardReader::ReadLog(const Stream& stream,
                                                const Shard& shard, Counter from,
                                                const RunLimits& limits) const {
+  // The shard's extents are provisional, and this catalog may be behind.
+  if (stream.restoring) return Lagging(from);
   const Extent newest = shard.NewestExtent();
   RETURN_IF_ERROR(logs_->Learn({newest.group, {stream.id, newest.log}}));
   // For the newest record's arrival, which may be in an earlier extent.

@@ -131,6 +131,22 @@ TEST_F(LaggingReplicaTest, AnExtentThatIsMissingIsNotHereYet) {
   EXPECT_THAT(DataOf(Read(old_ + 1).run), ElementsAre("new"));
 }
 
+TEST_F(LaggingReplicaTest, AStreamWhoseRestoreHasNotEndedHereIsNotHereYet) {
+  MoveBetweenOldAndNew();
+  CatchUp(first_);
+  // Until the restore ends, the imported extent looks empty.
+  Stream provisional = *stream();
+  provisional.restoring = true;
+  provisional.shards[0].earlier[0].closed_s = 0;
+  for (const Counter from :
+       {Counter{0}, provisional.shards[0].earlier[0].end}) {
+    const auto read =
+        reader_.Read(provisional, provisional.shards[0], from, {100, 1 << 20});
+    EXPECT_EQ(read.value().outcome, ReadOutcome::kNotHereYet);
+    EXPECT_EQ(read->run.next, from);
+  }
+}
+
 TEST_F(LaggingReplicaTest, AnExtentIsReadAsFarAsItIsHereAndNoFurther) {
   const Counter oldest = Put("oldest");
   CatchUp(first_);
