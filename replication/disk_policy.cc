@@ -29,6 +29,14 @@ bool DiskPolicy::HasRoom(NodeId node) const {
   return has_room;
 }
 
+bool DiskPolicy::HasAmpleRoom() const {
+  uint64_t free_bytes = 0;
+  reports_->Read(self_, [&](const NodeReport& report) {
+    free_bytes = report.disk_free_bytes;
+  });
+  return free_bytes >= 2 * free_bytes_min_;
+}
+
 bool DiskPolicy::WaitsForSpace() const {
   return log_waits_for_space_ || applier_->waits_for_space();
 }

@@ -35,6 +35,8 @@ class DiskPolicy {
 
   // True unless the node's disk is known to be full.
   bool HasRoom(NodeId node) const;
+  // Whether this node has twice the free space that puts need.
+  bool HasAmpleRoom() const;
   // Whether the log or the store of this node does.
   bool WaitsForSpace() const;
   bool log_waits_for_space() const { return log_waits_for_space_; }

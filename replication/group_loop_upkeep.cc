@@ -88,7 +88,10 @@ void GroupLoop::EraseOldLog(absl::Duration now) {
     next_erasing_ = was_idle ? time : time + kFirstErasingDelay;
   }
   // The second condition holds after the time has been set back.
-  if (time >= *next_erasing_ || time + 2 * kErasingPeriod < *next_erasing_) {
+  const bool is_due =
+      time >= *next_erasing_ || time + 2 * kErasingPeriod < *next_erasing_;
+  // It needs two more segments for a while, which must not stop puts.
+  if (is_due && !log_->IsErasing() && disks_.HasAmpleRoom()) {
     next_erasing_ = time + kErasingPeriod;
     trims_erased_from_ = now + kErasingGrace;
     log_->Erase();

@@ -215,8 +215,11 @@ bool QueueKeeper::ServeFirst(bool dead) {
   const std::vector<QueuePlace> places = NextRedelivery(dead, count);
   std::vector<ReadRecord> records;
   if (places.empty() && !dead && state_.open() < kQueueOpenMax &&
-      source_ != nullptr)
-    records = source_->Take(count, kReplyBytes);
+      source_ != nullptr) {
+    if (const StreamPtr stream = parts_.catalog->Find(stream_))
+      records = source_->Take(count, kReplyBytes,
+                              parts_.reader->ExpiredBefore(*stream));
+  }
   if (places.empty() && records.empty()) return false;
   Waiting waiting = std::move(line.front());
   line.pop_front();

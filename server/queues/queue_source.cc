@@ -145,7 +145,9 @@ void QueueSource::Follow(const QueueState& state) {
   }
 }
 
-std::vector<ReadRecord> QueueSource::Take(size_t count, size_t bytes_max) {
+std::vector<ReadRecord> QueueSource::Take(size_t count, size_t bytes_max,
+                                          absl::Time expired_before) {
+  const int64_t horizon_ms = absl::ToUnixMillis(expired_before);
   std::vector<ReadRecord> taken;
   size_t bytes = 0;
   size_t empty = 0;  // Feeds in a row that have nothing.
@@ -153,12 +155,11 @@ std::vector<ReadRecord> QueueSource::Take(size_t count, size_t bytes_max) {
   while (taken.size() < count && bytes < bytes_max && empty < feeds_.size()) {
     if (feed == feeds_.end()) feed = feeds_.begin();
     ReadRecord record;
-    if (feed->second->Take(&record)) {
+    const bool has_one = feed->second->Take(&record);
+    empty = has_one ? 0 : empty + 1;
+    if (has_one && record.arrival_ms >= horizon_ms) {
       bytes += record.data.size();
       taken.push_back(std::move(record));
-      empty = 0;
-    } else {
-      ++empty;
     }
     last_taken_ = feed->first;
     ++feed;

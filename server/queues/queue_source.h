@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "server/reading/subscription.h"
 #include "server/reading/subscriptions.h"
 #include "storage/catalog/catalog.h"
@@ -47,8 +48,10 @@ class QueueSource : public std::enable_shared_from_this<QueueSource> {
   // Reads all shards that there are by now and that are not read already, each
   // from where `state` has it. To be called again and again.
   void Follow(const QueueState& state);
-  // At most so many, and so many bytes; at least one if there is any.
-  std::vector<ReadRecord> Take(size_t count, size_t bytes_max);
+  // At most so many, and so many bytes; at least one if there is any. It
+  // drops those that have expired since they were read ahead.
+  std::vector<ReadRecord> Take(size_t count, size_t bytes_max,
+                               absl::Time expired_before);
   // Reads no more.
   void Stop();
 

@@ -233,6 +233,12 @@ void SegmentLog::Erase() {
   erasing_is_requested_ = true;
 }
 
+bool SegmentLog::IsErasing() const {
+  absl::MutexLock lock(&mu_);
+  return erasing_is_requested_ ||
+         (!segments_.empty() && segments_.begin()->first < erased_below_);
+}
+
 bool SegmentLog::ErasingIsDue() const {
   absl::MutexLock lock(&mu_);
   return erasing_is_requested_ ||

@@ -125,6 +125,8 @@ class SegmentLog {
   void Erase();
   // True when the next Write() would take one of those steps.
   bool ErasingIsDue() const;
+  // True until the last step is done. Each request meanwhile would add a file.
+  bool IsErasing() const;
 
   // Bytes of files that hold entries someone needs.
   uint64_t live_bytes() const;

@@ -32,6 +32,7 @@
 #include "server/leader/stream_lifecycle.h"
 #include "server/limits/limits_profile.h"
 #include "server/limits/write_meter.h"
+#include "server/limits/written_streams.h"
 #include "server/reading/applied_fanout.h"
 #include "server/reading/read_operations.h"
 #include "server/reading/shard_claims.h"
@@ -244,11 +245,11 @@ class TestNode {
               &replica.state().catalog()),
         access(AccessOptions()),
         audit(*AuditLog::Open(replica.path() + ".audit")),
-        broker(options,
-               {&replicas,  &replica.state(), &tails,   &claims,  &read_pool,
-                &timers,    &clock,           nullptr,  &access,  audit.get(),
-                &data_keys, nullptr,          &written, nullptr,  nullptr,
-                nullptr,    nullptr,          nullptr,  &history, &loads}) {
+        broker(options, {&replicas,  &replica.state(), &tails,     &claims,
+                         &read_pool, &timers,          &clock,     nullptr,
+                         &access,    audit.get(),      &data_keys, nullptr,
+                         &written,   nullptr,          nullptr,    nullptr,
+                         nullptr,    &write_rates,     &history,   &loads}) {
     for (const ClusterMember& member : options.members) {
       KnownNode& node = replicas.known.emplace_back();
       node.report.node = member.node;
@@ -260,6 +261,7 @@ class TestNode {
     observers.Add(&tails);
     observers.Add(&claims);
     observers.Add(&written);
+    observers.Add(&write_rates);
     observers.Add(&meter);
     observers.Add(&lifecycle);
     replicas.LimitPuts(PutLimitsOf(options.limits, &replica.state().catalog()));
@@ -401,6 +403,7 @@ class TestNode {
   ShardTails tails;
   ShardClaims claims;
   WriteMeter written;
+  WrittenStreams write_rates;
   InstantReplicas replicas;
   StreamLifecycle lifecycle;
   LoadMeter meter;

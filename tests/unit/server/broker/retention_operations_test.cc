@@ -216,7 +216,7 @@ class SkippedRecordsTest : public RetentionOperationsTest {
     node_.FinishUpgrade();
     node_.CreateActive("other", 2);
     for (const char* data : {"0", "1", "2", "3"}) {
-      numbers_.push_back(node_.Put("s", "a", data)->sequence_number);
+      numbers_.push_back(node_.Put("s", "a", data)->sequence_number.ToString());
       for (const char* key : {"a", "b", "c"})
         EXPECT_OK(node_.Put("other", key, "x"));
       node_.Advance(absl::Seconds(1));

@@ -1,6 +1,8 @@
 #include "server/broker/size_limits.h"
 
+#include <atomic>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "gmock/gmock.h"
@@ -34,6 +36,19 @@ class SizeLimitsTest : public ::testing::Test {
   void PutMany(int count) {
     for (int i = 0; i < count; ++i) ASSERT_OK(Put());
   }
+  // A round blocks its thread while it waits for other jobs of the pool.
+  void Advance(absl::Duration time) {
+    node_.clock.Advance(time);
+    while (node_.timers.RunDue()) {
+    }
+    std::atomic<int> busy = 2;
+    const auto run = [&] {
+      node_.Settle();
+      for (--busy; busy > 0; std::this_thread::yield()) node_.Settle();
+    };
+    const std::jthread second(run);
+    run();
+  }
   // Fails unless the stream has the newest records, without a gap.
   int CountStored() {
     const std::vector<std::string> data = DataOf(
@@ -54,10 +69,10 @@ TEST_F(SizeLimitsTest, AFullStreamRejectsPutsUntilItHasRoomAgain) {
   const absl::Status rejected = Put();
   EXPECT_EQ(ReasonOf(rejected), ErrorReason::kLimitExceeded);
   EXPECT_THAT(rejected.message(), HasSubstr("its size limit is 1048576"));
-  node_.Advance(absl::Seconds(10));
+  Advance(absl::Seconds(10));
   EXPECT_EQ(CountStored(), 100);
 
-  node_.Advance(absl::Hours(25));
+  Advance(absl::Hours(25));
   PutMany(100);
   ASSERT_FALSE(Put().ok());
   ASSERT_OK(node_.UpdateRetention({.stream = {"s"}, .size_limit_bytes = 0}));
@@ -77,14 +92,14 @@ TEST_F(SizeLimitsTest, ALimitAppliesToWhatIsStoredAlready) {
 TEST_F(SizeLimitsTest, TheOldestRecordsAreDroppedDownToNineTenths) {
   Start(/*rejects=*/false);
   PutMany(99);
-  node_.Advance(absl::Seconds(10));
+  Advance(absl::Seconds(10));
   EXPECT_EQ(CountStored(), 99);
   for (const bool flushes : {false, true, true}) {
     PutMany(150);
     if (flushes) {
       ASSERT_OK(node_.replica.state().Flush());
     }
-    node_.Advance(absl::Seconds(1));
+    Advance(absl::Seconds(1));
     EXPECT_THAT(CountStored(),
                 ::testing::AllOf(::testing::Ge(86), ::testing::Le(95)));
   }
@@ -108,7 +123,7 @@ TEST_F(SizeLimitsTest, RecordsFromTheFutureDoNotPushOutTheOthers) {
   node_.clock.JumpWall(absl::Hours(2));
   PutMany(150);
   node_.clock.JumpWall(-absl::Hours(2));
-  node_.Advance(absl::Seconds(10));
+  Advance(absl::Seconds(10));
   EXPECT_EQ(CountStored(), 160);
 }
 
@@ -116,7 +131,7 @@ TEST_F(SizeLimitsTest, OnlyTheMetaLeaderDropsRecords) {
   Start(/*rejects=*/false);
   PutMany(150);
   node_.replicas.leader = NodeId(2);
-  node_.Advance(absl::Seconds(10));
+  Advance(absl::Seconds(10));
   EXPECT_EQ(CountStored(), 150);
 }
 
@@ -124,10 +139,10 @@ TEST_F(SizeLimitsTest, AStreamThatOutrunsTheFreeingOfALowDiskIsThrottled) {
   Start(/*rejects=*/false);
   padding_ = NoiseBytes(1'000'000);
   PutMany(70);
-  node_.Advance(absl::Seconds(1));
+  Advance(absl::Seconds(1));
   ASSERT_OK(Put());
   node_.replicas.known[1].report.disk_free_bytes = 500 << 20;
-  node_.Advance(absl::Seconds(1));
+  Advance(absl::Seconds(1));
   EXPECT_EQ(ReasonOf(Put()), ErrorReason::kProvisionedThroughputExceeded);
 }
 

@@ -131,6 +131,7 @@ TEST_F(SegmentLogTest, ErasingLeavesNoTraceOfTrimmedEntries) {
   }
   log_->Erase();
   Append(2, 1, 1, "newer");
+  EXPECT_TRUE(log_->IsErasing());
   EXPECT_FALSE(log_->ErasingIsDue());
   model_.ExpectReadable(*log_);
   EXPECT_TRUE(log_->FindExcess(UINT64_MAX).empty());
@@ -142,7 +143,7 @@ TEST_F(SegmentLogTest, ErasingLeavesNoTraceOfTrimmedEntries) {
   ASSERT_TRUE(log_->ErasingIsDue());
   Write({});
   EXPECT_FALSE(has_secret());
-  EXPECT_FALSE(log_->ErasingIsDue());
+  EXPECT_FALSE(log_->IsErasing());
   disk_.Crash();
   Open();
   ExpectReplayMatches();
