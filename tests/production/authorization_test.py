@@ -29,6 +29,8 @@ STREAMING = (
 NOT_ON_AWS = {
     "kinesis:ListScalingDecisions",
     "kinesis:RedeliverChannel",
+    "kinesis:TrimStream",
+    "kinesis:UpdateStreamRetention",
     "dynamodb:ConditionCheckItem",
 }
 NEED_NO_PERMISSION = {

@@ -51,6 +51,14 @@ def restart_at(when: float, *launcher: str) -> None:
         sys.exit(subprocess.call(command, env=environment, preexec_fn=die_with_parent))
 
 
+def advance_clock(seconds: int) -> None:
+    """After restart_at, sets the wall clock of all processes forward."""
+    with open(os.environ["FAULT_CONTROLS"], "r+b", buffering=0) as controls:
+        (shift_ns,) = struct.unpack("q", controls.read(8))
+        controls.seek(0)
+        controls.write(struct.pack("q", shift_ns + seconds * 10**9))
+
+
 def query(client: Client, name: str, arguments: Any) -> Any:
     """Calls an AWS operation such as "glue:GetSchema", or runs a command."""
     if ":" in name:

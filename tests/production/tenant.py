@@ -35,6 +35,8 @@ GRPC_VALUES = {
     "record_distribution_strategy": "USER_PARTITION_KEY",
     "max_record_size_in_kib": 2048,
     "retention_period_hours": 48,
+    "size_limit_bytes": 2**40,
+    "before": "2020-01-01T00:00:00Z",
     "tags": {"intruder": "yes"},
     "tag_keys": ["owner"],
     "shard_level_metrics": ["IncomingBytes"],

@@ -44,6 +44,19 @@ def create_database(client, name):
     client.aws("glue:CreateDatabase", DatabaseInput={"Name": name})
 
 
+def create_limited_stream(client, name):
+    client.text("stream create", name, "--retention", "90m", "--max-size", "1GiB")
+
+
+def create_trimmed_stream(client, name):
+    client.text("stream create", name, "--wait")
+    client.text("stream trim", name, "--before", "now")
+
+
+def list_streams(client):
+    return client.text("stream list")
+
+
 def list_roles(client):
     return client.text("role list")
 
@@ -65,6 +78,8 @@ GATED_FEATURES = (
         (3, create, list_delivery_streams, "delivery streams.*upgrade that")
         for create in (create_delivery_stream, create_delivery_stream_with_source)
     ),
+    (4, create_limited_stream, list_streams, "size limits.*upgrade that node"),
+    (4, create_trimmed_stream, list_streams, "trim streams.*upgrade that node"),
 )
 
 
@@ -188,7 +203,7 @@ class UpgradeTest(ProductionTest):
                 self.gated_resources.append((name, list_all))
             else:
                 with self.assertRaisesRegex(CallError, error):
-                    create(root, name)
+                    create(root, f"{name}_{node.number}_{level}_{create.__name__}")
         for each in self.cluster.nodes:
             for name, list_all in self.gated_resources:
                 self.assertIn(name, list_all(self.root.through(each)))

@@ -38,6 +38,8 @@ VERSION = "current-version"
 NOT_ON_AWS = {
     "kinesis:ListScalingDecisions",
     "kinesis:RedeliverChannel",
+    "kinesis:TrimStream",
+    "kinesis:UpdateStreamRetention",
     "dynamodb:ConditionCheckItem",
 }
 # A request may have only one field of each group.

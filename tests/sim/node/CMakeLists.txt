@@ -8,6 +8,7 @@ add_library(trireme_node_sim STATIC
   store_disk.cc
   whole_cluster.cc
   whole_node.cc
+  aging_stream.cc
   group_workers.cc
   ledger.cc
   node_story.cc
@@ -18,13 +19,14 @@ add_library(trireme_node_sim STATIC
   scene.cc
   shard_clients.cc
   shard_readers.cc
+  years_story.cc
 )
 target_link_libraries(trireme_node_sim
   PUBLIC trireme_cluster_sim trireme_server
   PRIVATE trireme_warnings Boost::context nlohmann_json::nlohmann_json
           ${TRIREME_ROCKSDB} spdlog::spdlog)
 
-# node_swarm --seeds 20000 [--seed S] [--trace]
+# node_swarm --seeds 20000 [--seed S] [--days D] [--trace]
 add_executable(node_swarm node_swarm_main.cc)
 target_link_libraries(node_swarm PRIVATE trireme_node_sim trireme_warnings
                       PkgConfig::CLI11)
@@ -35,9 +37,11 @@ trireme_seldom_called(trireme_node_sim node_swarm)
 # The short set, in two halves that can run concurrently.
 set(seeds 150)
 set(repeated_seeds 20)
+set(days 400)
 if(TRIREME_SANITIZE)
   set(seeds 15)
   set(repeated_seeds 2)
+  set(days 60)
 endif()
 foreach(first 1 151)
   add_test(NAME node_sim_from_seed_${first}
@@ -45,6 +49,8 @@ foreach(first 1 151)
   set_tests_properties(node_sim_from_seed_${first} PROPERTIES
                        PROCESSORS 2 TIMEOUT 600 COST 80)
 endforeach()
+add_test(NAME node_sim_years COMMAND node_swarm --days ${days})
+set_tests_properties(node_sim_years PROPERTIES TIMEOUT 900 COST 80)
 # A queue starts from a cluster clock that runs late, and is then taken over.
 add_test(NAME node_sim_seed_358 COMMAND node_swarm --seed 358 --seeds 1)
 add_test(NAME node_sim_repeats_itself

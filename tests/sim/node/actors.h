@@ -55,6 +55,13 @@ void StartChannel(Scene& scene, StreamLedger& stream, const SimBuckets& buckets,
 // Creates a stream and waits until it is active. Blocks the actor.
 StreamLedger& CreateStream(Scene& scene, Scene::Actor& actor,
                            const std::string& name, int32_t shards);
+// These three block the actor too.
+void DeleteStream(Scene& scene, Scene::Actor& actor, StreamLedger& stream);
+// One split, merge or move.
+absl::Status ReshardOnce(Scene& scene, const StreamLedger& ledger);
+// Backs the cluster up, and restores one stream under another name.
+absl::Status CopyThroughBackup(Scene& scene, int node, const std::string& from,
+                               const std::string& to);
 // Splits, merges and moves shards.
 void StartResharder(Scene& scene, StreamLedger& stream);
 // Adds the cells that wait, and removes each of them again. With

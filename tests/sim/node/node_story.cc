@@ -7,7 +7,6 @@
 #include "server/broker/consumer_operations.h"
 #include "server/broker/put_operations.h"
 #include "server/broker/settings_operations.h"
-#include "spdlog/spdlog.h"
 #include "tests/sim/node/actors.h"
 #include "tests/sim/node/sim_buckets.h"
 #include "tests/sim/sim_faults.h"
@@ -238,8 +237,6 @@ class Story {
 }  // namespace
 
 StoryResult RunStory(uint64_t seed, bool trace) {
-  spdlog::set_level(trace ? spdlog::level::info : spdlog::level::off);
-  spdlog::set_pattern("             log: %v");
   static Story* const story = new Story(seed, trace);
   return story->Run();
 }

@@ -17,9 +17,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "nlohmann/json.hpp"
+#include "spdlog/spdlog.h"
 #include "storage/base/check.h"
 #include "storage/base/hash_key.h"
 #include "tests/sanitizers/slowdown.h"
+#include "tests/sim/node/years_story.h"
 
 namespace trireme::sim {
 namespace {
@@ -33,12 +35,19 @@ struct Child {
   int pipe = 0;
 };
 
-[[noreturn]] void RunInChild(uint64_t seed, bool trace, int pipe) {
-  const rlimit limit{kSecondsMax * kSlowdown, kSecondsMax * kSlowdown};
+[[noreturn]] void RunInChild(uint64_t seed, const SwarmOptions& options,
+                             int pipe) {
+  const bool trace = options.trace;
+  const rlim_t seconds = (kSecondsMax + options.days) * kSlowdown;
+  const rlimit limit{seconds, seconds};
   ::setrlimit(RLIMIT_CPU, &limit);
   // So that the trace is complete when the server crashes.
   if (trace) std::setvbuf(stdout, nullptr, _IOLBF, 0);
-  const StoryResult result = RunStory(seed, trace);
+  spdlog::set_level(trace ? spdlog::level::info : spdlog::level::off);
+  spdlog::set_pattern("             log: %v");
+  const StoryResult result = options.days == 0
+                                 ? RunStory(seed, trace)
+                                 : RunYears(seed, options.days, trace);
   const std::string text =
       nlohmann::json::array({result.failures, result.trace_hash, result.counts})
           .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
@@ -48,13 +57,13 @@ struct Child {
   ::_exit(is_written ? 0 : 1);
 }
 
-Child StartChild(uint64_t seed, bool trace) {
+Child StartChild(uint64_t seed, const SwarmOptions& options) {
   std::array<int, 2> ends{};
   CHECK(::pipe(ends.data()) == 0, std::strerror(errno));
   std::fflush(nullptr);
   const pid_t process = ::fork();
   CHECK(process >= 0, std::strerror(errno));
-  if (process == 0) RunInChild(seed, trace, ends[1]);
+  if (process == 0) RunInChild(seed, options, ends[1]);
   ::close(ends[1]);
   return {seed, process, ends[0]};
 }
@@ -111,8 +120,7 @@ void RunStories(
   bool goes_on = true;
   while (true) {
     while (goes_on && started < options.seeds && running.size() < options.jobs)
-      running.push_back(
-          StartChild(options.first_seed + started++, options.trace));
+      running.push_back(StartChild(options.first_seed + started++, options));
     if (running.empty()) return;
     const auto child = running.begin() + FirstToFinish(running);
     finished[child->seed] = AwaitChild(*child);

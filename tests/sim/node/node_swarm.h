@@ -15,6 +15,7 @@ struct SwarmOptions {
   uint64_t seeds = 1;
   unsigned jobs = 1;  // How many run at a time.
   bool trace = false;
+  uint32_t days = 0;  // Of the story of years. 0: the story of faults.
 };
 
 // Calls `take` with each result, in the order of the seeds, until it returns

@@ -28,6 +28,8 @@ int main(int argc, char** argv) {
   app.add_option("--seeds", options.seeds, "How many seeds to run.");
   app.add_option("--jobs", options.jobs, "How many seeds to run concurrently.")
       ->check(CLI::PositiveNumber);
+  app.add_option("--days", options.days,
+                 "Let a cluster grow so old, instead of the usual faults.");
   app.add_flag("--trace", options.trace,
                "Print every event and the nodes' logs.");
   app.add_flag("--keep-going", keeps_going,
@@ -51,7 +53,7 @@ int main(int argc, char** argv) {
           std::printf("seed %" PRIu64 " FAILED %s\n", seed,
                       result.failures[i].c_str());
         ++(result.failures.empty() ? passed : failed);
-        if ((passed + failed) % kProgressPeriod == 0)
+        if (options.days != 0 || (passed + failed) % kProgressPeriod == 0)
           std::fprintf(stderr, "%" PRIu64 " of %" PRIu64 " seeds\n",
                        passed + failed, options.seeds);
         return keeps_going || failed == 0;

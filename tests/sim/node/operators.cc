@@ -50,30 +50,6 @@ absl::Status MoveShard(Scene& scene, const std::string& stream,
   return absl::OkStatus();
 }
 
-absl::Status Reshard(Scene& scene, const StreamLedger& ledger) {
-  ASSIGN_OR_RETURN(const StreamPtr stream, scene.Describe(ledger.address()));
-  const size_t at = scene.random().Below(stream->open.size());
-  const Shard& shard = stream->shards[stream->open[at]];
-  if (scene.random().Chance(0.7))
-    return MoveShard(scene, stream->name, shard.index, AnyDataGroup(scene));
-  const std::string shard_id = ShardIdToString(shard.index);
-  const bool merges = at > 0 && (stream->open.size() >= kOpenShardsMax ||
-                                 scene.random().Chance(0.5));
-  const std::string other =
-      merges ? ShardIdToString(stream->shards[stream->open[at - 1]].index)
-             : HashKeyToString(shard.range.start / 2 + shard.range.end / 2);
-  RETURN_IF_ERROR(scene.Do(scene.cluster().AnyMember(), [&](Broker& broker,
-                                                            auto done) {
-    if (merges)
-      return broker.reshards().MergeShards({ledger.address(), shard_id, other},
-                                           kCallTimeout, std::move(done));
-    broker.reshards().SplitShard({ledger.address(), shard_id, other},
-                                 kCallTimeout, std::move(done));
-  }));
-  scene.Count(merges ? "shards merged" : "shards split");
-  return absl::OkStatus();
-}
-
 // --- cells ---
 
 // Repeats `attempt` until it succeeds or the faults are over.
@@ -182,23 +158,6 @@ void OperateCells(Scene& scene, Scene::Actor& actor, bool awaits_expiry,
   }
 }
 
-// --- streams ---
-
-void DeleteStream(Scene& scene, Scene::Actor& actor, StreamLedger& stream) {
-  stream.MarkDeleted();
-  const DeleteStreamRequest request{stream.address(),
-                                    /*enforce_consumer_deletion=*/true};
-  for (absl::Status status;
-       ReasonOf(status) != ErrorReason::kResourceNotFound;) {
-    status =
-        scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
-          broker.streams().DeleteStream(request, kCallTimeout, std::move(done));
-        });
-    scene.BackOff(actor, status);
-  }
-  scene.Count("streams deleted");
-}
-
 // --- backups ---
 
 using Backup = std::map<GroupId, std::deque<std::string>>;
@@ -287,12 +246,62 @@ StreamLedger& CreateStream(Scene& scene, Scene::Actor& actor,
   }
 }
 
+void DeleteStream(Scene& scene, Scene::Actor& actor, StreamLedger& stream) {
+  stream.MarkDeleted();
+  const DeleteStreamRequest request{stream.address(),
+                                    /*enforce_consumer_deletion=*/true};
+  for (absl::Status status;
+       ReasonOf(status) != ErrorReason::kResourceNotFound;) {
+    status =
+        scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
+          broker.streams().DeleteStream(request, kCallTimeout, std::move(done));
+        });
+    scene.BackOff(actor, status);
+  }
+  scene.Count("streams deleted");
+}
+
+absl::Status ReshardOnce(Scene& scene, const StreamLedger& ledger) {
+  ASSIGN_OR_RETURN(const StreamPtr stream, scene.Describe(ledger.address()));
+  const size_t at = scene.random().Below(stream->open.size());
+  const Shard& shard = stream->shards[stream->open[at]];
+  if (scene.random().Chance(0.7))
+    return MoveShard(scene, stream->name, shard.index, AnyDataGroup(scene));
+  const std::string shard_id = ShardIdToString(shard.index);
+  const bool merges = at > 0 && (stream->open.size() >= kOpenShardsMax ||
+                                 scene.random().Chance(0.5));
+  const std::string other =
+      merges ? ShardIdToString(stream->shards[stream->open[at - 1]].index)
+             : HashKeyToString(shard.range.start / 2 + shard.range.end / 2);
+  RETURN_IF_ERROR(scene.Do(scene.cluster().AnyMember(), [&](Broker& broker,
+                                                            auto done) {
+    if (merges)
+      return broker.reshards().MergeShards({ledger.address(), shard_id, other},
+                                           kCallTimeout, std::move(done));
+    broker.reshards().SplitShard({ledger.address(), shard_id, other},
+                                 kCallTimeout, std::move(done));
+  }));
+  scene.Count(merges ? "shards merged" : "shards split");
+  return absl::OkStatus();
+}
+
+absl::Status CopyThroughBackup(Scene& scene, int node, const std::string& from,
+                               const std::string& to) {
+  RETURN_IF_ERROR(scene.RunOn(node, [&](Broker& broker) {
+    Backup backup;
+    RETURN_IF_ERROR(TakeBackup(broker, &backup));
+    return Restore(broker, std::move(backup), {to, from});
+  }));
+  scene.Count("streams restored");
+  return absl::OkStatus();
+}
+
 void StartResharder(Scene& scene, StreamLedger& stream) {
   scene.Spawn("resharder", Scene::Role::kWriter,
               [&scene, &stream](Scene::Actor& actor) {
                 const Micros pause_max = scene.Between(kSecond, 5 * kSecond);
                 while (scene.has_faults() && !stream.is_deleted()) {
-                  const absl::Status status = Reshard(scene, stream);
+                  const absl::Status status = ReshardOnce(scene, stream);
                   if (!status.ok()) scene.BackOff(actor, status);
                   scene.Sleep(1, status.ok() ? pause_max : 100 * kMillisecond);
                 }

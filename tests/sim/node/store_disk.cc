@@ -4,11 +4,14 @@
 #include <mutex>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
+#include "storage/base/check.h"
 
 namespace trireme::sim {
 
@@ -109,6 +112,19 @@ void StoreDisk::Unmount() {
 
 void StoreDisk::SetFailing(bool is_failing) {
   mounted_->SetFailing(is_failing);
+}
+
+void StoreDisk::ForEachFile(const std::string& directory, TakeFile take) const {
+  std::vector<std::string> names;
+  CHECK(memory_->GetChildren(directory, &names).ok());
+  for (const std::string& name : names) {
+    std::string content;
+    // RocksDB deletes files in the background.
+    if (rocksdb::ReadFileToString(memory_.get(),
+                                  absl::StrCat(directory, "/", name), &content)
+            .ok())
+      take(name, content);
+  }
 }
 
 }  // namespace trireme::sim

@@ -8,6 +8,10 @@
 #define TRIREME_TESTS_SIM_NODE_STORE_DISK_H_
 
 #include <memory>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
 
 namespace rocksdb {
 class Env;
@@ -15,6 +19,9 @@ class FileSystem;
 }  // namespace rocksdb
 
 namespace trireme::sim {
+
+using TakeFile =
+    absl::FunctionRef<void(const std::string& name, absl::string_view content)>;
 
 class StoreDisk {
  public:
@@ -26,6 +33,7 @@ class StoreDisk {
   void Unmount();
   // While it is set, the current mount fails to write tables.
   void SetFailing(bool is_failing);
+  void ForEachFile(const std::string& directory, TakeFile take) const;
 
  private:
   class Mounted;

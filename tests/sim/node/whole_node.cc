@@ -157,6 +157,14 @@ GroupLoop* WholeNode::loop() {
   return up() ? &process_->node().loop() : nullptr;
 }
 
+void WholeNode::ForEachFile(TakeFile take) const {
+  const std::vector<std::string> names =
+      disk_->ListDirectory(kLogDirectory).value();
+  for (const std::string& name : names)
+    take(name, disk_->Content(absl::StrCat(kLogDirectory, "/", name)));
+  store_disk_->ForEachFile(absl::StrCat(kNodeDirectory, "/store"), take);
+}
+
 // Stands in for Formation, which has tests of its own.
 absl::StatusOr<Identity> WholeNode::LoadOrForm() {
   Identity fresh;

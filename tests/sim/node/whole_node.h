@@ -61,6 +61,8 @@ class WholeNode : public SimHost {
   // Null when not up. A process stays valid after its end.
   SimProcess* process();
   StateMachine& state();  // The node is up.
+  // Those of the log and of the store.
+  void ForEachFile(TakeFile take) const;
 
   // SimHost
   bool up() const override { return process_ != nullptr; }

@@ -1,0 +1,411 @@
+#include "tests/sim/node/years_story.h"
+
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "server/channels/channel_operations.h"
+#include "server/queues/queue_operations.h"
+#include "storage/base/errors.h"
+#include "tests/sim/node/actors.h"
+#include "tests/sim/node/aging_stream.h"
+#include "tests/sim/node/sim_buckets.h"
+
+namespace trireme::sim {
+namespace {
+
+constexpr absl::Duration kOneDay = absl::Hours(24);
+constexpr absl::Duration kOneYear = absl::Hours(365 * 24);
+constexpr Micros kActLimit = 120 * kSecond;
+// For the flushes, the rewrites and the erasing of the log that are due.
+constexpr Micros kSettleTime = 30 * kSecond;
+constexpr uint32_t kDaysBetweenChecks = 30;
+constexpr uint64_t kAmpleDiskBytes = uint64_t{64} << 30;
+
+// What this workload needs at most, at any age. A leak passes each of these
+// within about a year.
+constexpr uint64_t kMetadataBytesMax = 12u << 10;
+constexpr uint64_t kPartitionsMax = 210;
+constexpr uint64_t kTableFilesMax = 240;
+constexpr uint64_t kQuietReadSeeksMax = 15;
+
+class Years {
+ public:
+  Years(uint64_t seed, bool trace)
+      : buckets_(seed), cluster_(OptionsFor(seed, trace)), scene_(&cluster_) {}
+
+  StoryResult Run(uint32_t days) {
+    Act([this](Scene::Actor& actor) { SetUp(actor); });
+    while (is_well() && day_ < days) {
+      Act([this](Scene::Actor& actor) { Work(actor); });
+      if (Today(60)) Restart();
+      if (Today(150)) Replace();
+      if (Today(120)) FillDisks();
+      if (Today(150)) LoseTrackOfTime();
+      PassDays(1);
+      if (day_ >= next_check_ || day_ >= days) Check();
+    }
+    scene_.Count("days", day_);
+    return {cluster_.history().failures(), cluster_.trace().hash(),
+            scene_.counts()};
+  }
+
+ private:
+  WholeClusterOptions OptionsFor(uint64_t seed, bool trace) {
+    WholeClusterOptions options{.seed = seed, .trace = trace};
+    WholeNodeOptions& node = options.node;
+    node.disk_bytes = kAmpleDiskBytes;
+    node.flush_period_max = 4 * kSecond;
+    node.node.loop.log_bytes_kept = 512u << 10;
+    node.node.log.segment_bytes = 128u << 10;
+    node.node.state.cache_bytes = 256u << 10;
+    node.node.state.memtable_bytes_max = 16u << 20;
+    node.front_end.read_threads = 2;
+    node.front_end.auto_cells = false;
+    node.front_end.auto_balance = false;
+    node.front_end.tail_bytes_max = 64u << 10;
+    node.front_end.broker.group_count = 3;
+    node.front_end.broker.channels.buckets = "simulated";
+    node.front_end.broker.channels.open = buckets_.Opener();
+    return options;
+  }
+
+  bool is_well() { return cluster_.history().failures().empty(); }
+  // True about once in so many days.
+  bool Today(uint32_t days) {
+    return is_well() && scene_.random().Below(days) == 0;
+  }
+  void Fail(absl::string_view checker, absl::string_view what) {
+    scene_.Fail(checker, absl::StrCat("on day ", day_, ", ", what));
+  }
+  AgingStream& Named(const std::string& name) { return streams_.at(name); }
+
+  // Runs an actor to its end.
+  void Act(absl::FunctionRef<void(Scene::Actor&)> body) {
+    if (!is_well()) return;
+    scene_.Spawn("user", Scene::Role::kWriter, body);
+    if (cluster_.RunUntil(
+            [this] { return scene_.actors().empty() || !is_well(); },
+            kActLimit))
+      return;
+    const Scene::Actor& actor = scene_.actors().front();
+    Fail("progress",
+         absl::StrCat("the user waits for ", actor.waits_for,
+                      "; its last error was: ", actor.last_error.message()));
+  }
+
+  void PassDays(uint32_t days) {
+    cluster_.Run(kSecond);
+    cluster_.AdvanceClocks(days * kOneDay);
+    // Until each node has heard the others' new time.
+    cluster_.Run(kSecond + 200 * kMillisecond);
+    day_ += days;
+  }
+
+  // --- the users ---
+
+  AgingStream& Create(Scene::Actor& actor, const std::string& name,
+                      int32_t shards, absl::Duration retention) {
+    AgingStream& stream =
+        streams_.try_emplace(name, &scene_, actor, name, shards).first->second;
+    stream.SetRetention(actor, retention);
+    return stream;
+  }
+
+  void Delete(Scene::Actor& actor, const std::string& name) {
+    DeleteStream(scene_, actor, Named(name).ledger());
+    deleted_[Named(name).marker()] = day_;
+    streams_.erase(name);
+  }
+
+  void SetUp(Scene::Actor& actor) {
+    const StreamAddress orders =
+        Create(actor, "orders", 2, 7 * kOneDay).ledger().address();
+    Create(actor, "clicks", 2, kOneDay);
+    Create(actor, "audit", 1, kOneYear);
+    Create(actor, "quiet", 1, kOneYear);
+    Create(actor, "changing", 2, 8 * kOneDay);
+    Create(actor, "capped", 2, kOneYear).LimitSize(actor, 1u << 20);
+    Create(actor, "bursty", 2, kOneYear).Encrypt(actor);
+    Create(actor, "dormant", 1, kOneYear).Encrypt(actor);
+    CreateChannelRequest channel{"lake", orders};
+    channel.settings.set_format(
+        static_cast<uint32_t>(RecordFormat::kByteArray));
+    channel.settings.set_freshness_s(1);
+    channel.settings.mutable_destination()->set_bucket_arn("arn:aws:s3:::lake");
+    Repeat(scene_, actor, [&](int node) {
+      return scene_
+          .Call<FoundChannel>(node,
+                              [&](Broker& broker, auto done) {
+                                broker.channels().Create(channel, kCallTimeout,
+                                                         std::move(done));
+                              })
+          .status();
+    });
+    CreateQueueRequest queue{"work", orders, QueueStartKind::kTrimHorizon};
+    queue.settings.set_visibility_timeout_s(30);
+    Repeat(scene_, actor, [&](int node) {
+      return scene_
+          .Call<FoundQueue>(node,
+                            [&](Broker& broker, auto done) {
+                              broker.queues().Create(queue, kCallTimeout,
+                                                     std::move(done));
+                            })
+          .status();
+    });
+  }
+
+  void Work(Scene::Actor& actor) {
+    actor.waits_for = "the day's work";
+    Named("orders").Put(actor, 8, 4000);
+    Named("audit").Put(actor, 1, 200);
+    Named("changing").Put(actor, 8, 4000);
+    Named("capped").Put(actor, 8, 6000);
+    if (Today(3)) Named("clicks").Put(actor, 8, 4000);
+    if (Today(30)) Named("bursty").Put(actor, 40, 2000);
+    // Pauses of up to 380 days, which is longer than a data key is kept.
+    constexpr std::array<uint32_t, 5> kDormantDays = {0, 90, 200, 373, 753};
+    for (; dormant_puts_ < kDormantDays.size() &&
+           kDormantDays[dormant_puts_] <= day_;
+         ++dormant_puts_)
+      Named("dormant").Put(actor, 1, 200);
+    if (day_ >= next_quiet_put_) {
+      Named("quiet").Put(actor, 1, 200);
+      next_quiet_put_ = day_ + 350;
+    }
+    Repeat(scene_, actor, [this](int) {
+      return ReshardOnce(scene_, Named("orders").ledger());
+    });
+    ChangeStreams(actor);
+  }
+
+  void ChangeStreams(Scene::Actor& actor) {
+    const std::array periods = {absl::Minutes(10), kOneDay, 3 * kOneDay,
+                                8 * kOneDay, 90 * kOneDay};
+    if (Today(25)) {
+      Named("changing")
+          .SetRetention(actor, periods[scene_.random().Below(periods.size())]);
+      scene_.Count("changes of retention");
+    }
+    if (Today(60)) Named("changing").Trim(actor, absl::Hours(36));
+    if (streams_.contains("brief")) {
+      Named("brief").Put(actor, 8, 4000);
+      if (Today(4)) Delete(actor, "brief");
+    } else if (Today(4)) {
+      Create(actor, "brief", 4, kOneYear);
+    }
+    if (!Today(90)) return;
+    const AgingStream copy =
+        Named(Today(2) ? "bursty" : "orders").Copy(actor, "copy");
+    DeleteStream(scene_, actor, copy.ledger());
+  }
+
+  // --- the faults ---
+
+  void AwaitHealth() {
+    if (!cluster_.RunUntil([this] { return cluster_.AllServe(); }, kActLimit))
+      Fail("heals", "a node does not catch up");
+    // A node's report may be older than its loss of data.
+    cluster_.Run(3 * kSecond);
+  }
+
+  void Restart() {
+    WholeNode& node = cluster_.node(cluster_.AnyMember());
+    node.Crash(SimHost::Stop::kPowerFailure);
+    PassDays(static_cast<uint32_t>(scene_.random().Between(1, 3)));
+    node.Start();
+    AwaitHealth();
+    scene_.Count("restarts");
+  }
+
+  void Replace() {
+    WholeNode& node = cluster_.node(cluster_.AnyMember());
+    node.Crash(SimHost::Stop::kKill);
+    node.Wipe();
+    node.Start();
+    AwaitHealth();
+    scene_.Count("nodes replaced");
+  }
+
+  // One node stays down, and another returns with a clock that has stood still.
+  void LoseTrackOfTime() {
+    for (int i = 0; i < SimFleet::kNodes; ++i)
+      cluster_.node(i).Crash(SimHost::Stop::kKill);
+    PassDays(2);
+    cluster_.node(1).clock().JumpWall(-2 * kOneDay);
+    cluster_.node(0).Start();
+    cluster_.node(1).Start();
+    Act([this](Scene::Actor& actor) { Named("clicks").Put(actor, 8, 100); });
+    cluster_.node(2).Start();
+    cluster_.AdvanceClocks(absl::ZeroDuration());
+    AwaitHealth();
+    Act([this](Scene::Actor& actor) { Named("clicks").Verify(actor); });
+    scene_.Count("wrong clocks");
+  }
+
+  // The thresholds of a node are hundreds of MiB, so each stored byte takes 256
+  // bytes of the disk that it sees.
+  void WatchDisks() {
+    constexpr uint64_t kScale = 256;
+    constexpr uint64_t kFullDiskBytes = 200u << 20;
+    for (int i = 0; i < SimFleet::kNodes; ++i) {
+      WholeNode& node = cluster_.node(i);
+      const uint64_t room =
+          capacity_ - std::min(capacity_, node.state().bytes_on_disk());
+      node.disk().SetFreeBytes(capacity_ == 0 ? kAmpleDiskBytes
+                                              : kFullDiskBytes + kScale * room);
+    }
+    if (capacity_ != 0)
+      cluster_.events().After(100 * kMillisecond, [this] { WatchDisks(); });
+  }
+
+  // Nothing but a deletion or expiry can make puts possible again.
+  void FillDisks() {
+    const bool deletes = Today(2);
+    cluster_.Run(kSettleTime);
+    capacity_ = cluster_.node(0).state().bytes_on_disk() + (2u << 20);
+    WatchDisks();
+    Act([&](Scene::Actor& actor) {
+      AgingStream& hog = Create(actor, "hog", 2, deletes ? kOneYear : kOneDay);
+      actor.waits_for = "full disks";
+      for (int refusals = 0; refusals < 10;
+           scene_.Sleep(1, 400 * kMillisecond)) {
+        const bool is_full =
+            ReasonOf(hog.TryPut(4, 32'000)) == ErrorReason::kDiskFull;
+        refusals = is_full ? refusals + 1 : 0;
+      }
+      if (deletes) Delete(actor, "hog");
+    });
+    if (!deletes) PassDays(2);
+    Act([&](Scene::Actor& actor) {
+      actor.waits_for = "free space";
+      Named("orders").Put(actor, 8, 100);
+      if (!deletes) Delete(actor, "hog");
+    });
+    capacity_ = 0;
+    cluster_.Run(200 * kMillisecond);
+    scene_.Count("full disks");
+  }
+
+  // --- the checks ---
+
+  void Check() {
+    next_check_ = day_ + kDaysBetweenChecks;
+    cluster_.Run(kSettleTime);
+    Act([this](Scene::Actor& actor) {
+      for (auto& [name, stream] : streams_) stream.Verify(actor);
+    });
+    for (int i = 0; i < SimFleet::kNodes && is_well(); ++i) {
+      WholeNode& node = cluster_.node(i);
+      CheckFiles(node);
+      node.process()->machine().Run([&] { CheckState(node); });
+    }
+    std::erase_if(deleted_,
+                  [this](const auto& one) { return IsOverdue(one.second); });
+  }
+
+  bool IsOverdue(uint32_t deleted_on) const { return day_ - deleted_on >= 2; }
+
+  void AtMost(const WholeNode& node, absl::string_view what, uint64_t value,
+              uint64_t limit) {
+    const std::string text =
+        absl::StrCat("node ", node.id().value(), " has ", value, " ", what,
+                     "; the limit is ", limit);
+    if (cluster_.trace().prints())
+      std::printf("day %u: %s\n", day_, text.c_str());
+    if (value > limit) Fail("bounded", text);
+  }
+
+  void CheckFiles(WholeNode& node) {
+    std::vector<std::string> forbidden = {Named("bursty").marker(),
+                                          Named("dormant").marker()};
+    for (const auto& [marker, day] : deleted_) {
+      if (IsOverdue(day)) forbidden.push_back(marker);
+    }
+    uint64_t bytes = 0;
+    uint64_t files = 0;
+    node.ForEachFile([&](const std::string& name, absl::string_view content) {
+      for (const std::string& marker : forbidden) {
+        if (absl::StrContains(content, marker))
+          Fail("erased", absl::StrCat(name, " of node ", node.id().value(),
+                                      " has a ", marker));
+      }
+      if (!absl::EndsWith(name, ".sst")) return;
+      bytes += content.size();
+      ++files;
+    });
+    uint64_t planned = 0;
+    for (const auto& [name, stream] : streams_)
+      planned += stream.PlannedBytes();
+    AtMost(node, "bytes in table files", bytes, planned / 4 * 5);
+    AtMost(node, "table files", files, kTableFilesMax);
+  }
+
+  // A transfer to a node that lacks no block has all rows that a node keeps in
+  // memory, and that each backup run repeats.
+  static uint64_t MetadataBytes(StateMachine& state) {
+    uint64_t bytes = 0;
+    for (uint32_t number = 0; number < state.catalog().group_count();
+         ++number) {
+      const GroupId group(number);
+      const auto source =
+          state.OpenSource(group, state.DescribeHeld(group).value()).value();
+      while (const size_t size = source->Next().value().size()) bytes += size;
+    }
+    return bytes;
+  }
+
+  // Reads the only records of a shard, which are up to a year old.
+  uint64_t QuietReadSeeks(StateMachine& state) {
+    const StreamPtr stream = state.catalog().Find(Named("quiet").ledger().id());
+    const Extent extent = stream->shards.front().NewestExtent();
+    rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+    rocksdb::get_perf_context()->Reset();
+    const auto blocks = state.shard_log().Read(
+        extent.group, {stream->id, extent.log}, 0, 1u << 20,
+        stream->TrimHorizonMs(cluster_.latest_wall_time()));
+    const uint64_t seeks = rocksdb::get_perf_context()->seek_on_memtable_count +
+                           rocksdb::get_perf_context()->seek_child_seek_count;
+    if (!blocks.ok() || blocks->empty() || seeks == 0)
+      Fail("readable", "the quiet shard was not read");
+    return seeks;
+  }
+
+  void CheckState(WholeNode& node) {
+    StateMachine& state = node.state();
+    AtMost(node, "bytes of metadata", MetadataBytes(state), kMetadataBytesMax);
+    AtMost(node, "time partitions", state.partition_count(), kPartitionsMax);
+    AtMost(node, "seeks for a quiet shard", QuietReadSeeks(state),
+           kQuietReadSeeksMax);
+  }
+
+  SimBuckets buckets_;
+  WholeCluster cluster_;
+  Scene scene_;
+  std::map<std::string, AgingStream> streams_;
+  std::map<std::string, uint32_t> deleted_;  // The day, by the stream's marker.
+  uint32_t day_ = 0;
+  uint32_t next_check_ = kDaysBetweenChecks;
+  uint32_t next_quiet_put_ = 0;
+  size_t dormant_puts_ = 0;
+  uint64_t capacity_ = 0;  // Of each store, while the disks are small.
+};
+
+}  // namespace
+
+StoryResult RunYears(uint64_t seed, uint32_t days, bool trace) {
+  static Years* const years = new Years(seed, trace);
+  return years->Run(days);
+}
+
+}  // namespace trireme::sim
