@@ -23,8 +23,6 @@ DAY_SECONDS = 86_400
 DAYS_BETWEEN_CHECKS = 50
 MIB = 2**20
 FILE_SYSTEM_BYTES = 1024 * MIB
-# The files' own metadata, and the tables.
-FIXED_STORE_BYTES = 4 * MIB
 STORE_FILES_MAX = 400
 MEMORY_BYTES = 512 * MIB
 SECRET = "card 4111"
@@ -198,13 +196,14 @@ class AgingTest(BackupTestCase):
         self.assertEqual(self.on_disk([SECRET]), set())
         planned = sum(ledger.planned_bytes(self.day) for ledger in ledgers)
         for node in self.cluster.nodes:
-            wait_for(
-                f"{node.name} to shrink to the {planned} bytes of the formula",
-                lambda node=node: (
-                    self.store_of(node)[1] < 1.25 * planned + FIXED_STORE_BYTES
-                ),
-                seconds=180,
-            )
+
+            def is_as_planned(node=node):
+                # The lower limit waits for a flush.
+                size = self.store_of(node)[1]
+                return planned / 2 < size < 1.25 * planned
+
+            what = f"{node.name} to store about the {planned} bytes of the formula"
+            wait_for(what, is_as_planned, seconds=180)
             files, size = self.store_of(node)
             memory = self.memory_of(node)
             print(
