@@ -87,6 +87,7 @@ trireme_protos(trireme_command_proto FILES
   trireme/internal/cluster_commands.proto
   trireme/internal/group_commands.proto
   trireme/internal/node_calls.proto
+  trireme/internal/partition_rows.proto
   trireme/internal/producers.proto
   trireme/internal/table_commands.proto
   trireme/internal/access_rows.proto

@@ -98,20 +98,23 @@ int Trim(Session& session, client::Client& client,
   const auto trimmed = client.TrimStream(options.stream, options.before);
   if (!trimmed.ok()) return session.Fail(trimmed.status());
   const std::string before = FormatTime(trimmed->trimmed_before());
-  return Conclude(session, absl::OkStatus(),
-                  {{"StreamName", options.stream}, {"TrimmedBefore", before}},
-                  absl::StrCat("removed the records of stream ", options.stream,
-                               " that arrived before ", before));
+  return Conclude(
+      session, absl::OkStatus(),
+      {{"StreamName", options.stream}, {"TrimmedBefore", before}},
+      absl::StrCat("stream ", options.stream,
+                   " now has no records that arrived before ", before));
 }
 
 absl::Time ParseTrimTime(const std::string& text) {
   const absl::Time now = absl::Now();
   if (text == "now") return now;
-  if (const std::optional<absl::Time> time = ParseTimeText(text, now))
-    return *time;
+  // "0" would be an age, so a mistake would remove all records.
+  const std::optional<absl::Time> time = ParseTimeText(text, now);
+  if (time.has_value() && *time != now) return *time;
   throw CLI::ValidationError(
       "--before",
-      absl::StrCat("'", text, "' is not a time, such as now, ", kTimeExamples));
+      absl::StrCat("'", text, "' is not a time; give `now`, or a time such as ",
+                   kTimeExamples));
 }
 
 void AddTrim(CLI::App& stream, Session& session) {

@@ -18,10 +18,16 @@ absl::Duration RetentionPeriodOf(const Message& stream) {
              : absl::Hours(stream.retention_period_hours());
 }
 
+// The action stays set while there is no limit.
+inline bool HasSizeSettings(const v1::StreamRetention& retention) {
+  return retention.size_limit_bytes() != 0 ||
+         retention.when_full() == v1::REJECT_PUTS;
+}
+
 inline void AddRetentionJson(const v1::StreamRetention& retention, Json& json) {
   if (retention.period_seconds() == 0) return;  // Release 0.3 sends nothing.
   json["RetentionPeriodSeconds"] = retention.period_seconds();
-  if (retention.size_limit_bytes() != 0) {
+  if (HasSizeSettings(retention)) {
     json["SizeLimitBytes"] = retention.size_limit_bytes();
     json["WhenFull"] = v1::SizeLimitAction_Name(retention.when_full());
   }
@@ -43,8 +49,9 @@ void AddStreamRows(Table& table, const Message& stream) {
                                  ? absl::StrCat(hours, " hours")
                                  : absl::FormatDuration(period)});
   const v1::StreamRetention& retention = stream.retention();
-  if (retention.size_limit_bytes() != 0) {
-    table.AddRow({"size limit", FormatBytes(retention.size_limit_bytes())});
+  if (HasSizeSettings(retention)) {
+    const uint64_t limit = retention.size_limit_bytes();
+    table.AddRow({"size limit", limit == 0 ? "none" : FormatBytes(limit)});
     table.AddRow({"when full", retention.when_full() == v1::REJECT_PUTS
                                    ? "reject"
                                    : "drop-oldest"});

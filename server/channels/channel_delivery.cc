@@ -52,17 +52,6 @@ PositionChange SetProblem(std::string problem) {
   };
 }
 
-// A short retention period or a size limit may remove records before they reach
-// the channel's freshness.
-bool WillLeaveSoon(const Stream& stream, absl::Duration age, double bytes,
-                   absl::Time now) {
-  const absl::Duration kept =
-      now - absl::FromUnixMillis(stream.TrimHorizonMs(now));
-  return age >= kept / 4 ||
-         (stream.size_limit_bytes != 0 && !stream.rejects_when_full &&
-          bytes >= static_cast<double>(stream.size_limit_bytes) / 8);
-}
-
 }  // namespace
 
 ChannelDelivery::ChannelDelivery(const DeliveryParts* parts,
@@ -154,8 +143,12 @@ void ChannelDelivery::StartWorker(const Channel& channel, const Stream& stream,
       bytes_not_due_ += load->second * seconds;
   }
   const absl::Duration age = now - waiting_.Summarize(now).not_due_since;
-  if (age >= channel.freshness() || IsDueBySize(channel, stream) ||
-      WillLeaveSoon(stream, age, bytes_not_due_, parts_.clock->WallNow())) {
+  // Records must not expire or be dropped while they wait for the freshness.
+  const absl::Time time = parts_.clock->WallNow();
+  const absl::Duration kept =
+      time - absl::FromUnixMillis(stream.TrimHorizonMs(time));
+  if (age >= std::min(channel.freshness(), kept / 4) ||
+      IsDueBySize(channel, stream)) {
     waiting_.MakeAllDue();
     bytes_not_due_ = 0;
   }
@@ -172,9 +165,16 @@ void ChannelDelivery::StartWorker(const Channel& channel, const Stream& stream,
 
 bool ChannelDelivery::IsDueBySize(const Channel& channel,
                                   const Stream& stream) {
-  if (channel.firehose() == nullptr) return bytes_not_due_ >= kBatchBytesMax;
-  return buffer_.Reaches(channel.firehose()->buffer_bytes(), waiting_.NotDue(),
-                         stream,
+  const uint64_t usual = channel.firehose() == nullptr
+                             ? kBatchBytesMax
+                             : channel.firehose()->buffer_bytes();
+  const bool drops = stream.size_limit_bytes != 0 && !stream.rejects_when_full;
+  const uint64_t bytes =
+      drops ? std::min(usual, stream.size_limit_bytes / 8) : usual;
+  // The estimate is cheaper, but it notices a burst seconds late.
+  if (channel.firehose() == nullptr && bytes == usual)
+    return bytes_not_due_ >= kBatchBytesMax;
+  return buffer_.Reaches(bytes, waiting_.NotDue(), stream,
                          ShardFeed(parts_.reader, &stream, parts_.clock));
 }
 

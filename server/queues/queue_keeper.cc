@@ -133,7 +133,13 @@ void QueueKeeper::StopReading() {
 void QueueKeeper::Expire() {
   const absl::Duration now = parts_.clock->MonotonicNow();
   const StreamPtr stream = parts_.catalog->Find(stream_);
-  if (now - expired_at_ < kExpiryPeriod || stream == nullptr) return;
+  if (stream == nullptr) return;
+  const bool was_trimmed =
+      std::exchange(trimmed_until_ms_, stream->trimmed_until_ms) !=
+      stream->trimmed_until_ms;
+  if (!was_trimmed &&
+      now - expired_at_ < std::min(kExpiryPeriod, stream->retention / 20))
+    return;
   expired_at_ = now;
   // They arrived before they were received.
   std::vector<QueuePlace> old =

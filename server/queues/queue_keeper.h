@@ -165,6 +165,7 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   absl::btree_set<QueuePlace> being_read_;
   absl::Duration timer_at_ = absl::InfiniteDuration();  // Monotonic.
   absl::Duration expired_at_;                           // The same.
+  int64_t trimmed_until_ms_ = 0;  // The stream's, at that time.
   // The same: nothing is looked up before, because a replica lagged.
   absl::Duration looks_up_at_ = -absl::InfiniteDuration();
   absl::Duration wanted_at_;  // The same: somebody waited for new records.

@@ -1,5 +1,6 @@
 #include "storage/backup/backup_prune.h"
 
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -10,18 +11,18 @@
 #include "storage/backup/backup_parts.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
-#include "storage/store/log_horizons.h"
 
 namespace trireme {
 namespace {
 
 constexpr int kCommitAttempts = 5;
 
+using Trims = std::map<StreamId, int64_t>;  // Stream::trimmed_until_ms.
+
 // Writes one object that has a group as of the run `base`, with all its
 // records.
 absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
-                                     GroupId group,
-                                     const LogHorizons::Trims& trims,
+                                     GroupId group, const Trims& trims,
                                      const std::string& directory) {
   const BackupRun& run = backup.index.runs[base];
   BackupPart part = run.groups[group.value()];
@@ -41,7 +42,6 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
                               EncodeProducerRow(producer.row));
   }
   const int64_t now_ms = absl::ToUnixMillis(run.expiry_time()) - kExpirySlackMs;
-  const LogHorizons trimmed(trims);
   RETURN_IF_ERROR(
       ReadBlocksUpTo(backup, base, group, [&](const BlockView& block) {
         const ShardRecord log = header.RecordOf(block.id.shard);
@@ -54,9 +54,10 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
                            " lacks records that an older run has, as can "
                            "happen after a salvage; keep the older run too"));
         }
+        const auto trim = trims.find(block.id.shard.stream);
         if (log.exists() &&
             block.arrival_ms >= HorizonOf(log.retention, now_ms) &&
-            block.arrival_ms >= trimmed.TrimOf(block.id.shard.stream))
+            (trim == trims.end() || block.arrival_ms >= trim->second))
           chunks.Next().AddBlock(block);
         return chunks.status();
       }));
@@ -93,7 +94,7 @@ absl::Status PruneBackup(OpenedBackup* backup, size_t count, absl::Time now) {
     base.resumed.clear();
     ASSIGN_OR_RETURN(const GroupInstall meta,
                      ReadPartHeader(*backup, base, base.groups.front()));
-    LogHorizons::Trims trims;
+    Trims trims;
     for (const auto& stream : meta.streams())
       trims[stream->id] = stream->trimmed_until_ms;
     for (uint32_t group = 1; group < base.groups.size(); ++group) {

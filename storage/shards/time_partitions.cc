@@ -8,7 +8,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "trireme/internal/command.pb.h"
+#include "trireme/internal/partition_rows.pb.h"
 
 namespace trireme {
 

@@ -12,7 +12,7 @@
 #include "storage/store/block.h"
 #include "storage/store/keys.h"
 #include "storage/store/slices.h"
-#include "trireme/internal/command.pb.h"
+#include "trireme/internal/partition_rows.pb.h"
 
 namespace trireme {
 namespace {

@@ -133,8 +133,8 @@ class AgingTest(BackupTestCase):
             )
             if done.returncode != 0:
                 break
-        self.assertIn("DiskFull", done.stdout + done.stderr)
-        self.assertNotIn("busy", done.stdout + done.stderr)
+        self.assertIn("free disk space", done.stderr)
+        self.assertNotIn("busy", done.stderr)
 
     def await_space(self, cause):
         began = time.monotonic()

@@ -8,6 +8,7 @@ entry of a map.
 import base64
 import functools
 import re
+from datetime import datetime
 
 from clients import as_bytes
 from surface import PROTO_DIRECTORY
@@ -100,6 +101,8 @@ def encode_field(number, kind, value):
         data = as_bytes(value)
     elif kind == "bytes":
         data = base64.b64decode(value)
+    elif kind == "google.protobuf.Timestamp":
+        data = encode_field(1, "int64", datetime.fromisoformat(value).timestamp())
     else:
         is_enum = "int" not in kind and kind != "bool"
         integer = enum_number(kind, value) if is_enum else int(value)

@@ -136,7 +136,8 @@ std::string StreamScenario::Change(const Words& words) {
   // What follows says whether it was.
   if (ReasonOf(changed) == ErrorReason::kOutcomeUnknown) {
     // Twice does no harm.
-    if (command.has_delete_stream()) sim_->Commit(command).IgnoreError();
+    if (command.has_delete_stream() || command.has_move_shards())
+      sim_->Commit(command).IgnoreError();
     return "";
   }
   return changed.ok() ? "" : changed.ToString();

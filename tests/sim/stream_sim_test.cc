@@ -71,7 +71,8 @@ int RunWithKill(const Change& change, const KillAt& kill, uint64_t seed) {
   const uint64_t acked = sim.acked();
   const uint64_t acked_once = sim.exactly_once().acked();
   if (change.name != "Create" && change.name != "Delete") {
-    sim.cluster().Run(2 * kSecond);
+    // A producer whose put went to the killed node waits up to 4 seconds.
+    sim.cluster().Run(5 * kSecond);
     EXPECT_GT(sim.acked(), acked + 10);
     EXPECT_GT(sim.exactly_once().acked(), acked_once + 10);
     EXPECT_GT(sim.exactly_once().duplicates(), 10u);

@@ -111,6 +111,7 @@ void AgingStream::Trim(Scene::Actor& actor, absl::Duration age) {
 absl::Status AgingStream::TryPut(size_t count, size_t bytes) {
   const uint64_t first = std::exchange(next_number_, next_number_ + count);
   std::vector<std::string> data;
+  data.reserve(count);
   for (size_t i = 0; i < count; ++i) data.push_back(DataOf(first + i, bytes));
   PutRecordsRequest request;
   request.stream = ledger_->address();

@@ -37,6 +37,7 @@ TEST_F(CliTest, AnInvalidSizeLimitOrTrimTimeIsAUsageError) {
   }
   EXPECT_EQ(Run({"stream", "update-retention", "s"}), kExitUsage);
   EXPECT_EQ(Run({"stream", "trim", "s"}), kExitUsage);
+  EXPECT_EQ(Run({"stream", "trim", "s", "--before", "0"}), kExitUsage);
   EXPECT_EQ(Run({"stream", "trim", "s", "--before", "soon"}), kExitUsage);
   EXPECT_THAT(err_, HasSubstr("'soon' is not a time"));
 }

@@ -235,7 +235,8 @@ TEST(WireTest, EveryFieldOfAValueHasOneOnTheWire) {
             WireFieldCount<v1::RecordFate>());
   EXPECT_EQ(FieldCount<ProducerStamp>(), WireFieldCount<v1::ProducerStamp>());
   EXPECT_EQ(FieldCount<ForwardedRead>(), WireFieldCount<v1::ForwardedRead>());
-  EXPECT_EQ(FieldCount<NodeReport>() - 1 + FieldCount<KeyReport>(),
+  // `reclaim_blocked` is not sent.
+  EXPECT_EQ(FieldCount<NodeReport>() - 2 + FieldCount<KeyReport>(),
             WireFieldCount<v1::NodeReport>());
   EXPECT_EQ(FieldCount<GroupReport>(), WireFieldCount<v1::GroupReport>());
   EXPECT_EQ(FieldCount<GroupReport::Peer>(),

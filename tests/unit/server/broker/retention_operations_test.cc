@@ -24,7 +24,7 @@ class RetentionOperationsTest : public ::testing::Test {
     absl::Status status = absl::InternalError("not answered");
     (node_.broker.retention().*operation)(
         {{stream}, hours}, TestNode::kTimeout,
-        [&](absl::Status got) { status = got; });
+        [&](const absl::Status& got) { status = got; });
     // Not the life cycle, which runs by timers.
     while (node_.read_pool.RunOne()) {
     }

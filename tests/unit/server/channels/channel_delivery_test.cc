@@ -207,6 +207,20 @@ TEST_F(ChannelDeliveryTest, RecordsAreDeliveredBeforeAShortRetentionEnds) {
   EXPECT_EQ(Delivered(), "1\n");
 }
 
+TEST_F(ChannelDeliveryTest, ABurstIsDeliveredBeforeASizeLimitDropsIt) {
+  channel_.row.set_freshness_s(300);
+  Start();
+  ASSERT_OK(
+      node_.UpdateRetention({.stream = {"s"}, .size_limit_bytes = 1 << 20}));
+  const std::string digits(70'000, '1');
+  Put(absl::StrCat("\"", digits, "\""));
+  StepAfter(absl::Seconds(1));
+  EXPECT_EQ(Progress().delivered, 0U);
+  Put(absl::StrCat("\"", digits, "\""));
+  StepAfter(absl::Seconds(1));
+  EXPECT_EQ(Progress().delivered, 2U);
+}
+
 TEST_F(ChannelDeliveryTest, RecordsThatWereTrimmedBeforeDeliveryAreReported) {
   node_.FinishUpgrade();
   Start();

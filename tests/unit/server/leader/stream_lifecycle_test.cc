@@ -64,7 +64,7 @@ TEST(StreamLifecycleTest, TheLogSaysWhichChangeHasFinished) {
       "finished changing the encryption or capacity settings of stream s");
   stream.retention_next = absl::Hours(48);
   EXPECT_EQ(DescribeFinish(stream),
-            "changed the retention period of stream s to 48 hours");
+            "changed the retention period of stream s to 48h");
   stream.status = StreamStatus::kActive;
   stream.forgotten.resize(1);
   EXPECT_EQ(DescribeFinish(stream),
