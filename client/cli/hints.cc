@@ -36,6 +36,9 @@ constexpr char kChannelsHint[] =
     "run `trireme channel list` to see the channels";
 constexpr char kStreamsHint[] = "run `trireme stream list` to see the streams";
 
+constexpr char kDiskSpaceHint[] =
+    "run `trireme cluster status` to see each node's free disk space";
+
 const Hint kHints[] = {
     {client::kNotConnected, "",
      "the node does not use TLS; remove https:// and --tls-ca",
@@ -126,8 +129,12 @@ const Hint kHints[] = {
      "change the limit with `trireme stream update-retention`, or remove "
      "records with `trireme stream trim`",
      "its size limit"},
-    {"DiskFull", "",
-     "run `trireme cluster status` to see each node's free disk space"},
+    {"DiskFull", "", kDiskSpaceHint},
+    // The result of one record can only have the error codes of Kinesis.
+    {"ProvisionedThroughputExceededException", "", kDiskSpaceHint,
+     "disk space"},
+    {"ProvisionedThroughputExceededException", "", kDiskSpaceHint,
+     "nearly full"},
     {"NoLeader", "",
      "a leader election is in progress, or there is no quorum; retry, or run "
      "`trireme cluster status`"},

@@ -44,7 +44,9 @@ int FailRetention(Session& session, const StreamOptions& options,
       options.name, RetentionOptionsText(options.retention), "`");
   // After Ctrl-C, Fail prints no message.
   if (session.interrupt().cancelled()) Warn(session, state);
-  absl::Status status(cause.code(), absl::StrCat(cause.message(), "; ", state));
+  absl::Status status(cause.code(),
+                      absl::StrCat(cause.message(),
+                                   cause.message().empty() ? "" : "; ", state));
   cause.ForEachPayload([&](absl::string_view type, const absl::Cord& payload) {
     status.SetPayload(type, payload);
   });

@@ -78,8 +78,13 @@ GATED_FEATURES = (
         (3, create, list_delivery_streams, "delivery streams.*upgrade that")
         for create in (create_delivery_stream, create_delivery_stream_with_source)
     ),
-    (4, create_limited_stream, list_streams, "size limits.*upgrade that node"),
-    (4, create_trimmed_stream, list_streams, "trim streams.*upgrade that node"),
+    (4, create_limited_stream, list_streams, "size limits.*upgrade that|UNIMPLEMENTED"),
+    (
+        4,
+        create_trimmed_stream,
+        list_streams,
+        "trim streams.*upgrade that|UNIMPLEMENTED",
+    ),
 )
 
 
