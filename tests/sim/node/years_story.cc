@@ -228,6 +228,13 @@ class Years {
     scene_.Count("restarts");
   }
 
+  void RestartAll() {
+    for (int i = 0; i < SimFleet::kNodes; ++i)
+      cluster_.node(i).Crash(SimHost::Stop::kKill);
+    for (int i = 0; i < SimFleet::kNodes; ++i) cluster_.node(i).Start();
+    AwaitHealth();
+  }
+
   void Replace() {
     WholeNode& node = cluster_.node(cluster_.AnyMember());
     node.Crash(SimHost::Stop::kKill);
@@ -302,6 +309,8 @@ class Years {
   void Check() {
     next_check_ = day_ + kDaysBetweenChecks;
     cluster_.Run(kSettleTime);
+    // A running node may remember a data key that has been removed.
+    if (++checks_ % 2 == 0) RestartAll();
     Act([this](Scene::Actor& actor) {
       for (auto& [name, stream] : streams_) stream.Verify(actor);
     });
@@ -396,6 +405,7 @@ class Years {
   std::map<std::string, uint32_t> deleted_;  // The day, by the stream's marker.
   uint32_t day_ = 0;
   uint32_t next_check_ = kDaysBetweenChecks;
+  uint32_t checks_ = 0;
   uint32_t next_quiet_put_ = 0;
   size_t dormant_puts_ = 0;
   uint64_t capacity_ = 0;  // Of each store, while the disks are small.

@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "client/cli/hints.h"
+#include "client/error.h"
 #include "tests/unit/client/cli/cli_fixture.h"
 
 namespace trireme::cli {
@@ -62,6 +64,16 @@ TEST_F(CliTest, UsageThatTheServerDoesNotReportIsNotShownAsZero) {
   EXPECT_THAT(out_, ::testing::ContainsRegex("Z +- +- +- +-\n"));
   ASSERT_EQ(Run({"stream", "list", "--output", "json"}), kExitOk);
   EXPECT_FALSE(Json::parse(out_)["StreamSummaries"][0].contains("SizeBytes"));
+}
+
+TEST(HintTest, AFullDiskIsNotCalledABusyCluster) {
+  for (const char* reason :
+       {"DiskFull", "ProvisionedThroughputExceededException"}) {
+    const absl::Status full = client::MakeError(
+        absl::StatusCode::kResourceExhausted, reason, "PutRecordsStream",
+        "its leader has less than 1 bytes of free disk space");
+    EXPECT_THAT(HintFor(full), HasSubstr("each node's free disk space"));
+  }
 }
 
 TEST_F(CliTest, TheNameOfAnAliasCanBeTheNameOfAStream) {
