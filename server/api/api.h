@@ -101,6 +101,8 @@ struct StartingPosition {
   ShardIteratorType type = ShardIteratorType::kUnspecified;
   absl::string_view sequence_number;  // Empty: none.
   std::optional<absl::Time> timestamp;
+  // The reader has had the record at the number, so it does not miss that one.
+  bool is_checkpoint = false;
 };
 struct GetShardIteratorRequest {
   StreamAddress stream;

@@ -31,7 +31,7 @@ class FeatureGate {
   bool AllUseMasterKey(absl::string_view id) const;
   // Whether the cluster has recorded this format level for good.
   bool HasReached(uint32_t level) const {
-    return catalog_->account().format_level >= level;
+    return catalog_->format_level() >= level;
   }
 
  private:

@@ -23,6 +23,9 @@ struct ShardIterator {
   // when nothing was read.
   uint32_t generation = 0;
 };
+// Of an iterator that starts at a checkpoint (see StartingPosition). The next
+// one has generation 0.
+inline constexpr uint32_t kCheckpointGeneration = UINT32_MAX;
 
 std::string EncodeShardIterator(const TokenSigner& signer,
                                 const ShardIterator& iterator, absl::Time now);

@@ -100,8 +100,7 @@ void SizeLimits::RunRound() {
   Measure(due);
   if (parts_.replicas->LeaderOf(kMetaGroup) != parts_.replicas->self()) return;
   for (const StreamPtr& stream : due) {
-    if (stream->rejects_when_full ||
-        stream->status == StreamStatus::kCreating ||
+    if (!stream->drops_oldest() || stream->status == StreamStatus::kCreating ||
         stream->status == StreamStatus::kDeleting ||
         SizeOf(stream->id).value_or(0) <= stream->size_limit_bytes)
       continue;

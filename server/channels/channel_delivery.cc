@@ -168,9 +168,9 @@ bool ChannelDelivery::IsDueBySize(const Channel& channel,
   const uint64_t usual = channel.firehose() == nullptr
                              ? kBatchBytesMax
                              : channel.firehose()->buffer_bytes();
-  const bool drops = stream.size_limit_bytes != 0 && !stream.rejects_when_full;
-  const uint64_t bytes =
-      drops ? std::min(usual, stream.size_limit_bytes / 8) : usual;
+  const uint64_t bytes = stream.drops_oldest()
+                             ? std::min(usual, stream.size_limit_bytes / 8)
+                             : usual;
   // The estimate is cheaper, but it notices a burst seconds late.
   if (channel.firehose() == nullptr && bytes == usual)
     return bytes_not_due_ >= kBatchBytesMax;

@@ -103,7 +103,8 @@ uint64_t ShardFeed::Measure(const Shard& shard, Counter* next) const {
 absl::StatusOr<ShardRead> ShardFeed::Read(const Shard& shard, Counter from,
                                           const RunLimits& limits) const {
   ASSIGN_OR_RETURN(ShardRead read,
-                   reader_->ReadLog(*stream_, shard, from, limits));
+                   reader_->ReadLog(*stream_, shard,
+                                    std::max(from, kFirstPosition), limits));
   if (read.outcome == ReadOutcome::kNotHereYet)
     return NotHereYet(*stream_, shard);
   return read;
@@ -148,11 +149,10 @@ absl::StatusOr<bool> ShardFeed::Step(const Shard& shard,
     }
   }
   const bool has_moved = read->run.next > progress.next;
-  // A read without records has skipped one at least, unless it ends between
-  // two entries of the log.
-  if (has_moved && read->run.record_count == 0 &&
-      CounterPosition(read->run.next) != 0)
-    progress.backlog.Append(read->run.next, 1);
+  // The last skipped record ends here, or before a move.
+  if (read->skipped_expired && read->run.record_count == 0)
+    progress.backlog.Append(
+        CounterPosition(read->run.next) != 0 ? read->run.next : shard.link, 1);
   progress.next = std::max(progress.next, read->run.next);
   progress.expired += progress.backlog.Pass(progress.next);
   return has_moved && !read->at_tip;

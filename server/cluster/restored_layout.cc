@@ -11,7 +11,8 @@
 namespace trireme {
 
 RestoredLayout::RestoredLayout(const Stream& backed_up, const Catalog& catalog)
-    : stream_(backed_up) {
+    : has_links_(catalog.format_level() >= kRetentionFormatLevel),
+      stream_(backed_up) {
   const Cells cells = catalog.cells();
   ShardPlaces places = PlacesOf({catalog, 0, cells.group_count()});
   const auto place = [&](GroupId group, ShardIndex log) {
@@ -21,8 +22,11 @@ RestoredLayout::RestoredLayout(const Stream& backed_up, const Catalog& catalog)
     return groups_[log] = takes_shards ? group : places.Take();
   };
   for (Shard& shard : stream_.shards) {
-    for (Extent& extent : shard.earlier)
+    for (Extent& extent : shard.earlier) {
       extent.group = place(extent.group, extent.log);
+      if (!has_links_) extent.link = 0;
+    }
+    if (!has_links_) shard.link = 0;
     shard.group = place(shard.group, shard.NewestExtent().log);
     if (shard.end.has_value()) continue;
     Extent imported = shard.NewestExtent();
@@ -51,6 +55,8 @@ absl::Status RestoredLayout::Continue(ShardIndex index,
   }
   ended.end = std::max(ended.end, ended.InShard(MakeCounter(last + 1, 0)));
   ended.closed_s = UnixSecondOf(imported.last_arrival_ms);
+  if (has_links_ && imported.next != 0)
+    shard.link = ended.InShard(imported.next);
   const LogIndex next = CounterIndex(ended.end + kEntryPositionsMax - 1);
   shard.shift = next > opened_index ? next - opened_index : 0;
   return absl::OkStatus();

@@ -34,6 +34,7 @@ class RestoredLayout {
                         LogIndex opened_index);
 
  private:
+  const bool has_links_;  // Older nodes would not store them.
   Stream stream_;
   std::map<ShardIndex, GroupId> groups_;  // By log.
 };

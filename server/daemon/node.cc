@@ -114,9 +114,8 @@ absl::Status BeginNewLife(const std::string& directory, Identity* identity) {
 
 // Nodes of earlier releases cannot apply compressed entries.
 std::function<bool()> CompressionGate(const Catalog* catalog) {
-  return [catalog] {
-    return catalog->account().format_level >= kCompressionFormatLevel;
-  };
+  return
+      [catalog] { return catalog->format_level() >= kCompressionFormatLevel; };
 }
 
 }  // namespace

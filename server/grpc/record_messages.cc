@@ -127,7 +127,8 @@ GetShardIteratorRequest FromMessage(
   request.shard_id = message.shard_id();
   request.position = {ShardIteratorTypeNamed(v1::ShardIteratorType_Name(
                           message.shard_iterator_type())),
-                      message.starting_sequence_number(), TimestampOf(message)};
+                      message.starting_sequence_number(), TimestampOf(message),
+                      message.is_checkpoint()};
   return request;
 }
 
@@ -143,7 +144,8 @@ GetRecordsRequest FromMessage(const v1::GetRecordsRequest& message) {
 
 StartingPosition FromMessage(const v1::StartingPosition& message) {
   return {ShardIteratorTypeNamed(v1::ShardIteratorType_Name(message.type())),
-          message.sequence_number(), TimestampOf(message)};
+          message.sequence_number(), TimestampOf(message),
+          message.is_checkpoint()};
 }
 
 SubscribeToShardRequest FromMessage(

@@ -13,8 +13,9 @@ Shape IteratorTypeShape() {
 StartingPosition PositionOf(absl::string_view type,
                             absl::string_view sequence_number,
                             std::optional<absl::Time> timestamp) {
+  // The KCL resumes at its checkpoint, which may be inside an aggregate.
   StartingPosition position{ShardIteratorTypeNamed(type), sequence_number,
-                            std::nullopt};
+                            std::nullopt, /*is_checkpoint=*/true};
   if (position.type == ShardIteratorType::kAtTimestamp) {
     position.timestamp = timestamp;
   }

@@ -143,7 +143,7 @@ struct StreamLifecycle::Round {
   std::map<GroupId, LogIndex> opened;  // Where its shards there were.
   ShardEnds ends;
   ShardSet with_producers;  // Of those that have an end.
-  bool notes_seal_times = false;  // Older nodes would ignore them.
+  bool has_level_4 = false;  // Older nodes would ignore its fields of ShardEnd.
 
   absl::Status TakeReply(GroupId group, const v1::Command& command,
                          const ProposalOutcome& outcome);
@@ -176,9 +176,8 @@ absl::Status StreamLifecycle::Round::TakeReply(GroupId group,
 absl::Status StreamLifecycle::Round::TakeEnds(const v1::SealShardsCommand& seal,
                                               const v1::SealShardsReply& reply,
                                               int64_t stamp_ms) {
-  absl::flat_hash_map<uint32_t, Counter> sealed;
-  for (int i = 0; i < seal.shards_size(); ++i)
-    sealed[seal.shards(i)] = reply.end_counters(i);
+  absl::flat_hash_map<uint32_t, int> sealed;  // The places in the reply.
+  for (int i = 0; i < seal.shards_size(); ++i) sealed[seal.shards(i)] = i;
   const absl::flat_hash_set<uint32_t> known(reply.with_producers().begin(),
                                             reply.with_producers().end());
   const absl::flat_hash_set<uint32_t> empty(reply.without_records().begin(),
@@ -189,12 +188,18 @@ absl::Status StreamLifecycle::Round::TakeEnds(const v1::SealShardsCommand& seal,
       const Extent extent = shard.NewestExtent();
       const auto end = sealed.find(extent.log.value());
       if (end == sealed.end()) continue;
+      const int place = end->second;
       v1::ShardEnd& ended = ends[parent];
       ended.set_shard(parent.value());
-      ended.set_end_counter(extent.InShard(end->second));
+      ended.set_end_counter(extent.InShard(reply.end_counters(place)));
       ended.set_log(shard.moved_log.value());
       ended.set_without_records(empty.contains(extent.log.value()));
-      if (notes_seal_times) ended.set_sealed_ms(stamp_ms);
+      if (has_level_4) ended.set_sealed_ms(stamp_ms);
+      // A log without records, or after an interrupted catch-up, ends at the
+      // start of an entry.
+      if (has_level_4 && place < reply.next_counters_size() &&
+          CounterPosition(reply.next_counters(place)) != 0)
+        ended.set_next_counter(extent.InShard(reply.next_counters(place)));
       if (reshard.is_move())
         ended.set_opened_index(opened[reshard.children.front().group]);
       if (known.contains(extent.log.value())) with_producers.insert(parent);
@@ -206,7 +211,7 @@ absl::Status StreamLifecycle::Round::TakeEnds(const v1::SealShardsCommand& seal,
 void StreamLifecycle::Begin(StreamPtr stream) {
   auto round = std::make_shared<Round>();
   round->steps = StepsOf(*stream);
-  round->notes_seal_times = catalog_->format_level() >= kRetentionFormatLevel;
+  round->has_level_4 = catalog_->format_level() >= kRetentionFormatLevel;
   // Release 0.2 could restore a stream into a removed cell. It has no logs
   // there.
   const Cells cells = catalog_->cells();

@@ -62,13 +62,16 @@ void ReadOperations::GetShardIterator(const GetShardIteratorRequest& request,
         if (dry_run) return done(DryRunSucceeded());
         const ShardPosition& position = *found;
         const ShardKey key{position.stream->id, position.shard->index};
+        const ShardIterator iterator{
+            key, position.next,
+            position.is_checkpoint ? kCheckpointGeneration : 0};
         rates_->EnterGetShardIterator(
             *position.stream, *position.shard, timeout,
-            [this, key, next = position.next,
+            [this, iterator,
              done = std::move(done)](absl::Status admitted) mutable {
               if (!admitted.ok()) return done(std::move(admitted));
-              done(GetShardIteratorResponse{EncodeShardIterator(
-                  *signer_, {key, next}, clock_->WallNow())});
+              done(GetShardIteratorResponse{
+                  EncodeShardIterator(*signer_, iterator, clock_->WallNow())});
             });
       });
 }
@@ -115,7 +118,12 @@ void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
         PositionOfNumber(call->request.position, *position.stream, **shard,
                          account, *call->names);
     if (!next.ok()) return FailOrRefresh(std::move(call), next.status());
-    position.next = *next;
+    // The shard's own starting number stands for its oldest record.
+    if (call->request.position.sequence_number !=
+        StartingSequenceNumber(**shard))
+      position.next = std::max(*next, kFirstPosition);
+    position.is_checkpoint = call->request.position.is_checkpoint &&
+                             type == ShardIteratorType::kAtSequenceNumber;
   }
   // A position that does not depend on what is there needs no barrier, so
   // that subscriptions are made and renewed while a group has no leader.
@@ -174,7 +182,7 @@ void ReadOperations::Locate(std::shared_ptr<PositionCall> call) {
   }
   switch (call->request.position.type) {
     case ShardIteratorType::kLatest:
-      position.next = state.next;
+      position.next = std::max(state.next, kFirstPosition);
       break;
     case ShardIteratorType::kAtTimestamp: {
       // Expired records may still be stored, but this reader misses none.
@@ -302,6 +310,13 @@ void ReadOperations::Read(std::shared_ptr<ReadCall> call) {
     return AwaitFresh(std::move(call));
   if (read->outcome == ReadOutcome::kNotHereYet)
     return ReadAfterRefresh(std::move(call));
+  // Only the records after a checkpoint can be missed.
+  if (read->skipped_expired &&
+      call->iterator.generation == kCheckpointGeneration) {
+    ++call->iterator.generation;
+    ++call->iterator.next;
+    return ScheduleRead(std::move(call));
+  }
   call->done(ResponseOf(*call, *std::move(read), *std::move(ticket)));
 }
 
@@ -340,7 +355,8 @@ GetRecordsResponse ReadOperations::ResponseOf(const ReadCall& call,
   if (response.child_shards.empty()) {
     response.next_shard_iterator = EncodeShardIterator(
         *signer_,
-        {call.iterator.shard, read.run.next, call.iterator.generation + 1},
+        {call.iterator.shard, std::max(read.run.next, kFirstPosition),
+         call.iterator.generation + 1},
         clock_->WallNow());
   }
   response.records = std::move(read.run);

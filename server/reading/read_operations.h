@@ -32,6 +32,7 @@ struct ShardPosition {
   const Shard* shard = nullptr;  // Of `stream`.
   Counter next = 0;
   std::string consumer = {};  // A registered one that reads; empty: none.
+  bool is_checkpoint = false;  // The reader has had the record at `next`.
 };
 
 class ReadOperations {

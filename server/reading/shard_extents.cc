@@ -10,8 +10,7 @@ ShardState StateOfShard(const ShardLogs& logs, StreamId stream,
                         const Shard& shard) {
   const Extent newest = shard.NewestExtent();
   ShardState found = logs.StateOf({newest.group, {stream, newest.log}});
-  if (newest.shift == 0 && shard.earlier.empty()) return found;
-  found.next = newest.InShard(found.next);
+  found.next = std::max(newest.InShard(found.next), newest.link);
   if (found.end) found.end = newest.InShard(*found.end);
   if (!shard.earlier.empty())
     found.next = std::max(found.next, shard.earlier.back().end);

@@ -82,7 +82,7 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
     const Stream& stream, const Shard& shard, Counter from,
     const RunLimits& limits) const {
   // What came before the shard was moved is on disk.
-  if (stream.restoring ||
+  if (stream.restoring || from < shard.link ||
       (!shard.earlier.empty() && from < shard.earlier.back().end))
     return std::nullopt;
   const Extent extent = shard.NewestExtent();
@@ -142,9 +142,7 @@ absl::StatusOr<ShardRead> ShardReader::ReadLog(const Stream& stream,
         std::optional<ShardRead> read,
         ReadExtents(stream, shard, from, limits, horizon, &has_skipped));
     if (read.has_value()) {
-      // Counter 0 is no record's, so the position after it is the beginning
-      // too.
-      read->skipped_expired = has_skipped && from > 1;
+      read->skipped_expired = has_skipped && from >= kFirstPosition;
       return *std::move(read);
     }
     horizons_.Confirm();
@@ -159,8 +157,13 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadExtents(
     bool* skipped_expired) const {
   const ShardState state = StateOf(stream, shard);
   Counter next = from;
+  const auto enter = [&](const Extent& extent) {
+    *skipped_expired |= from < extent.link;
+    next = std::max(next, extent.link);
+  };
   for (const Extent& extent : shard.earlier) {
     if (next >= extent.end) continue;
+    enter(extent);
     if (!HasExpired(extent, horizon.certain_ms)) {
       if (!horizon.is_recent && HasExpired(extent, horizon.likely_ms))
         return std::nullopt;
@@ -171,11 +174,10 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadExtents(
       if (read.run.record_count > 0)
         return Conclude(shard, state, from, std::move(read.run));
       if (!IsComplete(read.log)) return Lagging(read.run.next);
-    } else {
-      *skipped_expired |= StateOf(stream, extent).next > extent.InLog(next);
     }
     next = extent.end;
   }
+  enter(shard.NewestExtent());
   ASSIGN_OR_RETURN(
       ExtentRead read,
       ReadExtent(stream, shard, shard.NewestExtent(), next, limits, horizon));
@@ -255,6 +257,7 @@ absl::StatusOr<Counter> ShardReader::FindTime(const Stream& stream,
   const int64_t horizon_ms = horizons_.Of(stream).certain_ms;
   Counter begin = 0;
   for (const Extent& extent : shard.Extents()) {
+    begin = std::max(begin, extent.link);
     const bool is_newest = extent.end == 0;
     if (is_newest || !HasExpired(extent, horizon_ms)) {
       ShardState state;

@@ -39,6 +39,11 @@ enum class ReadOutcome {
   kEnd,
 };
 
+// A read from 0 asks for the oldest record that is left, so it never skips any.
+// A read from here expects all that the shard has ever had. No record has
+// either counter.
+inline constexpr Counter kFirstPosition = 1;
+
 struct ShardRead {
   ReadOutcome outcome = ReadOutcome::kNotHereYet;
   // With every outcome it is safe to continue at `run.next`.
@@ -51,8 +56,7 @@ struct ShardRead {
   // to say whether the shard was closed or moved.
   bool is_sealed = false;
   int64_t millis_behind_latest = 0;
-  // The read has passed over records that have expired or were trimmed. A read
-  // from the shard's beginning never has.
+  // The read has passed over records that have expired or were trimmed.
   bool skipped_expired = false;
 };
 

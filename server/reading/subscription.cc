@@ -312,11 +312,20 @@ void Subscription::Deliver(absl::StatusOr<ShardRead> read) {
     return StepAgainAfter(kReadRetry);
   }
   if (!read.ok()) return End(read.status());
+  // Only the records after a checkpoint can be missed.
+  if (read->skipped_expired && std::exchange(position_->is_checkpoint, false)) {
+    ++position_->next;
+    return StepAgain();
+  }
   millis_behind_ = read->millis_behind_latest;
   // It reads the same again once there is room.
   if (!TakeRoom(&read->run)) return StepAgain();
+  position_->is_checkpoint &= position_->next == read->run.next;
   position_->next = read->run.next;
-  if (read->outcome != ReadOutcome::kNotHereYet) lags_since_.reset();
+  if (read->outcome != ReadOutcome::kNotHereYet) {
+    lags_since_.reset();
+    position_->next = std::max(position_->next, kFirstPosition);
+  }
   if (read->at_end) {
     std::vector<ChildShard> children =
         ChildrenOf(*position_->stream, position_->shard->index);
@@ -465,12 +474,15 @@ std::string Subscription::Continuation(const ShardRead& read) const {
   // stays and the time moves, so that progress is seen
   // (docs/reference/contract.md#registered-consumers).
   const Shard& shard = *position_->shard;
-  const Counter counter = read.run.next == 0 ? 0 : read.run.next - 1;
+  if (position_->next == 0) return StartingSequenceNumber(shard);
+  const Counter counter = position_->next - 1;
   const int64_t event_ms = read.run.record_count > 0
                                ? read.run.last_arrival_ms
                                : absl::ToUnixMillis(context_.clock->WallNow());
-  return SequenceNumber{shard.created_s, shard.index, counter,
-                        static_cast<uint64_t>(event_ms / 1000)}
+  auto event_s = static_cast<uint64_t>(event_ms / 1000);
+  // It must differ from the starting number, which never reports a skip.
+  if (counter == 0) event_s = std::max(event_s, shard.created_s + 1);
+  return SequenceNumber{shard.created_s, shard.index, counter, event_s}
       .ToString();
 }
 

@@ -25,7 +25,10 @@ absl::string_view StreamStatusName(StreamStatus status) {
 
 Extent Shard::NewestExtent() const {
   const bool was_moved = moved_log != ShardIndex();
-  return {group, was_moved ? moved_log : index, shift};
+  return {.group = group,
+          .log = was_moved ? moved_log : index,
+          .shift = shift,
+          .link = link};
 }
 
 std::vector<Extent> Shard::Extents() const {

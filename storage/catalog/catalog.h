@@ -73,6 +73,7 @@ struct Shard {
   // Of a shard that was moved.
   ShardIndex moved_log;         // Of its newest extent.
   LogIndex shift = 0;           // The same.
+  Counter link = 0;             // The same.
   std::vector<Extent> earlier;  // The others that have not expired, by age.
 
   Extent NewestExtent() const;
@@ -151,6 +152,9 @@ struct Stream {
   // The open shard that owns `key`. Open shards cover the whole space.
   const Shard& ShardFor(HashKey key) const;
   uint32_t moves_done() const;
+  bool drops_oldest() const {
+    return size_limit_bytes != 0 && !rejects_when_full;
+  }
   // Rounded up, for the fields that count in hours.
   uint32_t retention_hours() const;
   // Records that arrived before this, in Unix milliseconds, have expired.

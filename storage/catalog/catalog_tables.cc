@@ -27,6 +27,7 @@ void EncodeShard(const Shard& shard, v1::ShardRow* row) {
   row->set_closed_s(shard.closed_s);
   row->set_log(shard.moved_log.value());
   row->set_shift(shard.shift);
+  row->set_link(shard.link);
   for (const Extent& extent : shard.earlier) {
     v1::ExtentRow& earlier = *row->add_earlier();
     earlier.set_group(extent.group.value());
@@ -34,6 +35,7 @@ void EncodeShard(const Shard& shard, v1::ShardRow* row) {
     earlier.set_shift(extent.shift);
     earlier.set_end_counter(extent.end);
     earlier.set_closed_s(extent.closed_s);
+    earlier.set_link(extent.link);
   }
 }
 
@@ -53,13 +55,14 @@ absl::StatusOr<Shard> DecodeShard(const v1::ShardRow& row) {
   shard.closed_s = row.closed_s();
   shard.moved_log = ShardIndex(row.log());
   shard.shift = row.shift();
+  shard.link = row.link();
   for (const v1::ExtentRow& earlier : row.earlier()) {
     if (!shard.earlier.empty() &&
         earlier.end_counter() < shard.earlier.back().end)
       return absl::DataLossError("a shard's extents are out of order");
-    shard.earlier.push_back({GroupId(earlier.group()),
-                             ShardIndex(earlier.log()), earlier.shift(),
-                             earlier.end_counter(), earlier.closed_s()});
+    shard.earlier.push_back(
+        {GroupId(earlier.group()), ShardIndex(earlier.log()), earlier.shift(),
+         earlier.end_counter(), earlier.closed_s(), earlier.link()});
   }
   return shard;
 }

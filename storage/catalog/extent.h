@@ -21,6 +21,10 @@ struct Extent {
   // Of those before a shard's newest.
   Counter end = 0;        // One beyond its records, as the shard counts.
   uint64_t closed_s = 0;  // Unix seconds; 0: it never had a record.
+  // One beyond the shard's last record before this extent, so that a reader can
+  // tell that it has missed some. 0 if there is none, and before format
+  // level 4.
+  Counter link = 0;
 
   Counter InShard(Counter in_log) const {
     return in_log + MakeCounter(shift, 0);

@@ -63,6 +63,7 @@ Shard GoOn(const Shard& shard, const v1::ShardEnd& end, uint64_t now_s,
   Extent& ended = moved.earlier.back();
   ended.end = end.end_counter();
   ended.closed_s = end.without_records() ? 0 : ClosedSecond(end, now_s);
+  moved.link = std::max(shard.link, end.next_counter());
   // Its records come behind the entry that opened the log.
   const LogIndex begin = end.opened_index();
   const LogIndex next = CounterIndex(ended.end + kEntryPositionsMax - 1);

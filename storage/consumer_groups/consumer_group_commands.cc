@@ -468,7 +468,8 @@ std::vector<ConsumerGroupChange> RemoveConsumerGroupsOf(
 
 std::vector<ConsumerGroupChange> ForgetLeases(const ConsumerGroups& groups,
                                               const Stream& stream,
-                                              LogIndex index) {
+                                              LogIndex index,
+                                              uint32_t format_level) {
   std::vector<ConsumerGroupChange> changes;
   ForConsumerGroupsOf(
       stream.id, groups,
@@ -481,6 +482,15 @@ std::vector<ConsumerGroupChange> ForgetLeases(const ConsumerGroups& groups,
         }
         for (const Shard& shard : stream.shards) {
           MakeLeaseIfDue(stream, shard, index, &found);
+        }
+        // The parents of a new lease were not finished. Unlike a read from the
+        // trim horizon, one from just after the shard's starting number reports
+        // expired records.
+        for (auto& [shard, lease] : found.change.leases) {
+          if (!lease || format_level < kRetentionFormatLevel) continue;
+          lease->checkpoint = {
+              .kind = LeasePositionKind::kSequenceNumber,
+              .record_s = stream.FindShard(shard)->created_s + 1};
         }
         if (!found.change.leases.empty()) {
           changes.push_back(std::move(found.change));

@@ -55,7 +55,8 @@ std::vector<ConsumerGroupChange> RestoreConsumerGroups(
 // their children waited for. `index`: of the entry that did it.
 std::vector<ConsumerGroupChange> ForgetLeases(const ConsumerGroups& groups,
                                               const Stream& stream,
-                                              LogIndex index);
+                                              LogIndex index,
+                                              uint32_t format_level);
 
 }  // namespace trireme
 

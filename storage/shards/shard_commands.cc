@@ -95,6 +95,7 @@ ShardDecision Seal(const ShardTable& shards, const Producers& producers,
       decision.changes.push_back({key, *record});
     }
     reply.add_end_counters(*record->end);
+    reply.add_next_counters(record->next);
     if (record->next == 0) reply.add_without_records(key.shard.value());
     if (producers.Knows(key)) reply.add_with_producers(key.shard.value());
   }

@@ -82,6 +82,22 @@ class RetentionTest(BackupTestCase):
         metric = f'trireme_stream_expired_skips_total{{stream="{stream}"}}'
         self.assertEqual(reader.metrics()[metric], 1)
 
+    def test_a_group_is_told_only_of_records_that_it_has_not_read(self):
+        stream = self.new_stream("resumed")
+        metric = f'trireme_stream_expired_skips_total{{stream="{stream}"}}'
+
+        def trim_and_resume(first):
+            self.root.text("stream trim", stream, "--before", "now")
+            lines = self.put(stream, events(300, first))
+            self.assertCountEqual(self.consume(self.root, stream, "g", 300), lines)
+            nodes = map(self.root.through, self.cluster.nodes)
+            return sum(node.metrics().get(metric, 0) for node in nodes)
+
+        self.assertEqual(trim_and_resume(0), 0)
+        self.assertEqual(trim_and_resume(300), 0)
+        self.put(stream, events(300, 600))
+        self.assertGreater(trim_and_resume(900), 0)
+
     @covers("stream update-retention")
     def test_a_stream_at_its_limit_drops_its_oldest_records(self):
         stream = self.new_stream("capped")

@@ -16,6 +16,7 @@ from production import ProductionTest, decoded, events, large_events
 
 STREAM = "orders"
 PLAIN_STREAM = "clicks-in-the-clear"
+OLD_STREAM = "written-before-the-upgrade"
 SCHEMA = '{"type":"string"}'
 TRUST = ("--issuer", "https://ci.test", "--audience", "trireme", "--subject", "job")
 RELEASED_LEVEL = releases.format_levels()[os.environ["TRIREME_RELEASE"]]
@@ -123,6 +124,12 @@ class UpgradeTest(ProductionTest):
         """What this creates through `node` is served by either release."""
         root = self.root.through(node)
         root.text("queue create", f"queue-{step}", "--stream", STREAM)
+        # An owner of release 0.2 skips what is put before the queue is ACTIVE.
+        if RELEASED_LEVEL < 3:
+            wait_for(
+                "the queue to be ACTIVE",
+                lambda: "ACTIVE" in root.text("queue describe", f"queue-{step}"),
+            )
         self.queue_starts[f"queue-{step}"] = len(self.lines)
         root.text("schema create", f"schema-{step}", "--definition", SCHEMA)
         self.put_through_each_node()
@@ -147,6 +154,11 @@ class UpgradeTest(ProductionTest):
         self.gated_resources = []
         self.new_stream(STREAM)
         self.root.text("stream create", PLAIN_STREAM, "--shards", 64, "--wait")
+        self.root.text("stream create", OLD_STREAM, "--shards", 1, "--wait")
+        self.old_lines = []
+        for _ in range(30):
+            lines = [os.urandom(5_000).hex() for _ in range(10)]
+            self.old_lines += self.put(OLD_STREAM, lines)
         roles = [f"produce:{STREAM}", f"consume:{STREAM}", "receive:*"]
         self.application = self.user(roles=roles)
         # Applications keep their old client.
@@ -197,6 +209,14 @@ class UpgradeTest(ProductionTest):
         self.assertEqual(self.on_disk(self.lines[:1]), set())
         self.root.text("backup restore", backup, STREAM, "--as", "copy")
         self.assertCountEqual(self.stored("copy"), backed_up)
+        self.assert_a_size_limit_drops_only_the_oldest_records()
+
+    def assert_a_size_limit_drops_only_the_oldest_records(self):
+        self.root.text("stream update-retention", OLD_STREAM, "--max-size", "1MiB")
+        wait_for("a trim", lambda: len(self.stored(OLD_STREAM)) < 110, seconds=180)
+        kept = self.stored(OLD_STREAM)
+        self.assertGreater(len(kept), 80)
+        self.assertEqual(kept, self.old_lines[-len(kept) :])
 
     def use_gated_features(self, node, enabled_level):
         """Features above the level are rejected, and all nodes serve the others."""

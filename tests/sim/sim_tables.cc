@@ -46,8 +46,8 @@ void ApplyToCatalog(const SimEntryPlace& place, const SimFormed& formed,
     CHECK(decoded.ok(), decoded.status().ToString());
     tables->streams[id] = *decoded;
     if (command.has_forget_shards()) {
-      tables->ChangeGroups(
-          ForgetLeases(tables->groups, **decoded, place.index));
+      tables->ChangeGroups(ForgetLeases(tables->groups, **decoded, place.index,
+                                        catalog.format_level()));
     }
   }
   if (decision.remove) {

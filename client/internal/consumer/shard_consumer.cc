@@ -38,6 +38,13 @@ std::optional<RecordPosition> PositionOf(const v1::ShardPosition& position) {
                         position.sub_sequence_number()};
 }
 
+// Not after the record, because a checkpoint may be inside an aggregate.
+v1::StartingPosition ResumeAt(absl::string_view sequence_number) {
+  v1::StartingPosition from = AtSequenceNumber(sequence_number);
+  from.set_is_checkpoint(true);
+  return from;
+}
+
 absl::Status StatusOf(const v1::LeaseResult& result,
                       absl::string_view shard_id) {
   if (result.error_code().empty()) return absl::OkStatus();
@@ -293,8 +300,7 @@ void ShardConsumer::SetSource(std::unique_ptr<RecordSource> source) {
 absl::StatusOr<v1::StartingPosition> ShardConsumer::FindStart() {
   const ShardProgress now = progress();
   if (now.processed.has_value()) skip_to_ = opener_.Stored(*now.processed);
-  // It may be within an aggregated record.
-  if (skip_to_.has_value()) return AtSequenceNumber(skip_to_->sequence_number);
+  if (skip_to_.has_value()) return ResumeAt(skip_to_->sequence_number);
   switch (start_.kind()) {
     case v1::ShardPosition::AT_TIMESTAMP: {
       v1::StartingPosition from;
@@ -318,7 +324,7 @@ absl::StatusOr<v1::StartingPosition> ShardConsumer::FindStart() {
       skip_to_ = position;
       if (!context_->reading.unpack)
         skip_to_->sub_sequence_number = kWholeRecord;
-      return AtSequenceNumber(*tip_);
+      return ResumeAt(*tip_);
     }
     default:
       return FromTrimHorizon();

@@ -465,6 +465,7 @@ absl::StatusOr<std::string> Client::GetShardIterator(
   request.set_shard_id(std::string(shard_id));
   request.set_shard_iterator_type(from.type());
   request.set_starting_sequence_number(from.sequence_number());
+  request.set_is_checkpoint(from.is_checkpoint());
   if (from.has_timestamp()) *request.mutable_timestamp() = from.timestamp();
   v1::GetShardIteratorResponse response;
   CLIENT_RETURN_IF_ERROR(Call(

@@ -375,9 +375,11 @@ class TestNode {
   absl::StatusOr<std::string> Iterator(
       const std::string& stream, const std::string& shard,
       ShardIteratorType type, const std::string& number = "",
-      std::optional<absl::Time> time = std::nullopt) {
+      std::optional<absl::Time> time = std::nullopt,
+      bool is_checkpoint = false) {
     Answer<GetShardIteratorResponse> answer;
-    GetShardIteratorRequest request{{stream, ""}, shard, {type, number, time}};
+    GetShardIteratorRequest request{
+        {stream, ""}, shard, {type, number, time, is_checkpoint}};
     broker.reads().GetShardIterator(request, kTimeout, answer.Callback());
     auto response = Take(answer);
     if (!response.ok()) return response.status();

@@ -225,6 +225,42 @@ TEST_F(MovedShardsTest, WhatExpiredIsForgottenWhereItWas) {
   EXPECT_THAT(ReadFrom(kTrimHorizon), ElementsAre("c"));
 }
 
+TEST_F(MovedShardsTest, OnlyAReaderThatMissesARecordOfAForgottenLogIsTold) {
+  node_.FinishUpgrade();
+  // So that the counters of the first log are ahead of those of the second.
+  for (int i = 0; i < 20; ++i) Put("early");
+  const std::string read = Put("read");
+  const std::string last = Put("last");
+  ASSERT_OK(Move());
+  ASSERT_OK(Move());
+  node_.Advance(absl::Hours(25));
+  const auto skips = [this](ShardIteratorType type, const std::string& number) {
+    const auto first =
+        node_.Get(*node_.Iterator("s", kMovedShard, type, number));
+    EXPECT_FALSE(node_.Get(first.value().next_shard_iterator)->skipped_expired);
+    return first->skipped_expired;
+  };
+  const auto expect_one_skip = [&] {
+    EXPECT_TRUE(skips(ShardIteratorType::kAfterSequenceNumber, read));
+    EXPECT_FALSE(skips(ShardIteratorType::kAfterSequenceNumber, last));
+    EXPECT_FALSE(skips(ShardIteratorType::kLatest, ""));
+    EXPECT_FALSE(skips(kTrimHorizon, ""));
+  };
+  expect_one_skip();
+  for (int i = 0; i < 2; ++i) {
+    node_.lifecycle.RunOnce();
+    node_.Settle();
+  }
+  ASSERT_THAT(shard().earlier, IsEmpty());
+  expect_one_skip();
+  Put("new");
+  expect_one_skip();
+  ASSERT_OK(Move());
+  expect_one_skip();
+  EXPECT_THAT(ReadFrom(ShardIteratorType::kAfterSequenceNumber, read),
+              ElementsAre("new"));
+}
+
 TEST_F(MovedShardsTest, ADeletedStreamLeavesNothingAnywhere) {
   Put("a");
   ASSERT_OK(Move());

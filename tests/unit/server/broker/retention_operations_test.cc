@@ -1,6 +1,7 @@
 #include "server/broker/retention_operations.h"
 
 #include "gmock/gmock.h"
+#include "server/api/shard_lineage.h"
 #include "storage/catalog/catalog_tables.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/reading/subscription_sink.h"
@@ -232,6 +233,17 @@ class SkippedRecordsTest : public RetentionOperationsTest {
   bool SkipsAfter(size_t record) {
     return Skips(ShardIteratorType::kAfterSequenceNumber, numbers_[record]);
   }
+  SubscriptionEvent FirstEvent(const StartingPosition& from,
+                               absl::string_view stream = "s") {
+    Sink sink;
+    const auto subscription = node_.broker.subscriptions().Subscribe(
+        {{stream, ""}, "0", from}, TestNode::kTimeout, &sink);
+    node_.Settle();
+    sink.writing = false;
+    subscription.value()->OnWritten(false);
+    node_.Settle();
+    return std::move(sink.events.at(0));
+  }
 
   const absl::Time start_ = node_.clock.WallNow();
   std::vector<std::string> numbers_;
@@ -244,6 +256,8 @@ TEST_F(SkippedRecordsTest, OnlyAReaderThatMissesARecordIsTold) {
   EXPECT_TRUE(Skips(ShardIteratorType::kAtSequenceNumber, numbers_[1]));
   EXPECT_FALSE(SkipsAfter(1));
   EXPECT_FALSE(Skips(kTrimHorizon));
+  EXPECT_FALSE(Skips(ShardIteratorType::kAfterSequenceNumber,
+                     StartingSequenceNumber(Found()->shards[0])));
   EXPECT_FALSE(Skips(ShardIteratorType::kAtTimestamp, "", start_));
   EXPECT_EQ(node_.broker.traffic().Read().streams.at(Found()->id).out.skips,
             2u);
@@ -266,19 +280,56 @@ TEST_F(SkippedRecordsTest, AReaderIsToldOnceAfterAllHasExpired) {
 
 TEST_F(SkippedRecordsTest, ASubscriberIsToldToo) {
   ASSERT_OK(node_.Trim("s", start_ + absl::Seconds(2)));
-  Sink sink;
-  const auto subscription = node_.broker.subscriptions().Subscribe(
-      {{"s", ""},
-       "0",
-       {ShardIteratorType::kAfterSequenceNumber, numbers_[0], std::nullopt}},
-      TestNode::kTimeout, &sink);
-  node_.Settle();
-  ASSERT_EQ(sink.events.size(), 1u);
-  EXPECT_TRUE(sink.events[0].skipped_expired);
-  EXPECT_THAT(DataOf(sink.events[0]), ElementsAre("2", "3"));
-  sink.writing = false;
-  subscription.value()->OnWritten(false);
-  node_.Settle();
+  const SubscriptionEvent event =
+      FirstEvent({ShardIteratorType::kAfterSequenceNumber, numbers_[0]});
+  EXPECT_TRUE(event.skipped_expired);
+  EXPECT_THAT(DataOf(event), ElementsAre("2", "3"));
+}
+
+TEST_F(SkippedRecordsTest, TheRecordOfACheckpointIsNotMissed) {
+  constexpr ShardIteratorType kAt = ShardIteratorType::kAtSequenceNumber;
+  ASSERT_OK(node_.Trim("s", start_ + absl::Seconds(2)));
+  for (const size_t record : {0U, 1U, 2U}) {
+    const auto read = node_.Get(*node_.Iterator(
+        "s", "0", kAt, numbers_[record], std::nullopt, /*is_checkpoint=*/true));
+    EXPECT_THAT(DataOf(read.value().records), ElementsAre("2", "3"));
+    EXPECT_EQ(read->skipped_expired, record == 0);
+    const SubscriptionEvent event = FirstEvent(
+        {kAt, numbers_[record], std::nullopt, /*is_checkpoint=*/true});
+    EXPECT_THAT(DataOf(event), ElementsAre("2", "3"));
+    EXPECT_EQ(event.skipped_expired, record == 0);
+  }
+  EXPECT_EQ(node_.broker.traffic().Read().streams.at(Found()->id).out.skips,
+            2U);
+}
+
+TEST_F(SkippedRecordsTest, ASubscriberThatLeftAnEmptyShardIsTold) {
+  node_.CreateActive("new", 1);
+  const std::string left =
+      FirstEvent({kTrimHorizon}, "new").continuation_sequence_number;
+  ASSERT_OK(node_.Put("new", "a", "trimmed"));
+  node_.Advance(absl::Seconds(1));
+  ASSERT_OK(node_.Trim("new", node_.clock.WallNow()));
+  EXPECT_TRUE(FirstEvent({ShardIteratorType::kAfterSequenceNumber, left}, "new")
+                  .skipped_expired);
+}
+
+TEST_F(SkippedRecordsTest, AReaderThatBeganInAnEmptyShardIsTold) {
+  node_.CreateActive("new", 1);
+  const std::string latest =
+      *node_.Iterator("new", "0", ShardIteratorType::kLatest);
+  const std::string polled =
+      node_.Get(*node_.Iterator("new", "0", kTrimHorizon))->next_shard_iterator;
+  ASSERT_OK(node_.Put("new", "a", "trimmed"));
+  node_.Advance(absl::Seconds(1));
+  EXPECT_FALSE(node_.Get(latest)->skipped_expired);
+  ASSERT_OK(node_.Trim("new", node_.clock.WallNow()));
+  ASSERT_OK(node_.Put("new", "a", "kept"));
+  for (const std::string& iterator : {latest, polled}) {
+    const auto read = node_.Get(iterator);
+    EXPECT_THAT(DataOf(read.value().records), ElementsAre("kept"));
+    EXPECT_TRUE(read->skipped_expired);
+  }
 }
 
 }  // namespace

@@ -235,6 +235,18 @@ TEST_F(ChannelDeliveryTest, RecordsThatWereTrimmedBeforeDeliveryAreReported) {
   EXPECT_EQ(Progress().expired, 1U);
 }
 
+TEST_F(ChannelDeliveryTest, TheLossOfAShardsFirstRecordIsReported) {
+  node_.FinishUpgrade();
+  Start();
+  Put("1");
+  node_.Advance(absl::Seconds(1));
+  ASSERT_OK(node_.Trim("s", node_.clock.WallNow()));
+  Put("2");
+  for (int i = 0; i < 2; ++i) StepAfter(absl::Seconds(5));
+  EXPECT_EQ(Progress().delivered, 1U);
+  EXPECT_EQ(Progress().expired, 1U);
+}
+
 TEST_F(ChannelDeliveryTest, ThePositionOfAnExpiredShardGoesButItsTotalStays) {
   Start();
   Put("1");

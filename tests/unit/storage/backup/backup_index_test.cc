@@ -47,6 +47,16 @@ TEST(BackupIndexTest, ARunsNameSaysWhenItBegan) {
     EXPECT_EQ(BackupRun::StartOf(other), std::nullopt) << other;
 }
 
+TEST(BackupIndexTest, AStampFromTheFutureExpiresNothing) {
+  const absl::Time start = absl::FromUnixMillis(1'795'453'200'000);
+  BackupRun run = MakeIndex().runs[1];
+  run.name = BackupRun::NewName(start);
+  run.groups[0].stamp_ms = absl::ToUnixMillis(start - absl::Hours(1));
+  EXPECT_EQ(run.expiry_time(), start - absl::Hours(1));
+  run.groups[1].stamp_ms = absl::ToUnixMillis(start + absl::Hours(48));
+  EXPECT_EQ(run.expiry_time(), start);
+}
+
 TEST(BackupIndexTest, TellsOtherFormatsFromDamage) {
   const std::string text = MakeIndex().Text();
   for (const char* other :

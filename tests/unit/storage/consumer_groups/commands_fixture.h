@@ -182,12 +182,13 @@ class GroupCommandsTest : public ::testing::Test {
     return shards;
   }
   // As retention does, when their records have expired.
-  void Forget(std::vector<uint32_t> shards) {
+  void Forget(std::vector<uint32_t> shards, uint32_t format_level = 3) {
     std::erase_if(stream_.shards, [&shards](const Shard& shard) {
       return std::count(shards.begin(), shards.end(), shard.index.value()) > 0;
     });
     Publish();
-    for (const auto& change : ForgetLeases(groups_, stream_, ++index_)) {
+    for (const auto& change :
+         ForgetLeases(groups_, stream_, ++index_, format_level)) {
       ApplyChange(change, &groups_);
     }
   }

@@ -117,6 +117,26 @@ TEST_F(StreamSizesTest, NoPartialSumIsReportedWhenTimeRunsOut) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(sizes.status()));
 }
 
+TEST_F(StreamSizesTest, BlocksThatAreCopiedMeanwhileAreNotCountedTwice) {
+  Put(1, 1, 10);
+  v1::Command raise;
+  raise.mutable_set_retention()->set_stream_id(1);
+  raise.mutable_set_retention()->set_retention_hours(168);
+  raise.mutable_set_retention()->add_shards(1);
+  replica_.Command(1, raise);
+  const int64_t now_ms = kStart + 48 * kHour;
+  Put(1, 1, 20, now_ms);
+  Put(1, 2, 1, now_ms);
+  StateMachine& state = replica_.state();
+  ASSERT_TRUE(state.DropExpired(now_ms).ok());
+  ASSERT_TRUE(state.HasRaised(now_ms));
+  const auto sizes = state.stream_sizes().Measure(
+      {{StreamId(1), {}}}, {GroupId(1)},
+      [&] { return state.KeepRaised(now_ms).ok(); });
+  EXPECT_TRUE(absl::IsAborted(sizes.status())) << sizes.status();
+  EXPECT_EQ(SizeOf(1), Stored(10) + Stored(20));
+}
+
 TEST(BlockSizesTest, AFileWithoutValidCountsMakesTheSumIncomplete) {
   BlockSizes sizes;
   sizes.AddFile({{"trireme.block.sizes", ""}}, 0);
