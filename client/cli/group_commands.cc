@@ -309,8 +309,8 @@ std::string CheckResetPosition(const std::string& text) {
 
 constexpr char kGroupResetFooter[] = R"(
 Stop the group's workers first. With --shard or a sequence number, only that
-shard is reset. Otherwise all shards are reset, and `latest` takes effect when a
-worker next reads each shard. See docs/guides/consumer-groups.md.
+shard is reset. Otherwise all shards are reset.
+See docs/guides/consumer-groups.md.
 
 Examples:
   trireme group reset orders billing --from trim-horizon

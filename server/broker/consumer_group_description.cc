@@ -37,6 +37,19 @@ const std::pair<const ConsumerGroupId, ConsumerGroup>* FindGroup(
   return nullptr;
 }
 
+ConsumerGroupSummary SummaryOf(const ConsumerGroup& group) {
+  ConsumerGroupSummary summary;
+  summary.name = group.name;
+  summary.worker_count = group.workers.size();
+  for (const auto& [shard, lease] : group.leases) {
+    // Read to its end: there is nothing left for a worker to take.
+    if (lease.checkpoint.at_end()) continue;
+    ++summary.lease_count;
+    summary.free_lease_count += lease.owner == 0;
+  }
+  return summary;
+}
+
 absl::Status ConsumerGroupNotFound(absl::string_view name,
                                    absl::string_view stream,
                                    const Account& account) {

@@ -64,6 +64,7 @@ class ConsumerGroupDescription {
 // The group of that name; null when the stream has none.
 const std::pair<const ConsumerGroupId, ConsumerGroup>* FindGroup(
     const ConsumerGroups& groups, StreamId stream, absl::string_view name);
+ConsumerGroupSummary SummaryOf(const ConsumerGroup& group);
 absl::Status ConsumerGroupNotFound(absl::string_view name,
                                    absl::string_view stream,
                                    const Account& account);

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/api/feature_gate.h"
-#include "server/api/type_names.h"
 #include "server/broker/consumer_group_reset.h"
+#include "server/broker/consumer_group_starts.h"
 #include "server/limits/limits.h"
 #include "server/reading/read_checks.h"
 #include "storage/base/errors.h"
@@ -26,48 +26,11 @@ constexpr PositionNames kCheckpointNames = {"Checkpoint", "checkpoint.kind",
                                             "checkpoint.sequenceNumber",
                                             "SequenceNumber"};
 
-ConsumerGroupSummary SummaryOf(const ConsumerGroup& group) {
-  ConsumerGroupSummary summary;
-  summary.name = group.name;
-  summary.worker_count = group.workers.size();
-  for (const auto& [shard, lease] : group.leases) {
-    // Read to its end: there is nothing left for a worker to take.
-    if (lease.checkpoint.at_end()) continue;
-    ++summary.lease_count;
-    summary.free_lease_count += lease.owner == 0;
-  }
-  return summary;
-}
-
 absl::Status CheckCount(absl::string_view member, size_t count) {
   Violations violations;
   violations.CheckRange(member, static_cast<int64_t>(count), 1,
                         static_cast<int64_t>(kLeasesPerCallMax));
   return violations.ToStatus();
-}
-
-// Where a group is to begin. Unspecified: with the oldest record.
-absl::StatusOr<LeasePosition> StartOf(const StartingPosition& from,
-                                      absl::Time now) {
-  switch (from.type) {
-    case ShardIteratorType::kUnspecified:
-    case ShardIteratorType::kTrimHorizon:
-      return LeasePosition{};
-    case ShardIteratorType::kLatest:
-      return LeasePosition{LeasePositionKind::kLatest};
-    case ShardIteratorType::kAtTimestamp:
-      RETURN_IF_ERROR(CheckTimestamp(from, now));
-      return LeasePosition{LeasePositionKind::kAtTimestamp,
-                           absl::ToUnixMillis(*from.timestamp)};
-    default:
-      // A sequence number is of one shard; a group begins in all of them.
-      return MakeError(ErrorReason::kInvalidArgument,
-                       absl::StrCat("a consumer group starts at TRIM_HORIZON, "
-                                    "LATEST or AT_TIMESTAMP, not ",
-                                    ShardIteratorTypeName(from.type),
-                                    "; use ResetConsumerGroupShard to move one "
-                                    "shard to a sequence number"));
-  }
 }
 
 absl::StatusOr<LeasePosition> PositionOf(const CheckpointPosition& position,
@@ -126,6 +89,20 @@ absl::StatusOr<const Shard*> LivingShard(const Stream& stream,
     return nullptr;
   }
   return shard;
+}
+
+absl::StatusOr<JoinedGroup> ParseJoinReply(
+    StreamId stream, const absl::StatusOr<std::string>& reply) {
+  RETURN_IF_ERROR(reply.status());
+  v1::JoinGroupReply joined;
+  std::optional<ConsumerGroupSettings> settings;
+  if (joined.ParseFromString(*reply))
+    settings = ParseSettings(joined.settings());
+  if (!settings.has_value()) {
+    return absl::DataLossError(
+        "the meta group returned a malformed reply to a join");
+  }
+  return JoinedGroup{{{stream, joined.group()}, joined.worker()}, *settings};
 }
 
 }  // namespace
@@ -187,7 +164,7 @@ void ConsumerGroupOperations::Join(const JoinGroupRequest& request,
                          request.worker_id.size(), 1, kWorkerNameBytesMax);
   if (!violations.empty()) return done(violations.ToStatus());
   const absl::StatusOr<LeasePosition> from =
-      StartOf(request.from, clock_->WallNow());
+      GroupStartOf(request.from, clock_->WallNow());
   if (!from.ok()) return done(from.status());
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(request.stream, router_->account());
@@ -210,7 +187,7 @@ void ConsumerGroupOperations::Join(const JoinGroupRequest& request,
   const absl::Duration deadline = clock_->MonotonicNow() + timeout;
   router_->FindFresh(
       *ref, timeout,
-      [this, deadline, command = std::move(command),
+      [this, deadline, from = *from, command = std::move(command),
        done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
         if (!found.ok()) return done(found.status());
         const Stream& stream = **found;
@@ -220,25 +197,41 @@ void ConsumerGroupOperations::Join(const JoinGroupRequest& request,
                                       StreamStatusName(stream.status),
                                       router_->account()));
         }
-        const StreamId id = stream.id;
-        command.mutable_join_group()->set_stream_id(id.value());
+        command.mutable_join_group()->set_stream_id(stream.id.value());
+        const std::string& name = command.join_group().group_name();
+        bool is_new = !command.join_group().existing_only();
+        leases_->Read([&](const ConsumerGroups& groups) {
+          is_new &= FindGroup(groups, stream.id, name) == nullptr;
+        });
+        Replied replied =
+            [id = stream.id, done = std::move(done)](
+                const absl::StatusOr<std::string>& reply) mutable {
+              done(ParseJoinReply(id, reply));
+            };
+        if (is_new) {
+          return ProposeStart(stream, from, std::move(command), deadline,
+                              std::move(replied));
+        }
         Propose(std::move(command), deadline - clock_->MonotonicNow(),
-                [id, done = std::move(done)](
-                    const absl::StatusOr<std::string>& reply) mutable {
-                  if (!reply.ok()) return done(reply.status());
-                  v1::JoinGroupReply joined;
-                  std::optional<ConsumerGroupSettings> settings;
-                  if (joined.ParseFromString(*reply)) {
-                    settings = ParseSettings(joined.settings());
-                  }
-                  if (!settings.has_value()) {
-                    return done(absl::DataLossError(
-                        "the meta group returned a malformed reply to a join"));
-                  }
-                  done(JoinedGroup{{{id, joined.group()}, joined.worker()},
-                                   *settings});
-                });
+                std::move(replied));
       });
+}
+
+void ConsumerGroupOperations::ProposeStart(const Stream& stream,
+                                           LeasePosition from,
+                                           v1::GroupCommand command,
+                                           absl::Duration deadline,
+                                           Replied done) {
+  auto propose = [this, deadline, done = std::move(done)](
+                     absl::StatusOr<v1::GroupCommand> fixed) mutable {
+    if (!fixed.ok()) return done(fixed.status());
+    Propose(*std::move(fixed), deadline - clock_->MonotonicNow(),
+            std::move(done));
+  };
+  if (!gate_->HasReached(kRetentionFormatLevel))
+    return propose(std::move(command));
+  FixGroupStart(reads_, clock_, stream, from, std::move(command), deadline,
+                std::move(propose));
 }
 
 void ConsumerGroupOperations::Heartbeat(const HeartbeatRequest& request,
@@ -447,17 +440,24 @@ void ConsumerGroupOperations::List(
 void ConsumerGroupOperations::Reset(const ConsumerGroupAddress& address,
                                     const StartingPosition& from,
                                     absl::Duration timeout, StatusDone done) {
-  const absl::StatusOr<LeasePosition> start = StartOf(from, clock_->WallNow());
+  const absl::StatusOr<LeasePosition> start =
+      GroupStartOf(from, clock_->WallNow());
   if (!start.ok()) return done(start.status());
-  Change(
-      address, timeout,
-      [start = *start](const Found& found) {
-        v1::GroupCommand command;
-        *command.mutable_reset_group()->mutable_group() = RefTo(found.id);
-        EncodePosition(start, command.mutable_reset_group()->mutable_from());
-        return command;
-      },
-      std::move(done));
+  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
+  Find(address, timeout,
+       [this, deadline, start = *start,
+        done = std::move(done)](absl::StatusOr<Found> found) mutable {
+         if (!found.ok()) return done(found.status());
+         if (found->stream->status == StreamStatus::kCreating) {
+           return done(StreamNotActive(found->stream->name, "CREATING",
+                                       router_->account()));
+         }
+         v1::GroupCommand command;
+         *command.mutable_reset_group()->mutable_group() = RefTo(found->id);
+         EncodePosition(start, command.mutable_reset_group()->mutable_from());
+         ProposeStart(*found->stream, start, std::move(command), deadline,
+                      ReportChange(*found, std::move(done)));
+       });
 }
 
 void ConsumerGroupOperations::ResetShard(const ResetShardRequest& request,
@@ -500,11 +500,17 @@ void ConsumerGroupOperations::ProposeShardReset(
   lease.set_shard(tip.shard->index.value());
   EncodePosition(*checkpoint, lease.mutable_checkpoint());
   lease.set_include_children(reset->request.include_children);
+  auto replied = [reset,
+                  shard = *tip.shard](absl::StatusOr<std::string> reply) {
+    if (!reply.ok()) return reset->done(reply.status());
+    reset->done(ParseResetReply(shard, *reply));
+  };
+  if (checkpoint->kind < LeasePositionKind::kSequenceNumber) {
+    return ProposeStart(*tip.stream, *checkpoint, std::move(command),
+                        reset->deadline, std::move(replied));
+  }
   Propose(std::move(command), reset->deadline - clock_->MonotonicNow(),
-          [reset, shard = *tip.shard](absl::StatusOr<std::string> reply) {
-            if (!reply.ok()) return reset->done(reply.status());
-            reset->done(ParseResetReply(shard, *reply));
-          });
+          std::move(replied));
 }
 
 void ConsumerGroupOperations::Delete(const ConsumerGroupAddress& address,
@@ -559,18 +565,21 @@ void ConsumerGroupOperations::Change(
          if (!found.ok()) return done(found.status());
          absl::StatusOr<v1::GroupCommand> command = plan(*found);
          if (!command.ok()) return done(command.status());
-         Propose(
-             *std::move(command), deadline - clock_->MonotonicNow(),
-             [this, found = *std::move(found), done = std::move(done)](
-                 const absl::StatusOr<std::string>& reply) mutable {
-               // It was there a moment ago.
-               if (ReasonOf(reply.status()) == ErrorReason::kResourceNotFound) {
-                 return done(ConsumerGroupNotFound(
-                     found.group.name, found.stream->name, router_->account()));
-               }
-               done(reply.status());
-             });
+         Propose(*std::move(command), deadline - clock_->MonotonicNow(),
+                 ReportChange(*found, std::move(done)));
        });
+}
+
+ConsumerGroupOperations::Replied ConsumerGroupOperations::ReportChange(
+    const Found& found, StatusDone done) const {
+  return [this, group = found.group.name, stream = found.stream->name,
+          done = std::move(done)](
+             const absl::StatusOr<std::string>& reply) mutable {
+    // It was there a moment ago.
+    if (ReasonOf(reply.status()) == ErrorReason::kResourceNotFound)
+      return done(ConsumerGroupNotFound(group, stream, router_->account()));
+    done(reply.status());
+  };
 }
 
 void ConsumerGroupOperations::Propose(v1::GroupCommand command,

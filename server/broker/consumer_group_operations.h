@@ -120,6 +120,11 @@ class ConsumerGroupOperations {
             Done<Results> done);
   void ProposeShardReset(const std::shared_ptr<ShardReset>& reset,
                          const ShardPosition& tip);
+  // Proposes a join of a new group, or a reset, once its start is fixed.
+  void ProposeStart(const Stream& stream, LeasePosition from,
+                    v1::GroupCommand command, absl::Duration deadline,
+                    Replied done);
+  Replied ReportChange(const Found& found, StatusDone done) const;
   void Propose(v1::GroupCommand command, absl::Duration timeout, Replied done);
 
   // Set at construction.

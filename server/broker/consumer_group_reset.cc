@@ -16,21 +16,6 @@ constexpr PositionNames kResetShardNames = {
     "ResetConsumerGroupShard", "startingPosition.type",
     "startingPosition.sequenceNumber", "SequenceNumber"};
 
-// The latest arrival time that a sequence number can hold.
-constexpr uint64_t kLastRecordSecond = (uint64_t{1} << 36) - 1;
-
-// A checkpoint that covers all records before `next`, and no others.
-//
-// A checkpoint names the last processed user record, and the size of an
-// aggregated record is not known here. So this one names no record: its
-// sequence number has the previous counter and the latest time. It sorts after
-// every user record with that counter, and before the next counter.
-LeasePosition CheckpointBefore(Counter next) {
-  if (next == 0) return LeasePosition{LeasePositionKind::kTrimHorizon};
-  return LeasePosition{LeasePositionKind::kSequenceNumber, 0, next - 1, 0,
-                       kLastRecordSecond};
-}
-
 absl::Status CheckRecordIsRetained(const SequenceNumber& number,
                                    const ShardPosition& tip, absl::Time now) {
   // The shard's starting sequence number is before all records, at any age.

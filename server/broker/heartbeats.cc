@@ -9,6 +9,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
+#include "storage/consumer_groups/lease_lineage.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -22,13 +23,15 @@ constexpr size_t kLoadsMax = 50'000;
 constexpr size_t kAnswerBytesMax = 8u << 20;
 
 // As the worker is to be told: of what it knows it has, only that it has it.
-FoundLease Tell(const Shard& shard, const Lease& lease, bool is_named) {
+FoundLease Tell(const Stream& stream, const Shard& shard, const Lease& lease,
+                bool is_named, absl::Time now) {
   FoundLease found{&shard, Lease{}};
   found.lease->owner = lease.owner;
   found.lease->counter = lease.counter;
   found.lease->next_owner = lease.next_owner;
   if (is_named) return found;
-  found.lease->checkpoint = lease.checkpoint;
+  found.lease->checkpoint =
+      CheckpointToResume(stream, shard, lease.checkpoint, now);
   found.lease->pending = lease.pending;
   return found;
 }
@@ -140,6 +143,7 @@ void Heartbeats::Answer(Batch* batch) {
     by_group[worker.group][worker.worker].push_back(i);
   }
   std::vector<size_t> bytes(all.size());
+  const absl::Time now = clock_->WallNow();
   leases_->Read([&](const ConsumerGroups& groups) {
     for (size_t i = 0; i < all.size(); ++i) {
       if (!all[i].known) errors[i] = WhyUnknown(groups, all[i]);
@@ -163,7 +167,8 @@ void Heartbeats::Answer(Batch* batch) {
             bytes[i] += lease.pending->state.size();
             if (bytes[i] > kAnswerBytesMax) continue;
           }
-          answer.leases.push_back(Tell(*shard, lease, is_named));
+          answer.leases.push_back(
+              Tell(*answer.stream, *shard, lease, is_named, now));
           answer.named.push_back(is_named);
         }
       }

@@ -22,11 +22,8 @@ RestoredLayout::RestoredLayout(const Stream& backed_up, const Catalog& catalog)
     return groups_[log] = takes_shards ? group : places.Take();
   };
   for (Shard& shard : stream_.shards) {
-    for (Extent& extent : shard.earlier) {
+    for (Extent& extent : shard.earlier)
       extent.group = place(extent.group, extent.log);
-      if (!has_links_) extent.link = 0;
-    }
-    if (!has_links_) shard.link = 0;
     shard.group = place(shard.group, shard.NewestExtent().log);
     if (shard.end.has_value()) continue;
     Extent imported = shard.NewestExtent();

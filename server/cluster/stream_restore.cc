@@ -47,6 +47,24 @@ bool MayPass(const absl::Status& status) {
          ReasonOf(status) == ErrorReason::kOutcomeUnknown;
 }
 
+// Nodes of earlier releases would drop these fields, and differ from the
+// others.
+StreamPtr WithoutLevel4(Stream stream, ConsumerGroups* groups) {
+  for (Shard& shard : stream.shards) {
+    shard.link = shard.records_end = 0;
+    for (Extent& extent : shard.earlier) extent.link = 0;
+  }
+  const auto clear = [](LeasePosition& position) {
+    if (position.kind < LeasePositionKind::kSequenceNumber)
+      position = {position.kind, position.timestamp_ms};
+  };
+  for (auto& [id, group] : *groups) {
+    clear(group.settings.from);
+    for (auto& [shard, lease] : group.leases) clear(lease.checkpoint);
+  }
+  return std::make_shared<const Stream>(std::move(stream));
+}
+
 }  // namespace
 
 // What is about to be sent to the group of a shard.
@@ -122,6 +140,8 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
         kept_groups_.emplace(
             ConsumerGroupId{id.stream, kept_groups_.size() + 1}, group);
       });
+  if (!gate_->HasReached(kRetentionFormatLevel))
+    kept_ = WithoutLevel4(*kept_, &kept_groups_);
   kept_tables_.Replace(backup.tables());
   kept_keys_.Attach(&kept_tables_, clock_);
   return absl::OkStatus();

@@ -82,7 +82,7 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
     const Stream& stream, const Shard& shard, Counter from,
     const RunLimits& limits) const {
   // What came before the shard was moved is on disk.
-  if (stream.restoring || from < shard.link ||
+  if (stream.restoring || from < shard.link || HasLostParent(from) ||
       (!shard.earlier.empty() && from < shard.earlier.back().end))
     return std::nullopt;
   const Extent extent = shard.NewestExtent();
@@ -136,11 +136,12 @@ absl::StatusOr<ShardRead> ShardReader::ReadLog(const Stream& stream,
   for (const Extent& extent : shard.earlier)
     RETURN_IF_ERROR(logs_->Learn({extent.group, {stream.id, extent.log}}));
   TrimHorizon horizon = horizons_.Of(stream);
+  const Counter begin = HasLostParent(from) ? kAfterLostParent + 1 : from;
   do {
-    bool has_skipped = false;
+    bool has_skipped = HasLostParent(from);
     ASSIGN_OR_RETURN(
         std::optional<ShardRead> read,
-        ReadExtents(stream, shard, from, limits, horizon, &has_skipped));
+        ReadExtents(stream, shard, begin, limits, horizon, &has_skipped));
     if (read.has_value()) {
       read->skipped_expired = has_skipped && from >= kFirstPosition;
       return *std::move(read);

@@ -39,11 +39,6 @@ enum class ReadOutcome {
   kEnd,
 };
 
-// A read from 0 asks for the oldest record that is left, so it never skips any.
-// A read from here expects all that the shard has ever had. No record has
-// either counter.
-inline constexpr Counter kFirstPosition = 1;
-
 struct ShardRead {
   ReadOutcome outcome = ReadOutcome::kNotHereYet;
   // With every outcome it is safe to continue at `run.next`.

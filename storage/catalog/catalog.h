@@ -69,6 +69,9 @@ struct Shard {
   // The counter of its end, once closed.
   std::optional<Counter> end;
   uint64_t closed_s = 0;  // Unix seconds, when closed.
+  // One beyond its last record, once closed. 0 if it had none, and before
+  // format level 4.
+  Counter records_end = 0;
 
   // Of a shard that was moved.
   ShardIndex moved_log;         // Of its newest extent.

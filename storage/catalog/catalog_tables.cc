@@ -28,6 +28,7 @@ void EncodeShard(const Shard& shard, v1::ShardRow* row) {
   row->set_log(shard.moved_log.value());
   row->set_shift(shard.shift);
   row->set_link(shard.link);
+  row->set_records_end(shard.records_end);
   for (const Extent& extent : shard.earlier) {
     v1::ExtentRow& earlier = *row->add_earlier();
     earlier.set_group(extent.group.value());
@@ -56,6 +57,7 @@ absl::StatusOr<Shard> DecodeShard(const v1::ShardRow& row) {
   shard.moved_log = ShardIndex(row.log());
   shard.shift = row.shift();
   shard.link = row.link();
+  shard.records_end = row.records_end();
   for (const v1::ExtentRow& earlier : row.earlier()) {
     if (!shard.earlier.empty() &&
         earlier.end_counter() < shard.earlier.back().end)

@@ -10,6 +10,17 @@
 
 namespace trireme {
 
+// Positions before a shard's records, whose counters are higher. A read from 0
+// asks for the oldest record that is left, so it never skips any. A read from
+// kFirstPosition expects all that the shard has ever had. A read from
+// kAfterLostParent does too, and has already missed records of a parent. So has
+// one from the position before it, where a worker resumes at its checkpoint.
+inline constexpr Counter kFirstPosition = 1;
+inline constexpr Counter kAfterLostParent = 3;
+constexpr bool HasLostParent(Counter position) {
+  return position > kFirstPosition && position <= kAfterLostParent;
+}
+
 struct Extent {
   GroupId group;
   // What the group calls it: by the shard's own number, or, of a shard that was

@@ -97,10 +97,16 @@ void Complete(const Ends& ends, uint64_t now_s, Stream* stream) {
                    std::move(reshard.children.front()));
       continue;
     }
+    // The parents of a merge expire together.
+    uint64_t closed_s = now_s;
+    for (const ShardIndex parent : reshard.parents)
+      closed_s = ClosedSecond(ends.at(parent), closed_s);
     for (const ShardIndex parent : reshard.parents) {
       Shard& closed = known(parent);
       closed.end = ends.at(parent).end_counter();
-      closed.closed_s = ClosedSecond(ends.at(parent), now_s);
+      closed.closed_s = closed_s;
+      closed.records_end =
+          std::max(closed.link, ends.at(parent).next_counter());
     }
     shards.insert(shards.end(), reshard.children.begin(),
                   reshard.children.end());

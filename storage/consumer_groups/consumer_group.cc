@@ -5,6 +5,9 @@
 namespace trireme {
 namespace {
 
+// The latest arrival time that a sequence number can hold.
+constexpr uint64_t kLastRecordSecond = (uint64_t{1} << 36) - 1;
+
 template <typename Rows, typename Changes>
 void ApplyRows(const Changes& changes, Rows* rows) {
   for (const auto& [key, row] : changes) {
@@ -26,6 +29,16 @@ auto ReachOf(const LeasePosition& position) {
 bool LeasePosition::IsBehind(const LeasePosition& other) const {
   if (kind < LeasePositionKind::kSequenceNumber) return *this != other;
   return ReachOf(*this) < ReachOf(other);
+}
+
+// A checkpoint names the last processed user record, and the size of an
+// aggregated record is not known here. So this one names no record: its
+// sequence number has the previous counter and the latest time. It sorts after
+// every user record with that counter, and before the next counter.
+LeasePosition CheckpointBefore(Counter next) {
+  if (next == 0) return LeasePosition{LeasePositionKind::kTrimHorizon};
+  return LeasePosition{LeasePositionKind::kSequenceNumber, 0, next - 1, 0,
+                       kLastRecordSecond};
 }
 
 ConsumerGroup ConsumerGroup::WithoutPending() const {

@@ -42,6 +42,9 @@ struct LeasePosition {
   Counter counter = 0;        // Of kSequenceNumber: the last record read,
   uint64_t sub_sequence = 0;  // the last one read within it,
   uint64_t record_s = 0;      // and when it arrived, Unix.
+  // Of a start, since format level 4: the group expects every record that
+  // arrived at or after this time. `counter` is then the position of the first.
+  int64_t expected_from_ms = 0;
 
   bool at_end() const { return kind == LeasePositionKind::kShardEnd; }
   // Whether less is read than at `other`. A start, from which nothing is read
@@ -49,6 +52,9 @@ struct LeasePosition {
   bool IsBehind(const LeasePosition& other) const;
   friend bool operator==(const LeasePosition&, const LeasePosition&) = default;
 };
+
+// A checkpoint that covers all records before `next`, and no others.
+LeasePosition CheckpointBefore(Counter next);
 
 struct PendingCheckpoint {
   LeasePosition position;

@@ -30,7 +30,8 @@ absl::StatusOr<Found> Find(const ConsumerGroupsState& state,
                            const v1::GroupRef& ref) {
   const ConsumerGroupId id{StreamId(ref.stream_id()), ref.group()};
   const auto found = state.groups.find(id);
-  if (found != state.groups.end()) return Found{found->second, {id}};
+  if (found != state.groups.end())
+    return Found{found->second, {id}, state.catalog.format_level()};
   return MakeError(
       ErrorReason::kResourceNotFound,
       absl::StrCat("consumer group not found (group number ", ref.group(),
@@ -66,6 +67,14 @@ absl::StatusOr<LeasePosition> ParseStart(const v1::LeasePosition& message) {
       absl::StrCat("a consumer group cannot start at position kind ",
                    message.kind(),
                    "; use TRIM_HORIZON, LATEST or AT_TIMESTAMP"));
+}
+
+template <typename Command>
+ShardStarts StartsOf(const Command& command) {
+  ShardStarts starts;
+  for (const v1::ShardStart& start : command.starts())
+    starts[ShardIndex(start.shard())] = start.counter();
+  return starts;
 }
 
 absl::Status CheckRange(absl::string_view what, int64_t value, int64_t min,
@@ -160,7 +169,7 @@ absl::StatusOr<ConsumerGroupChange> FindOrMake(
   change.made->name = command.group_name();
   ASSIGN_OR_RETURN(change.made->settings, SettingsOf(command.settings()));
   MakeFirstLeases(*state.catalog.Find(stream), change.made->settings.from,
-                  state.index, &change);
+                  StartsOf(command), state.index, &change);
   return change;
 }
 
@@ -420,7 +429,8 @@ ConsumerGroupsDecision Reset(const ConsumerGroupsState& state,
   found->change.made->name = found->group.name;
   found->change.made->settings = found->group.settings;
   found->change.made->settings.from = *from;
-  MakeFirstLeases(*stream, *from, state.index, &found->change);
+  MakeFirstLeases(*stream, *from, StartsOf(command), state.index,
+                  &found->change);
   return Decide(std::move(found->change));
 }
 
@@ -467,31 +477,15 @@ std::vector<ConsumerGroupChange> RemoveConsumerGroupsOf(
 }
 
 std::vector<ConsumerGroupChange> ForgetLeases(const ConsumerGroups& groups,
+                                              const Catalog& before,
                                               const Stream& stream,
-                                              LogIndex index,
-                                              uint32_t format_level) {
+                                              LogIndex index) {
   std::vector<ConsumerGroupChange> changes;
   ForConsumerGroupsOf(
       stream.id, groups,
       [&](const ConsumerGroupId& id, const ConsumerGroup& group) {
-        Found found{group, {id}};
-        for (const auto& [shard, lease] : group.leases) {
-          if (stream.FindShard(shard) == nullptr) {
-            found.change.leases[shard] = std::nullopt;
-          }
-        }
-        for (const Shard& shard : stream.shards) {
-          MakeLeaseIfDue(stream, shard, index, &found);
-        }
-        // The parents of a new lease were not finished. Unlike a read from the
-        // trim horizon, one from just after the shard's starting number reports
-        // expired records.
-        for (auto& [shard, lease] : found.change.leases) {
-          if (!lease || format_level < kRetentionFormatLevel) continue;
-          lease->checkpoint = {
-              .kind = LeasePositionKind::kSequenceNumber,
-              .record_s = stream.FindShard(shard)->created_s + 1};
-        }
+        Found found{group, {id}, before.format_level()};
+        ForgetRemovedShards(*before.Find(stream.id), stream, index, &found);
         if (!found.change.leases.empty()) {
           changes.push_back(std::move(found.change));
         }

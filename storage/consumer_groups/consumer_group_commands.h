@@ -54,9 +54,9 @@ std::vector<ConsumerGroupChange> RestoreConsumerGroups(
 // What shards that left the stream's row take with them: their leases, and what
 // their children waited for. `index`: of the entry that did it.
 std::vector<ConsumerGroupChange> ForgetLeases(const ConsumerGroups& groups,
+                                              const Catalog& before,
                                               const Stream& stream,
-                                              LogIndex index,
-                                              uint32_t format_level);
+                                              LogIndex index);
 
 }  // namespace trireme
 

@@ -132,8 +132,11 @@ std::optional<LeasePosition> ParsePosition(const v1::LeasePosition& message) {
     return std::nullopt;
   }
   return LeasePosition{static_cast<LeasePositionKind>(message.kind()),
-                       message.timestamp_ms(), message.counter(),
-                       message.sub_sequence(), message.record_s()};
+                       message.timestamp_ms(),
+                       message.counter(),
+                       message.sub_sequence(),
+                       message.record_s(),
+                       message.expected_from_ms()};
 }
 
 void EncodePosition(const LeasePosition& position, v1::LeasePosition* message) {
@@ -142,6 +145,7 @@ void EncodePosition(const LeasePosition& position, v1::LeasePosition* message) {
   message->set_counter(position.counter);
   message->set_sub_sequence(position.sub_sequence);
   message->set_record_s(position.record_s);
+  message->set_expected_from_ms(position.expected_from_ms);
 }
 
 std::optional<ConsumerGroupSettings> ParseSettings(

@@ -1,5 +1,6 @@
 #include "storage/consumer_groups/lease_lineage.h"
 
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -106,20 +107,90 @@ void StartChildrenAtFirstRecord(const Shard& parent, Found* found) {
   }
 }
 
+// Whether the shard has no lease, and all of its parents are read to their ends
+// or have left the stream.
+bool IsDue(const Stream& stream, const Shard& shard, const Found& found) {
+  const bool waits = AnyParent(shard, [&](ShardIndex parent) {
+    if (stream.FindShard(parent) == nullptr) return false;
+    const Lease* const lease = FindLease(found, parent);
+    return lease == nullptr || !lease->checkpoint.at_end();
+  });
+  return !waits && FindLease(found, shard.index) == nullptr;
+}
+
+LeasePosition StartOfChild(const Found& found, Counter expected) {
+  LeasePosition start = found.group.settings.from;
+  if (start.kind == LeasePositionKind::kLatest)
+    start.kind = LeasePositionKind::kTrimHorizon;
+  if (found.format_level >= kRetentionFormatLevel) start.counter = expected;
+  return start;
+}
+
+void MakeLeaseIfDue(const Stream& stream, const Shard& shard, LogIndex index,
+                    Found* found) {
+  if (!IsDue(stream, shard, *found)) return;
+  found->change.leases[shard.index] =
+      LeaseAt(StartOfChild(*found, kFirstPosition), index);
+}
+
+// Whether the group expects records of a closed shard, or of a parent that it
+// has lost. Without a lease, the group has not begun the shard.
+bool HasUnread(const Shard& shard, const Lease* lease) {
+  if (lease == nullptr) return shard.records_end > 0;
+  const LeasePosition& position = lease->checkpoint;
+  if (position.at_end()) return false;
+  if (position.kind == LeasePositionKind::kSequenceNumber)
+    return position.counter + 1 < shard.records_end;
+  return position.counter == kAfterLostParent ||
+         position.counter < shard.records_end;
+}
+
+LeasePosition StartAt(LeasePosition from, Counter next) {
+  if (from.kind == LeasePositionKind::kLatest) return CheckpointBefore(next);
+  from.counter = next;
+  return from;
+}
+
 }  // namespace
 
+int64_t EarliestArrivalMs(const Shard& shard) {
+  return static_cast<int64_t>(shard.created_s) * 1000 - kExpirySlackMs;
+}
+
+LeasePosition CheckpointToResume(const Stream& stream, const Shard& shard,
+                                 const LeasePosition& checkpoint,
+                                 absl::Time now) {
+  const bool is_fixed_start =
+      (checkpoint.kind == LeasePositionKind::kTrimHorizon ||
+       checkpoint.kind == LeasePositionKind::kAtTimestamp) &&
+      checkpoint.counter != 0;
+  // The records before the expected ones have then expired too, so a worker
+  // neither passes over any nor gets any from before the group's start.
+  const bool may_have_missed =
+      stream.TrimHorizonMs(now) >
+      std::max({checkpoint.timestamp_ms, checkpoint.expected_from_ms,
+                EarliestArrivalMs(shard)});
+  return is_fixed_start && may_have_missed
+             ? CheckpointBefore(checkpoint.counter)
+             : checkpoint;
+}
+
 void MakeFirstLeases(const Stream& stream, const LeasePosition& from,
-                     LogIndex index, ConsumerGroupChange* change) {
+                     const ShardStarts& starts, LogIndex index,
+                     ConsumerGroupChange* change) {
   const LeasePosition end{LeasePositionKind::kShardEnd};
   absl::flat_hash_set<ShardIndex> unread;
   for (const Shard& shard : stream.shards) {  // Parents before children.
     const bool waits = AnyParent(
         shard, [&](ShardIndex parent) { return unread.contains(parent); });
-    const bool reaches = Reaches(shard, from);
-    if (waits || reaches) unread.insert(shard.index);
-    if (!waits) {
-      change->leases[shard.index] = LeaseAt(reaches ? from : end, index);
-    }
+    const auto start = starts.find(shard.index);
+    // A shard that has a start may have been closed since it was found.
+    const LeasePosition position = start != starts.end()
+                                       ? StartAt(from, start->second)
+                                   : Reaches(shard, from) ? from
+                                                          : end;
+    if (waits || !position.at_end()) unread.insert(shard.index);
+    if (!waits) change->leases[shard.index] = LeaseAt(position, index);
   }
 }
 
@@ -132,18 +203,23 @@ const Lease* FindLease(const Found& found, ShardIndex shard) {
   return lease == found.group.leases.end() ? nullptr : &lease->second;
 }
 
-void MakeLeaseIfDue(const Stream& stream, const Shard& shard, LogIndex index,
-                    Found* found) {
-  const bool waits = AnyParent(shard, [&](ShardIndex parent) {
-    if (stream.FindShard(parent) == nullptr) return false;
-    const Lease* const lease = FindLease(*found, parent);
-    return lease == nullptr || !lease->checkpoint.at_end();
-  });
-  if (waits || FindLease(*found, shard.index) != nullptr) return;
-  const LeasePosition& from = found->group.settings.from;
-  found->change.leases[shard.index] = LeaseAt(
-      from.kind == LeasePositionKind::kAtTimestamp ? from : LeasePosition(),
-      index);
+void ForgetRemovedShards(const Stream& before, const Stream& after,
+                         LogIndex index, Found* found) {
+  absl::flat_hash_set<ShardIndex> lost;  // Those with records that were missed.
+  for (const Shard& shard : before.shards) {  // Parents before children.
+    const bool follows_loss = AnyParent(
+        shard, [&](ShardIndex parent) { return lost.contains(parent); });
+    const Lease* const lease = FindLease(*found, shard.index);
+    if (after.FindShard(shard.index) == nullptr) {
+      if (follows_loss || HasUnread(shard, lease)) lost.insert(shard.index);
+      if (lease != nullptr) found->change.leases[shard.index] = std::nullopt;
+    } else if (follows_loss && IsDue(after, shard, *found)) {
+      found->change.leases[shard.index] =
+          LeaseAt(StartOfChild(*found, kAfterLostParent), index);
+    } else {
+      MakeLeaseIfDue(after, shard, index, found);
+    }
+  }
 }
 
 void MakeLeasesOfChildren(const Stream& stream, ShardIndex parent,

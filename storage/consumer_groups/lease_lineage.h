@@ -5,7 +5,11 @@
 #ifndef TRIREME_STORAGE_CONSUMER_GROUPS_LEASE_LINEAGE_H_
 #define TRIREME_STORAGE_CONSUMER_GROUPS_LEASE_LINEAGE_H_
 
+#include <cstdint>
+#include <map>
+
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
 #include "storage/consumer_groups/consumer_group.h"
@@ -21,20 +25,35 @@ class ResetLeaseReply;
 struct Found {
   const ConsumerGroup& group;
   ConsumerGroupChange change;
+  uint32_t format_level = 0;  // The cluster's.
 };
+
+// The first position that a group expects in each shard.
+using ShardStarts = std::map<ShardIndex, Counter>;
+
+// No record of the shard is stamped earlier.
+int64_t EarliestArrivalMs(const Shard& shard);
+
+// The checkpoint from which a worker reads. A start becomes a sequence number
+// once records that the group expects may have expired, so that the read
+// reports them.
+LeasePosition CheckpointToResume(const Stream& stream, const Shard& shard,
+                                 const LeasePosition& checkpoint,
+                                 absl::Time now);
 
 // Those from which nothing is to be read are done from the start. So a shard
 // without a lease is always one that waits for its parents.
 void MakeFirstLeases(const Stream& stream, const LeasePosition& from,
-                     LogIndex index, ConsumerGroupChange* change);
+                     const ShardStarts& starts, LogIndex index,
+                     ConsumerGroupChange* change);
 
 // A lease as the command leaves it so far; null when there is none.
 const Lease* FindLease(const Found& found, ShardIndex shard);
 
-// Gives the shard a lease if it has none and all of its parents are read to
-// their ends, or have left the stream: with their last records.
-void MakeLeaseIfDue(const Stream& stream, const Shard& shard, LogIndex index,
-                    Found* found);
+// Removes the leases of the shards that only `before` has, and gives leases to
+// the children that waited for them.
+void ForgetRemovedShards(const Stream& before, const Stream& after,
+                         LogIndex index, Found* found);
 
 void MakeLeasesOfChildren(const Stream& stream, ShardIndex parent,
                           LogIndex index, Found* found);

@@ -211,8 +211,8 @@ ApplyResult StateMachine::ApplyToCatalog(LogIndex index,
   if (decision.next_stream_id) PutNextStreamId(*decision.next_stream_id);
   if (decision.put != nullptr) {
     if (command.has_forget_shards()) {
-      PutConsumerGroups(ForgetLeases(leases_.groups(), *decision.put, index,
-                                     catalog_.format_level()));
+      PutConsumerGroups(
+          ForgetLeases(leases_.groups(), catalog_, *decision.put, index));
     }
     PutStream(std::move(decision.put));
   }

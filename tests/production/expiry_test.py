@@ -7,7 +7,7 @@ import unittest
 import stored_release
 from clients import CallError
 from processes import wait_for
-from production import ProductionTest, events
+from production import LAST_HASH_KEY, SHARDS, ProductionTest, events, shard_id
 
 MIB = 2**20
 
@@ -23,10 +23,6 @@ class ExpiryTest(ProductionTest):
         except CallError:  # The node has not heard of the new time yet.
             return {}
         return next(one for one in streams if one["StreamName"] == stream)
-
-    def leases(self, stream, group):
-        described = self.root.cli("group describe", stream, group)
-        return described["ConsumerGroupDescription"]["Leases"]
 
     def test_space_returns_and_a_stopped_group_learns_what_it_missed(self):
         stream = self.new_stream("idle")
@@ -54,9 +50,34 @@ class ExpiryTest(ProductionTest):
 
         new = self.put(stream, events(200, 200))
         self.assertCountEqual(self.consume(self.root, stream, "g", len(new)), new)
-        metric = f'trireme_stream_expired_skips_total{{stream="{stream}"}}'
-        nodes = map(self.root.through, self.cluster.nodes)
-        self.assertGreater(sum(node.metrics().get(metric, 0) for node in nodes), 0)
+        self.assertGreater(self.skips(stream), 0)
+
+    def test_a_group_learns_of_records_that_expired_before_any_checkpoint(self):
+        quiet, split = self.new_stream("quiet"), self.new_stream("split")
+        worker = self.user(roles=["consume:quiet", "consume:split"])
+        for stream in (quiet, split):
+            self.put_to(stream, "0", "read")
+            self.assertEqual(self.consume(worker, stream, "g", 1), ["read"])
+            self.put_to(stream, LAST_HASH_KEY, "missed")
+        self.move_shard(quiet, SHARDS - 1)
+        self.root.text("shard split", split, SHARDS - 1, "--wait")
+        self.cluster.nodes[0].kill()
+        self.cluster.nodes[0].start()
+
+        self.pass_hours(30)
+        wait_for(
+            "the closed shard to leave the group",
+            lambda: (
+                shard_id(SHARDS - 1)
+                not in (lease["ShardId"] for lease in self.leases(split, "g"))
+            ),
+        )
+        for stream in (quiet, split):
+            self.put_to(stream, LAST_HASH_KEY, "new")
+            self.assertEqual(self.consume(worker, stream, "late", 1), ["new"])
+            self.assertEqual(self.skips(stream), 0)
+            self.assertEqual(self.consume(worker, stream, "g", 1), ["new"])
+            self.assertGreater(self.skips(stream), 0)
 
 
 if __name__ == "__main__":

@@ -1,11 +1,11 @@
-"""Resetting one shard of a consumer group, judged by the records that come out."""
+"""Resetting a consumer group, judged by the records that come out."""
 
 import unittest
 
 from clients import CallError
 from deployment import allow, deny
 from processes import wait_for
-from production import ProductionTest, arn, covers, encoded, events, shard_id
+from production import LAST_HASH_KEY, ProductionTest, arn, covers, events, shard_id
 
 GROUP = "billing"
 
@@ -20,23 +20,11 @@ class GroupResetTest(ProductionTest):
         self.worker = self.user(roles=[f"consume:{name}"])
         self.operator = self.user(allow("trireme:ResetConsumerGroup", on=arn(name)))
 
-    def put_to(self, hash_key, *texts):
-        """Puts the records in one request, and returns their sequence numbers."""
-        records = [
-            {"partition_key": "k", "explicit_hash_key": hash_key, "data": encoded(text)}
-            for text in texts
-        ]
-        put = self.root.rpc(
-            "Records/PutRecords", stream_name=self.stream, records=records
-        )
-        return [one["sequence_number"] for one in put["records"]]
-
     def reset(self, *options):
         return self.operator.cli("group reset", self.stream, GROUP, *options)
 
     def checkpoints(self):
-        group = self.worker.cli("group describe", self.stream, GROUP)
-        leases = group["ConsumerGroupDescription"]["Leases"]
+        leases = self.leases(self.stream, GROUP)
         return {one["ShardId"]: one["Checkpoint"] for one in leases}
 
     def processed(self, count):
@@ -45,8 +33,8 @@ class GroupResetTest(ProductionTest):
     @covers("ConsumerGroups/ResetConsumerGroupShard")
     def test_one_shard_is_replayed_or_skipped_and_the_others_are_untouched(self):
         self.start("one")
-        numbers = self.put_to("0", "a", "b", "c")
-        self.put_to(str(2**128 - 1), "other")
+        numbers = self.put_to(self.stream, "0", "a", "b", "c")
+        self.put_to(self.stream, LAST_HASH_KEY, "other")
         self.assertCountEqual(self.processed(4), ["a", "b", "c", "other"])
         before = self.checkpoints()
 
@@ -68,9 +56,9 @@ class GroupResetTest(ProductionTest):
         self.operator.rpc("ConsumerGroups/ResetConsumerGroupShard", **request)
         self.assertEqual(self.processed(3), ["a", "b", "c"])
 
-        self.put_to("0", "skipped")
+        self.put_to(self.stream, "0", "skipped")
         self.reset("--shard", 0, "--from", "latest")
-        self.put_to("0", "after the reset")
+        self.put_to(self.stream, "0", "after the reset")
         self.assertEqual(self.processed(1), ["after the reset"])
 
         with self.assertRaisesRegex(CallError, "InvalidArgumentException"):
@@ -80,14 +68,28 @@ class GroupResetTest(ProductionTest):
             with self.assertRaisesRegex(CallError, "^PERMISSION_DENIED"):
                 user.rpc("ConsumerGroups/ResetConsumerGroupShard", **request)
 
+    def test_a_group_that_is_reset_to_latest_gets_all_later_records(self):
+        self.start("latest")
+        self.put(self.stream, ["read"])
+        self.assertEqual(self.processed(1), ["read"])
+        self.put(self.stream, events(100))
+        self.reset("--from", "latest")
+        later = self.put(self.stream, events(100, 100))
+        self.move_shard(self.stream, 3)
+        self.root.text(
+            "stream update-shard-count", self.stream, "--shards", 32, "--wait"
+        )
+        later += self.put(self.stream, events(100, 200))
+        self.assertCountEqual(self.processed(len(later)), later)
+
     def test_a_restarted_node_resets_a_shard_that_moved_while_it_was_down(self):
         self.start("moved")
-        numbers = self.put_to("0", "a", "b")
+        numbers = self.put_to(self.stream, "0", "a", "b")
         self.assertEqual(self.processed(2), ["a", "b"])
         node = self.cluster.nodes[2]
         node.kill()
         self.move_shard(self.stream, 0)
-        numbers += self.put_to("0", "c", "d")
+        numbers += self.put_to(self.stream, "0", "c", "d")
         node.start()
         self.operator = self.operator.through(node)
         wait_for("the node to serve", lambda: is_serving(self.root.through(node)))
@@ -100,9 +102,9 @@ class GroupResetTest(ProductionTest):
 
     def test_a_rewound_parent_is_replayed_before_its_children(self):
         self.start("split")
-        numbers = self.put_to("0", "parent 1", "parent 2")
+        numbers = self.put_to(self.stream, "0", "parent 1", "parent 2")
         self.root.text("shard split", self.stream, 0, "--wait")
-        (in_child,) = self.put_to("0", "child")
+        (in_child,) = self.put_to(self.stream, "0", "child")
         self.assertEqual(self.processed(3), ["parent 1", "parent 2", "child"])
 
         with self.assertRaisesRegex(CallError, "--include-children"):

@@ -13,6 +13,7 @@ from processes import wait_for
 
 BINARIES = os.environ.get("TRIREME_BIN", "build/bin")
 SHARDS = 64
+LAST_HASH_KEY = str(2**128 - 1)
 KEY_ALIAS = "alias/aws/kinesis"
 
 
@@ -133,6 +134,15 @@ class ProductionTest(unittest.TestCase):
         )
         return lines
 
+    def put_to(self, stream, hash_key, *texts):
+        """Puts the records in one request, and returns their sequence numbers."""
+        records = [
+            {"partition_key": "k", "explicit_hash_key": hash_key, "data": encoded(text)}
+            for text in texts
+        ]
+        put = self.root.rpc("Records/PutRecords", stream_name=stream, records=records)
+        return [one["sequence_number"] for one in put["records"]]
+
     def stored(self, stream, client=None):
         return [
             decoded(one["Data"]) for one in (client or self.root).lines("get", stream)
@@ -199,6 +209,16 @@ class ProductionTest(unittest.TestCase):
             lines += process.stdout.readlines()
             self.assertEqual(process.wait(), 0)
         return self.data_of(lines)
+
+    def leases(self, stream, group):
+        described = self.root.cli("group describe", stream, group)
+        return described["ConsumerGroupDescription"]["Leases"]
+
+    def skips(self, stream):
+        """The reads of the stream that have skipped records, on all nodes."""
+        metric = f'trireme_stream_expired_skips_total{{stream="{stream}"}}'
+        nodes = map(self.root.through, self.cluster.running())
+        return sum(node.metrics().get(metric, 0) for node in nodes)
 
     def drain_queue(self, receiver, queue, expected):
         """Receives and acknowledges until all of `expected` have come."""

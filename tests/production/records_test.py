@@ -212,7 +212,7 @@ class RecordsTest(ProductionTest):
         rest = call("DescribeConsumerGroup", next_token=page["next_token"], **group)
         self.assertEqual(
             [one["checkpoint"]["kind"] for one in page["leases"] + rest["leases"]],
-            ["LATEST"] * SHARDS,
+            ["SEQUENCE_NUMBER"] * SHARDS,
         )
         call("DeleteConsumerGroup", operator, **group)
         self.assertEqual(call("ListConsumerGroups", stream_name=stream)["groups"], [])

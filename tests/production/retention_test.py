@@ -84,16 +84,16 @@ class RetentionTest(BackupTestCase):
 
     def test_a_group_is_told_only_of_records_that_it_has_not_read(self):
         stream = self.new_stream("resumed")
-        metric = f'trireme_stream_expired_skips_total{{stream="{stream}"}}'
+        worker = self.user(roles=[f"consume:{stream}"])
 
         def trim_and_resume(first):
             self.root.text("stream trim", stream, "--before", "now")
             lines = self.put(stream, events(300, first))
-            self.assertCountEqual(self.consume(self.root, stream, "g", 300), lines)
-            nodes = map(self.root.through, self.cluster.nodes)
-            return sum(node.metrics().get(metric, 0) for node in nodes)
+            self.assertCountEqual(self.consume(worker, stream, "g", 300), lines)
+            return self.skips(stream)
 
         self.assertEqual(trim_and_resume(0), 0)
+        self.move_shard(stream, 5)
         self.assertEqual(trim_and_resume(300), 0)
         self.put(stream, events(300, 600))
         self.assertGreater(trim_and_resume(900), 0)

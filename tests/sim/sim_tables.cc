@@ -46,8 +46,8 @@ void ApplyToCatalog(const SimEntryPlace& place, const SimFormed& formed,
     CHECK(decoded.ok(), decoded.status().ToString());
     tables->streams[id] = *decoded;
     if (command.has_forget_shards()) {
-      tables->ChangeGroups(ForgetLeases(tables->groups, **decoded, place.index,
-                                        catalog.format_level()));
+      tables->ChangeGroups(
+          ForgetLeases(tables->groups, catalog, **decoded, place.index));
     }
   }
   if (decision.remove) {

@@ -182,15 +182,14 @@ class GroupCommandsTest : public ::testing::Test {
     return shards;
   }
   // As retention does, when their records have expired.
-  void Forget(std::vector<uint32_t> shards, uint32_t format_level = 3) {
+  void Forget(std::vector<uint32_t> shards) {
     std::erase_if(stream_.shards, [&shards](const Shard& shard) {
       return std::count(shards.begin(), shards.end(), shard.index.value()) > 0;
     });
-    Publish();
     for (const auto& change :
-         ForgetLeases(groups_, stream_, ++index_, format_level)) {
+         ForgetLeases(groups_, catalog_, stream_, ++index_))
       ApplyChange(change, &groups_);
-    }
+    Publish();
   }
 
   static LeasePosition At(uint64_t counter, uint64_t sub_sequence = 0) {

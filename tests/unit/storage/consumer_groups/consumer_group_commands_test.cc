@@ -302,15 +302,6 @@ TEST_F(GroupCommandsTest, ShardsThatAreForgottenUnreadDoNotHoldUpTheOthers) {
   EXPECT_EQ(LeaseOf(4).checkpoint, LeasePosition());
 }
 
-TEST_F(GroupCommandsTest, TheChildOfAShardThatExpiredUnreadIsReadFromItsStart) {
-  AddShard();
-  AddShard({0});
-  ASSERT_TRUE(Join("w").ok());
-  Forget({0}, kRetentionFormatLevel);
-  EXPECT_EQ(LeaseOf(1).checkpoint.kind, LeasePositionKind::kSequenceNumber);
-  EXPECT_EQ(LeaseOf(1).checkpoint.counter, 0u);
-}
-
 TEST_F(GroupCommandsTest, SettingsAreRefusedWithTheirRange) {
   AddShard();
   v1::GroupCommand command;
