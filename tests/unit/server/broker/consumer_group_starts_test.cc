@@ -33,13 +33,16 @@ class ConsumerGroupStartsTest : public ::testing::Test {
     node_.Advance(absl::Seconds(1));
   }
   void Pass(absl::Duration time) {
-    node_.clock.JumpWall(time);
+    // The search for expired shards goes by the monotonic clock.
+    node_.clock.Advance(absl::Minutes(1));
+    node_.clock.JumpWall(time - absl::Minutes(1));
     node_.lifecycle.RunOnce();
     node_.Settle();
   }
   void Split(const std::string& shard, const std::string& hash_key) {
     EXPECT_OK(node_.Split("s", shard, hash_key));
-    Pass(absl::ZeroDuration());
+    node_.lifecycle.RunOnce();
+    node_.Settle();
   }
   size_t ShardCount() {
     const Catalog& catalog = node_.replica.state().catalog();
