@@ -474,7 +474,8 @@ class ThrottledPutsTest(FirehoseTestCase):
             self.assertEqual(put["FailedPutCount"], failed)
             return failed
 
-        wait_for("a throttled record", is_throttled)
+        # The pauses between polls refill the limit, so each poll sends a burst.
+        wait_for("a throttled record", lambda: any(is_throttled() for _ in range(8)))
         self.assertEqual(codes, {"ServiceUnavailableException"})
         self.assert_delivered(name, accepted)
 

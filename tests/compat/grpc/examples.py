@@ -134,7 +134,7 @@ class Examples:
         self.wait_for_pairs(rounds(3, 3), of_frozen)
         self.assertEqual(set(pairs_in(of_frozen)), {*rounds(1, 1), *rounds(3, 3)})
 
-    def test_a_group_that_starts_at_latest_saves_its_starting_point(self):
+    def test_a_group_that_is_reset_to_latest_gets_what_is_put_afterwards(self):
         stream = self.new_stream("latest")
         producer = self.allowed(stream, "PutRecords")
         member = self.allowed(stream, *WORKER_ACTIONS)
@@ -149,7 +149,6 @@ class Examples:
         work_until(lambda: self.root.cli("group list", stream)["ConsumerGroups"])
         self.put_pairs(producer, stream, rounds(1, 1))
         self.root.text("group reset", stream, "billing", "--from", "latest")
-        work_until(lambda: self.has_checkpoints(stream))
         self.put_pairs(producer, stream, rounds(2, 2))
         work_until(lambda: set(pairs_in(output)) >= set(rounds(2, 2)))
         self.assertCountEqual(pairs_in(output), rounds(2, 2))

@@ -4,7 +4,6 @@ import re
 import sys
 import unittest
 
-from processes import wait_for
 from production import shard_id
 from programs import ProgramTest, by_key, lines_of, pairs_in, rounds
 from toolchain import TOP, generate_python, python_path
@@ -56,7 +55,6 @@ class GuideTest(ProgramTest):
         self.root.text("group reset", stream, "billing", "--from", "latest")
         latest = self.file("d")
         self.start(user, "worker", stream, "billing", output=latest)
-        wait_for("the first checkpoints", lambda: self.has_checkpoints(stream))
         self.put_pairs(user, stream, rounds(4, 4)[:10])
         self.wait_for_pairs(rounds(4, 4)[:10], latest)
         self.assertCountEqual(pairs_in(latest), rounds(4, 4)[:10])

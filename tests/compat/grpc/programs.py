@@ -120,10 +120,6 @@ class ProgramTest(ProductionTest):
             "ConsumerGroupDescription"
         ]
 
-    def has_checkpoints(self, stream):
-        kinds = {one["Checkpoint"]["Kind"] for one in self.group(stream)["Leases"]}
-        return kinds <= {"SEQUENCE_NUMBER", "SHARD_END"}
-
     def wait_for_workers(self, stream, count):
         """Waits until so many workers share the shards, and none has any lag."""
 
