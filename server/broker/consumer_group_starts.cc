@@ -32,44 +32,49 @@ constexpr size_t kConcurrentLookups = 256;
 class StartSearch : public std::enable_shared_from_this<StartSearch> {
  public:
   StartSearch(ReadOperations* reads, Clock* clock, std::string stream,
-              StartingPosition position, std::vector<std::string> shard_ids,
+              StartingPosition position, std::vector<ShardIndex> shards,
               absl::Duration deadline, Done<ShardStarts> done)
       : reads_(reads),
         clock_(clock),
         stream_(std::move(stream)),
         position_(position),
-        shard_ids_(std::move(shard_ids)),
+        shards_(std::move(shards)),
         deadline_(deadline),
         done_(std::move(done)) {}
 
   // One of kConcurrentLookups chains. The last to end reports the result.
   void LocateNext() {
     absl::ReleasableMutexLock lock(&mu_);
-    if (next_ == shard_ids_.size() || !starts_.ok()) {
+    if (next_ == shards_.size() || !starts_.ok()) {
       if (--chains_ > 0) return;
       absl::StatusOr<ShardStarts> starts = std::move(starts_);
       lock.Release();
       return done_(std::move(starts));
     }
-    const GetShardIteratorRequest request{
-        {stream_}, shard_ids_[next_++], position_};
+    const ShardIndex shard = shards_[next_++];
     lock.Release();
+    // The request only refers to it, until the callback.
+    auto id = std::make_unique<std::string>(ShardIdToString(shard));
+    const GetShardIteratorRequest request{{stream_}, *id, position_};
     reads_->FindPosition(
         request, kGetShardIteratorNames, deadline_ - clock_->MonotonicNow(),
-        [self =
-             shared_from_this()](const absl::StatusOr<ShardPosition>& found) {
-          self->Note(found);
+        [self = shared_from_this(), shard,
+         id = std::move(id)](const absl::StatusOr<ShardPosition>& found) {
+          self->Note(shard, found);
           self->LocateNext();
         });
   }
 
  private:
-  void Note(const absl::StatusOr<ShardPosition>& found) {
+  void Note(ShardIndex shard, const absl::StatusOr<ShardPosition>& found) {
     const absl::MutexLock lock(&mu_);
     if (!starts_.ok()) return;
     if (found.ok()) {
-      (*starts_)[found->shard->index] = std::max(found->next, kFirstPosition);
-    } else if (ReasonOf(found.status()) != ErrorReason::kResourceNotFound) {
+      (*starts_)[shard] = std::max(found->next, kFirstPosition);
+    } else if (ReasonOf(found.status()) == ErrorReason::kResourceNotFound) {
+      // Its log is still being created, or the shard has been removed.
+      (*starts_)[shard] = kFirstPosition;
+    } else {
       starts_ = found.status();
     }
   }
@@ -79,7 +84,7 @@ class StartSearch : public std::enable_shared_from_this<StartSearch> {
   Clock* const clock_;
   const std::string stream_;
   const StartingPosition position_;
-  const std::vector<std::string> shard_ids_;
+  const std::vector<ShardIndex> shards_;
   const absl::Duration deadline_;  // Monotonic.
   Done<ShardStarts> done_;
 
@@ -91,16 +96,16 @@ class StartSearch : public std::enable_shared_from_this<StartSearch> {
 
 // The shards that a group at `from` reads first, except those of which it
 // expects every record.
-std::vector<std::string> ShardsToLocate(const Stream& stream,
-                                        const LeasePosition& from) {
+std::vector<ShardIndex> ShardsToLocate(const Stream& stream,
+                                       const LeasePosition& from) {
   ConsumerGroupChange first;
   MakeFirstLeases(stream, from, {}, 0, &first);
-  std::vector<std::string> shards;
+  std::vector<ShardIndex> shards;
   for (const auto& [shard, lease] : first.leases) {
     if (!lease.has_value() || lease->checkpoint.at_end()) continue;
     if (from.kind == LeasePositionKind::kLatest ||
         EarliestArrivalMs(*stream.FindShard(shard)) < from.expected_from_ms)
-      shards.push_back(ShardIdToString(shard));
+      shards.push_back(shard);
   }
   return shards;
 }
@@ -168,10 +173,10 @@ void FixGroupStart(ReadOperations* reads, Clock* clock, const Stream& stream,
     position.timestamp =
         std::min(absl::FromUnixMillis(from.expected_from_ms), now);
   }
-  std::vector<std::string> shards =
-      command.has_reset_lease() ? std::vector{ShardIdToString(ShardIndex(
-                                      command.reset_lease().shard()))}
-                                : ShardsToLocate(stream, from);
+  std::vector<ShardIndex> shards =
+      command.has_reset_lease()
+          ? std::vector{ShardIndex(command.reset_lease().shard())}
+          : ShardsToLocate(stream, from);
   const auto search = std::make_shared<StartSearch>(
       reads, clock, stream.name, position, std::move(shards), deadline,
       [from, command = std::move(command), done = std::move(done)](

@@ -138,7 +138,9 @@ void MakeLeaseIfDue(const Stream& stream, const Shard& shard, LogIndex index,
 bool HasUnread(const Shard& shard, const Lease* lease) {
   if (lease == nullptr) return shard.records_end > 0;
   const LeasePosition& position = lease->checkpoint;
-  if (position.at_end()) return false;
+  // Only a group from before level 4 is at kLatest, which expects no record.
+  if (position.at_end() || position.kind == LeasePositionKind::kLatest)
+    return false;
   if (position.kind == LeasePositionKind::kSequenceNumber)
     return position.counter + 1 < shard.records_end;
   return position.counter == kAfterLostParent ||
