@@ -349,11 +349,15 @@ std::vector<int> ClusterProcess::Ended() {
 }
 
 absl::StatusOr<int> ClusterProcess::LeaderOf(uint32_t group, int node) {
-  auto status = clients_[node]->GetClusterStatus();
-  if (!status.ok()) return status.status();
-  for (const v1::GroupStatus& known : status->groups()) {
-    if (known.group_id() == group && known.leader() != 0) {
-      return static_cast<int>(known.leader()) - 1;
+  // Leadership moves back to a node shortly after it is ready again.
+  const absl::Time deadline = absl::Now() + absl::Seconds(5) * kSlowdown;
+  for (; absl::Now() < deadline; absl::SleepFor(kPollPeriod)) {
+    auto status = clients_[node]->GetClusterStatus();
+    if (!status.ok()) return status.status();
+    for (const v1::GroupStatus& known : status->groups()) {
+      if (known.group_id() == group && known.leader() != 0) {
+        return static_cast<int>(known.leader()) - 1;
+      }
     }
   }
   return absl::UnavailableError(
