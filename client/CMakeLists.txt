@@ -25,6 +25,7 @@ add_library(trireme_client STATIC
   internal/consumer/record_opener.cc
   internal/consumer/record_source.cc
   internal/consumer/shard_consumer.cc
+  internal/consumer/shard_consumer_stalls.cc
   internal/consumer/shard_reader.cc
   internal/consumer/subscriber.cc
   internal/consumer/unpack_queue_record.cc

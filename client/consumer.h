@@ -54,8 +54,10 @@ struct ConsumerOptions {
   ReadingOptions reading;
 
   // Optional: what went wrong and is tried again, what ends the consumer,
-  // and records that expired unread (kRecordsSkipped in error.h). `shard_id` is
-  // empty when it is about the worker. On any of the consumer's threads.
+  // records that expired unread (kRecordsSkipped in error.h), and a stalled
+  // processor (kProcessorStalled). `shard_id` is empty when it is about the
+  // worker. On any of the consumer's threads. Without it, those two are written
+  // to standard error.
   std::function<void(absl::string_view shard_id, const absl::Status& status)>
       on_error;
 };
@@ -69,6 +71,9 @@ struct ConsumerMetrics {
   uint64_t bytes = 0;  // Of their data and keys.
   uint64_t process_errors = 0;
   std::vector<ShardProgress> shards;  // Of the leases held now; by shard.
+  // Over all shards, as in ShardProgress.
+  uint64_t skips = 0;
+  uint64_t resent_records = 0;
 };
 
 class Consumer {
@@ -102,6 +107,7 @@ class Consumer {
   absl::StatusOr<v1::JoinConsumerGroupResponse> Join();
   absl::Status Validate() const;
   absl::Status Serve(const v1::JoinConsumerGroupResponse& joined);
+  void CheckStalls(absl::Duration lease);
   v1::HeartbeatRequest MakeHeartbeat(const v1::WorkerHandle& worker);
   void Apply(const v1::JoinConsumerGroupResponse& joined,
              const v1::HeartbeatResponse& response, absl::Duration sent);
@@ -135,7 +141,10 @@ class Consumer {
   bool over_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status result_ ABSL_GUARDED_BY(mu_);
 
-  bool has_joined_ = false;  // The heartbeats' thread's.
+  // The heartbeats' thread's.
+  bool has_joined_ = false;
+  // It takes no new lease until then, by LeaseNow.
+  absl::Duration declines_until_ = -absl::InfiniteDuration();
 
   Cancellation stop_;  // Has a lock of its own.
   std::optional<Cancellation::Hook> on_stop_;

@@ -30,6 +30,11 @@ inline constexpr char kRecordsSkipped[] = "RecordsSkipped";
 inline constexpr char kRecordsSkippedText[] =
     "some records expired or were trimmed before they were read; continuing "
     "with the oldest remaining record";
+// A processor has made no progress for ReadingOptions::stall_warning or
+// stall_timeout.
+inline constexpr char kProcessorStalled[] = "ProcessorStalled";
+// The server's, if ProducerIdentity::reject_reused_numbers is set.
+inline constexpr char kReusedNumber[] = "ReusedProducerNumberException";
 // The server's, of a node that has left its cluster for good.
 inline constexpr char kNodeRetired[] = "NodeRetired";
 

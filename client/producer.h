@@ -8,20 +8,16 @@
 // groups gets lanes of its own. Calls move with the leader once everything sent
 // to the old one is answered. Which group a record belongs to is learned when
 // none is under way (client/internal/rpc/topology.h); when it is due, Put waits
-// for that moment, and all others who call it too: a second at most, or after a
-// reshard until what is under way is answered. As long as nobody tells, the
-// lanes go to any node.
+// for that moment, and all others who call it too: a second at most, or, with
+// aggregation, after a reshard until what is under way is answered. As long as
+// nobody tells, the lanes go to any node.
 //
 // Order. All records of a partition key take the same lane, and a lane sends
-// the records of a shard in the order of Put. So the records of a key are
-// stored in that order as long as none fails. When one fails and is repeated,
-// records of the key that were under way behind it may come before it; the lane
-// limits this to what was already sent or being encoded: it sends nothing new
-// until all that was sent is answered, then sends the failed ones first, in
-// order. With requests_in_flight_max = 1 nothing is under way behind a failed
-// request and only records of that very request can overtake. With aggregation
-// a reshard counts as a failure: members of an aggregate that do not belong to
-// the shard it was written to are put again.
+// the records of a shard in the order of Put. After a failure it sends nothing
+// new until all that was sent is answered, and then the failed records first.
+// With ProducerOptions::ordered, each batch names the record that must precede
+// it, and the shard rejects what would overtake a failed one. If a record fails
+// for good, the later ones are written without it.
 //
 // Duplicates. When a call breaks, or the server answers InternalFailure,
 // nobody knows if the record was written: see Delivery.
@@ -114,6 +110,7 @@ class Producer {
   };
 
   void Watch();
+  void LeaveSilentNodes();
   void Abort();
   absl::Status Check(const ProducerRecord& record) const;
   // Its bytes are acquired.

@@ -30,6 +30,9 @@ struct ProducerIdentity {
   // means the same record in all runs: one that an earlier run has put is not
   // put again. Such as the position in a file to read on from.
   uint64_t first_number = 0;
+  // A record whose number names a different one fails with kReusedNumber
+  // (error.h), instead of succeeding with PutOutcome::content_differs.
+  bool reject_reused_numbers = false;
 };
 
 // User records of one shard travel and are stored as one record, an aggregate
@@ -85,6 +88,12 @@ struct ProducerOptions {
   // Called with a record's tag on the lane's thread just before the request
   // that holds it is handed to gRPC; again when it is repeated.
   std::function<void(uint64_t tag)> on_send;
+  // With kExactlyOnce, the records of a key are stored in the order of Put,
+  // also if some are retried. If false, a retried record may follow later ones.
+  bool ordered = true;
+  // A record does not expire while the records ahead of it are being written.
+  // It expires once none has been for delivery_timeout. Not with time_to_live.
+  bool waits_while_progressing = false;
 };
 
 }  // namespace trireme::client

@@ -30,6 +30,9 @@ struct PutOutcome {
   bool duplicate = false;  // An earlier try, or run, had written it there.
   // Its place among those that share its sequence number, from 0 on.
   uint64_t sub_sequence_number = 0;
+  // The duplicate's key or data differ from those of the stored record, so this
+  // record is not in the stream.
+  bool content_differs = false;
 };
 
 using PutCallback = absl::AnyInvocable<void(absl::StatusOr<PutOutcome>)>;

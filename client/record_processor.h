@@ -76,6 +76,11 @@ class Checkpointer {
     (void)time;
     return true;
   }
+  // For a processor that works on records after Process has returned OK. While
+  // it is working, it counts as stalled (ReadingOptions::stall_warning) unless
+  // it checkpoints or notes progress.
+  virtual void SetWorking(bool is_working) { (void)is_working; }
+  virtual void NoteProgress() {}
 };
 
 // One shard's. Its methods are called one at a time, by one thread, and may

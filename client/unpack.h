@@ -2,6 +2,7 @@
 #ifndef TRIREME_CLIENT_UNPACK_H_
 #define TRIREME_CLIENT_UNPACK_H_
 
+#include <cstdint>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -17,6 +18,9 @@ namespace trireme::client {
 // ResourceExhausted (DecompressedTooLarge), and nothing is appended.
 absl::Status Unpack(v1::Record record, const HashKeyRange* range,
                     std::vector<UserRecord>* to);
+// The same. It adds the number of user records that it leaves out to `resent`.
+absl::Status Unpack(v1::Record record, const HashKeyRange* range,
+                    std::vector<UserRecord>* to, uint64_t* resent);
 
 }  // namespace trireme::client
 

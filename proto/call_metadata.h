@@ -1,4 +1,4 @@
-// The keys of gRPC metadata that both the server and the client library use
+// The names in gRPC calls that both the server and the client library use
 // (docs/guides/grpc.md#errors-and-retries).
 #ifndef TRIREME_PROTO_CALL_METADATA_H_
 #define TRIREME_PROTO_CALL_METADATA_H_
@@ -7,6 +7,10 @@ namespace trireme {
 
 // A starting node rejects a call that has this key, instead of holding it.
 inline constexpr char kFailFastKey[] = "trireme-fail-fast";
+
+// A node's health service knows a service with this prefix and the ID of its
+// cluster, so a client can check the cluster without showing credentials.
+inline constexpr char kClusterServicePrefix[] = "trireme.cluster.";
 
 }  // namespace trireme
 

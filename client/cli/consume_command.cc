@@ -136,11 +136,11 @@ class Consumption {
   }
 
   void Print(absl::string_view lines) {
-    absl::MutexLock lock(&mu_);
+    absl::MutexLock lock(&out_mu_);
     session_.console().out << lines;
   }
   absl::Status Flush() {
-    absl::MutexLock lock(&mu_);
+    absl::MutexLock lock(&out_mu_);
     const absl::Status written = FlushOutput(session_.console().out);
     if (written.ok()) return written;
     return absl::AbortedError(absl::StrCat(
@@ -153,8 +153,7 @@ class Consumption {
   }
   // What is tried again until it works is told once.
   void OnError(absl::string_view shard, const absl::Status& status) {
-    if (client::Reason(status) == client::kRecordsSkipped)
-      return Tell(shard, client::kRecordsSkippedText);
+    if (IsWarning(status)) return Tell(shard, std::string(status.message()));
     if (!IsRetriedError(shard, status)) return;
     absl::MutexLock lock(&mu_);
     std::string& told = told_[std::string(shard)];
@@ -194,6 +193,8 @@ class Consumption {
                    {"LeasesGained", metrics.leases_gained},
                    {"LeasesLost", metrics.leases_lost},
                    {"ProgramRestarts", restarts_.load()},
+                   {"Skips", metrics.skips},
+                   {"ResentRecords", metrics.resent_records},
                    {"Seconds", absl::ToDoubleSeconds(took)}},
                   false)
           << std::endl;
@@ -205,6 +206,11 @@ class Consumption {
     if (not_checkpointed_ > 0) {
       err << " (" << not_checkpointed_ << " of them not checkpointed)";
     }
+    if (metrics.skips > 0)
+      err << ", " << Counted(metrics.skips, "skip") << " of expired records";
+    if (metrics.resent_records > 0)
+      err << ", " << Counted(metrics.resent_records, "resent record")
+          << " left out";
     err << ", " << Counted(metrics.leases_gained, "lease") << " gained, "
         << metrics.leases_lost << " lost, " << Counted(restarts_, "restart")
         << std::endl;
@@ -221,7 +227,8 @@ class Consumption {
   std::atomic<uint64_t> not_checkpointed_at_end_ = 0;
   std::atomic<uint64_t> restarts_ = 0;
 
-  absl::Mutex mu_;  // The console too.
+  absl::Mutex out_mu_;  // Standard output, which may block for long.
+  absl::Mutex mu_;      // Standard error too.
   Progress progress_ ABSL_GUARDED_BY(mu_);
   std::map<std::string, std::string> told_ ABSL_GUARDED_BY(mu_);  // By shard.
   absl::Status why_ ABSL_GUARDED_BY(mu_);
@@ -362,6 +369,17 @@ Examples:
     --function -- python3 -m awslambdaric app.handler
 )";
 
+void AddStallOptions(CLI::App& consume, client::ReadingOptions& reading) {
+  AddDurationOption(consume, "--stall-warning", reading.stall_warning,
+                    "Warn if the program has records of a shard and "
+                    "acknowledges none for this long [default: 1m]",
+                    {absl::Seconds(2), absl::Hours(24 * 365)});
+  AddDurationOption(consume, "--stall-timeout", reading.stall_timeout,
+                    "After this long, also stop the program and release the "
+                    "shard to another worker [default: never]",
+                    {absl::Seconds(2), absl::Hours(24 * 365)});
+}
+
 }  // namespace
 
 void AddConsumeCommand(CLI::App& app, Session& session) {
@@ -395,6 +413,7 @@ void AddConsumeCommand(CLI::App& app, Session& session) {
       "Time that a program has to finish when this worker releases its shard, "
       "up to 1h. Also sets the hand-off timeout of a new group [default: 30s]",
       {absl::Milliseconds(1), absl::Hours(1)});
+  AddStallOptions(*consume, consumer.reading);
   consume
       ->add_option("--ack", options->ack,
                    "When a record counts as processed: once the program prints "

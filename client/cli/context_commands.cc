@@ -73,10 +73,12 @@ std::string ValueOf(absl::string_view line, absl::string_view variable) {
 client::AccessKey AskForKey(Console& console) {
   uint64_t bytes_read = 0;
   // An empty answer ends the input, or the reader would wait for another line.
-  LineReader lines([source = LineSource(console.in, &bytes_read)]() mutable {
-    const absl::string_view piece = source();
-    return piece == "\n" ? "" : piece;
-  });
+  LineReader lines(
+      [source = LineSource(console.in, &bytes_read)]() mutable {
+        const absl::string_view piece = source();
+        return piece == "\n" ? "" : piece;
+      },
+      /*line_bytes_max=*/64 << 10);
   const std::string first = Ask(console, lines, "Access key ID: ");
   const std::pair<std::string, std::string> both =
       absl::StrSplit(first, absl::MaxSplits(' ', 1));

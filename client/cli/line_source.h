@@ -10,8 +10,8 @@
 
 namespace trireme::cli {
 
-// A piece is a line as it is in the file: what comes slowly is read as soon as
-// its line ends, and Ctrl-C ends the wait for it.
+// A piece is a line as it is in the file, or a part of a long one: what comes
+// slowly is read as soon as its line ends, and Ctrl-C ends the wait for it.
 class LineSource {
  public:
   // `in` must outlive the source, and `bytes_read`, which counts.
@@ -19,16 +19,23 @@ class LineSource {
       : in_(in), bytes_read_(bytes_read) {}
 
   absl::string_view operator()() {
-    if (!std::getline(in_, piece_)) return {};
-    if (!in_.eof()) piece_.push_back('\n');
-    *bytes_read_ += piece_.size();
-    return piece_;
+    in_.getline(piece_.data(), static_cast<std::streamsize>(piece_.size()));
+    const auto bytes = static_cast<size_t>(in_.gcount());
+    if (in_.good()) {
+      piece_[bytes - 1] = '\n';
+    } else if (bytes + 1 == piece_.size()) {  // The line goes on.
+      in_.clear(in_.rdstate() & ~std::ios::failbit);
+    }
+    *bytes_read_ += bytes;
+    return {piece_.data(), bytes};
   }
 
  private:
+  static constexpr size_t kPieceBytesMax = 64 << 10;
+
   std::istream& in_;
   uint64_t* const bytes_read_;
-  std::string piece_;
+  std::string piece_ = std::string(kPieceBytesMax, '\0');
 };
 
 }  // namespace trireme::cli

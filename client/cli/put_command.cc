@@ -9,10 +9,12 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "client/cli/commands.h"
+#include "client/cli/conclude.h"
 #include "client/cli/exit_code.h"
 #include "client/cli/format.h"
 #include "client/cli/line_source.h"
@@ -43,6 +45,17 @@ int PutOne(Session& session, const PutOptions& options) {
   request.set_stream_name(options.stream);
   request.set_partition_key(options.random_key ? RandomKey() : options.key);
   request.set_data(options.data);
+  if (options.data_file.has_value()) {
+    const auto data = ReadFile(*options.data_file, kRecordBytesMax);
+    if (!data.ok())
+      return session.FailUsage(std::string(data.status().message()));
+    request.set_data(*data);
+  } else if (absl::StartsWith(options.data, "file://") ||
+             absl::StartsWith(options.data, "fileb://")) {
+    Warn(session,
+         "--data writes this text itself; to write the contents of a file, use "
+         "--data-file FILE");
+  }
   request.set_explicit_hash_key(options.hash_key);
   request.set_dry_run(options.dry_run);
   const auto response = (*client)->PutRecord(request);
@@ -118,6 +131,11 @@ bool IsTerminalInput(const std::istream& in) {
   return &in == &std::cin && isatty(STDIN_FILENO) == 1;
 }
 
+absl::string_view UnitOf(PutOptions::Input input) {
+  if (input == PutOptions::Input::kJson) return "value";
+  return input == PutOptions::Input::kCsv ? "row" : "line";
+}
+
 // One run of `put` over an input that is open.
 class InputPut {
  public:
@@ -128,8 +146,7 @@ class InputPut {
         options_(options),
         in_(in),
         is_typed_(IsTerminalInput(in)),
-        tally_(session,
-               options.input == PutOptions::Input::kCsv ? "row" : "line"),
+        tally_(session, UnitOf(options.input)),
         progress_(session.console(), "put", bytes) {}
 
   int Run(client::Client& client, client::Delivery delivery) {
@@ -138,6 +155,10 @@ class InputPut {
                                 "one per line; press Ctrl-D to finish\n";
     }
     const LineSource source(in_, &bytes_read_);
+    if (options_.input == PutOptions::Input::kJson) {
+      JsonInput values(source, options_);
+      return PutAll(client, delivery, values);
+    }
     if (options_.input != PutOptions::Input::kCsv) {
       LineInput lines(source, options_, tally_);
       return PutAll(client, delivery, lines);
@@ -160,6 +181,8 @@ class InputPut {
     settings.delivery_timeout = session_.timeout;
     settings.keys_optional = options_.no_key;
     settings.delivery = delivery;
+    settings.ordered = !options_.unordered;
+    settings.waits_while_progressing = true;
     if (options_.aggregate) settings.aggregation.emplace();
     if (options_.compress) settings.compression.emplace();
     client::Producer producer(client, settings);
@@ -258,28 +281,29 @@ int Put(Session& session, const PutOptions& options) {
         absl::StrCat(keys[0], " and ", keys[1], " cannot be used together"));
   }
   if (options.input != PutOptions::Input::kData) {
+    if (options.dry_run)
+      return session.FailUsage("--dry-run requires --data or --data-file");
     return options.file == "-" ? PutStandardInput(session, options)
                                : PutFile(session, options);
   }
   if (keys.empty()) {
     return session.FailUsage(
-        "--data needs a partition key; add --key KEY or --random-key");
+        absl::StrCat(options.data_file ? "--data-file" : "--data",
+                     " needs a partition key; add --key KEY or --random-key"));
   }
   return PutOne(session, options);
 }
 
 constexpr char kPutFooter[] = R"(
-Without --data, --lines or --csv, each line of standard input is a record.
+Without an option that names the input, each line of standard input is a record.
 
 Records with the same partition key go to the same shard. Without a key option,
-records from standard input or --csv get random keys (none on an AUTO stream),
-and with --lines the key is the first 256 characters of the line.
+records from standard input, --csv or --json get random keys (none on an AUTO
+stream), and with --lines the key is the first 256 characters of the line.
 
-Records with the same key are stored in input order, unless one is retried, as
-after throttling or a node failure. Later records that were already in flight
-may then be stored before it, with any --delivery. Resharding keeps the order,
-except with --aggregate. An AUTO stream has no order per key. For strict order,
-put each record with --data, and only after the previous put has succeeded.
+Records with the same key are stored in input order, also through throttling,
+failures and resharding. That does not hold with --unordered, with another
+--delivery than exactly-once, or on an AUTO stream.
 
 Text may be UTF-8 or UTF-16, with or without a byte-order mark, and with any
 line endings. A line or row that cannot become a record is reported with its
@@ -298,6 +322,7 @@ Examples:
   trireme put orders --key customer-7 --data '{"total": 12}'
   echo hello | trireme put orders
   trireme put orders --lines orders.jsonl --key-json customer.id
+  trireme put orders --json export.json --key-json customer.id
   trireme put orders --csv orders.csv --key-column customer --as-json
   trireme put access --lines /var/log/access.log --key-field 1 --compress
   journalctl -f | trireme put journal --key "$HOSTNAME"
@@ -308,6 +333,8 @@ struct PutInputOptions {
   CLI::Option* data;
   CLI::Option* lines;
   CLI::Option* csv;
+  CLI::Option* json;
+  CLI::Option* data_file;
 };
 
 char ParseDelimiter(const std::string& text) {
@@ -338,20 +365,33 @@ PutInputOptions AddPutInputOptions(CLI::App& put, PutOptions& options) {
           ->type_name("FILE|-")
           ->excludes(data)
           ->excludes(lines);
+  CLI::Option* const json =
+      put.add_option("--json", options.file,
+                     "Write each JSON value of this file as a record, and each "
+                     "element of a top-level array; - is standard input")
+          ->type_name("FILE|-")
+          ->excludes(data, lines, csv);
+  CLI::Option* const data_file =
+      put.add_option_function<std::string>(
+             "--data-file",
+             [&options](const std::string& path) { options.data_file = path; },
+             "Write the bytes of this file as a single record")
+          ->type_name("FILE")
+          ->excludes(data, lines, csv, json);
   put.add_option_function<std::string>(
          "--delimiter",
          [&options](const std::string& text) {
            options.delimiter = ParseDelimiter(text);
          },
-         "CSV delimiter: one character, or tab [default: the first comma, "
-         "semicolon or tab in the header]")
+         "CSV delimiter: one character, or tab [default: detected in the "
+         "header]")
       ->type_name("CHARACTER")
       ->needs(csv);
   put.add_flag("--as-json", options.as_json,
                "Write each CSV row as a JSON object of strings, not as it is "
                "in the file")
       ->needs(csv);
-  return {data, lines, csv};
+  return {data, lines, csv, json, data_file};
 }
 
 void AddPutKeyOptions(CLI::App& put, const PutInputOptions& input,
@@ -366,16 +406,17 @@ void AddPutKeyOptions(CLI::App& put, const PutInputOptions& input,
            // Users of jq write the path with a leading dot.
            options.key_json = std::string(absl::StripPrefix(path, "."));
          },
-         "Take the key from this field of each JSON line, such as customer.id")
+         "Take the key from this field of each JSON line or value, such as "
+         "customer.id")
       ->type_name("PATH")
-      ->excludes(input.data)
+      ->excludes(input.data, input.data_file)
       ->excludes(input.csv);
   put.add_option("--key-field", options.key_field,
                  "Take the key from this field of each line. Fields are "
                  "separated by white space, and the first is 1")
       ->type_name("NUMBER")
       ->check(InRange(1, INT32_MAX))
-      ->excludes(input.data)
+      ->excludes(input.data, input.data_file, input.json)
       ->excludes(input.csv);
   put.add_option_function<std::string>(
          "--key-column",
@@ -400,20 +441,22 @@ void AddPutDeliveryOptions(CLI::App& put, const PutInputOptions& input,
   put.add_flag("--aggregate", options.aggregate,
                "Combine records for the same shard into aggregated records, in "
                "the format of the Kinesis Producer Library")
-      ->excludes(input.data)
+      ->excludes(input.data, input.data_file)
       ->excludes("--no-key");
   put.add_flag("--compress", options.compress,
                "Compress the data with zstd if that makes it smaller")
-      ->excludes(input.data);
+      ->excludes(input.data, input.data_file);
   put.add_option("--delivery", options.delivery,
                  "Delivery guarantee. If a response is lost, exactly-once and "
                  "at-least-once retry the record, and at-most-once does not "
                  "[default: exactly-once, or at-least-once on an AUTO stream]")
       ->check(CLI::IsMember(kDeliveries))
-      ->excludes(input.data);
+      ->excludes(input.data, input.data_file);
+  put.add_flag("--unordered", options.unordered,
+               "Let a retried record be stored after later ones with its key")
+      ->excludes(input.data, input.data_file);
   put.add_flag("--dry-run", options.dry_run,
-               "Check that the put of --data would succeed, without writing")
-      ->needs(input.data);
+               "Check that the put of --data would succeed, without writing");
 }
 
 }  // namespace
@@ -429,7 +472,9 @@ void AddPutCommand(CLI::App& app, Session& session) {
   AddPutKeyOptions(*put, input, *options);
   AddPutDeliveryOptions(*put, input, *options);
   put->callback([&session, options, input] {
-    if (input.data->count() > 0) options->input = PutOptions::Input::kData;
+    if (input.data->count() + input.data_file->count() > 0)
+      options->input = PutOptions::Input::kData;
+    if (input.json->count() > 0) options->input = PutOptions::Input::kJson;
     if (input.lines->count() > 0) options->input = PutOptions::Input::kLines;
     if (input.csv->count() > 0) options->input = PutOptions::Input::kCsv;
     session.command = [&session, options] { return Put(session, *options); };

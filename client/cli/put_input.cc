@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include "absl/random/random.h"
 #include "absl/strings/ascii.h"
@@ -11,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "client/cli/format.h"
 #include "client/cli/json_text.h"
 #include "client/internal/format/utf8.h"
@@ -19,8 +21,6 @@
 namespace trireme::cli {
 namespace {
 
-// No stream accepts a larger record.
-constexpr size_t kCsvRowBytesMax = 10 << 20;
 constexpr char kConvertToUtf8[] =
     "convert the file, for example with `iconv -f WINDOWS-1252 -t UTF-8`, or "
     "save it from Excel as \"CSV UTF-8\"";
@@ -76,12 +76,23 @@ absl::StatusOr<std::string> KeyOfField(absl::string_view line, int field) {
 
 absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
                                       absl::string_view path) {
-  if (line.empty()) {
-    return absl::InvalidArgumentError(
-        "the line is blank, but --key-json needs JSON");
-  }
   CLIENT_ASSIGN_OR_RETURN(const std::string key, JsonScalarAt(line, path));
   return CheckedKey(key, absl::StrCat("field '", path, "'"));
+}
+
+// Whether the line begins an indented JSON document or an array of objects.
+// Lines of logs often begin with a bracket too, but not with these sequences.
+bool BeginsJsonDocument(absl::string_view line) {
+  absl::string_view rest = absl::StripLeadingAsciiWhitespace(line);
+  const auto take = [&rest](absl::string_view bracket) {
+    const bool has = absl::ConsumePrefix(&rest, bracket);
+    rest = absl::StripLeadingAsciiWhitespace(rest);
+    return has;
+  };
+  const bool is_array = take("[");
+  if (!take("{")) return is_array && rest.empty();
+  return rest.empty() ||
+         (rest.front() == '"' && (is_array || !IsJsonText(line)));
 }
 
 InputRecord UnreadableInput(InputPosition position,
@@ -98,14 +109,40 @@ std::string RandomKey() {
   return absl::StrFormat("%016x", absl::Uniform<uint64_t>(random));
 }
 
+bool LineInput::NextLine(absl::string_view* line) {
+  while (lines_.Next(line)) {
+    const bool is_blank = lines_.dropped_bytes() == 0 &&
+                          absl::StripLeadingAsciiWhitespace(*line).empty();
+    if (!is_blank && !std::exchange(has_seen_text_, true) &&
+        lines_.dropped_bytes() == 0 && BeginsJsonDocument(*line)) {
+      tally_.Warn(
+          "the input looks like indented JSON or a JSON array, but each line "
+          "becomes a record; use --json FILE to write each value or element as "
+          "a record");
+    }
+    if (!is_blank || !options_.key_json) return true;
+    ++blank_lines_;
+  }
+  tally_.LeaveOut(blank_lines_ + lines_.blank_lines_at_end(), "blank line",
+                  /*at_end=*/blank_lines_ == 0);
+  return false;
+}
+
 std::optional<InputRecord> LineInput::Next() {
   if (ended_) return std::nullopt;
   absl::string_view line;
-  if (!lines_.Next(&line)) {
+  if (!NextLine(&line)) {
     ended_ = true;
-    tally_.LeaveOut(lines_.blank_lines_at_end(), "blank line");
     if (lines_.status().ok()) return std::nullopt;
     return UnreadableInput({lines_.number()}, lines_.status());
+  }
+  if (lines_.dropped_bytes() > 0) {
+    return InputRecord{
+        {lines_.number()},
+        absl::InvalidArgumentError(
+            absl::StrCat("the line is ", lines_.dropped_bytes() + line.size(),
+                         " bytes; the limit is ", kRecordBytesMax,
+                         " (to split a JSON array into records, use --json)"))};
   }
   absl::StatusOr<std::string> key = KeyOf(line);
   if (!key.ok()) return InputRecord{{lines_.number()}, key.status()};
@@ -137,11 +174,30 @@ void LineInput::MaybeWarnOfJson(absl::string_view line) {
       "PATH to take the partition key from a JSON field"));
 }
 
+std::optional<InputRecord> JsonInput::Next() {
+  std::string value;
+  if (ended_) return std::nullopt;
+  if (!values_.Next(&value)) {
+    ended_ = true;
+    if (values_.status().ok()) return std::nullopt;
+    return UnreadableInput({values_.line()}, values_.status());
+  }
+  absl::StatusOr<std::string> key = options_.key_json
+                                        ? KeyOfJson(value, *options_.key_json)
+                                        : KeyOfOptions(options_);
+  if (!options_.key_json && !IsJsonText(value))
+    key = absl::InvalidArgumentError("the value is not valid JSON in UTF-8");
+  if (!key.ok()) return InputRecord{{values_.line()}, key.status()};
+  return InputRecord{{values_.line()},
+                     client::ProducerRecord{*std::move(key), std::move(value),
+                                            options_.hash_key}};
+}
+
 CsvInput::CsvInput(LineReader::Source source, const PutOptions& options,
                    PutTally& tally)
     : options_(options),
       tally_(tally),
-      rows_(std::move(source), options.delimiter, kCsvRowBytesMax) {}
+      rows_(std::move(source), options.delimiter, kRecordBytesMax) {}
 
 absl::Status CsvInput::ReadHeader() {
   if (!rows_.Next(&row_)) {
@@ -154,7 +210,11 @@ absl::Status CsvInput::ReadHeader() {
         absl::StrCat("cannot read the CSV header: ", row_.status.message()));
   }
   columns_ = row_.fields;
-  quoted_breaks_ = row_.last_line - row_.first_line;
+  named_columns_ = columns_.size();
+  while (named_columns_ > 1 && columns_[named_columns_ - 1].empty())
+    --named_columns_;
+  quoted_breaks_ =
+      row_.last_line - row_.first_line + (rows_.had_separator_line() ? 1 : 0);
   if (options_.key_column) {
     CLIENT_RETURN_IF_ERROR(FindKeyColumn(*options_.key_column));
   }
@@ -162,14 +222,20 @@ absl::Status CsvInput::ReadHeader() {
 }
 
 absl::Status CsvInput::FindKeyColumn(const std::string& name) {
-  const auto found = std::find(columns_.begin(), columns_.end(), name);
+  const bool is_exact = std::ranges::count(columns_, name) > 0;
+  const auto matches = [&](absl::string_view column) {
+    return is_exact ? column == name
+                    : absl::StripAsciiWhitespace(column) ==
+                          absl::StripAsciiWhitespace(name);
+  };
+  const auto found = std::ranges::find_if(columns_, matches);
   if (found == columns_.end()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the CSV header has no column '", name, "'; its columns are '",
         absl::StrJoin(columns_, "', '"), "'",
         columns_.size() == 1 ? " (is --delimiter needed?)" : ""));
   }
-  if (std::count(found, columns_.end(), name) > 1) {
+  if (std::count_if(found, columns_.end(), matches) > 1) {
     return absl::InvalidArgumentError(
         absl::StrCat("the CSV header has more than one column '", name,
                      "', so --key-column is ambiguous; rename one of them"));
@@ -180,7 +246,7 @@ absl::Status CsvInput::FindKeyColumn(const std::string& name) {
 
 absl::Status CsvInput::CheckJsonColumns() const {
   std::set<absl::string_view> seen;
-  for (const std::string& name : columns_) {
+  for (const std::string& name : std::span(columns_).first(named_columns_)) {
     if (!client::IsUtf8(name)) {
       return absl::InvalidArgumentError(absl::StrCat(
           "--as-json needs UTF-8, but the CSV header has the column '",
@@ -208,6 +274,7 @@ std::optional<InputRecord> CsvInput::ReadPastEmptyRows() {
       HoldEmptyRow();
       continue;
     }
+    if (!fields_max_) NoteFirstRow();
     InputRecord next{PositionOfRow(), RecordOf(row_)};
     quoted_breaks_ += row_.last_line - row_.first_line;
     // A stray quote joins several lines, and none of them is written.
@@ -256,11 +323,7 @@ InputPosition CsvInput::PositionOfRow() const {
 absl::StatusOr<client::ProducerRecord> CsvInput::RecordOf(
     const CsvRow& row) const {
   CLIENT_RETURN_IF_ERROR(row.status);
-  if (row.fields.size() != columns_.size()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the row has ", Counted(row.fields.size(), "field"),
-                     ", but the header has ", columns_.size()));
-  }
+  CLIENT_RETURN_IF_ERROR(CheckFieldCount(row));
   if (options_.as_json && !client::IsUtf8(row.text)) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--as-json needs UTF-8, but the row is not; ", kConvertToUtf8));
@@ -276,10 +339,48 @@ absl::StatusOr<client::ProducerRecord> CsvInput::RecordOf(
                                 options_.hash_key};
 }
 
+// In a later row, one field too many more likely comes from a stray delimiter,
+// which has shifted the values.
+void CsvInput::NoteFirstRow() {
+  fields_max_ = columns_.size();
+  if (row_.fields.size() <= columns_.size() ||
+      !std::ranges::all_of(
+          std::span(row_.fields).subspan(columns_.size()),
+          [](const std::string& field) { return field.empty(); }))
+    return;
+  fields_max_ = row_.fields.size();
+  tally_.Warn(absl::StrCat(
+      "line ", row_.first_line, " has ", Counted(row_.fields.size(), "field"),
+      ", but the header has ", columns_.size(),
+      "; ignoring the empty fields at the end of each row"));
+}
+
+// Empty fields after the named columns do not count.
+absl::Status CsvInput::CheckFieldCount(const CsvRow& row) const {
+  size_t count = row.fields.size();
+  while (count > named_columns_ && row.fields[count - 1].empty()) --count;
+  if (count < named_columns_ || count > columns_.size() ||
+      row.fields.size() > fields_max_.value_or(columns_.size()) ||
+      key_column_.value_or(0) >= row.fields.size()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the row has ", Counted(row.fields.size(), "field"),
+                     ", but the header has ", columns_.size()));
+  }
+  // The JSON name of an unnamed column is "", which can occur only once.
+  if (options_.as_json && count > named_columns_ + 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("field ", count,
+                     " has a value, but --as-json needs a "
+                     "name for it in the header"));
+  }
+  return absl::OkStatus();
+}
+
 // Values stay strings: CSV has no types, and a guess would damage "007".
 std::string CsvInput::RowAsJson(const CsvRow& row) const {
   std::string object = "{";
-  for (size_t i = 0; i < columns_.size(); ++i) {
+  for (size_t i = 0; i < row.fields.size(); ++i) {
+    if (i >= named_columns_ && row.fields[i].empty()) continue;
     absl::StrAppend(&object, i == 0 ? "" : ",", Dump(Json(columns_[i]), false),
                     ":", Dump(Json(row.fields[i]), false));
   }

@@ -9,19 +9,24 @@
 namespace trireme::cli {
 
 inline constexpr size_t kKeyCharactersMax = 256;
+// No stream accepts a larger record.
+inline constexpr size_t kRecordBytesMax = 10 << 20;
 
 struct PutOptions {
   enum class Input {
-    kStandardInput,  // None of --data, --lines and --csv is given.
+    kStandardInput,  // No option names the input.
     kData,
     kLines,
     kCsv,
+    kJson,
   };
 
   std::string stream;
   Input input = Input::kStandardInput;
   std::string data;
-  std::string file = "-";  // Of --lines or --csv; "-" is standard input.
+  std::optional<std::string> data_file;
+  std::string file =
+      "-";  // Of --lines, --csv or --json; "-" is standard input.
 
   std::string key;
   int key_field = 0;
@@ -38,6 +43,7 @@ struct PutOptions {
   bool dry_run = false;
   bool aggregate = false;
   bool compress = false;
+  bool unordered = false;
 };
 
 }  // namespace trireme::cli

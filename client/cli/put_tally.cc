@@ -44,10 +44,11 @@ void PutTally::Add(InputPosition position, uint64_t bytes,
   }
 }
 
-void PutTally::LeaveOut(uint64_t count, absl::string_view kind) {
+void PutTally::LeaveOut(uint64_t count, absl::string_view kind, bool at_end) {
   absl::MutexLock lock(&mu_);
   left_out_ = count;
   left_out_kind_ = kind;
+  left_out_at_end_ = at_end;
 }
 
 void PutTally::Warn(absl::string_view warning) {
@@ -74,7 +75,7 @@ int PutTally::Report(absl::Duration took) const {
   }
   if (left_out_ > 0) {
     console_.err << "trireme: skipped " << Counted(left_out_, left_out_kind_)
-                 << " at the end\n";
+                 << (left_out_at_end_ ? " at the end\n" : "\n");
   }
   if (session_.interrupt().cancelled()) {
     return session_.Fail(absl::CancelledError());

@@ -26,15 +26,16 @@ struct InputPosition {
 
 class PutTally {
  public:
-  // `unit` is a literal that names a record of the input: "line" or "row".
+  // `unit` is a literal that names a record of the input: "line", "row" or
+  // "value".
   PutTally(Session& session, absl::string_view unit)
       : session_(session), console_(session.console()), unit_(unit) {}
 
   void Add(InputPosition position, uint64_t bytes,
            const absl::StatusOr<client::PutOutcome>& outcome);
-  // Notes what was skipped at the end of the input. `kind` is a literal, such
-  // as "blank line".
-  void LeaveOut(uint64_t count, absl::string_view kind);
+  // Notes what was skipped, by default at the end of the input. `kind` is a
+  // literal, such as "blank line".
+  void LeaveOut(uint64_t count, absl::string_view kind, bool at_end = true);
   // Prints a warning without mixing it into the report of a failure.
   void Warn(absl::string_view warning);
 
@@ -64,6 +65,7 @@ class PutTally {
   uint64_t not_sent_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t left_out_ ABSL_GUARDED_BY(mu_) = 0;
   absl::string_view left_out_kind_ ABSL_GUARDED_BY(mu_);
+  bool left_out_at_end_ ABSL_GUARDED_BY(mu_) = true;
   uint64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<std::string, uint64_t> by_shard_ ABSL_GUARDED_BY(mu_);
   absl::Status first_failure_ ABSL_GUARDED_BY(mu_);

@@ -127,7 +127,10 @@ void ShardProgram::OnLeaseLost() {
 
 bool ShardProgram::Turn(Checkpointer& checkpointer, absl::Duration wait) {
   if (gave_up_.cancelled() || checkpointer.is_ending()) return false;
+  const size_t unacknowledged = given_.size();
   Pump(wait, checkpointer.holds_lease());
+  if (given_.size() < unacknowledged) checkpointer.NoteProgress();
+  checkpointer.SetWorking(!given_.empty());
   MaybeCheckpoint(checkpointer, absl::Now());
   return !gave_up_.cancelled();
 }

@@ -1,8 +1,5 @@
 #include "client/cli/text_option.h"
 
-#include <fstream>
-#include <sstream>
-
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -15,16 +12,14 @@ namespace trireme::cli {
 absl::StatusOr<std::string> ReadTextOption(const std::string& value) {
   absl::string_view path = value;
   if (!absl::ConsumePrefix(&path, "file://")) return value;
-  std::ifstream file;
-  CLIENT_RETURN_IF_ERROR(OpenFile(std::string(path), file));
-  std::ostringstream content;
-  content << file.rdbuf();
-  if (!content.good()) {
+  // Far more than any policy, schema or mapping may have.
+  constexpr size_t kFileBytesMax = 4 << 20;
+  CLIENT_ASSIGN_OR_RETURN(const std::string bytes,
+                          ReadFile(std::string(path), kFileBytesMax));
+  if (bytes.empty())
     return absl::InvalidArgumentError(
         absl::StrCat("file ", path, " is empty or cannot be read"));
-  }
   TextDecoder decoder;
-  const std::string bytes = content.str();
   std::string decoded(decoder.Decode(bytes));
   const absl::Status status = decoder.Finish();
   if (status.ok()) return decoded;

@@ -1,5 +1,6 @@
 #include "client/cli/user_records.h"
 
+#include "client/cli/format.h"
 #include "client/internal/format/aggregation.h"
 #include "client/unpack.h"
 
@@ -36,7 +37,14 @@ std::vector<client::UserRecord> UserRecords::In(const std::string& shard_id,
   const client::HashKeyRange* const range =
       known == ranges_.end() ? nullptr : &known->second;
   std::vector<client::UserRecord> records;
-  const absl::Status status = client::Unpack(record, range, &records);
+  uint64_t resent = 0;
+  const absl::Status status = client::Unpack(record, range, &records, &resent);
+  if (resent > 0) {
+    console_.err << "trireme: left out " << Counted(resent, "user record")
+                 << " of record " << record.sequence_number() << " of "
+                 << shard_id
+                 << ", which the producer wrote again to the right shard\n";
+  }
   if (!status.ok()) {
     console_.err << "trireme: cannot unpack record " << record.sequence_number()
                  << " of " << shard_id << ", so it is printed as stored: "

@@ -21,7 +21,7 @@ class UserRecords {
  public:
   explicit UserRecords(Console& console) : console_(console) {}
 
-  // `shards` of `stream`: aggregates that are not their shard's alone are left
+  // `shards` of `stream`: user records that were put again are left
   // out (client/internal/format/aggregation.h), unless the stream puts records
   // anywhere: then hash keys tell nothing.
   absl::Status Learn(client::Client& client, const std::string& stream,

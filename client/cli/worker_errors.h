@@ -10,6 +10,13 @@
 
 namespace trireme::cli {
 
+// These are reported each time, and nothing is retried.
+inline bool IsWarning(const absl::Status& status) {
+  const std::string reason = client::Reason(status);
+  return reason == client::kRecordsSkipped ||
+         reason == client::kProcessorStalled;
+}
+
 // An error that ends the worker is reported at the end instead.
 inline bool IsRetriedError(absl::string_view shard,
                            const absl::Status& status) {

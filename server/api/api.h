@@ -46,12 +46,16 @@ struct PutEntry {
   uint64_t number = 0;                  // Its producer's for it. 0: none.
   // The shard that its key belongs to, as the sender knows the stream.
   std::optional<ShardIndex> shard = {};
+  uint64_t after_number = 0;  // Of a record that must be stored first. 0: none.
+  // It is written to this shard or not at all.
+  std::optional<ShardIndex> only_shard = {};
 };
 // Who puts records exactly once (records.proto, Producer).
 struct PutProducer {
   absl::string_view id;
   uint64_t epoch = 0;
   uint64_t oldest_number = 0;
+  bool rejects_reused_numbers = false;
 };
 struct PutRecordRequest {
   StreamAddress stream;
@@ -80,10 +84,12 @@ struct PutResult {
   SequenceNumber sequence_number;  // Names its shard too.
   bool duplicate = false;  // An earlier put of its producer wrote it there.
   bool encrypted = false;  // Of PutRecord: as below.
+  bool content_differs = false;  // From that of the earlier put.
 };
 struct PutRecordsResponse {
   std::vector<PutResult> records;  // As many as were sent, in order.
   bool encrypted = false;          // The stream is.
+  bool enforces_order = false;     // `after_number` and `only_shard` count.
 };
 
 // --- Reading ---
@@ -129,6 +135,7 @@ struct GetRecordsResponse {
   int64_t millis_behind_latest = 0;
   std::vector<ChildShard> child_shards;
   bool skipped_expired = false;  // See ShardRead.
+  std::string continuation_sequence_number;  // Only without records.
   bool encrypted = false;  // The stream is.
   Ticket ticket;  // Held until the answer has left the node.
 };

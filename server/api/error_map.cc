@@ -109,6 +109,9 @@ RecordError DescribeRecordError(const absl::Status& status) {
               std::string(status.message())};
     case ErrorReason::kProducerFenced:
     case ErrorReason::kStaleProducerNumber:
+    case ErrorReason::kOutOfOrderProducerNumber:
+    case ErrorReason::kReusedProducerNumber:
+    case ErrorReason::kWrongShard:
     case ErrorReason::kLimitExceeded:
       return {std::string(ErrorReasonName(ReasonOf(status))),
               std::string(status.message())};

@@ -89,6 +89,7 @@ struct Broker::Operations : BrokerCore {
   GroupGrowth group_growth;
   RetentionOperations retention;
   SizeLimits size_limits;
+  ReusedNumbers reused_numbers;
   PutOperations puts;
   ReadOperations reads;
   ReshardOperations reshards;

@@ -53,11 +53,14 @@ absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
                           std::span<const PutEntry> records) {
   if (!producer.has_value()) {
     for (const PutEntry& record : records) {
-      if (record.number == 0) continue;
-      return MakeError(ErrorReason::kInvalidArgument,
-                       absl::StrCat("a record has number ", record.number,
-                                    ", but the request has no producer; set "
-                                    "`producer`, or omit the numbers"));
+      if (record.number == 0 && record.after_number == 0) continue;
+      return MakeError(
+          ErrorReason::kInvalidArgument,
+          absl::StrCat("a record has ",
+                       record.number != 0 ? "number " : "after_number ",
+                       record.number != 0 ? record.number : record.after_number,
+                       ", but the request has no producer; set "
+                       "`producer`, or omit the numbers"));
     }
     return absl::OkStatus();
   }
@@ -83,6 +86,12 @@ absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
                        "oldest_number (",
                        oldest, "), and less than oldest_number + ",
                        kProducerWindow));
+    }
+    if (record.after_number == record.number) {
+      return MakeError(
+          ErrorReason::kInvalidArgument,
+          absl::StrCat("record number ", record.number, " of producer '", id,
+                       "' has itself as after_number; name an earlier record"));
     }
     if (numbers.test(record.number - oldest)) {
       return MakeError(

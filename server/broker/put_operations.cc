@@ -14,6 +14,7 @@
 #include "server/api/rate_limits.h"
 #include "server/broker/auto_placement.h"
 #include "server/broker/put_checks.h"
+#include "server/broker/put_stamps.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
 #include "storage/base/status_macros.h"
@@ -63,7 +64,7 @@ bool IsOfShardRate(const absl::Status& status) {
 // One PutRecord or PutRecords on its way. Its fields are written by one thread
 // at a time: the caller's, then each group's completion for its own records,
 // then the last of those.
-struct PutOperations::Call {
+struct PutOperations::Call : std::enable_shared_from_this<Call> {
   // The batches proposed to one group.
   struct Plan {
     GroupId group;
@@ -72,6 +73,7 @@ struct PutOperations::Call {
     std::vector<std::vector<uint32_t>> records;  // Of each batch, in order.
   };
 
+  PutOperations* operations = nullptr;
   StreamAddress address;
   std::vector<PutEntry> records;
   std::vector<PutResult> results;
@@ -82,6 +84,7 @@ struct PutOperations::Call {
   std::optional<PutProducer> producer;
   bool is_batch = false;  // A PutRecords.
   bool dry_run = false;
+  bool enforces_order = false;
   std::shared_ptr<PutSequence> sequence;  // Null: none.
   std::optional<uint64_t> number;         // In the sequence.
   Ticket ticket;
@@ -100,8 +103,15 @@ struct PutOperations::Call {
     done(std::move(response));
   }
   void FinishWithResults() {
+    if (!producer.has_value()) return Respond();
+    operations->reused_numbers_->Check(
+        {stream, *producer, records, results,
+         [self = shared_from_this()] { self->Respond(); }},
+        operations->TimeLeft(*this));
+  }
+  void Respond() {
     const bool encrypted = stream != nullptr && IsEncrypted(*stream);
-    Finish(PutRecordsResponse{std::move(results), encrypted});
+    Finish(PutRecordsResponse{std::move(results), encrypted, enforces_order});
   }
   // The same error for every record not placed yet.
   void FailUnplaced(const absl::Status& status) {
@@ -120,8 +130,6 @@ struct PutOperations::Call {
   // `auto_turn`: of the put, if the stream is AUTO.
   absl::Status Route(uint32_t auto_turn);
   void Encode(const std::vector<uint32_t>& batch, PutBatch* put) const;
-  std::shared_ptr<const ProducerStamp> StampOf(
-      const std::vector<uint32_t>& batch) const;
   void AddRecord(
       uint32_t record, const Shard& shard,
       absl::flat_hash_map<const Shard*, std::pair<size_t, size_t>>* places);
@@ -151,11 +159,21 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
       ASSIGN_OR_RETURN(shard, ShardOf(*stream, entry.partition_key,
                                       entry.explicit_hash_key));
     }
+    // A numbered record goes on, because it may be a duplicate.
+    if (enforces_order && !producer.has_value() &&
+        IsInWrongShard(entry, shard->index)) {
+      results[record].status = WrongShard(entry, *stream);
+      continue;
+    }
     AddRecord(record, *shard, &places);
   }
   for (Plan& plan : plans) {
     for (size_t i = 0; i < plan.records.size(); ++i) {
       Encode(plan.records[i], &plan.body->puts[i]);
+      if (!producer.has_value()) continue;
+      plan.body->puts[i].stamp =
+          StampOf(*producer, records, plan.records[i],
+                  {plan.shards[i]->index, names_shards, enforces_order});
     }
   }
   return absl::OkStatus();
@@ -180,20 +198,6 @@ void PutOperations::Call::Encode(const std::vector<uint32_t>& batch,
     }
   }
   put->record_count = static_cast<uint32_t>(batch.size());
-  if (producer.has_value()) put->stamp = StampOf(batch);
-}
-
-std::shared_ptr<const ProducerStamp> PutOperations::Call::StampOf(
-    const std::vector<uint32_t>& batch) const {
-  auto stamp = std::make_shared<ProducerStamp>();
-  stamp->producer = std::string(producer->id);
-  stamp->epoch = producer->epoch;
-  stamp->oldest_number = producer->oldest_number;
-  stamp->numbers.reserve(batch.size());
-  for (const uint32_t record : batch) {
-    stamp->numbers.push_back(records[record].number);
-  }
-  return stamp;
 }
 
 void PutOperations::Call::AddRecord(
@@ -264,6 +268,9 @@ bool PutOperations::PutRecords(const PutRecordsRequest& request,
 
 // True when the call went all the way to Propose, or ended.
 bool PutOperations::Begin(CallPtr call) {
+  call->operations = this;
+  call->enforces_order =
+      router_->catalog().format_level() >= kRetentionFormatLevel;
   if (call->sequence != nullptr) call->number = call->sequence->Enter();
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(call->address, router_->account());
@@ -426,6 +433,7 @@ void PutOperations::Propose(CallPtr call) {
   }
   if (call->dry_run) return call->Finish(DryRunSucceeded());
   const size_t plans = call->plans.size();
+  if (plans == 0) return call->FinishWithResults();
   call->outcomes_due.store(plans);
   const absl::Duration left = TimeLeft(*call);
   for (size_t i = 0; i < plans; ++i) {
@@ -466,16 +474,19 @@ void PutOperations::OnOutcome(const CallPtr& call, size_t plan_at,
         if (IsOfShardRate(status)) ++flow.throttled;
         continue;
       }
+      const PutEntry& entry = call->records[records[i]];
       if (i < place.fates.size()) {
         const RecordFate& fate = place.fates[i];
         result = {fate.status, NumberInShard(shard, extent, fate.number),
                   fate.duplicate};
+        if (!fate.status.ok() && IsInWrongShard(entry, shard.index) &&
+            ReasonOf(fate.status) == ErrorReason::kOutOfOrderProducerNumber)
+          result.status = WrongShard(entry, *call->stream);
         if (!fate.status.ok() || fate.duplicate) continue;
       } else {
         result.sequence_number = {shard.created_s, shard.index,
                                   extent.InShard(place.first + i), arrival_s};
       }
-      const PutEntry& entry = call->records[records[i]];
       ++flow.records;
       flow.bytes += entry.partition_key.size() + entry.data.size();
     }

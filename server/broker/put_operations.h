@@ -18,6 +18,7 @@
 #include "server/api/api.h"
 #include "server/api/router.h"
 #include "server/api/timers.h"
+#include "server/broker/reused_numbers.h"
 #include "server/broker/size_limits.h"
 #include "server/limits/admission.h"
 #include "server/metrics/traffic_metrics.h"
@@ -33,7 +34,8 @@ class PutOperations {
   PutOperations(Router* router, Replicas* replicas, const ShardLogs* logs,
                 FreshShards* fresh_shards, Admission* admission,
                 DataKeyOperations* keys, SizeLimits* size_limits,
-                TrafficMetrics* traffic, Timers* timers, Clock* clock)
+                ReusedNumbers* reused_numbers, TrafficMetrics* traffic,
+                Timers* timers, Clock* clock)
       : router_(router),
         replicas_(replicas),
         logs_(logs),
@@ -41,6 +43,7 @@ class PutOperations {
         admission_(admission),
         keys_(keys),
         size_limits_(size_limits),
+        reused_numbers_(reused_numbers),
         traffic_(traffic),
         timers_(timers),
         clock_(clock) {}
@@ -82,6 +85,7 @@ class PutOperations {
   Admission* const admission_;
   DataKeyOperations* const keys_;
   SizeLimits* const size_limits_;
+  ReusedNumbers* const reused_numbers_;
   TrafficMetrics* const traffic_;
   Timers* const timers_;
   Clock* const clock_;

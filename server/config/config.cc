@@ -19,6 +19,8 @@
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 #include "storage/text/byte_size.h"
+#include "storage/text/line_reader.h"
+#include "storage/text/text_decoder.h"
 #include "storage/text/utf8.h"
 
 namespace trireme {
@@ -243,7 +245,7 @@ void ReadSecurity(ConfigSection* section, bool insecure, NodeConfig* config) {
   config->access_keys = section->FileOrEmpty("access_keys");
   config->audit_log = section->FileOrEmpty("audit_log");
   config->master_keys = {section->FileOrEmpty("master_keys"),
-                         section->TextOr("master_keys_command", "")};
+                         section->Command("master_keys_command")};
   if (!config->master_keys.file.empty() &&
       !config->master_keys.command.empty()) {
     section->AddError(
@@ -340,6 +342,32 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   return config;
 }
 
+// It reads lines, because YAML::LoadAll never returns from some malformed text.
+void CheckForLaterDocuments(const std::string& text, ConfigErrors* errors) {
+  TextDecoder decoder;
+  LineReader lines(decoder.Decode(text));
+  bool has_content = false;
+  bool has_ended = false;
+  for (absl::string_view line; lines.Next(&line);) {
+    const absl::string_view first_word =
+        line.substr(0, line.find_first_of(" \t"));
+    if (first_word == "---" || first_word == "...") {
+      has_ended = has_content;
+      line.remove_prefix(first_word.size());
+    }
+    line = absl::StripLeadingAsciiWhitespace(line);
+    if (line.empty() || line.front() == '#' || line.front() == '%') continue;
+    has_content = true;
+    if (!has_ended) continue;
+    YAML::Mark mark;
+    mark.line = static_cast<int>(lines.number()) - 1;
+    return errors->AddMistake(
+        mark,
+        "everything after the `---` or `...` above is another YAML document, "
+        "and is ignored; remove that line");
+  }
+}
+
 }  // namespace
 
 bool NodeConfig::LetsStrangersIn() const {
@@ -364,7 +392,9 @@ absl::StatusOr<NodeConfig> ParseNodeConfig(const std::string& text,
   try {
     ConfigSection section(YAML::Load(text), "", &errors);
     NodeConfig config = ReadNodeConfig(&section, insecure);
+    CheckForLaterDocuments(text, &errors);
     RETURN_IF_ERROR(errors.ToStatus());
+    config.mistakes = errors.mistakes();
     for (const std::string& warning : errors.warnings())
       config.warnings.push_back(warning);
     return config;

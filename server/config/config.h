@@ -88,6 +88,8 @@ struct NodeConfig {
   std::optional<TlsFiles> tls;        // For clients.
   std::optional<TlsFiles> peer_tls;   // Between nodes; with a ca (mTLS).
   std::vector<std::string> warnings;  // To be logged once the log is set up.
+  // A node only warns of these, but they fail --check-config.
+  std::vector<std::string> mistakes;
 
   // All three nodes' ids, ascending.
   std::vector<NodeId> NodeIds() const;

@@ -12,6 +12,15 @@
 #include "storage/text/closest_word.h"
 
 namespace trireme {
+namespace {
+
+bool HasVariable(absl::string_view text) {
+  const size_t open = text.find("${");
+  return open != absl::string_view::npos &&
+         absl::StrContains(text.substr(open), '}');
+}
+
+}  // namespace
 
 std::string ConfigErrors::Locate(const YAML::Mark& mark,
                                  absl::string_view what) const {
@@ -27,9 +36,16 @@ void ConfigErrors::AddWarning(const YAML::Mark& mark, absl::string_view what) {
   warnings_.push_back(Locate(mark, what));
 }
 
+void ConfigErrors::AddMistake(const YAML::Mark& mark, absl::string_view what) {
+  mistakes_.push_back(Locate(mark, what));
+}
+
 absl::Status ConfigErrors::ToStatus() const {
   if (errors_.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrJoin(errors_, "\n"));
+  // A mistake is often the cause of the errors.
+  std::vector<std::string> all = errors_;
+  all.insert(all.end(), mistakes_.begin(), mistakes_.end());
+  return absl::InvalidArgumentError(absl::StrJoin(all, "\n"));
 }
 
 ConfigSection::ConfigSection(const YAML::Node& node, absl::string_view path,
@@ -52,6 +68,10 @@ std::string ConfigSection::Text(const std::string& key) {
 std::string ConfigSection::TextOr(const std::string& key,
                                   absl::string_view fallback) {
   return Scalar(key).value_or(std::string(fallback));
+}
+
+std::string ConfigSection::Command(const std::string& key) {
+  return LiteralScalar(key).value_or("");
 }
 
 std::string ConfigSection::File(const std::string& key, PathResolver resolve) {
@@ -124,7 +144,8 @@ uint64_t ConfigSection::ByteSizeOrZero(const std::string& key, uint64_t min,
 bool ConfigSection::FlagOr(const std::string& key, bool fallback) {
   const std::optional<std::string> value = Scalar(key);
   if (!value.has_value()) return fallback;
-  if (*value == "true" || *value == "false") return *value == "true";
+  if (bool flag = false; YAML::convert<bool>::decode(Find(key), flag))
+    return flag;
   AddError(key, absl::StrCat("is '", *value, "'; it must be true or false"));
   return fallback;
 }
@@ -205,6 +226,20 @@ void ConfigSection::RefuseOthers() {
 }
 
 std::optional<std::string> ConfigSection::Scalar(const std::string& key) {
+  std::optional<std::string> value = LiteralScalar(key);
+  if (value.has_value() && HasVariable(*value)) {
+    errors_->AddMistake(
+        Find(key).Mark(),
+        absl::StrCat(PathOf(key),
+                     " contains ${...}, but environment variables are not "
+                     "expanded; write the value itself, or generate the file "
+                     "with a tool such as envsubst"));
+  }
+  return value;
+}
+
+std::optional<std::string> ConfigSection::LiteralScalar(
+    const std::string& key) {
   const YAML::Node value = Find(key);
   if (!value) return std::nullopt;
   if (!value.IsScalar()) {

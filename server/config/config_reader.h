@@ -29,6 +29,9 @@ class ConfigErrors {
   // A warning does not make the file invalid.
   void AddWarning(const YAML::Mark& mark, absl::string_view what);
   const std::vector<std::string>& warnings() const { return warnings_; }
+  // Text that does not do what it seems to, but that a node starts with.
+  void AddMistake(const YAML::Mark& mark, absl::string_view what);
+  const std::vector<std::string>& mistakes() const { return mistakes_; }
 
  private:
   std::string Locate(const YAML::Mark& mark, absl::string_view what) const;
@@ -36,6 +39,7 @@ class ConfigErrors {
   const std::string source_;
   std::vector<std::string> errors_;
   std::vector<std::string> warnings_;
+  std::vector<std::string> mistakes_;
 };
 
 class ConfigSection {
@@ -46,6 +50,8 @@ class ConfigSection {
 
   std::string Text(const std::string& key);  // Must be there, not empty.
   std::string TextOr(const std::string& key, absl::string_view fallback);
+  // For a shell, which expands the variables in it. Empty: none.
+  std::string Command(const std::string& key);
   // A path in the file system, with `~` expanded.
   std::string File(const std::string& key, PathResolver resolve = ResolvePath);
   std::string FileOrEmpty(const std::string& key);
@@ -83,6 +89,7 @@ class ConfigSection {
  private:
   // The value, if it is there and a scalar; notes an error if it is no scalar.
   std::optional<std::string> Scalar(const std::string& key);
+  std::optional<std::string> LiteralScalar(const std::string& key);
   std::string Resolve(const std::string& key, const std::string& text,
                       PathResolver resolve);
   YAML::Node Find(const std::string& key);

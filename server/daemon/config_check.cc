@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "server/config/certificate.h"
 #include "server/daemon/address_check.h"
@@ -126,6 +127,8 @@ std::string SummaryOf(const NodeConfig& config, bool is_member) {
 }  // namespace
 
 absl::StatusOr<std::string> CheckConfig(const NodeConfig& config) {
+  if (!config.mistakes.empty())
+    return absl::InvalidArgumentError(absl::StrJoin(config.mistakes, "\n"));
   RETURN_IF_ERROR(CheckTlsSections(config));
   RETURN_IF_ERROR(CheckPeerAuthority(config.peer_tls));
   RETURN_IF_ERROR(CheckNodeAddresses(config));

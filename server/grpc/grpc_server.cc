@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "grpc/health/v1/health.pb.h"
+#include "proto/call_metadata.h"
 #include "replication/transport/grpc_listener.h"
 #include "server/grpc/access_service.h"
 #include "server/grpc/callback_waker.h"
@@ -133,6 +134,10 @@ void GrpcServer::SetHealth(bool serving) {
 
 void GrpcServer::Serve(Broker* broker) {
   served_.Set(broker);
+  if (auto* const health = server_->GetHealthCheckService()) {
+    health->SetServingStatus(
+        kClusterServicePrefix + broker->DescribeCluster().id, true);
+  }
   SetHealth(true);
 }
 

@@ -91,7 +91,8 @@ absl::Status AppendBatch(const v1::RecordBatch& batch,
          .partition_key = key,
          .explicit_hash_key = {},
          .number = batch.numbers_size() > 0 ? batch.numbers(i) : 0,
-         .shard = shard});
+         .shard = shard,
+         .after_number = batch.after_number()});
     keys.remove_prefix(key.size());
     data.remove_prefix(batch.data_bytes(i));
   }
@@ -103,6 +104,7 @@ bool ToMessage(const PutResult& result, v1::PutRecordsResult* message) {
     message->set_shard_id(ShardIdToString(result.sequence_number.shard));
     result.sequence_number.AppendTo(message->mutable_sequence_number());
     message->set_duplicate(result.duplicate);
+    message->set_content_differs(result.content_differs);
     return false;
   }
   RecordError error = DescribeRecordError(result.status);

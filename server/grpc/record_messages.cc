@@ -42,9 +42,13 @@ StreamAddress AddressIn(const Message& message) {
           message.stream_id()};
 }
 
-PutEntry EntryFromMessage(const v1::PutRecordsEntry& entry) {
-  return {entry.data(), entry.partition_key(), entry.explicit_hash_key(),
-          entry.number()};
+template <typename Message>
+PutEntry EntryIn(const Message& message) {
+  return {.data = message.data(),
+          .partition_key = message.partition_key(),
+          .explicit_hash_key = message.explicit_hash_key(),
+          .number = message.number(),
+          .after_number = message.after_number()};
 }
 
 template <typename Message>
@@ -52,7 +56,8 @@ std::optional<PutProducer> ProducerIn(const Message& message) {
   if (!message.has_producer()) return std::nullopt;
   const v1::Producer& producer = message.producer();
   return PutProducer{producer.producer_id(), producer.epoch(),
-                     producer.oldest_number()};
+                     producer.oldest_number(),
+                     producer.reject_reused_numbers()};
 }
 
 grpc::Slice SharedSlice(const EncodedSpan& span) {
@@ -90,8 +95,7 @@ PutRecordRequest FromMessage(const v1::PutRecordRequest& message) {
   PutRecordRequest request;
   request.stream = AddressIn(message);
   request.dry_run = message.dry_run();
-  request.record = {message.data(), message.partition_key(),
-                    message.explicit_hash_key(), message.number()};
+  request.record = EntryIn(message);
   request.producer = ProducerIn(message);
   request.sequence_number_for_ordering = message.sequence_number_for_ordering();
   return request;
@@ -109,7 +113,10 @@ absl::StatusOr<PutRecordsRequest> FromMessage(
   }
   request.records.reserve(count);
   for (const v1::PutRecordsEntry& entry : message.records()) {
-    request.records.push_back(EntryFromMessage(entry));
+    request.records.push_back(EntryIn(entry));
+    if (entry.shard_id().empty()) continue;
+    ASSIGN_OR_RETURN(request.records.back().only_shard,
+                     ParseShardId(entry.shard_id()));
   }
   for (const v1::RecordBatch& batch : message.batches()) {
     RETURN_IF_ERROR(AppendBatch(batch, &request.records));
@@ -163,6 +170,7 @@ void ToMessage(const PutResult& result, v1::PutRecordResponse* message) {
   message->set_shard_id(ShardIdToString(result.sequence_number.shard));
   result.sequence_number.AppendTo(message->mutable_sequence_number());
   message->set_duplicate(result.duplicate);
+  message->set_content_differs(result.content_differs);
 }
 
 v1::PutRecordsResponse ToMessage(const PutRecordsResponse& response,
@@ -181,6 +189,7 @@ v1::PutRecordsResponse ToMessage(const PutRecordsResponse& response,
     rest = rest.subspan(count);
   }
   message.set_failed_record_count(failed);
+  message.set_enforces_order(response.enforces_order);
   return message;
 }
 
@@ -241,6 +250,7 @@ grpc::ByteBuffer ToBuffer(const GetRecordsResponse& response) {
   rest.set_next_shard_iterator(response.next_shard_iterator);
   rest.set_millis_behind_latest(response.millis_behind_latest);
   rest.set_skipped_expired_records(response.skipped_expired);
+  rest.set_continuation_sequence_number(response.continuation_sequence_number);
   for (const ChildShard& child : response.child_shards) {
     ToMessage(child, rest.add_child_shards());
   }

@@ -25,12 +25,14 @@ struct Flow {
   uint64_t bytes = 0;      // Data and partition keys.
   uint64_t throttled = 0;  // Records that were put, or reads.
   uint64_t skips = 0;      // Reads that passed over expired records.
+  uint64_t reused_numbers = 0;  // Duplicates with other content.
 
   Flow& operator+=(const Flow& more) {
     records += more.records;
     bytes += more.bytes;
     throttled += more.throttled;
     skips += more.skips;
+    reused_numbers += more.reused_numbers;
     return *this;
   }
 };

@@ -103,6 +103,14 @@ void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
       "been trimmed before their reader got them. By `stream` name.");
   for (const Counted& stream : streams)
     text->Add(stream.labels, static_cast<double>(stream.traffic.out.skips));
+  text->Begin(
+      "trireme_stream_reused_numbers_total", Kind::kCounter,
+      "Records put through this node that were not written, because their "
+      "producer had used their number for another record. By `stream` name.");
+  for (const Counted& stream : streams) {
+    text->Add(stream.labels,
+              static_cast<double>(stream.traffic.in.reused_numbers));
+  }
   for (const TrafficFamily& family : kTraffic) {
     text->Begin(absl::StrCat("trireme_stream_", family.name), family.kind,
                 absl::StrCat(family.help, " By `stream` name."));

@@ -353,11 +353,15 @@ GetRecordsResponse ReadOperations::ResponseOf(const ReadCall& call,
   if (read.outcome == ReadOutcome::kEnd)
     response.child_shards = ChildrenOf(*call.stream, call.shard->index);
   if (response.child_shards.empty()) {
+    const Counter next = std::max(read.run.next, kFirstPosition);
+    const absl::Time now = clock_->WallNow();
     response.next_shard_iterator = EncodeShardIterator(
-        *signer_,
-        {call.iterator.shard, std::max(read.run.next, kFirstPosition),
-         call.iterator.generation + 1},
-        clock_->WallNow());
+        *signer_, {call.iterator.shard, next, call.iterator.generation + 1},
+        now);
+    if (read.run.record_count == 0) {
+      response.continuation_sequence_number =
+          ContinuationOf(*call.shard, next, read.run, now);
+    }
   }
   response.records = std::move(read.run);
   response.encrypted = IsEncrypted(*call.stream);

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/api/resource_names.h"
+#include "server/api/shard_lineage.h"
 #include "server/reading/shard_extents.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
@@ -67,6 +68,17 @@ absl::Status NotHereYet(const Stream& stream, const Shard& shard) {
                                 " of stream '", stream.name,
                                 "': this node has not replicated all of its "
                                 "records yet; retry, or use another node"));
+}
+
+std::string ContinuationOf(const Shard& shard, Counter next,
+                           const RecordRun& run, absl::Time now) {
+  if (next == 0) return StartingSequenceNumber(shard);
+  uint64_t second = UnixSecondOf(
+      run.record_count > 0 ? run.last_arrival_ms : absl::ToUnixMillis(now));
+  // It must differ from the starting number, which never reports a skip.
+  if (next == kFirstPosition) second = std::max(second, shard.created_s + 1);
+  return SequenceNumber{shard.created_s, shard.index, next - 1, second}
+      .ToString();
 }
 
 absl::StatusOr<ShardRead> ShardReader::Read(const Stream& stream,

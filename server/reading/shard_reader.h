@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "server/api/record_encoding.h"
@@ -57,6 +58,12 @@ struct ShardRead {
 
 // The retryable error for a caller that cannot wait for a lagging replica.
 absl::Status NotHereYet(const Stream& stream, const Shard& shard);
+
+// A read AFTER this sequence number continues at `next`, where `run` has ended.
+// Without records the counter stays and the time moves, so that progress is
+// seen (docs/reference/contract.md#registered-consumers).
+std::string ContinuationOf(const Shard& shard, Counter next,
+                           const RecordRun& run, absl::Time now);
 
 class ShardReader {
  public:

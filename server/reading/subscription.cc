@@ -377,7 +377,9 @@ void Subscription::Send(ShardRead read, std::vector<ChildShard> children) {
   if (!allowed.ok()) return End(std::move(allowed));
   SubscriptionEvent event;
   if (children.empty()) {
-    event.continuation_sequence_number = Continuation(read);
+    event.continuation_sequence_number =
+        ContinuationOf(*position_->shard, position_->next, read.run,
+                       context_.clock->WallNow());
   }
   event.millis_behind_latest = read.millis_behind_latest;
   event.skipped_expired = read.skipped_expired;
@@ -467,23 +469,6 @@ void Subscription::End(absl::Status status) {
   reservation_ = {};
   position_.reset();
   std::exchange(sink_, nullptr)->Finish(std::move(status));
-}
-
-std::string Subscription::Continuation(const ShardRead& read) const {
-  // Subscribing AFTER it goes on at run.next. Without records the counter
-  // stays and the time moves, so that progress is seen
-  // (docs/reference/contract.md#registered-consumers).
-  const Shard& shard = *position_->shard;
-  if (position_->next == 0) return StartingSequenceNumber(shard);
-  const Counter counter = position_->next - 1;
-  const int64_t event_ms = read.run.record_count > 0
-                               ? read.run.last_arrival_ms
-                               : absl::ToUnixMillis(context_.clock->WallNow());
-  auto event_s = static_cast<uint64_t>(event_ms / 1000);
-  // It must differ from the starting number, which never reports a skip.
-  if (counter == 0) event_s = std::max(event_s, shard.created_s + 1);
-  return SequenceNumber{shard.created_s, shard.index, counter, event_s}
-      .ToString();
 }
 
 }  // namespace trireme

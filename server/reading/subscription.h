@@ -146,7 +146,6 @@ class Subscription : public TailWaiter,
   void ArmHeartbeat();
   bool HeartbeatDue() const;
   void End(absl::Status status);
-  std::string Continuation(const ShardRead& read) const;
 
   // Set at construction.
   const SubscriptionContext context_;

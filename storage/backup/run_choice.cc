@@ -64,7 +64,7 @@ class StreamSearch {
 };
 
 // The stream that had the name before `stream` was created.
-absl::StatusOr<std::optional<StreamInRun>> Predecessor(
+absl::StatusOr<std::optional<StreamInRun>> FindPredecessor(
     const BackupIndex& index, const StreamInRun& stream, StreamSearch& search) {
   size_t end = stream.run;
   while (end > 0 && index.runs[end - 1].started() > stream.created) --end;
@@ -122,7 +122,7 @@ absl::StatusOr<ChosenStream> ChooseStream(const OpenedBackup& backup,
   }
   if (older.has_value() && older->id != newest->id)
     return ChosenStream{*older, newest};
-  const auto predecessor = Predecessor(backup.index, *newest, search);
+  const auto predecessor = FindPredecessor(backup.index, *newest, search);
   // A damaged older catalog is no reason to fail.
   return ChosenStream{*newest, predecessor.value_or(std::nullopt)};
 }

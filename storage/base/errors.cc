@@ -72,6 +72,13 @@ constexpr ReasonRow kReasons[] = {
     {ErrorReason::kExpiredToken, absl::StatusCode::kUnauthenticated,
      "ExpiredTokenException"},
     {ErrorReason::kNodeRetired, absl::StatusCode::kUnavailable, "NodeRetired"},
+    {ErrorReason::kOutOfOrderProducerNumber,
+     absl::StatusCode::kFailedPrecondition,
+     "OutOfOrderProducerNumberException"},
+    {ErrorReason::kReusedProducerNumber, absl::StatusCode::kFailedPrecondition,
+     "ReusedProducerNumberException"},
+    {ErrorReason::kWrongShard, absl::StatusCode::kFailedPrecondition,
+     "WrongShardException"},
 };
 
 const ReasonRow& RowOf(ErrorReason reason) {

@@ -62,6 +62,13 @@ enum class ErrorReason : uint8_t {
   kExpiredToken = 25,
   // Ours: the node has left its cluster for good; nothing was done.
   kNodeRetired = 26,
+  // Ours: a record that must precede this one is not stored; nothing was
+  // written.
+  kOutOfOrderProducerNumber = 27,
+  // Ours: the number names a record with other content; nothing was written.
+  kReusedProducerNumber = 28,
+  // Ours: the record's key does not belong to the shard that the put names.
+  kWrongShard = 29,
 };
 
 // Whether a number from outside is one of the above.

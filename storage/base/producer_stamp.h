@@ -9,11 +9,23 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
+
 namespace trireme {
 
 namespace v1 {
 class ProducerStamp;
 }
+
+// From the stamp's record at `position` on, no new record is written unless the
+// shard has the record `number`, or that is below the oldest number.
+struct Predecessor {
+  // No record has it, so only duplicates succeed.
+  static constexpr uint64_t kNever = UINT64_MAX;
+
+  uint32_t position = 0;
+  uint64_t number = 0;
+};
 
 struct ProducerStamp {
   std::string producer;  // Its id: 1..kProducerIdBytesMax bytes.
@@ -22,6 +34,8 @@ struct ProducerStamp {
   // them up: it sends none of them again.
   uint64_t oldest_number = 0;
   std::vector<uint64_t> numbers;  // One a record.
+  // By position. Most stamps have one at most. Since format level 4.
+  absl::InlinedVector<Predecessor, 1> predecessors = {};
 };
 
 inline constexpr size_t kProducerIdBytesMax = 128;

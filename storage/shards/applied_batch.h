@@ -13,7 +13,8 @@ namespace trireme {
 
 // What became of one record.
 struct RecordFate {
-  // kProducerFenced, kStaleProducerNumber, kLimitExceeded: not written.
+  // kProducerFenced, kStaleProducerNumber, kOutOfOrderProducerNumber,
+  // kLimitExceeded: not written.
   absl::Status status = absl::OkStatus();
   SequenceNumber number = {};  // Where it stands.
   bool duplicate = false;      // An earlier try of its producer wrote it there.

@@ -32,6 +32,19 @@ absl::Status Stale(const ProducerStamp& stamp, uint64_t number,
                    "); this attempt wrote nothing, and must not be retried"));
 }
 
+absl::Status OutOfOrder(const ProducerStamp& stamp, uint64_t predecessor) {
+  return MakeError(
+      ErrorReason::kOutOfOrderProducerNumber,
+      predecessor == Predecessor::kNever
+          ? absl::StrCat("the shard that producer '", stamp.producer,
+                         "' has named is closed; nothing was written, so send "
+                         "the unacknowledged records again, in order")
+          : absl::StrCat("record number ", predecessor, " of producer '",
+                         stamp.producer,
+                         "' must be stored first; nothing was written, so send "
+                         "the unacknowledged records again, in order"));
+}
+
 // The records of `batch` that were written.
 std::string KeepWritten(const ShardBatch& batch,
                         const std::vector<RecordFate>& fates) {
@@ -145,11 +158,23 @@ class Producers::BatchDecider {
     row.epoch = stamp.epoch;
     row.oldest_number = std::max(row.oldest_number, stamp.oldest_number);
     if (row.records.empty()) row.records.reserve(stamp.numbers.size());
-    if (AreAllNew(stamp.numbers, made) && !IsFull(made)) {
-      for (const uint64_t number : stamp.numbers) WriteNumber(number, made);
-      return;
+    const bool are_new = AreAllNew(stamp.numbers, made) && !IsFull(made);
+    absl::Status order;
+    auto predecessor = stamp.predecessors.begin();
+    for (uint32_t i = 0; i < stamp.numbers.size(); ++i) {
+      for (; predecessor != stamp.predecessors.end() &&
+             predecessor->position <= i && order.ok();
+           ++predecessor) {
+        const uint64_t number = predecessor->number;
+        if (number >= row.oldest_number && !FindWritten(made, number))
+          order = OutOfOrder(stamp, number);
+      }
+      if (are_new && order.ok()) {
+        WriteNumber(stamp.numbers[i], made);
+      } else {
+        AddNumber(stamp, stamp.numbers[i], order, made);
+      }
     }
-    for (const uint64_t number : stamp.numbers) AddNumber(stamp, number, made);
   }
 
   // As nearly always, each is above all before it: none has to be looked for.
@@ -163,13 +188,18 @@ class Producers::BatchDecider {
                               std::greater_equal()) == numbers.end();
   }
 
-  void AddNumber(const ProducerStamp& stamp, uint64_t number, NewRow& made) {
+  void AddNumber(const ProducerStamp& stamp, uint64_t number,
+                 const absl::Status& order, NewRow& made) {
     if (number < made.row.oldest_number) {
       Skip({Stale(stamp, number, made.row.oldest_number), {}, false});
       return;
     }
     if (const auto before = FindWritten(made, number)) {
       Skip({absl::OkStatus(), *before, true});
+      return;
+    }
+    if (!order.ok()) {
+      Skip({order, {}, false});
       return;
     }
     if (IsFull(made)) {

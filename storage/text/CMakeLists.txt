@@ -3,6 +3,8 @@ add_library(trireme_text STATIC
   byte_size.cc
   closest_word.cc
   csv_reader.cc
+  decoded_source.cc
+  json_splitter.cc
   line_reader.cc
   packed_format.cc
   text_decoder.cc

@@ -23,7 +23,7 @@ double BytesOfUnit(absl::string_view unit) {
   const size_t power = kLetters.find(unit.front());
   if (power == absl::string_view::npos) return 0;
   const absl::string_view rest = unit.substr(1);
-  if (!rest.empty() && rest != "b" && rest != "ib") return 0;
+  if (!rest.empty() && rest != "b" && rest != "i" && rest != "ib") return 0;
   const double base = rest == "b" ? 1000 : kBinary;
   return std::pow(base, static_cast<double>(power + 1));
 }

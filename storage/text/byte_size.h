@@ -10,8 +10,9 @@
 
 namespace trireme {
 
-// K, M, G and T, alone or with "iB", are powers of 1024; with "B" powers of
-// 1000. Any case. None: `text` is no such amount, or more than 64 bits count.
+// K, M, G and T, alone or with "i" or "iB", are powers of 1024; with "B" powers
+// of 1000. Any case. None: `text` is no such amount, or more than 64 bits
+// count.
 std::optional<uint64_t> ParseByteSize(absl::string_view text);
 
 // The same, or a part of `whole`: 50%, of up to 100.

@@ -1,11 +1,96 @@
 #include "storage/text/csv_reader.h"
 
+#include <algorithm>
+#include <tuple>
+
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "storage/text/packed_format.h"
+#include "absl/strings/strip.h"
 
 namespace trireme {
+namespace {
+
+constexpr absl::string_view kDelimiters = ",;\t|";
+
+// The possible delimiters outside quotes, each with the character after it.
+std::vector<absl::string_view> FindDelimiters(absl::string_view header,
+                                              absl::string_view candidates) {
+  std::vector<absl::string_view> found;
+  bool is_quoted = false;
+  bool may_open = true;  // A quote inside an unquoted field is ordinary.
+  for (size_t i = 0; i < header.size(); ++i) {
+    if (header[i] == '"' && (is_quoted || may_open)) {
+      is_quoted = !is_quoted;
+      may_open = true;
+      continue;
+    }
+    const bool is_candidate = absl::StrContains(candidates, header[i]);
+    // A tab after a delimiter, or at the end, is padding.
+    const bool is_padding =
+        header[i] == '\t' &&
+        ((may_open && i > 0 && header[i - 1] != '"') || i + 1 == header.size());
+    may_open = is_candidate || (may_open && header[i] == ' ');
+    if (is_candidate && !is_quoted && !is_padding)
+      found.push_back(header.substr(i, 2));
+  }
+  return found;
+}
+
+bool PrecedesSpace(absl::string_view found) { return found.substr(1) == " "; }
+
+// Names rarely have a tab, but often a comma and a space, as in "City, State",
+// and sometimes a bar.
+char LikeliestDelimiter(absl::string_view header) {
+  const auto rank = [](absl::string_view found) {
+    return std::tuple(found[0] != '\t', found[0] == '|', PrecedesSpace(found));
+  };
+  const std::vector<absl::string_view> found =
+      FindDelimiters(header, kDelimiters);
+  if (!found.empty()) return std::ranges::min(found, {}, rank)[0];
+  return absl::StrContains(header, '\t') ? '\t' : ',';
+}
+
+std::optional<char> SeparatorOf(absl::string_view line) {
+  if (absl::ConsumePrefix(&line, "\"")) absl::ConsumeSuffix(&line, "\"");
+  constexpr absl::string_view kPrefix = "sep=";
+  if (line.size() != kPrefix.size() + 1 || line.back() == '"' ||
+      !absl::StartsWithIgnoreCase(line, kPrefix))
+    return std::nullopt;
+  return line.back();
+}
+
+}  // namespace
 
 bool CsvReader::Next(CsvRow* row) {
+  return std::exchange(begun_, true) ? ReadRow(row) : ReadFirstRow(row);
+}
+
+// Where the row ends is found with all delimiters, and its fields afterwards.
+bool CsvReader::ReadFirstRow(CsvRow* row) {
+  if (!ReadRow(row)) return false;
+  if (const std::optional<char> separator = SeparatorOf(row->text)) {
+    had_separator_line_ = true;
+    if (!delimiter_) delimiter_ = separator;
+    if (!ReadRow(row)) return false;
+  }
+  if (!delimiter_) delimiter_ = LikeliestDelimiter(row->text);
+  const auto found = FindDelimiters(row->text, {&*delimiter_, 1});
+  skips_spaces_ = !found.empty() && std::ranges::all_of(found, PrecedesSpace);
+  row->fields.assign(1, std::string());
+  row->status = absl::OkStatus();
+  State state = State::kFieldStart;
+  for (const char character : row->text) state = Add(character, state, row);
+  CheckQuoteIsClosed(state, row);
+  return true;
+}
+
+void CsvReader::CheckQuoteIsClosed(State state, CsvRow* row) {
+  if (state != State::kQuoted) return;
+  row->status.Update(absl::InvalidArgumentError(
+      absl::StrCat("field ", row->fields.size(), " has no closing quote")));
+}
+
+bool CsvReader::ReadRow(CsvRow* row) {
   row->first_line = line_;
   row->text.clear();
   row->fields.assign(1, std::string());
@@ -24,30 +109,26 @@ bool CsvReader::Next(CsvRow* row) {
         row->first_line = line_;
         continue;
       }
-      if (!delimiter_) delimiter_ = ',';
       return true;
     }
     if (row->text.size() == row_bytes_max_) {
-      status_ = absl::InvalidArgumentError(absl::StrCat(
+      source_.Fail(absl::InvalidArgumentError(absl::StrCat(
           "has a row of more than ", row_bytes_max_, " bytes",
           state == State::kQuoted ? "; check for a missing closing quote"
-                                  : ""));
+                                  : "")));
       rest_ = {};
-      ended_ = true;
       return false;
     }
     row->text.push_back(character);
     state = Add(character, state, row);
   }
-  if (!status_.ok() || row->text.empty()) return false;
-  if (state == State::kQuoted) {
-    row->status.Update(absl::InvalidArgumentError(
-        absl::StrCat("field ", row->fields.size(), " has no closing quote")));
-  }
+  if (!status().ok() || row->text.empty()) return false;
+  CheckQuoteIsClosed(state, row);
   return true;
 }
 
-CsvReader::State CsvReader::Add(char character, State state, CsvRow* row) {
+CsvReader::State CsvReader::Add(char character, State state,
+                                CsvRow* row) const {
   std::string& field = row->fields.back();
   if (state == State::kQuoted) {
     if (character == '"') return State::kAfterQuote;
@@ -62,6 +143,8 @@ CsvReader::State CsvReader::Add(char character, State state, CsvRow* row) {
     row->fields.emplace_back();
     return State::kFieldStart;
   }
+  if (character == ' ' && skips_spaces_ && state == State::kFieldStart)
+    return state;
   if (state == State::kAfterQuote) {
     row->status.Update(absl::InvalidArgumentError(
         absl::StrCat("field ", row->fields.size(),
@@ -72,29 +155,13 @@ CsvReader::State CsvReader::Add(char character, State state, CsvRow* row) {
   return State::kUnquoted;
 }
 
-bool CsvReader::IsDelimiter(char character) {
-  if (!delimiter_ &&
-      (character == ',' || character == ';' || character == '\t')) {
-    delimiter_ = character;
-  }
-  return delimiter_ == character;
+bool CsvReader::IsDelimiter(char character) const {
+  return delimiter_.has_value() ? delimiter_ == character
+                                : absl::StrContains(kDelimiters, character);
 }
 
 bool CsvReader::Fill() {
-  while (rest_.empty() && !ended_) {
-    const absl::string_view piece = source_();
-    if (piece.empty()) {
-      status_ = decoder_.Finish();
-    } else if (!std::exchange(begun_, true) && !PackedFormatOf(piece).empty()) {
-      status_ = absl::InvalidArgumentError(
-          absl::StrCat("is compressed data (", PackedFormatOf(piece),
-                       "), not text; decompress it first"));
-    } else {
-      rest_ = decoder_.Decode(piece);
-      status_ = decoder_.status();
-    }
-    ended_ = piece.empty() || !status_.ok();
-  }
+  if (rest_.empty()) rest_ = source_.Next();
   return !rest_.empty();
 }
 

@@ -16,8 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "storage/text/line_reader.h"
-#include "storage/text/text_decoder.h"
+#include "storage/text/decoded_source.h"
 
 namespace trireme {
 
@@ -32,10 +31,11 @@ struct CsvRow {
 
 class CsvReader {
  public:
-  // Without `delimiter`, it is the first comma, semicolon or tab outside quotes
-  // in the first row, or else a comma. `row_bytes_max` bounds the memory that
-  // an unclosed quote can take.
-  CsvReader(LineReader::Source source, std::optional<char> delimiter,
+  // Without `delimiter`, it is that of Excel's first line "sep=;", or else the
+  // likeliest one in the first row. If a space follows every delimiter there,
+  // spaces before a field are no part of it. `row_bytes_max` bounds the memory
+  // that an unclosed quote can take.
+  CsvReader(TextSource source, std::optional<char> delimiter,
             size_t row_bytes_max)
       : source_(std::move(source)),
         row_bytes_max_(row_bytes_max),
@@ -51,27 +51,31 @@ class CsvReader {
 
   // Errors: InvalidArgument, with a message that continues the words "the
   // input".
-  const absl::Status& status() const { return status_; }
+  const absl::Status& status() const { return source_.status(); }
+  // A spreadsheet does not show the line "sep=;" as a row.
+  bool had_separator_line() const { return had_separator_line_; }
 
  private:
   enum class State { kFieldStart, kUnquoted, kQuoted, kAfterQuote };
 
+  static void CheckQuoteIsClosed(State state, CsvRow* row);
+  bool ReadRow(CsvRow* row);
+  bool ReadFirstRow(CsvRow* row);
   // Returns false when there is no more input.
   bool Fill();
   // Adds a character to the row's fields, and returns the state after it.
-  State Add(char character, State state, CsvRow* row);
-  bool IsDelimiter(char character);
+  State Add(char character, State state, CsvRow* row) const;
+  bool IsDelimiter(char character) const;
 
-  LineReader::Source source_;
+  DecodedSource source_;
   const size_t row_bytes_max_;
   std::optional<char> delimiter_;
-  TextDecoder decoder_;
+  bool skips_spaces_ = false;
+  bool had_separator_line_ = false;
   absl::string_view rest_;  // Decoded and not parsed yet.
   bool begun_ = false;
-  bool ended_ = false;
   bool after_cr_ = false;
   uint64_t line_ = 1;
-  absl::Status status_;
 };
 
 }  // namespace trireme

@@ -8,27 +8,28 @@
 #ifndef TRIREME_STORAGE_TEXT_LINE_READER_H_
 #define TRIREME_STORAGE_TEXT_LINE_READER_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "storage/text/text_decoder.h"
+#include "storage/text/decoded_source.h"
 
 namespace trireme {
 
 class LineReader {
  public:
-  // The text's next piece, valid until the next call; empty: that was all. A
-  // piece ends best where a line does: then no line is copied.
-  using Source = absl::AnyInvocable<absl::string_view()>;
+  // A piece ends best where a line does: then no line is copied.
+  using Source = TextSource;
 
-  explicit LineReader(Source source) : source_(std::move(source)) {}
+  // A line of more than `line_bytes_max` may be cut; see dropped_bytes.
+  explicit LineReader(Source source, size_t line_bytes_max = SIZE_MAX)
+      : source_(std::move(source)), line_bytes_max_(line_bytes_max) {}
   // All of a text that is decoded already: its lines are parts of it.
-  explicit LineReader(absl::string_view text) : rest_(text), ended_(true) {}
+  explicit LineReader(absl::string_view text) : rest_(text) {}
 
   LineReader(const LineReader&) = delete;
   LineReader& operator=(const LineReader&) = delete;
@@ -40,33 +41,36 @@ class LineReader {
   // The place of the line last returned; the first is 1. Where status() is an
   // error, of the line that is none.
   uint64_t number() const { return number_; }
+  // If only the end of the line last returned was kept, the bytes before that.
+  uint64_t dropped_bytes() const {
+    return behind_blank_.has_value() ? 0 : dropped_bytes_;
+  }
   // Blank lines that were left out, once Next returned false.
   uint64_t blank_lines_at_end() const {
     return behind_blank_.has_value() ? 0 : blank_lines_;
   }
   // Errors: InvalidArgument, which goes on the words "line 7".
-  const absl::Status& status() const { return status_; }
+  const absl::Status& status() const { return source_.status(); }
 
  private:
   bool Cut(absl::string_view* line);
   // What is behind the last line end.
   bool CutRest(absl::string_view* line);
+  void DropLongLine();
   // Adds a piece to rest_. False: no more come.
   bool ReadOn();
 
-  Source source_;
-  TextDecoder decoder_;
+  DecodedSource source_;
+  const size_t line_bytes_max_ = SIZE_MAX;
   absl::string_view rest_;  // What is read and not cut yet.
   std::string joined_;      // Holds rest_ when it is of several pieces.
-  bool begun_ = false;      // A piece was read.
-  bool ended_ = false;      // No more of them come.
+  uint64_t dropped_bytes_ = 0;  // Of the line that was cut last.
   char line_end_ = '\n';
   bool line_end_found_ = false;
   uint64_t number_ = 0;
   // Cut and not returned yet: blank lines, and the one behind them.
   uint64_t blank_lines_ = 0;
   std::optional<absl::string_view> behind_blank_;
-  absl::Status status_;
 };
 
 }  // namespace trireme

@@ -61,6 +61,12 @@ set_tests_properties(compat_parquet PROPERTIES
   LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
   "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production:${compat_build}/python")
 
+add_test(NAME compat_proxies
+  COMMAND ${here}/isolated ${python} -B ${here}/proxies_test.py -v)
+set_tests_properties(compat_proxies PROPERTIES
+  LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
+  "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PROXIES=${compat_build}/proxies;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production")
+
 foreach(name clients conformance pipelines)
   add_test(NAME compat_firehose_${name}
     COMMAND ${here}/isolated ${python} -B ${here}/firehose/${name}_test.py -v)

@@ -240,7 +240,7 @@ class Client:
         ]
 
     @contextlib.contextmanager
-    def _spawn(self, words, **options):
+    def spawn(self, words, **options):
         with subprocess.Popen(
             [str(word) for word in words],
             env=self.environment(),
@@ -256,7 +256,7 @@ class Client:
 
     def _run(self, flags, command, arguments, stdin):
         words = [self.program, *flags, *command.split(), *arguments]
-        with self._spawn(words, stderr=subprocess.PIPE) as process:
+        with self.spawn(words, stderr=subprocess.PIPE) as process:
             output = process.communicate(stdin, COMMAND_SECONDS)
             if process.returncode == 0 and "--help" not in arguments:
                 self.used.add(command)
@@ -290,13 +290,13 @@ class Client:
         output = self.text(command, *arguments, **options)
         return [json.loads(line) for line in output.splitlines()]
 
-    def background(self, command, *arguments):
+    def background(self, command, *arguments, **options):
         """A context manager for a command that runs until it is stopped."""
         flags = self.connection_flags("30s")
         self.used.add(command)
         words = [self.program, *flags, *command.split(), *arguments]
         # Other commands end by themselves, and start faster without this hook.
-        return self._spawn(words, preexec_fn=die_with_parent)
+        return self.spawn(words, preexec_fn=die_with_parent, **options)
 
     @contextlib.contextmanager
     def stream(self, method, **first_request):

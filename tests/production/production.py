@@ -214,11 +214,14 @@ class ProductionTest(unittest.TestCase):
         described = self.root.cli("group describe", stream, group)
         return described["ConsumerGroupDescription"]["Leases"]
 
-    def skips(self, stream):
-        """The reads of the stream that have skipped records, on all nodes."""
-        metric = f'trireme_stream_expired_skips_total{{stream="{stream}"}}'
+    def total(self, counter, stream):
+        """The sum of one of a stream's counters on all nodes."""
+        metric = f'trireme_stream_{counter}_total{{stream="{stream}"}}'
         nodes = map(self.root.through, self.cluster.running())
         return sum(node.metrics().get(metric, 0) for node in nodes)
+
+    def skips(self, stream):
+        return self.total("expired_skips", stream)
 
     def drain_queue(self, receiver, queue, expected):
         """Receives and acknowledges until all of `expected` have come."""

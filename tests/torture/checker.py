@@ -81,6 +81,7 @@ class Checker:
             self.check_replicas,
             self.check_lineage,
             self.check_key_order,
+            self.check_submission_order,
             self.check_followers,
             self.check_freshness,
             self.check_rereads,
@@ -154,6 +155,17 @@ class Checker:
                 if self.acked_at.get(number, math.inf) < latest_send:
                     yield "order", f"{record_id} follows a later put of its key"
                 latest_send = max(latest_send, sent_at)
+
+    def check_submission_order(self):
+        """An ordered producer's records of a key are stored as it submitted them."""
+        newest = {}
+        for event in self.events["submitted"]:
+            for record_id in event["ids"]:
+                for number in self.places.get(record_id, []):
+                    chain = event["producer"], self.sent[record_id].key
+                    if number < newest.get(chain, number):
+                        yield "order", f"{record_id} precedes an earlier submission"
+                    newest[chain] = number
 
     def check_followers(self):
         """Pollers and subscribers get each shard exactly as it is stored."""

@@ -37,6 +37,7 @@ def correct_history():
         + [{"at": 40, "once": False, "records": [["lost", "a", 5]]}],
         "acked": [{"at": r[0] + 0.5, "records": [[r[1], r[0]]]} for r in records],
         "rejected": [],
+        "submitted": [{"producer": "p", "ids": ["a1", POISON, "a2", "lost", "a3"]}],
         "stored": [
             {"node": node, "shards": SHARDS, "records": with_times(LOG)}
             for node in ("one", "two")
@@ -106,6 +107,10 @@ class CheckerTest(unittest.TestCase):
 
     def test_a_correct_history_passes(self):
         self.assertEqual(self.violations(), [])
+
+    def test_records_in_flight_that_overtake_each_other(self):
+        self.history["submitted"][0]["ids"] = ["a2", "a1", "a3"]
+        self.expect("order", "a1 precedes an earlier submission")
 
     def test_a_lost_record(self):
         self.stored("parent").pop()

@@ -1,4 +1,4 @@
-"""The workload's producers. Each has one batch in flight at a time."""
+"""The workload's producers. Each works on one batch at a time."""
 
 import asyncio
 import base64
@@ -87,22 +87,57 @@ class Producer:
 
 
 class ExactlyOnceProducer(Producer):
+    """It sends each batch as concurrent requests, and names each predecessor."""
+
     name = "once"
     is_exactly_once = True
+    request_size = 2
+    is_enforced = False
+
+    async def put(self, batch):
+        keys = list(batch.values())[:3]
+        batch.update((record_id, random.choice(keys)) for record_id in list(batch))
+        self.history.add("submitted", producer=self.name, ids=list(batch))
+        await super().put(batch)
 
     async def send(self, batch):
-        request = records_pb2.PutRecordsRequest(stream_name=STREAM)
+        entries, previous = [], {}
         for record_id, key in batch.items():
             number = int(record_id.split("/")[1])
-            request.records.add(
-                data=data_of(record_id), partition_key=key, number=number
+            entries.append(
+                records_pb2.PutRecordsEntry(
+                    data=data_of(record_id),
+                    partition_key=key,
+                    number=number,
+                    after_number=previous.get(key, 0),
+                )
             )
+            previous[key] = number
+        # A cluster that does not enforce the order gets one request at a time.
+        size = self.request_size if self.is_enforced else len(entries)
+        parts = await asyncio.gather(
+            *(
+                self.send_request(entries[first : first + size], entries[0].number)
+                for first in range(0, len(entries), size)
+            )
+        )
+        return list(itertools.chain(*parts))
+
+    async def send_request(self, entries, oldest_number):
+        request = records_pb2.PutRecordsRequest(stream_name=STREAM, records=entries)
         request.producer.producer_id = self.name
         request.producer.epoch = 1
-        request.producer.oldest_number = request.records[0].number
-        response = await self.calls.grpc(
-            "producer", "Records/PutRecords", request, records_pb2.PutRecordsResponse
-        )
+        request.producer.oldest_number = oldest_number
+        try:
+            response = await self.calls.grpc(
+                "producer",
+                "Records/PutRecords",
+                request,
+                records_pb2.PutRecordsResponse,
+            )
+        except Failed as failure:
+            return [(None, failure.reason)] * len(entries)
+        self.is_enforced = response.enforces_order
         return [(one.sequence_number, one.error_code) for one in response.records]
 
 
@@ -154,6 +189,8 @@ class LibraryProducer(Producer):
 
     async def put(self, batch):
         batch.update(dict.fromkeys(batch, next(iter(batch.values()))))
+        # Each run of the command is a producer of its own.
+        self.history.add("submitted", producer=next(iter(batch)), ids=list(batch))
         await self.attempt(batch)
 
     async def send(self, batch):

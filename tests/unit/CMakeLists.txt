@@ -20,7 +20,7 @@ trireme_unit_test(front_end_test
   storage/backup/backup_index_test server/aws/* server/dynamodb/*
   server/endpoint/* server/grpc/* server/http/* server/intake/* server/kinesis/*
   server/operations/*
-  LIBRARIES trireme_http_clients trireme_cli)
+  LIBRARIES trireme_http_clients trireme_cli trireme_free_ports)
 trireme_unit_test(storage_test storage/*
   LIBRARIES trireme_backup trireme_fault_disk trireme_processes trireme_text)
 trireme_unit_test(replication_test replication/*

@@ -313,8 +313,7 @@ class FunctionWorker {
   }
 
   void OnError(absl::string_view shard, const absl::Status& status) {
-    if (client::Reason(status) == client::kRecordsSkipped)
-      return Log(shard, client::kRecordsSkippedText);
+    if (IsWarning(status)) return Log(shard, std::string(status.message()));
     // The batches' own errors only repeat what the function has logged.
     const bool is_paused = absl::IsUnavailable(status) &&
                            client::FailedCall(status).empty() && !shard.empty();
@@ -345,6 +344,8 @@ class FunctionWorker {
                        {"ProcessedRecords", totals.records},
                        {"FilteredRecords", totals.filtered},
                        {"DiscardedRecords", totals.all_discarded()},
+                       {"Skips", metrics.skips},
+                       {"ResentRecords", metrics.resent_records},
                        {"Invocations", totals.invocations},
                        {"FailedInvocations", totals.all_errors()},
                        {"ProcessStarts", pool_.counts().starts},

@@ -63,6 +63,8 @@ class BatchLane {
   // Nothing is left to be done.
   bool idle() const;
   // A tumbling window was begun: what is finished may not be checkpointed yet.
+  // A batch is in a call, or waits for its retry.
+  bool has_batch() const { return batch_done_ < batch_.size() || final_due_; }
   bool in_window() const { return window_.has_value() && window_->touched(); }
   // The start of that window.
   std::optional<absl::Time> window_start() const {

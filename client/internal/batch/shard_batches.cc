@@ -201,6 +201,7 @@ bool ShardBatches::Work(size_t lane) {
     work = lanes_[lane]->Next(now);
     if (std::holds_alternative<std::monostate>(work)) return false;
     ++under_way_;
+    checkpointer_.load()->SetWorking(true);
   }
   if (const Batch* const batch = std::get_if<Batch>(&work)) {
     Call(lane, *batch);
@@ -236,6 +237,10 @@ void ShardBatches::Discard(size_t lane, const DiscardedBatch& batch) {
 void ShardBatches::NoteFinished(const BatchLane::Finished& finished) {
   --under_way_;
   for (const uint64_t number : finished) positions_.Finish(number);
+  Checkpointer& checkpointer = *checkpointer_;
+  if (!finished.empty()) checkpointer.NoteProgress();
+  checkpointer.SetWorking(under_way_ > 0 ||
+                          std::ranges::any_of(lanes_, &BatchLane::has_batch));
   NoteDone();
   NoteChange();
 }

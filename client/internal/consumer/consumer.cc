@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <iostream>
 #include <utility>
 
 #include "absl/random/random.h"
@@ -49,6 +50,8 @@ void Count(const ShardProgress& progress, ConsumerMetrics* metrics) {
   metrics->records += progress.records;
   metrics->bytes += progress.bytes;
   metrics->process_errors += progress.process_errors;
+  metrics->skips += progress.skips;
+  metrics->resent_records += progress.resent_records;
 }
 
 }  // namespace
@@ -152,6 +155,10 @@ absl::Status Consumer::Validate() const {
   if (reading.checkpoint_interval <= absl::ZeroDuration()) {
     return refuse("checkpoint_interval must be greater than zero");
   }
+  if (std::min(reading.stall_warning, reading.stall_timeout) <=
+      absl::ZeroDuration()) {
+    return refuse("stall_warning and stall_timeout must be greater than zero");
+  }
   return absl::OkStatus();
 }
 
@@ -188,6 +195,7 @@ absl::Status Consumer::Serve(const v1::JoinConsumerGroupResponse& joined) {
   Hurry();
   for (;;) {
     if (stop_.cancelled() && EndAll()) break;
+    CheckStalls(lease);
     const v1::HeartbeatRequest request = MakeHeartbeat(joined.worker());
     const absl::Duration sent = LeaseNow();
     const auto response = client_.Heartbeat(request, absl::Now() + interval);
@@ -210,10 +218,18 @@ absl::Status Consumer::Serve(const v1::JoinConsumerGroupResponse& joined) {
   return absl::OkStatus();
 }
 
+// The cluster would otherwise give a released lease straight back.
+void Consumer::CheckStalls(absl::Duration lease) {
+  for (const ShardPtr& shard : Shards()) {
+    shard->CheckStall();
+    if (shard->has_timed_out()) declines_until_ = LeaseNow() + lease;
+  }
+}
+
 v1::HeartbeatRequest Consumer::MakeHeartbeat(const v1::WorkerHandle& worker) {
   v1::HeartbeatRequest request;
   *request.mutable_worker() = worker;
-  request.set_draining(stop_.cancelled());
+  request.set_draining(stop_.cancelled() || LeaseNow() < declines_until_);
   for (const ShardPtr& shard : Shards()) {
     v1::LeaseRef& lease = *request.add_leases();
     lease.set_shard_id(shard->shard_id());
@@ -246,7 +262,7 @@ void Consumer::Apply(const v1::JoinConsumerGroupResponse& joined,
     shard->Renew(held_until);
     if (lease->second->hand_off()) shard->HandOff(hand_off_by);
     // What became of that is not known; by its counter it harms nobody.
-    if (shard->ended()) shard->Release();
+    if (shard->ended() || shard->has_timed_out()) shard->Release();
     told.erase(lease);
   }
   if (stop_.cancelled()) return;
@@ -305,7 +321,12 @@ void Consumer::PauseUntilDue(absl::Duration interval) {
 
 void Consumer::Report(absl::string_view shard_id,
                       const absl::Status& status) const {
-  if (options_.on_error) options_.on_error(shard_id, status);
+  if (options_.on_error) return options_.on_error(shard_id, status);
+  const std::string reason = Reason(status);
+  if (reason != kRecordsSkipped && reason != kProcessorStalled) return;
+  std::cerr << absl::StrCat("trireme: group '", options_.group_name, "', ",
+                            shard_id, " of stream '", options_.stream_name,
+                            "': ", status.message(), "\n");
 }
 
 std::vector<Consumer::ShardPtr> Consumer::Shards() const {

@@ -21,8 +21,7 @@ absl::Status RecordOpener::Add(UserRecord record,
   if (unpack_) return AddUnpacked(record, done, to);
   absl::Status status;
   if (decompress_ || record.position <= done) {
-    // It is left out if all of its user records are done, or if it was put into
-    // the wrong shard, in which case its producer has put them again.
+    // It is left out if all of its user records are done.
     std::vector<UserRecord> members;
     status = AddUnpacked(record, done, &members);
     if (members.empty()) return absl::OkStatus();
@@ -37,14 +36,16 @@ absl::Status RecordOpener::Add(UserRecord record,
 
 absl::Status RecordOpener::AddUnpacked(
     const UserRecord& record, const std::optional<RecordPosition>& done,
-    std::vector<UserRecord>* to) const {
+    std::vector<UserRecord>* to) {
   const auto before = static_cast<ptrdiff_t>(to->size());
   v1::Record stored;
   stored.set_sequence_number(record.position.sequence_number);
   stored.set_partition_key(record.partition_key);
   stored.set_data(record.data);
-  absl::Status status =
-      Unpack(std::move(stored), range_.has_value() ? &*range_ : nullptr, to);
+  uint64_t resent = 0;
+  absl::Status status = Unpack(
+      std::move(stored), range_.has_value() ? &*range_ : nullptr, to, &resent);
+  if (unpack_ && record.position > done) resent_records_ += resent;
   // Given as it is: somebody who knows better may read it.
   if (!status.ok()) to->push_back(record);
   for (auto added = to->begin() + before; added != to->end(); ++added) {

@@ -1,7 +1,7 @@
 // RecordOpener turns the stored records of a shard into the records that its
 // processor gets: unpacked or whole, and without those that are done already.
 //
-// Owned by a ShardConsumer. Add is for its thread; Stored is for any thread.
+// Owned by a ShardConsumer. Add is for its thread; the others are for any.
 #ifndef TRIREME_CLIENT_INTERNAL_CONSUMER_RECORD_OPENER_H_
 #define TRIREME_CLIENT_INTERNAL_CONSUMER_RECORD_OPENER_H_
 
@@ -26,6 +26,9 @@ class RecordOpener {
   absl::Status Add(UserRecord record, const std::optional<RecordPosition>& done,
                    std::vector<UserRecord>* to);
 
+  // The user records that Add has left out, because they were put again.
+  uint64_t resent_records() const { return resent_records_; }
+
   // The position of an appended record, as a checkpoint must store it.
   RecordPosition Stored(RecordPosition position) const;
   // The reverse, for a checkpoint that the processor is shown.
@@ -35,7 +38,7 @@ class RecordOpener {
  private:
   absl::Status AddUnpacked(const UserRecord& record,
                            const std::optional<RecordPosition>& done,
-                           std::vector<UserRecord>* to) const;
+                           std::vector<UserRecord>* to);
 
   // Set at construction.
   const bool unpack_;
@@ -44,6 +47,7 @@ class RecordOpener {
 
   // A record that may hold several user records was appended whole.
   std::atomic<bool> gave_container_ = false;
+  std::atomic<uint64_t> resent_records_ = 0;
 };
 
 }  // namespace trireme::client

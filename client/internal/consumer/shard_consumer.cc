@@ -165,12 +165,14 @@ void ShardConsumer::OnCheckpoint(const RecordPosition& position,
 void ShardConsumer::NoteCheckpoint(const RecordPosition& position) {
   if (!checkpointed_.has_value() || *checkpointed_ < position) {
     checkpointed_ = position;
+    RestartStall();
   }
 }
 
 ShardProgress ShardConsumer::progress() const {
   absl::MutexLock lock(&mu_);
   ShardProgress progress = progress_;
+  progress.resent_records = opener_.resent_records();
   if (in_hand_since_.has_value()) {
     const absl::Duration age = absl::Now() - *in_hand_since_;
     progress.behind_latest = progress.behind_latest == absl::InfiniteDuration()
@@ -280,6 +282,10 @@ std::unique_ptr<RecordSource> ShardConsumer::MakeSource(
   const ReadingOptions& reading = context_->reading;
   const ShardStart start{lease_.stream_name, lease_.shard_id, from,
                          [this](const absl::Status& status) {
+                           if (Reason(status) == kRecordsSkipped) {
+                             absl::MutexLock lock(&mu_);
+                             ++progress_.skips;
+                           }
                            context_->on_error(lease_.shard_id, status);
                          },
                          reading.consumer_arn};
@@ -363,8 +369,10 @@ bool ShardConsumer::Process(RecordBatch& batch) {
       given_ = accepted_ = batch.records.back().position;
       in_hand_since_ = batch.records.front().approximate_arrival_timestamp;
     }
+    SetInCall(true);
     const absl::Status status = processor_->ProcessByMove(batch, *this);
     if (status.ok()) {
+      SetInCall(false);
       backoff_.Reset();
       OnProcessed(batch, records, bytes);
       return true;
@@ -415,8 +423,10 @@ bool ShardConsumer::Pause(absl::Duration pause) {
 bool ShardConsumer::EndShard() {
   while (AwaitHeld()) {
     absl::Status status;
+    SetInCall(true);
     if (!end_processed_) status = processor_->OnShardEnd(*this);
     end_processed_ = status.ok();
+    SetInCall(!end_processed_);
     if (status.ok()) {
       v1::ShardCheckpoint checkpoint = MakeCheckpoint();
       checkpoint.mutable_checkpoint()->set_kind(v1::ShardPosition::SHARD_END);

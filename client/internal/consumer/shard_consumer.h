@@ -58,6 +58,14 @@ struct ReadingOptions {
   bool decompress = false;
   // With kPush: subscribe as this registered consumer (enhanced fan-out).
   std::string consumer_arn;
+  // A processor is stalled while Process or OnShardEnd does not return OK, and
+  // the checkpoint does not advance. After this long, on_error gets
+  // kProcessorStalled (error.h), and again whenever the time has doubled.
+  absl::Duration stall_warning = absl::Minutes(1);
+  // After this long, the lease is released. The worker then hands its other
+  // shards over too, if there are other workers, and takes no new ones until a
+  // lease duration after the processor has returned.
+  absl::Duration stall_timeout = absl::InfiniteDuration();
 };
 
 struct ShardProgress {
@@ -69,6 +77,10 @@ struct ShardProgress {
   // record of those in hand is.
   absl::Duration behind_latest = absl::InfiniteDuration();
   std::optional<RecordPosition> processed;  // The last record that is.
+  uint64_t skips = 0;                       // Reports of kRecordsSkipped.
+  // User records that were left out, because their producer has put them again
+  // into the right shard.
+  uint64_t resent_records = 0;
 };
 
 // What all shards of a worker have in common; outlives them.
@@ -107,6 +119,9 @@ class ShardConsumer : private Checkpointer {
   // It is another's. True once, if it is lost before it has ended.
   bool Lose();
   bool ended() const;  // Its thread does nothing more.
+  // Reports a stalled processor, and stops it at the timeout.
+  void CheckStall();
+  bool has_timed_out() const;  // The consumer is to release its lease.
 
   // What is to be checkpointed, unless that is done; of CheckpointMode
   // kAutomatic.
@@ -142,6 +157,8 @@ class ShardConsumer : private Checkpointer {
   bool is_ending() const override;
   bool CheckpointLater(const RecordPosition& position) override;
   bool HasDeliveredUntil(absl::Time time) override;
+  void SetWorking(bool is_working) override;
+  void NoteProgress() override;
 
   void Run();
   void Finish();
@@ -152,6 +169,9 @@ class ShardConsumer : private Checkpointer {
   absl::StatusOr<v1::StartingPosition> FindStart();
   void Take(RecordPage page);
   bool Process(RecordBatch& batch);
+  void SetInCall(bool is_in_call);
+  void UpdateBusy() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void RestartStall() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnProcessed(const RecordBatch& batch, size_t records, uint64_t bytes);
   bool AwaitHeld();
   bool was_lost() const;
@@ -207,6 +227,12 @@ class ShardConsumer : private Checkpointer {
   // When the first record arrived of those that are being processed.
   std::optional<absl::Time> in_hand_since_ ABSL_GUARDED_BY(mu_);
   ShardProgress progress_ ABSL_GUARDED_BY(mu_);
+  bool is_in_call_ ABSL_GUARDED_BY(mu_) = false;  // Or to be called again.
+  bool is_working_ ABSL_GUARDED_BY(mu_) = false;
+  // Since when the processor has had work and has made no progress.
+  std::optional<absl::Duration> busy_since_ ABSL_GUARDED_BY(mu_);
+  absl::Duration stall_reported_ ABSL_GUARDED_BY(mu_);  // Its length then.
+  bool has_timed_out_ ABSL_GUARDED_BY(mu_) = false;
 
   // Owned by the caller of TakeLoad.
   absl::Duration load_at_;

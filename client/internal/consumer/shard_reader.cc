@@ -20,6 +20,8 @@ absl::StatusOr<v1::GetRecordsResponse> ShardReader::Next(int limit) {
   if (!page->records().empty()) {
     position_ =
         AfterSequenceNumber(page->records().rbegin()->sequence_number());
+  } else if (!page->continuation_sequence_number().empty()) {
+    position_ = AfterSequenceNumber(page->continuation_sequence_number());
   }
   iterator_ = page->next_shard_iterator();
   at_end_ = iterator_.empty();

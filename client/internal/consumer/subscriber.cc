@@ -34,10 +34,10 @@ class Subscription {
  public:
   Subscription(const Endpoint& endpoint,
                const v1::SubscribeToShardRequest& request, Cancellation& stop)
-      : hook_(stop, [this] { context_.TryCancel(); }) {
+      : records_(endpoint.subscriptions.Take(endpoint)),
+        hook_(stop, [this] { context_.TryCancel(); }) {
     endpoint.Identify(&context_);
-    call_ = endpoint.records->PrepareAsyncSubscribeToShard(&context_, request,
-                                                           &queue_);
+    call_ = records_->PrepareAsyncSubscribeToShard(&context_, request, &queue_);
     call_->StartCall(this);
   }
   ~Subscription() {
@@ -81,6 +81,7 @@ class Subscription {
     return ok;
   }
 
+  const std::shared_ptr<v1::Records::Stub> records_;
   grpc::ClientContext context_;
   grpc::CompletionQueue queue_;
   Cancellation::Hook hook_;

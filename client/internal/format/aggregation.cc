@@ -85,6 +85,16 @@ bool IsSound(const v1::AggregatedRecord& message) {
   return bytes.has_value() && *bytes <= kAggregateKeyBytesMax;
 }
 
+// Other libraries use the key of the first member, which may be the same.
+bool IsAggregatedByShard(const v1::Record& record,
+                         const v1::AggregatedRecord& message) {
+  return record.partition_key() == kAggregatePartitionKey &&
+         !message.records().empty() &&
+         message.partition_key_table(
+             static_cast<int>(message.records(0).partition_key_index())) !=
+             kAggregatePartitionKey;
+}
+
 absl::Time TimeOf(const v1::Record& record) {
   const auto& time = record.approximate_arrival_timestamp();
   return absl::FromUnixSeconds(time.seconds()) +
@@ -220,14 +230,15 @@ UserRecord AsItIs(const v1::Record& record) {
   return plain;
 }
 
-void Deaggregate(const v1::Record& record, const HashKeyRange* range,
-                 std::vector<UserRecord>* to) {
+uint64_t Deaggregate(const v1::Record& record, const HashKeyRange* range,
+                     std::vector<UserRecord>* to) {
   std::optional<v1::AggregatedRecord> message = Parse(record.data());
   if (!message.has_value() || !IsSound(*message)) {
     to->push_back(AsItIs(record));
-    return;
+    return 0;
   }
-  const size_t before = to->size();
+  if (!IsAggregatedByShard(record, *message)) range = nullptr;
+  uint64_t resent = 0;
   uint64_t next = 0;
   for (auto& member : *message->mutable_records()) {
     UserRecord user;
@@ -242,13 +253,15 @@ void Deaggregate(const v1::Record& record, const HashKeyRange* range,
     if (range != nullptr) {
       const auto key = HashKeyOf(user.partition_key, user.explicit_hash_key);
       if (key.has_value() && !range->Contains(*key)) {
-        return to->resize(before);
+        ++resent;
+        continue;
       }
     }
     user.approximate_arrival_timestamp = TimeOf(record);
     user.data = std::move(*member.mutable_data());
     to->push_back(std::move(user));
   }
+  return resent;
 }
 
 }  // namespace trireme::client

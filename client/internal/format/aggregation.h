@@ -104,12 +104,15 @@ bool MayBeAggregated(absl::string_view data);
 
 // Appends the user records in `record`, or the record as it is when it is no
 // aggregate: the magic is not there, the MD5 is wrong, the message is malformed
-// or a key's index is outside its table. An aggregate of which any member's
-// hash key is outside `range` (null: any) is left out as a whole, as Kinesis's
-// own readers do: it was written after a reshard that its producer did not know
-// of, who puts all of its members again.
-void Deaggregate(const v1::Record& record, const HashKeyRange* range,
-                 std::vector<UserRecord>* to);
+// or a key's index is outside its table.
+//
+// The KPL and Producer aggregate by shard and use kAggregatePartitionKey. If
+// such an aggregate meets a reshard, they put the members again whose hash keys
+// are outside `range` (null: any). Those are left out, and their number is
+// returned. Other libraries mix shards and resend nothing
+// (docs/internals/decisions/0011).
+uint64_t Deaggregate(const v1::Record& record, const HashKeyRange* range,
+                     std::vector<UserRecord>* to);
 
 }  // namespace trireme::client
 

@@ -11,10 +11,16 @@ namespace trireme::client {
 
 absl::Status Unpack(v1::Record record, const HashKeyRange* range,
                     std::vector<UserRecord>* to) {
+  uint64_t resent = 0;
+  return Unpack(std::move(record), range, to, &resent);
+}
+
+absl::Status Unpack(v1::Record record, const HashKeyRange* range,
+                    std::vector<UserRecord>* to, uint64_t* resent) {
   CLIENT_ASSIGN_OR_RETURN(std::string data,
                           Decompress(std::move(*record.mutable_data())));
   record.set_data(std::move(data));
-  Deaggregate(record, range, to);
+  *resent += Deaggregate(record, range, to);
   return absl::OkStatus();
 }
 

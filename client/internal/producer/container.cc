@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
 #include "client/internal/producer/producer_shared.h"
@@ -84,6 +85,7 @@ void Container::FillEntry(Compressor* compressor,
     entry->set_data(record_.data);
   }
   entry->set_number(number);
+  entry->set_shard_id(shard_id());
   if (compressor == nullptr) return;
   if (auto compressed = compressor->Compress(entry->data());
       compressed.has_value()) {
@@ -150,6 +152,18 @@ bool Container::GiveUpUnknown(absl::Time now, Outcomes& outcomes) {
   return false;
 }
 
+void Container::DropTold(Outcomes& outcomes) {
+  if (std::ranges::none_of(members_, &Member::is_told)) return;
+  for (UserPut& put : TakePuts()) {
+    if (put.member.is_told) {
+      outcomes.Release(put.member);
+    } else {
+      PutBack(std::move(put));
+    }
+  }
+  Seal();
+}
+
 void Container::PutBack(UserPut put) {
   if (is_aggregate()) {
     aggregate_->Add(std::move(put.record));
@@ -179,10 +193,22 @@ std::vector<Container> Container::Halve(Container container) {
   return halves;
 }
 
-bool Container::BelongsAsBefore(const ShardMap& shards) const {
+bool Container::IsForClosedShard(const ShardMap& shards) const {
+  if (shard_id().empty() || stream_id() != shards.stream_id()) return false;
+  const std::optional<HashKey> key =
+      is_aggregate()
+          ? aggregate_->FirstHashKey()
+          : HashKeyOf(record_.partition_key, record_.explicit_hash_key);
   const ShardMap::Shard* const shard =
-      shards.ShardOf(aggregate_->FirstHashKey());
-  return shard != nullptr && shard->id == shard_id();
+      key.has_value() ? shards.ShardOf(*key) : nullptr;
+  return shard == nullptr || shard->id != shard_id();
+}
+
+size_t Container::Chain() const {
+  if (!shard_id().empty()) return absl::HashOf(shard_id());
+  return absl::HashOf(record_.explicit_hash_key.empty()
+                          ? record_.partition_key
+                          : record_.explicit_hash_key);
 }
 
 std::vector<UserPut> Container::TakePuts() {

@@ -103,13 +103,17 @@ class Container {
   // then it is finished.
   bool GiveUpExpired(absl::Time now, const absl::Status& why,
                      Outcomes& outcomes);
+  // Removes the members that were told to have expired. Others must be left.
+  void DropTold(Outcomes& outcomes);
   // Leaves it empty.
   std::vector<UserPut> TakePuts();
   // An aggregate's members in two aggregates, which are `alone`; the first one
   // has its number.
   static std::vector<Container> Halve(Container container);
-  // For an aggregate: an open shard of that id has its first member's hash key.
-  bool BelongsAsBefore(const ShardMap& shards) const;
+  // It was made for a shard of this stream that is closed now.
+  bool IsForClosedShard(const ShardMap& shards) const;
+  // It is the same for containers that must be stored in order.
+  size_t Chain() const;
 
   // In exactly-once delivery; it is the container's in all attempts. 0: none.
   uint64_t number = 0;
@@ -121,6 +125,7 @@ class Container {
   bool may_be_written = false;
   // Where it was written; it is not known yet which members belong there.
   std::unique_ptr<PutOutcome> misplaced;
+  bool met_wrong_shard = false;  // It was rejected, and waits for a new map.
   absl::Time seal_at = absl::InfiniteFuture();  // While others may join it.
 
  private:

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/hash/hash.h"
 #include "absl/random/random.h"
 #include "absl/strings/escaping.h"
@@ -28,6 +29,7 @@ constexpr uint64_t kAggregateBytesMin = 64;
 constexpr int kLanesMax = 1'000;
 constexpr int kRequestsInFlightMax = 10'000;
 constexpr absl::Duration kWatchInterval = absl::Seconds(1);
+constexpr absl::Duration kProbeTimeout = absl::Seconds(2);
 // How long Put waits for a moment at which no record is under way, unless
 // shards have changed, and how much later again.
 constexpr absl::Duration kQuietWait = absl::Seconds(1);
@@ -223,10 +225,24 @@ void Producer::Abort() {
 
 void Producer::Watch() {
   while (stop_watch_.WaitFor(kWatchInterval)) {
-    for (ProducerLane* const lane : AllLanes()) lane->Watch(absl::Now());
+    LeaveSilentNodes();
     if (shared_.budget.count() > 0) {
       client_.topology().LearnLeaders(absl::Now(), absl::InfiniteFuture());
     }
+  }
+}
+
+// A node that waits for a leader or for disk space still answers a probe.
+void Producer::LeaveSilentNodes() {
+  const absl::Time now = absl::Now();
+  absl::flat_hash_set<const Endpoint*> slow;
+  for (ProducerLane* const lane : AllLanes()) slow.insert(lane->Watch(now));
+  slow.erase(nullptr);
+  for (const Endpoint* const endpoint : slow) {
+    if (!client_.endpoints().HasOtherThan(*endpoint) ||
+        endpoint->Responds(kProbeTimeout))
+      continue;
+    for (ProducerLane* const lane : AllLanes()) lane->Leave(*endpoint, now);
   }
 }
 
@@ -346,9 +362,11 @@ absl::Time Producer::QuietUntil(absl::Time now) {
   const bool changed = shared_.shards_changed;
   absl::MutexLock lock(&mu_);
   if (now >= quiet_at_ || (changed && !change_seen_)) {
-    // After a reshard it is worth what is under way, which goes on meanwhile.
+    // After a reshard, every new aggregate would be rejected.
     const absl::Duration wait =
-        changed ? shared_.options.delivery_timeout : kQuietWait;
+        changed && shared_.options.aggregation.has_value()
+            ? shared_.options.delivery_timeout
+            : kQuietWait;
     quiet_until_ = now + wait;
     quiet_at_ = quiet_until_ + kQuietPeriod;
     change_seen_ = changed;
@@ -388,9 +406,11 @@ bool Producer::LearnShards(absl::Time deadline) {
   // What lanes find from here on, they find with these shards.
   const bool changed = shared_.shards_changed.exchange(false);
   const absl::Time now = absl::Now();
-  std::shared_ptr<const ShardMap> shards = client_.topology().ShardsOf(
-      shared_.options.stream_name, now,
-      std::min(deadline, now + shared_.options.delivery_timeout));
+  const std::string& stream = shared_.options.stream_name;
+  deadline = std::min(deadline, now + shared_.options.delivery_timeout);
+  if (changed) client_.topology().LearnShards(stream, now, deadline);
+  std::shared_ptr<const ShardMap> shards =
+      client_.topology().ShardsOf(stream, now, deadline);
   absl::MutexLock lock(&mu_);
   learning_ = false;
   if (changed) change_seen_ = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
 
@@ -11,6 +12,8 @@ namespace {
 
 // Between two looks for expired records, each of which goes through all.
 constexpr absl::Duration kSweepPauseMin = absl::Milliseconds(20);
+
+constexpr absl::Duration kSlowAnswer = absl::Milliseconds(500);
 
 // Records that take so much are worth a request of their own.
 constexpr uint64_t kGatheredBytes = 64 << 10;
@@ -130,16 +133,30 @@ void ProducerLane::Abort() {
   if (context_ != nullptr) context_->TryCancel();
 }
 
-void ProducerLane::Watch(absl::Time now) {
+const Endpoint* ProducerLane::Watch(absl::Time now) {
+  const Endpoint* slow = nullptr;
   {
     absl::MutexLock lock(&mu_);
     const absl::Time waits_since =
         sent_.empty() ? half_closed_at_ : sent_.front().sent_at;
     if (context_ != nullptr && now - waits_since > options_.answer_timeout) {
+      client_.endpoints().Leave(*endpoint_);
       context_->TryCancel();
+    } else if (context_ != nullptr &&
+               now - std::max(waits_since, answered_at_) > kSlowAnswer) {
+      slow = endpoint_;
     }
   }
   SettleExpired(absl::OkStatus());
+  return slow;
+}
+
+void ProducerLane::Leave(const Endpoint& endpoint, absl::Time since) {
+  absl::MutexLock lock(&mu_);
+  if (context_ == nullptr || endpoint_ != &endpoint || answered_at_ > since)
+    return;
+  client_.endpoints().Leave(endpoint);
+  context_->TryCancel();
 }
 
 // --- the lane's thread ---
@@ -203,7 +220,9 @@ void ProducerLane::RunCall(const Endpoint& endpoint) {
     absl::MutexLock lock(&mu_);
     if (aborted_) return;
     context_ = &context;
+    endpoint_ = &endpoint;
     broken_ = false;
+    enforces_order_ = false;
     batched_records_max_ = 0;
     half_closed_at_ = absl::InfiniteFuture();
     gathering_ = Gathering();
@@ -321,6 +340,7 @@ bool ProducerLane::TakeRequest(v1::PutRecordsRequest& request) {
   CountSending(sent);
   TellSending(sent);
   absl::MutexLock lock(&mu_);
+  if (shared_.is_ordered()) NamePredecessors(sent, request);
   // Known as sent before it is, so that an answer always finds it.
   sent_.push_back(std::move(sent));
   return true;
@@ -340,6 +360,8 @@ void ProducerLane::GatherRequest(Sent& sent) {
 }
 
 void ProducerLane::Gather(Strand& strand, Sent& sent) {
+  if (strand.WaitsForAnswer()) return;
+  strand.BeginRequest();
   if (!sent.is_batched) strand.Unpack();
   while (const Container* const next = strand.next_container()) {
     if (!HasRoom(sent, *next)) return;
@@ -418,6 +440,8 @@ void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
     producer.set_producer_id(options_.identity->id);
     producer.set_epoch(options_.identity->epoch);
     producer.set_oldest_number(shared_.numbers.oldest());
+    producer.set_reject_reused_numbers(
+        options_.identity->reject_reused_numbers);
   }
   Compressor* const compressor =
       compressor_.has_value() ? &*compressor_ : nullptr;
@@ -427,6 +451,24 @@ void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
   // Another one of its name may have other ranges: aggregates are not for it.
   request.set_stream_id(sent.containers.front().stream_id());
   sent.records.Fill(sent.containers, sent.is_batched, compressor, request);
+}
+
+void ProducerLane::NamePredecessors(const Sent& sent,
+                                    v1::PutRecordsRequest& request) {
+  const uint64_t oldest = request.producer().oldest_number();
+  int entry = 0;
+  for (const uint32_t position : sent.records.singles()) {
+    const Container& one = sent.containers[position];
+    request.mutable_records(entry++)->set_after_number(
+        sent.strands[position]->Follow(one.Chain(), one.number, one.number,
+                                       oldest));
+  }
+  for (const auto& [shard, index] : sent.records.batch_of()) {
+    v1::RecordBatch& batch = *request.mutable_batches(index);
+    batch.set_after_number(strands_.at(shard->group)
+                               .Follow(absl::HashOf(shard), batch.numbers(0),
+                                       *batch.numbers().rbegin(), oldest));
+  }
 }
 
 void ProducerLane::CountSending(Sent& sent) const {

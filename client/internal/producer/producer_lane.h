@@ -67,8 +67,12 @@ class ProducerLane {
 
   // To be called now and then: breaks the call when its oldest request, or its
   // end, has waited too long for an answer; gives up what has expired, though
-  // the lane's thread may be held up.
-  void Watch(absl::Time now);
+  // the lane's thread may be held up. Returns the call's endpoint if that is
+  // slow to answer, and else null.
+  const Endpoint* Watch(absl::Time now);
+  // Breaks the call if it goes to `endpoint` and has had no answer since
+  // `since`. The next call goes to another node.
+  void Leave(const Endpoint& endpoint, absl::Time since);
 
  private:
   // A request. Once it is gathered it has containers or packs, not both.
@@ -110,6 +114,8 @@ class ProducerLane {
     return client_.endpoints().LeaderOf(home_);
   }
   void FillRequest(Sent& sent, v1::PutRecordsRequest& request);
+  void NamePredecessors(const Sent& sent, v1::PutRecordsRequest& request)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void CountSending(Sent& sent) const;
   void TellSending(const Sent& sent) const;
   void GatherRequest(Sent& sent) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -170,7 +176,12 @@ class ProducerLane {
   }
   bool MayHaveMoreUnderWay() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return std::ssize(sent_) < options_.requests_in_flight_max &&
-           !WaitsForAnswer();
+           !WaitsForAnswer() && (sent_.empty() || MayPipeline());
+  }
+  // Without the shards' help, only one request at a time keeps the order.
+  bool MayPipeline() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return !shared_.is_ordered() ||
+           (enforces_order_ && !shared_.shards_changed);
   }
   // As Gathering says of what is under way.
   bool WaitsForAnswer() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -206,7 +217,10 @@ class ProducerLane {
   Slack slack_ ABSL_GUARDED_BY(mu_);
   bool is_answered_ ABSL_GUARDED_BY(mu_) = false;  // Since the last pause.
   // These are about the call that is open:
+  const Endpoint* endpoint_ ABSL_GUARDED_BY(mu_) = nullptr;
   bool broken_ ABSL_GUARDED_BY(mu_) = false;
+  bool enforces_order_ ABSL_GUARDED_BY(mu_) = false;  // As its answers say.
+  absl::Time answered_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
   // What the server takes in batches in one request; 0: none, or not known yet.
   size_t batched_records_max_ ABSL_GUARDED_BY(mu_) = 0;
   Gathering gathering_ ABSL_GUARDED_BY(mu_);

@@ -170,6 +170,10 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
     const absl::Time now = absl::Now();
     const absl::Duration took = now - sent.sent_at;
     outcomes.AddRequestTime(took);
+    answered_at_ = now;
+    enforces_order_ = answer.enforces_order();
+    if (shared_.is_ordered() && sent.records.WereRerouted(answer))
+      shared_.shards_changed = true;
     if (!RequestRecords::AreBatchesWritten(answer)) sent.Unpack(/*attempts=*/1);
     outcomes.Reserve(sent.containers.size());
     const auto settle = [&](uint32_t at, const v1::PutRecordsResult& result)
@@ -180,6 +184,7 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
                                         result, outcomes);
                             };
     if (sent.packs.empty()) sent.records.ForEach(answer, settle);
+    for (Strand* const strand : sent.pack_strands) strand->OnProgress(now);
     OnAnswered(sent);
     gathering_.OnAnswer(now, took, sent.count, Sendable().records);
     is_answered_ = true;
@@ -221,23 +226,39 @@ void ProducerLane::SettleOne(Strand& strand, Container& container,
                              const v1::PutRecordsResult& result,
                              Outcomes& outcomes) {
   if (result.error_code().empty()) {
+    strand.OnProgress(answered_at_);
     OnWritten(strand, container,
-              {result.shard_id(), result.sequence_number(), result.duplicate()},
+              {.shard_id = result.shard_id(),
+               .sequence_number = result.sequence_number(),
+               .duplicate = result.duplicate(),
+               .content_differs = result.content_differs()},
               outcomes);
     return;
   }
+  if (result.error_code() == "WrongShardException") {
+    container.met_wrong_shard = true;
+    container.DropTold(outcomes);
+    // It is no duplicate, and no earlier attempt can reach its closed shard.
+    container.may_be_written &= !shared_.is_numbered();
+  }
+  const bool is_out_of_order =
+      result.error_code() == "OutOfOrderProducerNumberException";
   if (result.error_code() == "ProvisionedThroughputExceededException" ||
+      is_out_of_order || result.error_code() == "WrongShardException" ||
       result.error_code() == "LimitExceededException") {
     const absl::Status error =
         MakeError(absl::StatusCode::kResourceExhausted, result.error_code(),
                   kPutStreamCall, result.error_message());
-    container.KeepError(error);
+    // If it expires, the cause is what holds up the records before it.
+    if (!is_out_of_order) container.KeepError(error);
     outcomes.AddError(error);
     Repeat(strand, std::move(container));
     return;
   }
   if (result.error_code() == "ProducerFencedException" ||
-      result.error_code() == "StaleProducerNumberException") {
+      result.error_code() == "StaleProducerNumberException" ||
+      result.error_code() == kReusedNumber) {
+    container.may_be_written &= result.error_code() != kReusedNumber;
     const absl::Status error =
         MakeError(absl::StatusCode::kFailedPrecondition, result.error_code(),
                   kPutStreamCall, result.error_message());

@@ -28,6 +28,7 @@ struct ProducerShared {
   bool is_numbered() const {
     return options.delivery == Delivery::kExactlyOnce;
   }
+  bool is_ordered() const { return is_numbered() && options.ordered; }
 
   const ProducerOptions options;
   ByteBudget budget;

@@ -52,6 +52,7 @@ std::deque<Container> Regroup(Container container, const ShardMap& shards,
   for (Container& part : parts) {
     part.attempts = container.attempts;
     part.last_error = container.last_error;
+    part.may_be_written = container.may_be_written;
   }
   parts.front().number = container.number;
   return parts;

@@ -14,8 +14,8 @@
 
 namespace trireme::client {
 
-// What to send in the place of one that was not written. The first part has its
-// number, the others have none.
+// What to send in the place of one that was not written, or that may be written
+// twice. The first part has its number, the others have none.
 std::deque<Container> Regroup(Container container, const ShardMap& shards,
                               const AggregationOptions& limits);
 

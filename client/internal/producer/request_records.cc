@@ -81,6 +81,22 @@ bool RequestRecords::AreBatchesWritten(const v1::PutRecordsResponse& answer) {
                       });
 }
 
+bool RequestRecords::WereRerouted(const v1::PutRecordsResponse& answer) const {
+  return std::any_of(batch_of_.begin(), batch_of_.end(), [&](const auto& one) {
+    const auto is_elsewhere = [&](const auto& result) {
+      return !result.shard_id().empty() && result.shard_id() != one.first->id;
+    };
+    const v1::RecordBatchResult& batch = answer.batches(one.second);
+    // A duplicate may be in a parent.
+    const auto is_new_elsewhere = [&](const v1::PutRecordsResult& result) {
+      return !result.duplicate() && is_elsewhere(result);
+    };
+    return is_elsewhere(batch) ||
+           std::any_of(batch.records().begin(), batch.records().end(),
+                       is_new_elsewhere);
+  });
+}
+
 bool RequestRecords::AreAnsweredBy(const v1::PutRecordsResponse& answer) const {
   if (!AreOutcomes(answer.records(), singles_.size()) ||
       static_cast<size_t>(answer.batches_size()) != batches_.size()) {

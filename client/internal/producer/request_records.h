@@ -31,10 +31,17 @@ class RequestRecords {
   // One for each shard that it has batched records of.
   size_t batch_count() const { return batches_.size(); }
 
+  // The positions of the containers that have an entry, in the entries' order.
+  const std::vector<uint32_t>& singles() const { return singles_; }
+  // The index of each shard's batch.
+  const auto& batch_of() const { return batch_of_; }
+
   // The answer says what became of each.
   bool AreAnsweredBy(const v1::PutRecordsResponse& answer) const;
   // It says of each batch that all of it was written just now.
   static bool AreBatchesWritten(const v1::PutRecordsResponse& answer);
+  // A batch was written to another shard than the one that it names.
+  bool WereRerouted(const v1::PutRecordsResponse& answer) const;
   // Calls settle(container's position, what became of it) for each, those of a
   // shard in their order.
   template <typename Settle>

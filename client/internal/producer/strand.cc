@@ -58,7 +58,7 @@ void Strand::OrderBacklog(Pack::Size request) {
 }
 
 void Strand::AddTo(Backlog& backlog) const {
-  if (!MaySend()) return;
+  if (!MaySend() || WaitsForAnswer()) return;
   const Member& oldest = queue_.empty()
                              ? packs_.front().records().front().member
                              : queue_.front().members().front();
@@ -86,9 +86,38 @@ void Strand::MoveTo(std::vector<Pack>& sent) {
   unanswered_ += size.records;
 }
 
+uint64_t Strand::Follow(size_t chain, uint64_t first, uint64_t last,
+                        uint64_t oldest) {
+  // With random keys, each record begins a chain.
+  if (last_sent_.size() > 2 * NumberWindow::kSize) {
+    absl::erase_if(last_sent_,
+                   [oldest](const auto& one) { return one.second < oldest; });
+  }
+  const uint64_t previous = std::exchange(last_sent_[chain], last);
+  if (previous >= oldest) return previous;
+  // The shard then waits until it has that record, or can no longer take it.
+  return abandoned_ >= oldest && abandoned_ < first ? abandoned_ : 0;
+}
+
+void Strand::OnProgress(absl::Time now) {
+  progressed_at_ = now;
+  backoff_.Reset();
+}
+
 void Strand::OnAnswered(size_t records) {
   unanswered_ -= records;
-  if (failed_.empty()) backoff_.Reset();
+  if (!failed_.empty()) return;
+  backoff_.Reset();
+  has_failed_ = false;
+  cause_ = absl::OkStatus();
+}
+
+void Strand::Repeat(Container container) {
+  has_failed_ = true;
+  if (shared_.is_ordered() && !container.may_be_written &&
+      !container.last_error.ok())
+    cause_ = container.last_error;
+  failed_.push_back(std::move(container));
 }
 
 void Strand::Requeue() {
@@ -118,7 +147,7 @@ bool Strand::Resume(absl::Time now) {
 bool Strand::HasMisplaced() const {
   return MayPlace() &&
          std::any_of(queue_.begin(), queue_.end(), [](const Container& one) {
-           return one.misplaced != nullptr;
+           return one.misplaced != nullptr || one.met_wrong_shard;
          });
 }
 
@@ -129,8 +158,10 @@ void Strand::PlaceAll(const ShardMap* shards, Outcomes& outcomes) {
   if (!is_any_to_be_placed || !MayPlace()) return;
   if (shards != nullptr) {
     std::deque<Container> placed;
+    bool may_regroup = true;
     for (Container& container : queue_) {
-      for (Container& part : Place(std::move(container), *shards, outcomes)) {
+      for (Container& part :
+           Place(std::move(container), *shards, &may_regroup, outcomes)) {
         placed.push_back(std::move(part));
       }
     }
@@ -141,11 +172,13 @@ void Strand::PlaceAll(const ShardMap* shards, Outcomes& outcomes) {
 
 // What of it is to be sent.
 std::deque<Container> Strand::Place(Container container, const ShardMap& shards,
+                                    bool* may_regroup,
                                     Outcomes& outcomes) const {
   const AggregationOptions limits =
       shared_.options.aggregation.value_or(AggregationOptions());
   const bool is_of_another_stream = container.stream_id() != shards.stream_id();
   std::deque<Container> parts;
+  const bool was_rejected = std::exchange(container.met_wrong_shard, false);
   if (container.misplaced != nullptr) {
     const auto range = shards.RangeOf(container.misplaced->shard_id);
     if (is_of_another_stream) {
@@ -158,10 +191,14 @@ std::deque<Container> Strand::Place(Container container, const ShardMap& shards,
     } else {
       parts.push_back(std::move(container));
     }
-  } else if (container.is_aggregate() && !container.may_be_written &&
-             !is_of_another_stream && !container.BelongsAsBefore(shards)) {
+  } else if (!container.IsForClosedShard(shards)) {
+    parts.push_back(std::move(container));
+  } else if (*may_regroup && (was_rejected || !container.may_be_written)) {
     parts = Regroup(std::move(container), shards, limits);
   } else {
+    // It is sent as it is, to learn whether it was written. Later records must
+    // not reach the new shards before that.
+    *may_regroup = !shared_.is_ordered();
     parts.push_back(std::move(container));
   }
   return parts;
@@ -169,6 +206,10 @@ std::deque<Container> Strand::Place(Container container, const ShardMap& shards,
 
 absl::Time Strand::GiveUpExpired(absl::Time now, const absl::Status& why,
                                  Outcomes& outcomes) {
+  const ProducerOptions& options = shared_.options;
+  const absl::Time patient_until = progressed_at_ + options.delivery_timeout;
+  if (options.waits_while_progressing && now < patient_until)
+    return patient_until;
   if (std::any_of(packs_.begin(), packs_.end(),
                   [now](const Pack& pack) { return pack.expires() <= now; })) {
     Unpack();
@@ -177,7 +218,12 @@ absl::Time Strand::GiveUpExpired(absl::Time now, const absl::Status& why,
   for (const Pack& pack : packs_) next = std::min(next, pack.expires());
   const auto give_up = [&](auto& containers) {
     std::erase_if(containers, [&](Container& container) {
-      return !container.GiveUpExpired(now, why, outcomes);
+      if (container.GiveUpExpired(now, why.ok() ? cause_ : why, outcomes))
+        return false;
+      // Older records may outlast one that has a time to live of its own.
+      if (container.may_be_written && !container.members()[0].has_time_to_live)
+        abandoned_ = std::max(abandoned_, container.number);
+      return true;
     });
     for (const Container& container : containers) {
       next = std::min(next, container.expires());

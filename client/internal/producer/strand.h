@@ -12,6 +12,7 @@
 #include <deque>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "client/internal/producer/container.h"
@@ -51,6 +52,11 @@ class Strand {
   bool MaySend() const {
     return next_container() != nullptr || next_pack() != nullptr;
   }
+  // After a failure, one request is in flight until it succeeds: the shard
+  // would reject those behind it.
+  bool WaitsForAnswer() const {
+    return has_failed_ && unanswered_ > 0 && shared_.is_ordered();
+  }
   // Adds what waits, if it may be sent.
   void AddTo(Backlog& backlog) const;
   // What may be sent next is one of these; null: it is not.
@@ -73,11 +79,21 @@ class Strand {
   // Whether the next pack is one that OrderBacklog has made.
   bool has_ordered() const { return ordered_packs_ > 0; }
 
+  // Call it before a request takes records of this strand.
+  void BeginRequest() {
+    if (unanswered_ == 0) last_sent_.clear();
+  }
+  // The after_number of the records `first` to `last` of a chain, which are
+  // sent now; 0: none. `oldest` is the producer's oldest unsettled number.
+  uint64_t Follow(size_t chain, uint64_t first, uint64_t last, uint64_t oldest);
+
+  // Some of its records have been written.
+  void OnProgress(absl::Time now);
   // So many that were sent are answered, or lost; what failed of their request
   // came back by Repeat before.
   void OnAnswered(size_t records = 1);
   // In the order of sending.
-  void Repeat(Container container) { failed_.push_back(std::move(container)); }
+  void Repeat(Container container);
   // What failed is in front of the queue again.
   void Requeue();
 
@@ -110,11 +126,11 @@ class Strand {
   bool MayPlace() const { return unanswered_ == 0 && failed_.empty(); }
   // By PlaceAll, before it is sent.
   bool IsToBePlaced(const Container& container) const {
-    return container.misplaced != nullptr ||
+    return container.misplaced != nullptr || container.met_wrong_shard ||
            (shared_.is_numbered() && container.number == 0);
   }
   std::deque<Container> Place(Container container, const ShardMap& shards,
-                              Outcomes& outcomes) const;
+                              bool* may_regroup, Outcomes& outcomes) const;
 
   ProducerShared& shared_;
   OpenContainers open_;
@@ -127,6 +143,13 @@ class Strand {
   // To be sent again, oldest first. While there are any, nothing new is sent.
   std::vector<Container> failed_;
   size_t unanswered_ = 0;
+  bool has_failed_ = false;  // Since the last request that succeeded.
+  absl::Status cause_;       // Of the newest such failure.
+  // The last number that was sent of each chain, since all were answered.
+  absl::flat_hash_map<size_t, uint64_t> last_sent_;
+  // The highest number that expired while an attempt might still write it.
+  uint64_t abandoned_ = 0;
+  absl::Time progressed_at_ = absl::InfinitePast();
   Backoff backoff_;
   bool pauses_ = false;
   absl::Time resumes_at_ = absl::InfinitePast();

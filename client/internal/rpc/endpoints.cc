@@ -1,7 +1,10 @@
 #include "client/internal/rpc/endpoints.h"
 
+#include <google/protobuf/empty.pb.h>
+#include <google/protobuf/wrappers.pb.h>
 #include <grpcpp/channel.h>
 #include <grpcpp/create_channel.h>
+#include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/support/channel_arguments.h>
 
 #include <algorithm>
@@ -84,7 +87,61 @@ std::string CauseAt(const Endpoint& endpoint) {
   return absl::StrCat(": ", last.size() == 3 ? last[2] : parts.first);
 }
 
+bool IsReady(const Endpoint& endpoint) {
+  return endpoint.channel->GetState(/*try_to_connect=*/false) ==
+         GRPC_CHANNEL_READY;
+}
+
+// Channels with equal arguments would share one connection.
+std::shared_ptr<grpc::Channel> NewConnectionTo(const Endpoint& endpoint) {
+  grpc::ChannelArguments arguments = Arguments();
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  return grpc::CreateCustomChannel(endpoint.address, endpoint.credentials,
+                                   arguments);
+}
+
+// Calls grpc.health.v1.Health/Check, without credentials. Its request is
+// encoded like a StringValue. NOT_FOUND: the server has no such service.
+grpc::Status AskHealth(const std::shared_ptr<grpc::Channel>& channel,
+                       const std::string& service, absl::Time deadline) {
+  using google::protobuf::Empty;
+  using google::protobuf::StringValue;
+  grpc::CompletionQueue queue;
+  grpc::ClientContext context;
+  context.set_deadline(absl::ToChronoTime(deadline));
+  StringValue request;
+  request.set_value(service);
+  const auto call =
+      grpc::TemplatedGenericStub<StringValue, Empty>(channel).PrepareUnaryCall(
+          &context, "/grpc.health.v1.Health/Check", request, &queue);
+  call->StartCall();
+  Empty response;
+  grpc::Status status;
+  call->Finish(&response, &status, &status);
+  void* tag = nullptr;
+  bool ok = false;
+  queue.Next(&tag, &ok);
+  return status;
+}
+
 }  // namespace
+
+std::shared_ptr<v1::Records::Stub> SubscriptionChannels::Take(
+    const Endpoint& endpoint) {
+  absl::MutexLock lock(&mu_);
+  for (const auto& stub : stubs_) {
+    if (stub.use_count() <= kSubscriptionsPerChannel) return stub;
+  }
+  return stubs_.emplace_back(v1::Records::NewStub(
+      stubs_.empty() ? endpoint.channel : NewConnectionTo(endpoint)));
+}
+
+bool Endpoint::Responds(absl::Duration timeout) const {
+  const grpc::StatusCode code =
+      AskHealth(NewConnectionTo(*this), "", absl::Now() + timeout).error_code();
+  // A node that is shutting down refuses new connections, but ends its calls.
+  return code != grpc::StatusCode::DEADLINE_EXCEEDED;
+}
 
 void Endpoint::Identify(grpc::ClientContext* context) const {
   if (fails_fast) context->AddMetadata(kFailFastKey, "1");
@@ -149,6 +206,7 @@ std::unique_ptr<Endpoint> Endpoints::Make(const std::string& address) const {
   endpoint->channels = v1::Channels::NewStub(endpoint->channel);
   endpoint->queues = v1::Queues::NewStub(endpoint->channel);
   endpoint->schemas = v1::Schemas::NewStub(endpoint->channel);
+  endpoint->credentials = credentials_;
   endpoint->tokens = tokens_;
   return endpoint;
 }
@@ -158,45 +216,77 @@ const Endpoint& Endpoints::LeaderOf(std::optional<uint32_t> group) const {
     absl::MutexLock lock(&mu_);
     const auto leader = leaders_.find(*group);
     // An address that leads nowhere from here must not cost a call anything.
-    if (leader != leaders_.end() &&
-        leader->second->channel->GetState(/*try_to_connect=*/false) ==
-            GRPC_CHANNEL_READY) {
+    if (leader != leaders_.end() && IsReady(*leader->second))
       return *leader->second;
-    }
   }
   return current();
 }
 
 void Endpoints::Learn(const v1::GetClusterStatusResponse& status,
                       absl::Time deadline) {
+  Leaders leaders = LeadersIn(status);
+  absl::flat_hash_set<const Endpoint*> all;
+  absl::flat_hash_set<const Endpoint*> unknown;
+  for (const auto& [group, leader] : leaders) {
+    if (all.insert(leader).second && !IsTrusted(*leader))
+      unknown.insert(leader);
+  }
+  ConnectToNew(all, std::min(deadline, absl::Now() + kFirstAttempt));
+  const std::string service = kClusterServicePrefix + status.cluster_id();
+  absl::flat_hash_set<const Endpoint*> confirmed;
+  for (const Endpoint* const leader : unknown) {
+    const absl::Time until = std::min(deadline, absl::Now() + kConnectAttempt);
+    if (IsReady(*leader) && AskHealth(leader->channel, service, until).ok())
+      confirmed.insert(leader);
+  }
+  absl::MutexLock lock(&mu_);
+  confirmed_.insert(confirmed.begin(), confirmed.end());
+  absl::erase_if(leaders, [&](const auto& one) ABSL_SHARED_LOCKS_REQUIRED(mu_) {
+    const Endpoint* const leader = one.second;
+    return (learned_.contains(leader->address) &&
+            !confirmed_.contains(leader)) ||
+           IsAvoided(*leader, absl::Now());
+  });
+  leaders_ = std::move(leaders);
+}
+
+Endpoints::Leaders Endpoints::LeadersIn(
+    const v1::GetClusterStatusResponse& status) {
   absl::flat_hash_map<uint32_t, std::string> addresses;  // By node.
   for (const v1::NodeStatus& node : status.nodes()) {
     if (node.health() != v1::UNREACHABLE) {
       addresses[node.node_id()] = node.address();
     }
   }
-  ConnectToNew(SetLeaders(status, addresses),
-               std::min(deadline, absl::Now() + kFirstAttempt));
-}
-
-absl::flat_hash_set<const Endpoint*> Endpoints::SetLeaders(
-    const v1::GetClusterStatusResponse& status,
-    const absl::flat_hash_map<uint32_t, std::string>& addresses) {
-  absl::flat_hash_set<const Endpoint*> found;
+  Leaders leaders;
   const absl::Time now = absl::Now();
   absl::MutexLock lock(&mu_);
-  leaders_.clear();
   for (const v1::GroupStatus& group : status.groups()) {
     const auto address = addresses.find(group.leader());
     if (address == addresses.end()) continue;
     const Endpoint* const leader = At(address->second);
-    if (leader == nullptr) continue;
-    const auto avoided = avoided_.find(leader);
-    if (avoided != avoided_.end() && avoided->second > now) continue;
-    leaders_[group.group_id()] = leader;
-    found.insert(leader);
+    if (leader != nullptr && !IsAvoided(*leader, now))
+      leaders[group.group_id()] = leader;
   }
-  return found;
+  return leaders;
+}
+
+bool Endpoints::IsAvoided(const Endpoint& endpoint, absl::Time now) const {
+  const auto avoided = avoided_.find(&endpoint);
+  return avoided != avoided_.end() && avoided->second > now;
+}
+
+bool Endpoints::IsTrusted(const Endpoint& endpoint) {
+  absl::MutexLock lock(&mu_);
+  if (!learned_.contains(endpoint.address)) return true;
+  if (!IsReady(endpoint)) Distrust(endpoint);
+  return confirmed_.contains(&endpoint);
+}
+
+void Endpoints::Distrust(const Endpoint& endpoint) {
+  confirmed_.erase(&endpoint);
+  absl::erase_if(
+      leaders_, [&](const auto& leader) { return leader.second == &endpoint; });
 }
 
 void Endpoints::ConnectToNew(
@@ -233,8 +323,7 @@ void Endpoints::Leave(const Endpoint& endpoint) {
   }
   absl::MutexLock lock(&mu_);
   avoided_[&endpoint] = absl::Now() + kAvoidance;
-  absl::erase_if(
-      leaders_, [&](const auto& leader) { return leader.second == &endpoint; });
+  Distrust(endpoint);
 }
 
 }  // namespace trireme::client

@@ -41,6 +41,23 @@ namespace trireme::client {
 // How long a silent address may take before the next one is tried.
 inline constexpr absl::Duration kConnectAttempt = absl::Seconds(1);
 
+struct Endpoint;
+
+// The connections of one endpoint's subscriptions. A proxy allows about 100
+// concurrent calls on a connection, and further calls, such as heartbeats,
+// would wait until a subscription ends. Any thread.
+class SubscriptionChannels {
+ public:
+  static constexpr int kSubscriptionsPerChannel = 64;
+
+  // Hold the result for as long as the subscription lasts.
+  std::shared_ptr<v1::Records::Stub> Take(const Endpoint& endpoint);
+
+ private:
+  absl::Mutex mu_;
+  std::vector<std::shared_ptr<v1::Records::Stub>> stubs_ ABSL_GUARDED_BY(mu_);
+};
+
 struct Endpoint {
   std::string address;
   std::shared_ptr<grpc::Channel> channel;
@@ -52,6 +69,8 @@ struct Endpoint {
   std::unique_ptr<v1::Channels::Stub> channels;
   std::unique_ptr<v1::Queues::Stub> queues;
   std::unique_ptr<v1::Schemas::Stub> schemas;
+  std::shared_ptr<grpc::ChannelCredentials> credentials;
+  mutable SubscriptionChannels subscriptions;
   std::shared_ptr<KeyTokens> tokens;  // Null: calls are nobody's.
   // The client knows other nodes, so a starting node need not hold its calls.
   bool fails_fast = false;
@@ -65,6 +84,9 @@ struct Endpoint {
   // only after this, so that a failure to connect is never mistaken for a call
   // whose outcome is unknown.
   absl::Status Connect(absl::string_view call, absl::Duration timeout) const;
+  // Whether a server answers there. It asks on a new connection, because the
+  // question could wait behind many records on the usual one.
+  bool Responds(absl::Duration timeout) const;
   // Connect failed because the address refused, not because it was silent.
   bool Refuses() const {
     return channel->GetState(/*try_to_connect=*/false) ==
@@ -88,12 +110,17 @@ class Endpoints {
   // is not known, or cannot be reached at present. No group: `current`.
   const Endpoint& LeaderOf(std::optional<uint32_t> group) const;
   // Takes over who leads what. Leaders may stand at addresses that were not
-  // given to Create; new ones are connected to, until `deadline` at most.
+  // given to Create; new ones are connected to, until `deadline` at most. From
+  // here, such an address may lead to another cluster, so it is used, and shown
+  // credentials, only once it has confirmed the cluster's ID.
   void Learn(const v1::GetClusterStatusResponse& status, absl::Time deadline);
   // Moves on from `endpoint`, unless somebody has done so already, and takes
   // it for nobody's leader for a while.
   void Leave(const Endpoint& endpoint);
   size_t size() const { return endpoints_.size(); }
+  bool HasOtherThan(const Endpoint& endpoint) const {
+    return size() > 1 || &current() != &endpoint;
+  }
 
  private:
   Endpoints(std::shared_ptr<grpc::ChannelCredentials> credentials,
@@ -101,10 +128,14 @@ class Endpoints {
       : credentials_(std::move(credentials)), tokens_(std::move(tokens)) {}
 
   std::unique_ptr<Endpoint> Make(const std::string& address) const;
-  // Who leads now, by `addresses` of nodes.
-  absl::flat_hash_set<const Endpoint*> SetLeaders(
-      const v1::GetClusterStatusResponse& status,
-      const absl::flat_hash_map<uint32_t, std::string>& addresses);
+  using Leaders = absl::flat_hash_map<uint32_t, const Endpoint*>;  // By group.
+
+  Leaders LeadersIn(const v1::GetClusterStatusResponse& status);
+  // It was given to Create, or has been confirmed on its current connection.
+  bool IsTrusted(const Endpoint& endpoint);
+  bool IsAvoided(const Endpoint& endpoint, absl::Time now) const
+      ABSL_SHARED_LOCKS_REQUIRED(mu_);
+  void Distrust(const Endpoint& endpoint) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   static void ConnectToNew(const absl::flat_hash_set<const Endpoint*>& leaders,
                            absl::Time deadline);
   // The endpoint of an address; null when the address is malformed.
@@ -122,7 +153,8 @@ class Endpoints {
   // By address; those that were not given to Create.
   absl::flat_hash_map<std::string, std::unique_ptr<Endpoint>> learned_
       ABSL_GUARDED_BY(mu_);
-  absl::flat_hash_map<uint32_t, const Endpoint*> leaders_ ABSL_GUARDED_BY(mu_);
+  absl::flat_hash_set<const Endpoint*> confirmed_ ABSL_GUARDED_BY(mu_);
+  Leaders leaders_ ABSL_GUARDED_BY(mu_);
   // Left lately: until when it is avoided.
   absl::flat_hash_map<const Endpoint*, absl::Time> avoided_
       ABSL_GUARDED_BY(mu_);

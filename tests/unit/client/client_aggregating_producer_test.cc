@@ -68,7 +68,8 @@ class AggregatingProducerTest : public FakeClientTest {
     }
   }
 
-  // What a reader of all shards gets, in the order of writing.
+  // What the KCL gets of all shards, in the order of writing. It drops a whole
+  // aggregate if any member belongs to another shard.
   std::vector<std::pair<std::string, UserRecord>> Read(
       const std::string& stream) {
     std::vector<std::pair<std::string, UserRecord>> all;
@@ -78,7 +79,10 @@ class AggregatingProducerTest : public FakeClientTest {
       const auto range = ParseHashKeyRange(shard.hash_key_range());
       std::vector<UserRecord> records;
       for (const v1::Record& record : fake_.records(stream, shard.shard_id())) {
-        EXPECT_TRUE(Unpack(record, &*range, &records).ok());
+        const size_t before = records.size();
+        uint64_t resent = 0;
+        EXPECT_TRUE(Unpack(record, &*range, &records, &resent).ok());
+        if (resent > 0) records.resize(before);
       }
       for (UserRecord& record : records) {
         all.emplace_back(shard.shard_id(), std::move(record));

@@ -148,9 +148,25 @@ TEST(AggregationTest, AnAggregateThatIsNotTheShardsAloneIsLeftOut) {
   const auto records = RecordsIn(aggregate.Encode(), &all);
   ASSERT_EQ(records.size(), 4u);
   EXPECT_EQ(records[2].position.sub_sequence_number, 2u);
-  for (const HashKeyRange some : {HashKeyRange{0, 29}, HashKeyRange{1, 30},
-                                  HashKeyRange{10, 20}, HashKeyRange{1, 9}}) {
-    EXPECT_TRUE(RecordsIn(aggregate.Encode(), &some).empty());
+  const HashKeyRange some{10, 20};
+  std::vector<UserRecord> kept;
+  EXPECT_EQ(Deaggregate(Stored(aggregate.Encode()), &some, &kept), 2u);
+  ASSERT_EQ(kept.size(), 2u);
+  EXPECT_EQ(kept[0].data, "1");
+  EXPECT_EQ(kept[1].position.sub_sequence_number, 2u);
+}
+
+TEST(AggregationTest, NothingIsLeftOutOfAnAggregateWithItsFirstMembersKey) {
+  const HashKeyRange first{0, 0};
+  for (const char* key : {"k", kAggregatePartitionKey}) {
+    Aggregate aggregate;
+    aggregate.Add(Put(key, "near", "0"));
+    aggregate.Add(Put("other", "far", "1"));
+    v1::Record record = Stored(aggregate.Encode());
+    record.set_partition_key(key);
+    std::vector<UserRecord> records;
+    EXPECT_EQ(Deaggregate(record, &first, &records), 0u);
+    EXPECT_EQ(records.size(), 2u);
   }
 }
 

@@ -139,7 +139,10 @@ TEST_F(LeadersTest, AProducerSendsFewRecordsToOneNode) {
 }
 
 TEST_F(LeadersTest, ABusyProducerSendsNoRecordToANodeThatDoesNotLeadIt) {
-  Producer producer(*client_, {.stream_name = "s", .request_records_max = 5});
+  // The fake does not enforce the order, so it would get one request at a time.
+  Producer producer(
+      *client_,
+      {.stream_name = "s", .request_records_max = 5, .ordered = false});
   MakeBusy(producer);
   std::array<Sent, 3> before = {At(0), At(1), At(2)};
   Put(producer, 300, 300);
@@ -216,6 +219,17 @@ TEST_F(LeadersTest, AnAddressThatNobodyCanReachIsNotNeeded) {
   Producer producer(*client_, {.stream_name = "s"});
   Put(producer, 0, 30);
   EXPECT_EQ(nodes_[0].records("s").size(), 30u);
+}
+
+TEST_F(LeadersTest, AnAddressOfAnotherClusterGetsNoCall) {
+  FakeTrireme other("other");
+  ASSERT_TRUE(ClientOf(other)->CreateStream("s", 3).ok());
+  const std::string address = other.address();
+  nodes_[0].SetLeaders({{1, address}, {2, address}, {3, address}});
+  Producer producer(*client_, {.stream_name = "s"});
+  Put(producer, 0, 30);
+  EXPECT_EQ(At(0), AllKeys(0, 30));
+  EXPECT_EQ(other.calls("PutRecordsStream"), 0);
 }
 
 TEST_F(LeadersTest, AStreamThatCannotBeListedStillTakesRecords) {

@@ -24,7 +24,8 @@ std::string AggregateOfThree() {
 
 std::vector<UserRecord> Opened(RecordOpener& opener, const std::string& data,
                                const std::optional<RecordPosition>& done = {}) {
-  const UserRecord record = {.position = {"5"}, .data = data};
+  const UserRecord record = {
+      .position = {"5"}, .partition_key = kAggregatePartitionKey, .data = data};
   std::vector<UserRecord> records;
   EXPECT_TRUE(opener.Add(record, done, &records).ok());
   return records;

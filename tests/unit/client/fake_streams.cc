@@ -481,6 +481,7 @@ class FakeTrireme::ClusterService : public v1::Cluster::Service {
     absl::MutexLock lock(&fake_.mu_);
     if (Status s = fake_.Enter("GetClusterStatus"); !s.ok()) return s;
     if (!fake_.leaders_.empty()) {
+      out->set_cluster_id(fake_.cluster_id_);
       DescribeLeaders(out);
       return Status::OK;
     }

@@ -11,6 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "client/hash_key.h"
 #include "google/rpc/error_details.pb.h"
+#include "proto/call_metadata.h"
 #include "tests/unit/client/fake_answers.h"
 
 namespace trireme::testing {
@@ -45,11 +46,13 @@ Status TypedError(StatusCode code, const std::string& reason,
   return Status(code, message, details.SerializeAsString());
 }
 
-FakeTrireme::FakeTrireme()
-    : streams_service_(MakeStreams()),
+FakeTrireme::FakeTrireme(std::string cluster_id)
+    : cluster_id_(std::move(cluster_id)),
+      streams_service_(MakeStreams()),
       records_service_(MakeRecords()),
       cluster_service_(MakeCluster()),
       groups_service_(MakeGroups()) {
+  grpc::EnableDefaultHealthCheckService(true);
   grpc::ServerBuilder builder;
   builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(),
                            &port_);
@@ -59,6 +62,8 @@ FakeTrireme::FakeTrireme()
   builder.RegisterService(cluster_service_.get());
   builder.RegisterService(groups_service_.get());
   server_ = builder.BuildAndStart();
+  server_->GetHealthCheckService()->SetServingStatus(
+      kClusterServicePrefix + cluster_id_, true);
 }
 
 FakeTrireme::~FakeTrireme() { Shutdown(); }

@@ -33,7 +33,8 @@ grpc::Status TypedError(grpc::StatusCode code, const std::string& reason,
 
 class FakeTrireme {
  public:
-  FakeTrireme();
+  explicit FakeTrireme(std::string cluster_id);
+  FakeTrireme() : FakeTrireme("fake") {}
   ~FakeTrireme();
 
   std::string address() const;
@@ -255,6 +256,7 @@ class FakeTrireme {
   uint64_t next_counter_ ABSL_GUARDED_BY(mu_) = 1;
 
   // Set at construction.
+  const std::string cluster_id_;
   std::unique_ptr<grpc::Service> streams_service_;
   std::unique_ptr<grpc::Service> records_service_;
   std::unique_ptr<grpc::Service> cluster_service_;

@@ -83,7 +83,8 @@ TEST_F(CliTest, NothingIsLeftOutOfAStreamThatDoesNotGoByHashKeys) {
             kExitOk)
       << err_;
   ASSERT_EQ(Run({"--output", "json", "get", "s", "--deaggregate"}), kExitOk);
-  EXPECT_EQ(JsonLines().size(), 0u);
+  EXPECT_EQ(JsonLines().size(), 1u);
+  EXPECT_THAT(err_, HasSubstr("left out 1 user record"));
   ASSERT_EQ(Run({"stream", "update-stream-record-distribution-strategy", "s",
                  "--record-distribution-strategy", "AUTO"}),
             kExitOk);

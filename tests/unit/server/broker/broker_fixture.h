@@ -88,6 +88,7 @@ class InstantReplicas : public Replicas {
 
   void Propose(Proposal proposal) override {
     if (!proposal.body->charges.empty()) return Charge(std::move(proposal));
+    if (intercept && intercept(proposal)) return;
     {
       absl::MutexLock lock(&mu_);
       if (holding) {
@@ -166,6 +167,7 @@ class InstantReplicas : public Replicas {
   std::deque<absl::Status> refuse_with;  // One a proposal,
   int commit_first = 0;                  // after so many were committed.
   absl::Status barrier_status;
+  std::function<bool(Proposal&)> intercept;  // True: it has taken it.
   std::function<void(GroupId)> at_barrier;
   std::function<void()> when_applied;  // And the observers not told yet.
   // Seen by tests.

@@ -7,6 +7,7 @@
 namespace trireme {
 namespace {
 
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 class ExactlyOnceTest : public ::testing::Test {
@@ -112,6 +113,88 @@ TEST_F(ExactlyOnceTest, AReshardForgetsNothing) {
   ASSERT_OK(Put({{"x", "a", "0", 4}}, {"orders-1", 2, 1}));
   const auto fenced = PutOne({"y", "a", "0", 5}, producer_);
   EXPECT_EQ(ReasonOf(fenced.status()), ErrorReason::kProducerFenced);
+}
+
+class OrderedPutsTest : public ExactlyOnceTest {
+ protected:
+  OrderedPutsTest() { node_.FinishUpgrade(); }
+
+  // The reason of each record's error, or "written" or "duplicate".
+  std::vector<std::string> Fates(const std::vector<PutEntry>& records,
+                                 uint64_t oldest_number = 1) {
+    TestNode::Answer<PutRecordsResponse> answer;
+    const std::string id =
+        StreamIdToString(node_.replica.state().catalog().Find("s")->id);
+    PutRecordsRequest request;
+    request.stream.name = "s";
+    request.records = records;
+    request.shards_stream_id = id;
+    if (records[0].number != 0) request.producer = {"p", 1, oldest_number};
+    node_.broker.puts().PutRecords(request, TestNode::kTimeout,
+                                   answer.Callback());
+    const PutRecordsResponse response = node_.Take(answer).value();
+    std::vector<std::string> fates;
+    for (const PutResult& result : response.records) {
+      fates.push_back(!result.status.ok() ? ErrorNameOf(result.status)
+                      : result.duplicate  ? "duplicate"
+                                          : "written");
+    }
+    return fates;
+  }
+  // In the first shard.
+  static PutEntry After(uint64_t after, uint64_t number) {
+    return {"data", "key", "0", number, {}, after};
+  }
+  void SplitFirstShard() {
+    ASSERT_OK(node_.Split("s", "0", "5"));
+    node_.lifecycle.RunOnce();
+    node_.Settle();
+  }
+
+  static constexpr char kEarly[] = "OutOfOrderProducerNumberException";
+};
+
+TEST_F(OrderedPutsTest, NothingOvertakesAMissingRecord) {
+  EXPECT_THAT(Fates({After(0, 1), After(2, 3), After(0, 4)}),
+              ElementsAre("written", kEarly, kEarly));
+  EXPECT_THAT(Fates({After(2, 3), After(0, 1)}),
+              ElementsAre(kEarly, "duplicate"));
+  EXPECT_THAT(Fates({After(1, 2), After(2, 3)}),
+              ElementsAre("written", "written"));
+}
+
+TEST_F(OrderedPutsTest, ARecordThatWasGivenUpHoldsNothingBack) {
+  EXPECT_THAT(Fates({After(1, 2)}, /*oldest_number=*/2),
+              ElementsAre("written"));
+  EXPECT_THAT(Fates({After(0, 1)}),
+              ElementsAre("StaleProducerNumberException"));
+}
+
+TEST_F(OrderedPutsTest, ABatchForAClosedShardCannotFollowAnother) {
+  EXPECT_THAT(Fates({After(0, 1)}), ElementsAre("written"));
+  SplitFirstShard();
+  PutEntry batched = After(1, 2);
+  batched.shard = ShardIndex(0);
+  EXPECT_THAT(Fates({batched}), ElementsAre(kEarly));
+  EXPECT_THAT(Fates({After(1, 2)}), ElementsAre("written"));
+  EXPECT_THAT(Fates({batched}), ElementsAre("duplicate"));
+}
+
+TEST_F(OrderedPutsTest, ARecordForAClosedShardIsRejectedUnlessItIsThere) {
+  std::vector<PutEntry> records = {After(0, 1), After(0, 2), After(0, 0)};
+  for (PutEntry& record : records) record.only_shard = ShardIndex(0);
+  EXPECT_THAT(Fates({records[0]}), ElementsAre("written"));
+  SplitFirstShard();
+  EXPECT_THAT(Fates({records[0], records[1]}),
+              ElementsAre("duplicate", "WrongShardException"));
+  EXPECT_THAT(Fates({records[2]}), ElementsAre("WrongShardException"));
+}
+
+TEST_F(ExactlyOnceTest, TheOrderIsNotEnforcedUntilAllNodesAreUpgraded) {
+  const auto put =
+      Put({{"two", "a", "", 2, {}, /*after_number=*/1}}, producer_);
+  EXPECT_OK(put.value().records[0].status);
+  EXPECT_FALSE(put->enforces_order);
 }
 
 TEST_F(ExactlyOnceTest, WhatIsRefusedIsTheRecordsOwn) {

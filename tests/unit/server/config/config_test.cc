@@ -39,6 +39,34 @@ std::string ErrorOf(const std::string& text) {
   return config.ok() ? "no error" : std::string(config.status().message());
 }
 
+TEST(ConfigTest, FlagsAndSizesMayBeSpelledAsElsewhere) {
+  const auto config = ParseNodeConfig(
+      absl::StrCat(kGood, "auto_balance: False\ninsecure: True\ndisk: 2Gi\n"),
+      "a.yaml");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_FALSE(config->auto_balance);
+  EXPECT_TRUE(config->insecure);
+  EXPECT_EQ(config->disk, uint64_t{2} << 30);
+}
+
+TEST(ConfigTest, TextThatIsIgnoredOrNotExpandedIsAMistake) {
+  const auto mistakes_of = [](absl::string_view before,
+                              absl::string_view after) {
+    return ParseNodeConfig(absl::StrCat(before, kGood, after), "a.yaml")
+        .value()
+        .mistakes;
+  };
+  using ::testing::ElementsAre;
+  EXPECT_THAT(mistakes_of("", "---\naccess_keys: /keys\n"),
+              ElementsAre(HasSubstr("a.yaml:11: everything after the `---`")));
+  EXPECT_THAT(mistakes_of("", "---\n[}"), ElementsAre(HasSubstr("is ignored")));
+  EXPECT_THAT(mistakes_of("", "iterator_secret: ${SECRET}\n"),
+              ElementsAre(HasSubstr("a.yaml:10: iterator_secret contains ${")));
+  EXPECT_THAT(mistakes_of("# A comment\n---\n",
+                          "master_keys_command: cat ${KEYS}\n---\n# Another\n"),
+              ElementsAre());
+}
+
 TEST(ConfigTest, AMinimalFileGetsTheDefaults) {
   const auto config = ParseNodeConfig(kGood, "a.yaml");
   ASSERT_TRUE(config.ok()) << config.status();

@@ -18,7 +18,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 // Returns the text in pieces of 5 bytes, and counts what it has returned.
-LineReader::Source CsvPieces(const std::string& text, size_t* read) {
+TextSource CsvPieces(const std::string& text, size_t* read) {
   return [text, read]() -> absl::string_view {
     const absl::string_view piece = absl::string_view(text).substr(*read, 5);
     *read += piece.size();

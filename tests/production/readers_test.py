@@ -1,0 +1,121 @@
+"""Every reader handles, filters or reports each record that it passes."""
+
+import hashlib
+import json
+import signal
+import subprocess
+import unittest
+
+from processes import wait_for
+from production import ProductionTest, decoded, events
+
+# They belong to different ones of 64 shards.
+NEAR_KEY, FAR_KEY = "k", "far"
+
+
+def field(number, content):
+    size, length = len(content), bytearray()
+    while size >= 0x80:
+        length.append(size & 0x7F | 0x80)
+        size >>= 7
+    return bytes([number << 3 | 2, *length, size]) + content
+
+
+def aggregate(members):
+    """An aggregated record of at most 128 pairs of a key and a text."""
+    message = b"".join(field(1, key.encode()) for key, _ in members)
+    for index, (_, text) in enumerate(members):
+        message += field(3, bytes([1 << 3, index]) + field(3, text.encode()))
+    return b"\xf3\x89\x9a\xc2" + message + hashlib.md5(message).digest()
+
+
+class ReadersTest(ProductionTest):
+    def put_aggregate(self, stream, key, members):
+        path = self.cluster.directory / "aggregate"
+        path.write_bytes(aggregate(members))
+        first = int.from_bytes(hashlib.md5(members[0][0].encode()).digest())
+        options = "--key", key, "--hash-key", first, "--data-file", path
+        self.root.text("put", stream, *options)
+
+    def run_until(self, user, count, command, *arguments):
+        """The data that a reader prints before it is stopped, and its messages."""
+        with user.background(command, *arguments, stderr=subprocess.PIPE) as process:
+            lines = [process.stdout.readline() for _ in range(count)]
+            process.send_signal(signal.SIGINT)
+            lines += process.stdout.readlines()
+            return self.data_of(lines), process.stderr.read()
+
+    def test_user_records_are_left_out_only_if_their_producer_resends_them(self):
+        stream = self.new_stream("aggregates")
+        # aws-kinesis-agg mixes shards, and uses the first member's key.
+        mixed = [(f"key-{i}", line) for i, line in enumerate(events(1_000))]
+        for first in range(0, len(mixed), 100):
+            self.put_aggregate(stream, mixed[first][0], mixed[first : first + 100])
+        # After a reshard, the KPL resends the members of other shards.
+        self.put_aggregate(stream, "a", [(NEAR_KEY, "near"), (FAR_KEY, "far")])
+        self.root.text("put", stream, "--key", FAR_KEY, "--data", "far")
+        expected = [line for _, line in mixed] + ["near", "far"]
+        user = self.user(roles=[f"consume:{stream}"])
+
+        got = user.attempt("get", stream, "--deaggregate")
+        self.assertCountEqual(self.data_of(got.stdout.splitlines()), expected)
+        self.assertIn("left out 1 user record", got.stderr)
+        options = "--deaggregate", "--from", "trim-horizon"
+        lines, told = self.run_until(user, len(expected), "tail", stream, *options)
+        self.assertCountEqual(lines, expected)
+        self.assertIn("left out 1 user record", told)
+        for group, mode in (("pushed", ()), ("polled", ("--poll",))):
+            options = "--group", group, *mode, "--ack", "read", "--", "cat"
+            lines, told = self.run_until(
+                user, len(expected), "consume", stream, *options
+            )
+            self.assertCountEqual(lines, expected)
+            summary = json.loads(told.splitlines()[-1])
+            self.assertEqual(summary["AcknowledgedRecords"], len(expected))
+            self.assertEqual((summary["ResentRecords"], summary["Skips"]), (1, 0))
+
+    def test_a_stuck_worker_reports_its_stall_and_the_records_that_it_missed(self):
+        stream = self.new_stream("stuck")
+        user = self.user(roles=[f"consume:{stream}"])
+        gate = self.cluster.directory / "gate"
+        program = f"until [ -e {gate} ]; do sleep 0.2; done; exec cat"
+        options = "--group", "g", "--lease-duration", "6s", "--stall-warning", "2s"
+        options += "--ack", "read", "--", "sh", "-c", program
+        # More than the worker and the connection can hold.
+        for _ in range(12):
+            self.put_to(stream, "0", *["x" * 500_000] * 8)
+        with user.background(
+            "consume", stream, *options, stderr=subprocess.PIPE
+        ) as process:
+            self.assertIn("no record has been processed", process.stderr.readline())
+            self.root.text("stream trim", stream, "--before", "now")
+            self.put_to(stream, "0", "last")
+            gate.touch()
+            handled = 0
+            while decoded(json.loads(process.stdout.readline())["Data"]) != "last":
+                handled += 1
+            process.send_signal(signal.SIGINT)
+            told = process.stderr.read()
+        self.assertLess(handled, 12 * 8)
+        self.assertIn("expired or were trimmed before they were read", told)
+        self.assertEqual(json.loads(told.splitlines()[-1])["Skips"], 1)
+        self.assertEqual(self.skips(stream), 1)
+
+    def test_the_shard_of_a_hung_program_goes_to_another_worker(self):
+        stream = self.new_stream("hung")
+        user = self.user(roles=[f"consume:{stream}"])
+        lines = self.put(stream, events(500))
+        options = "--group", "g", "--worker-id", "hung", "--stall-timeout", "2s"
+        options += "--hand-off-timeout", "1h", "--", "sleep", "600"
+        with user.background("consume", stream, *options, stderr=subprocess.PIPE):
+
+            def has_shards():
+                done = self.root.attempt("group describe", stream, "g")
+                return done.returncode == 0 and '"hung"' in done.stdout
+
+            wait_for("the first worker", has_shards)
+            self.assertCountEqual(self.consume(user, stream, "g", len(lines)), lines)
+
+
+if __name__ == "__main__":
+    unittest.main()

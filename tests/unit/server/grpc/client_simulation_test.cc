@@ -1,0 +1,302 @@
+// The real Producer and Consumer against a real server whose replication fails
+// as a seed decides (docs/internals/testing.md#the-client-library). Threads are
+// not scheduled by the seed, so a failure may take several runs to recur.
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <map>
+#include <random>
+#include <thread>
+
+#include "client/consumer.h"
+#include "client/producer.h"
+#include "client/shard_reader.h"
+#include "client/unpack.h"
+#include "gmock/gmock.h"
+#include "server/grpc/grpc_server.h"
+#include "server/leader/lease_assigner.h"
+#include "tests/free_ports.h"
+#include "tests/sanitizers/slowdown.h"
+#include "tests/unit/server/broker/broker_fixture.h"
+
+namespace trireme {
+namespace {
+
+constexpr int kSimulatedKeys = 23;
+constexpr int kSimulatedRecords = 6'000;
+constexpr int kRecordsBetweenChanges = 750;
+
+// The numbers of each key's records.
+using KeyLogs = std::map<std::string, std::vector<int>>;
+
+KeyLogs SubmittedLogs() {
+  KeyLogs logs;
+  for (int i = 0; i < kSimulatedRecords; ++i)
+    logs[absl::StrCat("key", i % kSimulatedKeys)].push_back(i);
+  return logs;
+}
+
+// Notes each record the first time that a worker gets it.
+class FirstDeliveries {
+ public:
+  client::RecordProcessorFactory Factory() {
+    return [this](const client::ShardLease&) {
+      return std::make_unique<Processor>(this);
+    };
+  }
+  KeyLogs AwaitAll() {
+    const absl::MutexLock lock(&mu_);
+    const auto has_all = [this]() ABSL_SHARED_LOCKS_REQUIRED(mu_) {
+      return seen_.size() == kSimulatedRecords;
+    };
+    mu_.AwaitWithTimeout(absl::Condition(&has_all),
+                         absl::Seconds(60 * kSlowdown));
+    return logs_;
+  }
+
+ private:
+  class Processor : public client::RecordProcessor {
+   public:
+    explicit Processor(FirstDeliveries* all) : all_(all) {}
+    absl::Status Process(const client::RecordBatch& batch,
+                         client::Checkpointer& /*checkpointer*/) override {
+      const absl::MutexLock lock(&all_->mu_);
+      if (++all_->batches_ % 50 == 0) return absl::AbortedError("as planned");
+      for (const client::UserRecord& record : batch.records) {
+        const int number = std::stoi(record.data);
+        if (all_->seen_.insert(number).second)
+          all_->logs_[record.partition_key].push_back(number);
+      }
+      return absl::OkStatus();
+    }
+
+   private:
+    FirstDeliveries* const all_;
+  };
+
+  absl::Mutex mu_;
+  int batches_ ABSL_GUARDED_BY(mu_) = 0;
+  absl::flat_hash_set<int> seen_ ABSL_GUARDED_BY(mu_);
+  KeyLogs logs_ ABSL_GUARDED_BY(mu_);
+};
+
+class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
+ protected:
+  ClientSimulationTest()
+      : node_(/*threads=*/2),
+        assigner_(&node_.replica.state().leases(), &node_.replicas,
+                  &node_.timers, &node_.clock),
+        plan_(GetParam()),
+        faults_(GetParam()) {
+    node_.FinishUpgrade();
+    node_.replicas.intercept = [this](Proposal& put) { return Disturb(put); };
+    node_.timers.Start();
+    assigner_.Start();
+    ticker_ = std::thread([this] {
+      constexpr absl::Duration kTick = absl::Milliseconds(2);
+      while (stop_.WaitFor(kTick)) {
+        node_.clock.Advance(kTick);
+        node_.timers.After(absl::ZeroDuration(), [] {});  // Wakes the timers.
+      }
+    });
+    for (size_t i = 0; i < servers_.size(); ++i) StartServer(i);
+    client_ = NewClient();
+    EXPECT_OK(client_->CreateStream("s", 3));
+    EXPECT_OK(client_->WaitUntilActive("s", absl::Minutes(1)));
+  }
+  ~ClientSimulationTest() override {
+    servers_ = {};
+    stop_.Cancel();
+    ticker_.join();
+    node_.timers.Stop();
+  }
+
+  uint32_t Below(uint32_t end) { return plan_() % end; }
+  std::unique_ptr<client::Client> NewClient() {
+    client::ClientOptions options;
+    options.endpoints = {addresses_.begin(), addresses_.end()};
+    return client::Client::Create(std::move(options)).value();
+  }
+  client::ProducerOptions AnyProducerOptions() {
+    client::ProducerOptions options;
+    options.stream_name = "s";
+    options.lanes = 1 + static_cast<int>(Below(2));
+    options.request_records_max = 10 + static_cast<int>(Below(60));
+    options.unanswered_records_max = 600;
+    if (GetParam() % 3 == 1)
+      options.aggregation.emplace().aggregate_records_max = 2 + Below(10);
+    return options;
+  }
+  // Puts all records, and calls `change` now and then.
+  void Produce(const client::ProducerOptions& options,
+               absl::FunctionRef<void()> change) {
+    const auto own = NewClient();
+    client::Producer producer(*own, options);
+    const bool has_hash_keys = GetParam() % 4 == 2;
+    for (int i = 0; i < kSimulatedRecords; ++i) {
+      if (i % kRecordsBetweenChanges == kRecordsBetweenChanges / 2) change();
+      const int key = i % kSimulatedKeys;
+      client::ProducerRecord record{absl::StrCat("key", key), absl::StrCat(i)};
+      if (has_hash_keys && key % 2 == 0) {
+        record.explicit_hash_key =
+            client::HashKeyText(absl::Uint128Max() / kSimulatedKeys * key);
+      }
+      ASSERT_OK(producer.Put(std::move(record), [](const auto& outcome) {
+        EXPECT_OK(outcome);
+        EXPECT_FALSE(outcome.ok() && outcome->content_differs);
+      }));
+    }
+    producer.Close();
+  }
+  // Each may be rejected, because the previous one has not ended.
+  void ChangeShards() {
+    if (Below(3) != 0) {
+      client_->UpdateShardCount("s", 2 + static_cast<int>(Below(3)))
+          .IgnoreError();
+      return;
+    }
+    v1::BalanceGroupsRequest request;
+    v1::ShardPlacement& move = *request.add_placements();
+    move.set_stream_name("s");
+    move.set_shard_id(client_->ListShards("s").value().back().shard_id());
+    move.set_group_id(1 + Below(2));
+    client_->BalanceGroups(request).IgnoreError();
+  }
+  // Breaks the calls on one of the two ports.
+  void RestartServer() {
+    const size_t index = Below(2);
+    servers_[index].reset();
+    StartServer(index);
+  }
+  KeyLogs StoredLogs() {
+    EXPECT_OK(client_->WaitUntilActive("s", absl::Minutes(1)));
+    std::vector<client::UserRecord> records;
+    const std::vector<v1::Shard> shards = client_->ListShards("s").value();
+    for (const v1::Shard& shard : shards) {  // Parents before children.
+      client::ShardReader reader(*client_, "s", shard.shard_id(),
+                                 client::FromTrimHorizon());
+      while (!reader.at_end() && !reader.caught_up()) {
+        const v1::GetRecordsResponse page = reader.Next().value();
+        for (const v1::Record& record : page.records())
+          EXPECT_OK(client::Unpack(record, /*range=*/nullptr, &records));
+      }
+    }
+    KeyLogs logs;
+    for (const client::UserRecord& record : records)
+      logs[record.partition_key].push_back(std::stoi(record.data));
+    return logs;
+  }
+
+ private:
+  void StartServer(size_t index) {
+    GrpcServerOptions options;
+    options.address = addresses_[index];
+    servers_[index] = GrpcServer::Start(options).value();
+    servers_[index]->Serve(&node_.broker);
+    addresses_[index] = absl::StrCat("127.0.0.1:", servers_[index]->port());
+  }
+
+  // True if it has taken the proposal.
+  bool Disturb(Proposal& put) {
+    if (put.body->puts.empty()) return false;
+    absl::ReleasableMutexLock lock(&mu_);
+    const uint32_t fault = faults_() % 60;
+    const absl::Duration delay = absl::Milliseconds(faults_() % 200);
+    lock.Release();
+    if (fault > 3) return false;
+    // 0: it is rejected. 1: its response is lost. 2: it is late. 3: both.
+    const auto fail = [&put](ErrorReason reason) {
+      ProposalOutcome outcome;
+      outcome.status = MakeError(reason, "as planned");
+      std::exchange(put.done,
+                    [](const ProposalOutcome&) {})(std::move(outcome));
+    };
+    if (fault == 0) {
+      fail(ErrorReason::kDiskFull);
+      return true;
+    }
+    if (fault != 2) fail(ErrorReason::kOutcomeUnknown);
+    if (fault == 1) return false;
+    node_.timers.After(delay, [this, late = std::move(put)]() mutable {
+      node_.replicas.Commit(std::move(late));
+    });
+    return true;
+  }
+
+  TestNode node_;
+  LeaseAssigner assigner_;
+  std::mt19937 plan_;  // The test's thread's.
+  absl::Mutex mu_;
+  std::mt19937 faults_ ABSL_GUARDED_BY(mu_);
+  client::Cancellation stop_;
+  std::thread ticker_;
+  std::array<std::string, 2> addresses_ = {
+      absl::StrCat("127.0.0.1:", FreePort()),
+      absl::StrCat("127.0.0.1:", FreePort())};
+  std::array<std::unique_ptr<GrpcServer>, 2> servers_;
+  std::unique_ptr<client::Client> client_;
+};
+
+TEST_P(ClientSimulationTest, EachKeyIsStoredAndConsumedInOrder) {
+  FirstDeliveries deliveries;
+  const auto workers_client = NewClient();
+  std::array<std::unique_ptr<client::Consumer>, 2> workers;
+  const auto replace_worker = [&](size_t index) {
+    client::ConsumerOptions options;
+    options.stream_name = "s";
+    options.group_name = "g";
+    options.lease_duration = absl::Seconds(2 * kSlowdown);
+    options.reading.poll_interval = absl::Milliseconds(50);
+    if (Below(2) == 0) options.reading.mode = client::ReadMode::kPoll;
+    workers[index] = std::make_unique<client::Consumer>(
+        *workers_client, options, deliveries.Factory());
+  };
+  replace_worker(0);
+  Produce(AnyProducerOptions(), [&] {
+    ChangeShards();
+    if (Below(3) == 0) RestartServer();
+    if (Below(3) == 0) replace_worker(Below(2));
+  });
+  EXPECT_EQ(StoredLogs(), SubmittedLogs());
+  EXPECT_EQ(deliveries.AwaitAll(), SubmittedLogs());
+}
+
+uint32_t SimulatedSeeds() {
+  const char* const count = std::getenv("TRIREME_CLIENT_SEEDS");
+  return count == nullptr ? 12 : std::stoul(count);
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, ClientSimulationTest,
+                         ::testing::Range(0U, SimulatedSeeds()));
+
+class UnorderedSimulationTest : public ClientSimulationTest {};
+
+TEST_P(UnorderedSimulationTest, TheFaultsReorderRecordsButLoseNone) {
+  client::ProducerOptions options = AnyProducerOptions();
+  options.ordered = false;
+  Produce(options, [this] { ChangeShards(); });
+  KeyLogs stored = StoredLogs();
+  EXPECT_NE(stored, SubmittedLogs());
+  for (auto& [key, numbers] : stored) std::ranges::sort(numbers);
+  EXPECT_EQ(stored, SubmittedLogs());
+}
+
+TEST_P(UnorderedSimulationTest, AtLeastOnceLosesNoRecord) {
+  client::ProducerOptions options = AnyProducerOptions();
+  options.delivery = client::Delivery::kAtLeastOnce;
+  Produce(options, [this] {
+    ChangeShards();
+    RestartServer();
+  });
+  KeyLogs stored = StoredLogs();
+  for (auto& [key, numbers] : stored) {
+    std::ranges::sort(numbers);
+    numbers.erase(std::ranges::unique(numbers).begin(), numbers.end());
+  }
+  EXPECT_EQ(stored, SubmittedLogs());
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, UnorderedSimulationTest,
+                         ::testing::Values(0U, 1U));
+
+}  // namespace
+}  // namespace trireme
