@@ -1,9 +1,14 @@
 // The real Producer and Consumer against a real server whose replication fails
 // as a seed decides (docs/internals/testing.md#the-client-library). Threads are
 // not scheduled by the seed, so a failure may take several runs to recur.
+#include <netinet/in.h>
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <filesystem>
+#include <iostream>
 #include <map>
 #include <random>
 #include <thread>
@@ -15,7 +20,6 @@
 #include "gmock/gmock.h"
 #include "server/grpc/grpc_server.h"
 #include "server/leader/lease_assigner.h"
-#include "tests/free_ports.h"
 #include "tests/sanitizers/slowdown.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
@@ -99,7 +103,12 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
         node_.timers.After(absl::ZeroDuration(), [] {});  // Wakes the timers.
       }
     });
-    for (size_t i = 0; i < servers_.size(); ++i) StartServer(i);
+    for (std::unique_ptr<GrpcServer>& server : servers_) {
+      GrpcServerOptions options;
+      options.address = "127.0.0.1:0";
+      server = GrpcServer::Start(options).value();
+      server->Serve(&node_.broker);
+    }
     client_ = NewClient();
     EXPECT_OK(client_->CreateStream("s", 3));
     EXPECT_OK(client_->WaitUntilActive("s", absl::Minutes(1)));
@@ -114,7 +123,8 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
   uint32_t Below(uint32_t end) { return plan_() % end; }
   std::unique_ptr<client::Client> NewClient() {
     client::ClientOptions options;
-    options.endpoints = {addresses_.begin(), addresses_.end()};
+    for (const std::unique_ptr<GrpcServer>& server : servers_)
+      options.endpoints.push_back(absl::StrCat("127.0.0.1:", server->port()));
     return client::Client::Create(std::move(options)).value();
   }
   client::ProducerOptions AnyProducerOptions() {
@@ -162,11 +172,18 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
     move.set_group_id(1 + Below(2));
     client_->BalanceGroups(request).IgnoreError();
   }
-  // Breaks the calls on one of the two ports.
-  void RestartServer() {
-    const size_t index = Below(2);
-    servers_[index].reset();
-    StartServer(index);
+  // Those to one of the two servers, with the calls on them.
+  void BreakConnections() {
+    const int port = servers_[Below(2)]->port();
+    for (const auto& file :
+         std::filesystem::directory_iterator("/proc/self/fd")) {
+      const int socket = std::stoi(file.path().filename());
+      sockaddr_in6 peer{};  // Its port is where that of sockaddr_in is.
+      socklen_t size = sizeof peer;
+      if (getpeername(socket, reinterpret_cast<sockaddr*>(&peer), &size) == 0 &&
+          ntohs(peer.sin6_port) == port)
+        shutdown(socket, SHUT_RDWR);
+    }
   }
   KeyLogs StoredLogs() {
     EXPECT_OK(client_->WaitUntilActive("s", absl::Minutes(1)));
@@ -188,14 +205,6 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
   }
 
  private:
-  void StartServer(size_t index) {
-    GrpcServerOptions options;
-    options.address = addresses_[index];
-    servers_[index] = GrpcServer::Start(options).value();
-    servers_[index]->Serve(&node_.broker);
-    addresses_[index] = absl::StrCat("127.0.0.1:", servers_[index]->port());
-  }
-
   // True if it has taken the proposal.
   bool Disturb(Proposal& put) {
     if (put.body->puts.empty()) return false;
@@ -230,9 +239,6 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
   std::mt19937 faults_ ABSL_GUARDED_BY(mu_);
   client::Cancellation stop_;
   std::thread ticker_;
-  std::array<std::string, 2> addresses_ = {
-      absl::StrCat("127.0.0.1:", FreePort()),
-      absl::StrCat("127.0.0.1:", FreePort())};
   std::array<std::unique_ptr<GrpcServer>, 2> servers_;
   std::unique_ptr<client::Client> client_;
 };
@@ -247,6 +253,11 @@ TEST_P(ClientSimulationTest, EachKeyIsStoredAndConsumedInOrder) {
     options.group_name = "g";
     options.lease_duration = absl::Seconds(2 * kSlowdown);
     options.reading.poll_interval = absl::Milliseconds(50);
+    options.on_error = [index](absl::string_view shard,
+                               const absl::Status& why) {
+      std::cerr << absl::StrCat("worker ", index, " ", shard, ": ",
+                                why.ToString(), "\n");
+    };
     if (Below(2) == 0) options.reading.mode = client::ReadMode::kPoll;
     workers[index] = std::make_unique<client::Consumer>(
         *workers_client, options, deliveries.Factory());
@@ -254,11 +265,12 @@ TEST_P(ClientSimulationTest, EachKeyIsStoredAndConsumedInOrder) {
   replace_worker(0);
   Produce(AnyProducerOptions(), [&] {
     ChangeShards();
-    if (Below(3) == 0) RestartServer();
+    if (Below(3) == 0) BreakConnections();
     if (Below(3) == 0) replace_worker(Below(2));
   });
   EXPECT_EQ(StoredLogs(), SubmittedLogs());
-  EXPECT_EQ(deliveries.AwaitAll(), SubmittedLogs());
+  EXPECT_TRUE(deliveries.AwaitAll() == SubmittedLogs())
+      << workers_client->DescribeConsumerGroup("s", "g").value().DebugString();
 }
 
 uint32_t SimulatedSeeds() {
@@ -285,7 +297,7 @@ TEST_P(UnorderedSimulationTest, AtLeastOnceLosesNoRecord) {
   options.delivery = client::Delivery::kAtLeastOnce;
   Produce(options, [this] {
     ChangeShards();
-    RestartServer();
+    BreakConnections();
   });
   KeyLogs stored = StoredLogs();
   for (auto& [key, numbers] : stored) {
