@@ -4,6 +4,7 @@ import hashlib
 import json
 import signal
 import subprocess
+import sys
 import unittest
 
 from processes import wait_for
@@ -11,6 +12,25 @@ from production import ProductionTest, decoded, events
 
 # They belong to different ones of 64 shards.
 NEAR_KEY, FAR_KEY = "k", "far"
+# A Lambda runtime client that appends records to a file, and fails on poison.
+FUNCTION = """
+import base64, http.client, json, os, sys
+api = http.client.HTTPConnection(os.environ["AWS_LAMBDA_RUNTIME_API"])
+while True:
+    api.request("GET", "/2018-06-01/runtime/invocation/next")
+    event = api.getresponse()
+    lines = b"".join(
+        base64.b64decode(one["kinesis"]["data"]) + b"\\n"
+        for one in json.load(event)["Records"]
+    )
+    result = "error" if b"poison" in lines else "response"
+    if result == "response":
+        with open(sys.argv[1], "ab", buffering=0) as file:
+            file.write(lines)
+    call = event.headers["Lambda-Runtime-Aws-Request-Id"]
+    api.request("POST", f"/2018-06-01/runtime/invocation/{call}/{result}", "{}")
+    api.getresponse().read()
+"""
 
 
 def field(number, content):
@@ -37,6 +57,13 @@ class ReadersTest(ProductionTest):
         options = "--key", key, "--hash-key", first, "--data-file", path
         self.root.text("put", stream, *options)
 
+    def put_mixed(self, stream, lines):
+        """As aws-kinesis-agg: it mixes shards, and uses the first member's key."""
+        members = [(f"key-{i}", line) for i, line in enumerate(lines)]
+        for first in range(0, len(members), 100):
+            self.put_aggregate(stream, members[first][0], members[first : first + 100])
+        return lines
+
     def run_until(self, user, count, command, *arguments):
         """The data that a reader prints before it is stopped, and its messages."""
         with user.background(command, *arguments, stderr=subprocess.PIPE) as process:
@@ -47,14 +74,11 @@ class ReadersTest(ProductionTest):
 
     def test_user_records_are_left_out_only_if_their_producer_resends_them(self):
         stream = self.new_stream("aggregates")
-        # aws-kinesis-agg mixes shards, and uses the first member's key.
-        mixed = [(f"key-{i}", line) for i, line in enumerate(events(1_000))]
-        for first in range(0, len(mixed), 100):
-            self.put_aggregate(stream, mixed[first][0], mixed[first : first + 100])
+        mixed = self.put_mixed(stream, events(1_000))
         # After a reshard, the KPL resends the members of other shards.
         self.put_aggregate(stream, "a", [(NEAR_KEY, "near"), (FAR_KEY, "far")])
         self.root.text("put", stream, "--key", FAR_KEY, "--data", "far")
-        expected = [line for _, line in mixed] + ["near", "far"]
+        expected = [*mixed, "near", "far"]
         user = self.user(roles=[f"consume:{stream}"])
 
         got = user.attempt("get", stream, "--deaggregate")
@@ -73,6 +97,50 @@ class ReadersTest(ProductionTest):
             summary = json.loads(told.splitlines()[-1])
             self.assertEqual(summary["AcknowledgedRecords"], len(expected))
             self.assertEqual((summary["ResentRecords"], summary["Skips"]), (1, 0))
+
+    def test_queues_and_channels_deliver_every_user_record(self):
+        stream = self.new_stream("outlets")
+        self.root.text("queue create", "jobs", "--stream", stream)
+        buckets = "--bucket", self.new_bucket("good")
+        buckets += "--error-bucket", self.new_bucket("bad")
+        options = "--stream", stream, "--freshness", 1, *buckets
+        self.root.text("channel create", "archive", *options)
+        lines = self.put_mixed(stream, ["not JSON", *events(499)])
+
+        self.assertCountEqual(self.delivered("good", 499), lines[1:])
+        (rejected,) = self.delivered("bad", 1)
+        self.assertEqual(decoded(json.loads(rejected)["data"]), lines[0])
+        jobs = []
+
+        def has_all_jobs():
+            options = "--deaggregate", "--acknowledge"
+            jobs.extend(self.root.lines("queue receive", "jobs", *options))
+            return len(jobs) >= len(lines)
+
+        wait_for("the jobs", has_all_jobs)
+        self.assertCountEqual([decoded(job["Data"]) for job in jobs], lines)
+
+    def test_a_function_processes_filters_or_discards_every_user_record(self):
+        stream = self.new_stream("function")
+        # Each aggregate ends with a wanted record, which shows that it is done.
+        kinds = ["poison", *["unwanted"] * 39, *["wanted"] * 60] * 5
+        lines = [json.dumps({"kind": kind, "n": n}) for n, kind in enumerate(kinds)]
+        wanted = [line for line in self.put_mixed(stream, lines) if '"wanted"' in line]
+        handled = self.cluster.directory / "handled"
+        handled.touch()
+        options = "--group", "g", "--function", "--bisect-on-error"
+        options += "--max-retry-attempts", 0, "--concurrency", 2
+        options += "--filter", '{"data": {"kind": ["wanted", "poison"]}}'
+        options += "--", sys.executable, "-Ic", FUNCTION, handled
+        with self.user(roles=[f"consume:{stream}"]).background(
+            "consume", stream, *options, stderr=subprocess.PIPE
+        ) as process:
+            wait_for("the records", lambda: handled.read_text().count("\n") >= 300)
+            process.send_signal(signal.SIGINT)
+            summary = json.loads(process.stderr.read().splitlines()[-1])
+        self.assertCountEqual(handled.read_text().splitlines(), wanted)
+        outcomes = "Processed", "Filtered", "Discarded"
+        self.assertEqual([summary[f"{one}Records"] for one in outcomes], [300, 195, 5])
 
     def test_a_stuck_worker_reports_its_stall_and_the_records_that_it_missed(self):
         stream = self.new_stream("stuck")
