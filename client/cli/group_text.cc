@@ -76,6 +76,7 @@ struct Sum {
   size_t handing_off = 0;
   size_t waiting = 0;
   size_t ended = 0;
+  size_t missed = 0;
   int64_t worst_millis = 0;
   uint64_t bytes_per_second = 0;
 };
@@ -85,6 +86,7 @@ Sum SumOf(const v1::DescribeConsumerGroupResponse& group) {
   for (const Lease& lease : group.leases()) {
     sum.waiting += lease.state() == Lease::WAITING;
     sum.ended += lease.state() == Lease::ENDED;
+    sum.missed += lease.has_missed_records();
     sum.free += lease.state() == Lease::FREE;
     sum.handing_off += lease.state() == Lease::HANDING_OFF;
     sum.worst_millis = std::max(sum.worst_millis, lease.millis_behind());
@@ -105,6 +107,8 @@ void PrintSum(const v1::DescribeConsumerGroupResponse& group, const Sum& sum,
   if (sum.waiting > 0) {
     out << Counted(sum.waiting, "shard") << " waiting for parents, ";
   }
+  if (sum.missed > 0)
+    out << "missed records in " << Counted(sum.missed, "shard") << ", ";
   out << "max lag " << MillisText(sum.worst_millis);
   if (sum.bytes_per_second > 0) out << ", " << RateText(sum.bytes_per_second);
   out << "\n"
@@ -181,6 +185,7 @@ Json LeaseJson(const Lease& lease) {
   json["HasPendingCheckpoint"] = lease.has_pending_checkpoint();
   json["MillisBehind"] =
       lease.has_millis_behind() ? Json(lease.millis_behind()) : Json();
+  json["HasMissedRecords"] = lease.has_missed_records();
   json["BytesPerSecond"] = lease.bytes_per_second();
   json["OwnerSwitchesSinceCheckpoint"] =
       lease.owner_switches_since_checkpoint();
@@ -272,7 +277,9 @@ std::string CheckpointText(const v1::ShardPosition& position) {
 }
 
 std::string BehindText(const v1::LeaseDescription& lease) {
-  return lease.has_millis_behind() ? MillisText(lease.millis_behind()) : "-";
+  if (!lease.has_millis_behind()) return "-";
+  return absl::StrCat(lease.has_missed_records() ? "missed + " : "",
+                      MillisText(lease.millis_behind()));
 }
 
 }  // namespace trireme::cli

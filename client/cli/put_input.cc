@@ -210,6 +210,13 @@ absl::Status CsvInput::ReadHeader() {
         absl::StrCat("cannot read the CSV header: ", row_.status.message()));
   }
   columns_ = row_.fields;
+  if (const std::optional<char> other = rows_.other_delimiter()) {
+    const std::string text =
+        *other == '\t' ? "tab" : std::string{'\'', *other, '\''};
+    tally_.Warn(absl::StrCat("reading the columns '",
+                             absl::StrJoin(columns_, "', '"),
+                             "'; if that is wrong, use --delimiter ", text));
+  }
   named_columns_ = columns_.size();
   while (named_columns_ > 1 && columns_[named_columns_ - 1].empty())
     --named_columns_;

@@ -121,6 +121,7 @@ struct DescribeGroupResponse {
     FoundLease found;
     // How long the oldest record that is not checkpointed has been there.
     std::optional<int64_t> millis_behind;
+    bool has_missed_records = false;
   };
   std::vector<Row> rows;
   // By worker, over all pages.

@@ -12,6 +12,7 @@
 #include "server/reading/checkpoint_lag.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/consumer_groups/lease_lineage.h"
 
 namespace trireme {
 namespace {
@@ -182,13 +183,16 @@ void ConsumerGroupDescription::AwaitShards(std::shared_ptr<Call> call) {
 }
 
 absl::Status ConsumerGroupDescription::ReadLags(Call* call) const {
+  const Stream& stream = *call->response.stream;
+  const absl::Time now = clock_->WallNow();
   for (DescribeGroupResponse::Row& row : call->response.rows) {
     if (!row.found.lease.has_value()) continue;
-    absl::StatusOr<std::optional<int64_t>> behind =
-        MillisBehind(*reader_, *call->response.stream, *row.found.shard,
-                     row.found.lease->checkpoint, clock_->WallNow());
-    RETURN_IF_ERROR(behind.status());
-    row.millis_behind = *behind;
+    const Shard& shard = *row.found.shard;
+    const LeasePosition resume =
+        CheckpointToResume(stream, shard, row.found.lease->checkpoint, now);
+    ASSIGN_OR_RETURN(row.millis_behind,
+                     MillisBehind(*reader_, stream, shard, resume, now,
+                                  &row.has_missed_records));
   }
   return absl::OkStatus();
 }

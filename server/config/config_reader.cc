@@ -14,10 +14,15 @@
 namespace trireme {
 namespace {
 
+// ${NAME} anywhere, or only $NAME or $(COMMAND).
 bool HasVariable(absl::string_view text) {
   const size_t open = text.find("${");
-  return open != absl::string_view::npos &&
-         absl::StrContains(text.substr(open), '}');
+  if (open != absl::string_view::npos)
+    return absl::StrContains(text.substr(open), '}');
+  if (text.size() < 2 || text.front() != '$') return false;
+  return (text[1] == '(' && text.back() == ')') ||
+         text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789", 1) ==
+             absl::string_view::npos;
 }
 
 }  // namespace
@@ -231,7 +236,7 @@ std::optional<std::string> ConfigSection::Scalar(const std::string& key) {
     errors_->AddMistake(
         Find(key).Mark(),
         absl::StrCat(PathOf(key),
-                     " contains ${...}, but environment variables are not "
+                     " contains ${...}, $NAME or $(...), which is not "
                      "expanded; write the value itself, or generate the file "
                      "with a tool such as envsubst"));
   }

@@ -211,6 +211,7 @@ void ToMessage(const DescribeGroupResponse& found,
     if (row.millis_behind.has_value()) {
       described.set_millis_behind(*row.millis_behind);
     }
+    described.set_has_missed_records(row.has_missed_records);
     described.set_bytes_per_second(lease.bytes_per_second);
     described.set_owner_switches_since_checkpoint(lease.owner_switches);
   }

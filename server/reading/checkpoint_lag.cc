@@ -8,7 +8,7 @@ namespace trireme {
 
 absl::StatusOr<std::optional<int64_t>> MillisBehind(
     const ShardReader& reader, const Stream& stream, const Shard& shard,
-    const LeasePosition& checkpoint, absl::Time now) {
+    const LeasePosition& checkpoint, absl::Time now, bool* has_missed) {
   Counter next = 0;
   switch (checkpoint.kind) {
     case LeasePositionKind::kTrimHorizon:
@@ -30,6 +30,9 @@ absl::StatusOr<std::optional<int64_t>> MillisBehind(
   ASSIGN_OR_RETURN(const ShardRead read,
                    reader.Read(stream, shard, next, kOneRecord));
   if (read.outcome == ReadOutcome::kNotHereYet) return std::nullopt;
+  if (has_missed != nullptr &&
+      checkpoint.kind == LeasePositionKind::kSequenceNumber)
+    *has_missed = read.skipped_expired;
   if (read.outcome != ReadOutcome::kRecords) return 0;
   const int64_t now_ms = absl::ToUnixMillis(now);
   return std::max<int64_t>(1, now_ms - read.run.last_arrival_ms);

@@ -50,6 +50,18 @@ char LikeliestDelimiter(absl::string_view header) {
   return absl::StrContains(header, '\t') ? '\t' : ',';
 }
 
+std::optional<char> MoreFrequentDelimiter(absl::string_view header,
+                                          char chosen) {
+  const auto found = FindDelimiters(header, kDelimiters);
+  const auto count = [&found](char one) {
+    return std::ranges::count(found, one,
+                              [](absl::string_view at) { return at[0]; });
+  };
+  const char most = std::ranges::max(kDelimiters, {}, count);
+  if (chosen == '\t' || count(most) <= count(chosen)) return std::nullopt;
+  return most;
+}
+
 std::optional<char> SeparatorOf(absl::string_view line) {
   if (absl::ConsumePrefix(&line, "\"")) absl::ConsumeSuffix(&line, "\"");
   constexpr absl::string_view kPrefix = "sep=";
@@ -73,18 +85,28 @@ bool CsvReader::ReadFirstRow(CsvRow* row) {
     if (!delimiter_) delimiter_ = separator;
     if (!ReadRow(row)) return false;
   }
-  if (!delimiter_) delimiter_ = LikeliestDelimiter(row->text);
+  if (!delimiter_) {
+    delimiter_ = LikeliestDelimiter(row->text);
+    other_delimiter_ = MoreFrequentDelimiter(row->text, *delimiter_);
+  }
   const auto found = FindDelimiters(row->text, {&*delimiter_, 1});
   skips_spaces_ = !found.empty() && std::ranges::all_of(found, PrecedesSpace);
+  trims_spaces_ =
+      skips_spaces_ && std::ranges::all_of(found, [row](absl::string_view one) {
+        return one.data() != row->text.data() && one.data()[-1] == ' ';
+      });
   row->fields.assign(1, std::string());
   row->status = absl::OkStatus();
   State state = State::kFieldStart;
   for (const char character : row->text) state = Add(character, state, row);
-  CheckQuoteIsClosed(state, row);
+  EndField(state, row);
   return true;
 }
 
-void CsvReader::CheckQuoteIsClosed(State state, CsvRow* row) {
+void CsvReader::EndField(State state, CsvRow* row) const {
+  std::string& field = row->fields.back();
+  if (trims_spaces_ && state == State::kUnquoted)
+    field.erase(field.find_last_not_of(' ') + 1);
   if (state != State::kQuoted) return;
   row->status.Update(absl::InvalidArgumentError(
       absl::StrCat("field ", row->fields.size(), " has no closing quote")));
@@ -109,6 +131,7 @@ bool CsvReader::ReadRow(CsvRow* row) {
         row->first_line = line_;
         continue;
       }
+      EndField(state, row);
       return true;
     }
     if (row->text.size() == row_bytes_max_) {
@@ -123,7 +146,7 @@ bool CsvReader::ReadRow(CsvRow* row) {
     state = Add(character, state, row);
   }
   if (!status().ok() || row->text.empty()) return false;
-  CheckQuoteIsClosed(state, row);
+  EndField(state, row);
   return true;
 }
 
@@ -135,17 +158,20 @@ CsvReader::State CsvReader::Add(char character, State state,
     field.push_back(character);
     return State::kQuoted;
   }
-  if (character == '"' && state != State::kUnquoted) {
+  if (character == '"' &&
+      (state == State::kFieldStart || state == State::kAfterQuote)) {
     if (state == State::kAfterQuote) field.push_back('"');
     return State::kQuoted;
   }
   if (IsDelimiter(character)) {
+    EndField(state, row);
     row->fields.emplace_back();
     return State::kFieldStart;
   }
   if (character == ' ' && skips_spaces_ && state == State::kFieldStart)
     return state;
-  if (state == State::kAfterQuote) {
+  if (state == State::kAfterQuote || state == State::kPadding) {
+    if (character == ' ' && trims_spaces_) return State::kPadding;
     row->status.Update(absl::InvalidArgumentError(
         absl::StrCat("field ", row->fields.size(),
                      " has text after its closing quote; write a quote inside "

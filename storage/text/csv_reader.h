@@ -33,8 +33,9 @@ class CsvReader {
  public:
   // Without `delimiter`, it is that of Excel's first line "sep=;", or else the
   // likeliest one in the first row. If a space follows every delimiter there,
-  // spaces before a field are no part of it. `row_bytes_max` bounds the memory
-  // that an unclosed quote can take.
+  // spaces before a field are no part of it, and if one precedes each too, nor
+  // are those after it. `row_bytes_max` bounds the memory that an unclosed
+  // quote can take.
   CsvReader(TextSource source, std::optional<char> delimiter,
             size_t row_bytes_max)
       : source_(std::move(source)),
@@ -54,11 +55,13 @@ class CsvReader {
   const absl::Status& status() const { return source_.status(); }
   // A spreadsheet does not show the line "sep=;" as a row.
   bool had_separator_line() const { return had_separator_line_; }
+  // One that the first row has more often than the one that was detected.
+  std::optional<char> other_delimiter() const { return other_delimiter_; }
 
  private:
-  enum class State { kFieldStart, kUnquoted, kQuoted, kAfterQuote };
+  enum class State { kFieldStart, kUnquoted, kQuoted, kAfterQuote, kPadding };
 
-  static void CheckQuoteIsClosed(State state, CsvRow* row);
+  void EndField(State state, CsvRow* row) const;
   bool ReadRow(CsvRow* row);
   bool ReadFirstRow(CsvRow* row);
   // Returns false when there is no more input.
@@ -70,7 +73,9 @@ class CsvReader {
   DecodedSource source_;
   const size_t row_bytes_max_;
   std::optional<char> delimiter_;
-  bool skips_spaces_ = false;
+  std::optional<char> other_delimiter_;
+  bool skips_spaces_ = false;  // Before a field.
+  bool trims_spaces_ = false;  // After it.
   bool had_separator_line_ = false;
   absl::string_view rest_;  // Decoded and not parsed yet.
   bool begun_ = false;

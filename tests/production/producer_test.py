@@ -44,13 +44,13 @@ class ProducerTest(ProductionTest):
             def write():
                 nonlocal count
                 while not stops.wait(0.01):
-                    lines = map(numbered, range(count, count + 50))
+                    lines = map(numbered, range(count, count + 10))
                     print(*lines, sep="\n", file=process.stdin, flush=True)
-                    count += 50
+                    count += 10
 
             def more():
                 before = count
-                wait_for("more records", lambda: count >= before + 2_000)
+                wait_for("more records", lambda: count >= before + 1_000)
 
             writer = threading.Thread(target=write)
             writer.start()
@@ -109,7 +109,7 @@ class ProducerTest(ProductionTest):
                     wait_for(
                         "records to be stored",
                         lambda other=other, before=before: (
-                            len(self.stored(stream, other)) > before + 2_000
+                            len(self.stored(stream, other)) > before + 1_000
                         ),
                         seconds=20,
                     )

@@ -8,7 +8,7 @@ import sys
 import unittest
 
 from processes import wait_for
-from production import ProductionTest, decoded, events
+from production import ProductionTest, decoded, events, shard_id
 
 # They belong to different ones of 64 shards.
 NEAR_KEY, FAR_KEY = "k", "far"
@@ -141,6 +141,32 @@ class ReadersTest(ProductionTest):
         self.assertCountEqual(handled.read_text().splitlines(), wanted)
         outcomes = "Processed", "Filtered", "Discarded"
         self.assertEqual([summary[f"{one}Records"] for one in outcomes], [300, 195, 5])
+
+    def test_a_skip_shows_in_the_group_until_a_worker_has_reported_it(self):
+        stream = self.new_stream("missed")
+        user = self.user(roles=[f"consume:{stream}"])
+
+        def missed():
+            leases = self.leases(stream, "g")
+            return [one["ShardId"] for one in leases if one["HasMissedRecords"]]
+
+        self.put_to(stream, "0", "read")
+        self.consume(user, stream, "g", 1)
+        for skips, mode in ((2, ()), (4, ("--poll",))):
+            # At first, only shard 0 has a checkpoint.
+            self.put_to(stream, "0", "missed")
+            self.put_to(stream, str(2**128 - 1), "missed")
+            self.assertEqual(missed(), [])
+            self.root.text("stream trim", stream, "--before", "now")
+            self.assertEqual(missed(), [shard_id(0), shard_id(63)])
+            options = "--group", "g", *mode, "--ack", "read", "--", "cat"
+            with user.background("consume", stream, *options) as process:
+                wait_for("checkpoints after the skips", lambda: not missed())
+                process.send_signal(signal.SIGINT)
+                self.assertEqual(process.stdout.read(), "")
+            self.put_to(stream, "0", "next")
+            self.assertEqual(self.consume(user, stream, "g", 1), ["next"])
+            self.assertEqual(self.skips(stream), skips)
 
     def test_a_stuck_worker_reports_its_stall_and_the_records_that_it_missed(self):
         stream = self.new_stream("stuck")

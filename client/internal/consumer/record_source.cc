@@ -28,6 +28,20 @@ absl::Status RecordsSkipped() {
                    kRecordsSkippedText);
 }
 
+// `read` is a GetRecordsResponse or a SubscribeToShardEvent.
+template <typename Read>
+RecordPage PageOf(const Read& read, bool at_end) {
+  RecordPage page;
+  page.records.reserve(static_cast<size_t>(read.records_size()));
+  for (const v1::Record& record : read.records())
+    page.records.push_back(AsItIs(record));
+  page.behind_latest = absl::Milliseconds(read.millis_behind_latest());
+  page.at_end = at_end;
+  if (read.skipped_expired_records() && read.records().empty())
+    page.skipped_to = read.continuation_sequence_number();
+  return page;
+}
+
 class PushSource : public RecordSource {
  public:
   PushSource(Client& client, const ShardStart& start, size_t bytes_max)
@@ -88,20 +102,16 @@ class PushSource : public RecordSource {
                 std::back_inserter(all.records));
       all.behind_latest = held.page.behind_latest;
       all.at_end = held.page.at_end;
+      if (!held.page.skipped_to.empty() || !held.page.records.empty())
+        all.skipped_to = std::move(held.page.skipped_to);
     }
     pages_.clear();
     bytes_ = 0;
     return all;
   }
   void Add(const v1::SubscribeToShardEvent& event) {
-    Held held;
-    held.page.records.reserve(static_cast<size_t>(event.records_size()));
-    for (const v1::Record& record : event.records()) {
-      held.page.records.push_back(AsItIs(record));
-    }
-    held.page.behind_latest = absl::Milliseconds(event.millis_behind_latest());
-    held.page.at_end = event.continuation_sequence_number().empty();
-    held.bytes = event.ByteSizeLong();
+    Held held{PageOf(event, event.continuation_sequence_number().empty()),
+              event.ByteSizeLong()};
     absl::MutexLock lock(&mu_);
     mu_.Await(absl::Condition(this, &PushSource::HasRoom));
     if (stopped_) return;
@@ -163,14 +173,7 @@ class PollSource : public RecordSource {
       on_error_(RecordsSkipped());
     const bool more = !read->records().empty() || reader_.at_end();
     next_poll_ = more ? absl::InfinitePast() : absl::Now() + idle_interval_;
-    RecordPage page;
-    page.records.reserve(static_cast<size_t>(read->records_size()));
-    for (const v1::Record& record : read->records()) {
-      page.records.push_back(AsItIs(record));
-    }
-    page.behind_latest = absl::Milliseconds(read->millis_behind_latest());
-    page.at_end = reader_.at_end();
-    return page;
+    return PageOf(*read, reader_.at_end());
   }
   void Interrupt() override {
     absl::MutexLock lock(&mu_);

@@ -353,9 +353,23 @@ void ShardConsumer::Take(RecordPage page) {
     if (!Process(batch)) return;
     batch.records.clear();
   }
+  if (!page.skipped_to.empty()) CheckpointSkip({page.skipped_to, 0});
   absl::MutexLock lock(&mu_);
   in_hand_since_.reset();
   progress_.behind_latest = page.behind_latest;
+}
+
+// Otherwise every later owner of a quiet shard would report the skip again.
+// Once the processor has a position that it may checkpoint, it must stay valid.
+void ShardConsumer::CheckpointSkip(const RecordPosition& position) {
+  {
+    absl::MutexLock lock(&mu_);
+    if (given_.has_value() || lease_.pending_checkpoint.has_value()) return;
+  }
+  const absl::Status status = Send(CheckpointAt(position));
+  if (!status.ok()) return context_->on_error(lease_.shard_id, status);
+  absl::MutexLock lock(&mu_);
+  NoteCheckpoint(position);
 }
 
 // Until it is processed. False: the lease is not held any more.

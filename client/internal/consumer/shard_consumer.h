@@ -168,6 +168,7 @@ class ShardConsumer : private Checkpointer {
   bool OpenSource();
   absl::StatusOr<v1::StartingPosition> FindStart();
   void Take(RecordPage page);
+  void CheckpointSkip(const RecordPosition& position);
   bool Process(RecordBatch& batch);
   void SetInCall(bool is_in_call);
   void UpdateBusy() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -95,7 +95,8 @@ TEST_F(PutFilesTest, TheDelimiterIsFound) {
   EXPECT_THAT(OfCsv("b", "Name, first;b\nx, y;2\n"),
               ElementsAre(R"(2={"Name, first":"x, y","b":"2"})"));
   for (const char* text : {"a|b\n1,5|2\n", "sep=;\r\na;b\r\n1,5;2\r\n",
-                           "\"sep=:\"\na:b\n1,5:2", "a, b\n\"1,5\", \"2\"\n"}) {
+                           "\"sep=:\"\na:b\n1,5:2", "a, b\n\"1,5\", \"2\"\n",
+                           "a   | b \n1,5 | 2 \n", "a , b\n\"1,5\" , 2"}) {
     EXPECT_THAT(OfCsv("b", text), ElementsAre(R"(2={"a":"1,5","b":"2"})"))
         << text;
   }
@@ -104,6 +105,12 @@ TEST_F(PutFilesTest, TheDelimiterIsFound) {
     EXPECT_EQ(OfCsv("a", text).size(), 1U) << text;
   EXPECT_THAT(OfCsv("c", "a|b,c\n1|2,3\n"),
               ElementsAre(R"(3={"a|b":"1|2","c":"3"})"));
+  EXPECT_EQ(err_, "");
+  EXPECT_EQ(OfCsv("id", "id;\"City, State, Zip\"\n1;2\n").size(), 1U);
+  EXPECT_EQ(err_, "");
+  EXPECT_EQ(OfCsv("price", "price,net;qty;sku\n1,5;2;x\n").size(), 1U);
+  EXPECT_THAT(
+      err_, HasSubstr("'net;qty;sku'; if that is wrong, use --delimiter ';'"));
 }
 
 TEST_F(PutFilesTest, EmptyTrailingColumnsDoNotCount) {

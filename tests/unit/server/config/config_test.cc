@@ -60,8 +60,11 @@ TEST(ConfigTest, TextThatIsIgnoredOrNotExpandedIsAMistake) {
   EXPECT_THAT(mistakes_of("", "---\naccess_keys: /keys\n"),
               ElementsAre(HasSubstr("a.yaml:11: everything after the `---`")));
   EXPECT_THAT(mistakes_of("", "---\n[}"), ElementsAre(HasSubstr("is ignored")));
-  EXPECT_THAT(mistakes_of("", "iterator_secret: ${SECRET}\n"),
-              ElementsAre(HasSubstr("a.yaml:10: iterator_secret contains ${")));
+  for (const char* value : {"${SECRET}", "$SECRET", "$(cat secret)"}) {
+    EXPECT_THAT(
+        mistakes_of("", absl::StrCat("iterator_secret: ", value)),
+        ElementsAre(HasSubstr("a.yaml:10: iterator_secret contains ${")));
+  }
   EXPECT_THAT(mistakes_of("# A comment\n---\n",
                           "master_keys_command: cat ${KEYS}\n---\n# Another\n"),
               ElementsAre());
