@@ -122,8 +122,7 @@ target_compile_definitions(trireme_cli
   PRIVATE TRIREME_VERSION="${PROJECT_VERSION}")
 
 add_executable(trireme ${main})
-target_link_libraries(trireme PRIVATE trireme_cli trireme_warnings
-                      OpenSSL::Crypto)
+target_link_libraries(trireme PRIVATE trireme_cli trireme_warnings)
 trireme_link_first(trireme trireme_client trireme_cli_path trireme_text
                    trireme_processes trireme_sample_records)
 

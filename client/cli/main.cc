@@ -1,5 +1,4 @@
 // The program `trireme`.
-#include <openssl/crypto.h>
 #include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
@@ -73,8 +72,6 @@ class SignalThread {
 
 int Main(int argc, char** argv) {
   StandardOutput output;
-  // gRPC's threads may still use OpenSSL after main has returned.
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   // Debian's Abseil would look for cycles at each lock
   // (docs/guides/producing.md).
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);

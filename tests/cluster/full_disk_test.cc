@@ -58,8 +58,8 @@ TEST_F(FullDiskTest, OneFullZoneStopsNobody) {
   CheckAll(&load);
   // It is half of every majority again.
   cluster_.Kill(1);
-  ASSERT_OK(cluster_.WaitReady());
-  ASSERT_OK(PutOne(0));
+  const Load again(cluster_, options_, &history_);
+  ExpectProgress("another zone had failed");
 }
 
 TEST_F(FullDiskTest, AStartThatWaitsForSpaceCanBeEnded) {

@@ -28,7 +28,7 @@ trireme_unit_test(replication_test replication/*
             trireme_free_ports OpenSSL::SSL)
 trireme_unit_test(server_test server/* LIBRARIES trireme_server)
 trireme_unit_test(client_test client/* ../package/outside/released_headers
-  LIBRARIES trireme_cli PkgConfig::ZSTD)
+  LIBRARIES trireme_cli OpenSSL::Crypto PkgConfig::ZSTD)
 target_compile_definitions(client_test
   PRIVATE TRIREME_PROGRAM="$<TARGET_FILE:trireme>")
 add_dependencies(client_test trireme)

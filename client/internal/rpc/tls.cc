@@ -1,5 +1,7 @@
 #include "client/tls.h"
 
+#include <openssl/crypto.h>
+
 #include <fstream>
 #include <sstream>
 
@@ -9,6 +11,11 @@
 
 namespace trireme::client {
 namespace {
+
+// gRPC's threads may still use OpenSSL after main has returned, so OpenSSL
+// must not free its state at exit. Only its first initialization can say so.
+[[maybe_unused]] const int kOpenSslOutlivesMain =
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 
 absl::StatusOr<std::string> ReadPemFile(const std::string& path,
                                         const char* what) {
