@@ -22,9 +22,9 @@ namespace trireme {
 
 struct Flow {
   uint64_t records = 0;
-  uint64_t bytes = 0;      // Data and partition keys.
-  uint64_t throttled = 0;  // Records that were put, or reads.
-  uint64_t skips = 0;      // Reads that passed over expired records.
+  uint64_t bytes = 0;           // Data and partition keys.
+  uint64_t throttled = 0;       // Records that were put, or reads.
+  uint64_t skips = 0;           // Reads that passed over expired records.
   uint64_t reused_numbers = 0;  // Duplicates with other content.
 
   Flow& operator+=(const Flow& more) {

@@ -62,8 +62,8 @@ class LineReader {
 
   DecodedSource source_;
   const size_t line_bytes_max_ = SIZE_MAX;
-  absl::string_view rest_;  // What is read and not cut yet.
-  std::string joined_;      // Holds rest_ when it is of several pieces.
+  absl::string_view rest_;      // What is read and not cut yet.
+  std::string joined_;          // Holds rest_ when it is of several pieces.
   uint64_t dropped_bytes_ = 0;  // Of the line that was cut last.
   char line_end_ = '\n';
   bool line_end_found_ = false;

@@ -180,5 +180,29 @@ TEST_F(ResetLeaseTest, TheGroupKeepsAStartTimeThatSkipsNothing) {
   EXPECT_EQ(group().settings.from, AtSecond(kCreated + 100));
 }
 
+// A group of release 0.3, whose shard is split and expires after the upgrade.
+class ExpiredParentTest : public GroupCommandsTest {
+ protected:
+  Counter StartOfChildForGroupAt(const LeasePosition& from) {
+    AddShard();
+    EXPECT_OK(Join("w", from));
+    AccountSettings account = catalog_.account();
+    account.format_level = kRetentionFormatLevel;
+    catalog_.PutAccount(account);
+    stream_.shards[0].records_end = MakeCounter(8, 0);
+    AddShard({0});
+    Forget({0});
+    return LeaseOf(1).checkpoint.counter;
+  }
+};
+
+TEST_F(ExpiredParentTest, AGroupAtTheOldestRecordHasMissedItsRecords) {
+  EXPECT_EQ(StartOfChildForGroupAt({}), kAfterLostParent);
+}
+
+TEST_F(ExpiredParentTest, AGroupAtLatestExpectedNoneOfItsRecords) {
+  EXPECT_EQ(StartOfChildForGroupAt(kLatest), kFirstPosition);
+}
+
 }  // namespace
 }  // namespace trireme
