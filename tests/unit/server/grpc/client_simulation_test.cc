@@ -13,6 +13,7 @@
 #include <random>
 #include <thread>
 
+#include "absl/container/flat_hash_set.h"
 #include "client/consumer.h"
 #include "client/producer.h"
 #include "client/shard_reader.h"
@@ -151,10 +152,12 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
         record.explicit_hash_key =
             client::HashKeyText(absl::Uint128Max() / kSimulatedKeys * key);
       }
-      ASSERT_OK(producer.Put(std::move(record), [](const auto& outcome) {
-        EXPECT_OK(outcome);
-        EXPECT_FALSE(outcome.ok() && outcome->content_differs);
-      }));
+      const absl::Status taken =
+          producer.Put(std::move(record), [](const auto& outcome) {
+            EXPECT_OK(outcome);
+            EXPECT_FALSE(outcome.ok() && outcome->content_differs);
+          });
+      ASSERT_OK(taken);
     }
     producer.Close();
   }
