@@ -47,6 +47,15 @@ DeliveryStreamOperations::Parts DeliveryStreamPartsOf(
           parts.timers,         parts.clock,   options.channels};
 }
 
+// Reads from the nearest replica do not ask whether it has all there is.
+std::deque<Following> FollowingsFor(ReadFrom read_from, Replicas* replicas) {
+  std::deque<Following> followings;
+  if (read_from != ReadFrom::kNearest) return followings;
+  for (uint32_t group = 0; group < kGroupCountMax; ++group)
+    followings.emplace_back(replicas, GroupId(group));
+  return followings;
+}
+
 InspectionParts InspectionPartsOf(BrokerCore* core,
                                   const BrokerOptions& options,
                                   const BrokerParts& parts,
@@ -160,11 +169,7 @@ Broker::Operations::Operations(const BrokerOptions& options,
       outlet_check(&router, &queues, &channels),
       resources(
           {&settings, &policies, &consumers, &queue_labels, &channel_labels}),
-      inspection(InspectionPartsOf(this, options, parts, &authorizer)) {
-  if (options.read_from != ReadFrom::kNearest) return;
-  // Reads do not ask whether this node has all there is.
-  for (uint32_t group = 0; group < kGroupCountMax; ++group)
-    followings.emplace_back(parts.replicas, GroupId(group));
-}
+      inspection(InspectionPartsOf(this, options, parts, &authorizer)),
+      followings(FollowingsFor(options.read_from, parts.replicas)) {}
 
 }  // namespace trireme

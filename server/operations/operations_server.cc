@@ -42,10 +42,11 @@ void RefuseStream(HttpExchange& exchange) {
 // A page of another site may not drive this one with its user's rights. The
 // console's own pages name the host that they were asked of.
 bool IsFromAnotherSite(const HttpRequest& request, bool is_local) {
-  if (is_local && !NamesThisMachine(request.Header("host"))) return true;
-  const absl::string_view origin = request.Header("origin");
+  // A browser always names the host. HAProxy's health checks do not.
+  const absl::string_view host = request.Header("host");
+  if (is_local && !host.empty() && !NamesThisMachine(host)) return true;
   return IsFromForeignPage(request) &&
-         !absl::EndsWith(origin, absl::StrCat("//", request.Header("host")));
+         !absl::EndsWith(request.Header("origin"), absl::StrCat("//", host));
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ char LikeliestDelimiter(absl::string_view header) {
   const std::vector<absl::string_view> found =
       FindDelimiters(header, kDelimiters);
   if (!found.empty()) return std::ranges::min(found, {}, rank)[0];
-  return absl::StrContains(header, '\t') ? '\t' : ',';
+  return absl::EndsWith(header, "\t") ? '\t' : ',';
 }
 
 std::optional<char> MoreFrequentDelimiter(absl::string_view header,

@@ -50,6 +50,7 @@ class EveryField {
       case FieldDescriptor::CPPTYPE_INT64:
         return reflection->SetInt64(message, field, number);
       case FieldDescriptor::CPPTYPE_UINT32:
+        if (repeated) return reflection->AddUInt32(message, field, number);
         return reflection->SetUInt32(message, field, number);
       case FieldDescriptor::CPPTYPE_UINT64:
         if (repeated) return reflection->AddUInt64(message, field, number);
@@ -84,6 +85,10 @@ void SetRecords(uint32_t count, v1::PutBatch* put) {
     put->mutable_stamp()->clear_numbers();
     for (uint32_t i = 0; i < count; ++i)
       put->mutable_stamp()->add_numbers(100 + i);
+    for (int i = 0; i < put->stamp().predecessor_positions_size(); ++i) {
+      put->mutable_stamp()->set_predecessor_positions(i, i);
+      put->mutable_stamp()->set_predecessor_numbers(i, 50 + i);
+    }
   }
 }
 
@@ -233,7 +238,9 @@ TEST(WireTest, EveryFieldOfAValueHasOneOnTheWire) {
   EXPECT_EQ(FieldCount<PutPlace>(), WireFieldCount<v1::PutPlace>());
   EXPECT_EQ(FieldCount<RecordFate>() - 1 + FieldCount<SequenceNumber>(),
             WireFieldCount<v1::RecordFate>());
-  EXPECT_EQ(FieldCount<ProducerStamp>(), WireFieldCount<v1::ProducerStamp>());
+  // Each field of the predecessors has a list of its own.
+  EXPECT_EQ(FieldCount<ProducerStamp>() - 1 + FieldCount<Predecessor>(),
+            WireFieldCount<v1::ProducerStamp>());
   EXPECT_EQ(FieldCount<ForwardedRead>(), WireFieldCount<v1::ForwardedRead>());
   // `reclaim_blocked` is not sent.
   EXPECT_EQ(FieldCount<NodeReport>() - 2 + FieldCount<KeyReport>(),

@@ -80,6 +80,10 @@ TEST(CsvReaderTest, TheHeaderChoosesTheDelimiterUnlessOneIsGiven) {
   EXPECT_THAT(CsvRows("a,b:c", ':'), ElementsAre("1:a,b|c"));
 }
 
+TEST(CsvReaderTest, ATabInsideQuotesIsNotTheDelimiter) {
+  EXPECT_THAT(CsvRows("\"a\tb\"\nx\ty\n"), ElementsAre("1:a\tb", "2:x\ty"));
+}
+
 TEST(CsvReaderTest, AByteOrderMarkIsDroppedAndUtf16IsConverted) {
   EXPECT_THAT(CsvRows("\xEF\xBB\xBF\"a\",b"), ElementsAre("1:a|b"));
   EXPECT_THAT(CsvRows("\xFF\xFE\xE9\0\t\0x\0\r\0\n\0y\0"s),
