@@ -61,7 +61,10 @@ TEST_F(OperatorTest, TheCommandsOfTheComposeFileRun) {
 }
 
 TEST_F(OperatorTest, ADeadNodeIsToldBeforeItsReportIsMissed) {
-  EXPECT_EQ(Run({"cluster", "status", "--check"}), 0) << told_;
+  // A new cluster still moves leaderships to their preferred nodes.
+  EXPECT_TRUE(Await([this] {
+    return Run({"cluster", "status", "--check"}) == 0;
+  })) << told_;
   cluster_.Kill(2);
   EXPECT_EQ(Run({"cluster", "status", "--check"}), 1) << told_;
   EXPECT_THAT(told_, HasSubstr("problem: node 3 in "));
