@@ -94,4 +94,6 @@ if(BUILD_TESTING)
   trireme_find(benchmark 1.7 libbenchmark-dev CONFIG)
   # Python 3 (PSF-2.0) runs tests/production. tests/tidy/lint installs Ruff and
   # ESLint (MIT), TypeScript (Apache-2.0) and ShellCheck (GPL-3.0).
+  # tests/compat/install unpacks nginx (BSD-2-Clause) and HAProxy (GPL-2.0 or
+  # later), to test the settings in deploy/proxies.
 endif()
