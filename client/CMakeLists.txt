@@ -114,6 +114,7 @@ add_library(trireme_cli STATIC ${sources} $<TARGET_OBJECTS:trireme_cli_path>)
 foreach(target trireme_cli_path trireme_cli)
   target_link_libraries(${target}
     PUBLIC trireme_client trireme_processes trireme_sample_records
+           trireme_cluster_problems
            PkgConfig::CLI11 nlohmann_json::nlohmann_json absl::str_format
     PRIVATE trireme_warnings trireme_backup trireme_text OpenSSL::Crypto)
 endforeach()

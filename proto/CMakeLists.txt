@@ -81,6 +81,13 @@ if(TRIREME_CLIENT_ONLY)
   return()
 endif()
 
+# What the cluster's status means, for the server and the command line alike.
+add_library(trireme_cluster_problems STATIC cluster_problems.cc)
+target_link_libraries(trireme_cluster_problems
+  PUBLIC absl::time trireme_api_proto
+  PRIVATE trireme_warnings absl::str_format absl::strings)
+trireme_seldom_called(trireme_cluster_problems)
+
 # What entries hold; all that storage needs.
 trireme_protos(trireme_command_proto FILES
   trireme/internal/command.proto

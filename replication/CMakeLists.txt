@@ -34,6 +34,7 @@ add_library(trireme_replication STATIC
   formation.cc
   fair_room.cc
   forwarding.cc
+  freshness.cc
   group_loop.cc
   group_loop_cells.cc
   group_loop_routing.cc
@@ -49,6 +50,7 @@ add_library(trireme_replication STATIC
   raft_group.cc
   rate_ledger.cc
   read_barriers.cc
+  repair_turn.cc
   shard_rates.cc
   transport/frame_writer.cc
   transport/local_transport.cc

@@ -78,6 +78,10 @@ GroupLoop::GroupLoop(const GroupLoopOptions& options, Clock* clock,
     if (replay.groups.contains(GroupId(i)) && FindGroup(GroupId(i)) == nullptr)
       TakePart(GroupId(i), replay, OwnCell(), /*must_recover=*/false);
   }
+  // Other cells get the time to send their first reports.
+  for (uint32_t i = 0; i < group_count_; ++i) {
+    if (!HasGroup(GroupId(i))) freshness_.Confirm(GroupId(i), started_);
+  }
   writer_->OnWritten(
       [this](LogWriter::Written written) { inbox_.Push(std::move(written)); });
   catch_up_->OnPulled(
@@ -260,6 +264,10 @@ void GroupLoop::Dispatch(InboxEvent event) {
   } else if (auto* pulled = std::get_if<StatePulled>(&event)) {
     OnPulled(std::move(*pulled));
   } else if (auto* added = std::get_if<GroupsAdded>(&event)) {
+    // New groups get the time to elect their first leaders.
+    const uint32_t count = added->all.empty() ? 0 : added->all.back().until;
+    for (uint32_t i = group_count_; i < count; ++i)
+      freshness_.Confirm(GroupId(i), clock_->MonotonicNow());
     AddGroups(added->all, Replay());
   } else {
     balancer_.OnDrainRequested(std::get<DrainRequested>(event));

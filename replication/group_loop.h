@@ -34,6 +34,7 @@
 #include "replication/cluster_clock.h"
 #include "replication/disk_policy.h"
 #include "replication/forwarding.h"
+#include "replication/freshness.h"
 #include "replication/inbox.h"
 #include "replication/known_reports.h"
 #include "replication/leader_balancer.h"
@@ -81,6 +82,8 @@ struct GroupLoopOptions {
   // How often leaders are moved to where they belong.
   absl::Duration balance_period = absl::Seconds(2);
   absl::Duration report_period = absl::Seconds(1);
+  // How often each replica checks that it is up to date (Freshness).
+  absl::Duration probe_period = absl::Milliseconds(500);
   // How often a group's leader is logged, at most, when it changes.
   absl::Duration leader_log_period = absl::Seconds(1);
   // Others of the process's nodes log theirs.
@@ -148,6 +151,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   bool IsOutOfSpace(GroupId group) const override {
     return disks_.IsOutOfSpace(group);
   }
+  absl::Duration StalenessOf(GroupId group) const override;
   std::shared_ptr<std::atomic<uint32_t>> FollowersOf(GroupId group) override {
     return {followings_, &followings_[group.value()]};
   }
@@ -160,6 +164,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   // report. The groups of `about` are ignored.
   void DescribeSelf(NodeReport about);
   void DescribeReaders(std::vector<ReaderReport> readers);
+  void DescribeQueues(std::vector<QueueReport> queues);
   void DescribeKeys(KeyReport keys);
   // Hands all leaderships to other nodes, for a planned stop. KnownNodes tells
   // when none is left.
@@ -278,13 +283,14 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   // group_loop_upkeep.cc: what happens as time passes.
   void OnTick(absl::Duration now);
   void Expire(absl::Duration now);
+  void ProbeFreshness(absl::Duration now);
   void EraseOldLog(absl::Duration now);
   void BoundMemory(absl::Duration now);
   void TellLeader(Group& group, absl::Duration now) const;
   void RefreshReport(absl::Duration now);
   NodeReport DescribeGroups() const;
   std::vector<LostPeer> LostPeers() const;
-  absl::Duration LogWriteTime(absl::Duration now) const;
+  absl::Duration LogWritePending(absl::Duration now) const;
 
   // Set at construction.
   const GroupLoopOptions options_;
@@ -301,6 +307,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   ClusterClock cluster_clock_;
   Inbox inbox_;
   KnownReports reports_;
+  Freshness freshness_;
   std::atomic<uint32_t> group_count_ = 0;
   std::vector<std::atomic<bool>> has_group_;    // By group.
   std::vector<std::atomic<uint32_t>> leaders_;  // By group.
@@ -357,6 +364,8 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   absl::Duration spares_due_ = absl::InfiniteDuration();
   absl::Duration gathering_ends_ = absl::InfiniteDuration();
   absl::Duration next_report_;
+  absl::Duration next_probe_ = -absl::InfiniteDuration();
+  bool reported_stale_ = true;   // Whether any replica was, in the last report.
   bool reported_room_ = true;    // What the last report said of the disk.
   uint64_t reported_terms_ = 0;  // The same: those that it leads in, summed up.
 

@@ -22,6 +22,11 @@ void GroupLoop::HearElsewhere(NodeId from, const NodeReport& report) {
     // Whoever had it hears no more of it from those who have it now.
     if (group.is_handed_over && !HasFormed()) SetHasGroup(group.group, false);
     if (HasGroup(group.group)) continue;
+    if (group.staleness.has_value() || group.leads) {
+      freshness_.Confirm(group.group,
+                         clock_->MonotonicNow() -
+                             group.staleness.value_or(absl::ZeroDuration()));
+    }
     LeadingElsewhere& known = leading_elsewhere_[group.group.value()];
     if (group.leads && group.term >= known.target.term) {
       known = {{from, group.term}, clock_->MonotonicNow()};

@@ -37,6 +37,7 @@ void GroupLoop::OnTick(absl::Duration now) {
   }
   applier_->OnTick(now);
   Expire(now);
+  ProbeFreshness(now);
   EraseOldLog(now);
   BoundMemory(now);
   for (Group& group : groups_) {
@@ -71,6 +72,22 @@ void GroupLoop::Expire(absl::Duration now) {
     group.barriers->Expire(now);
   }
   for (auto& [id, barriers] : barriers_elsewhere_) barriers.Expire(now);
+}
+
+void GroupLoop::ProbeFreshness(absl::Duration now) {
+  if (now < next_probe_) return;
+  next_probe_ = now + options_.probe_period;
+  for (Group& group : groups_) {
+    if (!HasGroup(group.raft->id())) continue;
+    if (auto probe = freshness_.Probe(group.raft->id(), now))
+      group.barriers->Add(*std::move(probe));
+  }
+}
+
+absl::Duration GroupLoop::StalenessOf(GroupId group) const {
+  // The catalog learns of a new group just before the loop does.
+  if (group.value() >= group_count_) return absl::ZeroDuration();
+  return freshness_.StalenessOf(group, clock_->MonotonicNow());
 }
 
 // Deleted and expired records would otherwise stay in the log's files until
@@ -149,7 +166,8 @@ void GroupLoop::RefreshReport(absl::Duration now) {
     was_catching_up = IsCatchingUp(options_, own);
     own.groups = report.groups;
     own.uptime = now - started_;
-    own.log_write_time = LogWriteTime(now);
+    own.log_write_pending = LogWritePending(now);
+    own.log_write_time = std::max(log_write_time_, own.log_write_pending);
     own.draining = balancer_.IsDraining();
     own.incarnation = options_.incarnation;
     report = own;
@@ -171,10 +189,14 @@ void GroupLoop::RefreshReport(absl::Duration now) {
     if (group.leads) terms += group.term * (group.group.value() + 1);
   }
   const bool leads_others = std::exchange(reported_terms_, terms) != terms;
-  const bool is_due = has_room != reported_room_ || now >= next_report_;
+  const bool is_stale =
+      std::ranges::any_of(report.groups, &GroupReport::is_stale);
+  const bool is_due = has_room != reported_room_ ||
+                      is_stale != reported_stale_ || now >= next_report_;
   if (!is_due && !leads_others) return;
   if (is_due) next_report_ = now + options_.report_period;
   reported_room_ = has_room;
+  reported_stale_ = is_stale;
   report.lost_peers = LostPeers();
   const auto shared = std::make_shared<const NodeReport>(std::move(report));
   for (const NodeId node : OtherNodes()) {
@@ -208,6 +230,8 @@ NodeReport GroupLoop::DescribeGroups() const {
     described.commit_index = core.commit_index();
     described.applied_index = state_->Applied(described.group).index;
     described.recovering = core.recovering() || group.raft->installing;
+    if (HasGroup(described.group))
+      described.staleness = StalenessOf(described.group);
     described.leads = core.role() == raft::Role::kLeader;
     if (!described.leads) continue;
     described.is_handed_over = handover_.IsHandedOver(*group.raft);
@@ -223,9 +247,11 @@ void GroupLoop::DescribeSelf(NodeReport about) {
     about.groups = std::move(own.groups);
     about.uptime = own.uptime;
     about.log_write_time = own.log_write_time;
+    about.log_write_pending = own.log_write_pending;
     about.draining = own.draining;
     about.incarnation = own.incarnation;
     about.readers = std::move(own.readers);
+    about.queues = std::move(own.queues);
     about.keys = std::move(own.keys);
     own = std::move(about);
     own.node = options_.self;
@@ -237,6 +263,10 @@ void GroupLoop::DescribeReaders(std::vector<ReaderReport> readers) {
       [&](NodeReport& own) { own.readers = std::move(readers); });
 }
 
+void GroupLoop::DescribeQueues(std::vector<QueueReport> queues) {
+  reports_.ChangeOwn([&](NodeReport& own) { own.queues = std::move(queues); });
+}
+
 void GroupLoop::DescribeKeys(KeyReport keys) {
   reports_.ChangeOwn([&](NodeReport& own) { own.keys = std::move(keys); });
 }
@@ -244,6 +274,10 @@ void GroupLoop::DescribeKeys(KeyReport keys) {
 std::vector<KnownNode> GroupLoop::KnownNodes() const {
   std::vector<KnownNode> known = reports_.All(clock_->MonotonicNow());
   known.front().report.lost_peers = LostPeers();
+  // A loop that hangs no longer refreshes its report.
+  for (GroupReport& group : known.front().report.groups) {
+    if (group.staleness.has_value()) group.staleness = StalenessOf(group.group);
+  }
   for (KnownNode& node : known) {
     node.has_room = disks_.HasRoom(node.report);
     node.clock_offset = cluster_clock_.OffsetOf(node.report.node);
@@ -256,11 +290,11 @@ std::vector<KnownNode> GroupLoop::KnownNodes() const {
   return known;
 }
 
-absl::Duration GroupLoop::LogWriteTime(absl::Duration now) const {
+absl::Duration GroupLoop::LogWritePending(absl::Duration now) const {
   // A write that hangs tells before it ends. One that waits for space is not
   // slow.
-  if (!writing_ || disks_.log_waits_for_space()) return log_write_time_;
-  return std::max(log_write_time_, now - write_started_);
+  if (!writing_ || disks_.log_waits_for_space()) return absl::ZeroDuration();
+  return now - write_started_;
 }
 
 }  // namespace trireme

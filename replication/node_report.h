@@ -8,10 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "storage/base/ids.h"
 
 namespace trireme {
+
+// A replica is stale if it is not known to have everything that was
+// acknowledged this long ago. An election takes less.
+inline constexpr absl::Duration kStalenessMax = absl::Seconds(3);
 
 struct GroupReport {
   struct Peer {
@@ -29,6 +34,11 @@ struct GroupReport {
   std::vector<Peer> peers;  // Of a leader: all replicas, itself included.
   // Of a leader whose cell leaves: nodes of the first cell alone have it now.
   bool is_handed_over = false;
+  // See Freshness. It is absent up to release 0.3, and for a replica that its
+  // node does not read from because it is being handed over.
+  std::optional<absl::Duration> staleness = std::nullopt;
+
+  bool is_stale() const { return staleness > kStalenessMax; }
 };
 
 // A peer that a node has no connection to.
@@ -42,6 +52,23 @@ struct ReaderReport {
   StreamId stream;
   std::string consumer;  // A registered one; empty: any reader.
   int64_t millis_behind = 0;
+};
+
+// The backlog of a queue that the node owns.
+struct QueueReport {
+  std::string id;
+  uint64_t records = 0;  // Waiting or in flight.
+  int64_t oldest_age_ms = 0;
+  bool is_lower_bound = false;
+  bool has_workers = false;
+};
+
+// See RepairTurn.
+struct RepairReport {
+  // Why the corrupt store is not replaced yet. Empty: it is not corrupt.
+  std::string obstacle;
+  uint64_t request = 0;  // 0: none.
+  uint64_t consent = 0;  // The request of a peer.
 };
 
 // Wants to be taken into the cluster, in a new cell.
@@ -71,6 +98,7 @@ struct KeyReport {
   std::string master_key_id;  // Of the current one. Empty: it has none.
   std::vector<CertificateReport> certificates;
   uint64_t locked_secrets = 0;  // Access secrets whose master key it lacks.
+  uint64_t locked_data_keys = 0;  // The same of encrypted streams.
 };
 
 struct NodeReport {
@@ -94,8 +122,12 @@ struct NodeReport {
   // A node that lacks these addresses may be unable to reach the meta group's
   // leader, so it cannot wait to read them in the meta group.
   std::vector<MovedNode> moved_nodes;
-  // For how long it has been unable to free disk space. Not sent to peers.
+  // For how long it has been unable to free disk space.
   absl::Duration reclaim_blocked;
+  // For how long the current write of its log has been running.
+  absl::Duration log_write_pending;
+  std::vector<QueueReport> queues;
+  RepairReport repair;
 };
 
 // A node that was not heard of for longer counts as gone: three reports in a
@@ -110,6 +142,18 @@ struct KnownNode {
   // How far its clock is ahead of the cluster's time.
   std::optional<absl::Duration> clock_offset = std::nullopt;
 };
+
+// Whether `self` has no connection to the node: that shows before the node has
+// been silent for long.
+inline bool HasLost(NodeId self, const std::vector<KnownNode>& nodes,
+                    NodeId node) {
+  return absl::c_any_of(nodes, [&](const KnownNode& known) {
+    return known.report.node == self &&
+           absl::c_any_of(
+               known.report.lost_peers,
+               [node](const LostPeer& lost) { return lost.node == node; });
+  });
+}
 
 }  // namespace trireme
 

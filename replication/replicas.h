@@ -36,6 +36,15 @@ class Replicas {
   // True while this node leads the group and rejects puts because disks are
   // full.
   virtual bool IsOutOfSpace(GroupId /*group*/) const { return false; }
+  // How long ago this node last had all that the group had acknowledged, or a
+  // node of the group's cell if that is another. Infinite if this node has not
+  // caught up since it started.
+  virtual absl::Duration StalenessOf(GroupId /*group*/) const {
+    return absl::ZeroDuration();
+  }
+  bool IsStale(GroupId group) const {
+    return StalenessOf(group) > kStalenessMax;
+  }
 
   // For Following: how many follow the group. Null where all is applied at
   // once.

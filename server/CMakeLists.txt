@@ -4,6 +4,7 @@
 add_library(trireme_server_libraries INTERFACE)
 target_link_libraries(trireme_server_libraries INTERFACE
   trireme_api_proto trireme_backup trireme_command_proto trireme_grpc_transport
+  trireme_cluster_problems
   trireme_objects trireme_processes trireme_record_formats trireme_text
   absl::random_random gRPC::grpc++_reflection nlohmann_json::nlohmann_json
   spdlog::spdlog yaml-cpp Boost::headers OpenSSL::Crypto OpenSSL::SSL

@@ -175,10 +175,19 @@ Json GroupJson(const v1::GetClusterStatusResponse& status,
 }
 
 void PrintJson(const v1::GetClusterStatusResponse& status,
-               const std::vector<std::string>& troubles, Console& console) {
+               const std::vector<std::string>& troubles,
+               const std::vector<v1::Problem>& problems, Console& console) {
   Json json;
   json["Healthy"] = troubles.empty();
   json["Troubles"] = troubles;
+  json["Problems"] = Json::array();
+  for (const v1::Problem& problem : problems) {
+    json["Problems"].push_back({{"Kind", problem.kind()},
+                                {"Warning", problem.warning()},
+                                {"NodeId", problem.node_id()},
+                                {"Message", problem.message()},
+                                {"Count", problem.count()}});
+  }
   json["Nodes"] = Json::array();
   for (const auto& node : status.nodes()) {
     json["Nodes"].push_back(NodeJson(node));
@@ -213,38 +222,23 @@ struct StatusOptions {
   HealthScope scope;
 };
 
-// A node that has just failed or been replaced looks healthy for as long as its
-// last report counts. Returns an empty string once every node has reported
-// within `waited`.
-std::string FindOldReport(const v1::GetClusterStatusResponse& status,
-                          absl::Duration waited) {
-  for (const v1::NodeStatus& node : status.nodes()) {
-    if (absl::Milliseconds(node.last_report_age_ms()) > waited)
-      return absl::StrCat("node ", node.node_id(), " has not reported yet");
-  }
-  return "";
-}
-
 int Status(Session& session, const StatusOptions& options) {
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
   const absl::Time started = absl::Now();
   const auto first_trouble = [&](const v1::GetClusterStatusResponse& now) {
-    const std::vector<std::string> all = ClusterTroubles(now, options.scope);
-    if (!all.empty()) return all.front();
-    if (options.scope.only_answering) return std::string();
-    return FindOldReport(now, absl::Now() - started);
+    return FindUnhealthy(now, absl::Now() - started, options.scope);
   };
-  const auto status =
-      options.wait
-          ? AwaitCluster(session, **client, "waiting", first_trouble).status
-          : (*client)->GetClusterStatus();
+  const auto [status, missing] =
+      options.wait ? AwaitCluster(session, **client, "waiting", first_trouble)
+                   : AwaitedCluster{(*client)->GetClusterStatus(), ""};
   if (!status.ok()) return session.Fail(status.status());
   Console& console = session.console();
-  const std::vector<std::string> troubles =
-      ClusterTroubles(*status, options.scope);
+  const std::vector<v1::Problem> problems = ProblemsOf(*status, options.scope);
+  std::vector<std::string> troubles = ClusterTroubles(*status, options.scope);
+  if (troubles.empty() && !missing.empty()) troubles.push_back(missing);
   if (session.json()) {
-    PrintJson(*status, troubles, console);
+    PrintJson(*status, troubles, problems, console);
   } else {
     PrintNodes(*status, console);
     console.out << "\n";
@@ -262,12 +256,9 @@ int Status(Session& session, const StatusOptions& options) {
                          status->last_backup().finished_ms()))
                   << "\n";
     }
-    if (status->lets_strangers_in()) {
-      console.out << "warning: authentication is disabled, so anyone who can "
-                     "reach node "
-                  << status->answered_by()
-                  << " can read, write and delete everything; run `trireme "
-                     "auth enable`\n";
+    for (const v1::Problem& problem : problems) {
+      if (problem.warning())
+        console.out << "warning: " << problem.message() << "\n";
     }
     for (const v1::NodeStatus& node : status->nodes()) {
       if (!node.drained()) continue;
@@ -372,7 +363,11 @@ printed on a line that starts with "problem:".
   - Every node is up, can reach the others, and has enough free disk space.
   - No node has an expired certificate or lacks the master key of an access key.
   - Every replication group has a leader.
-  - No replica is recovering, or lags by more than --max-lag.
+  - No disk hangs, no store is corrupt, and no clock is off.
+  - Every replica is up to date, and none lags by more than --max-lag.
+
+Lines that start with "warning:" report what else needs attention, such as a
+queue without workers. They do not change the exit code.
 
 Without --check or --wait, the exit code is 0 whenever a node responds.
 --wait also waits for a new report from every node, which takes up to a second.

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,27 +12,26 @@
 #include "client/cli/console.h"
 #include "client/cli/session.h"
 #include "client/client_class.h"
+#include "proto/cluster_problems.h"
 #include "trireme/v1/cluster.pb.h"
 
 namespace trireme::cli {
 
 // What counts.
 struct HealthScope {
-  uint64_t lag_max = 100'000;   // Entries that a replica may lack.
+  uint64_t lag_max = kReplicaLagMax;  // Entries that a replica may lack.
   bool only_answering = false;  // Only the node that was asked, and leaders.
 };
 
-// What is wrong, in words; empty when all is well: every node is HEALTHY, has
-// room on its disk and reaches the others, every group has a leader, and no
-// replica recovers or lags.
+std::vector<v1::Problem> ProblemsOf(const v1::GetClusterStatusResponse& status,
+                                    const HealthScope& scope);
+// The messages of those that are not warnings. Empty: the cluster is healthy.
 std::vector<std::string> ClusterTroubles(
     const v1::GetClusterStatusResponse& status, const HealthScope& scope = {});
-
-// Entries that the group has committed and this replica is not known to have;
-// none when nobody leads the group, or the replica's node is unreachable.
-std::optional<uint64_t> ReplicaLag(const v1::GetClusterStatusResponse& status,
-                                   const v1::GroupStatus& group,
-                                   const v1::ReplicaStatus& replica);
+// The first of them, or an empty string. A node that has just failed looks
+// healthy in its last report, so every node must have reported within `waited`.
+std::string FindUnhealthy(const v1::GetClusterStatusResponse& status,
+                          absl::Duration waited, const HealthScope& scope = {});
 
 // The cluster's status as it was last, and what was missing then.
 struct AwaitedCluster {

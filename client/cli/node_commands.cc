@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "client/cli/cell_drain.h"
 #include "client/cli/cluster_health.h"
 #include "client/cli/commands.h"
@@ -15,15 +16,14 @@ namespace {
 
 // What keeps a drained node from being stopped; empty: nothing does.
 std::string WhyToStay(const v1::GetClusterStatusResponse& status,
-                      uint32_t node_id) {
+                      uint32_t node_id, absl::Duration waited) {
   const auto led = std::count_if(
       status.groups().begin(), status.groups().end(),
       [node_id](const auto& group) { return group.leader() == node_id; });
   if (led > 0) {
     return absl::StrCat("it still leads ", Counted(uint64_t(led), "group"));
   }
-  const std::vector<std::string> troubles = ClusterTroubles(status);
-  return troubles.empty() ? "" : troubles.front();
+  return FindUnhealthy(status, waited);
 }
 
 int Drain(Session& session, client::Client& client, uint32_t node_id) {
@@ -31,8 +31,9 @@ int Drain(Session& session, client::Client& client, uint32_t node_id) {
   if (!drained.ok()) return session.Fail(drained);
   const AwaitedCluster cluster =
       AwaitCluster(session, client, "draining",
-                   [node_id](const v1::GetClusterStatusResponse& status) {
-                     return WhyToStay(status, node_id);
+                   [node_id, started = absl::Now()](
+                       const v1::GetClusterStatusResponse& status) {
+                     return WhyToStay(status, node_id, absl::Now() - started);
                    });
   if (!cluster.missing.empty()) {
     return session.Fail(absl::FailedPreconditionError(

@@ -3,6 +3,50 @@
 #include "storage/text/utf8.h"
 
 namespace trireme {
+namespace {
+
+void EncodeGroupReport(const GroupReport& group, v1::GroupReport* encoded) {
+  encoded->set_group(group.group.value());
+  encoded->set_leader(group.leader.value());
+  encoded->set_term(group.term);
+  encoded->set_commit_index(group.commit_index);
+  encoded->set_applied_index(group.applied_index);
+  encoded->set_recovering(group.recovering);
+  encoded->set_leads(group.leads);
+  encoded->set_handed_over(group.is_handed_over);
+  for (const GroupReport::Peer& peer : group.peers) {
+    v1::PeerProgress* const progress = encoded->add_peers();
+    progress->set_node(peer.node.value());
+    progress->set_match(peer.match);
+    progress->set_recovering(peer.recovering);
+  }
+  if (group.staleness.has_value())
+    encoded->set_staleness_ms(absl::ToInt64Milliseconds(*group.staleness));
+}
+
+GroupReport DecodeGroupReport(const v1::GroupReport& encoded) {
+  GroupReport group;
+  group.group = GroupId(encoded.group());
+  group.leader = NodeId(encoded.leader());
+  group.term = encoded.term();
+  group.commit_index = encoded.commit_index();
+  group.applied_index = encoded.applied_index();
+  group.recovering = encoded.recovering();
+  group.leads = encoded.leads();
+  group.is_handed_over = encoded.handed_over();
+  for (const v1::PeerProgress& peer : encoded.peers()) {
+    group.peers.push_back(
+        {NodeId(peer.node()), peer.match(), peer.recovering()});
+  }
+  if (encoded.has_staleness_ms()) {
+    group.staleness = encoded.staleness_ms() == INT64_MAX
+                          ? absl::InfiniteDuration()
+                          : absl::Milliseconds(encoded.staleness_ms());
+  }
+  return group;
+}
+
+}  // namespace
 
 void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
   wire->set_node(report.node.value());
@@ -19,28 +63,29 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
   wire->set_format_level(report.format_level);
   wire->set_master_key_id(report.keys.master_key_id);
   wire->set_locked_secrets(report.keys.locked_secrets);
+  wire->set_locked_data_keys(report.keys.locked_data_keys);
+  wire->set_reclaim_blocked_ms(
+      absl::ToInt64Milliseconds(report.reclaim_blocked));
+  wire->set_log_write_pending_ms(
+      absl::ToInt64Milliseconds(report.log_write_pending));
+  wire->set_repair_obstacle(ToUtf8(report.repair.obstacle));
+  wire->set_repair_request(report.repair.request);
+  wire->set_repair_consent(report.repair.consent);
+  for (const QueueReport& queue : report.queues) {
+    v1::QueueReport* const encoded = wire->add_queues();
+    encoded->set_id(queue.id);
+    encoded->set_records(queue.records);
+    encoded->set_oldest_age_ms(queue.oldest_age_ms);
+    encoded->set_is_lower_bound(queue.is_lower_bound);
+    encoded->set_has_workers(queue.has_workers);
+  }
   for (const CertificateReport& certificate : report.keys.certificates) {
     v1::CertificateReport* const encoded = wire->add_certificates();
     encoded->set_name(certificate.name);
     encoded->set_expires_s(absl::ToUnixSeconds(certificate.expires));
   }
-  for (const GroupReport& group : report.groups) {
-    v1::GroupReport* const encoded = wire->add_groups();
-    encoded->set_group(group.group.value());
-    encoded->set_leader(group.leader.value());
-    encoded->set_term(group.term);
-    encoded->set_commit_index(group.commit_index);
-    encoded->set_applied_index(group.applied_index);
-    encoded->set_recovering(group.recovering);
-    encoded->set_leads(group.leads);
-    encoded->set_handed_over(group.is_handed_over);
-    for (const GroupReport::Peer& peer : group.peers) {
-      v1::PeerProgress* const progress = encoded->add_peers();
-      progress->set_node(peer.node.value());
-      progress->set_match(peer.match);
-      progress->set_recovering(peer.recovering);
-    }
-  }
+  for (const GroupReport& group : report.groups)
+    EncodeGroupReport(group, wire->add_groups());
   for (const LostPeer& lost : report.lost_peers) {
     v1::LostPeer* const encoded = wire->add_lost_peers();
     encoded->set_node(lost.node.value());
@@ -83,25 +128,21 @@ NodeReport DecodeReport(const v1::NodeReport& wire) {
   report.format_level = wire.format_level();
   report.keys.master_key_id = wire.master_key_id();
   report.keys.locked_secrets = wire.locked_secrets();
+  report.keys.locked_data_keys = wire.locked_data_keys();
+  report.reclaim_blocked = absl::Milliseconds(wire.reclaim_blocked_ms());
+  report.log_write_pending = absl::Milliseconds(wire.log_write_pending_ms());
+  report.repair = {wire.repair_obstacle(), wire.repair_request(),
+                   wire.repair_consent()};
+  for (const v1::QueueReport& queue : wire.queues()) {
+    report.queues.push_back({queue.id(), queue.records(), queue.oldest_age_ms(),
+                             queue.is_lower_bound(), queue.has_workers()});
+  }
   for (const v1::CertificateReport& certificate : wire.certificates()) {
     report.keys.certificates.push_back(
         {certificate.name(), absl::FromUnixSeconds(certificate.expires_s())});
   }
-  for (const v1::GroupReport& encoded : wire.groups()) {
-    GroupReport& group = report.groups.emplace_back();
-    group.group = GroupId(encoded.group());
-    group.leader = NodeId(encoded.leader());
-    group.term = encoded.term();
-    group.commit_index = encoded.commit_index();
-    group.applied_index = encoded.applied_index();
-    group.recovering = encoded.recovering();
-    group.leads = encoded.leads();
-    group.is_handed_over = encoded.handed_over();
-    for (const v1::PeerProgress& peer : encoded.peers()) {
-      group.peers.push_back(
-          {NodeId(peer.node()), peer.match(), peer.recovering()});
-    }
-  }
+  for (const v1::GroupReport& encoded : wire.groups())
+    report.groups.push_back(DecodeGroupReport(encoded));
   for (const v1::LostPeer& lost : wire.lost_peers()) {
     report.lost_peers.push_back({NodeId(lost.node()), lost.why()});
   }

@@ -59,7 +59,8 @@ std::deque<Following> FollowingsFor(ReadFrom read_from, Replicas* replicas) {
 InspectionParts InspectionPartsOf(BrokerCore* core,
                                   const BrokerOptions& options,
                                   const BrokerParts& parts,
-                                  Authorizer* authorizer) {
+                                  Authorizer* authorizer,
+                                  const ChannelOperations* channels) {
   return {.router = &core->router,
           .authorizer = authorizer,
           .logs = &core->logs,
@@ -69,6 +70,7 @@ InspectionParts InspectionPartsOf(BrokerCore* core,
           .tables = &core->tables,
           .queues = &core->queue_table,
           .channels = &core->channel_table,
+          .channel_operations = channels,
           .history = parts.history,
           .loads = parts.loads,
           .pool = parts.inspect_pool == nullptr ? parts.read_pool
@@ -169,7 +171,8 @@ Broker::Operations::Operations(const BrokerOptions& options,
       outlet_check(&router, &queues, &channels),
       resources(
           {&settings, &policies, &consumers, &queue_labels, &channel_labels}),
-      inspection(InspectionPartsOf(this, options, parts, &authorizer)),
+      inspection(
+          InspectionPartsOf(this, options, parts, &authorizer, &channels)),
       followings(FollowingsFor(options.read_from, parts.replicas)) {}
 
 }  // namespace trireme

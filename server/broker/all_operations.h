@@ -111,7 +111,7 @@ struct Broker::Operations : BrokerCore {
   OutletLabelOperations<Channel> channel_labels;
   const OutletCheck outlet_check;  // Earlier members only keep its address.
   ResourceOperations resources;
-  const Inspection inspection;
+  Inspection inspection;
   std::deque<Following> followings;
 };
 

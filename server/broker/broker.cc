@@ -45,7 +45,7 @@ TableOperations& Broker::tables() { return operations_->tables; }
 Authorizer& Broker::authorizer() const { return operations_->authorizer; }
 AccessOperations& Broker::access() { return operations_->access; }
 TrafficMetrics& Broker::traffic() { return operations_->traffic; }
-const Inspection& Broker::inspection() const { return operations_->inspection; }
+Inspection& Broker::inspection() const { return operations_->inspection; }
 const StreamUsageMeter& Broker::usage() const { return operations_->usage; }
 DataKeyOperations& Broker::data_keys() { return operations_->data_keys; }
 NodeOperations& Broker::nodes() { return operations_->nodes; }

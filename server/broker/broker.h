@@ -208,7 +208,7 @@ class Broker {
   const DeliveryStreamOperations& delivery_streams() const;
   TrafficMetrics& traffic();
   void ForgetDeletedTraffic();
-  const Inspection& inspection() const;
+  Inspection& inspection() const;
   const StreamUsageMeter& usage() const;
   // Null: there are no peers to compare with.
   ReplicaVerifier* verifier() const { return verifier_; }

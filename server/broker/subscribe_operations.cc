@@ -98,16 +98,25 @@ void SubscribeOperations::FindPosition(CallPtr call) {
           : StreamAddress{call->stream_name, call->stream_arn,
                           /*is_resource=*/false, call->stream_id};
   const GetShardIteratorRequest request{stream, call->shard_id, call->position};
-  reads_->FindPosition(
-      request, kSubscribeToShardNames, TimeLeft(*call),
-      [this, call](absl::StatusOr<ShardPosition> position) {
-        if (position.ok() && call->dry_run) position = DryRunSucceeded();
-        if (!position.ok() || !call->named.has_value()) {
-          return call->subscription->Begin(std::move(position));
-        }
-        position->consumer = call->named->name;
-        EnterOfConsumer(call, *std::move(position));
-      });
+  reads_->FindPosition(request, kSubscribeToShardNames, TimeLeft(*call),
+                       [this, call](absl::StatusOr<ShardPosition> position) {
+                         if (position.ok() && call->dry_run)
+                           position = DryRunSucceeded();
+                         if (!position.ok())
+                           return call->subscription->Begin(position.status());
+                         Confirm(call, *std::move(position));
+                       });
+}
+
+void SubscribeOperations::Confirm(CallPtr call, ShardPosition found) {
+  reads_->Confirm(std::move(found), TimeLeft(*call),
+                  [this, call](absl::StatusOr<ShardPosition> position) {
+                    if (!position.ok() || !call->named.has_value()) {
+                      return call->subscription->Begin(std::move(position));
+                    }
+                    position->consumer = call->named->name;
+                    EnterOfConsumer(call, *std::move(position));
+                  });
 }
 
 // A consumer calls so often for each shard.

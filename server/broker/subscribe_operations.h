@@ -54,6 +54,7 @@ class SubscribeOperations {
 
   void FindConsumer(CallPtr call);
   void FindPosition(CallPtr call);
+  void Confirm(CallPtr call, ShardPosition found);
   void EnterOfConsumer(CallPtr call, ShardPosition position);
   void Claim(CallPtr call, ShardPosition position);
   absl::Duration TimeLeft(const Call& call) const;

@@ -126,9 +126,14 @@ ClusterStatus SummarizeCluster(NodeId self,
             &groups[report.group]);
     }
   }
-  for (const NodeStatus& node : cluster.nodes) {
+  for (NodeStatus& node : cluster.nodes) {
     for (const GroupReport& report : node.report.groups) {
       GroupStatus& status = groups[report.group];
+      if (report.is_stale() && status.leader != NodeId() &&
+          node.health != NodeHealth::kUnreachable) {
+        ++node.stale_replicas;
+        node.health = NodeHealth::kCatchingUp;
+      }
       if (status.leader == node.report.node && report.leads) {
         TakeMatches(report, &status);
       }

@@ -28,6 +28,7 @@ struct NodeStatus {
   bool is_drained = false;  // Somebody wants it to lead nothing.
   uint32_t cell = 1;        // The first.
   std::optional<absl::Duration> clock_offset;  // See KnownNode.
+  uint32_t stale_replicas = 0;                 // In groups that have a leader.
 };
 
 struct GroupStatus {

@@ -54,15 +54,6 @@ std::map<NodeId, KeptNode> ReadKeptNodes(const ItemTableSet& tables,
   return nodes;
 }
 
-bool HasLost(NodeId self, const std::vector<KnownNode>& nodes, NodeId node) {
-  return absl::c_any_of(nodes, [&](const KnownNode& known) {
-    return known.report.node == self &&
-           absl::c_any_of(
-               known.report.lost_peers,
-               [node](const LostPeer& lost) { return lost.node == node; });
-  });
-}
-
 absl::Status NodeOperations::CheckKnown(NodeId node) const {
   const std::vector<ClusterMember> members = members_->All();
   if (absl::c_any_of(members, [node](const ClusterMember& member) {

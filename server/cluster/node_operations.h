@@ -39,10 +39,6 @@ struct KeptNode {
 std::map<NodeId, KeptNode> ReadKeptNodes(const ItemTableSet& tables,
                                          absl::string_view cluster_id);
 
-// Whether `self` has no connection to the node: that shows before the node has
-// been silent for long.
-bool HasLost(NodeId self, const std::vector<KnownNode>& nodes, NodeId node);
-
 class NodeOperations {
  public:
   using StatusDone = absl::AnyInvocable<void(absl::Status)>;

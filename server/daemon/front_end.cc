@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "server/broker/size_limits.h"
 #include "server/channels/kept_channels.h"
+#include "server/cluster/probes.h"
 #include "server/cluster/upgrade.h"
 #include "server/dynamodb/item_expiry.h"
 #include "server/dynamodb/kcl_tables.h"
@@ -38,6 +39,7 @@ constexpr absl::Duration kHearPause = absl::Milliseconds(100);
 // starting.
 constexpr absl::Duration kStartGateMax = absl::Seconds(20);
 constexpr absl::Duration kAccessPeriod = absl::Milliseconds(250);
+constexpr absl::Duration kFreshnessPeriod = absl::Milliseconds(200);
 constexpr uint64_t kExpirySeconds = 10;
 constexpr absl::Duration kMasterKeysPeriod = absl::Seconds(30);
 
@@ -214,11 +216,29 @@ void FrontEnd::WatchAccess(
     const std::shared_ptr<const AccessDirectory>& known) {
   std::shared_ptr<const AccessDirectory> now = access_.directory();
   if (now != known) {
-    broker_->open_subscriptions().CheckAccess();
+    broker_->open_subscriptions().Recheck();
     ReportLockedSecrets(*now);
   }
   timers_.After(kAccessPeriod,
                 [this, now = std::move(now)] { WatchAccess(now); });
+}
+
+void FrontEnd::WatchFreshness(const std::bitset<kGroupCountMax>& was_stale,
+                              bool was_serving) {
+  std::bitset<kGroupCountMax> is_stale;
+  bool is_serving = true;
+  for (uint32_t i = 0; i < kGroupCountMax; ++i) {
+    is_stale[i] = node_->loop().IsStale(GroupId(i));
+    if (is_stale[i] && node_->loop().HasGroup(GroupId(i))) is_serving = false;
+  }
+  if ((is_stale & ~was_stale).any()) broker_->open_subscriptions().Recheck();
+  is_serving = is_serving ||
+               CheckProbe(broker_->DescribeCluster(), Probe::kServing).ok();
+  if (server_ != nullptr && is_serving != was_serving)
+    server_->SetHealth(is_serving);
+  timers_.After(kFreshnessPeriod, [this, is_stale, is_serving] {
+    WatchFreshness(is_stale, is_serving);
+  });
 }
 
 void FrontEnd::WatchMasterKeys() {
@@ -236,6 +256,11 @@ void FrontEnd::WatchMasterKeys() {
 
 void FrontEnd::RunEverySecond(uint64_t second) {
   broker_->reader().ConfirmHorizons();
+  ChangeKeyReport([&](KeyReport& report) {
+    report.locked_data_keys = data_keys_.closed_count();
+  });
+  node_->loop().DescribeQueues(broker_->kept_queues().Reports());
+  history_.ForgetOldLags(Machine::Current().clock()->MonotonicNow());
   if (node_->loop().LeaderOf(kMetaGroup) == node_->loop().self()) {
     broker_->access().MaybeWrapPlainSecrets();
     if (second % kExpirySeconds == 0) ExpireItems();
@@ -300,10 +325,11 @@ void FrontEnd::Serve(Node* node) {
   WatchMasterKeys();
   RunEverySecond(0);
   if (server_ != nullptr) server_->Serve(broker_.get());
+  WatchFreshness({}, /*was_serving=*/true);
   if (kinesis_ != nullptr) kinesis_->Serve(broker_.get());
   AfterCatchUp([this] { OnCaughtUp(); });
   timers_.After(kStartGateMax, [this] { gate_.Open(); });
-  read_pool_.Schedule([this, node] { MeasureReaders(node); });
+  far_pool_.Schedule([this, node] { MeasureReaders(node); });
   if (operations_ == nullptr) return;
   MetricSources sources{broker_.get(), &node->log_metrics(), &data_keys_,
                         &server_->calls()};
@@ -347,7 +373,7 @@ void FrontEnd::MeasureReaders(Node* node) {
                                     remote_logs_.get()));
   // As the next period begins, so that each has one.
   timers_.After(History::kPeriod - now % History::kPeriod, [this, node] {
-    read_pool_.Schedule([this, node] { MeasureReaders(node); });
+    far_pool_.Schedule([this, node] { MeasureReaders(node); });
   });
 }
 

@@ -7,6 +7,7 @@
 #ifndef TRIREME_SERVER_DAEMON_FRONT_END_H_
 #define TRIREME_SERVER_DAEMON_FRONT_END_H_
 
+#include <bitset>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -150,6 +151,9 @@ class FrontEnd {
   void RunEverySecond(uint64_t second);
   void ExpireItems();
   void WatchAccess(const std::shared_ptr<const AccessDirectory>& known);
+  // Moves subscribers and gRPC's load balancers away from stale replicas.
+  void WatchFreshness(const std::bitset<kGroupCountMax>& was_stale,
+                      bool was_serving);
   // Tells the other nodes of the readers here, and keeps the history of all;
   // again and again.
   void MeasureReaders(Node* node);

@@ -40,15 +40,6 @@ std::string StorePath(const NodeOptions& options) {
   return options.data_directory + "/store";
 }
 
-// It is there, and has all it vouched for.
-bool IsWell(const KnownNode& known) {
-  const std::vector<GroupReport>& groups = known.report.groups;
-  return known.age <= kSilenceMax && !groups.empty() &&
-         std::none_of(
-             groups.begin(), groups.end(),
-             [](const GroupReport& group) { return group.recovering; });
-}
-
 // DataLoss, with what is missing, when this disk does not hold everything the
 // node has promised (replication/restore.h).
 absl::Status CheckDisk(const Identity& identity, const Replay& replay,
@@ -319,8 +310,8 @@ bool Node::PauseUpkeep() { return !stop_.WaitFor(kUpkeepPeriod); }
 void Node::RunUpkeep() {
   absl::Duration next_expiry = machine_.clock()->MonotonicNow();
   while (PauseUpkeep()) {
-    DescribeDisk();
     ReplaceDamagedStore();
+    DescribeDisk();
     const absl::Duration now = machine_.clock()->MonotonicNow();
     if (now < next_expiry) continue;
     next_expiry = now + kExpiryPeriod;
@@ -471,38 +462,26 @@ void Node::RunFlushes() {
   }
 }
 
-absl::Status Node::CheckReplaceable() const {
-  const std::vector<KnownNode> known = loop_->KnownNodes();
-  for (const NodeId node : OwnCell()) {
-    if (node == self_) continue;
-    if (!std::any_of(known.begin(), known.end(), [node](const KnownNode& k) {
-          return k.report.node == node && IsWell(k);
-        })) {
-      return absl::UnavailableError(
-          absl::StrCat("node ", node.value(), " is down or still recovering"));
-    }
-  }
+absl::Status Node::CheckSpaceForNewStore() const {
   ASSIGN_OR_RETURN(const FolderLimit::Room disk, LookAtDisk());
   if (disk.free < state_->bytes_on_disk()) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("a new store needs ", state_->bytes_on_disk(),
-                     " bytes, but the disk of ", options_.data_directory,
-                     " has only ", disk.free, " free"));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "a new store needs ", (state_->bytes_on_disk() >> 30) + 1,
+        " GiB of free space on the disk of ", options_.data_directory));
   }
   return absl::OkStatus();
 }
 
 void Node::ReplaceDamagedStore() {
   const absl::Status damage = state_->damage();
-  if (damage.ok()) return;
-  const absl::Status replaceable = CheckReplaceable();
-  if (!replaceable.ok()) {
-    if (!std::exchange(told_of_damage_, true)) {
-      LogError(absl::StrCat(
-          "node ", self_.value(), ": ", damage.ToString(),
-          "; the store cannot be replaced yet: ", replaceable.ToString()));
-    }
-    return;
+  if (damage.ok()) return repair_turn_.StepIntact(loop_->KnownNodes());
+  const std::string logged = repair_turn_.report().obstacle;
+  if (!repair_turn_.StepCorrupt(loop_->KnownNodes(), CheckSpaceForNewStore())) {
+    const std::string& obstacle = repair_turn_.report().obstacle;
+    if (obstacle == logged) return;
+    return LogError(
+        absl::StrCat("node ", self_.value(), ": ", damage.ToString(),
+                     "; the store cannot be replaced yet: ", obstacle));
   }
   // Kept, as the last copy there is should the peers be lost meanwhile.
   const std::string store = StorePath(options_);
@@ -538,6 +517,7 @@ void Node::DescribeDisk() {
   report.version = std::string(Version());
   report.reads_encrypted = true;
   report.format_level = kFormatLevel;
+  report.repair = repair_turn_.report();
   report.waiting_nodes = transport_->WaitingNodes();
   report.moved_nodes = transport_->MovedNodes();
   const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();

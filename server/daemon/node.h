@@ -23,6 +23,7 @@
 #include "replication/group_loop.h"
 #include "replication/identity.h"
 #include "replication/log_writer.h"
+#include "replication/repair_turn.h"
 #include "replication/transport.h"
 #include "server/limits/limits_profile.h"
 #include "storage/base/clock.h"
@@ -133,8 +134,7 @@ class Node : private AppliedObserver {
   // Once damaged records were read: puts the store aside and stops the process
   // as soon as the peers can give it a new one. Until then the rest is served.
   void ReplaceDamagedStore();
-  // OK, or what keeps this node from doing without its store.
-  absl::Status CheckReplaceable() const;
+  absl::Status CheckSpaceForNewStore() const;
   // What the node takes of its disk, and what it may still take.
   absl::StatusOr<FolderLimit::Room> LookAtDisk() const;
   void DescribeDisk();
@@ -160,7 +160,8 @@ class Node : private AppliedObserver {
   std::unique_ptr<CatchUp> catch_up_;
   std::unique_ptr<GroupLoop> loop_;
 
-  bool told_of_damage_ = false;  // Upkeep thread only.
+  // Upkeep thread only.
+  RepairTurn repair_turn_{self_, OwnCell(), machine_.RandomBits()};
   std::atomic<bool> has_new_trims_ = false;  // For the reclaimer.
   absl::Mutex obstacle_mu_;
   // Both are monotonic.

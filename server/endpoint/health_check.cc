@@ -24,21 +24,7 @@ void HealthCheck::Serve(HttpExchange& exchange) const {
 absl::Status HealthCheck::Check() const {
   if (draining_) return absl::UnavailableError("this node is shutting down");
   ASSIGN_OR_RETURN(Broker* const broker, served_.Get());
-  const ClusterStatus status = broker->DescribeCluster();
-  for (const NodeStatus& node : status.nodes) {
-    if (wanted_ == Wanted::kHasCaughtUp &&
-        node.report.node == status.answered_by &&
-        node.health != NodeHealth::kHealthy) {
-      return absl::UnavailableError("this node has not caught up yet");
-    }
-  }
-  for (const GroupStatus& group : status.groups) {
-    if (group.leader != NodeId()) continue;
-    return absl::UnavailableError(
-        absl::StrCat("this node sees no leader for replication group ",
-                     group.group.value()));
-  }
-  return absl::OkStatus();
+  return CheckProbe(broker->DescribeCluster(), probe_);
 }
 
 }  // namespace trireme

@@ -9,21 +9,17 @@
 
 #include "absl/status/status.h"
 #include "server/broker/served_broker.h"
+#include "server/cluster/probes.h"
 #include "server/http/http_exchange.h"
 
 namespace trireme {
 
 class HealthCheck {
  public:
-  enum class Wanted {
-    kTakesCalls,
-    kHasCaughtUp,  // Too: the next node may be restarted.
-  };
-
   // `served` must outlive this.
   explicit HealthCheck(const ServedBroker* served,
-                       Wanted wanted = Wanted::kTakesCalls)
-      : served_(*served), wanted_(wanted) {}
+                       Probe probe = Probe::kServing)
+      : served_(*served), probe_(probe) {}
 
   // `GET /health`, as the endpoint for AWS clients has it.
   static bool Takes(const HttpRequest& request);
@@ -36,7 +32,7 @@ class HealthCheck {
 
   // Set at construction.
   const ServedBroker& served_;
-  const Wanted wanted_;
+  const Probe probe_;
 
   std::atomic<bool> draining_ = false;
 };

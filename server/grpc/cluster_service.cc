@@ -7,99 +7,20 @@
 #include "server/cluster/cluster_status.h"
 #include "server/cluster/group_growth.h"
 #include "server/cluster/node_operations.h"
+#include "server/cluster/status_message.h"
 #include "server/cluster/upgrade.h"
 #include "server/config/address.h"
 #include "server/grpc/backup_call.h"
 #include "server/grpc/restore_call.h"
 #include "server/grpc/verify_call.h"
+#include "server/inspection/inspection.h"
 #include "server/tables/access_operations.h"
 #include "server/tables/data_key_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
-
-v1::NodeHealth ToMessage(NodeHealth health) {
-  switch (health) {
-    case NodeHealth::kHealthy:
-      return v1::HEALTHY;
-    case NodeHealth::kCatchingUp:
-      return v1::CATCHING_UP;
-    case NodeHealth::kUnreachable:
-      return v1::UNREACHABLE;
-  }
-  return v1::NODE_HEALTH_UNSPECIFIED;
-}
-
-void ToMessage(const NodeStatus& node, v1::NodeStatus* message) {
-  message->set_node_id(node.report.node.value());
-  message->set_zone(node.report.zone);
-  message->set_address(node.report.client_address);
-  message->set_health(ToMessage(node.health));
-  message->set_last_report_age_ms(absl::ToInt64Milliseconds(node.age));
-  message->set_uptime_ms(absl::ToInt64Milliseconds(node.report.uptime));
-  message->set_disk_free_bytes(node.report.disk_free_bytes);
-  message->set_disk_used_bytes(node.report.disk_used_bytes);
-  message->set_groups_led(node.groups_led);
-  message->set_version(node.report.version);
-  message->set_disk_full(!node.has_room);
-  message->set_drained(node.is_drained);
-  message->set_cell(node.cell);
-  if (node.clock_offset.has_value())
-    message->set_clock_offset_ms(absl::ToInt64Milliseconds(*node.clock_offset));
-  message->set_locked_secret_count(node.report.keys.locked_secrets);
-  for (const CertificateReport& certificate : node.report.keys.certificates) {
-    v1::CertificateStatus& added = *message->add_certificates();
-    added.set_name(certificate.name);
-    added.set_expires_ms(absl::ToUnixMillis(certificate.expires));
-  }
-  for (const LostPeer& lost : node.report.lost_peers) {
-    v1::UnreachablePeer& added = *message->add_unreachable_peers();
-    added.set_node_id(lost.node.value());
-    added.set_why(ToUtf8(lost.why));
-  }
-}
-
-void ToMessage(const GroupStatus& group, v1::GroupStatus* message) {
-  message->set_group_id(group.group.value());
-  message->set_leader(group.leader.value());
-  message->set_term(group.term);
-  message->set_commit_index(group.commit_index);
-  for (const GroupStatus::Replica& replica : group.replicas) {
-    v1::ReplicaStatus& added = *message->add_replicas();
-    added.set_node_id(replica.node.value());
-    added.set_match_index(replica.match);
-    added.set_recovering(replica.recovering);
-  }
-}
-
-void ToMessage(const ClusterStatus& status,
-               v1::GetClusterStatusResponse* message) {
-  message->set_cluster_name(status.name);
-  message->set_cluster_id(status.id);
-  message->set_answered_by(status.answered_by.value());
-  for (const NodeStatus& node : status.nodes) {
-    ToMessage(node, message->add_nodes());
-  }
-  for (const GroupStatus& group : status.groups) {
-    ToMessage(group, message->add_groups());
-  }
-  for (const WaitingNode& waiting : status.waiting_nodes) {
-    v1::WaitingNodeStatus& added = *message->add_waiting_nodes();
-    added.set_node_id(waiting.node.value());
-    added.set_zone(waiting.zone);
-    added.set_peer_address(waiting.peer_address);
-  }
-  message->set_stream_count(static_cast<int32_t>(status.stream_count));
-  message->set_open_shard_count(static_cast<int64_t>(status.open_shard_count));
-  message->set_lets_strangers_in(status.lets_strangers_in);
-  if (!status.last_backup.has_value()) return;
-  v1::LastBackup& backup = *message->mutable_last_backup();
-  backup.set_run_name(status.last_backup->run_name);
-  backup.set_finished_ms(absl::ToUnixMillis(status.last_backup->finished));
-}
 
 void ToMessage(const PlacementStatus& placement,
                v1::GetClusterStatusResponse* message) {
@@ -127,9 +48,11 @@ void OnGetClusterStatus(
     UnaryCallPtr<v1::GetClusterStatusRequest, v1::GetClusterStatusResponse>
         call,
     absl::Duration /*timeout*/) {
-  v1::GetClusterStatusResponse status;
   Broker& broker = call->broker();
-  ToMessage(broker.DescribeCluster(), &status);
+  v1::GetClusterStatusResponse status =
+      StatusMessage(broker.DescribeCluster(), broker.clock()->WallNow());
+  broker.inspection().AddReaderProblems(call->caller(),
+                                        status.mutable_problems());
   v1::MasterKeyIds& keys = *status.mutable_master_keys();
   for (const std::string& id : broker.data_keys().master_keys().Ids())
     keys.add_ids(id);

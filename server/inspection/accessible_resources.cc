@@ -3,20 +3,20 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
-#include <set>
+#include <map>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "server/inspection/stream_metrics.h"
+#include "storage/text/quantity.h"
 
 namespace trireme {
 
 AccessibleResources::AccessibleResources(const InspectionParts* parts,
                                          const Caller* caller)
-    : parts_(parts),
-      caller_(caller),
-      newest_(parts->history->NewestValues()),
-      lags_(parts->history->lags()) {}
+    : parts_(parts), caller_(caller), newest_(parts->history->newest()) {}
 
 v1::ListAccessibleResourcesResponse AccessibleResources::List(
     const v1::ListAccessibleResourcesRequest& request) {
@@ -28,11 +28,11 @@ v1::ListAccessibleResourcesResponse AccessibleResources::List(
     if (request.include_readers()) AddReaders(*stream);
   }
   if (request.include_queues()) {
-    AddOutlets(*parts_->queues, "kinesis:DescribeQueue", name,
+    AddOutlets(*parts_->queues, History::Kind::kQueueBehind, name,
                response_.mutable_queues());
   }
   if (request.include_channels()) {
-    AddOutlets(*parts_->channels, "kinesis:DescribeChannel", name,
+    AddOutlets(*parts_->channels, History::Kind::kChannelBehind, name,
                response_.mutable_channels());
   }
   return std::move(response_);
@@ -59,10 +59,65 @@ bool AccessibleResources::MayDescribe(const Stream& stream) const {
          Allows("kinesis:DescribeStream", stream);
 }
 
+bool AccessibleResources::MayDescribe(const History::Series& reader) const {
+  AccessTarget outlet;
+  outlet.outlet = reader.reader;
+  if (reader.kind == History::Kind::kQueueBehind)
+    return Allows("kinesis:DescribeQueue", outlet);
+  if (reader.kind == History::Kind::kChannelBehind)
+    return Allows("kinesis:DescribeChannel", outlet);
+  const StreamPtr stream = parts_->router->catalog().Find(reader.stream);
+  return stream != nullptr && Allows("trireme:GetReaderLag", *stream);
+}
+
+void AccessibleResources::AddProblems(v1::ProblemList* problems) const {
+  constexpr uint32_t kNamedMax = 10;  // Of one kind.
+  const auto add = [problems](const std::string& kind, uint32_t count,
+                              std::string message) {
+    v1::Problem& problem = *problems->add_items();
+    problem.set_kind(kind);
+    problem.set_warning(true);
+    problem.set_count(count);
+    problem.set_message(std::move(message));
+  };
+  struct Counts {
+    uint32_t named = 0;
+    uint32_t unnamed = 0;
+    const char* summary = "";
+  };
+  std::map<std::string, Counts> kinds;
+  for (const ReaderLag& lag : newest_->lags) {
+    const std::optional<ReaderProblem> problem = lag.FindProblem();
+    if (!problem.has_value()) continue;
+    const StreamPtr stream = parts_->router->catalog().Find(lag.reader.stream);
+    if (stream == nullptr) continue;
+    Counts& counts = kinds[problem->kind];
+    counts.summary = problem->summary;
+    if (counts.named == kNamedMax || !MayDescribe(lag.reader)) {
+      ++counts.unnamed;
+      continue;
+    }
+    ++counts.named;
+    add(problem->kind, 1,
+        absl::StrCat(
+            absl::StrReplaceAll(lag.KindName(), {{"_", " "}, {"kcl", "KCL"}}),
+            " '", lag.reader.reader, "' of stream '", stream->name, "' ",
+            problem->predicate));
+  }
+  for (const auto& [kind, counts] : kinds) {
+    if (counts.unnamed == 0) continue;
+    add(kind, counts.unnamed,
+        absl::StrCat("the cluster has ",
+                     Quantity(counts.unnamed,
+                              counts.named > 0 ? "more reader" : "reader"),
+                     " ", counts.summary));
+  }
+}
+
 std::optional<double> AccessibleResources::Newest(
     const History::Series& series) const {
-  const auto found = newest_.find(series);
-  if (found == newest_.end()) return std::nullopt;
+  const auto found = newest_->values.find(series);
+  if (found == newest_->values.end()) return std::nullopt;
   return std::round(found->second * 10) / 10;
 }
 
@@ -82,8 +137,8 @@ void AccessibleResources::AddStream(const Stream& stream) {
   if (const auto rate = Newest({stream.id, Kind::kBytesWritten, ""}))
     row.set_bytes_per_second(*rate);
   // The kinds of lag come after the two rates.
-  for (auto at = newest_.lower_bound({stream.id, Kind::kBehind, ""});
-       at != newest_.end() && at->first.stream == stream.id; ++at) {
+  for (auto at = newest_->values.lower_bound({stream.id, Kind::kBehind, ""});
+       at != newest_->values.end() && at->first.stream == stream.id; ++at) {
     row.set_millis_behind(
         std::max(row.millis_behind(), static_cast<int64_t>(at->second)));
   }
@@ -99,14 +154,11 @@ void AccessibleResources::AddReaders(const Stream& stream) {
   });
   for (const auto& [name, workers] : groups)
     AddReader(stream, v1::CONSUMER_GROUP, name, workers);
-  for (const ReaderLag& lag : *lags_) {
+  for (const ReaderLag& lag : newest_->lags) {
     if (lag.reader.stream != stream.id ||
         lag.reader.kind != History::Kind::kKclBehind)
       continue;
-    std::set<absl::string_view> owners;
-    for (const ShardLag& shard : lag.shards) owners.insert(shard.owner);
-    owners.erase("");
-    AddReader(stream, v1::KCL_APPLICATION, lag.reader.reader, owners.size());
+    AddReader(stream, v1::KCL_APPLICATION, lag.reader.reader, lag.workers);
   }
   if (!Allows("kinesis:ListStreamConsumers", stream)) return;
   for (const auto& [name, consumer] : stream.consumers.by_name)
@@ -124,29 +176,30 @@ void AccessibleResources::AddReader(const Stream& stream, v1::ReaderKind kind,
   const History::Series reader{stream.id, series, name};
   if (const auto lag = Newest(reader))
     row.set_millis_behind(static_cast<int64_t>(*lag));
-  for (const ReaderLag& lag : *lags_) {
-    if (lag.unmeasured_shards > 0 && lag.reader == reader)
-      row.set_unmeasured_shard_count(lag.unmeasured_shards);
+  if (const ReaderLag* const lag = newest_->Find(reader)) {
+    row.set_unmeasured_shard_count(lag->unmeasured_shards);
+    *row.mutable_lag() = LagMessage(*lag);
   }
 }
 
 template <typename Outlet>
 void AccessibleResources::AddOutlets(
-    const OutletTable<Outlet>& table, absl::string_view action,
+    const OutletTable<Outlet>& table, History::Kind kind,
     absl::string_view stream_name,
     google::protobuf::RepeatedPtrField<v1::AccessibleOutlet>* outlets) const {
   for (const Outlet& outlet : table.List()) {
     const StreamPtr stream =
         parts_->router->catalog().Find(StreamId(outlet.row.stream_id()));
     const std::string source = stream == nullptr ? "" : stream->name;
-    AccessTarget target;
-    target.outlet = outlet.row.name();
-    if ((!stream_name.empty() && stream_name != source) ||
-        !Allows(action, target))
+    const History::Series reader{StreamId(outlet.row.stream_id()), kind,
+                                 outlet.row.name()};
+    if ((!stream_name.empty() && stream_name != source) || !MayDescribe(reader))
       continue;
     v1::AccessibleOutlet& row = *outlets->Add();
     row.set_name(outlet.row.name());
     row.set_stream_name(source);
+    if (const ReaderLag* const lag = newest_->Find(reader))
+      *row.mutable_lag() = LagMessage(*lag);
   }
 }
 

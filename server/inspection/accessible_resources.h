@@ -5,17 +5,16 @@
 #ifndef TRIREME_SERVER_INSPECTION_ACCESSIBLE_RESOURCES_H_
 #define TRIREME_SERVER_INSPECTION_ACCESSIBLE_RESOURCES_H_
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "server/access/authorizer.h"
 #include "server/access/caller.h"
 #include "server/inspection/inspection_parts.h"
 #include "server/metrics/history.h"
+#include "trireme/v1/cluster.pb.h"
 #include "trireme/v1/inspection.pb.h"
 
 namespace trireme {
@@ -27,11 +26,14 @@ class AccessibleResources {
 
   v1::ListAccessibleResourcesResponse List(
       const v1::ListAccessibleResourcesRequest& request);
+  // See Inspection::AddReaderProblems.
+  void AddProblems(v1::ProblemList* problems) const;
 
  private:
   bool Allows(absl::string_view action, const AccessTarget& target) const;
   bool Allows(absl::string_view action, const Stream& stream) const;
   bool MayDescribe(const Stream& stream) const;
+  bool MayDescribe(const History::Series& reader) const;
   std::optional<double> Newest(const History::Series& series) const;
   void AddStream(const Stream& stream);
   void AddReaders(const Stream& stream);
@@ -39,15 +41,14 @@ class AccessibleResources {
                  const std::string& name, size_t workers);
   template <typename Outlet>
   void AddOutlets(
-      const OutletTable<Outlet>& table, absl::string_view action,
+      const OutletTable<Outlet>& table, History::Kind kind,
       absl::string_view stream_name,
       google::protobuf::RepeatedPtrField<v1::AccessibleOutlet>* outlets) const;
 
   // Set at construction.
   const InspectionParts* const parts_;
   const Caller* const caller_;
-  const std::map<History::Series, double> newest_;
-  const std::shared_ptr<const std::vector<ReaderLag>> lags_;
+  const std::shared_ptr<const StreamHistory::Measurement> newest_;
 
   v1::ListAccessibleResourcesResponse response_;
 };

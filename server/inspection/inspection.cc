@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/inspection/accessible_resources.h"
-#include "server/inspection/channel_lag.h"
 #include "server/inspection/hot_keys.h"
 #include "server/inspection/record_search.h"
 #include "server/inspection/rejected_records.h"
@@ -15,6 +14,7 @@
 #include "server/reading/shard_extents.h"
 #include "server/schemas/schema_registry.h"
 #include "storage/base/errors.h"
+#include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 
@@ -27,10 +27,7 @@ constexpr int kInspectedShardsMax = 100;
 
 }  // namespace
 
-Inspection::Inspection(InspectionParts parts)
-    : parts_(std::move(parts)),
-      lag_meter_(&parts_.router->catalog(), parts_.leases, parts_.reader,
-                 parts_.clock) {}
+Inspection::Inspection(InspectionParts parts) : parts_(std::move(parts)) {}
 
 template <typename Response, typename Work>
 void Inspection::Schedule(Work work, Done<Response> done) const {
@@ -149,6 +146,17 @@ void Inspection::GetReaderLag(const v1::GetReaderLagRequest& request,
                           "CONSUMER_GROUP, KCL_APPLICATION or "
                           "REGISTERED_CONSUMER"));
   }
+  if (request.summary_only()) {
+    return FindStream(
+        request.stream_name(), timeout,
+        [this, &request, kind = *kind, done = std::move(done)](
+            const absl::StatusOr<StreamPtr>& stream) mutable {
+          if (!stream.ok()) return done(stream.status());
+          const History::Series reader{(*stream)->id, kind, request.name()};
+          Schedule<v1::GetReaderLagResponse>(
+              [this, reader] { return Summarize(reader); }, std::move(done));
+        });
+  }
   const auto describe =
       [this, &request, kind = *kind](
           const StreamPtr& stream) -> absl::StatusOr<v1::GetReaderLagResponse> {
@@ -161,17 +169,59 @@ void Inspection::GetReaderLag(const v1::GetReaderLagRequest& request,
   WithStream(request.stream_name(), timeout, describe, std::move(done));
 }
 
+absl::StatusOr<v1::GetReaderLagResponse> Inspection::Summarize(
+    const History::Series& reader) const {
+  const auto measured = parts_.history->newest();
+  const ReaderLag* const last = measured->Find(reader);
+  std::optional<ReaderLag> lag;
+  if (reader.kind == History::Kind::kGroupBehind) {
+    lag = lag_meter_.MeasureGroup(reader);
+  } else if (last != nullptr) {
+    lag = *last;
+  }
+  if (!lag.has_value()) {
+    return MakeError(
+        ErrorReason::kResourceNotFound,
+        absl::StrCat("the stream has no consumer group or KCL application '",
+                     reader.reader, "'"));
+  }
+  // Only the periodic measurement counts records.
+  if (lag->millis_behind == 0) {
+    lag->records_behind = 0;
+  } else if (lag->millis_behind > 0 && last != nullptr &&
+             last->records_behind > 0U) {
+    lag->records_behind = last->records_behind;
+    lag->is_lower_bound |= last->is_lower_bound;
+  }
+  return SummarizeReaderLag(*lag);
+}
+
+void Inspection::AddReaderProblems(const Caller& caller,
+                                   v1::ProblemList* problems) const {
+  AccessibleResources(&parts_, &caller).AddProblems(problems);
+}
+
 void Inspection::GetChannelLag(FoundChannel channel, absl::Duration timeout,
                                Done<v1::GetChannelLagResponse> done) const {
   if (channel.outlet.status() == OutletStatus::kCreating ||
       channel.stream_name.empty())
     return done(v1::GetChannelLagResponse());
   const auto measure =
-      [this, outlet = std::move(channel.outlet)](const Stream& stream) {
-        return MeasureChannelLag(*parts_.reader, stream,
-                                 ChannelPositions(parts_.tables).All(outlet),
-                                 parts_.clock->WallNow());
-      };
+      [this, outlet = std::move(channel.outlet)](
+          const Stream& stream) -> absl::StatusOr<v1::GetChannelLagResponse> {
+    const ReaderLag lag = lag_meter_.MeasureChannel(
+        outlet, std::make_shared<const Stream>(stream));
+    v1::GetChannelLagResponse response;
+    response.set_millis_behind(0);
+    for (const ShardLag& shard : lag.shards) {
+      if (!shard.millis_behind.has_value())
+        return NotHereYet(stream, *stream.FindShard(shard.shard));
+      if (*shard.millis_behind <= response.millis_behind()) continue;
+      response.set_millis_behind(*shard.millis_behind);
+      response.set_shard_id(ShardIdToString(shard.shard));
+    }
+    return response;
+  };
   WithRecords(channel.stream_name, timeout, measure, std::move(done));
 }
 

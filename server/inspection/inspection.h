@@ -15,8 +15,9 @@
 #include "server/access/caller.h"
 #include "server/api/api.h"
 #include "server/inspection/inspection_parts.h"
-#include "server/inspection/reader_lag.h"
+#include "server/inspection/lag_meter.h"
 #include "server/inspection/record_decoder.h"
+#include "trireme/v1/cluster.pb.h"
 #include "trireme/v1/inspection.pb.h"
 
 namespace trireme {
@@ -48,9 +49,13 @@ class Inspection {
                            Channel channel, absl::Duration timeout,
                            Done<v1::ReadRejectedRecordsResponse> done) const;
 
-  std::vector<ReaderLag> MeasureLags(
-      const std::vector<KclTable>& tables) const {
-    return lag_meter_.Measure(tables);
+  // It names only the readers that the caller may describe, and counts the
+  // rest.
+  void AddReaderProblems(const Caller& caller, v1::ProblemList* problems) const;
+
+  // One call at a time.
+  std::vector<ReaderLag> MeasureLags(const std::vector<KclTable>& tables) {
+    return lag_meter_.MeasureAll(tables);
   }
 
  private:
@@ -70,12 +75,15 @@ class Inspection {
   absl::StatusOr<std::vector<const Shard*>> FindShards(
       const Stream& stream,
       const google::protobuf::RepeatedPtrField<std::string>& ids) const;
+  absl::StatusOr<v1::GetReaderLagResponse> Summarize(
+      const History::Series& reader) const;
   // Becomes true when `budget` has passed.
   std::function<bool()> Deadline(absl::Duration budget) const;
 
   // Set at construction.
   const InspectionParts parts_;
-  const ReaderLagMeter lag_meter_;
+
+  LagMeter lag_meter_{&parts_};
 };
 
 }  // namespace trireme

@@ -18,6 +18,8 @@
 
 namespace trireme {
 
+class ChannelOperations;
+
 // All pointers must outlive the Inspection.
 struct InspectionParts {
   Router* router = nullptr;
@@ -29,6 +31,7 @@ struct InspectionParts {
   TableOperations* tables = nullptr;
   const QueueTable* queues = nullptr;
   const ChannelTable* channels = nullptr;
+  const ChannelOperations* channel_operations = nullptr;
   const StreamHistory* history = nullptr;
   StreamLoads* loads = nullptr;
   WorkPool* pool = nullptr;  // Its jobs may block for seconds.

@@ -30,7 +30,8 @@ struct KclTable {
   std::vector<KclLease> leases;
 };
 
-// The leases that one consumer group or application has on one stream.
+// The leases that one consumer group or application has on one stream, or the
+// positions of a channel.
 struct ReaderLeases {
   struct Entry {
     std::string owner;
@@ -41,6 +42,10 @@ struct ReaderLeases {
   StreamPtr stream;
   std::map<ShardIndex, Entry> leases;
   bool stream_is_uncertain = false;
+  // See ReaderLag.
+  uint32_t workers = 0;
+  bool is_failing = false;
+  absl::Duration buffering = absl::ZeroDuration();
 };
 
 // The leases of a multi-stream application name their streams. Other leases do

@@ -1,23 +1,17 @@
-// ReaderLagMeter measures how far the checkpoints of consumer groups and KCL
-// applications are behind, shard by shard
-// (docs/guides/console.md#consumer-groups-and-kcl-applications).
-//
-// Owned by the Inspection; thread-safe. It has no state.
+// How far a consumer group, a KCL application, a queue or a channel is behind
+// (docs/operate/monitoring.md#lag). The API, the metrics and the cluster's
+// problems all present this one report.
 #ifndef TRIREME_SERVER_INSPECTION_READER_LAG_H_
 #define TRIREME_SERVER_INSPECTION_READER_LAG_H_
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "server/inspection/kcl_applications.h"
+#include "absl/time/time.h"
 #include "server/metrics/history.h"
-#include "server/reading/shard_reader.h"
-#include "storage/base/clock.h"
-#include "storage/catalog/catalog.h"
-#include "storage/consumer_groups/lease_table.h"
+#include "storage/base/ids.h"
 
 namespace trireme {
 
@@ -26,43 +20,38 @@ struct ShardLag {
   std::string owner;
   std::string checkpoint;                // As the KCL writes it.
   std::optional<int64_t> millis_behind;  // See MillisBehind.
+  Counter oldest = 0;                    // That record's, if there is one.
+};
+
+struct ReaderProblem {
+  const char* kind;
+  std::string predicate;  // It follows the reader's name.
+  const char* summary;    // It follows a number of readers.
 };
 
 struct ReaderLag {
   History::Series reader;
-  std::vector<ShardLag> shards;
+  std::vector<ShardLag> shards;  // Only of groups and KCL applications.
   bool stream_is_uncertain = false;
   // Shards that may lag, but that this node could not read.
   uint32_t unmeasured_shards = 0;
 
-  // Nothing if the lag of no shard is known.
-  std::optional<int64_t> Highest() const;
-};
+  // Each is absent while it is unknown. The first is the highest of any shard.
+  std::optional<int64_t> millis_behind;
+  std::optional<uint64_t> records_behind;
+  std::optional<bool> has_workers;
+  bool is_lower_bound = false;  // Not all records were counted.
 
-class ReaderLagMeter {
- public:
-  // All pointers must outlive it.
-  ReaderLagMeter(const Catalog* catalog, const LeaseTable* leases,
-                 const ShardReader* reader, Clock* clock)
-      : catalog_(catalog), leases_(leases), reader_(reader), clock_(clock) {}
+  // The previous measurement had unmeasured shards too.
+  bool stays_unmeasured = false;
+  uint32_t workers = 0;  // Of a group, or the lease owners of an application.
+  bool is_failing = false;   // A channel reports an error.
+  absl::Duration buffering;  // The lag that a channel has by design.
 
-  // All readers, as this node knows them. Blocks on the disk.
-  std::vector<ReaderLag> Measure(const std::vector<KclTable>& tables) const;
-
- private:
-  // The nodes of each cell that has an extent of one shard.
-  using Placement = std::set<std::vector<NodeId>>;
-
-  std::vector<ReaderLeases> GroupLeases() const;
-  // It skips the shards whose placement is in `timed_out`, and adds to that.
-  ReaderLag MeasureReader(const ReaderLeases& leases,
-                          std::set<Placement>* timed_out) const;
-
-  // Set at construction.
-  const Catalog* const catalog_;
-  const LeaseTable* const leases_;
-  const ShardReader* const reader_;
-  Clock* const clock_;
+  // "consumer_group", "kcl_application", "queue" or "channel".
+  const char* KindName() const;
+  // The most specific one.
+  std::optional<ReaderProblem> FindProblem() const;
 };
 
 }  // namespace trireme

@@ -16,6 +16,8 @@ namespace {
 
 using Measured = History::Kind;
 
+constexpr absl::Duration kLagLife = absl::Minutes(1);
+
 // What a stream is without readers.
 constexpr std::pair<Measured, const char*> kStreamSeries[] = {
     {Measured::kBytesWritten, "bytes_per_second"},
@@ -27,6 +29,8 @@ const char* NameOf(Measured kind) {
     if (known == kind) return name;
   }
   if (kind == Measured::kKclBehind) return "kcl_applications";
+  if (kind == Measured::kQueueBehind) return "queues";
+  if (kind == Measured::kChannelBehind) return "channels";
   return kind == Measured::kGroupBehind ? "consumer_groups" : "consumers";
 }
 
@@ -60,14 +64,18 @@ void Add(const WrittenStreams::Rate& rate, WrittenStreams::Rate* sum) {
 void StreamHistory::Measure(const ClusterStatus& cluster,
                             std::vector<ReaderLag> lags, absl::Duration now,
                             WrittenStreams::RatesByCell written) {
+  std::map<History::Series, double> values;
+  for (const ReaderLag& lag : lags) {
+    if (lag.millis_behind.has_value())
+      values[lag.reader] = static_cast<double>(*lag.millis_behind);
+  }
   // Readers come by any node.
-  std::map<History::Series, double> readers;
   for (const NodeStatus& node : cluster.nodes) {
     if (node.health == NodeHealth::kUnreachable) continue;
     for (const ReaderReport& reader : node.report.readers) {
       const Measured kind = reader.consumer.empty() ? Measured::kBehind
                                                     : Measured::kConsumerBehind;
-      double& behind = readers[{reader.stream, kind, reader.consumer}];
+      double& behind = values[{reader.stream, kind, reader.consumer}];
       behind = std::max(behind, static_cast<double>(reader.millis_behind));
     }
   }
@@ -86,21 +94,42 @@ void StreamHistory::Measure(const ClusterStatus& cluster,
   cells_ = std::move(cells);
   history_.Begin(now);
   shard_history_.Begin(now);
-  AddLags(lags);
-  lags_ = std::make_shared<const std::vector<ReaderLag>>(std::move(lags));
-  for (const auto& [series, behind] : readers) history_.Add(series, behind);
+  AddShardLags(lags);
   for (const auto& [stream, rate] : streams) {
-    history_.Add({stream, Measured::kBytesWritten, ""}, rate.bytes);
-    history_.Add({stream, Measured::kRecordsWritten, ""}, rate.records);
+    values[{stream, Measured::kBytesWritten, ""}] = rate.bytes;
+    values[{stream, Measured::kRecordsWritten, ""}] = rate.records;
   }
+  for (const auto& [series, value] : values) history_.Add(series, value);
+  newest_ = std::make_shared<const Measurement>(
+      Measurement{std::move(values), std::move(lags)});
+  lags_expire_at_ = now + kLagLife;
 }
 
-void StreamHistory::AddLags(const std::vector<ReaderLag>& lags) {
+void StreamHistory::ForgetOldLags(absl::Duration now) {
+  const absl::MutexLock lock(&mu_);
+  if (now < lags_expire_at_) return;
+  lags_expire_at_ = absl::InfiniteDuration();
+  auto unknown = std::make_shared<Measurement>();
+  for (const ReaderLag& lag : newest_->lags) {
+    unknown->lags.push_back(
+        {.reader = lag.reader,
+         .unmeasured_shards = static_cast<uint32_t>(lag.shards.size()),
+         .stays_unmeasured = true});
+  }
+  newest_ = std::move(unknown);
+}
+
+const ReaderLag* StreamHistory::Measurement::Find(
+    const History::Series& reader) const {
+  const auto at =
+      std::ranges::lower_bound(lags, reader, {}, &ReaderLag::reader);
+  return at != lags.end() && at->reader == reader ? &*at : nullptr;
+}
+
+void StreamHistory::AddShardLags(const std::vector<ReaderLag>& lags) {
   std::vector<std::pair<int64_t, History::Series>> lagging;
   for (const ReaderLag& lag : lags) {
     History::Series series = lag.reader;
-    if (const std::optional<int64_t> highest = lag.Highest())
-      history_.Add(series, static_cast<double>(*highest));
     for (const ShardLag& shard : lag.shards) {
       series.shard = shard.shard;
       if (shard.millis_behind > 0) {
@@ -118,7 +147,12 @@ void StreamHistory::AddLags(const std::vector<ReaderLag>& lags) {
 
 History::Values StreamHistory::ValuesOf(const History::Series& series) const {
   const absl::MutexLock lock(&mu_);
-  return history_.ValuesOf(series);
+  History::Values values = history_.ValuesOf(series);
+  // The history may have had no room for the series.
+  const auto newest = newest_->values.find(series);
+  if (values.empty() && newest != newest_->values.end())
+    values.push_back(static_cast<float>(newest->second));
+  return values;
 }
 
 History::Values StreamHistory::ShardValuesOf(
@@ -143,18 +177,10 @@ History::Values StreamHistory::HighestLag(StreamId stream) const {
   return highest;
 }
 
-std::map<History::Series, double> StreamHistory::NewestValues() const {
-  std::map<History::Series, double> newest;
+std::shared_ptr<const StreamHistory::Measurement> StreamHistory::newest()
+    const {
   const absl::MutexLock lock(&mu_);
-  history_.ForEachNewest([&](const History::Series& series, double value) {
-    newest.emplace_hint(newest.end(), series, value);
-  });
-  return newest;
-}
-
-std::shared_ptr<const std::vector<ReaderLag>> StreamHistory::lags() const {
-  const absl::MutexLock lock(&mu_);
-  return lags_;
+  return newest_;
 }
 
 std::string StreamHistory::Describe(const Stream& stream) const {
@@ -177,15 +203,15 @@ std::string StreamHistory::Describe(const Stream& stream) const {
 std::string StreamHistory::DescribeAll(const Catalog& catalog) const {
   nlohmann::json streams = nlohmann::json::object();
   absl::MutexLock lock(&mu_);
-  history_.ForEachNewest([&](const History::Series& series, double value) {
+  for (const auto& [series, value] : newest_->values) {
     const StreamPtr stream = catalog.Find(series.stream);
-    if (stream == nullptr) return;
+    if (stream == nullptr) continue;
     // Of its readers the one that is behind most.
     const char* const name =
         NameOf(series.reader.empty() ? series.kind : Measured::kBehind);
     nlohmann::json& newest = streams[stream->name][name];
     if (newest.is_null() || newest < value) newest = Rounded(value);
-  });
+  }
   nlohmann::json cells = nlohmann::json::object();
   for (const auto& [cell, rate] : cells_) {
     cells[absl::StrCat(cell)] = {
@@ -195,18 +221,6 @@ std::string StreamHistory::DescribeAll(const Catalog& catalog) const {
   return nlohmann::json{{"streams", std::move(streams)},
                         {"cells", std::move(cells)}}
       .dump();
-}
-
-void StreamHistory::AddGroups(const Catalog& catalog, MetricText* text) const {
-  constexpr double kMillis = 1000;
-  absl::MutexLock lock(&mu_);
-  history_.ForEachNewest([&](const History::Series& series, double value) {
-    if (series.kind != Measured::kGroupBehind) return;
-    const StreamPtr stream = catalog.Find(series.stream);
-    if (stream == nullptr) return;
-    text->Add({{"stream", stream->name}, {"group", series.reader}},
-              std::round(value) / kMillis);
-  });
 }
 
 }  // namespace trireme

@@ -19,37 +19,43 @@
 #include "server/inspection/reader_lag.h"
 #include "server/limits/written_streams.h"
 #include "server/metrics/history.h"
-#include "server/metrics/metric_text.h"
 #include "storage/catalog/catalog.h"
 
 namespace trireme {
 
 class StreamHistory {
  public:
+  // Unlike the history, it has no limit on the number of series.
+  struct Measurement {
+    std::map<History::Series, double> values;
+    std::vector<ReaderLag> lags;  // Sorted by reader.
+
+    // Null if it has no such reader.
+    const ReaderLag* Find(const History::Series& reader) const;
+  };
+
   WrittenStreams& written() { return written_; }
 
   // Once every History::kPeriod; `now` never goes back. `written`: in other
   // cells than this node's.
   void Measure(const ClusterStatus& cluster, std::vector<ReaderLag> lags,
                absl::Duration now, WrittenStreams::RatesByCell written = {});
+  // If the measurement hangs, all lags become unknown.
+  void ForgetOldLags(absl::Duration now);
 
   History::Values ValuesOf(const History::Series& series) const;
   History::Values ShardValuesOf(const History::Series& series) const;
   // For each period, the highest lag of any reader of the stream.
   History::Values HighestLag(StreamId stream) const;
-  std::map<History::Series, double> NewestValues() const;
-  // As of the last measurement. Never null.
-  std::shared_ptr<const std::vector<ReaderLag>> lags() const;
+  std::shared_ptr<const Measurement> newest() const;  // Never null.
 
   // JSON: all there is of a stream.
   std::string Describe(const Stream& stream) const;
   // The newest values alone, of all streams that have any, and of cells.
   std::string DescribeAll(const Catalog& catalog) const;
-  // Of consumer groups, for Prometheus.
-  void AddGroups(const Catalog& catalog, MetricText* text) const;
 
  private:
-  void AddLags(const std::vector<ReaderLag>& lags)
+  void AddShardLags(const std::vector<ReaderLag>& lags)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   WrittenStreams written_;
@@ -58,8 +64,10 @@ class StreamHistory {
   History history_ ABSL_GUARDED_BY(mu_);
   // Shards have their own limit, so that they cannot displace whole streams.
   History shard_history_ ABSL_GUARDED_BY(mu_);
-  std::shared_ptr<const std::vector<ReaderLag>> lags_ ABSL_GUARDED_BY(mu_) =
-      std::make_shared<const std::vector<ReaderLag>>();
+  std::shared_ptr<const Measurement> newest_ ABSL_GUARDED_BY(mu_) =
+      std::make_shared<const Measurement>();
+  absl::Duration lags_expire_at_ ABSL_GUARDED_BY(mu_) =
+      absl::InfiniteDuration();
   // As measured last, of those that have answered.
   std::map<uint32_t, WrittenStreams::Rate> cells_ ABSL_GUARDED_BY(mu_);
 };

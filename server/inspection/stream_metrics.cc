@@ -107,6 +107,28 @@ void AddStreamLoad(StreamLoads* loads, const StreamPtr& stream,
   response->mutable_key_histogram()->Add(histogram.begin(), histogram.end());
 }
 
+v1::Lag LagMessage(const ReaderLag& lag) {
+  v1::Lag message;
+  if (lag.millis_behind.has_value()) message.set_millis(*lag.millis_behind);
+  if (lag.records_behind.has_value()) message.set_records(*lag.records_behind);
+  message.set_is_lower_bound(lag.is_lower_bound);
+  return message;
+}
+
+v1::GetReaderLagResponse SummarizeReaderLag(const ReaderLag& lag) {
+  v1::GetReaderLagResponse response;
+  *response.mutable_lag() = LagMessage(lag);
+  response.set_stream_is_uncertain(lag.stream_is_uncertain);
+  response.set_unmeasured_shard_count(lag.unmeasured_shards);
+  response.set_worker_count(lag.workers);
+  response.set_unowned_lease_count(static_cast<uint32_t>(
+      std::ranges::count_if(lag.shards, [](const ShardLag& shard) {
+        return shard.owner.empty() && !shard.checkpoint.empty() &&
+               shard.checkpoint != "SHARD_END";
+      })));
+  return response;
+}
+
 v1::GetReaderLagResponse DescribeReaderLag(
     const StreamHistory& history, const History::Series& reader,
     const std::vector<const Shard*>& wanted, bool include_leases) {
@@ -122,13 +144,10 @@ v1::GetReaderLagResponse DescribeReaderLag(
                              ? History::kPoints / kShardPointsMax
                              : 1);
   }
-  const auto lags = history.lags();
-  const auto lag =
-      std::find_if(lags->begin(), lags->end(),
-                   [&](const ReaderLag& one) { return one.reader == reader; });
-  if (lag == lags->end()) return response;
-  response.set_stream_is_uncertain(lag->stream_is_uncertain);
-  response.set_unmeasured_shard_count(lag->unmeasured_shards);
+  const auto newest = history.newest();
+  const ReaderLag* const lag = newest->Find(reader);
+  if (lag == nullptr) return response;
+  response.MergeFrom(SummarizeReaderLag(*lag));
   if (!include_leases) return response;
   for (const ShardLag& shard : lag->shards) {
     v1::LeaseLag& lease = *response.add_leases();

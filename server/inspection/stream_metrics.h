@@ -24,6 +24,8 @@ void AddStreamLoad(StreamLoads* loads, const StreamPtr& stream,
                    const std::vector<const Shard*>& wanted, absl::Time now,
                    v1::GetStreamMetricsResponse* response);
 
+v1::Lag LagMessage(const ReaderLag& lag);
+v1::GetReaderLagResponse SummarizeReaderLag(const ReaderLag& lag);
 v1::GetReaderLagResponse DescribeReaderLag(
     const StreamHistory& history, const History::Series& reader,
     const std::vector<const Shard*>& wanted, bool include_leases);

@@ -71,11 +71,4 @@ void History::ForEach(
   }
 }
 
-void History::ForEachNewest(
-    absl::FunctionRef<void(const Series&, double value)> tell) const {
-  for (const auto& [series, points] : series_) {
-    if (points.last == period_) tell(series, points.values[PlaceOf(period_)]);
-  }
-}
-
 }  // namespace trireme

@@ -31,6 +31,8 @@ class History {
     kConsumerBehind,  // A registered consumer.
     kGroupBehind,     // A consumer group.
     kKclBehind,       // A KCL application.
+    kQueueBehind,
+    kChannelBehind,
   };
   struct Series {
     StreamId stream;
@@ -54,9 +56,6 @@ class History {
   void ForEach(
       StreamId stream,
       absl::FunctionRef<void(const Series&, const Values&)> tell) const;
-  // What the newest measurement had, of all streams.
-  void ForEachNewest(
-      absl::FunctionRef<void(const Series&, double value)> tell) const;
 
  private:
   struct Points {

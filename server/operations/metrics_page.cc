@@ -14,6 +14,7 @@
 #include "server/metrics/metric_text.h"
 #include "server/metrics/process_metrics.h"
 #include "server/metrics/traffic_metrics.h"
+#include "server/operations/health_metrics.h"
 #include "server/queues/kept_queues.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/shard_id.h"
@@ -223,7 +224,7 @@ void AddReplicas(const ClusterStatus& status, MetricText* text) {
         double(lag->second));
   }
   text->Begin("trireme_node_healthy", Kind::kGauge,
-              "1 if a node is reachable and not recovering, as seen from this "
+              "1 if a node is reachable and up to date, as seen from this "
               "node, and 0 otherwise. `node` and `zone` identify that node.");
   for (const NodeStatus& node : status.nodes) {
     text->Add(
@@ -242,20 +243,6 @@ void AddCells(const std::vector<CellStatus>& cells, MetricText* text) {
               "or moved. `cell` is its number, starting at 1.");
   for (const CellStatus& cell : cells)
     text->Add({{"cell", absl::StrCat(cell.cell)}}, cell.use.closed_logs);
-}
-
-// Every node knows them all; the one that leads the meta group tells.
-void AddConsumerGroups(const MetricSources& sources,
-                       const ClusterStatus& status, MetricText* text) {
-  text->Begin("trireme_consumer_group_behind_seconds", Kind::kGauge,
-              "Consumer group lag: the age of the oldest record that is not "
-              "checkpointed, in seconds, by `stream` and consumer `group`. "
-              "Only the meta group's leader reports it.");
-  if (status.groups.empty() ||
-      status.groups.front().leader != status.answered_by) {
-    return;
-  }
-  sources.history->AddGroups(sources.broker->catalog(), text);
 }
 
 void AddQueueBacklogs(Broker& broker, MetricText* text) {
@@ -497,7 +484,10 @@ std::string RenderMetrics(const MetricSources& sources, absl::Time now) {
   AddCalls(sources, &text);
   AddTraffic(*sources.broker, now, &text);
   AddSizeLimits(*sources.broker, &text);
-  AddConsumerGroups(sources, status, &text);
+  const auto measured = sources.history->newest();
+  AddProblemMetrics(status, measured->lags, sources.broker->clock()->WallNow(),
+                    &text);
+  AddLagMetrics(status, measured->lags, sources.broker->catalog(), &text);
   AddQueues(*sources.broker, &text);
   AddChannels(*sources.broker, &text);
   if (sources.clients != nullptr) sources.clients->WriteTo(&text);

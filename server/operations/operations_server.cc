@@ -53,7 +53,7 @@ bool IsFromAnotherSite(const HttpRequest& request, bool is_local) {
 
 OperationsServer::OperationsServer(const Access* access, JsonCalls* api)
     : identity_(access, &served_, Port::kOperations),
-      health_(&served_, HealthCheck::Wanted::kHasCaughtUp),
+      health_(&served_, Probe::kReady),
       gateway_(api) {}
 
 absl::StatusOr<std::unique_ptr<OperationsServer>> OperationsServer::Start(

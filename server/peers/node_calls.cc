@@ -12,6 +12,9 @@ namespace {
 
 // Before a node is asked again, or the next one.
 constexpr absl::Duration kAskAgain = absl::Milliseconds(50);
+// Calls to a cell that has been down for so long fail immediately, so that they
+// do not occupy the threads that calls to other cells need.
+constexpr absl::Duration kCellDownAfter = absl::Seconds(5);
 
 bool IsWorthAskingAgain(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
@@ -38,6 +41,14 @@ void NodeCalls::Send(const v1::NodeCall& call, absl::Duration timeout,
 }
 
 void NodeCalls::Try(const std::shared_ptr<Attempt>& attempt) const {
+  if (!replicas_->HasGroup(attempt->group) &&
+      replicas_->StalenessOf(attempt->group) > kCellDownAfter) {
+    return attempt->done(MakeError(
+        ErrorReason::kNoLeader,
+        absl::StrCat(
+            "cannot reach replication group ", attempt->group.value(),
+            " in another cell: that cell is unreachable or has no quorum")));
+  }
   const absl::Duration left = attempt->deadline - clock_->MonotonicNow();
   const NodeId node = WhoHas(attempt->group, attempt->tries++);
   const auto answer = [this, attempt](absl::StatusOr<std::string> told) {

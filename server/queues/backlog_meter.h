@@ -21,15 +21,12 @@
 #include "absl/time/time.h"
 #include "server/api/turns.h"
 #include "server/queues/queue_keeper.h"
-#include "server/queues/shard_backlog.h"
+#include "server/reading/shard_backlog.h"
 #include "server/reading/shard_logs.h"
 #include "storage/base/clock.h"
 #include "trireme/internal/queue_calls.pb.h"
 
 namespace trireme {
-
-// Counting stops at about this many undelivered records, to bound its cost.
-inline constexpr uint64_t kQueueBacklogCountMax = 1'000'000;
 
 class BacklogMeter : public std::enable_shared_from_this<BacklogMeter> {
  public:
@@ -49,8 +46,12 @@ class BacklogMeter : public std::enable_shared_from_this<BacklogMeter> {
 
   // Whether the metrics need another measurement.
   bool IsDue() const;
-  // Nothing before the first measurement.
+  // Nothing unless a recent measurement has succeeded.
   std::optional<v1::MeasuredBacklog> latest() const;
+
+  void NoteReceive();
+  // True at first, because they may have called the previous owner.
+  bool HasReceivers() const;
 
  private:
   struct Round;
@@ -66,9 +67,6 @@ class BacklogMeter : public std::enable_shared_from_this<BacklogMeter> {
   bool Refresh(Purpose purpose, Round* round) const;
   absl::Status Count(const Shard& shard, Counter position, Round* round);
   absl::Status FindArrival(const Shard& shard, Counter counter, Round* round);
-  absl::StatusOr<std::vector<BlockSpan>> Read(const Shard& shard, Counter from,
-                                              size_t bytes_max,
-                                              int64_t horizon_ms) const;
 
   // Set at construction.
   const StreamId stream_;
@@ -84,6 +82,7 @@ class BacklogMeter : public std::enable_shared_from_this<BacklogMeter> {
   std::optional<v1::MeasuredBacklog> latest_ ABSL_GUARDED_BY(mu_);
   // Monotonic.
   absl::Duration due_at_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
+  absl::Duration received_at_ ABSL_GUARDED_BY(mu_) = clock_->MonotonicNow();
 };
 
 }  // namespace trireme

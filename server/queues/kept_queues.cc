@@ -373,6 +373,7 @@ void KeptQueues::Call(const v1::QueueCall& call, QueueKeeper::Replied done) {
   if (parts_.replicas->IsOutOfSpace(keeper->group()))
     return done(QueueErrorReply(JournalDiskFull(keeper->group())));
   if (call.has_receive()) {
+    if (const auto meter = MeterOf(call.queue())) meter->NoteReceive();
     keeper->Receive(call.receive(), std::move(done));
   } else {
     keeper->Settle(call.deliveries(), std::move(done));
@@ -397,6 +398,18 @@ std::map<std::string, v1::MeasuredBacklog> KeptQueues::Backlogs() const {
     if (auto latest = meter->latest()) backlogs[id] = *std::move(latest);
   }
   return backlogs;
+}
+
+std::vector<QueueReport> KeptQueues::Reports() const {
+  std::vector<QueueReport> reports;
+  for (const auto& [id, backlog] : Backlogs()) {
+    const std::shared_ptr<BacklogMeter> meter = MeterOf(id);
+    if (meter == nullptr) continue;
+    reports.push_back({id, backlog.waiting() + backlog.in_flight(),
+                       backlog.oldest_age_ms(), backlog.is_lower_bound(),
+                       backlog.in_flight() > 0 || meter->HasReceivers()});
+  }
+  return reports;
 }
 
 void KeptQueues::Serve(v1::NodeCall call, Replied done) {

@@ -58,6 +58,8 @@ class KeptQueues : public NodeCallService {
   std::map<std::string, QueueCounts> Counts() const;
   // Their backlogs as measured within the last few seconds.
   std::map<std::string, v1::MeasuredBacklog> Backlogs() const;
+  // The same for the other nodes.
+  std::vector<QueueReport> Reports() const;
 
   // The ids of the queues that this node has failed to take over.
   std::vector<std::string> Unserved() const;

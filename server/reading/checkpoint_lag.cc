@@ -8,7 +8,8 @@ namespace trireme {
 
 absl::StatusOr<std::optional<int64_t>> MillisBehind(
     const ShardReader& reader, const Stream& stream, const Shard& shard,
-    const LeasePosition& checkpoint, absl::Time now, bool* has_missed) {
+    const LeasePosition& checkpoint, absl::Time now, bool* has_missed,
+    Counter* oldest) {
   Counter next = 0;
   switch (checkpoint.kind) {
     case LeasePositionKind::kTrimHorizon:
@@ -33,7 +34,11 @@ absl::StatusOr<std::optional<int64_t>> MillisBehind(
   if (has_missed != nullptr &&
       checkpoint.kind == LeasePositionKind::kSequenceNumber)
     *has_missed = read.skipped_expired;
-  if (read.outcome != ReadOutcome::kRecords) return 0;
+  if (read.outcome != ReadOutcome::kRecords) {
+    if (reader.IsStale(shard, read)) return std::nullopt;
+    return 0;
+  }
+  if (oldest != nullptr) *oldest = read.run.next - 1;
   const int64_t now_ms = absl::ToUnixMillis(now);
   return std::max<int64_t>(1, now_ms - read.run.last_arrival_ms);
 }

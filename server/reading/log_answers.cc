@@ -65,6 +65,11 @@ class LogAnswers::Call : public TailWaiter,
     waits_until_ =
         parts_.clock->MonotonicNow() +
         std::min(absl::Milliseconds(question_.read().wait_ms()), kWaitMax);
+    // The asker's subscribers would be told that they have caught up.
+    if (question_.has_read() && !question_.fresh() &&
+        parts_.replicas->IsStale(group_))
+      return End(
+          absl::UnavailableError("the node's replica is not up to date"));
     if (!question_.fresh()) return ReadSoon();
     parts_.replicas->ReadBarrier(
         {group_, kFreshTimeout,
@@ -109,6 +114,7 @@ class LogAnswers::Call : public TailWaiter,
                 answer.add_states());
     }
     const absl::Status added = AddMore(&answer);
+    if (absl::IsDataLoss(added)) return End(Unavailable(added));
     if (!added.ok()) return End(added);
     // The records up to the log's end may have expired, and waking up for them
     // would never end.

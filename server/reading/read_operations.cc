@@ -156,6 +156,24 @@ void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
       });
 }
 
+void ReadOperations::Confirm(ShardPosition position, absl::Duration timeout,
+                             Done<ShardPosition> done) {
+  const absl::Duration staleness = reader_->StalenessOf(position.shard->group);
+  // A node that has just started is usually about to catch up.
+  if (staleness != absl::InfiniteDuration()) {
+    position.is_unconfirmed = staleness > kStalenessMax;
+    if (position.is_unconfirmed || read_from_ == ReadFrom::kNearest)
+      return done(std::move(position));
+  }
+  fresh_shards_->Find(position.stream, position.shard->index, position.next,
+                      std::min(timeout / 2, kStalenessMax),
+                      [position, done = std::move(done)](
+                          const absl::StatusOr<StreamPtr>& fresh) mutable {
+                        position.is_unconfirmed = !fresh.ok();
+                        done(std::move(position));
+                      });
+}
+
 // The stream that this node knows by the name may have been deleted and created
 // again.
 void ReadOperations::FailOrRefresh(std::shared_ptr<PositionCall> call,

@@ -33,6 +33,7 @@ struct ShardPosition {
   Counter next = 0;
   std::string consumer = {};  // A registered one that reads; empty: none.
   bool is_checkpoint = false;  // The reader has had the record at `next`.
+  bool is_unconfirmed = false;  // See ReadOperations::Confirm.
 };
 
 class ReadOperations {
@@ -65,6 +66,10 @@ class ReadOperations {
   void FindPosition(const GetShardIteratorRequest& request,
                     const PositionNames& names, absl::Duration timeout,
                     Done<ShardPosition> done);
+  // With `read: leader`, waits briefly for all records that the shard has
+  // acknowledged. If they do not arrive, it marks the position as unconfirmed.
+  void Confirm(ShardPosition position, absl::Duration timeout,
+               Done<ShardPosition> done);
 
  private:
   struct PositionCall;

@@ -1,5 +1,6 @@
 #include "server/reading/shard_logs.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
@@ -12,6 +13,8 @@ namespace {
 
 // Of a read that waits for another cell.
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
+// The other replicas may be corrupt nearby, so a read from them is short.
+constexpr size_t kAroundCorruptionBytesMax = 256u << 10;
 
 }  // namespace
 
@@ -36,11 +39,39 @@ absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
                                         size_t bytes_max, int64_t horizon_ms,
                                         ShardLog::Take take,
                                         ShardState* state) const {
-  if (IsHere(place.group)) {
-    *state = StateOf(place);
+  if (!IsHere(place.group))
+    return ReadRemote(place, from, bytes_max, horizon_ms, take, state);
+  *state = StateOf(place);
+  const auto read_here = [&](ShardLog::Take taker) {
     return state_->shard_log().TryRead(place.group, place.log, from, bytes_max,
-                                       horizon_ms, take);
+                                       horizon_ms, taker);
+  };
+  if (remote_ == nullptr || state_->damage().ok()) {
+    absl::StatusOr<bool> read = read_here(take);
+    if (NeedsOtherReplica(read.status())) return false;
+    return read;
   }
+  // `take` must get the blocks of only one replica, so this is a dry run.
+  absl::Status corruption =
+      read_here([](const BlockView&) -> absl::StatusOr<bool> {
+        return true;
+      }).status();
+  if (!NeedsOtherReplica(corruption)) return read_here(take);
+  if (!ReadRemote(place, from, std::min(bytes_max, kAroundCorruptionBytesMax),
+                  horizon_ms, take, state)
+           .ok())
+    return corruption;
+  return true;
+}
+
+bool ShardLogs::NeedsOtherReplica(const absl::Status& read) const {
+  return absl::IsDataLoss(read) && remote_ != nullptr && !state_->damage().ok();
+}
+
+absl::StatusOr<bool> ShardLogs::ReadRemote(const LogPlace& place, Counter from,
+                                           size_t bytes_max, int64_t horizon_ms,
+                                           ShardLog::Take take,
+                                           ShardState* state) const {
   v1::NodeCall question = AboutLog(place, /*fresh=*/true);
   v1::ReadLog& read = *question.mutable_read();
   read.set_from(from);
@@ -67,7 +98,8 @@ absl::StatusOr<Counter> ShardLogs::FindTime(const LogPlace& place,
                                             ShardState* state) const {
   if (IsHere(place.group)) {
     *state = StateOf(place);
-    return state_->shard_log().FindTime(place.group, place.log, time_ms);
+    auto found = state_->shard_log().FindTime(place.group, place.log, time_ms);
+    if (!NeedsOtherReplica(found.status())) return found;
   }
   v1::NodeCall question = AboutLog(place, /*fresh=*/true);
   question.set_first_since_ms(time_ms);

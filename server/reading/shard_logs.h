@@ -1,5 +1,6 @@
 // ShardLogs is where a node reads logs of shards: those that it has from its
-// own state, those of other cells from there (remote_logs.h).
+// own state, those of other cells from there (remote_logs.h). Records that are
+// corrupt here come from another replica.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_READING_SHARD_LOGS_H_
@@ -57,6 +58,10 @@ class ShardLogs {
   std::shared_ptr<void> Follow(const LogPlace& place, ShardIndex shard) const;
 
  private:
+  bool NeedsOtherReplica(const absl::Status& read) const;
+  absl::StatusOr<bool> ReadRemote(const LogPlace& place, Counter from,
+                                  size_t bytes_max, int64_t horizon_ms,
+                                  ShardLog::Take take, ShardState* state) const;
   void AwaitFreshOnce(const std::vector<LogPlace>& places,
                       absl::Duration timeout,
                       absl::AnyInvocable<void(absl::Status)> done) const;

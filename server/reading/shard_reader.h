@@ -102,6 +102,18 @@ class ShardReader {
   ShardState StateOf(const Stream& stream, const Shard& shard) const;
   // Of one extent, as its log counts.
   ShardState StateOf(const Stream& stream, const Extent& extent) const;
+  // See Replicas::StalenessOf.
+  absl::Duration StalenessOf(GroupId group) const {
+    return logs_->replicas()->StalenessOf(group);
+  }
+  // Whether the shard may have had records for seconds that `read` could not
+  // see.
+  bool IsStale(const Shard& shard, const ShardRead& read) const {
+    // Only the catalog says where a sealed log continues.
+    return !read.at_end &&
+           StalenessOf(read.is_sealed ? kMetaGroup : shard.group) >
+               kStalenessMax;
+  }
   // To read from there on may take another cell's answer.
   bool IsElsewhere(const Shard& shard, Counter from) const;
   // See ShardLogs; of the shard's newest extent.

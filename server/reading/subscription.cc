@@ -26,6 +26,13 @@ constexpr absl::Duration kStallMax = absl::Seconds(2);
 // subscriber to another node.
 constexpr absl::Duration kLagMax = absl::Seconds(10);
 
+absl::Status StaleReplica() {
+  return MakeError(
+      ErrorReason::kNoLeader,
+      "this node may lack the shard's newest records, because it is not "
+      "keeping up with a leader; subscribe on another node");
+}
+
 }  // namespace
 
 void Subscription::Begin(absl::StatusOr<ShardPosition> position) {
@@ -55,10 +62,10 @@ void Subscription::Stop(absl::Status status) {
   Run();
 }
 
-void Subscription::CheckAccess() {
+void Subscription::Recheck() {
   {
     absl::MutexLock lock(&mu_);
-    happened_.access = true;
+    happened_.recheck = true;
     pending_ = true;
   }
   Run();
@@ -150,7 +157,7 @@ bool Subscription::Absorb(Happened& happened) {
 void Subscription::DecideEnding(Happened& happened) {
   if (happened.stopped.has_value()) ending_ = *std::move(happened.stopped);
   if (ending_.has_value()) return;
-  if (happened.access) {
+  if (happened.recheck) {
     absl::Status allowed = sink_->CheckAccess();
     if (!allowed.ok()) ending_ = std::move(allowed);
   }
@@ -164,10 +171,11 @@ void Subscription::DecideEnding(Happened& happened) {
         last_sent_at_ + sink_->linger() - context_.clock->MonotonicNow();
     if (left > absl::ZeroDuration()) return StepAgainAfter(left);
     ending_ = absl::OkStatus();
-  } else if (happened.heartbeat && CutOff()) {
-    ending_ = MakeError(ErrorReason::kNoLeader,
-                        "this node has lost contact with the shard's leader; "
-                        "subscribe on another node");
+  } else if ((happened.heartbeat || happened.recheck) && reading_ &&
+             context_.reader->StalenessOf(position_->shard->group) >
+                 kStalenessMax) {
+    // The disk may hang. Otherwise, Wait ends it after the last record here.
+    ending_ = StaleReplica();
   } else if (position_.has_value()) {
     const absl::Duration now = context_.clock->MonotonicNow();
     if (now >= ends_at_ && !writing_) ending_ = absl::OkStatus();
@@ -175,13 +183,9 @@ void Subscription::DecideEnding(Happened& happened) {
   }
 }
 
-// A node that is cut off from the others would say "nothing new" for ever. One
-// heartbeat without a leader may be an election, two are not.
-bool Subscription::CutOff() {
-  if (context_.replicas == nullptr || !position_.has_value()) return false;
-  const bool leaderless =
-      context_.replicas->LeaderOf(position_->shard->group) == NodeId();
-  return std::exchange(was_leaderless_, leaderless) && leaderless;
+bool Subscription::MayLackRecords(const ShardRead& read) const {
+  return (position_->is_unconfirmed && !read.at_end) ||
+         context_.reader->IsStale(*position_->shard, read);
 }
 
 absl::Duration Subscription::Pause() const {
@@ -317,6 +321,10 @@ void Subscription::Deliver(absl::StatusOr<ShardRead> read) {
     ++position_->next;
     return StepAgain();
   }
+  if (MayLackRecords(*read)) {
+    read->millis_behind_latest = std::max(
+        read->millis_behind_latest, absl::ToInt64Milliseconds(kStalenessMax));
+  }
   millis_behind_ = read->millis_behind_latest;
   // It reads the same again once there is room.
   if (!TakeRoom(&read->run)) return StepAgain();
@@ -343,6 +351,7 @@ void Subscription::Wait(const ShardRead& read) {
     absl::Status exists = CheckShardExists();
     if (!exists.ok()) return End(std::move(exists));
   }
+  if (MayLackRecords(read)) return End(StaleReplica());
   if (lags) {
     const absl::Duration now = context_.clock->MonotonicNow();
     if (!lags_since_.has_value()) lags_since_ = now;

@@ -67,7 +67,7 @@ struct SubscriptionContext {
   WorkPool* far_pool = nullptr;  // For what waits for other cells.
   Timers* timers = nullptr;
   Clock* clock = nullptr;
-  // Null: whether the shard's group has a leader does not matter.
+  // Null: commits need not be followed.
   Replicas* replicas = nullptr;
   // Null: events are pushed as fast as they are taken.
   const RateLimits* rates = nullptr;
@@ -88,8 +88,9 @@ class Subscription : public TailWaiter,
   // Ends the call with `status` as soon as no write is in progress, and
   // forgets everything it holds.
   void Stop(absl::Status status);
-  // Ends it unless its caller may still subscribe.
-  void CheckAccess();
+  // Ends it unless its caller may still subscribe, and its replica is not
+  // stale.
+  void Recheck();
 
   // TailWaiter
   void OnTail() override;
@@ -104,7 +105,7 @@ class Subscription : public TailWaiter,
     EventRoom::Share reservation;
     bool tail = false;
     bool stall = false;      // The timer of WatchForStall fired.
-    bool access = false;     // Who may do what has changed.
+    bool recheck = false;    // See Recheck.
     bool heartbeat = false;  // The heartbeat timer fired.
     bool retry = false;      // The timer of StepAgainAfter fired.
   };
@@ -114,7 +115,7 @@ class Subscription : public TailWaiter,
   void Step(Happened happened);
   // False when there is nothing to read or send now.
   bool Absorb(Happened& happened);
-  bool CutOff();
+  bool MayLackRecords(const ShardRead& read) const;
   // Why the call should end, if it should.
   void DecideEnding(Happened& happened);
   void Advance();
@@ -158,7 +159,6 @@ class Subscription : public TailWaiter,
   absl::Duration ends_at_;    // Monotonic.
   std::optional<Rate> rate_;  // None: no limit.
   TokenBucket pushed_;
-  bool was_leaderless_ = false;  // At the last heartbeat.
   absl::Duration last_sent_at_;
   bool sent_any_ = false;
   bool writing_ = false;

@@ -45,14 +45,14 @@ void Subscriptions::Stop() {
   }
 }
 
-void Subscriptions::CheckAccess() {
+void Subscriptions::Recheck() {
   std::vector<std::weak_ptr<Subscription>> all;
   {
     absl::MutexLock lock(&mu_);
     all = all_;
   }
   for (const std::weak_ptr<Subscription>& weak : all) {
-    if (const auto subscription = weak.lock()) subscription->CheckAccess();
+    if (const auto subscription = weak.lock()) subscription->Recheck();
   }
 }
 

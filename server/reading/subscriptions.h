@@ -30,8 +30,8 @@ class Subscriptions {
   // at another node. No new one is made.
   void Stop();
 
-  // Who may do what has changed: ends those whose callers may not go on.
-  void CheckAccess();
+  // Permissions have changed, or a replica has become stale.
+  void Recheck();
 
   size_t count() const;
 

@@ -197,6 +197,9 @@ class LostCellTest(ProductionTest):
             kind="CONSUMER_GROUP",
         )
         self.assertEqual(lag["unmeasured_shard_count"], 16)
+        self.assertTrue(lag["lag"]["is_lower_bound"])
+        for node in self.cluster.nodes[:3]:
+            self.assertEqual(self.probes(node), [200, 200])
 
 
 if __name__ == "__main__":

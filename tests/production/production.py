@@ -182,6 +182,11 @@ class ProductionTest(unittest.TestCase):
         self.root.text("cluster balance", "--move", f"{stream}:{index}:{group}")
         self.settled(stream)
 
+    def probes(self, node):
+        """The HTTP statuses of /health and /readyz."""
+        paths = {node.kinesis_address: "/health", node.operations_address: "/readyz"}
+        return [self.root.https(at, "GET", path)[0] for at, path in paths.items()]
+
     def on_disk(self, texts):
         """Those of `texts` that some node has stored in the clear."""
         directories = [node.data for node in self.cluster.running()]

@@ -22,6 +22,11 @@ that it leads, so add counters up over the nodes.
 # A metric without samples does not show its labels, so they are listed here.
 # A metric belongs to the first pattern that it matches.
 SECTIONS = {
+    "Problems and lag": {
+        "trireme_cluster_healthy": "",
+        "trireme_problems": "kind node",
+        "trireme_lag_*": "stream kind name",
+    },
     "Streams, shards and consumers": {
         "trireme_stream_*": "stream",
         "trireme_shard_*": "stream shard",

@@ -73,18 +73,14 @@ class AdministrationTest(ConsoleTest):
         expect(tab.row("Users and roles", "root")).to_be_visible()
         expect(tab.row("Users and roles", "analyst")).to_have_count(0)
 
-    def test_a_clock_offset_above_30_seconds_is_a_problem(self):
+    def test_the_problems_are_the_servers_or_unknown(self):
         tab = self.open("/cluster")
         status = self.root.api("Cluster/GetClusterStatus")
-        # The nodes share one clock, so the test changes the response.
-        offsets_ms = (30_000, 45_000, -600_000)
-        for node, offset_ms in zip(status["nodes"], offsets_ms, strict=True):
-            node["clock_offset_ms"] = str(offset_ms)
+        status["problems"]["items"] = [{"warning": True, "message": "a <b>new</b> one"}]
         tab.page.route("**/GetClusterStatus", lambda route: route.fulfill(json=status))
-        expect(tab.panel("Problems").locator(".callout")).to_contain_text(
-            ["45 s ahead of the cluster's time", "10 min behind the cluster's time"]
-        )
-        expect(tab.panel("Problems")).not_to_contain_text("30 s")
+        expect(tab.panel("Problems")).to_have_text("A <b>new</b> one.")
+        del status["problems"]
+        expect(tab.panel("Problems")).to_contain_text("The problems are unknown")
 
     def test_the_cluster_shows_its_parts_and_a_lost_node_on_every_page(self):
         self.root.api("Cluster/RecordBackup", run_name="nightly-7")
@@ -104,12 +100,12 @@ class AdministrationTest(ConsoleTest):
         tab.follow("Streams")
         self.cluster.nodes[2].kill()
         banner = tab.page.locator("#problems")
-        expect(banner).to_contain_text("Node 3 in zone-c is unreachable.")
+        expect(banner).to_contain_text("Node 3 in zone-c is UNREACHABLE")
         banner.get_by_role("link").click()
         expect(tab.stat("Healthy nodes")).to_have_text("2 of 3")
         self.cluster.nodes[1].kill()
         expect(tab.panel("Problems").get_by_role("alert").first).to_contain_text(
-            "Writes and reads are failing"
+            "writes and reads fail"
         )
         for node in self.cluster.nodes[1:]:
             node.start()

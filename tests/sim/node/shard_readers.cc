@@ -124,6 +124,7 @@ class ShardFollower {
   }
 
   absl::Status Subscribe() {
+    const Micros asked_at = scene_.now();
     Subscriber subscriber(&scene_, plan_.node, stream_, plan_.shard,
                           plan_.start, plan_.options.consumer_arn);
     while (!IsDone()) {
@@ -132,6 +133,7 @@ class ShardFollower {
       if (!event->has_value()) continue;
       NotePosition();
       Take(**event, "records pushed");
+      if ((*event)->millis_behind == 0) CheckIsFresh(asked_at);
       if (!has_ended_) ResumeAfter(*SequenceNumber::Parse((*event)->next));
       if (scene_.has_faults()) scene_.Sleep(1, plan_.pause_max);
     }

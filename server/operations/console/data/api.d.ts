@@ -213,6 +213,7 @@ declare namespace v1 {
     cells: CellStatus[];
     moved_shards: MovedShard[];
     last_backup?: LastBackup;
+    problems?: {items: {warning: boolean, message: string}[]};
   }
 
   interface GetReaderLagResponse {
@@ -220,6 +221,9 @@ declare namespace v1 {
     shards: Record<string, Series>;
     leases: LeaseLag[];
     stream_is_uncertain: boolean;
+    lag?: {millis?: string, records?: string, is_lower_bound: boolean};
+    worker_count: number;
+    unowned_lease_count: number;
     unmeasured_shard_count: number;
   }
 

@@ -1,4 +1,5 @@
 // What "trireme cluster status" makes of an answer.
+#include "absl/time/clock.h"
 #include "client/cli/cluster_health.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -74,6 +75,45 @@ TEST(ClusterHealthTest, AFullDiskAndALaggardAreTroubles) {
                           "the replica of group 0 on node 3 is 100001 entries "
                           "behind the leader; the limit is 100000"));
   EXPECT_EQ(ClusterTroubles(status, {.lag_max = 100'001}).size(), 1u);
+}
+
+TEST(ClusterHealthTest, AClockOffsetAbove30SecondsIsATrouble) {
+  v1::GetClusterStatusResponse status = Well();
+  status.mutable_nodes(0)->set_clock_offset_ms(30'000);
+  status.mutable_nodes(1)->set_clock_offset_ms(45'000);
+  status.mutable_nodes(2)->set_clock_offset_ms(-600'000);
+  EXPECT_THAT(ClusterTroubles(status),
+              ElementsAre(HasSubstr("45.0 s ahead of the cluster's time"),
+                          HasSubstr("10 min behind the cluster's time")));
+}
+
+TEST(ClusterHealthTest, WarningsLeaveTheClusterHealthy) {
+  v1::GetClusterStatusResponse status = Well();
+  v1::NodeStatus& node = *status.mutable_nodes(1);
+  node.set_reclaim_blocked_ms(absl::ToInt64Milliseconds(absl::Hours(7)));
+  node.set_locked_data_key_count(1);
+  node.add_certificates()->set_expires_ms(
+      absl::ToUnixMillis(absl::Now() + absl::Hours(13 * 24)));
+  status.set_lets_strangers_in(true);
+  status.mutable_last_backup()->set_finished_ms(1);
+  std::vector<std::string> kinds;
+  for (const v1::Problem& problem : ProblemsOf(status, {}))
+    kinds.push_back(problem.kind());
+  EXPECT_THAT(kinds, ElementsAre("reclaim_blocked", "master_key_missing",
+                                 "certificate_expiring",
+                                 "authentication_disabled", "backup_old"));
+  EXPECT_THAT(ClusterTroubles(status), IsEmpty());
+}
+
+TEST(ClusterHealthTest, TheServersListCountsExceptForTheLagLimit) {
+  v1::GetClusterStatusResponse status = Well();
+  status.mutable_groups(0)->mutable_replicas(2)->set_match_index(0);
+  *status.mutable_problems() = FindProblems(status, absl::Now());
+  status.mutable_problems()->add_items()->set_message("of a later release");
+  EXPECT_THAT(ClusterTroubles(status),
+              ElementsAre("of a later release", HasSubstr("entries behind")));
+  EXPECT_THAT(ClusterTroubles(status, {.lag_max = 200'000}),
+              ElementsAre("of a later release"));
 }
 
 TEST(ClusterHealthTest, OneNodeMayBeAskedForItselfAlone) {

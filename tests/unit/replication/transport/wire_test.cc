@@ -242,8 +242,9 @@ TEST(WireTest, EveryFieldOfAValueHasOneOnTheWire) {
   EXPECT_EQ(FieldCount<ProducerStamp>() - 1 + FieldCount<Predecessor>(),
             WireFieldCount<v1::ProducerStamp>());
   EXPECT_EQ(FieldCount<ForwardedRead>(), WireFieldCount<v1::ForwardedRead>());
-  // `reclaim_blocked` is not sent.
-  EXPECT_EQ(FieldCount<NodeReport>() - 2 + FieldCount<KeyReport>(),
+  EXPECT_EQ(FieldCount<QueueReport>(), WireFieldCount<v1::QueueReport>());
+  EXPECT_EQ(FieldCount<NodeReport>() - 2 + FieldCount<KeyReport>() +
+                FieldCount<RepairReport>(),
             WireFieldCount<v1::NodeReport>());
   EXPECT_EQ(FieldCount<GroupReport>(), WireFieldCount<v1::GroupReport>());
   EXPECT_EQ(FieldCount<GroupReport::Peer>(),

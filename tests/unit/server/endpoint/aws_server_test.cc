@@ -109,6 +109,10 @@ TEST_F(AwsServerTest, HealthChecksNeedNoKey) {
   EXPECT_TRUE(absl::StrContains(starting, " 503 ")) << starting;
   EXPECT_TRUE(absl::StrContains(starting, "this node is starting")) << starting;
   TestNode node;
+  KnownNode self;
+  self.report.node = NodeId(1);
+  self.report.groups = {{.group = kMetaGroup, .leader = NodeId(1)}};
+  node.replicas.known = {self};
   server_->Serve(&node.broker);
   const std::string serving = health();
   EXPECT_TRUE(absl::StrContains(serving, " 200 ")) << serving;

@@ -29,9 +29,10 @@ class ReaderLagTest : public testing::Test {
   std::vector<std::string> Lags(const std::vector<KclLease>& leases) const {
     std::vector<std::string> lags;
     for (const ReaderLag& lag : Measure(leases)) {
-      lags.push_back(absl::StrCat(
-          node_.broker.catalog().Find(lag.reader.stream)->name,
-          lag.stream_is_uncertain ? "? " : " ", lag.Highest().value_or(-1)));
+      lags.push_back(
+          absl::StrCat(node_.broker.catalog().Find(lag.reader.stream)->name,
+                       lag.stream_is_uncertain ? "? " : " ",
+                       lag.millis_behind.value_or(-1)));
     }
     return lags;
   }
@@ -52,6 +53,54 @@ TEST_F(ReaderLagTest, TheLagIsTheAgeOfTheFirstRecordAfterTheCheckpoint) {
   EXPECT_THAT(Lags({{kFirstShard, "w", "LATEST"}}), ElementsAre("orders -1"));
   EXPECT_EQ(Measure({{kFirstShard, "w", "LATEST"}})[0].unmeasured_shards, 0U);
   EXPECT_THAT(Lags({{"Leader", "w", ""}}), IsEmpty());
+}
+
+TEST_F(ReaderLagTest, RecordsAreCountedFromTheCheckpointInEitherDirection) {
+  const std::vector<std::string> numbers{Put("orders"), Put("orders"),
+                                         Put("orders")};
+  for (const size_t done : {1U, 0U, 2U, 0U}) {
+    const ReaderLag lag = Measure({{kFirstShard, "w", numbers[done]}}).at(0);
+    EXPECT_EQ(lag.records_behind, 2 - done);
+    EXPECT_FALSE(lag.is_lower_bound);
+  }
+}
+
+TEST_F(ReaderLagTest, AStaleReplicaDoesNotKnowThatThereIsNoLag) {
+  const std::vector<KclLease> leases{{kFirstShard, "w", Put("orders")}};
+  node_.replicas.staleness = absl::Seconds(4);
+  const ReaderLag lag = Measure(leases).at(0);
+  EXPECT_EQ(lag.millis_behind, std::nullopt);
+  EXPECT_EQ(lag.records_behind, std::nullopt);
+  EXPECT_FALSE(lag.FindProblem().has_value());
+  EXPECT_STREQ(Measure(leases).at(0).FindProblem().value().kind, "lag_unknown");
+}
+
+TEST_F(ReaderLagTest, AnApplicationThatHasStoppedBecomesAProblem) {
+  const std::vector<KclLease> leases{{kFirstShard, "w", Put("orders")}};
+  Put("orders");
+  node_.Advance(absl::Minutes(10));
+  EXPECT_FALSE(Measure(leases).at(0).FindProblem().has_value());
+  node_.Advance(absl::Seconds(1));
+  EXPECT_STREQ(Measure(leases).at(0).FindProblem().value().kind,
+               "reader_behind");
+}
+
+TEST_F(ReaderLagTest, TheNewestLagIsKeptBeyondTheHistorysLimitButNotForLong) {
+  WrittenStreams::RatesByCell written;
+  for (uint32_t i = 0; i < History::kSeriesMax; ++i)
+    written[2][StreamId(100 + i)] = {1, 1};
+  const ClusterStatus cluster = node_.broker.DescribeCluster();
+  node_.history.Measure(cluster, {}, node_.clock.MonotonicNow(), written);
+  Put("orders");
+  node_.Advance(History::kPeriod);
+  node_.history.Measure(cluster, Measure({{kFirstShard, "w", "TRIM_HORIZON"}}),
+                        node_.clock.MonotonicNow(), written);
+  const History::Series reader{orders_->id, History::Kind::kKclBehind,
+                               "billing"};
+  EXPECT_THAT(node_.history.ValuesOf(reader), ElementsAre(10'000));
+  EXPECT_EQ(node_.history.newest()->lags.at(0).millis_behind, 10'000);
+  node_.history.ForgetOldLags(node_.clock.MonotonicNow() + absl::Minutes(1));
+  EXPECT_EQ(node_.history.newest()->lags.at(0).millis_behind, std::nullopt);
 }
 
 TEST_F(ReaderLagTest, StreamsOfTheSameSecondAreToldApartByTheirRecords) {

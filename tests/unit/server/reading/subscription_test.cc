@@ -288,6 +288,25 @@ TEST_F(SubscriptionTest, AGroupWithoutLeaderStillServesKnownPositions) {
   Subscribe(ShardIteratorType::kTrimHorizon);
   ASSERT_EQ(sink_.events.size(), 1u);
   EXPECT_THAT(DataOf(sink_.events[0]), ElementsAre("a"));
+  EXPECT_GT(sink_.events[0].millis_behind_latest, 0);
+  Written();
+  ASSERT_TRUE(sink_.finished.has_value());
+  EXPECT_EQ(ReasonOf(*sink_.finished), ErrorReason::kNoLeader);
+}
+
+TEST_F(SubscriptionTest, AReplicaThatBecomesStaleSendsSubscribersElsewhere) {
+  Subscribe(ShardIteratorType::kLatest);
+  Written();
+  node_.replicas.staleness = kStalenessMax;
+  node_.broker.open_subscriptions().Recheck();
+  node_.Settle();
+  EXPECT_FALSE(sink_.finished.has_value());
+  node_.replicas.staleness += absl::Milliseconds(1);
+  node_.broker.open_subscriptions().Recheck();
+  node_.Settle();
+  EXPECT_EQ(sink_.events.size(), 1u);
+  ASSERT_TRUE(sink_.finished.has_value());
+  EXPECT_EQ(ReasonOf(*sink_.finished), ErrorReason::kNoLeader);
 }
 
 TEST_F(SubscriptionTest, StoppingTheNodeSendsSubscribersElsewhere) {

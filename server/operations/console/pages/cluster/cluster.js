@@ -1,7 +1,7 @@
 // The cluster: problems, zones, cells, disks, certificates and backups.
 import {Source} from '/data/source.js';
 import {zonesView} from '/pages/cluster/nodes.js';
-import {CERTIFICATE_WARNING_MS, problemsOf} from '/pages/cluster/problems.js';
+import {problemsOf} from '/pages/cluster/problems.js';
 import {html, update} from '/ui/dom.js';
 import {byteRate, count, duration, time} from '/ui/format.js';
 import {errorOf, live, panel} from '/ui/panel.js';
@@ -81,9 +81,7 @@ const certificatesTable = (status) => tableOf(status, ({nodes}) =>
     {title: 'Time left', numeric: true, value: (one) => one.expires,
      cell({expires}) {
        const left = expires - Date.now();
-       if (left <= 0) return badge('Expired', 'bad');
-       return badge(duration(left),
-                    left < CERTIFICATE_WARNING_MS ? 'warn' : 'good');
+       return left <= 0 ? badge('Expired', 'bad') : duration(left);
      }},
   ],
 });

@@ -1,8 +1,20 @@
 // The nodes, side by side in their zones.
-import {replicaLag} from '/pages/cluster/problems.js';
 import {html} from '/ui/dom.js';
 import {bytes, count, duration, UNKNOWN} from '/ui/format.js';
 import {badge, code, facts, meter, statusBadge} from '/ui/widgets.js';
+
+/**
+ * The highest number of entries by which a node's replicas lag.
+ * @param {v1.GetClusterStatusResponse} status
+ * @param {v1.NodeStatus} node
+ */
+function replicaLag({groups}, {node_id, health}) {
+  if (health === 'UNREACHABLE') return undefined;
+  return Math.max(0, ...groups
+    .filter(({leader}) => leader !== 0 && leader !== node_id)
+    .flatMap((group) => group.replicas.filter((one) => one.node_id === node_id)
+      .map((one) => Number(group.commit_index) - Number(one.match_index))));
+}
 
 /**
  * @param {v1.GetClusterStatusResponse} status

@@ -1,16 +1,14 @@
 // A consumer group: its lag, its workers and its checkpoints.
 import {call} from '/data/client.js';
 import {Source} from '/data/source.js';
-import {checkpointCell, highestLag, lagViews} from '/pages/readers/lag.js';
+import {checkpointCell, lagSummary, lagViews} from '/pages/readers/lag.js';
 import {resetDialog} from '/pages/readers/reset.js';
 import {go} from '/ui/address.js';
 import {action} from '/ui/dialog.js';
-import {byteRate, count, UNKNOWN} from '/ui/format.js';
-import {live, panel} from '/ui/panel.js';
+import {byteRate, UNKNOWN} from '/ui/format.js';
+import {panel} from '/ui/panel.js';
 import {tableOf} from '/ui/table.js';
-import {
-  link, pageHeader, stats, statusBadge, streamLink,
-} from '/ui/widgets.js';
+import {link, pageHeader, statusBadge, streamLink} from '/ui/widgets.js';
 
 /** @type {Column<v1.WorkerDescription>[]} */
 const WORKER_COLUMNS = [
@@ -60,8 +58,8 @@ export function groupPage(signal, stream_name, name) {
       stream_name, checkpoint?.sequence_number || (checkpoint?.kind ?? ''))},
     {title: 'Actions', cell: (one) => reset('Reset', one.shard_id)},
   ];
-  const {table, chart} =
-    lagViews(signal, {stream_name, name, kind: 'CONSUMER_GROUP'}, columns);
+  const reader = {stream_name, name, kind: 'CONSUMER_GROUP'};
+  const {table, chart} = lagViews(signal, reader, columns);
   source.onValue(({leases}) => table.show(leases));
   return [
     pageHeader(name, {
@@ -71,13 +69,7 @@ export function groupPage(signal, stream_name, name) {
         action('Delete group', () => deleteDialog(group), {class: 'danger'}),
       ],
     }),
-    live(source, ({workers, leases}) => stats([
-      ['Kind', 'Consumer group'],
-      ['Highest lag', highestLag(leases)],
-      ['Workers', count(workers.length)],
-      ['Shards without a worker',
-       count(leases.filter((one) => one.state === 'FREE').length)],
-    ])),
+    lagSummary(signal, reader, {kind: 'Consumer group', workers: 'Workers'}),
     chart,
     panel('Shards', source, table.element),
     panel('Workers', source, tableOf(source, (all) => all.workers, {

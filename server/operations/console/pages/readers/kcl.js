@@ -1,9 +1,9 @@
 // A KCL application, as its lease table shows it.
 import {Source} from '/data/source.js';
-import {checkpointCell, highestLag, lagViews} from '/pages/readers/lag.js';
-import {count, UNKNOWN} from '/ui/format.js';
+import {checkpointCell, lagSummary, lagViews} from '/pages/readers/lag.js';
+import {UNKNOWN} from '/ui/format.js';
 import {live, panel} from '/ui/panel.js';
-import {callout, link, pageHeader, stats, streamLink} from '/ui/widgets.js';
+import {callout, link, pageHeader, streamLink} from '/ui/widgets.js';
 
 /** @type {Page} */
 export function kclPage(signal, stream_name, name) {
@@ -22,18 +22,11 @@ export function kclPage(signal, stream_name, name) {
     pageHeader(name, {
       trail: [link('Consumer groups', 'groups'), streamLink(stream_name)],
     }),
-    live(source, ({leases, stream_is_uncertain}) => [
-      stream_is_uncertain && callout(
-        'The lease table does not name its stream, and fits other streams ' +
-        'too. Its first checkpoint will usually settle that.', 'warn'),
-      stats([
-        ['Kind', 'KCL application'],
-        ['Highest lag', highestLag(leases)],
-        ['Lease owners', count(new Set(
-          leases.map((one) => one.owner).filter(Boolean)).size)],
-        ['Leases', count(leases.filter((one) => one.checkpoint).length)],
-      ]),
-    ]),
+    live(source, ({stream_is_uncertain}) => stream_is_uncertain && callout(
+      'The lease table does not name its stream, and fits other streams ' +
+      'too. Its first checkpoint will usually settle that.', 'warn')),
+    lagSummary(
+      signal, reader, {kind: 'KCL application', workers: 'Lease owners'}),
     chart,
     panel('Shards', source, table.element),
   ];

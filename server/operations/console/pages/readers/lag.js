@@ -1,12 +1,14 @@
 // The lag of a reader over time, in total and for each shard.
-import {VisibleSource} from '/data/source.js';
+import {Source, VisibleSource} from '/data/source.js';
 import {recordHref} from '/ui/address.js';
 import {chart, sparkline} from '/ui/chart.js';
 import {html} from '/ui/dom.js';
-import {counted, duration, numberOf, UNKNOWN, words} from '/ui/format.js';
-import {panel} from '/ui/panel.js';
+import {
+  count, counted, duration, numberOf, UNKNOWN, words,
+} from '/ui/format.js';
+import {live, panel} from '/ui/panel.js';
 import {Table} from '/ui/table.js';
-import {callout, code, lag} from '/ui/widgets.js';
+import {callout, code, lag, stats} from '/ui/widgets.js';
 
 /**
  * @param {string} stream
@@ -54,9 +56,26 @@ export function lagViews(signal, reader, columns) {
   };
 }
 
-/** @param {{millis_behind?: string}[]} leases */
-export function highestLag(leases) {
-  const known = leases.flatMap((one) => numberOf(one.millis_behind) ?? []);
-  return lag(known.length === 0 ? undefined
-                                : known.reduce((a, b) => Math.max(a, b)));
+/**
+ * The figures at the top of a reader's page. They have a small call of their
+ * own, because the leases of a large stream are loaded only every few minutes.
+ * @param {AbortSignal} signal
+ * @param {{stream_name: string, name: string, kind: string}} reader
+ * @param {{kind: string, workers: string}} labels
+ */
+export function lagSummary(signal, reader, labels) {
+  const source = new Source(signal, (client) => client.call(
+    'Inspection/GetReaderLag', {...reader, summary_only: true}), 3000);
+  return live(source, (last) => {
+    const now = source.error ? undefined : last;
+    const {millis, records, is_lower_bound} = now?.lag ?? {};
+    return stats([
+      ['Kind', labels.kind],
+      ['Highest lag', lag(millis)],
+      ['Records behind',
+       `${records && is_lower_bound ? 'At least ' : ''}${count(records)}`],
+      [labels.workers, count(now?.worker_count)],
+      ['Shards without a worker', count(now?.unowned_lease_count)],
+    ]);
+  });
 }

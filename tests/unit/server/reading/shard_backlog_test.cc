@@ -1,4 +1,4 @@
-#include "server/queues/shard_backlog.h"
+#include "server/reading/shard_backlog.h"
 
 #include <algorithm>
 #include <random>

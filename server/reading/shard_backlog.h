@@ -1,11 +1,12 @@
-// ShardBacklog counts the records of one shard that a queue has not delivered
+// ShardBacklog counts the records of one shard that a reader has not handled
 // yet. Counters are not dense, so the only way to count is to read the blocks.
 // It remembers their sizes, and reads only what has changed since the last
 // update.
 //
-// Owned by a BacklogMeter. Not thread-safe; nothing survives a crash.
-#ifndef TRIREME_SERVER_QUEUES_SHARD_BACKLOG_H_
-#define TRIREME_SERVER_QUEUES_SHARD_BACKLOG_H_
+// Owned by a BacklogMeter or a LagMeter. Not thread-safe; nothing survives a
+// crash.
+#ifndef TRIREME_SERVER_READING_SHARD_BACKLOG_H_
+#define TRIREME_SERVER_READING_SHARD_BACKLOG_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +17,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "server/reading/shard_logs.h"
 #include "storage/base/ids.h"
+#include "storage/catalog/catalog.h"
 
 namespace trireme {
 
@@ -35,8 +38,27 @@ struct BlockSpan {
 using ReadBlocks = absl::FunctionRef<absl::StatusOr<std::vector<BlockSpan>>(
     Counter from, size_t bytes_max)>;
 
+// The extents that may still have unexpired records.
+std::vector<Extent> LiveExtents(const Shard& shard, int64_t horizon_ms);
+// ReadBlocks for a shard's logs. Blocks.
+absl::StatusOr<std::vector<BlockSpan>> ReadBlockSpans(
+    const ShardLogs& logs, StreamId stream, const Shard& shard, Counter from,
+    size_t bytes_max, int64_t horizon_ms);
+
+// One measurement of all shards of a reader.
+struct BacklogTally {
+  int64_t horizon_ms = 0;
+  size_t bytes_left = 0;  // To read. The next measurement continues from there.
+  uint64_t records = 0;   // The sum of its ShardBacklogs.
+  bool is_lower_bound = false;
+};
+
 class ShardBacklog {
  public:
+  // Trim, and then Extend as far as the tally allows. Blocks.
+  absl::Status Update(const ShardLogs& logs, StreamId stream,
+                      const Shard& shard, Counter position,
+                      BacklogTally* tally);
   // Forgets the records that are before `position` or have expired.
   absl::Status Trim(Counter position, int64_t horizon_ms, ReadBlocks read);
   // Counts about `bytes_max` of further records. Returns the bytes read, which
@@ -44,6 +66,7 @@ class ShardBacklog {
   absl::StatusOr<size_t> Extend(size_t bytes_max, ReadBlocks read);
 
   uint64_t records() const { return records_; }
+  size_t span_count() const { return spans_.size(); }
   Counter counted_to() const { return counted_to_; }
   std::optional<int64_t> oldest_arrival_ms() const;
 
@@ -59,4 +82,4 @@ class ShardBacklog {
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_QUEUES_SHARD_BACKLOG_H_
+#endif  // TRIREME_SERVER_READING_SHARD_BACKLOG_H_

@@ -1,17 +1,22 @@
-#include "server/queues/shard_backlog.h"
+#include "server/reading/shard_backlog.h"
 
 #include <algorithm>
 
+#include "server/reading/shard_extents.h"
 #include "storage/base/status_macros.h"
+#include "storage/shards/retention.h"
 
 namespace trireme {
 namespace {
 
 // Merging small blocks bounds the memory. The size of a span bounds what is
-// read again when the queue's position is inside it.
+// read again when the reader's position is inside it.
 constexpr size_t kSpanBytesMax = 32u << 10;
 // Reading a block costs about this much, however small it is.
 constexpr size_t kBlockCostBytes = 256;
+constexpr size_t kCountStepBytes = 1u << 20;
+// Counting stops at about this many records of a reader, to bound its cost.
+constexpr uint64_t kBacklogCountMax = 1'000'000;
 
 // The part of a single block from `position` on.
 BlockSpan BlockFrom(Counter position, BlockSpan block) {
@@ -28,6 +33,72 @@ void Merge(const BlockSpan& next, BlockSpan* span) {
 }
 
 }  // namespace
+
+std::vector<Extent> LiveExtents(const Shard& shard, int64_t horizon_ms) {
+  std::vector<Extent> extents;
+  for (const Extent& extent : shard.earlier) {
+    if (extent.closed_s != 0 && !EndedBefore(horizon_ms, extent.closed_s))
+      extents.push_back(extent);
+  }
+  extents.push_back(shard.NewestExtent());
+  return extents;
+}
+
+absl::StatusOr<std::vector<BlockSpan>> ReadBlockSpans(
+    const ShardLogs& logs, StreamId stream, const Shard& shard, Counter from,
+    size_t bytes_max, int64_t horizon_ms) {
+  std::vector<BlockSpan> blocks;
+  for (const Extent& extent : LiveExtents(shard, horizon_ms)) {
+    if (extent.end != 0 && from >= extent.end) continue;
+    const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
+      const Counter first = extent.InShard(block.id.first);
+      blocks.push_back({first, first + block.record_count, block.record_count,
+                        block.batch.size(), block.arrival_ms,
+                        block.arrival_ms});
+      return true;
+    };
+    ShardState state;
+    for (bool is_whole = false; !is_whole;) {
+      blocks.clear();
+      ASSIGN_OR_RETURN(
+          is_whole,
+          logs.TryRead({extent.group, {stream, extent.log}}, extent.InLog(from),
+                       bytes_max, horizon_ms, take, &state));
+    }
+    // Until this replica has the extent's seal, it may lack some of its
+    // records, and counting the next extent would skip them for good.
+    if (!blocks.empty() || !state.end.has_value()) break;
+  }
+  return blocks;
+}
+
+absl::Status ShardBacklog::Update(const ShardLogs& logs, StreamId stream,
+                                  const Shard& shard, Counter position,
+                                  BacklogTally* tally) {
+  const auto read = [&](Counter from, size_t bytes_max) {
+    return ReadBlockSpans(logs, stream, shard, from, bytes_max,
+                          tally->horizon_ms);
+  };
+  tally->records -= records_;
+  absl::Status status = Trim(position, tally->horizon_ms, read);
+  const Counter end = StateOfShard(logs, stream, shard).next;
+  while (status.ok() && counted_to_ < end) {
+    const bool must_stop =
+        tally->bytes_left == 0 || tally->records + records_ >= kBacklogCountMax;
+    // The first block is read in any case, because it gives the age.
+    if (must_stop && records_ > 0) {
+      tally->is_lower_bound = true;
+      break;
+    }
+    const absl::StatusOr<size_t> bytes = Extend(
+        must_stop ? 1 : std::min(kCountStepBytes, tally->bytes_left), read);
+    status = bytes.status();
+    if (bytes.value_or(0) == 0) break;
+    tally->bytes_left -= std::min(tally->bytes_left, *bytes);
+  }
+  tally->records += records_;
+  return status;
+}
 
 absl::Status ShardBacklog::Trim(Counter position, int64_t horizon_ms,
                                 ReadBlocks read) {

@@ -1,0 +1,62 @@
+// LagMeter measures the lag of all readers whose positions the cluster stores.
+// The lag of a queue comes from the report of the node that owns it.
+//
+// Owned by the Inspection. Its methods block on the disk and on other cells.
+// Nothing survives a crash.
+#ifndef TRIREME_SERVER_INSPECTION_LAG_METER_H_
+#define TRIREME_SERVER_INSPECTION_LAG_METER_H_
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "server/inspection/inspection_parts.h"
+#include "server/inspection/kcl_applications.h"
+#include "server/inspection/reader_lag.h"
+#include "server/reading/shard_backlog.h"
+
+namespace trireme {
+
+class LagMeter {
+ public:
+  // `parts` must outlive it.
+  explicit LagMeter(const InspectionParts* parts) : parts_(*parts) {}
+
+  // Sorted by reader. One call at a time.
+  std::vector<ReaderLag> MeasureAll(const std::vector<KclTable>& tables);
+
+  // These two are thread-safe, and do not count records.
+  std::optional<ReaderLag> MeasureGroup(const History::Series& group) const;
+  ReaderLag MeasureChannel(const Channel& channel, StreamPtr stream) const;
+
+ private:
+  // The groups of the cells that have failed to respond. One timeout for each
+  // of their shards would delay the lag of every reader.
+  using DownGroups = std::set<GroupId>;
+  // What one measurement leaves for the next.
+  struct Memory {
+    std::map<ShardIndex, ShardBacklog> backlogs;
+    bool was_unmeasured = false;
+  };
+
+  // Null: all groups.
+  std::vector<ReaderLeases> GroupLeases(const History::Series* only) const;
+  ReaderLeases ChannelLeases(const Channel& channel, StreamPtr stream) const;
+  // Learns where the logs of the readers' streams in other cells end.
+  DownGroups AskOtherCells(const std::vector<ReaderLeases>& readers) const;
+  void MarkCellDown(GroupId group, DownGroups* down) const;
+  ReaderLag MeasureTime(const ReaderLeases& leases, DownGroups* down) const;
+  // Each of the `lagging` readers gets an equal share of reading and memory.
+  void CountRecords(const Stream& stream, size_t lagging, ReaderLag* lag);
+  void AddQueues(std::vector<ReaderLag>* lags) const;
+
+  const InspectionParts& parts_;  // Set at construction.
+
+  std::map<History::Series, Memory> memories_;  // Owned by MeasureAll.
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_INSPECTION_LAG_METER_H_
