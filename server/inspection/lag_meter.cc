@@ -8,6 +8,7 @@
 #include "server/channels/channel_operations.h"
 #include "server/reading/checkpoint_lag.h"
 #include "storage/base/sequence_number.h"
+#include "storage/consumer_groups/lease_lineage.h"
 
 namespace trireme {
 namespace {
@@ -209,9 +210,15 @@ ReaderLag LagMeter::MeasureTime(const ReaderLeases& leases,
     const GroupId first = shard.ExtentAt(checkpoint.counter + 1).group;
     if (!down->contains(first) && !down->contains(shard.group)) {
       const absl::Duration start = parts_.clock->MonotonicNow();
-      const auto behind = MillisBehind(*parts_.reader, *leases.stream, shard,
-                                       checkpoint, parts_.clock->WallNow(),
-                                       /*has_missed=*/nullptr, &row.oldest);
+      const absl::Time now = parts_.clock->WallNow();
+      bool has_missed = false;
+      const auto behind = MillisBehind(
+          *parts_.reader, *leases.stream, shard,
+          CheckpointToResume(*leases.stream, shard, checkpoint, now), now,
+          &has_missed, &row.oldest);
+      // A channel may still have them in memory, and reports its own losses.
+      lag.has_missed |=
+          has_missed && lag.reader.kind != History::Kind::kChannelBehind;
       if (!behind.ok() &&
           parts_.clock->MonotonicNow() - start >= kOtherCellTimeout)
         MarkCellDown(first, down);

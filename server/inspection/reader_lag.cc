@@ -26,6 +26,12 @@ std::optional<ReaderProblem> ReaderLag::FindProblem() const {
                          "list` for the cause",
                          "with delivery errors"};
   }
+  if (has_missed) {
+    return ReaderProblem{"records_missed",
+                         "has missed records, which expired or were trimmed "
+                         "before its checkpoint reached them",
+                         "with missed records"};
+  }
   const absl::Duration lag = absl::Milliseconds(millis_behind.value_or(0));
   if (has_workers == false && lag > kUnattendedLagMax) {
     return ReaderProblem{

@@ -45,6 +45,7 @@ struct ReaderLag {
   // The previous measurement had unmeasured shards too.
   bool stays_unmeasured = false;
   uint32_t workers = 0;  // Of a group, or the lease owners of an application.
+  bool has_missed = false;   // Records after a checkpoint have expired.
   bool is_failing = false;   // A channel reports an error.
   absl::Duration buffering;  // The lag that a channel has by design.
 

@@ -136,12 +136,19 @@ absl::Status RestorePoint::SendRecords(GroupId group, ChunkStream* chunks) {
   ASSIGN_OR_RETURN(
       const GroupInstall header,
       ReadPartHeader(*backup_, run(), run().groups[group.value()]));
+  const absl::Time now = backup_->index.runs[run_].expiry_time();
   for (const auto& [key, log] : logs) {
     const ShardRecord found = header.RecordOf(key);
-    // The receiver learns from the blocks where the log ends.
+    // The receiver learns from the blocks where the log ends. If all have
+    // expired, only that end tells a reader that it has missed some.
+    const bool has_no_blocks =
+        skips_expired_ &&
+        found.last_arrival_ms < log.stream->TrimHorizonMs(now);
     chunks->Next().AddShard(
         {key,
          {.created_s = log.shard->created_s,
+          .next = has_no_blocks ? found.next : 0,
+          .last_arrival_ms = has_no_blocks ? found.last_arrival_ms : 0,
           .end = log.end,
           .opened = true,
           .retention = std::max(
@@ -157,7 +164,6 @@ absl::Status RestorePoint::SendRecords(GroupId group, ChunkStream* chunks) {
                                EncodeProducerRow(producer.row));
   }
   GroupContents contents;
-  const absl::Time now = backup_->index.runs[run_].expiry_time();
   RETURN_IF_ERROR(
       ReadBlocksUpTo(*backup_, run_, group, [&](const BlockView& block) {
         contents[block.id.shard].Add(block);

@@ -10,6 +10,7 @@ from clients import CallError
 from deployment import allow
 from processes import wait_for
 from production import SHARDS, arn, covers, decoded, encoded, events
+from sample_readers import stopped_group
 
 MIB = 2**20
 
@@ -57,6 +58,25 @@ class RetentionTest(BackupTestCase):
         self.root.text("backup restore", self.place, stream, "--as", "copy")
         self.assertCountEqual(self.stored("copy"), kept)
         self.assertLess(self.usage(stream)["SizeBytes"], MIB / 2)
+
+    def test_missed_records_are_reported_without_a_worker_and_after_a_restore(self):
+        stream = self.new_stream("emptied")
+        stopped_group(self.root, stream, "g")
+        self.put_to(stream, "0", "read")
+        self.assertEqual(self.consume(self.root, stream, "g", 1), ["read"])
+        self.put_to(stream, "0", "missed")
+        self.root.text("stream trim", stream, "--before", "now")
+        self.back_up()
+        self.cluster.stop()
+        for node in self.cluster.nodes:
+            node.wipe()
+        self.cluster.start("--restore", self.place)
+
+        warning = "group 'g' of stream 'emptied' has missed records"
+        wait_for("the warning", lambda: warning in self.root.text("cluster status"))
+        self.put_to(stream, "0", "new")
+        self.assertEqual(self.consume(self.root, stream, "g", 1), ["new"])
+        self.assertEqual(self.skips(stream), 1)
 
     @covers("Streams/TrimStream")
     def test_a_reader_is_told_that_its_position_was_trimmed(self):
