@@ -234,8 +234,10 @@ void FrontEnd::WatchFreshness(const std::bitset<kGroupCountMax>& was_stale,
   if ((is_stale & ~was_stale).any()) broker_->open_subscriptions().Recheck();
   is_serving = is_serving ||
                CheckProbe(broker_->DescribeCluster(), Probe::kServing).ok();
-  if (server_ != nullptr && is_serving != was_serving)
-    server_->SetHealth(is_serving);
+  if (is_serving != was_serving) {
+    absl::MutexLock lock(&draining_mu_);
+    if (!is_draining_ && server_ != nullptr) server_->SetHealth(is_serving);
+  }
   timers_.After(kFreshnessPeriod, [this, is_stale, is_serving] {
     WatchFreshness(is_stale, is_serving);
   });
@@ -391,12 +393,17 @@ absl::Status FrontEnd::ReplaceOperationsTls(const TlsContents& tls) {
 }
 
 void FrontEnd::StartDraining() {
+  {
+    absl::MutexLock lock(&draining_mu_);
+    if (std::exchange(is_draining_, true)) return;
+  }
   if (operations_ != nullptr) operations_->StartDraining();
   if (server_ != nullptr) server_->StartDraining();
   if (kinesis_ != nullptr) kinesis_->StartDraining();
 }
 
 void FrontEnd::Stop(absl::Duration grace) {
+  StartDraining();
   gate_.Open();  // The servers wait for their calls.
   // Those of both servers: they would last the whole grace.
   if (broker_ != nullptr) {

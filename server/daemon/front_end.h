@@ -163,6 +163,9 @@ class FrontEnd {
   Node* node_ = nullptr;  // Set by Attach.
   absl::Mutex key_report_mu_;
   KeyReport key_report_ ABSL_GUARDED_BY(key_report_mu_);
+  absl::Mutex draining_mu_;
+  // Once it is set, the timers leave `server_` alone.
+  bool is_draining_ ABSL_GUARDED_BY(draining_mu_) = false;
   Access access_;
   DataKeys data_keys_;
   WorkPool wake_pool_;

@@ -127,8 +127,6 @@ GrpcServer::~GrpcServer() { Stop(absl::ZeroDuration()); }
 int GrpcServer::port() const { return listener_->port(); }
 
 void GrpcServer::SetHealth(bool serving) {
-  absl::MutexLock lock(&health_mu_);
-  if (is_draining_) return;
   if (auto* const health = server_->GetHealthCheckService()) {
     health->SetServingStatus(serving);
   }
@@ -143,12 +141,7 @@ void GrpcServer::Serve(Broker* broker) {
   SetHealth(true);
 }
 
-void GrpcServer::StartDraining() {
-  absl::MutexLock lock(&health_mu_);
-  if (std::exchange(is_draining_, true)) return;
-  if (auto* const health = server_->GetHealthCheckService())
-    health->SetServingStatus(false);
-}
+void GrpcServer::StartDraining() { SetHealth(false); }
 
 void GrpcServer::Stop(absl::Duration grace) {
   if (server_ == nullptr) return;

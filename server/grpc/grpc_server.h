@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/broker/served_broker.h"
 #include "server/config/tls_files.h"
@@ -54,7 +53,6 @@ class GrpcServer {
   void Serve(Broker* broker);
   // Instead of Serve: rejects every call with this reason.
   void Retire(const std::string& why) { served_.Retire(why); }
-  // What health checks are told. It has no effect after StartDraining.
   void SetHealth(bool serving);
   // Tells health checks to go elsewhere; new and running calls go on.
   void StartDraining();
@@ -66,8 +64,6 @@ class GrpcServer {
   GrpcServer() = default;
 
   ServedBroker served_;  // Thread-safe.
-  absl::Mutex health_mu_;
-  bool is_draining_ ABSL_GUARDED_BY(health_mu_) = false;
 
   // Set by Start.
   std::vector<std::unique_ptr<grpc::Service>> services_;
