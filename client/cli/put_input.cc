@@ -217,6 +217,11 @@ absl::Status CsvInput::ReadHeader() {
                              absl::StrJoin(columns_, "', '"),
                              "'; if that is wrong, use --delimiter ", text));
   }
+  if (std::ranges::all_of(columns_, &std::string::empty)) {
+    tally_.Warn(
+        "the first row is empty, so the columns have no names and the next row "
+        "becomes a record; if that is the header, delete the empty row");
+  }
   named_columns_ = columns_.size();
   while (named_columns_ > 1 && columns_[named_columns_ - 1].empty())
     --named_columns_;
@@ -374,7 +379,8 @@ absl::Status CsvInput::CheckFieldCount(const CsvRow& row) const {
                      ", but the header has ", columns_.size()));
   }
   // The JSON name of an unnamed column is "", which can occur only once.
-  if (options_.as_json && count > named_columns_ + 1) {
+  if (options_.as_json && count > named_columns_ &&
+      std::ranges::count(std::span(columns_).first(count), "") > 1) {
     return absl::InvalidArgumentError(
         absl::StrCat("field ", count,
                      " has a value, but --as-json needs a "

@@ -50,16 +50,23 @@ char LikeliestDelimiter(absl::string_view header) {
   return absl::EndsWith(header, "\t") ? '\t' : ',';
 }
 
-std::optional<char> MoreFrequentDelimiter(absl::string_view header,
-                                          char chosen) {
+std::optional<char> RivalDelimiter(absl::string_view header, char chosen) {
   const auto found = FindDelimiters(header, kDelimiters);
   const auto count = [&found](char one) {
     return std::ranges::count(found, one,
                               [](absl::string_view at) { return at[0]; });
   };
   const char most = std::ranges::max(kDelimiters, {}, count);
-  if (chosen == '\t' || count(most) <= count(chosen)) return std::nullopt;
-  return most;
+  if (chosen == '\t') return std::nullopt;
+  if (count(most) > count(chosen)) return most;
+  // Only their order has decided between these two.
+  const char other = chosen == ',' ? ';' : ',';
+  const auto is_other = [other](absl::string_view at) {
+    return at[0] == other && !PrecedesSpace(at);
+  };
+  if (count(other) == count(chosen) && std::ranges::any_of(found, is_other))
+    return other;
+  return std::nullopt;
 }
 
 std::optional<char> SeparatorOf(absl::string_view line) {
@@ -87,7 +94,7 @@ bool CsvReader::ReadFirstRow(CsvRow* row) {
   }
   if (!delimiter_) {
     delimiter_ = LikeliestDelimiter(row->text);
-    other_delimiter_ = MoreFrequentDelimiter(row->text, *delimiter_);
+    other_delimiter_ = RivalDelimiter(row->text, *delimiter_);
   }
   const auto found = FindDelimiters(row->text, {&*delimiter_, 1});
   skips_spaces_ = !found.empty() && std::ranges::all_of(found, PrecedesSpace);

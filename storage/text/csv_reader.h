@@ -55,7 +55,7 @@ class CsvReader {
   const absl::Status& status() const { return source_.status(); }
   // A spreadsheet does not show the line "sep=;" as a row.
   bool had_separator_line() const { return had_separator_line_; }
-  // One that the first row has more often than the one that was detected.
+  // One that the first row has at least as often as the one that was detected.
   std::optional<char> other_delimiter() const { return other_delimiter_; }
 
  private:

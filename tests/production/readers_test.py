@@ -210,6 +210,16 @@ class ReadersTest(ProductionTest):
             wait_for("the first worker", has_shards)
             self.assertCountEqual(self.consume(user, stream, "g", len(lines)), lines)
 
+    def test_a_long_lease_does_not_delay_the_report_of_a_stall(self):
+        stream = self.new_stream("patient")
+        self.put_to(stream, "0", "waiting")
+        options = "--group", "g", "--lease-duration", "5m", "--stall-warning", "8s"
+        options += "--", "sleep", "600"
+        log = self.cluster.directory / "patient.log"
+        with log.open("w") as told:
+            with self.root.background("consume", stream, *options, stderr=told):
+                wait_for("the warning", lambda: "no record has been" in log.read_text())
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -192,6 +192,11 @@ absl::StatusOr<v1::JoinConsumerGroupResponse> Consumer::Join() {
 absl::Status Consumer::Serve(const v1::JoinConsumerGroupResponse& joined) {
   const absl::Duration lease = LeaseDurationOf(joined);
   const absl::Duration interval = lease / kHeartbeatsPerLease;
+  // A long lease must not delay the checks for stalls.
+  const absl::Duration stall_period =
+      std::max(absl::Seconds(1), std::min(context_->reading.stall_warning,
+                                          context_->reading.stall_timeout) /
+                                     4);
   Hurry();
   for (;;) {
     if (stop_.cancelled() && EndAll()) break;
@@ -211,7 +216,7 @@ absl::Status Consumer::Serve(const v1::JoinConsumerGroupResponse& joined) {
     } else {
       LoseAll();  // The client was cancelled: nothing can be said any more.
     }
-    PauseUntilDue(interval);
+    PauseUntilDue(std::min(interval, stall_period));
   }
   const absl::Status left = client_.LeaveConsumerGroup(joined.worker());
   if (!left.ok()) Report("", left);  // It is expired after the lease time.

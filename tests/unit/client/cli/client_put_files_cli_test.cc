@@ -111,6 +111,8 @@ TEST_F(PutFilesTest, TheDelimiterIsFound) {
   EXPECT_EQ(OfCsv("price", "price,net;qty;sku\n1,5;2;x\n").size(), 1U);
   EXPECT_THAT(
       err_, HasSubstr("'net;qty;sku'; if that is wrong, use --delimiter ';'"));
+  EXPECT_EQ(OfCsv("price", "price,net;qty\n1,5;2\n").size(), 1U);
+  EXPECT_THAT(err_, HasSubstr("use --delimiter ';'"));
 }
 
 TEST_F(PutFilesTest, EmptyTrailingColumnsDoNotCount) {
@@ -124,6 +126,14 @@ TEST_F(PutFilesTest, EmptyTrailingColumnsDoNotCount) {
               ElementsAre(row));
   EXPECT_THAT(err_, HasSubstr("line 3: field 4 has a value"));
   EXPECT_THAT(err_, HasSubstr("line 4: the row has 1 field"));
+}
+
+TEST_F(PutFilesTest, UnnamedColumnsNeverGiveDuplicateJsonNames) {
+  EXPECT_THAT(OfCsv("a", ",a,\n0,1,\n0,2,x\n", kExitPartial),
+              ElementsAre(R"(1={"":"0","a":"1"})"));
+  EXPECT_THAT(OfCsv("id", ",,\r\nid,n,\r\n1,a,\r\n", kExitUsage),
+              ElementsAre());
+  EXPECT_THAT(err_, HasSubstr("the first row is empty"));
 }
 
 TEST_F(PutFilesTest, ALineBeyondTheLimitFailsAlone) {
