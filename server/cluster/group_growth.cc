@@ -14,9 +14,27 @@
 #include "storage/base/errors.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
+#include "storage/catalog/cell_use.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
+namespace {
+
+// Calls `run` with the remaining time and `done` after a read barrier on the
+// meta group, or `done` with the barrier's error.
+template <typename Callback, typename Run>
+void WithCurrentCatalog(Router* router, absl::Duration timeout, Callback done,
+                        Run run) {
+  Clock* const clock = Machine::Current().clock();
+  router->Refresh(timeout,
+                  [clock, deadline = clock->MonotonicNow() + timeout, run,
+                   done = std::move(done)](absl::Status fresh) mutable {
+                    if (!fresh.ok()) return done(std::move(fresh));
+                    run(deadline - clock->MonotonicNow(), std::move(done));
+                  });
+}
+
+}  // namespace
 
 void GroupGrowth::Add(uint32_t count, absl::Duration timeout,
                       Done<uint32_t> done) {
@@ -48,21 +66,18 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
   }
   absl::Status may = gate_->Check("add replication groups");
   if (!may.ok()) return done(std::move(may));
-  Clock* const clock = Machine::Current().clock();
-  const absl::Duration deadline = clock->MonotonicNow() + timeout;
-  router_->Refresh(
-      timeout, [this, count, find, clock, deadline,
-                done = std::move(done)](absl::Status fresh) mutable {
+  WithCurrentCatalog(
+      router_, timeout, std::move(done),
+      [this, count, find](absl::Duration left, Done<uint32_t> reply) {
         v1::Command command;
         v1::AddGroupsCommand& add = *command.mutable_add_groups();
-        if (fresh.ok()) fresh = (this->*find)(&add);
-        if (!fresh.ok()) return done(std::move(fresh));
+        absl::Status found = (this->*find)(&add);
+        if (!found.ok()) return reply(std::move(found));
         add.set_before(router_->catalog().group_count());
         add.set_after(add.before() + count);
         replicas_->Propose(ProposalOfCommand(
-            kMetaGroup, command.SerializeAsString(),
-            deadline - clock->MonotonicNow(),
-            [done = std::move(done),
+            kMetaGroup, command.SerializeAsString(), left,
+            [done = std::move(reply),
              after = add.after()](const ProposalOutcome& outcome) mutable {
               if (!outcome.status.ok()) return done(outcome.status);
               done(after - 1);
@@ -73,6 +88,15 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
 void GroupGrowth::SetCellState(uint32_t cell, CellState state,
                                absl::Duration timeout,
                                absl::AnyInvocable<void(absl::Status)> done) {
+  WithCurrentCatalog(router_, timeout, std::move(done),
+                     [this, cell, state](absl::Duration left, auto reply) {
+                       ProposeCellState(cell, state, left, std::move(reply));
+                     });
+}
+
+void GroupGrowth::ProposeCellState(
+    uint32_t cell, CellState state, absl::Duration timeout,
+    absl::AnyInvocable<void(absl::Status)> done) {
   absl::Status may = gate_->Check("drain or remove cells");
   if (may.ok() && state == CellState::kRemoved) may = CheckHasNoQueue(cell);
   if (!may.ok()) return done(std::move(may));
@@ -92,12 +116,17 @@ absl::Status GroupGrowth::CheckHasNoQueue(uint32_t cell) const {
   for (const Queue& queue : queues_->List()) {
     for (const v1::QueueJournalPlace& journal : queue.row.journals()) {
       const GroupId group(journal.group());
-      if (cells.CellOf(group) + 1 != cell || !cells.IsDrained(group)) continue;
+      if (cells.CellOf(group) + 1 != cell) continue;
+      const bool is_drained = cells.IsDrained(group);
+      if (!is_drained)
+        RETURN_IF_ERROR(CheckUnused(router_->catalog(), cell - 1));
       return MakeError(
           ErrorReason::kResourceInUse,
           absl::StrCat(
               "cannot remove cell ", cell, ": queue '", queue.row.name(),
-              "' is still moving to another cell; try again in a moment"));
+              is_drained
+                  ? "' is still moving to another cell; try again in a moment"
+                  : "' keeps its progress there; drain the cell first"));
     }
   }
   return absl::OkStatus();
@@ -105,6 +134,14 @@ absl::Status GroupGrowth::CheckHasNoQueue(uint32_t cell) const {
 
 void GroupGrowth::HandOverCell(uint32_t cell, absl::Duration timeout,
                                Done<uint32_t> done) {
+  WithCurrentCatalog(router_, timeout, std::move(done),
+                     [this, cell](absl::Duration left, Done<uint32_t> reply) {
+                       ContinueHandOver(cell, left, std::move(reply));
+                     });
+}
+
+void GroupGrowth::ContinueHandOver(uint32_t cell, absl::Duration timeout,
+                                   Done<uint32_t> done) {
   const Cells cells = router_->catalog().cells();
   const bool is_known = cell > 1 && cell <= cells.all().size();
   const std::optional<GroupId> group =
@@ -117,11 +154,13 @@ void GroupGrowth::HandOverCell(uint32_t cell, absl::Duration timeout,
     absl::Status has_room = CheckRoomFor(cell);
     if (!has_room.ok()) return done(std::move(has_room));
   }
-  SetCellState(
+  // Only kGone may report 0, even if the cell was added after the barrier.
+  const uint32_t reported = is_leaving ? 0 : std::max(left, 1u);
+  ProposeCellState(
       cell, is_leaving ? CellState::kGone : CellState::kLeaves, timeout,
-      [done = std::move(done), left](const absl::Status& changed) mutable {
+      [done = std::move(done), reported](const absl::Status& changed) mutable {
         if (!changed.ok()) return done(changed);
-        done(left);
+        done(reported);
       });
 }
 

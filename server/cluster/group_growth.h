@@ -63,6 +63,11 @@ class GroupGrowth {
 
   void Propose(uint32_t count, FindFounders find, absl::Duration timeout,
                Done<uint32_t> done);
+  // These two decide by the local catalog, so they follow a read barrier.
+  void ProposeCellState(uint32_t cell, CellState state, absl::Duration timeout,
+                        absl::AnyInvocable<void(absl::Status)> done);
+  void ContinueHandOver(uint32_t cell, absl::Duration timeout,
+                        Done<uint32_t> done);
   absl::Status FindFirstCell(v1::AddGroupsCommand* command) const;
   absl::Status FindWaiting(v1::AddGroupsCommand* command) const;
   absl::Status CheckRoomFor(uint32_t cell) const;

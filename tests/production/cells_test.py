@@ -1,5 +1,6 @@
 """Cells join and leave, also from far away."""
 
+import signal
 import unittest
 
 from deployment import allow
@@ -82,6 +83,44 @@ class CellsTest(CellTestCase):
         )
         self.retire(nodes)
         self.assertCountEqual(self.stored(stream), lines)
+
+    def test_a_node_that_has_missed_a_cell_does_not_report_it_as_removed(self):
+        first, _, stale = self.cluster.nodes[:3]
+        nodes = self.start_waiting_nodes()
+        self.root, client = self.root.through(first), self.root.through(stale)
+        self.root.text("cluster drain", stale.number)
+        stale.proxy.send_signal(signal.SIGSTOP)
+        self.addCleanup(stale.proxy.send_signal, signal.SIGCONT)
+        self.root.text("cluster add-cell", "--groups", 2)
+        cell = self.root.cli("cluster status")["Cells"][-1]["Cell"]
+        with client.stream("Cluster/RemoveCell", cell=cell, move_data=True) as call:
+            call.end_requests()
+            self.assertEqual(len(client.rpc("Cluster/GetClusterStatus")["nodes"]), 3)
+            stale.proxy.send_signal(signal.SIGCONT)
+            self.assertEqual(next(call)["groups_left"], 2)
+        client.text("cluster remove-cell", cell, "--move-data", timeout="2m")
+        self.root.text("cluster drain", stale.number, "--undo")
+        self.retire(nodes)
+
+
+class QueueInCellTest(CellTestCase):
+    def test_a_cell_is_not_removed_with_the_journal_of_a_queue(self):
+        self.add_cell()
+        self.root.text("stream create", "orders", "--shards", 1, "--wait")
+        if self.shards("orders")[0]["replication_group"] < 9:
+            self.move_shard("orders", 0, 9)
+        self.root.text("queue create", "work", "--stream", "orders")
+        self.root.rpc("Queues/ReceiveQueueRecords", queue="work")
+        self.move_shard("orders", 0, 1)
+        # A new leader of the meta group forgets the empty log without delay.
+        self.root.text("cluster drain", 1)
+
+        def remove():
+            done = self.root.attempt("cluster remove-cell", 2)
+            return "still deleting" not in done.stderr and done
+
+        done = wait_for("the empty log to be forgotten", remove, seconds=120)
+        self.assertIn("'work' keeps its progress there", done.stderr)
 
 
 class DistantZonesTest(CellTestCase):

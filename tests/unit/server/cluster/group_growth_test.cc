@@ -43,11 +43,13 @@ class GroupGrowthTest : public ::testing::Test {
     }
   }
   absl::Status Remove(uint32_t cell) {
-    absl::Status removed = absl::UnknownError("no answer");
+    TestNode::Answer<uint32_t> answer;
     node_.broker.group_growth().SetCellState(
         cell, CellState::kRemoved, TestNode::kTimeout,
-        [&removed](absl::Status status) { removed = std::move(status); });
-    return removed;
+        [done = answer.Callback()](const absl::Status& status) mutable {
+          status.ok() ? done(0u) : done(status);
+        });
+    return node_.Take(answer).status();
   }
   const Catalog& catalog() { return node_.replica.state().catalog(); }
 
