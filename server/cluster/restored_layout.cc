@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "storage/backup/restored_index.h"
 #include "storage/base/clock.h"
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
@@ -10,8 +11,11 @@
 
 namespace trireme {
 
-RestoredLayout::RestoredLayout(const Stream& backed_up, const Catalog& catalog)
+RestoredLayout::RestoredLayout(const Stream& backed_up, const Catalog& catalog,
+                               int64_t backup_ms, int64_t now_ms)
     : has_links_(catalog.format_level() >= kRetentionFormatLevel),
+      backup_ms_(backup_ms),
+      now_ms_(now_ms),
       stream_(backed_up) {
   const Cells cells = catalog.cells();
   ShardPlaces places = PlacesOf({catalog, 0, cells.group_count()});
@@ -50,12 +54,15 @@ absl::Status RestoredLayout::Continue(ShardIndex index,
         absl::StrCat("cannot restore shard ", index.value(),
                      " of the backup: it has too few sequence numbers left"));
   }
-  ended.end = std::max(ended.end, ended.InShard(MakeCounter(last + 1, 0)));
+  const LogIndex resumed =
+      RestoredIndex(ended.shift + last + 1, backup_ms_, now_ms_);
+  ended.end = std::max(ended.end, MakeCounter(resumed, 0));
   ended.closed_s = UnixSecondOf(imported.last_arrival_ms);
   if (has_links_ && imported.next != 0)
     shard.link = ended.InShard(imported.next);
   const LogIndex next = CounterIndex(ended.end + kEntryPositionsMax - 1);
-  shard.shift = next > opened_index ? next - opened_index : 0;
+  // If this whole cluster was restored, the shard has had its old shift here.
+  shard.shift = std::max(next - std::min(next, opened_index), ended.shift);
   return absl::OkStatus();
 }
 

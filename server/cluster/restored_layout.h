@@ -1,6 +1,7 @@
 // RestoredLayout decides where the logs of a restored stream go. Its records
 // keep their sequence numbers in any group, as imported logs. Each open shard
-// continues in a new extent, beyond every counter that it had in the backup.
+// continues in a new extent, beyond every counter that it had in the backup or
+// after an earlier restore.
 #ifndef TRIREME_SERVER_CLUSTER_RESTORED_LAYOUT_H_
 #define TRIREME_SERVER_CLUSTER_RESTORED_LAYOUT_H_
 
@@ -15,8 +16,10 @@ namespace trireme {
 
 class RestoredLayout {
  public:
-  // A log stays in its group if that group of `catalog` takes new shards.
-  RestoredLayout(const Stream& backed_up, const Catalog& catalog);
+  // A log stays in its group if that group of `catalog` takes new shards. The
+  // times are those of RestoredIndex.
+  RestoredLayout(const Stream& backed_up, const Catalog& catalog,
+                 int64_t backup_ms, int64_t now_ms);
 
   // Its ends and shifts are provisional until every open shard is continued.
   const Stream& stream() const { return stream_; }
@@ -35,6 +38,8 @@ class RestoredLayout {
 
  private:
   const bool has_links_;  // Older nodes would not store them.
+  const int64_t backup_ms_;
+  const int64_t now_ms_;
   Stream stream_;
   std::map<ShardIndex, GroupId> groups_;  // By log.
 };

@@ -83,8 +83,6 @@ absl::StatusOr<RestoredStream> StreamRestore::Run(const RestoreRequest& request,
                                                   NextChunk next_chunk) {
   RETURN_IF_ERROR(gate_->Check("restore a stream"));
   RETURN_IF_ERROR(ReadCatalog(request, next_chunk));
-  if (gate_->Check("import logs", /*level=*/3).ok())
-    layout_.emplace(*kept_, *catalog_);
   RETURN_IF_ERROR(Create(request));
   absl::Status restored = RestoreRecords(next_chunk);
   if (restored.ok()) {
@@ -144,6 +142,10 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
     kept_ = WithoutLevel4(*kept_, &kept_groups_);
   kept_tables_.Replace(backup.tables());
   kept_keys_.Attach(&kept_tables_, clock_);
+  if (gate_->Check("import logs", /*level=*/3).ok()) {
+    layout_.emplace(*kept_, *catalog_, backup.position().stamp_ms,
+                    absl::ToUnixMillis(clock_->WallNow()));
+  }
   return absl::OkStatus();
 }
 

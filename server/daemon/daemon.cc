@@ -294,6 +294,7 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   ASSIGN_OR_RETURN(const std::optional<Identity> identity,
                    FormIdentity(config, &formation, transport.get()));
   if (!identity.has_value()) return absl::OkStatus();
+  RETURN_IF_ERROR(FinishRestore(config.data_dir, *identity, StopIsPending));
 
   LifecycleDriver lifecycle;
   KeptNodes kept_nodes(config.node, &transport->peers(), &formation,

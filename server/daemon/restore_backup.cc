@@ -5,8 +5,10 @@
 #include <memory>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "storage/backup/restored_index.h"
 #include "storage/backup/run_choice.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -21,7 +23,8 @@ constexpr char kHalfFilled[] = "half of one";
 constexpr size_t kDigestCharacters = 8;
 
 // All founders must have the same state. It differs between releases, and when
-// a later run brings other wrappings of the keys.
+// a later run brings other wrappings of the keys. FinishRestore reads the
+// index at its end.
 absl::StatusOr<std::string> NameOfState(RestorePoint* point) {
   Sha256Sum sum;
   RETURN_IF_ERROR(point->Send(kMetaGroup, [&sum](absl::string_view chunk) {
@@ -29,7 +32,8 @@ absl::StatusOr<std::string> NameOfState(RestorePoint* point) {
     return absl::OkStatus();
   }));
   return absl::StrCat(point->run().name, "/",
-                      sum.Finish().substr(0, kDigestCharacters));
+                      sum.Finish().substr(0, kDigestCharacters), "@",
+                      point->PositionOf(kMetaGroup).index);
 }
 
 absl::Status CheckDiskIsNew(const std::string& place,
@@ -144,6 +148,36 @@ absl::Status RestoreBackup(const DaemonFlags& flags,
   identity->replaced_cluster_id =
       point.run().is_salvaged ? backup.index.cluster_id : "";
   return SaveIdentity(PosixFileSystem::Get(), data_directory, *identity);
+}
+
+absl::Status FinishRestore(const std::string& data_directory,
+                           const Identity& identity, bool (*stops)()) {
+  // If release 0.3 has filled the disks, there is no index and no node skips.
+  const size_t at = identity.backup.rfind('@');
+  LogIndex lowest = 0;
+  if (identity.started || at == std::string::npos ||
+      !absl::SimpleAtoi(identity.backup.substr(at + 1), &lowest))
+    return absl::OkStatus();
+  // The founders agree on their incarnations, which are the times at which
+  // their disks were created. The median tolerates one wrong clock.
+  std::vector<int64_t> times_ms;
+  times_ms.reserve(identity.founders.size());
+  for (const auto& [node, incarnation] : identity.founders)
+    times_ms.push_back(static_cast<int64_t>(incarnation / 1000));
+  std::ranges::sort(times_ms);
+  StateMachineOptions options;
+  options.group_count = identity.group_count;
+  options.stop_opening = stops;
+  ASSIGN_OR_RETURN(const std::unique_ptr<StateMachine> state,
+                   StateMachine::Open(data_directory + "/store", options));
+  const AppliedPosition meta = state->Applied(kMetaGroup);
+  if (meta.index < lowest) {
+    return absl::DataLossError(
+        absl::StrCat("the restored store in ", data_directory,
+                     " is missing; empty the directory, and restore it again"));
+  }
+  return state->SkipTo(
+      RestoredIndex(lowest, meta.stamp_ms, times_ms[times_ms.size() / 2]));
 }
 
 }  // namespace trireme

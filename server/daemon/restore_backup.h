@@ -40,6 +40,11 @@ absl::Status RestoreBackup(const DaemonFlags& flags,
                            const MasterKeys& keys, bool (*stops)(),
                            Identity* identity);
 
+// Moves a restored store past the sequence numbers of earlier restores, once
+// `identity` is formed and before the node first starts. It may be repeated.
+absl::Status FinishRestore(const std::string& data_directory,
+                           const Identity& identity, bool (*stops)());
+
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_DAEMON_RESTORE_BACKUP_H_

@@ -98,6 +98,10 @@ class StateMachine : public ReplicatedState {
       GroupId group) override;
   absl::Status Distrust(absl::string_view why) override;
 
+  // Moves every group of a restored store forward to `index`, durably. Only for
+  // a node that has never started.
+  absl::Status SkipTo(LogIndex index);
+
   // True when there was no store yet and Open made one.
   bool created() const { return created_; }
 

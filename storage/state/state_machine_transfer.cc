@@ -167,6 +167,21 @@ absl::Status StateMachine::FinishInstall(GroupId group,
   return Flush();
 }
 
+absl::Status StateMachine::SkipTo(LogIndex index) {
+  for (uint32_t number = 0; number < catalog_.group_count(); ++number) {
+    const GroupId group(number);
+    absl::MutexLock lock(&write_mu_);
+    AppliedPosition position = Applied(group);
+    if (position.index >= index) continue;
+    position.index = position.installed = index;
+    BeginBatch();
+    PutPosition(group, position);
+    RETURN_IF_ERROR(WriteBatch(group));
+    PublishPosition(group, position);
+  }
+  return Flush();
+}
+
 absl::Status StateMachine::InstallShards(GroupId group,
                                          const GroupInstall& install) {
   for (ShardChange& own : shards_.List(group)) {

@@ -9,7 +9,7 @@ from backup_case import BackupTestCase
 from clients import CallError
 from deployment import allow, new_master_key
 from processes import wait_for
-from production import KEY_ALIAS, covers, events
+from production import KEY_ALIAS, covers, decoded, events, shard_id
 
 BACKING_UP = allow("trireme:BackupGroup", "trireme:GetClusterStatus")
 RESTORING = allow("trireme:RestoreStream", "trireme:GetClusterStatus")
@@ -142,6 +142,58 @@ class PointInTimeTest(BackupTestCase):
             self.assertGreater(
                 metrics["trireme_last_backup_timestamp_seconds"], began - 1
             )
+
+
+class RepeatedRestoreTest(BackupTestCase):
+    def restore_stream(self, run):
+        self.delete("orders")
+        self.root.text("backup restore", self.place, "orders", "--run", run)
+
+    def restore_cluster(self, run):
+        for node in self.cluster.nodes:
+            node.kill()
+            node.wipe()
+        self.cluster.start("--restore", self.place, "--run", run)
+
+    def read_after(self, checkpoint, node):
+        client = self.root.through(node)
+        iterator = client.aws(
+            "kinesis:GetShardIterator",
+            StreamName="orders",
+            ShardId=shard_id(0),
+            ShardIteratorType="AFTER_SEQUENCE_NUMBER",
+            StartingSequenceNumber=checkpoint,
+        )
+        records = client.aws("kinesis:GetRecords", **iterator)["Records"]
+        return [(one["SequenceNumber"], decoded(one["Data"])) for one in records]
+
+    def check(self, *restores):
+        for step, (restore, run) in enumerate(restores):
+            checkpoint = [self.put_to("orders", "0", "lost") for _ in range(9)][-1][0]
+            restore(run)
+            (number,) = self.put_to("orders", "0", "new")
+            with self.subTest(step=step, restore=restore.__name__):
+                for node in self.cluster.nodes:
+                    self.assertEqual(
+                        self.read_after(checkpoint, node), [(number, "new")]
+                    )
+
+    def test_a_checkpoint_from_an_earlier_restore_skips_nothing(self):
+        stream, cluster = self.restore_stream, self.restore_cluster
+        self.root.text("stream create", "orders", "--shards", 1, "--wait")
+        old = self.back_up()
+        self.put_to("orders", "0", "kept")
+        new = self.back_up()
+        self.check((stream, new), (stream, new), (stream, old))
+        # This run has a stream that was itself restored.
+        again = self.back_up()
+        self.check(
+            (stream, again),
+            (stream, again),
+            (cluster, again),
+            (cluster, again),
+            (stream, again),
+        )
 
 
 class MasterKeyTest(BackupTestCase):
