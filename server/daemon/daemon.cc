@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -29,6 +32,8 @@
 #include "server/daemon/secret_sources.h"
 #include "server/grpc/peer_transport.h"
 #include "storage/base/logging.h"
+#include "storage/base/monotonic_event.h"
+#include "storage/base/named_thread.h"
 #include "storage/base/status_macros.h"
 #include "storage/text/quantity.h"
 
@@ -39,6 +44,8 @@ namespace {
 // that run.
 constexpr absl::Duration kDrainTimeout = absl::Seconds(5);
 constexpr absl::Duration kCallGrace = absl::Seconds(2);
+// For both together, so that the process is gone within 7 seconds.
+constexpr absl::Duration kStopTimeout = absl::Milliseconds(6500);
 constexpr absl::Duration kRetirementGrace = absl::Milliseconds(200);
 constexpr absl::Duration kFormationPeriod = absl::Milliseconds(300);
 constexpr absl::Duration kLookPeriod = absl::Seconds(5);
@@ -258,6 +265,23 @@ void TendUntilStop(const NodeConfig& config, const Retirement& retirement,
       });
 }
 
+// A call that waits for a quorum, a frozen peer or the disk cannot be canceled,
+// and nothing that it uses may be destroyed. So the process exits without it.
+// That loses nothing, because the log has every acknowledged write.
+void StopServingOrExit(Node* node, FrontEnd& front_end) {
+  MonotonicEvent stopped;
+  std::thread deadline = NamedThread("stop", [&stopped] {
+    if (stopped.WaitFor(kStopTimeout)) return;
+    LogWarning("stopped without waiting for the calls that are still blocked");
+    std::fflush(nullptr);
+    std::quick_exit(0);
+  });
+  node->Drain(kDrainTimeout);
+  front_end.Stop(kCallGrace);
+  stopped.Set();
+  deadline.join();
+}
+
 // Returns once the node has stopped, on request or because it retires.
 absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
                        Identity found, Retirement* retirement) {
@@ -320,8 +344,8 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   TendUntilStop(config, *retirement, audit.get(), front_end);
   front_end.StartDraining();
   const bool retires = !retirement->why().empty();
-  if (!retires) node->Drain(kDrainTimeout);
-  front_end.Stop(retires ? kRetirementGrace : kCallGrace);
+  if (retires) front_end.Stop(kRetirementGrace);
+  if (!retires) StopServingOrExit(node, front_end);
   lifecycle.Stop();
   transport->Stop();
   node->Stop();

@@ -421,8 +421,8 @@ void FrontEnd::Stop(absl::Duration grace) {
   if (operations_ != nullptr) operations_->Stop(grace / 4);
   if (server_ != nullptr) server_->Stop(left());
   server_.reset();
+  // It is not destroyed yet: the node may still complete its abandoned calls.
   if (kinesis_ != nullptr) kinesis_->Stop(left());
-  kinesis_.reset();
   timers_.Stop();
   // Their jobs use the broker, which is destroyed before them.
   wake_pool_.Stop();

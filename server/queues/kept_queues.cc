@@ -71,6 +71,11 @@ void KeptQueues::Stop() {
   for (const auto& [id, keeper] : keepers) keeper->Stop();
 }
 
+bool KeptQueues::has_stopped() const {
+  absl::MutexLock lock(&mu_);
+  return stopped_;
+}
+
 GroupId KeptQueues::HomeOf(const v1::QueueRow& queue) const {
   const Cells cells = parts_.keeper.catalog->cells();
   const int journals = queue.journals_size();

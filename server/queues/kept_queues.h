@@ -46,6 +46,7 @@ class KeptQueues : public NodeCallService {
 
   void Start();
   void Stop();
+  bool has_stopped() const;
 
   // The group that has the queue's journal, or is to have the next one.
   GroupId HomeOf(const v1::QueueRow& queue) const;

@@ -17,6 +17,9 @@ namespace {
 // Until a queue whose keeper is gone has another one.
 constexpr absl::Duration kKeeperPatience = absl::Seconds(10);
 constexpr absl::Duration kKeeperPause = absl::Milliseconds(20);
+// A long poll is forwarded in parts of this length. A node that stops can then
+// wait for them, and leaves none behind that would still be given records.
+constexpr int64_t kForwardedWaitMsMax = 1000;
 constexpr absl::string_view kHandleKind = "queue-receipt";
 // The clocks of a client and a node may differ by so much.
 constexpr absl::Duration kQueueStartAheadMax = absl::Seconds(1);
@@ -277,6 +280,11 @@ void QueueOperations::MeasureBacklog(absl::string_view arn,
 }
 
 void QueueOperations::Send(const std::shared_ptr<Call>& call) {
+  if (call->message.has_receive() && parts_.kept->has_stopped()) {
+    return call->done(QueueErrorReply(
+        MakeError(ErrorReason::kNoLeader,
+                  "this node is shutting down; retry on another node")));
+  }
   const std::optional<Queue> queue = parts_.queues->Find(call->message.queue());
   // It may have been created a moment ago, through another node.
   if (!queue && !std::exchange(call->has_refreshed, true)) {
@@ -306,18 +314,26 @@ void QueueOperations::Send(const std::shared_ptr<Call>& call) {
   v1::NodeCall forwarded;
   forwarded.set_group(home.value());
   *forwarded.mutable_queue_call() = call->message;
-  parts_.nodes->Send(forwarded, call->deadline - now,
-                     [this, call](absl::StatusOr<v1::NodeReply> reply) {
-                       if (!reply.ok())
-                         return call->done(QueueErrorReply(reply.status()));
-                       OnReply(call,
-                               QueueReplyIn(*std::move(reply), call->message));
-                     });
+  const bool is_part = call->message.receive().wait_ms() > kForwardedWaitMsMax;
+  if (is_part) {
+    forwarded.mutable_queue_call()->mutable_receive()->set_wait_ms(
+        kForwardedWaitMsMax);
+  }
+  parts_.nodes->Send(
+      forwarded, call->deadline - now,
+      [this, call, is_part](absl::StatusOr<v1::NodeReply> sent) {
+        if (!sent.ok()) return call->done(QueueErrorReply(sent.status()));
+        v1::QueueReply reply = QueueReplyIn(*std::move(sent), call->message);
+        if (is_part && reply.records().empty() && !reply.has_error())
+          return Send(call);
+        OnReply(call, std::move(reply));
+      });
 }
 
 void QueueOperations::OnReply(const std::shared_ptr<Call>& call,
                               v1::QueueReply reply) {
   if (reply.error().reason() != static_cast<uint32_t>(ErrorReason::kNoLeader) ||
+      parts_.kept->has_stopped() ||
       parts_.clock->MonotonicNow() + kKeeperPause >= call->deadline)
     return call->done(std::move(reply));
   parts_.timers->After(kKeeperPause, [this, call] { Send(call); });

@@ -2,7 +2,9 @@
 
 import signal
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
+from clients import CallError
 from processes import wait_for
 from production import events
 from queue_case import QueueCase
@@ -88,6 +90,66 @@ class QueueFailoverTest(QueueCase):
             "queue work", "unread", "--idle-exit", "2s", *options
         ).splitlines()
         self.assertCountEqual(drained, lines)
+
+    def test_a_node_that_stops_ends_its_forwarded_long_polls(self):
+        self.new_queue("polled")
+        owner, _ = self.owner("polled", 0)
+        node = self.cluster.nodes[owner.number % 3]
+        client = self.user(roles=["receive:polled"]).through(node)
+        arn = self.root.cli("queue describe", "polled")["Queues"][0]["QueueARN"]
+
+        def poll(seconds):
+            return client.rpc(
+                "Queues/ReceiveQueueRecords", queue="polled", wait_time_seconds=seconds
+            )
+
+        with ThreadPoolExecutor() as pool:
+            polls = (
+                pool.submit(poll, 20),
+                pool.submit(
+                    client.aws,
+                    "kinesis:ReceiveQueueRecords",
+                    QueueARN=arn,
+                    WaitTimeSeconds=20,
+                ),
+            )
+            self.assertEqual(poll(2)["records"], [])
+            self.assertFalse(any(one.done() for one in polls))
+            self.addCleanup(self.restart_stopped_nodes)
+            node.stop()
+        for one in polls:
+            self.assertRaisesRegex(CallError, "node is shutting down", one.result)
+        self.assertTrue(node.log.read_text().endswith(" stopped\n"))
+
+    def test_a_node_stops_while_its_calls_wait_for_a_frozen_peer(self):
+        self.new_queue("frozen")
+        owner, _ = self.owner("frozen", 0)
+        first, second = (one for one in self.cluster.nodes if one is not owner)
+        user = self.user(roles=["receive:frozen"])
+        arn = self.root.cli("queue describe", "frozen")["Queues"][0]["QueueARN"]
+        self.addCleanup(self.restart_stopped_nodes)
+        self.addCleanup(owner.kill)
+        poll = ("Queues/ReceiveQueueRecords",)
+        with ThreadPoolExecutor() as pool:
+            pool.submit(
+                user.through(first).aws,
+                "kinesis:ReceiveQueueRecords",
+                QueueARN=arn,
+                WaitTimeSeconds=20,
+            )
+            pool.submit(
+                user.through(second).rpc, *poll, queue="frozen", wait_time_seconds=20
+            )
+            user.rpc(*poll, queue="frozen", wait_time_seconds=1)
+            owner.signal(signal.SIGSTOP)
+            list(pool.map(lambda node: node.stop(), (first, second)))
+        self.assertIn("calls that are still blocked", second.log.read_text())
+
+    def restart_stopped_nodes(self):
+        for node in self.cluster.nodes:
+            if not node.process:
+                node.start()
+        self.cluster.wait_until_healthy()
 
 
 if __name__ == "__main__":
