@@ -110,6 +110,7 @@ add_library(trireme_storage STATIC
   store/store_files.cc
   store/store_log.cc
   store/store_rewrite.cc
+  store/store_salvage.cc
   store/store_writer.cc
 )
 target_link_libraries(trireme_storage

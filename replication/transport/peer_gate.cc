@@ -82,7 +82,10 @@ absl::Status PeerGate::CheckClusterId(const Identity& self,
   const std::string caller = "a node of an earlier cluster of this name";
   if (!id.empty() && id == self.replaced_cluster_id) {
     return Retire(
-        caller, "its cluster was salvaged and has been replaced by a new one");
+        caller,
+        "its cluster was salvaged and has been replaced by a new one (this "
+        "disk may have records that the new cluster lacks; --salvage to a new "
+        "location saves them)");
   }
   const bool differs = id.empty() ? !self.replaced_cluster_id.empty()
                                   : self.formed && id != ClusterIdOf(self);

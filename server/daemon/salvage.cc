@@ -16,6 +16,7 @@
 #include "server/cluster/node_operations.h"
 #include "server/daemon/directory_lock.h"
 #include "server/daemon/file_modes.h"
+#include "server/daemon/intact_records.h"
 #include "server/daemon/retirement.h"
 #include "server/grpc/peer_transport.h"
 #include "storage/backup/backup_check.h"
@@ -42,6 +43,7 @@ class Survivor {
     ASSIGN_OR_RETURN(lock_, DirectoryLock::Acquire(config.data_dir));
     StateMachineOptions options;
     options.group_count = identity_.group_count;
+    options.opens_corrupt_files = true;
     for (const auto& [founder, incarnation] : identity_.founders)
       options.nodes.push_back(founder);
     ASSIGN_OR_RETURN(state_,
@@ -103,6 +105,25 @@ class Survivor {
     }
     absl::c_sort(groups);
     return groups;
+  }
+
+  // Whether the part has entries that this node lacks. A longer log of an
+  // earlier term lacks them too (Raft §5.4.1).
+  bool IsBehind(const BackupPart& part) const {
+    const GroupId group(part.group);
+    const Cells cells = state_->catalog().cells();
+    const bool has_log = replay_.groups.contains(group);
+    // The catalog of the last flush may not know yet that the group is here.
+    const bool is_here =
+        absl::c_linear_search(cells.NodesOf(group), identity_.node) ||
+        (has_log && group != kMetaGroup);
+    if (!is_here) return false;
+    const auto is_before = [&part](const auto& last) {
+      return last.index < part.index || last.term < part.term;
+    };
+    const auto tail = has_log ? TailOf(group) : std::vector<raft::Entry>();
+    return tail.empty() ? is_before(state_->Applied(group))
+                        : is_before(tail.back());
   }
 
   bool has_retired() const { return has_retired_; }
@@ -170,6 +191,26 @@ absl::Status CheckPeersAreGone(NodeConfig config, const Survivor& survivor) {
   return absl::OkStatus();
 }
 
+// A restore takes the catalog and the logs from the last run, so a run from a
+// stale node would hide what the earlier runs have.
+absl::Status CheckBackupIsOlder(ObjectStore& store, const Survivor& survivor) {
+  ASSIGN_OR_RETURN(const BackupIndex index, BackupIndex::Read(store));
+  // AddRun rejects the backup of another cluster.
+  if (index.cluster_id != ClusterIdOf(survivor.identity()))
+    return absl::OkStatus();
+  for (auto run = index.runs.rbegin(); run != index.runs.rend(); ++run) {
+    for (const BackupPart* part : run->AllParts()) {
+      if (!survivor.IsBehind(*part)) continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          "cannot salvage to ", store.PathOf(""), ": its run ", run->name,
+          " is newer than this node in replication group ", part->group,
+          ", and a salvage would hide the newer records; restore that run "
+          "instead, or salvage to a new location to keep both"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status DescribeRisk(const Survivor& survivor, const std::string& place) {
   ASSIGN_OR_RETURN(const absl::Time newest, survivor.NewestStamp());
   const Identity& self = survivor.identity();
@@ -232,7 +273,14 @@ BackupSource SourceOf(Survivor* survivor) {
           RETURN_IF_ERROR(take(chunk));
         }
       },
-      .salvages = [survivor](GroupId group) { return survivor->Has(group); }};
+      .salvages = [survivor](GroupId group) { return survivor->Has(group); },
+      .read_intact =
+          [survivor](GroupId group, absl::string_view held, TakeChunk take) {
+            std::cout << "Copying the intact records of group " << group.value()
+                      << "\n"
+                      << std::flush;
+            return ReadIntactRecords(survivor->state(), group, held, take);
+          }};
 }
 
 absl::Status DescribeResult(const std::string& place, const AddedRun& added) {
@@ -269,17 +317,23 @@ absl::Status Salvage(const NodeConfig& config, const DaemonFlags& flags) {
   Survivor survivor;
   RETURN_IF_ERROR(survivor.Open(config));
   RETURN_IF_ERROR(CheckPeersAreGone(config, survivor));
+  const auto explain = [&survivor](const absl::Status& status) {
+    return absl::Status(
+        status.code(),
+        absl::StrCat(status.message(), "\n",
+                     survivor.has_retired()
+                         ? "The node has retired, but keeps its data. Run the "
+                           "salvage again."
+                         : "The node is unchanged."));
+  };
+  const absl::Status is_older = CheckBackupIsOlder(*store, survivor);
+  if (!is_older.ok()) return explain(is_older);
   RETURN_IF_ERROR(DescribeRisk(survivor, flags.salvage));
   RETURN_IF_ERROR(Confirm(config.cluster, flags.confirm));
   const absl::StatusOr<AddedRun> added =
       AddRun(*store, SourceOf(&survivor), absl::Now());
   if (added.ok()) return DescribeResult(flags.salvage, *added);
-  return absl::Status(added.status().code(),
-                      absl::StrCat(added.status().message(), "\n",
-                                   survivor.has_retired()
-                                       ? "The node has retired, but its data "
-                                         "is intact. Run the salvage again."
-                                       : "The node is unchanged."));
+  return explain(added.status());
 }
 
 }  // namespace trireme

@@ -73,6 +73,17 @@ bool IsPlainName(absl::string_view name) {
          name.find('\0') == absl::string_view::npos;
 }
 
+bool ReadGap(const Json& json, LogGap* gap) {
+  Members members(json);
+  *gap = {{StreamId(members.Count<uint32_t>("stream")),
+           ShardIndex(members.Count<uint32_t>("log"))},
+          members.Count<Counter>("from"),
+          members.Count<int64_t>("since_ms"),
+          members.Count<int64_t>("until_ms"),
+          members.Find("at_end") == true};
+  return members.ok();
+}
+
 bool ReadPart(const Json& json, BackupPart* part) {
   Members members(json);
   part->file = members.Text("file");
@@ -84,6 +95,9 @@ bool ReadPart(const Json& json, BackupPart* part) {
   part->held = members.Bytes("held");
   if (members.Has("group")) part->group = members.Count<uint32_t>("group");
   if (members.Has("directory")) part->directory = members.Text("directory");
+  for (const Json& gap : members.Find("gaps")) {
+    if (!ReadGap(gap, &part->gaps.emplace_back())) return false;
+  }
   return members.ok() && IsPlainName(part->file) &&
          (part->directory.empty() || IsPlainName(part->directory)) &&
          part->group < kGroupCountMax;
@@ -121,6 +135,14 @@ Json JsonOf(const BackupPart& part) {
       {"index", part.index},       {"term", part.term},
       {"stamp_ms", part.stamp_ms}, {"held", absl::Base64Escape(part.held)}};
   if (!part.directory.empty()) json["directory"] = part.directory;
+  for (const LogGap& gap : part.gaps) {
+    json["gaps"].push_back({{"stream", gap.log.stream.value()},
+                            {"log", gap.log.shard.value()},
+                            {"from", gap.from},
+                            {"since_ms", gap.since_ms},
+                            {"until_ms", gap.until_ms},
+                            {"at_end", gap.is_at_end}});
+  }
   return json;
 }
 

@@ -15,9 +15,20 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "storage/base/ids.h"
 #include "storage/objects/object_store.h"
 
 namespace trireme {
+
+// Records of a log that a salvage could not read.
+struct LogGap {
+  ShardKey log;
+  Counter from = 0;  // One beyond the last record before the gap.
+  // They arrived in this period. `since_ms` is 0 if it is unknown.
+  int64_t since_ms = 0;
+  int64_t until_ms = 0;
+  bool is_at_end = false;
+};
 
 // What one run has of a replication group.
 struct BackupPart {
@@ -32,6 +43,8 @@ struct BackupPart {
   std::string held;
   uint32_t group = 0;
   std::string directory;  // Empty: the run's own.
+  // Including those of the parts that it continues.
+  std::vector<LogGap> gaps;
 };
 
 struct BackupRun {

@@ -77,6 +77,14 @@ TransferChunk& ChunkStream::Next() {
   return chunk_;
 }
 
+void ChunkStream::AddRowsOf(const GroupInstall& header) {
+  for (const ShardChange& log : header.shards()) Next().AddShard(log);
+  for (const PlacedProducerRow& producer : header.producers()) {
+    Next().AddProducer({group_, producer.shard, producer.id},
+                       EncodeProducerRow(producer.row));
+  }
+}
+
 absl::Status ChunkStream::Finish() {
   Next().End();
   Flush();

@@ -40,6 +40,8 @@ class ChunkStream {
 
   // The chunk for the next item.
   TransferChunk& Next();
+  // Adds the logs and producers of a data group, which precede its blocks.
+  void AddRowsOf(const GroupInstall& header);
   const absl::Status& status() const { return status_; }
   absl::Status Finish();
 

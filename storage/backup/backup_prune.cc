@@ -36,11 +36,7 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
     return writer.Add(chunk);
   };
   ChunkStream chunks(group, header.position(), write);
-  for (const ShardChange& log : header.shards()) chunks.Next().AddShard(log);
-  for (const PlacedProducerRow& producer : header.producers()) {
-    chunks.Next().AddProducer({group, producer.shard, producer.id},
-                              EncodeProducerRow(producer.row));
-  }
+  chunks.AddRowsOf(header);
   const int64_t now_ms = absl::ToUnixMillis(run.expiry_time()) - kExpirySlackMs;
   RETURN_IF_ERROR(
       ReadBlocksUpTo(backup, base, group, [&](const BlockView& block) {

@@ -21,6 +21,16 @@ std::optional<uint32_t> DataKeyOf(const BlockView& block) {
   return KeyNumberOf(first);
 }
 
+std::string DescribeGap(const LogGap& gap) {
+  const auto text = [](int64_t ms) {
+    return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(ms),
+                            absl::UTCTimeZone());
+  };
+  return absl::StrCat("corrupt records that arrived ",
+                      gap.since_ms == 0 ? "up" : "from " + text(gap.since_ms),
+                      " to ", text(gap.until_ms), " are left out");
+}
+
 }  // namespace
 
 void LogContents::Add(const BlockView& block) {
@@ -193,15 +203,28 @@ bool RestorePoint::HasDataKey(StreamId stream, uint32_t number) const {
 void RestorePoint::CheckGroup(GroupId group, const GroupInstall& header,
                               const GroupContents& contents) {
   const Logs& logs = logs_[group];
+  const auto report = [&](const Log& log, const std::string& loss) {
+    losses_.push_back(absl::StrCat(ShardIdToString(log.shard->index),
+                                   " of stream ", log.stream->name,
+                                   " in group ", group.value(), ": ", loss));
+  };
+  for (const LogGap& gap : run().groups[group.value()].gaps) {
+    if (gap.log.stream >= kFirstJournalStream) {
+      warnings_.push_back(absl::StrCat(
+          "The journal of a queue in group ", group.value(),
+          " was corrupt, so it may deliver acknowledged records again."));
+    }
+    const auto log = logs.find(gap.log);
+    if (log != logs.end() &&
+        gap.until_ms >= log->second.stream->TrimHorizonMs(run().expiry_time()))
+      report(log->second, DescribeGap(gap));
+  }
   for (const auto& [key, log] : logs) {
     const auto found = contents.find(key);
     const std::string loss =
         LossOf(log, header.RecordOf(key),
                found == contents.end() ? LogContents() : found->second);
-    if (loss.empty()) continue;
-    losses_.push_back(absl::StrCat(ShardIdToString(log.shard->index),
-                                   " of stream ", log.stream->name,
-                                   " in group ", group.value(), ": ", loss));
+    if (!loss.empty()) report(log, loss);
   }
   // In other runs, such records were put after the run began.
   if (!run().is_salvaged) return;

@@ -61,6 +61,18 @@ std::string HoldingAllRecords(const GroupInstall& meta, GroupId group) {
   return EncodeHeld(logs);
 }
 
+// Queues must not wait for records that a log has lost at its end.
+std::string HeldWithout(const std::vector<LogGap>& gaps,
+                        const GroupInstall& state) {
+  std::vector<ShardChange> logs(state.shards().begin(), state.shards().end());
+  for (const LogGap& gap : gaps) {
+    for (ShardChange& log : logs) {
+      if (gap.is_at_end && log.shard == gap.log) log.record.next = gap.from;
+    }
+  }
+  return EncodeHeld(logs);
+}
+
 class RunWriter {
  public:
   RunWriter(ObjectStore& store, const BackupSource& source, BackupIndex index,
@@ -206,16 +218,20 @@ class RunWriter {
       run_.resumed.erase(std::next(resumed).base());
       return absl::OkStatus();
     }
-    std::string held;
+    BackupPart before;
     if (is_resumed) {
-      held = resumed->held;
+      before = *resumed;
     } else if (!index_.runs.empty() &&
                group.value() < index_.runs.back().groups.size()) {
-      held = index_.runs.back().groups[group.value()].held;
+      before = index_.runs.back().groups[group.value()];
     }
     GroupInstall state;
-    RETURN_IF_ERROR(Copy(group, absl::StrCat("group-", group.value()), held,
-                         &part, &state));
+    RETURN_IF_ERROR(Copy(group, absl::StrCat("group-", group.value()),
+                         before.held, &part, &state));
+    // A gap at the end of a log was not held, so it has been read again.
+    for (const LogGap& gap : before.gaps) {
+      if (!gap.is_at_end) part.gaps.push_back(gap);
+    }
     return WriteProgress(absl::StrCat(part.file, kProgressSuffix), {part});
   }
 
@@ -225,6 +241,8 @@ class RunWriter {
                     GroupInstall* state) {
     for (int attempt = 1;; ++attempt) {
       absl::Status copied = CopyOnce(group, file, held, part, state);
+      if (!copied.ok() && group != kMetaGroup && source_.read_intact != nullptr)
+        copied = CopyOnce(group, file, held, part, state, /*only_intact=*/true);
       const bool may_pass =
           absl::IsUnavailable(copied) || absl::IsDeadlineExceeded(copied);
       if (!may_pass || attempt == kReadAttempts) return copied;
@@ -233,7 +251,7 @@ class RunWriter {
 
   absl::Status CopyOnce(GroupId group, const std::string& file,
                         absl::string_view held, BackupPart* part,
-                        GroupInstall* state) {
+                        GroupInstall* state, bool only_intact = false) {
     std::optional<ChunkWriter> chunks;
     if (part != nullptr) {
       ASSIGN_OR_RETURN(std::unique_ptr<ObjectWriter> object,
@@ -241,11 +259,17 @@ class RunWriter {
       chunks.emplace(std::move(object));
     }
     *state = GroupInstall();
-    RETURN_IF_ERROR(source_.read(group, held, [&](absl::string_view chunk) {
+    const auto take = [&](absl::string_view chunk) {
       std::vector<BlockView> blocks;
       RETURN_IF_ERROR(state->Add(group, chunk, &blocks));
       return chunks.has_value() ? chunks->Add(chunk) : absl::OkStatus();
-    }));
+    };
+    std::vector<LogGap> gaps;
+    if (only_intact) {
+      ASSIGN_OR_RETURN(gaps, source_.read_intact(group, held, take));
+    } else {
+      RETURN_IF_ERROR(source_.read(group, held, take));
+    }
     if (!state->complete()) {
       return absl::DataLossError(
           absl::StrCat("the snapshot of group ", group.value(),
@@ -256,8 +280,9 @@ class RunWriter {
              .index = state->position().index,
              .term = state->position().term,
              .stamp_ms = state->position().stamp_ms,
-             .held = EncodeHeld(state->shards()),
-             .group = group.value()};
+             .held = HeldWithout(gaps, *state),
+             .group = group.value(),
+             .gaps = gaps};
     return chunks->Finish(part);
   }
 

@@ -35,6 +35,11 @@ struct BackupSource {
       read;
   // Set only for the disk of a stopped node, which has the groups of one cell.
   std::function<bool(GroupId group)> salvages;
+  // If set, it replaces `read` for a data group that `read` has failed to copy.
+  // It leaves out the corrupt records, and returns the gaps.
+  std::function<absl::StatusOr<std::vector<LogGap>>(
+      GroupId group, absl::string_view held, TakeChunk take)>
+      read_intact;
 };
 
 struct AddedRun {

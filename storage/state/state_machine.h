@@ -63,6 +63,7 @@ struct StateMachineOptions {
   uint64_t cache_bytes = 64u << 20;
   bool cache_holds_indexes = false;                  // See StoreOptions.
   bool compresses = true;                            // The same.
+  bool opens_corrupt_files = false;                  // The same.
   std::shared_ptr<FolderLimit> folder_limit;         // The same.
   std::shared_ptr<rocksdb::FileSystem> file_system;  // The same.
   // Asked while Open waits for space on a full disk; once true, Open fails.
@@ -109,6 +110,7 @@ class StateMachine : public ReplicatedState {
   const LeaseTable& leases() const { return leases_; }
   const ItemTableSet& tables() const { return tables_; }
   const ShardLog& shard_log() const;
+  const Store& store() const { return *store_; }
   const StreamSizes& stream_sizes() const { return *stream_sizes_; }
   // Thread-safe, from memory.
   ShardState GetShardState(GroupId group, ShardKey shard) const;

@@ -52,6 +52,7 @@ absl::StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(
   store_options.cache_bytes = options.cache_bytes;
   store_options.cache_holds_indexes = options.cache_holds_indexes;
   store_options.compresses = options.compresses;
+  store_options.opens_corrupt_files = options.opens_corrupt_files;
   store_options.folder_limit = options.folder_limit;
   store_options.file_system = options.file_system;
   store_options.stop_opening = options.stop_opening;

@@ -243,6 +243,7 @@ absl::Status Store::OpenDatabase(const StoreOptions& options) {
                                      CanWriteDirectly(directory_));
   // What a compaction may come to write is not taken ahead of it.
   db_options.allow_fallocate = options.folder_limit == nullptr;
+  db_options.paranoid_checks = !options.opens_corrupt_files;
   flush_watch_ = std::make_shared<FlushWatch>();
   db_options.listeners.push_back(flush_watch_);
   std::vector<std::string> names = {rocksdb::kDefaultColumnFamilyName};

@@ -22,11 +22,13 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "storage/base/monotonic_event.h"
+#include "storage/store/block.h"
 #include "storage/store/block_index.h"
 #include "storage/store/block_sizes.h"
 #include "storage/store/held_blocks.h"
@@ -60,6 +62,8 @@ struct StoreOptions {
   bool cache_holds_indexes = false;
   // Whether the files of time partitions are compressed with zstd.
   bool compresses = true;
+  // For a salvage: a table file that cannot be opened fails only its readers.
+  bool opens_corrupt_files = false;
   // What the store's files must fit in beside others. Null: the disk.
   std::shared_ptr<FolderLimit> folder_limit;
   // Asked while Open waits for space on a full disk; once true, Open fails.
@@ -231,6 +235,11 @@ class Store {
   // Reads only the rows that are not flushed yet, and never the disk.
   std::unique_ptr<Iterator> NewUnflushedScan(FamilyRef family) const;
   std::unique_ptr<Snapshot> NewSnapshot() const;
+  // Gives a log's blocks to `take`, in order, and skips the corrupt ones. It
+  // opens every file, and nothing may write or flush meanwhile.
+  absl::Status ReadIntactBlocks(
+      BlockId from,
+      absl::FunctionRef<absl::Status(const BlockView&)> take) const;
 
   // Makes everything written before this call durable. Blocks, on a full disk
   // until there is space or StopWaiting() was called.

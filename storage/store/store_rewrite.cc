@@ -6,10 +6,7 @@
 #include <rocksdb/table.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/status_macros.h"
 #include "storage/store/dead_block_filters.h"
@@ -18,17 +15,6 @@
 #include "storage/store/store_files.h"
 
 namespace trireme {
-namespace {
-
-// A table file that is missing or has an unreadable sector is corrupt, too.
-absl::Status ToReadStatus(const rocksdb::Status& status) {
-  if (status.IsPathNotFound() ||
-      absl::StrContains(status.ToString(), std::strerror(EIO)))
-    return absl::DataLossError(status.ToString());
-  return ToStatus(status);
-}
-
-}  // namespace
 
 absl::StatusOr<std::vector<TableFile>> Store::FilesOf(
     const Family& family) const {

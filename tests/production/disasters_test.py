@@ -1,11 +1,13 @@
 """Two zones are lost, and machines that no longer belong to the cluster return."""
 
+import base64
+import os
 import subprocess
 import unittest
 
 from clients import CallError
 from processes import wait_for
-from production import ProductionTest, decoded, events
+from production import LAST_HASH_KEY, ProductionTest, decoded, events
 
 
 def counter_of(record):
@@ -70,9 +72,14 @@ class TwoZonesTest(SalvageTestCase):
         third.start()
         self.put(stream, events(500, 500), user)
         newest_counter = max(map(counter_of, user.lines("get", stream)))
+        newer = self.cluster.directory / "newer"
+        run = self.root.cli("backup create", newer)["Backup"]
         second.kill()
         third.kill()
 
+        stale = self.salvage(survivor, "production", place=newer)
+        self.assertNotEqual(stale.returncode, 0, stale.stdout)
+        self.assertIn(f"{run} is newer than this node", stale.stdout)
         declined = self.salvage(survivor, "yes")
         self.assertNotEqual(declined.returncode, 0)
         self.assertIn("Every later write is lost", declined.stdout)
@@ -101,6 +108,76 @@ class TwoZonesTest(SalvageTestCase):
         for node in (second, third):
             self.assert_is_retired(node, "salvaged")
         self.assertCountEqual(self.stored(stream, user), lines + more)
+
+
+class CorruptSurvivorTest(SalvageTestCase):
+    def put_random(self, hash_key="0", size=40_000):
+        """The record is stored uncompressed. By default it ends a block of its file."""
+        data = base64.b64encode(os.urandom(size)).decode()
+        record = {"partition_key": "k", "explicit_hash_key": hash_key, "data": data}
+        self.root.rpc("Records/PutRecords", stream_name="orders", records=[record])
+        return data
+
+    def read(self, client):
+        return [one["Data"] for one in client.lines("get", "orders")]
+
+    def flush(self, node):
+        self.read(self.root.through(node))
+        node.stop()
+        node.start()
+        self.cluster.wait_until_healthy()
+
+    def flip_bit(self, node, record, in_footer=False):
+        needle = base64.b64decode(record)[:32]
+        files = (node.data / "store").glob("*.sst")
+        (path,) = (one for one in files if needle in one.read_bytes())
+        content = bytearray(path.read_bytes())
+        content[-1 if in_footer else content.index(needle)] ^= 1
+        path.write_bytes(content)
+
+    def test_a_salvage_saves_the_intact_records_and_lists_the_gaps(self):
+        survivor, place = self.cluster.nodes[2], self.cluster.directory / "salvage"
+        self.root.text("stream create", "orders", "--shards", 2, "--wait")
+        self.root.text("queue create", "work", "--stream", "orders")
+        backed_up = self.put_random()
+        self.root.text("backup create", place)
+        first, middle, third = (self.put_random() for _ in range(3))
+        # It shares a block with the second shard's head, and every later position
+        # of the first shard falls into that block.
+        self.put_random(size=100)
+        head, body, tail = (self.put_random(LAST_HASH_KEY) for _ in range(3))
+        self.flush(survivor)
+        in_second_file = self.put_random()
+        self.flush(survivor)
+        in_third_file = self.put_random()
+        self.flush(survivor)
+        unflushed = self.put_random()
+        self.assertTrue(
+            self.root.lines("queue receive", "work", "--visibility-timeout", 0)
+        )
+        self.read(self.root.through(survivor))
+        for node in self.cluster.nodes:
+            node.kill()
+        for record in (backed_up, middle, head, tail):
+            self.flip_bit(survivor, record)
+        self.flip_bit(survivor, in_third_file, in_footer=True)
+
+        done = self.salvage(survivor, "production")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertEqual(done.stdout.count("corrupt records that"), 5, done.stdout)
+        for node in self.cluster.nodes:
+            node.wipe()
+        self.cluster.start("--restore", place)
+        intact = [backed_up, first, third, in_second_file, unflushed, body]
+        self.assertCountEqual(self.read(self.root), intact)
+        received = set()
+
+        def has_all():
+            records = self.root.lines("queue receive", "work", "--acknowledge")
+            received.update(one["Data"] for one in records)
+            return received == set(intact)
+
+        wait_for("the queue to deliver the intact records", has_all)
 
 
 class TwoZonesOfTwoCellsTest(SalvageTestCase):

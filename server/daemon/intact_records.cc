@@ -1,0 +1,84 @@
+#include "server/daemon/intact_records.h"
+
+#include <limits>
+#include <string>
+
+#include "storage/backup/backup_parts.h"
+#include "storage/base/status_macros.h"
+
+namespace trireme {
+namespace {
+
+absl::StatusOr<GroupInstall> ReadWithoutBlocks(StateMachine& state,
+                                               GroupId group) {
+  ASSIGN_OR_RETURN(const std::string all, state.DescribeHeld(group));
+  ASSIGN_OR_RETURN(const auto source, state.OpenSource(group, all));
+  GroupInstall header;
+  while (!header.complete()) {
+    ASSIGN_OR_RETURN(const std::string chunk, source->Next());
+    std::vector<BlockView> none;
+    RETURN_IF_ERROR(header.Add(group, chunk, &none));
+  }
+  return header;
+}
+
+absl::Status CopyIntactBlocks(const StateMachine& state, GroupId group,
+                              const ShardChange& log, Counter next,
+                              ChunkStream* chunks, std::vector<LogGap>* gaps) {
+  int64_t last_ms = 0;
+  const auto copy = [&](const BlockView& block) {
+    if (block.id.first >= log.record.next) return false;
+    chunks->Next().AddBlock(block);
+    next = block.last() + 1;
+    last_ms = block.arrival_ms;
+    return chunks->status().ok();
+  };
+  const absl::StatusOr<bool> is_whole = state.shard_log().TryRead(
+      group, log.shard, next, std::numeric_limits<size_t>::max(),
+      /*horizon_ms=*/0, copy);
+  if (is_whole.ok()) return chunks->status();
+
+  bool is_unlinked = false;
+  const auto copy_intact = [&](const BlockView& block) {
+    if (block.link != LinkTo(next)) {
+      // A queue would take the records that a gap in its journal names for
+      // acknowledged, so a journal ends at its first gap.
+      if (log.shard.stream >= kFirstJournalStream) return absl::OkStatus();
+      // Without links, one gap covers all blocks that may have lost neighbors.
+      if (!is_unlinked) gaps->push_back({log.shard, next, last_ms});
+      gaps->back().until_ms = block.arrival_ms;
+    }
+    is_unlinked = block.link == kNoLink;
+    copy(block);
+    return chunks->status();
+  };
+  RETURN_IF_ERROR(
+      state.store().ReadIntactBlocks({group, log.shard, next}, copy_intact));
+  if (next < log.record.next) {
+    gaps->push_back({log.shard, next, last_ms, log.record.last_arrival_ms,
+                     /*is_at_end=*/true});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<LogGap>> ReadIntactRecords(StateMachine& state,
+                                                      GroupId group,
+                                                      absl::string_view held,
+                                                      TakeChunk take) {
+  ASSIGN_OR_RETURN(HeldShards from, DecodeHeld(held));
+  ASSIGN_OR_RETURN(const GroupInstall header, ReadWithoutBlocks(state, group));
+  ChunkStream chunks(group, header.position(), take);
+  chunks.AddRowsOf(header);
+  std::vector<LogGap> gaps;
+  for (const ShardChange& log : header.shards()) {
+    if (log.record.dropped) continue;
+    RETURN_IF_ERROR(
+        CopyIntactBlocks(state, group, log, from[log.shard], &chunks, &gaps));
+  }
+  RETURN_IF_ERROR(chunks.Finish());
+  return gaps;
+}
+
+}  // namespace trireme
