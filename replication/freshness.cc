@@ -22,8 +22,10 @@ std::optional<PendingBarrier> Freshness::Probe(GroupId group,
   ++groups_[group.value()].probes;
   return PendingBarrier{group, now + kProbeTimeout,
                         [this, group, now](const absl::Status& passed) {
-                          if (passed.ok()) Confirm(group, now);
                           --groups_[group.value()].probes;
+                          if (!passed.ok()) return;
+                          Confirm(group, now);
+                          groups_[group.value()].needs_probe = false;
                         }};
 }
 

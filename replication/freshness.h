@@ -28,12 +28,23 @@ class Freshness {
   // Infinite before the first confirmation.
   absl::Duration StalenessOf(GroupId group, absl::Duration now) const;
 
+  // For a replica that was taken over from another cell. The reports of its
+  // peers confirm its group after a restart, and say nothing about the replica
+  // itself.
+  void RequireProbe(GroupId group) {
+    groups_[group.value()].needs_probe = true;
+  }
+  bool NeedsProbe(GroupId group) const {
+    return groups_[group.value()].needs_probe;
+  }
+
  private:
   static constexpr int64_t kNever = INT64_MIN;
 
   struct Group {
     std::atomic<int64_t> confirmed_us = kNever;
     std::atomic<int> probes = 0;
+    std::atomic<bool> needs_probe = false;
   };
 
   std::array<Group, kGroupCountMax> groups_;

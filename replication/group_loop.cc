@@ -80,7 +80,10 @@ GroupLoop::GroupLoop(const GroupLoopOptions& options, Clock* clock,
   }
   // Other cells get the time to send their first reports.
   for (uint32_t i = 0; i < group_count_; ++i) {
-    if (!HasGroup(GroupId(i))) freshness_.Confirm(GroupId(i), started_);
+    const GroupId id(i);
+    if (HasGroup(id)) continue;
+    freshness_.Confirm(id, started_);
+    if (FindGroup(id) != nullptr) freshness_.RequireProbe(id);
   }
   writer_->OnWritten(
       [this](LogWriter::Written written) { inbox_.Push(std::move(written)); });

@@ -289,6 +289,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   void TellLeader(Group& group, absl::Duration now) const;
   void RefreshReport(absl::Duration now);
   NodeReport DescribeGroups() const;
+  std::optional<absl::Duration> ReplicaStaleness(GroupId group) const;
   std::vector<LostPeer> LostPeers() const;
   absl::Duration LogWritePending(absl::Duration now) const;
 
@@ -365,7 +366,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   absl::Duration gathering_ends_ = absl::InfiniteDuration();
   absl::Duration next_report_;
   absl::Duration next_probe_ = -absl::InfiniteDuration();
-  bool reported_stale_ = true;   // Whether any replica was, in the last report.
+  int reported_staleness_ = 0;   // The StalenessLevel of the last report.
   bool reported_room_ = true;    // What the last report said of the disk.
   uint64_t reported_terms_ = 0;  // The same: those that it leads in, summed up.
 

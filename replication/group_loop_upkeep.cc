@@ -26,6 +26,16 @@ bool IsCatchingUp(const GroupLoopOptions& options, const NodeReport& report) {
   });
 }
 
+// A change is reported immediately. Other cells add the report's age, so they
+// must also hear of a recovery from halfway, as after an election.
+int StalenessLevel(const NodeReport& report) {
+  std::optional<absl::Duration> highest;
+  for (const GroupReport& group : report.groups)
+    highest = std::max(highest, group.staleness);
+  if (highest > kStalenessMax) return 2;
+  return highest > kStalenessMax / 2 ? 1 : 0;
+}
+
 }  // namespace
 
 void GroupLoop::OnTick(absl::Duration now) {
@@ -88,6 +98,12 @@ absl::Duration GroupLoop::StalenessOf(GroupId group) const {
   // The catalog learns of a new group just before the loop does.
   if (group.value() >= group_count_) return absl::ZeroDuration();
   return freshness_.StalenessOf(group, clock_->MonotonicNow());
+}
+
+std::optional<absl::Duration> GroupLoop::ReplicaStaleness(GroupId group) const {
+  if (freshness_.NeedsProbe(group)) return absl::InfiniteDuration();
+  if (!HasGroup(group)) return std::nullopt;
+  return StalenessOf(group);
 }
 
 // Deleted and expired records would otherwise stay in the log's files until
@@ -189,14 +205,13 @@ void GroupLoop::RefreshReport(absl::Duration now) {
     if (group.leads) terms += group.term * (group.group.value() + 1);
   }
   const bool leads_others = std::exchange(reported_terms_, terms) != terms;
-  const bool is_stale =
-      std::ranges::any_of(report.groups, &GroupReport::is_stale);
+  const int staleness = StalenessLevel(report);
   const bool is_due = has_room != reported_room_ ||
-                      is_stale != reported_stale_ || now >= next_report_;
+                      staleness != reported_staleness_ || now >= next_report_;
   if (!is_due && !leads_others) return;
   if (is_due) next_report_ = now + options_.report_period;
   reported_room_ = has_room;
-  reported_stale_ = is_stale;
+  reported_staleness_ = staleness;
   report.lost_peers = LostPeers();
   const auto shared = std::make_shared<const NodeReport>(std::move(report));
   for (const NodeId node : OtherNodes()) {
@@ -230,8 +245,7 @@ NodeReport GroupLoop::DescribeGroups() const {
     described.commit_index = core.commit_index();
     described.applied_index = state_->Applied(described.group).index;
     described.recovering = core.recovering() || group.raft->installing;
-    if (HasGroup(described.group))
-      described.staleness = StalenessOf(described.group);
+    described.staleness = ReplicaStaleness(described.group);
     described.leads = core.role() == raft::Role::kLeader;
     if (!described.leads) continue;
     described.is_handed_over = handover_.IsHandedOver(*group.raft);
@@ -275,9 +289,8 @@ std::vector<KnownNode> GroupLoop::KnownNodes() const {
   std::vector<KnownNode> known = reports_.All(clock_->MonotonicNow());
   known.front().report.lost_peers = LostPeers();
   // A loop that hangs no longer refreshes its report.
-  for (GroupReport& group : known.front().report.groups) {
-    if (group.staleness.has_value()) group.staleness = StalenessOf(group.group);
-  }
+  for (GroupReport& group : known.front().report.groups)
+    group.staleness = ReplicaStaleness(group.group);
   for (KnownNode& node : known) {
     node.has_room = disks_.HasRoom(node.report);
     node.clock_offset = cluster_clock_.OffsetOf(node.report.node);

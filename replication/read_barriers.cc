@@ -12,6 +12,7 @@ std::optional<uint64_t> ReadBarriers::TakeQuestion(absl::Duration now,
   if (asked_.empty()) {
     if (waiting_.empty()) return std::nullopt;
     asked_.swap(waiting_);
+    first_question_ = next_question;
   } else if (now < asked_at_ + ask_again_) {
     return std::nullopt;
   }
@@ -22,7 +23,8 @@ std::optional<uint64_t> ReadBarriers::TakeQuestion(absl::Duration now,
 }
 
 void ReadBarriers::OnIndex(uint64_t question, LogIndex index) {
-  if (question != question_) return;
+  // On a slow link, every answer arrives after its question was repeated.
+  if (question - first_question_ > question_ - first_question_) return;
   for (PendingBarrier& barrier : std::exchange(asked_, {})) {
     confirmed_.push_back({index, std::move(barrier)});
   }

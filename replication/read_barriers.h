@@ -53,6 +53,7 @@ class ReadBarriers {
   std::vector<PendingBarrier> waiting_;  // For the next question.
   std::vector<PendingBarrier> asked_;    // For the answer to question_.
   std::vector<Confirmed> confirmed_;     // For their index to be applied.
+  uint64_t first_question_ = 0;          // The first one for asked_.
   uint64_t question_ = 0;
   absl::Duration asked_at_;
 };

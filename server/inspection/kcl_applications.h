@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,7 @@ struct ReaderLeases {
   struct Entry {
     std::string owner;
     LeasePosition checkpoint;
+    std::optional<LeasePosition> pinned = std::nullopt;  // See LagMeter.
   };
 
   History::Series reader;

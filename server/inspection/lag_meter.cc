@@ -37,6 +37,11 @@ std::string CheckpointText(const Shard& shard, const LeasePosition& position) {
       .ToString();
 }
 
+LeasePosition PositionBefore(Counter next) {
+  if (next == 0) return {};
+  return {.kind = LeasePositionKind::kSequenceNumber, .counter = next - 1};
+}
+
 uint32_t CountLeaseOwners(const ReaderLeases& leases) {
   std::set<std::string> owners;
   for (const auto& [shard, lease] : leases.leases) owners.insert(lease.owner);
@@ -65,7 +70,8 @@ std::vector<ReaderLag> LagMeter::MeasureAll(
   DownGroups down = AskOtherCells(readers);
   std::vector<ReaderLag> lags;
   size_t lagging = 0;
-  for (const ReaderLeases& leases : readers) {
+  for (ReaderLeases& leases : readers) {
+    PinLatest(down, &leases);
     if (lags.emplace_back(MeasureTime(leases, &down)).millis_behind > 0)
       ++lagging;
   }
@@ -138,11 +144,9 @@ ReaderLeases LagMeter::ChannelLeases(const Channel& channel,
   if (channel.status() == OutletStatus::kCreating) return leases;
   const PositionRows positions = ChannelPositions(parts_.tables).All(channel);
   for (const Shard& shard : leases.stream->shards) {
-    LeasePosition& delivered = leases.leases[shard.index].checkpoint;
     const auto row = positions.find(shard.index);
-    if (row == positions.end() || row->second.next() == 0) continue;
-    delivered.kind = LeasePositionKind::kSequenceNumber;
-    delivered.counter = row->second.next() - 1;
+    leases.leases[shard.index].checkpoint =
+        PositionBefore(row == positions.end() ? 0 : row->second.next());
   }
   return leases;
 }
@@ -179,6 +183,21 @@ void LagMeter::MarkCellDown(GroupId group, DownGroups* down) const {
   }
 }
 
+void LagMeter::PinLatest(const DownGroups& down, ReaderLeases* leases) {
+  std::map<ShardIndex, Counter>& ends = memories_[leases->reader].pinned_ends;
+  std::map<ShardIndex, Counter> earlier = std::exchange(ends, {});
+  for (auto& [index, lease] : leases->leases) {
+    if (lease.checkpoint.kind != LeasePositionKind::kLatest) continue;
+    const Shard* const shard = leases->stream->FindShard(index);
+    if (shard != nullptr && !down.contains(shard->group) &&
+        !parts_.logs->replicas()->IsStale(shard->group))
+      earlier.try_emplace(index,
+                          parts_.reader->StateOf(*leases->stream, *shard).next);
+    if (earlier.contains(index))
+      lease.pinned = PositionBefore(ends[index] = earlier[index]);
+  }
+}
+
 // A child gets its lease only when a worker finishes its parents. Without
 // workers its records wait too, so they count from the start of the child.
 ReaderLag LagMeter::MeasureTime(const ReaderLeases& leases,
@@ -190,6 +209,7 @@ ReaderLag LagMeter::MeasureTime(const ReaderLeases& leases,
                 .buffering = leases.buffering};
   if (lag.reader.kind == History::Kind::kGroupBehind)
     lag.has_workers = lag.workers > 0;
+  const bool has_checkpoints = !parts_.logs->replicas()->IsStale(kMetaGroup);
   std::set<std::optional<ShardIndex>> seen;
   for (const Shard& shard : leases.stream->shards) {
     const auto lease = leases.leases.find(shard.index);
@@ -204,11 +224,15 @@ ReaderLag LagMeter::MeasureTime(const ReaderLeases& leases,
       row.owner = lease->second.owner;
       row.checkpoint = CheckpointText(shard, checkpoint);
     }
+    const bool is_at_latest = checkpoint.kind == LeasePositionKind::kLatest;
+    lag.is_lower_bound |= is_at_latest;
+    if (is_at_latest) checkpoint = lease->second.pinned.value_or(checkpoint);
     if (checkpoint.kind == LeasePositionKind::kLatest ||
         checkpoint.kind == LeasePositionKind::kShardEnd)
       continue;
     const GroupId first = shard.ExtentAt(checkpoint.counter + 1).group;
-    if (!down->contains(first) && !down->contains(shard.group)) {
+    if (has_checkpoints && !down->contains(first) &&
+        !down->contains(shard.group)) {
       const absl::Duration start = parts_.clock->MonotonicNow();
       const absl::Time now = parts_.clock->WallNow();
       bool has_missed = false;
@@ -225,11 +249,13 @@ ReaderLag LagMeter::MeasureTime(const ReaderLeases& leases,
       row.millis_behind = behind.value_or(std::nullopt);
     }
     if (!row.millis_behind.has_value()) ++lag.unmeasured_shards;
+    if (is_at_latest && row.millis_behind == 0) row.millis_behind.reset();
     lag.millis_behind = std::max(lag.millis_behind, row.millis_behind);
   }
   // A partial measurement can show a lag, but not that there is none.
-  lag.is_lower_bound = lag.unmeasured_shards > 0;
-  if (lag.is_lower_bound && lag.millis_behind == 0) lag.millis_behind.reset();
+  lag.is_lower_bound |= lag.unmeasured_shards > 0;
+  if (lag.unmeasured_shards > 0 && lag.millis_behind == 0)
+    lag.millis_behind.reset();
   return lag;
 }
 

@@ -38,6 +38,7 @@ class LagMeter {
   // What one measurement leaves for the next.
   struct Memory {
     std::map<ShardIndex, ShardBacklog> backlogs;
+    std::map<ShardIndex, Counter> pinned_ends;
     bool was_unmeasured = false;
   };
 
@@ -47,6 +48,9 @@ class LagMeter {
   // Learns where the logs of the readers' streams in other cells end.
   DownGroups AskOtherCells(const std::vector<ReaderLeases>& readers) const;
   void MarkCellDown(GroupId group, DownGroups* down) const;
+  // A lease at LATEST has no position, but it lags at least by the records that
+  // have arrived since this node first saw it.
+  void PinLatest(const DownGroups& down, ReaderLeases* leases);
   ReaderLag MeasureTime(const ReaderLeases& leases, DownGroups* down) const;
   // Each of the `lagging` readers gets an equal share of reading and memory.
   void CountRecords(const Stream& stream, size_t lagging, ReaderLag* lag);

@@ -1,5 +1,6 @@
 #include "server/peers/node_calls.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,9 @@ constexpr absl::Duration kAskAgain = absl::Milliseconds(50);
 // Calls to a cell that has been down for so long fail immediately, so that they
 // do not occupy the threads that calls to other cells need.
 constexpr absl::Duration kCellDownAfter = absl::Seconds(5);
+// For a read of records that are corrupt here. A frozen peer also blocks the
+// repair, and must leave time for the other one.
+constexpr absl::Duration kOwnCellReadMax = absl::Milliseconds(1500);
 
 bool IsWorthAskingAgain(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
@@ -26,6 +30,7 @@ struct NodeCalls::Attempt {
   GroupId group;
   std::string question;
   absl::Duration deadline;  // Monotonic.
+  absl::Duration try_max = absl::InfiniteDuration();
   int tries = 0;
   Done done;
 };
@@ -36,6 +41,8 @@ void NodeCalls::Send(const v1::NodeCall& call, absl::Duration timeout,
   attempt->group = GroupId(call.group());
   attempt->question = call.SerializeAsString();
   attempt->deadline = clock_->MonotonicNow() + timeout;
+  if (call.has_read() && call.fresh() && replicas_->HasGroup(attempt->group))
+    attempt->try_max = kOwnCellReadMax;
   attempt->done = std::move(done);
   Try(attempt);
 }
@@ -76,7 +83,8 @@ void NodeCalls::Try(const std::shared_ptr<Attempt>& attempt) const {
   };
   if (node == NodeId())
     return answer(absl::UnavailableError("no node is known to host the group"));
-  transport_->Ask(node, attempt->question, left, answer);
+  transport_->Ask(node, attempt->question, std::min(left, attempt->try_max),
+                  answer);
 }
 
 // Its leader, who has the newest; when that does not answer, all in turn. Not

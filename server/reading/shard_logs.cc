@@ -46,7 +46,7 @@ absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
     return state_->shard_log().TryRead(place.group, place.log, from, bytes_max,
                                        horizon_ms, taker);
   };
-  if (remote_ == nullptr || state_->damage().ok()) {
+  if (remote_ == nullptr || !IsCorrupt()) {
     absl::StatusOr<bool> read = read_here(take);
     if (NeedsOtherReplica(read.status())) return false;
     return read;
@@ -65,7 +65,7 @@ absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
 }
 
 bool ShardLogs::NeedsOtherReplica(const absl::Status& read) const {
-  return absl::IsDataLoss(read) && remote_ != nullptr && !state_->damage().ok();
+  return absl::IsDataLoss(read) && remote_ != nullptr && IsCorrupt();
 }
 
 absl::StatusOr<bool> ShardLogs::ReadRemote(const LogPlace& place, Counter from,

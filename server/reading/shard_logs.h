@@ -32,6 +32,7 @@ class ShardLogs {
   bool IsHere(GroupId group) const {
     return remote_ == nullptr || replicas_->HasGroup(group);
   }
+  bool IsCorrupt() const { return !state_->damage().ok(); }
   const Catalog& catalog() const;
   Replicas* replicas() const { return replicas_; }
   // See Replicas::placement_version.

@@ -298,7 +298,7 @@ ShardState ShardReader::StateOf(const Stream& stream,
 }
 
 bool ShardReader::IsElsewhere(const Shard& shard, Counter from) const {
-  return !logs_->IsHere(shard.group) ||
+  return logs_->IsCorrupt() || !logs_->IsHere(shard.group) ||
          !logs_->IsHere(shard.ExtentAt(from).group);
 }
 

@@ -114,7 +114,7 @@ class ShardReader {
            StalenessOf(read.is_sealed ? kMetaGroup : shard.group) >
                kStalenessMax;
   }
-  // To read from there on may take another cell's answer.
+  // To read from there on may take another node's answer.
   bool IsElsewhere(const Shard& shard, Counter from) const;
   // See ShardLogs; of the shard's newest extent.
   std::shared_ptr<void> Follow(const Stream& stream, const Shard& shard) const;

@@ -172,6 +172,7 @@ void Subscription::DecideEnding(Happened& happened) {
     if (left > absl::ZeroDuration()) return StepAgainAfter(left);
     ending_ = absl::OkStatus();
   } else if ((happened.heartbeat || happened.recheck) && reading_ &&
+             context_.clock->MonotonicNow() - last_sent_at_ >= kStallMax &&
              context_.reader->StalenessOf(position_->shard->group) >
                  kStalenessMax) {
     // The disk may hang. Otherwise, Wait ends it after the last record here.

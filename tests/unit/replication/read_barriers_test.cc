@@ -68,10 +68,14 @@ TEST_F(ReadBarriersTest, AQuestionWithoutAnAnswerIsAskedAgain) {
   ASSERT_EQ(Ask(), 1u);
   EXPECT_EQ(Ask(kAskAgain - absl::Milliseconds(1)), std::nullopt);
   EXPECT_EQ(Ask(kAskAgain), 3u);
-  // The first one's answer came too late to be told from an old one.
-  barriers_.OnIndex(1, 20);
+  barriers_.OnIndex(1, 20);  // Late, but it was asked for this caller.
+  EXPECT_EQ(Release(100), 1u);
+  Add();
+  ASSERT_EQ(Ask(kAskAgain), 4u);
+  barriers_.OnIndex(3, 20);  // It was asked before this caller came.
   EXPECT_EQ(Release(100), 0u);
-  barriers_.OnIndex(3, 20);
+  ASSERT_EQ(Ask(2 * kAskAgain), 5u);
+  barriers_.OnIndex(5, 20);
   EXPECT_EQ(Release(100), 1u);
 }
 

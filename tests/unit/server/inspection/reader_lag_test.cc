@@ -65,6 +65,18 @@ TEST_F(ReaderLagTest, RecordsAreCountedFromTheCheckpointInEitherDirection) {
   }
 }
 
+TEST_F(ReaderLagTest, ALeaseAtLatestLagsByTheRecordsSinceItWasFirstSeen) {
+  const std::vector<KclLease> leases{{kFirstShard, "w", "LATEST"}};
+  Put("orders");
+  EXPECT_THAT(Lags(leases), ElementsAre("orders -1"));
+  Put("orders");
+  node_.Advance(absl::Seconds(2));
+  const ReaderLag lag = Measure(leases).at(0);
+  EXPECT_EQ(lag.millis_behind, 2000);
+  EXPECT_EQ(lag.records_behind, 1U);
+  EXPECT_TRUE(lag.is_lower_bound);
+}
+
 TEST_F(ReaderLagTest, AStaleReplicaDoesNotKnowThatThereIsNoLag) {
   const std::vector<KclLease> leases{{kFirstShard, "w", Put("orders")}};
   node_.replicas.staleness = absl::Seconds(4);
