@@ -53,4 +53,8 @@ if(TRIREME_ALL_TESTS)
   add_subdirectory(compat)
   add_subdirectory(docker)
   add_subdirectory(kubernetes)
+  add_test(NAME monitoring_alerts COMMAND /usr/bin/python3 -B
+    ${CMAKE_CURRENT_SOURCE_DIR}/monitoring/alerts_test.py)
+  set_tests_properties(monitoring_alerts PROPERTIES ENVIRONMENT_MODIFICATION
+    PATH=path_list_prepend:${CMAKE_BINARY_DIR}/compat/prometheus/usr/bin)
 endif()

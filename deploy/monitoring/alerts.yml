@@ -1,4 +1,10 @@
 # Prometheus alerts for Trireme. docs/operate/monitoring.md says what to do.
+#
+# Every node reports the problems and the lag of the whole cluster, and an isolated
+# node has a wrong view. Rules that it could mislead take the majority or the median.
+#
+# increase() misses the first value of a series. Rules for single events therefore
+# also fire for a counter that is new, or that returns with another value.
 groups:
   - name: trireme
     rules:
@@ -8,23 +14,43 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Prometheus cannot scrape {{ $labels.instance }}; check that the node is running'
+      # TriremeNodeDown covers the unreachable nodes that are down.
+      - alert: TriremeNodeUnreachable
+        expr: >
+          count(max by (node) (trireme_problems{kind="node_unreachable"}))
+            > (count(up{job="trireme"} == 0) or vector(0))
+          or count(trireme_problems{kind="connection_lost"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Some nodes cannot reach each other; run `trireme cluster status`'
       - alert: TriremeGroupWithoutLeader
-        expr: max(trireme_groups_without_leader) > 0
+        expr: >
+          max(trireme_problems{kind="no_leader"})
+          and count(trireme_problems{kind="no_leader"}) > count(trireme_cluster_healthy) / 2
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} replication groups have no leader, so writes to their shards fail; run `trireme cluster status`'
       - alert: TriremeReplicaBehind
-        expr: max by (zone) (trireme_replica_lag_entries) > 100000
+        expr: >
+          max by (node) (trireme_problems{kind=~"node_behind|replica_lag|replica_recovering"})
+          unless on (node) trireme_problems{kind=~"disk_full|disk_stalled"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A replica in {{ $labels.zone }} lags by {{ $value }} log entries; check its disk and network'
+          summary: 'Node {{ $labels.node }} lags behind its leaders or is recovering; check its disk and network'
       - alert: TriremeDiskFull
-        expr: trireme_disk_has_room == 0
+        expr: max by (node) (trireme_problems{kind="disk_full"})
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} has too little free disk space to lead replication groups; free some space'
+          summary: 'Node {{ $labels.node }} has too little free disk space to lead replication groups; free some space'
+      - alert: TriremeDiskFailing
+        expr: max by (node, kind) (trireme_problems{kind=~"disk_stalled|store_corrupt"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.node }} has the problem {{ $labels.kind }}; run `trireme cluster status`, and check its disk'
       - alert: TriremeDiskFillsUp
         expr: predict_linear(trireme_disk_free_bytes[6h], 86400) < 0
         for: 30m
@@ -32,16 +58,16 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} will be full within a day at the current rate; add space or lower the retention'
       - alert: TriremeReclaimBlocked
-        expr: trireme_disk_reclaim_blocked_seconds > 6 * 3600
+        expr: max by (node) (trireme_problems{kind="reclaim_blocked"})
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has been unable to free disk space for {{ $value | humanizeDuration }}; see its log for the cause'
+          summary: 'Node {{ $labels.node }} has been unable to free disk space for hours; see its log for the cause'
       - alert: TriremeClockSkew
-        expr: abs(trireme_clock_offset_seconds) > 30
+        expr: max by (node) (trireme_problems{kind="clock_skew"})
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}; check NTP on all nodes'
+          summary: 'The clock of node {{ $labels.node }} differs from the time of the cluster; check NTP on all nodes'
       # A stream that drops its oldest records reaches its limit only briefly.
       - alert: TriremeStreamFull
         expr: >
@@ -52,22 +78,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Stream {{ $labels.stream }} is at its size limit, so it rejects puts or cannot drop its oldest records; raise the limit or trim it'
-      # The second part finds a series that began with a skip.
       - alert: TriremeReadersSkippedRecords
         expr: >
           sum by (stream) (
             increase(trireme_stream_expired_skips_total[1h]) > 0
             or (trireme_stream_expired_skips_total > 0
-              unless last_over_time(trireme_stream_expired_skips_total[1d] offset 1h)))
+              unless trireme_stream_expired_skips_total
+                == last_over_time(trireme_stream_expired_skips_total[1d] offset 1h)))
         labels: {severity: critical}
         annotations:
           summary: 'Records of stream {{ $labels.stream }} expired or were trimmed before a reader got them; raise the retention or the size limit'
       - alert: TriremeMasterKeyMissing
-        expr: trireme_data_keys_without_master_key > 0
+        expr: max by (node) (trireme_problems{kind="master_key_missing"})
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} lacks a master key, so puts and reads of encrypted streams fail on it; add the key to master_keys'
+          summary: 'Node {{ $labels.node }} lacks a master key, so puts and reads of encrypted streams fail on it; add the key to master_keys'
       - alert: TriremeLogWritesSlow
         expr: >
           histogram_quantile(0.99,
@@ -84,7 +110,11 @@ groups:
         annotations:
           summary: 'A reader of stream {{ $labels.stream }} lags by {{ $value | humanizeDuration }}'
       - alert: TriremeReadGap
-        expr: increase(trireme_read_gaps_total[10m]) > 0
+        expr: >
+          increase(trireme_read_gaps_total[10m]) > 0
+          or (trireme_read_gaps_total > 0
+            unless trireme_read_gaps_total
+              == last_over_time(trireme_read_gaps_total[1d] offset 10m))
         labels: {severity: critical}
         annotations:
           summary: 'Reads on {{ $labels.instance }} fail because a replica lacks unexpired records; run `trireme cluster verify`'
@@ -119,24 +149,41 @@ groups:
         annotations:
           summary: 'Queue {{ $labels.queue }} has {{ $value }} dead letters; restore or acknowledge them'
       - alert: TriremeChannelBehind
-        expr: max by (channel) (trireme_channel_behind_seconds) > 60
+        expr: >
+          max by (channel) (trireme_channel_behind_seconds) > 60
+          unless on (channel) trireme_channel_failing > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Channel {{ $labels.channel }} misses its freshness by {{ $value | humanizeDuration }}; run `trireme channel list` for the cause'
+      # The second part finds a delivery stream that cannot be set up or deleted.
       - alert: TriremeChannelFailing
-        expr: max by (channel) (trireme_channel_failing) > 0
+        expr: >
+          max by (channel) (trireme_channel_failing) > 0
+          or (max(trireme_problems{kind="channel_failing"})
+            unless on () trireme_channel_failing > 0
+            unless on () trireme_channel_records_total{outcome="expired"} > 0)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Channel {{ $labels.channel }} cannot deliver; run `trireme channel list` for the cause'
+          summary: '{{ with $labels.channel }}Channel {{ . }}{{ else }}A channel{{ end }} cannot deliver; run `trireme channel list` for the cause'
       - alert: TriremeChannelRejectsRecords
-        expr: sum by (channel) (increase(trireme_channel_records_total{outcome="refused"}[15m])) > 0
+        expr: >
+          sum by (channel) (
+            increase(trireme_channel_records_total{outcome="refused"}[15m]) > 0
+            or (trireme_channel_records_total{outcome="refused"} > 0
+              unless trireme_channel_records_total
+                == last_over_time(trireme_channel_records_total[1d] offset 15m)))
         labels: {severity: warning}
         annotations:
           summary: 'Channel {{ $labels.channel }} is rejecting records; see its error objects for the cause'
       - alert: TriremeChannelLostRecords
-        expr: sum by (channel) (increase(trireme_channel_records_total{outcome="expired"}[1h])) > 0
+        expr: >
+          sum by (channel) (
+            increase(trireme_channel_records_total{outcome="expired"}[1h]) > 0
+            or (trireme_channel_records_total{outcome="expired"} > 0
+              unless trireme_channel_records_total
+                == last_over_time(trireme_channel_records_total[1d] offset 1h)))
         labels: {severity: critical}
         annotations:
           summary: 'Records expire before channel {{ $labels.channel }} delivers them; raise the retention'
@@ -147,17 +194,19 @@ groups:
         annotations:
           summary: 'The quota {{ $labels.quota }} is {{ $value | humanizePercentage }} full'
       - alert: TriremeCertificateExpiresSoon
-        expr: trireme_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: max by (node) (trireme_problems{kind="certificate_expiring"})
         labels: {severity: warning}
         annotations:
-          summary: 'The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires within 14 days'
+          summary: 'A certificate of node {{ $labels.node }} expires soon; run `trireme cluster status` for its name'
       - alert: TriremeCertificateExpiring
-        expr: trireme_certificate_expiry_timestamp_seconds - time() < 86400
+        expr: >
+          (trireme_certificate_expiry_timestamp_seconds - time() > 0) < 86400
+          or max by (node) (trireme_problems{kind="certificate_expired"})
         labels: {severity: critical}
         annotations:
-          summary: 'The certificate {{ $labels.certificate }} of {{ $labels.instance }} has expired or expires within a day'
+          summary: 'A certificate of node {{ or $labels.instance $labels.node }} has expired or expires within a day; run `trireme cluster status` for its name'
       - alert: TriremeAccessSecretsLocked
-        expr: max by (node) (trireme_node_locked_secrets) > 0
+        expr: max by (node) (trireme_problems{kind="secrets_locked"})
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -185,6 +234,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Consumer group {{ $labels.group }} of stream {{ $labels.stream }} lags by {{ $value | humanizeDuration }}; check its workers'
+      - alert: TriremeKclApplicationBehind
+        expr: quantile by (stream, name) (0.5, trireme_lag_seconds{kind="kcl_application"}) > 600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'KCL application {{ $labels.name }} of stream {{ $labels.stream }} lags by {{ $value | humanizeDuration }}; check its workers'
+      - alert: TriremeLagUnknown
+        expr: >
+          count(trireme_problems{kind="lag_unknown"}) > count(trireme_cluster_healthy) / 2
+          unless count(trireme_problems{kind="no_leader"}) > count(trireme_cluster_healthy) / 2
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The lag of some readers is unknown, so their alerts cannot fire; run `trireme cluster status`'
       - alert: TriremeFunctionStuck
         expr: max by (stream, group, shard) (trireme_function_stuck_seconds) > 300
         labels: {severity: critical}
@@ -199,7 +262,10 @@ groups:
       - alert: TriremeFunctionDiscardsRecords
         expr: >
           sum by (stream, group) (
-            increase(trireme_function_discarded_records_total[1h])) > 0
+            increase(trireme_function_discarded_records_total[1h]) > 0
+            or (trireme_function_discarded_records_total > 0
+              unless trireme_function_discarded_records_total
+                == last_over_time(trireme_function_discarded_records_total[1d] offset 1h)))
         labels: {severity: warning}
         annotations:
           summary: 'The handler of group {{ $labels.group }} discarded records of stream {{ $labels.stream }}; check its on-failure destination'
