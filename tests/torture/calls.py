@@ -64,7 +64,11 @@ class Calls:
             self.channels[node.address] = grpc.aio.secure_channel(
                 node.address,
                 grpc.ssl_channel_credentials(authority),
-                [("grpc.max_reconnect_backoff_ms", 1000), ("grpc.enable_retries", 0)],
+                [
+                    ("grpc.max_reconnect_backoff_ms", 1000),
+                    ("grpc.enable_retries", 0),
+                    ("grpc.max_receive_message_length", -1),
+                ],
             )
         return self.channels[node.address]
 

@@ -12,6 +12,8 @@ import hashlib
 import itertools
 import json
 import math
+import re
+import signal
 import sys
 
 from history import is_poison
@@ -27,6 +29,8 @@ WRONG_ERRORS = (
     "StaleProducerNumber",
     "Validation",
 )
+STALL_SECONDS = 30
+CRASH = re.compile(r"CHECK failed|\*\*\* SIG|terminate called|Sanitizer|runtime error:")
 Violation = collections.namedtuple("Violation", "promise detail")
 Sent = collections.namedtuple("Sent", "key checksum at")
 
@@ -37,6 +41,21 @@ def records_in(stored):
         shard: [record[:3] for record in records]
         for shard, records in stored["records"].items()
     }
+
+
+def crashes(code, output, excuses=()):
+    """Yields what is wrong with how a node ended, and with what it had logged.
+
+    `code` is None if the test ended the node. `excuses` are parts of the fatal
+    errors that an injected fault may cause.
+    """
+    # SIGHUP ends a process that has only just started.
+    if code not in (None, -signal.SIGHUP) and not (code == 1 and excuses):
+        yield f"exited with {code}"
+    for line in output.splitlines():
+        is_excused = any(excuse in line for excuse in excuses)
+        if CRASH.search(line) or ("[critical]" in line and not is_excused):
+            yield f"logged: {line}"
 
 
 class Checker:
@@ -90,6 +109,7 @@ class Checker:
             self.check_channel,
             self.check_restores,
             self.check_errors,
+            self.check_health,
         ):
             yield from itertools.starmap(Violation, check())
 
@@ -280,6 +300,36 @@ class Checker:
         for event in self.events["error"]:
             if event["reason"].startswith(WRONG_ERRORS):
                 yield "errors", f"{event['call']} at {event['node']}: {event['text']}"
+
+    def stalls(self):
+        """The times from which a put or the subscriber waited for too long."""
+        acked_at = {r[0]: e["at"] for e in self.events["acked"] for r in e["records"]}
+        waits = [
+            (event["at"], acked_at.get(record[0], -math.inf))
+            for event in self.events["sent"]
+            for record in event["records"]
+        ] + [
+            (self.acked_at.get(record[0], math.inf), event["at"])
+            for event in self.events["read"]
+            if event["reader"] == "subscriber"
+            for record in event["records"]
+        ]
+        # Older releases report no problems, so the watch begins after an upgrade.
+        watched = min((e["at"] for e in self.events["health"]), default=-math.inf)
+        return sorted({at for at, end in waits if watched <= at < end - STALL_SECONDS})
+
+    def check_health(self):
+        named_at = [
+            event["at"]
+            for event in self.events["health"]
+            if any(problem in event["causes"] for problem in event["problems"])
+        ]
+        for began in self.stalls():
+            if not any(began <= at <= began + STALL_SECONDS for at in named_at):
+                yield "health", f"no problem names the cause of the stall at {began}"
+        for event in self.events["remaining"]:
+            for problem in event["problems"]:
+                yield "health", f"{problem} remains after the faults"
 
 
 def describe(violations, each_max=5):

@@ -4,7 +4,7 @@ import copy
 import itertools
 import unittest
 
-from checker import HASH_KEYS, Checker
+from checker import HASH_KEYS, Checker, crashes
 from history import is_poison
 
 POISON = next(f"p{n}" for n in itertools.count() if is_poison(f"p{n}"))
@@ -43,7 +43,7 @@ def correct_history():
             for node in ("one", "two")
         ],
         "read": [
-            {"reader": reader, "shard": shard, "records": log}
+            {"at": 31, "reader": reader, "shard": shard, "records": log}
             for reader in ("poller", "subscriber")
             for shard, log in LOG.items()
         ],
@@ -80,6 +80,8 @@ def correct_history():
             }
         ],
         "error": [{"reason": "NoLeader", "call": "c", "node": "x", "text": ""}],
+        "health": [{"at": 0, "problems": [], "causes": []}],
+        "remaining": [{"problems": []}],
     }
     # No two events share a list.
     return {kind: [copy.deepcopy(e) for e in each] for kind, each in events.items()}
@@ -246,6 +248,48 @@ class CheckerTest(unittest.TestCase):
     def test_a_stream_that_is_reported_as_missing(self):
         self.history["error"][0]["reason"] = "ResourceNotFoundException"
         self.expect("errors", "c at x")
+
+    def stall_a_put(self, reported_at, problem):
+        """A full disk on node 2 delays the put from time 30 until 70."""
+        self.history["acked"][-1]["at"] = 70
+        self.history["health"].append(
+            {"at": reported_at, "problems": [problem], "causes": [["disk_full", 2]]}
+        )
+
+    def test_a_stall_whose_cause_is_named_in_time(self):
+        self.stall_a_put(59, ["disk_full", 2])
+        self.assertEqual(self.violations(), [])
+
+    def test_a_stall_with_a_problem_of_the_wrong_time_node_or_kind(self):
+        self.stall_a_put(29, ["disk_full", 2])
+        self.stall_a_put(61, ["disk_full", 2])
+        self.stall_a_put(40, ["disk_full", 1])
+        self.stall_a_put(40, ["node_behind", 2])
+        self.expect("health", "stall at 30$")
+
+    def test_a_subscriber_that_stalls_in_a_healthy_cluster(self):
+        self.history["read"][-1]["at"] = 61
+        self.expect("health", "stall at 30.5")
+
+    def test_a_problem_that_never_clears(self):
+        self.history["remaining"][0]["problems"] = [["disk_full", 2]]
+        self.expect("health", "disk_full.* remains")
+
+    def test_a_fault_excuses_only_its_own_fatal_error(self):
+        fatal, excuses = "[critical] DATA_LOSS", ["DATA_LOSS"]
+        self.assertFalse(list(crashes(1, fatal, excuses)))
+        self.assertFalse(list(crashes(None, "[error] cannot connect")))
+        for ending in (
+            (1, ""),
+            (None, fatal),
+            (0, "", excuses),
+            (-11, "", excuses),
+            (1, "[critical] INTERNAL", excuses),
+            (None, "a.cc:1: CHECK failed: DATA_LOSS", excuses),
+            (None, "*** SIGSEGV received"),
+            (None, "a.cc:1:2: runtime error: signed integer overflow"),
+        ):
+            self.assertTrue(list(crashes(*ending)), ending)
 
 
 if __name__ == "__main__":

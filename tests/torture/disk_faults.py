@@ -4,11 +4,10 @@ import concurrent.futures
 import os
 import shutil
 import struct
-import subprocess
 import time
 
 from history import STREAM
-from trial import Broken
+from trial import PATIENCE_SECONDS, Broken
 
 PAGE = 4096
 FRAME_MAGIC = 0x54
@@ -98,6 +97,11 @@ def corrupt_minority(trial, dice):
 
 def corrupt_majority(trial, dice):
     """Two logs are corrupt. The cluster stops, and is salvaged from the third node."""
+    salvage(trial, corrupt_two_logs(trial, dice))
+
+
+def corrupt_two_logs(trial, dice):
+    """Returns the third node. All nodes are down by then."""
     cluster = trial.cluster
     survivor, *corrupt = dice.sample(cluster.nodes, 3)
     # Everything that is acknowledged from here on has the survivor's vote.
@@ -114,17 +118,25 @@ def corrupt_majority(trial, dice):
             raise Broken("a cluster with two corrupt logs serves reads")
     for machine in cluster.nodes:
         machine.kill()
+    return survivor
+
+
+def salvage(trial, survivor, in_salvage=None, in_restore=lambda: None):
+    """Replaces the cluster with one that has the survivor's data."""
+    cluster = trial.cluster
     place = trial.directory / trial.unique("salvage")
-    done = subprocess.run(
-        survivor.command("--salvage", place, "--confirm", "production"),
-        env=survivor.environment(),
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    if done.returncode or "Lost" in done.stdout:
-        raise Broken(f"the salvage is not whole: {done.stdout}{done.stderr}")
+    with survivor.lock:
+        survivor.flags = ("--salvage", place, "--confirm", "production")
+        if in_salvage:
+            survivor.start()
+            in_salvage(survivor)
+        survivor.start()
+        code = survivor.process.wait(PATIENCE_SECONDS)
+        survivor.note_exit()
+    if code or "Lost" in survivor.output():
+        raise Broken(f"the salvage is not whole: {survivor.output()}")
     cluster.restore(place)
+    in_restore()
     trial.wait_until_healthy()
     for machine in cluster.nodes:
         machine.flags = ()
@@ -145,7 +157,7 @@ def failed_sync(trial, dice):
 def full_disks(trial, dice):
     """One disk fills up and then all do. A node restarts without free space."""
     first, *others = dice.sample(trial.cluster.first_cell(), 3)
-    first.disk.fill()
+    first.fill_disk()
     trial.expect_writes()
     first.kill()
     first.joins = True  # Such a node also saves its peers when it starts.
@@ -153,7 +165,7 @@ def full_disks(trial, dice):
     trial.ask("Cluster/GetClusterStatus", first)
     trial.expect_writes()
     for machine in others:
-        machine.disk.fill()
+        machine.fill_disk()
     time.sleep(8)
     trial.do("get", STREAM, "--limit", 10)
     for machine in (first, *others):
@@ -167,6 +179,11 @@ def slow_disk(trial, dice):
     time.sleep(8)
     trial.expect_writes()
     machine.controls.sync_delay_ns = 0
+
+
+def hanging_disk(trial, dice):
+    """No sync of one node ends for 20 seconds."""
+    dice.choice(trial.cluster.first_cell()).hang_disk(20)
 
 
 def crash_during_catch_up(trial, dice):

@@ -3,6 +3,7 @@
 import json
 import time
 
+from health import record_remaining_problems
 from history import BUCKET, QUEUE, STREAM, seen, seen_in_json
 from operations import expect_puts_on_every_shard
 from production import decoded
@@ -56,6 +57,7 @@ def finish_history(trial):
     trial.counts["records"] = sum(map(len, records.values()))
     trial.say(f"the readers finish {trial.counts['records']} records")
     wait_for_readers(trial, trial.counts["records"])
+    record_remaining_problems(trial)
     trial.stop_workload()
     for program, shard, record in processed(trial):
         trial.history.add("processed", program=program, shard=shard, record=record)

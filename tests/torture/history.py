@@ -7,6 +7,7 @@ monotonic clock, which no fault changes for the clients.
 import base64
 import json
 import os
+import random
 import zlib
 
 STREAM = "orders"
@@ -16,10 +17,12 @@ BUCKET = "lake"
 
 
 def data_of(record_id):
-    # As a line of `trireme consume`, each fits into one write of 4,096 bytes.
     number = zlib.crc32(record_id.encode())
     size = 2000 if number % 20 == 0 else number % 300
     note = (f"{number:x}" * size)[:size]
+    if number % 100 == 0 and "TORTURE_LARGE_RECORDS" in os.environ:
+        dice = random.Random(number)
+        note = dice.randbytes(dice.randrange(500_000)).hex()
     return json.dumps({"id": record_id, "note": note}, separators=(",", ":")).encode()
 
 

@@ -11,7 +11,9 @@ import signal
 import struct
 import subprocess
 import threading
+import time
 
+from checker import crashes
 from deployment import Node
 
 BRIDGE = "zones"
@@ -20,6 +22,8 @@ PEER_PORT = 7425
 DISK_BYTES = 2 << 30
 EXT4_IOC_SHUTDOWN = 0x8004587D
 EXT4_GOING_FLAGS_NOLOGFLUSH = 2
+CORRUPTION_ERRORS = ("DATA_LOSS", "Corruption")
+DISK_ERRORS = ("Input/output error", "Read-only file system")
 
 
 def system(*words):
@@ -119,6 +123,9 @@ class Machine(Node):
         self.flags = ()
         self.may_exit = False  # Its disk may be corrupt.
         self.exits = 0
+        self.causes = set()  # The kinds of problems that name its current faults.
+        self.cores = self.log.with_suffix(".cores")
+        self.cores.mkdir()
         self.is_discarded = False
 
     def connect(self):
@@ -145,8 +152,10 @@ class Machine(Node):
             path = self.cluster.directory / f"{self.name}.yaml"
             path.write_text(json.dumps(self.configuration()))
             with self.log.open("ab") as log:
+                self.log_start = log.tell()
                 self.process = subprocess.Popen(
                     self.command(*self.flags),
+                    cwd=self.cores,
                     env=self.environment(),
                     stdin=subprocess.DEVNULL,
                     stdout=log,
@@ -165,15 +174,44 @@ class Machine(Node):
             if self.process:
                 super().signal(number)
 
-    def kill(self):
+    def output(self):
+        """What its newest process has logged."""
+        return self.log.read_bytes()[self.log_start :].decode(errors="replace")
+
+    def note_exit(self, code=None, excuses=()):
+        self.process = None
+        self.causes |= {"node_unreachable", "node_behind", "replica_recovering"}
+        excuses += CORRUPTION_ERRORS if self.may_exit else ()
+        for crash in crashes(code, self.output(), excuses):
+            self.cluster.report(f"{self.name} {crash}")
+
+    def kill(self, excuses=()):
         with self.lock:
-            if self.process:
+            if process := self.process:
                 super().kill()
+                code = process.returncode
+                self.note_exit(None if code == -signal.SIGKILL else code, excuses)
 
     def stop(self):
         with self.lock:
             if self.process:
                 super().stop()
+                self.note_exit()
+
+    def pause(self):
+        self.causes.add("node_unreachable")
+        self.signal(signal.SIGSTOP)
+
+    def fill_disk(self):
+        self.causes.add("disk_full")
+        self.disk.fill()
+
+    def hang_disk(self, seconds):
+        """No sync ends until this returns."""
+        self.causes.add("disk_stalled")
+        for left in range(seconds, -1, -1):
+            self.controls.sync_delay_ns = left * 10**9
+            time.sleep(1)
 
     def lose_power(self):
         with self.lock:
@@ -181,12 +219,13 @@ class Machine(Node):
                 return
             self.signal(signal.SIGSTOP)
             self.disk.cut_power()
-            self.kill()
+            self.kill(DISK_ERRORS)  # A thread may run briefly after SIGSTOP.
             self.disk.remount()
 
     def stop_for_damage(self):
         self.stop()
         self.may_exit, self.exits = True, 0
+        self.causes.add("store_corrupt")
 
     def wipe(self):
         shutil.rmtree(self.data, ignore_errors=True)
@@ -204,6 +243,8 @@ class Machine(Node):
         port = ["-p", "tcp", "--dport", PEER_PORT] if only_connections else []
         rule = ["-A", "INPUT", "-s", other.host, *port, "-j", "DROP"]
         system(*self.launcher, "iptables", *rule)
+        for machine in (self, other):
+            machine.causes |= {"node_unreachable", "connection_lost"}
 
     def unblock(self):
         system(*self.launcher, "iptables", "-F", "INPUT")

@@ -2,7 +2,6 @@
 
 import itertools
 import os
-import signal
 import threading
 import time
 
@@ -24,6 +23,9 @@ class Machines(Cluster):
         self.serials = itertools.count(1)
         self.numbers = itertools.count(1)
         super().__init__(binaries)
+        os.chdir(self.directory)  # The clients dump their cores here.
+        for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):
+            os.environ[name] += f" log_path={self.directory}/sanitizer"
         threading.Thread(target=self.supervise, daemon=True).start()
 
     def new_machine(self, number):
@@ -93,10 +95,7 @@ class Machines(Cluster):
         code = machine.process and machine.process.poll()
         if code is None:
             return
-        machine.process = None
-        # SIGHUP ends a process that has only just started.
-        if code != -signal.SIGHUP and (code < 0 or not machine.may_exit):
-            self.report(f"{machine.name} exited with {code}")
+        machine.note_exit(code)
         machine.exits += 1
         if machine.may_exit and machine.exits >= EXITS_BEFORE_WIPE:
             machine.wipe()

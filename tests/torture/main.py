@@ -8,21 +8,25 @@ import argparse
 import contextlib
 import itertools
 import json
+import os
 import pathlib
 import random
-import shutil
 import sys
 import threading
 import time
 import traceback
 
 from checker import Checker, describe
+from double_faults import DOUBLE_FAULTS
 from ending import finish_history, use_restored_cluster
+from health import watch_health
+from machine import system
 from operations import OPERATIONS, create_backup
 from scenarios import EXCLUSIVE, SCENARIOS, rolling_upgrade
 from trial import Broken, Trial
 
-KEPT = ("*.log", "*.yaml", "history.jsonl", "processed")
+CRASH_FILES = ("core*", "sanitizer.*")
+KEPT = ("*.log", "*.yaml", "history.jsonl", "processed", "*.cores", *CRASH_FILES)
 
 
 def scenario_names(text):
@@ -42,11 +46,20 @@ def parse_arguments():
     add = parser.add_argument
     add("--seed", type=int, required=True)
     add("--minutes", type=float, default=5, help="of faults; 0: each scenario once")
-    add("--only", type=scenario_names, default=list(SCENARIOS), metavar="NAME,...")
+    add("--only", type=scenario_names, metavar="NAME,...")
+    add("--two-faults", action="store_true", help="run the scenarios with two faults")
+    add("--large-records", action="store_true", help="1 in 100 has up to 1 MB")
     add("--upgrade", type=pathlib.Path, help="begin on the release in this directory")
     add("--bin", type=pathlib.Path, required=True, help="the directory of triremed")
     add("--keep", type=pathlib.Path, required=True, help="where results are saved")
-    return parser.parse_args()
+    arguments = parser.parse_args()
+    arguments.keep = arguments.keep.resolve()
+    arguments.only = arguments.only or [
+        name
+        for name, scenario in SCENARIOS.items()
+        if (scenario in DOUBLE_FAULTS) == arguments.two_faults
+    ]
+    return arguments
 
 
 def shuffled_forever(choices, dice):
@@ -76,6 +89,11 @@ def operate(trial, dice, postponed):
             operation(trial, dice)
 
 
+def watch(trial):
+    with reporting(trial, "the health watch"):
+        watch_health(trial)
+
+
 def run_scenario(trial, scenario, dice):
     trial.say(scenario.__name__)
     began_at = time.monotonic()
@@ -83,6 +101,8 @@ def run_scenario(trial, scenario, dice):
         scenario(trial, dice)
         trial.wait_until_healthy()
         trial.expect_writes()
+    for machine in trial.cluster.nodes:
+        machine.causes.clear()
     trial.history.add(
         "scenario", name=scenario.__name__, began_at=began_at, ended_at=time.monotonic()
     )
@@ -118,6 +138,7 @@ def torture(trial, arguments):
     end = time.monotonic() + 60 * arguments.minutes
     if arguments.upgrade:
         run_scenario(trial, rolling_upgrade, dice)
+    threading.Thread(target=watch, args=(trial,), daemon=True).start()
     postponed = []
     operator = threading.Thread(
         target=operate,
@@ -153,18 +174,28 @@ def scenario_summaries(events):
 
 def main():
     arguments = parse_arguments()
+    if arguments.large_records:
+        os.environ["TORTURE_LARGE_RECORDS"] = "1"
     trial = Trial(arguments.bin, arguments.seed)
     with reporting(trial, "the run"):
         torture(trial, arguments)
     if trial.workload:
         trial.stop_workload()
+    for machine in trial.cluster.nodes:
+        machine.kill()  # This checks its log.
+    for pattern in CRASH_FILES:
+        for path in trial.directory.glob(pattern):
+            trial.report(f"a process has left the file {path.name}")
     events = trial.history.events()
     if any(event["kind"] == "stored" for event in events):
-        for line in describe(Checker(events).violations()):
+        checker = Checker(events)
+        trial.counts["stalled calls"] = len(checker.stalls())
+        for line in describe(checker.violations()):
             trial.report(line)
-    kept = arguments.keep / f"seed-{arguments.seed}"
-    shutil.rmtree(kept, ignore_errors=True)
-    kept.mkdir(parents=True)
+    # A later run of the seed must not replace the evidence.
+    suffix = f"-failed-{int(time.time())}" if trial.violations else ""
+    kept = arguments.keep / f"seed-{arguments.seed}{suffix}"
+    kept.mkdir(parents=True, exist_ok=True)
     summary = {
         "seed": arguments.seed,
         "violations": trial.violations,
@@ -175,7 +206,7 @@ def main():
     if trial.violations:
         for pattern in KEPT:
             for path in trial.directory.glob(pattern):
-                shutil.copy(path, kept)
+                system("cp", "-r", "--sparse=always", path, kept)
         trial.say(f"FAILED; the logs and the history are in {kept}")
         return 1
     counts = ", ".join(f"{count} {name}" for name, count in trial.counts.items())

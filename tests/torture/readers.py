@@ -14,7 +14,10 @@ POLL_SECONDS = 5
 SILENCE_SECONDS = 12
 ABANDONED_SHARE = 0.02
 # It notes a record before it acknowledges it. A killed worker may leave half a line.
-WORKER_PROGRAM = "/[}]$/ { print program, $0 >> file; fflush(file); print }"
+WORKER_PROGRAM = r"""
+    open NOTES, ">>", shift; $| = 1;
+    while (<STDIN>) { if (/}\n/) { syswrite NOTES, "$$ $_"; print } }
+"""
 
 
 def seen_in(records):
@@ -48,7 +51,11 @@ class Follower:
     def take(self, shard, records):
         if records:
             self.calls.history.add(
-                "read", reader=self.name, shard=shard, records=seen_in(records)
+                "read",
+                at=time.monotonic(),
+                reader=self.name,
+                shard=shard,
+                records=seen_in(records),
             )
             self.positions[shard] = int(records[-1].sequence_number)
             self.count += len(records)
@@ -230,14 +237,13 @@ class Receivers:
 async def work(calls, slot):
     """Keeps one worker of the consumer group running, and kills it on request."""
     directory = calls.directory
-    script = 'exec mawk -W interactive -v program=$$ -v file="$0" "$1"'
     with (directory / f"worker-{slot}.log").open("ab") as log:
         while True:
             life = calls.plan["worker_lives"][slot]
             process = await calls.command(
                 "reader",
                 *("consume", STREAM, "--group", GROUP, "--lease-duration", "6s", "--"),
-                *("sh", "-c", script, directory / "processed", WORKER_PROGRAM),
+                *("perl", "-e", WORKER_PROGRAM, directory / "processed"),
                 stdout=log,
                 stderr=log,
             )

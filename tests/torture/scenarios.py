@@ -13,6 +13,7 @@ import subprocess
 import time
 
 import disk_faults
+from double_faults import DOUBLE_FAULTS
 from history import STREAM, seen_in_json
 from operations import add_cell, remove_cell, reshard
 from trial import Broken
@@ -91,6 +92,7 @@ def clock_faults(trial, dice):
     machine = dice.choice(trial.cluster.nodes)
     controls = machine.controls
     for jump in dice.sample([HOUR_NS, -HOUR_NS], 2):
+        machine.causes.add("clock_skew")
         controls.jump_ns += jump
         time.sleep(4)
         trial.expect_writes()
@@ -108,7 +110,7 @@ def pause_leader(trial, dice):
     """A leader stands still for 30 seconds, with calls waiting at its ports."""
     machine = some_leader(trial, dice)
     resume_at = time.monotonic() + 30
-    machine.signal(signal.SIGSTOP)
+    machine.pause()
     trial.expect_writes()
     time.sleep(max(0, resume_at - time.monotonic()))
     machine.signal(signal.SIGCONT)
@@ -292,6 +294,7 @@ SCENARIOS = {
         pause_leader,
         disk_faults.full_disks,
         disk_faults.slow_disk,
+        disk_faults.hanging_disk,
         restart_storm,
         rolling_restart,
         replace_machine,
@@ -303,11 +306,16 @@ SCENARIOS = {
         connection_storm,
         disk_faults.missing_files,
         zone_away_for_a_day,
+        *DOUBLE_FAULTS,
     )
 }
-# These change the cluster or all clocks, so no other operation runs meanwhile.
+# These change the cluster or all clocks, or need their records in the first cell.
+# No other operation runs meanwhile.
 EXCLUSIVE = {
     "corrupt_majority",
+    "corrupt_two_stores",
+    "faults_during_repair",
+    "faults_during_salvage_and_restore",
     "partition_during_membership_change",
     "zone_away_for_a_day",
 }

@@ -3,6 +3,7 @@
 import collections
 import dataclasses
 import datetime
+import http.client
 import json
 import os
 import pathlib
@@ -56,7 +57,9 @@ class Trial:
     def say(self, text):
         clock = time.strftime("%H:%M:%S", time.gmtime())
         elapsed = time.monotonic() - self.started
-        print(f"seed {self.seed} {clock} {elapsed:4.0f} s: {text}", flush=True)
+        print(
+            f"seed {self.seed} {clock} {elapsed:4.0f} s: {text}\n", end="", flush=True
+        )
 
     def report(self, violation):
         self.violations.append(violation)
@@ -132,7 +135,7 @@ class Trial:
     def progress(self):
         return json.loads((self.directory / "progress.json").read_text())
 
-    def wait_for(self, what, condition):
+    def wait_for(self, what, condition, pause=0.7):
         """Returns the first true value of `condition`, whose calls may fail."""
         deadline, error = time.monotonic() + PATIENCE_SECONDS, ""
         while time.monotonic() < deadline:
@@ -143,8 +146,12 @@ class Trial:
                     return value
             except (CallError, subprocess.TimeoutExpired) as failure:
                 error = f"; the last error: {failure}"
-            time.sleep(0.7)
+            time.sleep(pause)
         raise Broken(f"waited {PATIENCE_SECONDS} s for {what}{error}")
+
+    def wait_for_log(self, machine, text):
+        what = f"{machine.name} to log '{text}'"
+        self.wait_for(what, lambda: text in machine.output(), pause=0.05)
 
     def client(self, node=None):
         return self.operator.through(node or random.choice(self.cluster.first_cell()))
@@ -170,7 +177,7 @@ class Trial:
         client.http_seconds = 5
         try:
             return client.api(method, **request)
-        except (OSError, ValueError) as error:
+        except (OSError, ValueError, http.client.HTTPException) as error:
             raise CallError(f"Connection: {error}") from error
 
     def status(self):
@@ -208,15 +215,16 @@ class Trial:
 
         self.wait_for(f"{stream} to become active", is_active)
 
-    def create_stream(self, name, shards):
+    def create_stream(self, name, shards, is_encrypted=True):
         def exists():
             done = self.client().attempt("stream create", name, "--shards", shards)
             return not done.returncode or "ResourceInUse" in done.stderr + done.stdout
 
         self.wait_for(f"the stream {name}", exists)
         self.wait_until_active(name)
-        self.do("stream start-stream-encryption", name, "--key-id", KEY_ALIAS)
-        self.wait_until_active(name)
+        if is_encrypted:
+            self.do("stream start-stream-encryption", name, "--key-id", KEY_ALIAS)
+            self.wait_until_active(name)
         return name
 
     def delete_stream(self, name):
