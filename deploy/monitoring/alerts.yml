@@ -83,11 +83,13 @@ groups:
           sum by (stream) (
             increase(trireme_stream_expired_skips_total[1h]) > 0
             or (trireme_stream_expired_skips_total > 0
-              unless trireme_stream_expired_skips_total
-                == last_over_time(trireme_stream_expired_skips_total[1d] offset 1h)))
+              unless trireme_stream_expired_skips_total ==
+                last_over_time(trireme_stream_expired_skips_total[1d] offset 1h)))
+          or on () count(trireme_problems{kind="records_missed"})
+            > count(trireme_cluster_healthy) / 2
         labels: {severity: critical}
         annotations:
-          summary: 'Records of stream {{ $labels.stream }} expired or were trimmed before a reader got them; raise the retention or the size limit'
+          summary: 'Records{{ with $labels.stream }} of stream {{ . }}{{ end }} expired or were trimmed before a reader got them; raise the retention or the size limit'
       - alert: TriremeMasterKeyMissing
         expr: max by (node) (trireme_problems{kind="master_key_missing"})
         for: 1m
@@ -113,8 +115,8 @@ groups:
         expr: >
           increase(trireme_read_gaps_total[10m]) > 0
           or (trireme_read_gaps_total > 0
-            unless trireme_read_gaps_total
-              == last_over_time(trireme_read_gaps_total[1d] offset 10m))
+            unless trireme_read_gaps_total ==
+              last_over_time(trireme_read_gaps_total[1d] offset 10m))
         labels: {severity: critical}
         annotations:
           summary: 'Reads on {{ $labels.instance }} fail because a replica lacks unexpired records; run `trireme cluster verify`'
@@ -172,8 +174,8 @@ groups:
           sum by (channel) (
             increase(trireme_channel_records_total{outcome="refused"}[15m]) > 0
             or (trireme_channel_records_total{outcome="refused"} > 0
-              unless trireme_channel_records_total
-                == last_over_time(trireme_channel_records_total[1d] offset 15m)))
+              unless trireme_channel_records_total ==
+                last_over_time(trireme_channel_records_total[1d] offset 15m)))
         labels: {severity: warning}
         annotations:
           summary: 'Channel {{ $labels.channel }} is rejecting records; see its error objects for the cause'
@@ -182,8 +184,8 @@ groups:
           sum by (channel) (
             increase(trireme_channel_records_total{outcome="expired"}[1h]) > 0
             or (trireme_channel_records_total{outcome="expired"} > 0
-              unless trireme_channel_records_total
-                == last_over_time(trireme_channel_records_total[1d] offset 1h)))
+              unless trireme_channel_records_total ==
+                last_over_time(trireme_channel_records_total[1d] offset 1h)))
         labels: {severity: critical}
         annotations:
           summary: 'Records expire before channel {{ $labels.channel }} delivers them; raise the retention'
@@ -264,8 +266,8 @@ groups:
           sum by (stream, group) (
             increase(trireme_function_discarded_records_total[1h]) > 0
             or (trireme_function_discarded_records_total > 0
-              unless trireme_function_discarded_records_total
-                == last_over_time(trireme_function_discarded_records_total[1d] offset 1h)))
+              unless trireme_function_discarded_records_total ==
+                last_over_time(trireme_function_discarded_records_total[1d] offset 1h)))
         labels: {severity: warning}
         annotations:
           summary: 'The handler of group {{ $labels.group }} discarded records of stream {{ $labels.stream }}; check its on-failure destination'

@@ -48,6 +48,7 @@ def event(alert, series):
 
 
 RISING, ONE_STEP = "0+1x40", "0x37 1x3"
+MISSED = problem("records_missed")
 BEHIND = problem("node_behind", 3)
 UNKNOWN, NO_LEADER = problem("lag_unknown"), problem("no_leader")
 DOWN = {'up{job="trireme",instance="c"}': 0, **problem("node_unreachable", 3, "ab")}
@@ -80,6 +81,10 @@ CASES = [
     lasting("AccessSecretsLocked", problem("secrets_locked", 3)),
     lasting("CertificateExpiresSoon", problem("certificate_expiring", 3)),
     lasting("CertificateExpiring", problem("certificate_expired", 3) | {EXPIRY: 1}),
+    Case("ReadersSkippedRecords", MISSED, problem("records_missed", by="c")),
+    lasting(
+        "ReadersSkippedRecords", MISSED | {'stream_expired_skips_total{stream="s"}': 1}
+    ),
     lasting("LagUnknown", UNKNOWN),
     limit("CertificateExpiring", EXPIRY, 86400, 90000),
     limit("DiskFillsUp", "disk_free_bytes", "1400-1x40", "1500-1x40"),
