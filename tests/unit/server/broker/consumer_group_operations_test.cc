@@ -300,7 +300,7 @@ TEST_F(ConsumerGroupOperationsTest, AGroupIsAsFarBehindAsItsLastShard) {
   const auto behind = [this] {
     std::vector<std::string> told;
     for (const ReaderLag& lag : node_.broker.inspection().MeasureLags({})) {
-      if (const auto highest = lag.Highest())
+      if (const auto highest = lag.millis_behind)
         told.push_back(absl::StrCat(lag.reader.reader, " ", *highest));
     }
     return told;
