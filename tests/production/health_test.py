@@ -112,6 +112,9 @@ class CorruptionTest(ProductionTest):
             node.start()
 
         for client in map(self.root.through, (first, second)):
+            wait_for(
+                "the node", lambda c=client: not c.attempt("stream list").returncode
+            )
             self.assertCountEqual(self.stored(stream, client), lines)
         corrupt = {("store_corrupt", 1), ("store_corrupt", 2)}
         wait_for("the problems", lambda: kinds(self.root) >= corrupt)
