@@ -105,8 +105,7 @@ void ProblemFinder::CheckLeaders() {
   const bool is_one = leaderless.size() == 1;
   Add(errors_, "no_leader", 0, is_one ? "group " : "each of the groups ",
       absl::StrJoin(leaderless, ", "),
-      " has no leader; electing one needs a quorum of its replicas, and its "
-      "writes and reads fail until then")
+      " has no leader; electing one needs a quorum of its replicas")
       .set_count(static_cast<uint32_t>(leaderless.size()));
 }
 

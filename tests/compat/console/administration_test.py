@@ -105,7 +105,7 @@ class AdministrationTest(ConsoleTest):
         expect(tab.stat("Healthy nodes")).to_have_text("2 of 3")
         self.cluster.nodes[1].kill()
         expect(tab.panel("Problems").get_by_role("alert").first).to_contain_text(
-            "writes and reads fail"
+            "has no leader; electing one needs a quorum"
         )
         for node in self.cluster.nodes[1:]:
             node.start()
