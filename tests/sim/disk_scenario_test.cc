@@ -95,7 +95,8 @@ class DivergingLogTest : public LazyFlushTest {
       cluster_.Run(5 * kMillisecond);
     }
     TimeUntilPutVia(lost_);
-    PutFive();
+    // More than the log keeps, however small the records are.
+    for (int i = 0; i < 3; ++i) PutFive();
     for (const int i : {lost_, behind_}) {
       ASSERT_TRUE(cluster_.node(i).state().Flush().ok());
     }
@@ -182,7 +183,10 @@ TEST_F(ClusterScenarioTest, AWallClockThatJumpsAnHourNeverTurnsStampsBack) {
 TEST_F(ClusterScenarioTest, OneWrongWallClockNeitherHastensNorDelaysStamps) {
   const SimClock right(&cluster_.events(), absl::ZeroDuration());
   const auto expect_in_time = [&] {
-    cluster_.Run(3 * kSecond);
+    cluster_.Run(2 * kSecond);
+    // The other clients may all be waiting for the node that was killed.
+    EXPECT_LT(TimeUntilPutVia(0), kSecond);
+    cluster_.Run(kSecond);
     for (int i = 0; i < SimCluster::kNodes; ++i) {
       const absl::Time now = cluster_.node(i).loop()->cluster_clock().WallNow();
       EXPECT_LT(absl::AbsDuration(now - right.WallNow()), absl::Seconds(1));

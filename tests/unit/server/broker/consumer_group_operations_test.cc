@@ -308,7 +308,7 @@ TEST_F(ConsumerGroupOperationsTest, AGroupIsAsFarBehindAsItsLastShard) {
   EXPECT_THAT(behind(), ElementsAre("g 0"));
   Put("k");
   node_.Advance(absl::Seconds(5));
-  EXPECT_THAT(behind(), ElementsAre("g 5000"));
+  EXPECT_THAT(behind(), ElementsAre("g 5000", "latest 5000"));
 }
 
 TEST_F(ConsumerGroupOperationsTest, GroupsAreListedResetAndDeleted) {

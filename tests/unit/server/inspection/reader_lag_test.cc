@@ -118,7 +118,7 @@ TEST_F(ReaderLagTest, TheNewestLagIsKeptBeyondTheHistorysLimitButNotForLong) {
 TEST_F(ReaderLagTest, StreamsOfTheSameSecondAreToldApartByTheirRecords) {
   node_.CreateActive("clicks", 1);
   EXPECT_THAT(Lags({{kFirstShard, "w", "TRIM_HORIZON"}}),
-              ElementsAre("clicks? 0", "orders? 0"));
+              ElementsAre("orders? 0", "clicks? 0"));
   Put("orders");
   Put("orders");
   EXPECT_THAT(Lags({{kFirstShard, "w", Put("orders")}}),
