@@ -44,7 +44,7 @@ struct IntactPass {
         if (block.ok()) RETURN_IF_ERROR(take(*block));
       }
       if (rows->status().ok()) break;
-      const absl::Status failure = ToReadStatus(rows->status());
+      absl::Status failure = ToReadStatus(rows->status());
       if (!absl::IsDataLoss(failure)) return failure;
       Skip(new_rows, rows->status().ToString());
     }
