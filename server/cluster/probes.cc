@@ -17,14 +17,24 @@ struct Handicap {
   friend auto operator<=>(const Handicap&, const Handicap&) = default;
 };
 
-Handicap HandicapOf(const NodeStatus& node, Probe probe) {
+absl::Duration HighestStaleness(const NodeStatus& node) {
+  absl::Duration highest;
+  for (const GroupReport& group : node.report.groups)
+    highest = std::max(highest, group.staleness.value_or(highest));
+  return highest;
+}
+
+Handicap HandicapOf(const NodeStatus& node, const NodeStatus& self,
+                    Probe probe) {
   Handicap handicap{.is_low_on_space =
                         probe == Probe::kReady && !node.has_room};
+  // A peer may have become stale since its report, for the same reason as this
+  // node. That is ruled out if it was still fresh well after this node.
+  const absl::Duration fresh_max =
+      std::max(kStalenessMax, HighestStaleness(self) - kStalenessMax / 2);
   for (const GroupReport& group : node.report.groups) {
-    // A peer may have become stale since its report, for the same reason as
-    // this node.
     if (group.staleness.has_value()
-            ? *group.staleness + node.age > kStalenessMax
+            ? group.is_stale() || *group.staleness + node.age > fresh_max
             : group.leader == NodeId())
       ++handicap.stale_replicas;
   }
@@ -49,7 +59,7 @@ absl::Status CheckProbe(const ClusterStatus& status, Probe probe) {
   if (self == status.nodes.end() || self->report.groups.empty() ||
       IsStarting(*self, probe))
     return absl::UnavailableError("this node has not caught up yet");
-  const Handicap own = HandicapOf(*self, probe);
+  const Handicap own = HandicapOf(*self, *self, probe);
   if (own == Handicap()) return absl::OkStatus();
   bool has_peer = false;
   for (const NodeStatus& peer : status.nodes) {
@@ -57,7 +67,8 @@ absl::Status CheckProbe(const ClusterStatus& status, Probe probe) {
         peer.health == NodeHealth::kUnreachable)
       continue;
     has_peer = true;
-    if (IsStarting(peer, probe) || HandicapOf(peer, probe) >= own) continue;
+    if (IsStarting(peer, probe) || HandicapOf(peer, *self, probe) >= own)
+      continue;
     if (!self->has_room)
       return absl::UnavailableError("this node is low on disk space");
     return absl::UnavailableError(
@@ -67,7 +78,8 @@ absl::Status CheckProbe(const ClusterStatus& status, Probe probe) {
   // It cannot tell whether the others are down, or serve without it.
   if (!has_peer)
     return absl::UnavailableError(
-        "this node cannot reach the other nodes of its cell");
+        "this node has no recent report from the other nodes of its cell; they "
+        "are down, or the network is cut or congested");
   return absl::OkStatus();
 }
 

@@ -79,6 +79,12 @@ void StreamHistory::Measure(const ClusterStatus& cluster,
       behind = std::max(behind, static_cast<double>(reader.millis_behind));
     }
   }
+  // A stream's lag is not known to be 0 while that of one reader is unknown.
+  for (const ReaderLag& lag : lags) {
+    const auto any = values.find({lag.reader.stream, Measured::kBehind, ""});
+    if (lag.unmeasured_shards > 0 && any != values.end() && any->second == 0)
+      values.erase(any);
+  }
   written_.Measure(now);
   written[CellOf(cluster)] = written_.rates();
   WrittenStreams::Rates streams;

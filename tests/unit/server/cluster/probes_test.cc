@@ -59,6 +59,13 @@ TEST_F(ProbesTest, AReportFromJustBeforeASharedProblemFailsNobody) {
   EXPECT_EQ(Passing(Probe::kServing), "123456");
 }
 
+TEST_F(ProbesTest, LateReportsDoNotExcuseANodeThatIsFarBehind) {
+  SetStale({1}, 1, absl::Seconds(20));
+  SetStale({2, 3}, 1, absl::Milliseconds(400));
+  Node(2).age = Node(3).age = absl::Milliseconds(2900);
+  EXPECT_EQ(Passing(Probe::kServing), "23456");
+}
+
 TEST_F(ProbesTest, ACellPassesWhileTheMetaGroupsCellHasNoQuorum) {
   Node(1).health = Node(2).health = NodeHealth::kUnreachable;
   SetStale({3, 4, 5, 6}, 0);

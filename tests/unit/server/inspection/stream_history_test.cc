@@ -91,6 +91,21 @@ TEST_F(StreamHistoryTest, ReadersComeByAnyNode) {
   EXPECT_EQ(DescribeAll()["s"]["millis_behind"], 7'000.0);
 }
 
+TEST_F(StreamHistoryTest, AReaderWithAnUnknownLagHidesTheStreamsZero) {
+  KnownNode here;
+  here.report.node = NodeId(1);
+  here.report.readers = {{stream_->id, "", 0}};
+  node_.replicas.known = {here};
+  Measure();
+  EXPECT_EQ(DescribeAll()["s"]["millis_behind"], 0.0);
+  const ReaderLag unknown{
+      .reader = {stream_->id, History::Kind::kGroupBehind, "g"},
+      .unmeasured_shards = 1};
+  history_.Measure(node_.broker.DescribeCluster(), {unknown},
+                   node_.clock.MonotonicNow() + History::kPeriod);
+  EXPECT_EQ(DescribeAll(), json::object());
+}
+
 TEST_F(StreamHistoryTest, ANodeTellsOfThoseThatReadFromItOfLate) {
   ASSERT_OK(node_.Put("s", "k", "data"));
   ASSERT_OK(node_.Put("s", "k", "data"));
