@@ -118,7 +118,7 @@ bool ShardConsumer::Lose() {
   // It may have ended because a checkpoint was refused.
   if (ended_ && mode_ != Mode::kLost) return false;
   StopProcessing();
-  return !std::exchange(loss_told_, true);
+  return !is_giving_up_ && !std::exchange(loss_told_, true);
 }
 
 void ShardConsumer::StopProcessing() {
@@ -217,7 +217,10 @@ void ShardConsumer::Run() {
   processor_.reset();
   SetSource(nullptr);
   const bool releases = !at_end_ && !was_lost();
-  if (releases) Release();
+  if (releases) {
+    SetGivingUp(true);
+    Release();
+  }
   {
     absl::MutexLock lock(&mu_);
     ended_ = true;
@@ -444,7 +447,9 @@ bool ShardConsumer::EndShard() {
     if (status.ok()) {
       v1::ShardCheckpoint checkpoint = MakeCheckpoint();
       checkpoint.mutable_checkpoint()->set_kind(v1::ShardPosition::SHARD_END);
+      SetGivingUp(true);
       status = Send(std::move(checkpoint));
+      SetGivingUp(status.ok());
     }
     at_end_ = status.ok();
     if (at_end_) return true;

@@ -171,6 +171,10 @@ class ShardConsumer : private Checkpointer {
   void CheckpointSkip(const RecordPosition& position);
   bool Process(RecordBatch& batch);
   void SetInCall(bool is_in_call);
+  void SetGivingUp(bool is_giving_up) {
+    const absl::MutexLock lock(&mu_);
+    is_giving_up_ = is_giving_up;
+  }
   void UpdateBusy() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void RestartStall() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnProcessed(const RecordBatch& batch, size_t records, uint64_t bytes);
@@ -219,6 +223,9 @@ class ShardConsumer : private Checkpointer {
   std::unique_ptr<RecordSource> source_ ABSL_GUARDED_BY(mu_);
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   bool loss_told_ ABSL_GUARDED_BY(mu_) = false;
+  // It is releasing or finishing the lease, so a heartbeat may no longer list
+  // that lease although it was not lost.
+  bool is_giving_up_ ABSL_GUARDED_BY(mu_) = false;
   std::optional<RecordPosition> given_ ABSL_GUARDED_BY(mu_);
   // What Checkpoint without a position is about: the same without refused
   // batches.

@@ -131,6 +131,28 @@ TEST_F(ConsumerTest, AShardIsReadToItsEndBeforeItsChildren) {
   EXPECT_TRUE(lines[2] == "1 b" || lines[2] == "2 b") << lines[2];
 }
 
+TEST_F(ConsumerTest, AFinishedLeaseIsNotLostWhileItsProcessorEnds) {
+  // A child's record shows that a heartbeat has come without the parent.
+  class EndsAfterAChild : public Notes {
+   public:
+    EndsAfterAChild(Journal& journal, const ShardLease& lease)
+        : Notes(journal, lease), awaited_(journal) {}
+    ~EndsAfterAChild() override { EXPECT_TRUE(awaited_.AwaitLines(2)); }
+
+   private:
+    Journal& awaited_;
+  };
+  fake_.SplitShard("s", kFirstShard);
+  Put("b");
+  Consumer consumer(*client_, Options(), [this](const ShardLease& lease) {
+    return std::make_unique<EndsAfterAChild>(journal_, lease);
+  });
+  ASSERT_TRUE(journal_.AwaitLines(2));
+  consumer.Stop();
+  EXPECT_TRUE(consumer.Wait().ok());
+  EXPECT_EQ(consumer.metrics().leases_lost, 0u);
+}
+
 // Takes the first record of each batch, and not the rest.
 class TakesTheFirst : public RecordProcessor {
  public:
