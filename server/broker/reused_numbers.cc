@@ -17,6 +17,7 @@ namespace {
 constexpr size_t kComparedBytesMax = 1U << 20;  // In one read.
 // A producer that only wants a report is not kept waiting for a leader.
 constexpr absl::Duration kReportWaitMax = absl::Seconds(1);
+constexpr char kExpiredRecord[] = "an expired or trimmed record";
 
 absl::Status NotCompared(const absl::Status& why) {
   return MakeError(
@@ -32,8 +33,15 @@ absl::Status NotCompared(const absl::Status& why) {
 struct ReusedNumbers::Comparison {
   Put put;
   std::atomic<size_t> shards_left = 0;
+  std::atomic<uint64_t>* failures = nullptr;
 
   void End(const Duplicates& duplicates, const absl::Status& status) {
+    if (!status.ok() && !put.producer.rejects_reused_numbers &&
+        std::has_single_bit(++*failures)) {
+      LogWarning(absl::StrCat("cannot check whether producer '",
+                              put.producer.id, "' reuses numbers in stream '",
+                              put.stream->name, "': ", status.message()));
+    }
     for (const size_t place : duplicates) {
       PutResult& result = put.results[place];
       if (!status.ok() && put.producer.rejects_reused_numbers)
@@ -54,7 +62,7 @@ void ReusedNumbers::Check(Put put, absl::Duration timeout) {
   if (!put.producer.rejects_reused_numbers)
     timeout = std::min(timeout, kReportWaitMax);
   const auto all =
-      std::make_shared<Comparison>(std::move(put), by_shard.size());
+      std::make_shared<Comparison>(std::move(put), by_shard.size(), &failures_);
   const auto counter_at = [&all](size_t place) {
     return all->put.results[place].sequence_number.counter;
   };
@@ -79,9 +87,8 @@ absl::Status ReusedNumbers::Compare(const Put& put, const Stream& stream,
     return put.results[duplicates[index]].sequence_number;
   };
   const Shard* const shard = stream.FindShard(number_at(0).shard);
-  if (shard == nullptr) return absl::OkStatus();
   size_t next = 0;
-  while (next < duplicates.size()) {
+  while (shard != nullptr && next < duplicates.size()) {
     const auto left = static_cast<uint32_t>(duplicates.size() - next);
     ASSIGN_OR_RETURN(const ShardRead read,
                      reader_->Read(stream, *shard, number_at(next).counter,
@@ -100,16 +107,22 @@ absl::Status ReusedNumbers::Compare(const Put& put, const Stream& stream,
           const PutEntry& entry = put.records[duplicates[next]];
           const bool differs = entry.partition_key != stored.partition_key ||
                                entry.data != stored.data;
-          if (differs && number_at(next).counter == number.counter)
-            Report(put, duplicates[next]);
+          if (number_at(next).counter < number.counter) {
+            Report(put, duplicates[next], kExpiredRecord);
+          } else if (differs) {
+            Report(put, duplicates[next], "a different record");
+          }
         }
       }
     }
   }
+  for (; next < duplicates.size(); ++next)
+    Report(put, duplicates[next], kExpiredRecord);
   return absl::OkStatus();
 }
 
-void ReusedNumbers::Report(const Put& put, size_t place) {
+void ReusedNumbers::Report(const Put& put, size_t place,
+                           absl::string_view stored) {
   PutResult& result = put.results[place];
   result.content_differs = true;
   traffic_->AddPut({put.stream->id, result.sequence_number.shard},
@@ -118,8 +131,9 @@ void ReusedNumbers::Report(const Put& put, size_t place) {
     return absl::StrCat(
         "record number ", put.records[place].number, " of producer '",
         put.producer.id, "' was not written to stream '", put.stream->name,
-        "', because that number names a different record there; continue the "
-        "numbers of the previous epoch, or use a new producer ID");
+        "', because that number names ", stored,
+        " there; continue the numbers of the previous epoch, or use a new "
+        "producer ID");
   };
   // The log gets the 1st, 2nd, 4th, 8th... of these.
   if (std::has_single_bit(++count_)) LogWarning(message());

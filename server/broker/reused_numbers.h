@@ -15,6 +15,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "server/api/api.h"
 #include "server/api/work_pool.h"
@@ -44,8 +45,9 @@ class ReusedNumbers {
         pool_(pool) {}
 
   // Marks or rejects the results, as the producer asks. A duplicate whose
-  // record has expired stays as it is. So does one whose record cannot be read
-  // now, unless the producer rejects reused numbers.
+  // record has expired counts as different, because it may be. One whose record
+  // cannot be read now is only logged, unless the producer rejects reused
+  // numbers.
   void Check(Put put, absl::Duration timeout);
 
  private:
@@ -55,7 +57,7 @@ class ReusedNumbers {
 
   absl::Status Compare(const Put& put, const Stream& stream,
                        const Duplicates& duplicates);
-  void Report(const Put& put, size_t place);
+  void Report(const Put& put, size_t place, absl::string_view stored);
 
   // Set at construction.
   FreshShards* const fresh_shards_;
@@ -64,6 +66,7 @@ class ReusedNumbers {
   WorkPool* const pool_;
 
   std::atomic<uint64_t> count_ = 0;
+  std::atomic<uint64_t> failures_ = 0;
 };
 
 }  // namespace trireme

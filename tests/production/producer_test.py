@@ -153,6 +153,16 @@ class ProducerTest(ProductionTest):
         self.assertCountEqual(self.stored(stream), first)
         self.assertEqual(self.total("reused_numbers", stream), 100)
 
+        # Records that are gone cannot be compared, so they may differ.
+        self.root.text("stream trim", stream, "--before", "now")
+        wait_for("the trim", lambda: not self.stored(stream))
+        new = events(100, 200)
+        self.assertTrue(all(one["content_differs"] for one in put(4, new)))
+        self.assertEqual(
+            [one["error_code"] for one in put(5, new, reject_reused_numbers=True)],
+            ["ReusedProducerNumberException"] * 100,
+        )
+
     def test_a_record_waits_for_the_one_that_it_names(self):
         stream = self.new_stream("named")
         user = self.producer_of(stream)
