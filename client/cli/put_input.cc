@@ -80,7 +80,7 @@ absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
   return CheckedKey(key, absl::StrCat("field '", path, "'"));
 }
 
-// Whether the line begins an indented JSON document or an array of objects.
+// Whether the line begins an indented JSON document or array.
 // Lines of logs often begin with a bracket too, but not with these sequences.
 bool BeginsJsonDocument(absl::string_view line) {
   absl::string_view rest = absl::StripLeadingAsciiWhitespace(line);
@@ -90,7 +90,8 @@ bool BeginsJsonDocument(absl::string_view line) {
     return has;
   };
   const bool is_array = take("[");
-  if (!take("{")) return is_array && rest.empty();
+  if (!take("{"))
+    return is_array && (rest.empty() || IsJsonText(absl::StrCat(line, " 0]")));
   return rest.empty() ||
          (rest.front() == '"' && (is_array || !IsJsonText(line)));
 }

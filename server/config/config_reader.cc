@@ -14,9 +14,9 @@
 namespace trireme {
 namespace {
 
-// ${NAME} anywhere, or only $NAME or $(COMMAND).
+// ${NAME} or {{ NAME }} anywhere, or only $NAME or $(COMMAND).
 bool HasVariable(absl::string_view text) {
-  const size_t open = text.find("${");
+  const size_t open = std::min(text.find("${"), text.find("{{"));
   if (open != absl::string_view::npos)
     return absl::StrContains(text.substr(open), '}');
   if (text.size() < 2 || text.front() != '$') return false;
@@ -236,7 +236,7 @@ std::optional<std::string> ConfigSection::Scalar(const std::string& key) {
     errors_->AddMistake(
         Find(key).Mark(),
         absl::StrCat(PathOf(key),
-                     " contains ${...}, $NAME or $(...), which is not "
+                     " contains ${...}, $NAME, $(...) or {{...}}, which is not "
                      "expanded; write the value itself, or generate the file "
                      "with a tool such as envsubst"));
   }
@@ -252,6 +252,14 @@ std::optional<std::string> ConfigSection::LiteralScalar(
                       ? "has no value (in YAML, a bare ~ also means null)"
                       : "must be a single value");
     return std::nullopt;
+  }
+  // A quoted value has the tag "!".
+  if (value.Tag().size() > 1 && value.Tag().front() == '!') {
+    errors_->AddMistake(
+        value.Mark(),
+        absl::StrCat(PathOf(key),
+                     " has a YAML tag such as !env, which is ignored; write "
+                     "the value itself, in quotes if it begins with !"));
   }
   return value.Scalar();
 }

@@ -11,6 +11,8 @@ namespace trireme {
 namespace {
 
 constexpr absl::string_view kDelimiters = ",;\t|";
+// An empty field takes far more memory than its delimiter.
+constexpr size_t kCsvFieldsMax = 1'000'000;
 
 // The possible delimiters outside quotes, each with the character after it.
 std::vector<absl::string_view> FindDelimiters(absl::string_view header,
@@ -66,6 +68,13 @@ std::optional<char> RivalDelimiter(absl::string_view header, char chosen) {
   };
   if (count(other) == count(chosen) && std::ranges::any_of(found, is_other))
     return other;
+  // As in "City, State|count".
+  const auto is_likely = [&found](char one) {
+    return std::ranges::any_of(found, [one](absl::string_view at) {
+      return at[0] == one && !PrecedesSpace(at);
+    });
+  };
+  if (!is_likely(chosen) && is_likely('|')) return '|';
   return std::nullopt;
 }
 
@@ -141,9 +150,12 @@ bool CsvReader::ReadRow(CsvRow* row) {
       EndField(state, row);
       return true;
     }
-    if (row->text.size() == row_bytes_max_) {
+    const bool is_too_long = row->text.size() == row_bytes_max_;
+    if (is_too_long || row->fields.size() > kCsvFieldsMax) {
       source_.Fail(absl::InvalidArgumentError(absl::StrCat(
-          "has a row of more than ", row_bytes_max_, " bytes",
+          "has a row of more than ",
+          is_too_long ? row_bytes_max_ : kCsvFieldsMax,
+          is_too_long ? " bytes" : " fields",
           state == State::kQuoted ? "; check for a missing closing quote"
                                   : "")));
       rest_ = {};

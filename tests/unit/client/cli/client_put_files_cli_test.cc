@@ -62,13 +62,14 @@ TEST_F(PutFilesTest, MalformedJsonNamesItsLine) {
 }
 
 TEST_F(PutFilesTest, LinesOfAJsonDocumentAreWrittenWithAWarning) {
-  for (const char* text : {"{\n  \"a\": 1\n}", "[\n1]", "[{\"a\": 1}]",
-                           "\n{\"a\": 1,\n \"b\": 2}"}) {
+  for (const char* text :
+       {"{\n  \"a\": 1\n}", "[\n1]", "[{\"a\": 1}]", "\n{\"a\": 1,\n \"b\": 2}",
+        "[\"a\",\n\"b\"]", "[[1,2],\n[3,4]]"}) {
     EXPECT_FALSE(Written({"--key", "k"}, text).empty());
     EXPECT_THAT(err_, HasSubstr("use --json FILE")) << text;
   }
   for (const char* text :
-       {"{\"a\": 1}\n{", "[10:00] started", "{x} y", "[1]"}) {
+       {"{\"a\": 1}\n{", "[10:00] started", "{x} y", "[1]", "[10:00] a,"}) {
     EXPECT_FALSE(Written({"--key", "k"}, text).empty());
     EXPECT_EQ(err_, "") << text;
   }
@@ -113,6 +114,8 @@ TEST_F(PutFilesTest, TheDelimiterIsFound) {
       err_, HasSubstr("'net;qty;sku'; if that is wrong, use --delimiter ';'"));
   EXPECT_EQ(OfCsv("price", "price,net;qty\n1,5;2\n").size(), 1U);
   EXPECT_THAT(err_, HasSubstr("use --delimiter ';'"));
+  EXPECT_EQ(OfCsv("City", "City, State|count\nReno, NV|3\n").size(), 1U);
+  EXPECT_THAT(err_, HasSubstr("use --delimiter '|'"));
 }
 
 TEST_F(PutFilesTest, EmptyTrailingColumnsDoNotCount) {

@@ -60,11 +60,17 @@ TEST(ConfigTest, TextThatIsIgnoredOrNotExpandedIsAMistake) {
   EXPECT_THAT(mistakes_of("", "---\naccess_keys: /keys\n"),
               ElementsAre(HasSubstr("a.yaml:11: everything after the `---`")));
   EXPECT_THAT(mistakes_of("", "---\n[}"), ElementsAre(HasSubstr("is ignored")));
-  for (const char* value : {"${SECRET}", "$SECRET", "$(cat secret)"}) {
+  for (const char* value :
+       {"${SECRET}", "$SECRET", "$(cat secret)", "'{{ secret }}'"}) {
     EXPECT_THAT(
         mistakes_of("", absl::StrCat("iterator_secret: ", value)),
         ElementsAre(HasSubstr("a.yaml:10: iterator_secret contains ${")));
   }
+  EXPECT_THAT(mistakes_of("", "iterator_secret: !env SECRET"),
+              ElementsAre(HasSubstr("iterator_secret has a YAML tag")));
+  for (const char* value : {"'!env SECRET'", "!!str 1234"})
+    EXPECT_THAT(mistakes_of("", absl::StrCat("iterator_secret: ", value)),
+                ElementsAre());
   EXPECT_THAT(mistakes_of("# A comment\n---\n",
                           "master_keys_command: cat ${KEYS}\n---\n# Another\n"),
               ElementsAre());

@@ -106,5 +106,14 @@ TEST(CsvReaderTest, AnOversizedRowOrCompressedInputStopsTheReader) {
   EXPECT_THAT(CsvRows("\x1F\x8B\x08 a,b\n"), ElementsAre(HasSubstr("gzip")));
 }
 
+TEST(CsvReaderTest, TooManyFieldsStopTheReader) {
+  const std::string text(2'000'000, ',');
+  size_t read = 0;
+  CsvReader reader(CsvPieces(text, &read), ',', text.size());
+  CsvRow row;
+  EXPECT_FALSE(reader.Next(&row));
+  EXPECT_EQ(reader.status().message(), "has a row of more than 1000000 fields");
+}
+
 }  // namespace
 }  // namespace trireme
