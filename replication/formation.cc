@@ -15,6 +15,15 @@ absl::Status CheckBackups(const Identity& ours, const Identity& theirs) {
   if (ours.backup == theirs.backup || (theirs.formed && ours.backup.empty())) {
     return absl::OkStatus();
   }
+  // The other nodes may have newer records than any backup.
+  if (theirs.formed) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this node was restored from backup ", ours.backup, ", but node ",
+        theirs.node.value(),
+        " already belongs to a cluster with other data; to rejoin that "
+        "cluster, empty only this node's data directory, and start it without "
+        "--restore"));
+  }
   const auto name = [](const Identity& identity) {
     return identity.backup.empty() ? "no backup" : "backup " + identity.backup;
   };

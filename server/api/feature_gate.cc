@@ -1,6 +1,7 @@
 #include "server/api/feature_gate.h"
 
 #include <algorithm>
+#include <string>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -50,6 +51,22 @@ bool FeatureGate::AllUseMasterKey(absl::string_view id) const {
              known.report.keys.master_key_id == id;
     });
   });
+}
+
+absl::Status FeatureGate::CheckNoOtherMasterKey(absl::string_view id) const {
+  for (const KnownNode& node : replicas_->KnownNodes()) {
+    const std::string& other = node.report.keys.master_key_id;
+    if (node.age > kSilenceMax || other.empty() || other == id) continue;
+    return MakeError(
+        ErrorReason::kResourceInUse,
+        absl::StrCat("cannot rewrap the keys: node ", node.report.node.value(),
+                     " uses master key ", other, ", but node ",
+                     replicas_->self().value(), " uses ",
+                     id.empty() ? "none" : id,
+                     "; put the same key first in `master_keys` on all nodes, "
+                     "and send SIGHUP"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace trireme

@@ -29,6 +29,8 @@ class FeatureGate {
   // Whether every node has reported this key as its current master key. Nodes
   // of format level 2 report none.
   bool AllUseMasterKey(absl::string_view id) const;
+  // ResourceInUse names a running node that has another current master key.
+  absl::Status CheckNoOtherMasterKey(absl::string_view id) const;
   // Whether the cluster has recorded this format level for good.
   bool HasReached(uint32_t level) const {
     return catalog_->format_level() >= level;

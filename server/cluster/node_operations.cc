@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "storage/base/errors.h"
+#include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
 #include "trireme/internal/node_rows.pb.h"
 
@@ -105,31 +106,28 @@ absl::Status NodeOperations::CheckFree(absl::string_view peer_address,
 
 void NodeOperations::Replace(NodeId node, absl::string_view peer_address,
                              absl::Duration timeout, StatusDone done) {
-  absl::Status checked = CheckKnown(node);
-  // Said before, perhaps by a call whose answer got lost.
-  const std::map<NodeId, KeptNode> kept = Kept();
-  const auto known = kept.find(node);
-  if (known != kept.end() && known->second.peer_address == peer_address) {
-    return done(absl::OkStatus());
-  }
-  if (checked.ok()) checked = CheckFree(peer_address, node);
-  if (checked.ok()) checked = CheckGone(node);
-  if (!checked.ok()) return done(std::move(checked));
   Change(
       node,
-      [address = std::string(peer_address)](v1::NodeRow* row) {
+      [this, node, address = std::string(peer_address)](v1::NodeRow* row) {
+        // An earlier call has set it, and its response may have been lost.
+        if (row->peer_address() == address) return absl::OkStatus();
+        RETURN_IF_ERROR(CheckFree(address, node));
+        RETURN_IF_ERROR(CheckGone(node));
         row->set_peer_address(address);
         row->clear_drained();
+        return absl::OkStatus();
       },
       timeout, std::move(done));
 }
 
 void NodeOperations::SetDrained(NodeId node, bool is_drained,
                                 absl::Duration timeout, StatusDone done) {
-  absl::Status known = CheckKnown(node);
-  if (!known.ok()) return done(std::move(known));
   Change(
-      node, [is_drained](v1::NodeRow* row) { row->set_drained(is_drained); },
+      node,
+      [is_drained](v1::NodeRow* row) {
+        row->set_drained(is_drained);
+        return absl::OkStatus();
+      },
       timeout, std::move(done));
 }
 
@@ -164,12 +162,13 @@ void NodeOperations::RecordBackup(const std::string& run_name,
 }
 
 void NodeOperations::Change(NodeId node,
-                            std::function<void(v1::NodeRow*)> change,
+                            std::function<absl::Status(v1::NodeRow*)> change,
                             absl::Duration timeout, StatusDone done) {
   tables_->ChangeOwn(
       kNodeTable,
       [this, node, change = std::move(change)](
           const FoundTable& table) -> absl::StatusOr<std::vector<TableWrite>> {
+        RETURN_IF_ERROR(CheckKnown(node));
         TableWrite write;
         write.key = absl::StrCat(node.value());
         write.version = 0;
@@ -183,7 +182,7 @@ void NodeOperations::Change(NodeId node,
           }
         }
         row.set_cluster_id(cluster_id_);
-        change(&row);
+        RETURN_IF_ERROR(change(&row));
         write.action = WriteAction::kPut;
         write.item = row.SerializeAsString();
         return std::vector<TableWrite>{std::move(write)};

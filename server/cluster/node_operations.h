@@ -76,7 +76,8 @@ class NodeOperations {
   absl::Status CheckKnown(NodeId node) const;
   absl::Status CheckGone(NodeId node) const;
   absl::Status CheckFree(absl::string_view peer_address, NodeId node) const;
-  void Change(NodeId node, std::function<void(v1::NodeRow*)> change,
+  // Calls `change` after a read barrier.
+  void Change(NodeId node, std::function<absl::Status(v1::NodeRow*)> change,
               absl::Duration timeout, StatusDone done);
 
   // Set at construction.

@@ -76,13 +76,12 @@ void OnRewrapDataKeys(
     UnaryCallPtr<v1::RewrapDataKeysRequest, v1::RewrapDataKeysResponse> call,
     absl::Duration timeout) {
   DataKeyOperations& keys = call->broker().data_keys();
-  keys.Rewrap(timeout, [call = std::move(call), timeout,
-                        id = keys.current_master_key()](
+  keys.Rewrap(timeout, [call = std::move(call), timeout, &keys](
                            const absl::StatusOr<uint64_t>& data_keys) mutable {
     if (!data_keys.ok()) return call->Reply(data_keys.status());
     v1::RewrapDataKeysResponse response;
     response.set_rewrapped_count(*data_keys);
-    response.set_master_key_id(id);
+    response.set_master_key_id(keys.current_master_key());
     AccessOperations& access = call->broker().access();
     access.Rewrap(
         timeout, [call = std::move(call), response,

@@ -2,6 +2,7 @@
 
 #include <openssl/rand.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -213,7 +214,22 @@ void DataKeyOperations::Rewrap(absl::Duration timeout, Done<uint64_t> done) {
   auto work = std::make_shared<Rewrapping>();
   work->deadline = tables_->clock()->MonotonicNow() + timeout;
   work->done = std::move(done);
-  tables_->OpenOwn(kDataKeyTable, timeout,
+  BeginRewrap(work, std::min(2 * kSilenceMax, timeout / 2));
+}
+
+void DataKeyOperations::BeginRewrap(const std::shared_ptr<Rewrapping>& work,
+                                    absl::Duration patience) {
+  constexpr absl::Duration kPause = absl::Milliseconds(100);
+  absl::Status agreed = gate_->CheckNoOtherMasterKey(current_master_key());
+  if (!agreed.ok()) {
+    if (patience < kPause) return work->done(std::move(agreed));
+    timers_->After(kPause, [this, work, left = patience - kPause] {
+      BeginRewrap(work, left);
+    });
+    return;
+  }
+  tables_->OpenOwn(kDataKeyTable,
+                   work->deadline - tables_->clock()->MonotonicNow(),
                    [this, work](const absl::StatusOr<FoundTable>& table) {
                      if (!table.ok()) return work->done(table.status());
                      work->table = table->number;

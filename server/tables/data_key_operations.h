@@ -19,6 +19,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/api/feature_gate.h"
+#include "server/api/timers.h"
 #include "server/encryption/data_keys.h"
 #include "server/tables/table_operations.h"
 #include "storage/catalog/catalog.h"
@@ -31,8 +32,13 @@ class DataKeyOperations {
 
   // All pointers must outlive it.
   DataKeyOperations(const DataKeys* keys, const Catalog* catalog,
-                    TableOperations* tables, const FeatureGate* gate)
-      : keys_(keys), catalog_(catalog), tables_(tables), gate_(gate) {}
+                    TableOperations* tables, const FeatureGate* gate,
+                    Timers* timers)
+      : keys_(keys),
+        catalog_(catalog),
+        tables_(tables),
+        gate_(gate),
+        timers_(timers) {}
 
   // The key for a put now. A key that is due is replaced in the background.
   // Null: the put must wait for Renew.
@@ -53,7 +59,8 @@ class DataKeyOperations {
   std::string current_master_key() const {
     return keys_->master_keys().current_id();
   }
-  // Wraps all with the current master key; answers how many were not.
+  // Wraps all with the current master key; answers how many were not. Errors:
+  // kResourceInUse while another node would keep wrapping with another key.
   void Rewrap(absl::Duration timeout, Done<uint64_t> done);
 
  private:
@@ -64,6 +71,10 @@ class DataKeyOperations {
   absl::StatusOr<std::vector<TableWrite>> PlanKey(const FoundTable& table,
                                                   StreamId stream) const;
   std::vector<TableWrite> Outlived(const FoundTable& table) const;
+  // The reports of the nodes may predate their reload of the keys, so it waits
+  // for newer ones up to `patience`.
+  void BeginRewrap(const std::shared_ptr<Rewrapping>& work,
+                   absl::Duration patience);
   void RewrapSome(const std::shared_ptr<Rewrapping>& work);
 
   // Set at construction.
@@ -71,6 +82,7 @@ class DataKeyOperations {
   const Catalog* const catalog_;
   TableOperations* const tables_;
   const FeatureGate* const gate_;
+  Timers* const timers_;
 
   absl::Mutex mu_;
   // The callers of each attempt of Renew that is in flight.

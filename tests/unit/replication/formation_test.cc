@@ -55,6 +55,22 @@ TEST_F(FormationTest, TwoRoundsWithTheSameDisksFoundTheCluster) {
   EXPECT_EQ(At(2)->Describe().founders, At(1)->Describe().founders);
 }
 
+TEST_F(FormationTest, ARestoredNodeDoesNotAdviseEmptyingAClusterThatExists) {
+  EXPECT_FALSE(Round(1));
+  EXPECT_TRUE(Round(1));
+  Identity restored = At(2)->Describe();
+  restored.backup = "run";
+  Formation formation(restored, {NodeId(1), NodeId(2), NodeId(3)});
+  const absl::StatusOr<bool> formed =
+      formation.Round([this](NodeId peer) -> absl::StatusOr<Identity> {
+        if (peer != NodeId(1)) return absl::UnavailableError("down");
+        return At(1)->Describe();
+      });
+  EXPECT_NE(formed.status().message().find("empty only this node's data"),
+            absl::string_view::npos)
+      << formed.status();
+}
+
 TEST_F(FormationTest, ANodeThatIsNoMemberIsToldWhoTheyAre) {
   EXPECT_FALSE(Round(1));
   EXPECT_TRUE(Round(1));

@@ -1,6 +1,7 @@
 #include "server/cluster/node_operations.h"
 
 #include "gmock/gmock.h"
+#include "tests/unit/server/broker/broker_fixture.h"
 #include "trireme/internal/node_rows.pb.h"
 
 namespace trireme {
@@ -34,6 +35,23 @@ TEST(KeptNodesTest, OnlyWhatThisClusterHasSaidCounts) {
   EXPECT_EQ(nodes.at(NodeId(1)).peer_address, "");
   EXPECT_FALSE(nodes.at(NodeId(2)).is_drained);
   EXPECT_EQ(nodes.at(NodeId(2)).peer_address, "b:1");
+}
+
+TEST(ReplaceNodeTest, ARepeatedCallSucceedsOnlyAfterAReadBarrier) {
+  TestNode node;
+  const auto replace = [&node] {
+    absl::Status status = absl::InternalError("not answered");
+    node.broker.nodes().Replace(NodeId(3), "d:1", TestNode::kTimeout,
+                                [&](absl::Status got) { status = got; });
+    node.Settle();
+    return status;
+  };
+  node.replicas.known[2].age = absl::Minutes(1);
+  ASSERT_OK(replace());
+  node.replicas.known[2].age = absl::ZeroDuration();
+  EXPECT_OK(replace());
+  node.replicas.barrier_status = MakeError(ErrorReason::kNoLeader, "none");
+  EXPECT_EQ(ReasonOf(replace()), ErrorReason::kNoLeader);
 }
 
 }  // namespace

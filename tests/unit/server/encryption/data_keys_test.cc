@@ -343,6 +343,26 @@ TEST_F(EncryptedStreamTest, ALostMasterKeyIsToldByNameAndRefusesPuts) {
   EXPECT_THAT(ReadAll(), testing::ElementsAre("kept"));
 }
 
+TEST_F(EncryptedStreamTest, ARewrapWaitsUntilNoNodeUsesAnotherMasterKey) {
+  node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('a')));
+  ASSERT_OK(SetEncryption(true));
+  KeyReport& other = node_.replicas.known[2].report.keys;
+  other.master_key_id = node_.broker.data_keys().current_master_key();
+  node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('b') + KeyLine('a')));
+
+  TestNode::Answer<uint64_t> rejected;
+  node_.broker.data_keys().Rewrap(TestNode::kTimeout, rejected.Callback());
+  for (int i = 0; i < 60; ++i) node_.Advance(absl::Milliseconds(100));
+  EXPECT_THAT(node_.Take(rejected).status().message(),
+              HasSubstr("node 3 uses master key " + other.master_key_id));
+
+  TestNode::Answer<uint64_t> rewrapped;
+  node_.broker.data_keys().Rewrap(TestNode::kTimeout, rewrapped.Callback());
+  other.master_key_id = node_.broker.data_keys().current_master_key();
+  node_.Advance(absl::Seconds(1));
+  EXPECT_EQ(*node_.Take(rewrapped), 1u);
+}
+
 TEST_F(EncryptedStreamTest, AMissingMasterKeyIsRetriedWhileTheNodeCatchesUp) {
   node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('a')));
   ASSERT_OK(SetEncryption(true));
