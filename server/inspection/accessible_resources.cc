@@ -1,6 +1,5 @@
 #include "server/inspection/accessible_resources.h"
 
-#include <algorithm>
 #include <cmath>
 #include <limits>
 #include <map>
@@ -136,12 +135,8 @@ void AccessibleResources::AddStream(const Stream& stream) {
     row.set_records_per_second(*rate);
   if (const auto rate = Newest({stream.id, Kind::kBytesWritten, ""}))
     row.set_bytes_per_second(*rate);
-  // The kinds of lag come after the two rates.
-  for (auto at = newest_->values.lower_bound({stream.id, Kind::kBehind, ""});
-       at != newest_->values.end() && at->first.stream == stream.id; ++at) {
-    row.set_millis_behind(
-        std::max(row.millis_behind(), static_cast<int64_t>(at->second)));
-  }
+  if (const auto lag = Newest({stream.id, Kind::kHighestBehind, ""}))
+    row.set_millis_behind(static_cast<int64_t>(*lag));
 }
 
 void AccessibleResources::AddReaders(const Stream& stream) {

@@ -37,11 +37,6 @@ std::string CheckpointText(const Shard& shard, const LeasePosition& position) {
       .ToString();
 }
 
-LeasePosition PositionBefore(Counter next) {
-  if (next == 0) return {};
-  return {.kind = LeasePositionKind::kSequenceNumber, .counter = next - 1};
-}
-
 uint32_t CountLeaseOwners(const ReaderLeases& leases) {
   std::set<std::string> owners;
   for (const auto& [shard, lease] : leases.leases) owners.insert(lease.owner);
@@ -146,7 +141,7 @@ ReaderLeases LagMeter::ChannelLeases(const Channel& channel,
   for (const Shard& shard : leases.stream->shards) {
     const auto row = positions.find(shard.index);
     leases.leases[shard.index].checkpoint =
-        PositionBefore(row == positions.end() ? 0 : row->second.next());
+        CheckpointBefore(row == positions.end() ? 0 : row->second.next());
   }
   return leases;
 }
@@ -194,7 +189,7 @@ void LagMeter::PinLatest(const DownGroups& down, ReaderLeases* leases) {
       earlier.try_emplace(index,
                           parts_.reader->StateOf(*leases->stream, *shard).next);
     if (earlier.contains(index))
-      lease.pinned = PositionBefore(ends[index] = earlier[index]);
+      lease.pinned = CheckpointBefore(ends[index] = earlier[index]);
   }
 }
 

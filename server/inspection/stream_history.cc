@@ -59,6 +59,21 @@ void Add(const WrittenStreams::Rate& rate, WrittenStreams::Rate* sum) {
   sum->records += rate.records;
 }
 
+// So far, `values` has only lags.
+void AddHighestLags(const std::vector<ReaderLag>& lags,
+                    std::map<History::Series, double>* values) {
+  std::map<StreamId, double> highest;
+  for (const auto& [series, lag] : *values)
+    highest[series.stream] = std::max(highest[series.stream], lag);
+  // It is not known to be 0 while the lag of one reader is unknown.
+  for (const ReaderLag& lag : lags) {
+    if (lag.unmeasured_shards > 0 && highest[lag.reader.stream] == 0)
+      highest.erase(lag.reader.stream);
+  }
+  for (const auto& [stream, lag] : highest)
+    (*values)[{stream, Measured::kHighestBehind, ""}] = lag;
+}
+
 }  // namespace
 
 void StreamHistory::Measure(const ClusterStatus& cluster,
@@ -79,12 +94,7 @@ void StreamHistory::Measure(const ClusterStatus& cluster,
       behind = std::max(behind, static_cast<double>(reader.millis_behind));
     }
   }
-  // A stream's lag is not known to be 0 while that of one reader is unknown.
-  for (const ReaderLag& lag : lags) {
-    const auto any = values.find({lag.reader.stream, Measured::kBehind, ""});
-    if (lag.unmeasured_shards > 0 && any != values.end() && any->second == 0)
-      values.erase(any);
-  }
+  AddHighestLags(lags, &values);
   written_.Measure(now);
   written[CellOf(cluster)] = written_.rates();
   WrittenStreams::Rates streams;
@@ -167,22 +177,6 @@ History::Values StreamHistory::ShardValuesOf(
   return shard_history_.ValuesOf(series);
 }
 
-History::Values StreamHistory::HighestLag(StreamId stream) const {
-  History::Values highest;  // Newest first.
-  const absl::MutexLock lock(&mu_);
-  history_.ForEach(stream, [&](const History::Series& series,
-                               const History::Values& values) {
-    if (series.kind == Measured::kBytesWritten ||
-        series.kind == Measured::kRecordsWritten)
-      return;
-    highest.resize(std::max(highest.size(), values.size()), std::nanf(""));
-    for (size_t age = 0; age < values.size(); ++age)
-      highest[age] = std::fmax(highest[age], values[values.size() - 1 - age]);
-  });
-  std::reverse(highest.begin(), highest.end());
-  return highest;
-}
-
 std::shared_ptr<const StreamHistory::Measurement> StreamHistory::newest()
     const {
   const absl::MutexLock lock(&mu_);
@@ -200,6 +194,7 @@ std::string StreamHistory::Describe(const Stream& stream) const {
   absl::MutexLock lock(&mu_);
   history_.ForEach(stream.id, [&](const History::Series& series,
                                   const History::Values& values) {
+    if (series.kind == Measured::kHighestBehind) return;
     nlohmann::json& place = history[NameOf(series.kind)];
     (series.reader.empty() ? place : place[series.reader]) = JsonOf(values);
   });
@@ -211,12 +206,12 @@ std::string StreamHistory::DescribeAll(const Catalog& catalog) const {
   absl::MutexLock lock(&mu_);
   for (const auto& [series, value] : newest_->values) {
     const StreamPtr stream = catalog.Find(series.stream);
-    if (stream == nullptr) continue;
-    // Of its readers the one that is behind most.
-    const char* const name =
-        NameOf(series.reader.empty() ? series.kind : Measured::kBehind);
-    nlohmann::json& newest = streams[stream->name][name];
-    if (newest.is_null() || newest < value) newest = Rounded(value);
+    if (stream == nullptr || !series.reader.empty() ||
+        series.kind == Measured::kBehind)
+      continue;
+    const bool is_lag = series.kind == Measured::kHighestBehind;
+    streams[stream->name][NameOf(is_lag ? Measured::kBehind : series.kind)] =
+        Rounded(value);
   }
   nlohmann::json cells = nlohmann::json::object();
   for (const auto& [cell, rate] : cells_) {

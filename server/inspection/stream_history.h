@@ -46,7 +46,9 @@ class StreamHistory {
   History::Values ValuesOf(const History::Series& series) const;
   History::Values ShardValuesOf(const History::Series& series) const;
   // For each period, the highest lag of any reader of the stream.
-  History::Values HighestLag(StreamId stream) const;
+  History::Values HighestLag(StreamId stream) const {
+    return ValuesOf({stream, History::Kind::kHighestBehind, ""});
+  }
   std::shared_ptr<const Measurement> newest() const;  // Never null.
 
   // JSON: all there is of a stream.

@@ -33,6 +33,7 @@ class History {
     kKclBehind,       // A KCL application.
     kQueueBehind,
     kChannelBehind,
+    kHighestBehind,  // The highest of a stream's other lags.
   };
   struct Series {
     StreamId stream;

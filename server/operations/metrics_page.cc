@@ -249,7 +249,9 @@ void AddQueueBacklogs(Broker& broker, MetricText* text) {
   std::map<std::string, v1::MeasuredBacklog> by_name;
   for (auto& [id, backlog] : broker.kept_queues().Backlogs()) {
     const std::string queue = broker.queues().NameOf(id);
-    if (!queue.empty()) by_name[queue] = std::move(backlog);
+    const bool is_unknown = backlog.is_lower_bound() &&
+                            backlog.waiting() + backlog.in_flight() == 0;
+    if (!queue.empty() && !is_unknown) by_name[queue] = std::move(backlog);
   }
   text->Begin("trireme_queue_backlog_records", Kind::kGauge,
               "Records that are waiting for delivery or redelivery, by "
@@ -292,7 +294,17 @@ void AddQueues(Broker& broker, MetricText* text) {
 }
 
 // Of the shards that this node delivers.
-void AddChannels(Broker& broker, MetricText* text) {
+void AddChannels(Broker& broker, const ClusterStatus& status,
+                 MetricText* text) {
+  // A stale node cannot know that no record is waiting.
+  const bool is_stale = absl::c_any_of(status.nodes, [&](const auto& node) {
+    return node.report.node == status.answered_by &&
+           std::ranges::any_of(node.report.groups, &GroupReport::is_stale);
+  });
+  const auto add_age = [&](const std::string& name, absl::Duration age) {
+    if (!is_stale || age > absl::ZeroDuration())
+      text->Add({{"channel", name}}, absl::ToDoubleSeconds(age));
+  };
   std::map<std::string, DeliveryCounts> channels;
   for (const auto& [id, counts] : broker.kept_channels().CountsById()) {
     std::string name = broker.channels().NameOf(id);
@@ -300,14 +312,14 @@ void AddChannels(Broker& broker, MetricText* text) {
   }
   text->Begin("trireme_channel_waiting_seconds", Kind::kGauge,
               "Age of the oldest undelivered record in the shards that this "
-              "node delivers, in seconds, by `channel`.");
-  for (const auto& [name, counts] : channels)
-    text->Add({{"channel", name}}, absl::ToDoubleSeconds(counts.waiting));
+              "node delivers, in seconds, by `channel`; absent while it is "
+              "unknown.");
+  for (const auto& [name, counts] : channels) add_age(name, counts.waiting);
   text->Begin("trireme_channel_behind_seconds", Kind::kGauge,
               "Time by which the oldest undelivered record exceeds the "
-              "channel's freshness setting, in seconds, by `channel`.");
-  for (const auto& [name, counts] : channels)
-    text->Add({{"channel", name}}, absl::ToDoubleSeconds(counts.behind));
+              "channel's freshness setting, in seconds, by `channel`; absent "
+              "while it is unknown.");
+  for (const auto& [name, counts] : channels) add_age(name, counts.behind);
   text->Begin("trireme_channel_failing", Kind::kGauge,
               "1 while an error keeps this node from delivering a `channel`, "
               "and 0 otherwise.");
@@ -489,7 +501,7 @@ std::string RenderMetrics(const MetricSources& sources, absl::Time now) {
                     &text);
   AddLagMetrics(status, measured->lags, sources.broker->catalog(), &text);
   AddQueues(*sources.broker, &text);
-  AddChannels(*sources.broker, &text);
+  AddChannels(*sources.broker, status, &text);
   if (sources.clients != nullptr) sources.clients->WriteTo(&text);
   AddProcessMetrics(&text);
   return text.Take();

@@ -67,7 +67,6 @@ class ShardBacklog {
 
   uint64_t records() const { return records_; }
   size_t span_count() const { return spans_.size(); }
-  Counter counted_to() const { return counted_to_; }
   std::optional<int64_t> oldest_arrival_ms() const;
 
  private:

@@ -1,6 +1,7 @@
 """The pages of consumer groups, KCL applications, queues and channels."""
 
 import re
+import signal
 import unittest
 
 from browser import MARKUP, ConsoleTest, expect
@@ -51,6 +52,23 @@ class ReadersTest(ConsoleTest):
         tab.dialog("Delete group", confirm="billing")
         expect(tab.rows("Groups and consumers")).to_contain_text(["archiver"])
         expect(tab.row("Groups and consumers", "billing")).to_have_count(0)
+
+    def test_a_group_with_400_shards_shows_that_its_worker_has_gone(self):
+        self.root.text("stream create", "wide", "--shards", 400, "--wait")
+        options = ("--group", "wide", "--ack", "read", "--", "cat")
+        with self.root.background("consume", "wide", *options) as worker:
+            self.put("wide", ["first"])
+            worker.stdout.readline()
+            tab = self.open("/groups")
+            tab.row("Groups and consumers", "wide").get_by_role("link").first.click()
+            expect(tab.stat("Workers")).to_have_text("1")
+            expect(tab.stat("Shards without a worker")).to_have_text("0")
+            worker.send_signal(signal.SIGINT)
+            worker.wait()
+        self.put("wide", ["second"])
+        expect(tab.stat("Workers")).to_have_text("0")
+        expect(tab.stat("Shards without a worker")).to_have_text("400")
+        expect(tab.stat("Highest lag")).to_have_text(LAGS)
 
     def test_dead_letters_are_shown_restored_and_deleted(self):
         stream = self.new_stream("jobs")

@@ -101,9 +101,17 @@ TEST_F(StreamHistoryTest, AReaderWithAnUnknownLagHidesTheStreamsZero) {
   const ReaderLag unknown{
       .reader = {stream_->id, History::Kind::kGroupBehind, "g"},
       .unmeasured_shards = 1};
-  history_.Measure(node_.broker.DescribeCluster(), {unknown},
+  ReaderLag known{.reader = {stream_->id, History::Kind::kQueueBehind, "q"},
+                  .millis_behind = 0};
+  history_.Measure(node_.broker.DescribeCluster(), {unknown, known},
                    node_.clock.MonotonicNow() + History::kPeriod);
   EXPECT_EQ(DescribeAll(), json::object());
+  known.millis_behind = 7;
+  history_.Measure(node_.broker.DescribeCluster(), {unknown, known},
+                   node_.clock.MonotonicNow() + 2 * History::kPeriod);
+  EXPECT_EQ(DescribeAll()["s"]["millis_behind"], 7.0);
+  EXPECT_THAT(history_.HighestLag(stream_->id),
+              testing::ElementsAre(0, testing::IsNan(), 7));
 }
 
 TEST_F(StreamHistoryTest, ANodeTellsOfThoseThatReadFromItOfLate) {
