@@ -25,6 +25,18 @@ absl::Status TooManyReads() {
       "too many reads are waiting for this node's disk; retry later");
 }
 
+absl::Status NumberOfOtherRestore(const ShardPosition& position,
+                                  const GetShardIteratorRequest& request) {
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat("cannot read ", ShardIdToString(position.shard->index),
+                   " of stream '", position.stream->name,
+                   "' from sequence number ", request.position.sequence_number,
+                   ": the stream was restored from a backup, and its new "
+                   "records have lower numbers; reset the reader's checkpoint "
+                   "to a time or to TRIM_HORIZON"));
+}
+
 }  // namespace
 
 struct ReadOperations::PositionCall {
@@ -127,12 +139,19 @@ void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
   }
   // A position that does not depend on what is there needs no barrier, so
   // that subscriptions are made and renewed while a group has no leader.
+  const ShardState state = reader_->StateOf(*position.stream, **shard);
   const bool depends = type == ShardIteratorType::kLatest ||
                        type == ShardIteratorType::kAtTimestamp;
-  if (!depends && reader_->StateOf(*position.stream, **shard).exists) {
-    return call->done(std::move(position));
+  absl::Duration left = call->deadline - clock_->MonotonicNow();
+  if (!depends && state.exists) {
+    if (!MayBeFromOtherRestore(**shard, state, position.next))
+      return call->done(std::move(position));
+    // More likely this replica lags, and the reader should use another node.
+    const absl::Duration staleness = reader_->StalenessOf((*shard)->group);
+    if (staleness > kStalenessMax && staleness != absl::InfiniteDuration())
+      return call->done(NotHereYet(*position.stream, **shard));
+    left = std::min(left, kStalenessMax);
   }
-  const absl::Duration left = call->deadline - clock_->MonotonicNow();
   const ShardIndex index = (*shard)->index;
   // Any extent may have the first record at a time; what is newest is in one.
   const Counter from = type == ShardIteratorType::kAtTimestamp
@@ -212,8 +231,10 @@ void ReadOperations::Locate(std::shared_ptr<PositionCall> call) {
       position.next = *next;
       break;
     }
-    default:
-      break;  // By number, or the horizon: known already.
+    default:  // By number, or the horizon: known already.
+      if (reader_->IsFromOtherRestore(*position.stream, *position.shard,
+                                      position.next))
+        return call->done(NumberOfOtherRestore(position, call->request));
   }
   call->done(std::move(position));
 }
@@ -335,6 +356,8 @@ void ReadOperations::Read(std::shared_ptr<ReadCall> call) {
     ++call->iterator.next;
     return ScheduleRead(std::move(call));
   }
+  if (read_from_ == ReadFrom::kNearest && reader_->IsStale(*call->shard, *read))
+    read->MarkStale();
   call->done(ResponseOf(*call, *std::move(read), *std::move(ticket)));
 }
 

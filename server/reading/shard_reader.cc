@@ -11,6 +11,7 @@
 #include "server/api/resource_names.h"
 #include "server/api/shard_lineage.h"
 #include "server/reading/shard_extents.h"
+#include "storage/backup/restore_point.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/shard_id.h"
@@ -68,6 +69,12 @@ absl::Status NotHereYet(const Stream& stream, const Shard& shard) {
                                 " of stream '", stream.name,
                                 "': this node has not replicated all of its "
                                 "records yet; retry, or use another node"));
+}
+
+bool MayBeFromOtherRestore(const Shard& shard, const ShardState& state,
+                           Counter position) {
+  return position > std::max(state.next, shard.end.value_or(0) + 1) &&
+         position < kCounterMax && CounterIndex(position) >= kRestoreIndexGap;
 }
 
 std::string ContinuationOf(const Shard& shard, Counter next,
@@ -295,6 +302,25 @@ ShardState ShardReader::StateOf(const Stream& stream,
 ShardState ShardReader::StateOf(const Stream& stream,
                                 const Extent& extent) const {
   return logs_->StateOf({extent.group, {stream.id, extent.log}});
+}
+
+bool ShardReader::IsFromOtherRestore(const Stream& stream, const Shard& shard,
+                                     Counter position) const {
+  if (!MayBeFromOtherRestore(shard, StateOf(stream, shard), position))
+    return false;
+  if (shard.end.has_value())
+    return CounterIndex(*shard.end) >= kRestoreIndexGap;
+  // A restore leaves a gap for the numbers that were issued after the backup.
+  // The gap ends with the previous extent, or at the group's log index.
+  Counter reached = shard.earlier.empty() ? 0 : shard.earlier.back().end;
+  for (const KnownNode& node : logs_->replicas()->KnownNodes()) {
+    for (const GroupReport& group : node.report.groups) {
+      if (group.group != shard.group) continue;
+      reached = std::max(reached, shard.NewestExtent().InShard(
+                                      MakeCounter(group.commit_index + 1, 0)));
+    }
+  }
+  return CounterIndex(reached) >= kRestoreIndexGap && position > reached;
 }
 
 bool ShardReader::IsElsewhere(const Shard& shard, Counter from) const {

@@ -5,6 +5,7 @@
 #ifndef TRIREME_SERVER_READING_SHARD_READER_H_
 #define TRIREME_SERVER_READING_SHARD_READER_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -54,10 +55,21 @@ struct ShardRead {
   int64_t millis_behind_latest = 0;
   // The read has passed over records that have expired or were trimmed.
   bool skipped_expired = false;
+
+  // The replica cannot know the lag, so it must not report that there is none.
+  void MarkStale() {
+    millis_behind_latest = std::max(millis_behind_latest,
+                                    absl::ToInt64Milliseconds(kStalenessMax));
+  }
 };
 
 // The retryable error for a caller that cannot wait for a lagging replica.
 absl::Status NotHereYet(const Stream& stream, const Shard& shard);
+
+// Whether `position` is beyond the shard's `state` on this replica, and so high
+// that only a restored shard can have issued it.
+bool MayBeFromOtherRestore(const Shard& shard, const ShardState& state,
+                           Counter position);
 
 // A read AFTER this sequence number continues at `next`, where `run` has ended.
 // Without records the counter stays and the time moves, so that progress is
@@ -102,6 +114,10 @@ class ShardReader {
   ShardState StateOf(const Stream& stream, const Shard& shard) const;
   // Of one extent, as its log counts.
   ShardState StateOf(const Stream& stream, const Extent& extent) const;
+  // Whether a reader at `position` would skip the new records of a restored
+  // shard. Call it after a read barrier.
+  bool IsFromOtherRestore(const Stream& stream, const Shard& shard,
+                          Counter position) const;
   // See Replicas::StalenessOf.
   absl::Duration StalenessOf(GroupId group) const {
     return logs_->replicas()->StalenessOf(group);

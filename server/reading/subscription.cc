@@ -322,10 +322,7 @@ void Subscription::Deliver(absl::StatusOr<ShardRead> read) {
     ++position_->next;
     return StepAgain();
   }
-  if (MayLackRecords(*read)) {
-    read->millis_behind_latest = std::max(
-        read->millis_behind_latest, absl::ToInt64Milliseconds(kStalenessMax));
-  }
+  if (MayLackRecords(*read)) read->MarkStale();
   millis_behind_ = read->millis_behind_latest;
   // It reads the same again once there is room.
   if (!TakeRoom(&read->run)) return StepAgain();

@@ -195,6 +195,18 @@ class RepeatedRestoreTest(BackupTestCase):
             (stream, again),
         )
 
+        # An earlier run continues at lower numbers than this one.
+        for restore in cluster, stream:
+            cluster(again)
+            (checkpoint,) = self.put_to("orders", "0", "lost")
+            restore(old)
+            for node in self.cluster.nodes:
+                with self.assertRaisesRegex(CallError, "InvalidArg.*was restored"):
+                    self.read_after(checkpoint, node)
+        self.root.text("stream update-shard-count", "orders", "--shards", 2, "--wait")
+        with self.assertRaisesRegex(CallError, "InvalidArg.*was restored"):
+            self.read_after(checkpoint, self.cluster.nodes[0])
+
 
 class MasterKeyTest(BackupTestCase):
     def load(self, *keys):

@@ -1,7 +1,7 @@
-#include "server/broker/stream_operations.h"
 #include "server/reading/read_operations.h"
 
 #include "gmock/gmock.h"
+#include "server/broker/stream_operations.h"
 #include "server/limits/limits.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
@@ -172,6 +172,21 @@ TEST(GetRecordsTest, WithoutALeaderOnlyReadNearestServes) {
       EXPECT_EQ(ReasonOf(read.status()), ErrorReason::kNoLeader);
     }
   }
+}
+
+TEST(GetRecordsTest, AStaleReplicaNeverSaysThatTheReaderHasCaughtUp) {
+  BrokerOptions options = TestNode::Options();
+  options.read_from = ReadFrom::kNearest;
+  TestNode node(0, 1 << 20, options);
+  node.CreateActive("s", 1);
+  ASSERT_OK(node.Put("s", "k", "d"));
+  const auto iterator = node.Iterator("s", "0", kTrimHorizon);
+  ASSERT_OK(iterator);
+  EXPECT_EQ(node.Get(*iterator)->millis_behind_latest, 0);
+  node.replicas.staleness = absl::Seconds(4);
+  const auto read = node.Get(*iterator);
+  EXPECT_THAT(DataOf(read->records), ElementsAre("d"));
+  EXPECT_EQ(read->millis_behind_latest, 3000);
 }
 
 TEST(GetShardIteratorTest, NumbersArePositionsOfTheirOwnShard) {
