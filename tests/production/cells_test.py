@@ -101,6 +101,10 @@ class CellsTest(CellTestCase):
         client.text("cluster remove-cell", cell, "--move-data", timeout="2m")
         self.root.text("cluster drain", stale.number, "--undo")
         self.retire(nodes)
+        stale.stop()
+        stale.start()
+        self.cluster.wait_until_healthy()
+        self.assertEqual(self.probes(stale), [200, 200])
 
 
 class QueueInCellTest(CellTestCase):

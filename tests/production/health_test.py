@@ -3,6 +3,7 @@
 import os
 import pathlib
 import random
+import signal
 import struct
 import unittest
 from unittest import mock
@@ -95,32 +96,80 @@ class DiskTest(ProductionTest):
             self.assertEqual(read(subscription), (["old", "new"], False))
 
 
-class CorruptionTest(ProductionTest):
-    def test_two_corrupt_stores_serve_all_records_and_are_repaired_in_turn(self):
-        first, second, intact = self.cluster.nodes
+class CutOffTest(ProductionTest):
+    def test_a_node_that_is_cut_off_reports_no_lag_of_zero(self):
+        good, _, stale = self.cluster.nodes
+        self.cluster.settings["read"] = "nearest"
+        stale.stop()
+        stale.start()
+        self.cluster.wait_until_healthy()
+        self.root, client = self.root.through(good), self.root.through(stale)
+        stream = self.new_stream("orders")
+        stopped_group(self.root, stream, "billing")
+        bucket = ("--bucket", self.new_bucket("lake"))
+        self.root.text("channel create", "lake", "--stream", stream, *bucket)
+        iterator = client.aws(
+            "kinesis:GetShardIterator",
+            StreamName=stream,
+            ShardId=shard_id(0),
+            ShardIteratorType="TRIM_HORIZON",
+        )
+
+        def lags():
+            prefixes = ("trireme_lag_seconds", "trireme_channel_behind_seconds")
+            page = client.metrics()
+            return [page[name] for name in page if name.startswith(prefixes)]
+
+        def polled_lag():
+            return client.aws("kinesis:GetRecords", **iterator)["MillisBehindLatest"]
+
+        def is_serving():
+            return client.rpc("Health/Check") == {"status": "SERVING"}
+
+        wait_for("the lags", lambda: lags() == [0, 0, 0])
+        self.assertEqual(polled_lag(), 0)
+        self.root.text("cluster drain", stale.number)
+        stale.proxy.send_signal(signal.SIGSTOP)
+        self.addCleanup(stale.proxy.send_signal, signal.SIGCONT)
+        self.put_to(stream, "0", "new")
+        wait_for("the gRPC probe to fail", lambda: not is_serving())
+        wait_for("the lags to be unknown", lambda: not lags())
+        self.assertGreater(polled_lag(), 0)
+        self.assertEqual(self.probes(stale), [503, 503])
+
+        stale.proxy.send_signal(signal.SIGCONT)
+        wait_for("the gRPC probe to pass", is_serving)
+        wait_for("the reader to catch up", lambda: polled_lag() == 0)
+
+
+class CorruptionTestCase(ProductionTest):
+    def corrupt(self, nodes):
+        """Flips a bit in another record on each node, and starts only the first two."""
         stream = self.new_stream("orders")
         lines = [random.randbytes(2000).hex() for _ in range(1000)]
         self.put(stream, lines)
-        for node in first, second:
+        for node in nodes:
             self.assertCountEqual(self.stored(stream, self.root.through(node)), lines)
         self.cluster.stop()
-        for node in first, second:
+        for node in nodes:
             path = max(node.data.rglob("*.sst"), key=lambda one: one.stat().st_size)
             content = bytearray(path.read_bytes())
-            content[len(content) * (2 * node.number - 1) // 4] ^= 1
+            content[len(content) * (2 * node.number - 1) // (2 * len(nodes))] ^= 1
             path.write_bytes(content)
+        for node in nodes[:2]:
             node.start()
-
-        for client in map(self.root.through, (first, second)):
-            wait_for(
-                "the node", lambda c=client: not c.attempt("stream list").returncode
-            )
-            self.assertCountEqual(self.stored(stream, client), lines)
+        for node in nodes[:2]:
+            self.expect_records(node, stream, lines)
         corrupt = {("store_corrupt", 1), ("store_corrupt", 2)}
         wait_for("the problems", lambda: kinds(self.root) >= corrupt)
+        return stream, lines
 
-        intact.start()
-        waiting = [first, second]
+    def expect_records(self, node, stream, lines):
+        client = self.root.through(node)
+        wait_for("the node", lambda: not client.attempt("stream list").returncode)
+        self.assertCountEqual(self.stored(stream, client), lines)
+
+    def expect_repairs(self, waiting, stream, lines):
         while waiting:
             (node,) = wait_for(
                 "a repair", lambda: [n for n in waiting if n.process.poll() is not None]
@@ -133,6 +182,25 @@ class CorruptionTest(ProductionTest):
             node.start()
         self.cluster.wait_until_healthy()
         self.root.text("cluster verify")
+
+
+class TwoCorruptStoresTest(CorruptionTestCase):
+    def test_they_serve_all_records_and_are_repaired_in_turn(self):
+        first, second, intact = self.cluster.nodes
+        stream, lines = self.corrupt([first, second])
+        intact.start()
+        self.expect_repairs([first, second], stream, lines)
+
+
+class ThreeCorruptStoresTest(CorruptionTestCase):
+    def test_a_repair_copies_around_the_corruption_of_both_peers(self):
+        first, second, third = self.cluster.nodes
+        stream, lines = self.corrupt(self.cluster.nodes)
+        # It does not know of its corruption yet, so it lets the first node repair.
+        third.start()
+        wait_for("a repair", lambda: first.process.poll() is not None)
+        self.expect_records(third, stream, lines)
+        self.expect_repairs([first, second, third], stream, lines)
 
 
 class ReadersTest(ProductionTest):
