@@ -91,7 +91,8 @@ const Hint kHints[] = {
      "run `trireme stream list`, `trireme shard list STREAM` or `trireme "
      "consumer list STREAM` to see what exists"},
 
-    {kInUseReason, "PutRole PutUser SubscribeToShard VerifyGroups", ""},
+    {kInUseReason,
+     "PutRole PutUser RewrapDataKeys SubscribeToShard VerifyGroups", ""},
     {kInUseReason, "RestoreStream",
      "use --as to restore the stream under another name"},
     {kInUseReason, "ResetConsumerGroupShard", kClusterHint, "node "},

@@ -356,8 +356,6 @@ void ReadOperations::Read(std::shared_ptr<ReadCall> call) {
     ++call->iterator.next;
     return ScheduleRead(std::move(call));
   }
-  if (read_from_ == ReadFrom::kNearest && reader_->IsStale(*call->shard, *read))
-    read->MarkStale();
   call->done(ResponseOf(*call, *std::move(read), *std::move(ticket)));
 }
 
@@ -380,14 +378,17 @@ GetRecordsResponse ReadOperations::ResponseOf(const ReadCall& call,
                                               ShardRead read, Ticket ticket) {
   const uint64_t bytes = CountedBytes(read.run);
   rates_->CountRead(*call.stream, *call.shard, bytes);
+  GetRecordsResponse response;
+  response.millis_behind_latest = read.millis_behind_latest;
+  // Only for the metrics: clients poll without a pause until their lag is 0.
+  if (read_from_ == ReadFrom::kNearest && reader_->IsStale(*call.shard, read))
+    read.MarkStale();
   traffic_->AddRead(call.iterator.shard, "",
                     {.records = read.run.record_count,
                      .bytes = bytes,
                      .skips = read.skipped_expired ? 1u : 0u},
                     absl::Milliseconds(read.millis_behind_latest),
                     clock_->WallNow());
-  GetRecordsResponse response;
-  response.millis_behind_latest = read.millis_behind_latest;
   response.skipped_expired = read.skipped_expired;
   // The last records come with an iterator, as from a shard that goes on, and
   // the end after them: some readers overlook records without an iterator.

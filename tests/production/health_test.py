@@ -97,7 +97,7 @@ class DiskTest(ProductionTest):
 
 
 class CutOffTest(ProductionTest):
-    def test_a_node_that_is_cut_off_reports_no_lag_of_zero(self):
+    def test_a_node_that_is_cut_off_has_no_metric_with_a_lag_of_zero(self):
         good, _, stale = self.cluster.nodes
         self.cluster.settings["read"] = "nearest"
         stale.stop()
@@ -120,26 +120,30 @@ class CutOffTest(ProductionTest):
             page = client.metrics()
             return [page[name] for name in page if name.startswith(prefixes)]
 
-        def polled_lag():
-            return client.aws("kinesis:GetRecords", **iterator)["MillisBehindLatest"]
+        def poll():
+            records = client.aws("kinesis:GetRecords", **iterator)["Records"]
+            age = f'trireme_stream_iterator_age_seconds{{stream="{stream}"}}'
+            return [decoded(one["Data"]) for one in records], client.metrics()[age] > 0
 
         def is_serving():
             return client.rpc("Health/Check") == {"status": "SERVING"}
 
         wait_for("the lags", lambda: lags() == [0, 0, 0])
-        self.assertEqual(polled_lag(), 0)
+        self.assertEqual(poll(), ([], False))
         self.root.text("cluster drain", stale.number)
         stale.proxy.send_signal(signal.SIGSTOP)
         self.addCleanup(stale.proxy.send_signal, signal.SIGCONT)
         self.put_to(stream, "0", "new")
         wait_for("the gRPC probe to fail", lambda: not is_serving())
         wait_for("the lags to be unknown", lambda: not lags())
-        self.assertGreater(polled_lag(), 0)
+        self.assertEqual(poll(), ([], True))
+        # A reader still comes to an end, with the records that the node has.
+        self.assertEqual(client.lines("get", stream, "--shard", 0), [])
         self.assertEqual(self.probes(stale), [503, 503])
 
         stale.proxy.send_signal(signal.SIGCONT)
         wait_for("the gRPC probe to pass", is_serving)
-        wait_for("the reader to catch up", lambda: polled_lag() == 0)
+        wait_for("the reader to catch up", lambda: poll()[0] == ["new"])
 
 
 class CorruptionTestCase(ProductionTest):

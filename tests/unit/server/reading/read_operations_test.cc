@@ -174,21 +174,6 @@ TEST(GetRecordsTest, WithoutALeaderOnlyReadNearestServes) {
   }
 }
 
-TEST(GetRecordsTest, AStaleReplicaNeverSaysThatTheReaderHasCaughtUp) {
-  BrokerOptions options = TestNode::Options();
-  options.read_from = ReadFrom::kNearest;
-  TestNode node(0, 1 << 20, options);
-  node.CreateActive("s", 1);
-  ASSERT_OK(node.Put("s", "k", "d"));
-  const auto iterator = node.Iterator("s", "0", kTrimHorizon);
-  ASSERT_OK(iterator);
-  EXPECT_EQ(node.Get(*iterator)->millis_behind_latest, 0);
-  node.replicas.staleness = absl::Seconds(4);
-  const auto read = node.Get(*iterator);
-  EXPECT_THAT(DataOf(read->records), ElementsAre("d"));
-  EXPECT_EQ(read->millis_behind_latest, 3000);
-}
-
 TEST(GetShardIteratorTest, NumbersArePositionsOfTheirOwnShard) {
   TestNode node;
   const StreamPtr stream = node.CreateActive("s", 2);
