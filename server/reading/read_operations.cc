@@ -107,11 +107,11 @@ void ReadOperations::FindPosition(const GetShardIteratorRequest& request,
   router_->Find(*ref, request.shard_id, timeout,
                 [this, call](absl::StatusOr<StreamPtr> stream) mutable {
                   if (!stream.ok()) return call->done(stream.status());
-                  FindPositionIn(std::move(call), *std::move(stream));
+                  FindPositionIn(call, *std::move(stream));
                 });
 }
 
-void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
+void ReadOperations::FindPositionIn(const std::shared_ptr<PositionCall>& call,
                                     StreamPtr stream) {
   const Account& account = router_->account();
   if (stream->status == StreamStatus::kCreating) {
@@ -129,7 +129,7 @@ void ReadOperations::FindPositionIn(std::shared_ptr<PositionCall> call,
     const absl::StatusOr<Counter> next =
         PositionOfNumber(call->request.position, *position.stream, **shard,
                          account, *call->names);
-    if (!next.ok()) return FailOrRefresh(std::move(call), next.status());
+    if (!next.ok()) return FailOrRefresh(call, next.status());
     // The shard's own starting number stands for its oldest record.
     if (call->request.position.sequence_number !=
         StartingSequenceNumber(**shard))
@@ -195,7 +195,7 @@ void ReadOperations::Confirm(ShardPosition position, absl::Duration timeout,
 
 // The stream that this node knows by the name may have been deleted and created
 // again.
-void ReadOperations::FailOrRefresh(std::shared_ptr<PositionCall> call,
+void ReadOperations::FailOrRefresh(const std::shared_ptr<PositionCall>& call,
                                    absl::Status why) {
   if (std::exchange(call->has_refreshed, true))
     return call->done(std::move(why));
@@ -207,7 +207,7 @@ void ReadOperations::FailOrRefresh(std::shared_ptr<PositionCall> call,
 }
 
 // On the pool.
-void ReadOperations::Locate(std::shared_ptr<PositionCall> call) {
+void ReadOperations::Locate(const std::shared_ptr<PositionCall>& call) {
   ShardPosition& position = call->position;
   const ShardState state = reader_->StateOf(*position.stream, *position.shard);
   if (call->placement_version != reader_->placement_version())
@@ -262,11 +262,11 @@ void ReadOperations::GetRecords(const GetRecordsRequest& request,
                 [this, call](absl::StatusOr<StreamPtr> stream) mutable {
                   if (!stream.ok()) return call->done(stream.status());
                   call->stream = *std::move(stream);
-                  BeginRead(std::move(call));
+                  BeginRead(call);
                 });
 }
 
-void ReadOperations::BeginRead(std::shared_ptr<ReadCall> call) {
+void ReadOperations::BeginRead(const std::shared_ptr<ReadCall>& call) {
   const Account& account = router_->account();
   if (!call->address.arn.empty() || !call->address.id.empty()) {
     const absl::StatusOr<StreamRef> ref = ResolveStream(call->address, account);
@@ -289,21 +289,22 @@ void ReadOperations::BeginRead(std::shared_ptr<ReadCall> call) {
   }
   if (call->dry_run) return call->done(DryRunSucceeded());
   const absl::Duration left = call->deadline - clock_->MonotonicNow();
-  rates_->EnterGetRecords(
-      *call->stream, *call->shard, left, [this, call](absl::Status admitted) {
-        if (admitted.ok()) return AwaitFresh(call);
-        traffic_->AddRead(call->iterator.shard, "", {.throttled = 1},
-                          absl::ZeroDuration(), clock_->WallNow());
-        call->done(admitted);
-      });
+  rates_->EnterGetRecords(*call->stream, *call->shard, left,
+                          [this, call](const absl::Status& admitted) {
+                            if (admitted.ok()) return AwaitFresh(call);
+                            traffic_->AddRead(
+                                call->iterator.shard, "", {.throttled = 1},
+                                absl::ZeroDuration(), clock_->WallNow());
+                            call->done(admitted);
+                          });
 }
 
-void ReadOperations::AwaitFresh(std::shared_ptr<ReadCall> call) {
+void ReadOperations::AwaitFresh(const std::shared_ptr<ReadCall>& call) {
   call->placement_version = reader_->placement_version();
   if (read_from_ == ReadFrom::kNearest && !call->has_refreshed &&
       reader_->StateOf(*call->stream, *call->shard).exists &&
       !reader_->IsElsewhere(*call->shard, call->iterator.next)) {
-    return ScheduleRead(std::move(call));
+    return ScheduleRead(call);
   }
   fresh_shards_->Find(call->stream, call->shard->index, call->iterator.next,
                       call->deadline - clock_->MonotonicNow(),
@@ -327,13 +328,13 @@ bool ReadOperations::Adopt(ReadCall& call,
   return false;
 }
 
-void ReadOperations::ScheduleRead(std::shared_ptr<ReadCall> call) {
+void ReadOperations::ScheduleRead(const std::shared_ptr<ReadCall>& call) {
   WorkPool* const pool = PoolFor(*call->shard, call->iterator.next);
   WorkPool::Job job = [this, call] { Read(call); };
   if (!pool->TrySchedule(job)) call->done(TooManyReads());
 }
 
-void ReadOperations::Read(std::shared_ptr<ReadCall> call) {
+void ReadOperations::Read(const std::shared_ptr<ReadCall>& call) {
   absl::StatusOr<Ticket> ticket =
       admission_->AdmitUpTo(call->stream->name, call->limits.bytes_max,
                             std::min(call->limits.bytes_max, kReadBytesMin));
@@ -346,21 +347,20 @@ void ReadOperations::Read(std::shared_ptr<ReadCall> call) {
   if (!read.ok()) return call->done(read.status());
   // The barrier was for another replica than the one that has been read.
   if (call->placement_version != reader_->placement_version())
-    return AwaitFresh(std::move(call));
-  if (read->outcome == ReadOutcome::kNotHereYet)
-    return ReadAfterRefresh(std::move(call));
+    return AwaitFresh(call);
+  if (read->outcome == ReadOutcome::kNotHereYet) return ReadAfterRefresh(call);
   // Only the records after a checkpoint can be missed.
   if (read->skipped_expired &&
       call->iterator.generation == kCheckpointGeneration) {
     ++call->iterator.generation;
     ++call->iterator.next;
-    return ScheduleRead(std::move(call));
+    return ScheduleRead(call);
   }
   call->done(ResponseOf(*call, *std::move(read), *std::move(ticket)));
 }
 
 // Either this replica lags, or the log was dropped and the catalog here lags.
-void ReadOperations::ReadAfterRefresh(std::shared_ptr<ReadCall> call) {
+void ReadOperations::ReadAfterRefresh(const std::shared_ptr<ReadCall>& call) {
   if (std::exchange(call->has_refreshed, true)) {
     return call->done(call->stream->status == StreamStatus::kDeleting
                           ? ShardNotFound(ShardIdToString(call->shard->index),

@@ -31,8 +31,8 @@ struct ShardPosition {
   StreamPtr stream;
   const Shard* shard = nullptr;  // Of `stream`.
   Counter next = 0;
-  std::string consumer = {};  // A registered one that reads; empty: none.
-  bool is_checkpoint = false;  // The reader has had the record at `next`.
+  std::string consumer = {};    // A registered one that reads; empty: none.
+  bool is_checkpoint = false;   // The reader has had the record at `next`.
   bool is_unconfirmed = false;  // See ReadOperations::Confirm.
 };
 
@@ -75,24 +75,26 @@ class ReadOperations {
   struct PositionCall;
   struct ReadCall;
 
-  void FindPositionIn(std::shared_ptr<PositionCall> call, StreamPtr stream);
+  void FindPositionIn(const std::shared_ptr<PositionCall>& call,
+                      StreamPtr stream);
   // Fails the call with `why`, unless a fresh catalog leads to another result.
-  void FailOrRefresh(std::shared_ptr<PositionCall> call, absl::Status why);
+  void FailOrRefresh(const std::shared_ptr<PositionCall>& call,
+                     absl::Status why);
   // Once what the position depends on is here.
-  void Locate(std::shared_ptr<PositionCall> call);
+  void Locate(const std::shared_ptr<PositionCall>& call);
   // Whose threads may wait for what is read of the shard from there on.
   WorkPool* PoolFor(const Shard& shard, Counter from) const {
     return reader_->IsElsewhere(shard, from) ? far_pool_ : pool_;
   }
-  void BeginRead(std::shared_ptr<ReadCall> call);
-  void AwaitFresh(std::shared_ptr<ReadCall> call);
+  void BeginRead(const std::shared_ptr<ReadCall>& call);
+  void AwaitFresh(const std::shared_ptr<ReadCall>& call);
   // Continues the call with a newer version of its stream; false when that
   // has ended the call.
   bool Adopt(ReadCall& call, absl::StatusOr<StreamPtr> stream) const;
-  void ScheduleRead(std::shared_ptr<ReadCall> call);
+  void ScheduleRead(const std::shared_ptr<ReadCall>& call);
   // These run on the pool.
-  void Read(std::shared_ptr<ReadCall> call);
-  void ReadAfterRefresh(std::shared_ptr<ReadCall> call);
+  void Read(const std::shared_ptr<ReadCall>& call);
+  void ReadAfterRefresh(const std::shared_ptr<ReadCall>& call);
   GetRecordsResponse ResponseOf(const ReadCall& call, ShardRead read,
                                 Ticket ticket);
 

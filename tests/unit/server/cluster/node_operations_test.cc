@@ -42,7 +42,7 @@ TEST(ReplaceNodeTest, ARepeatedCallSucceedsOnlyAfterAReadBarrier) {
   const auto replace = [&node] {
     absl::Status status = absl::InternalError("not answered");
     node.broker.nodes().Replace(NodeId(3), "d:1", TestNode::kTimeout,
-                                [&](absl::Status got) { status = got; });
+                                [&](const absl::Status& got) { status = got; });
     node.Settle();
     return status;
   };
