@@ -231,10 +231,13 @@ void ReadOperations::Locate(const std::shared_ptr<PositionCall>& call) {
       position.next = *next;
       break;
     }
-    default:  // By number, or the horizon: known already.
-      if (reader_->IsFromOtherRestore(*position.stream, *position.shard,
-                                      position.next))
+    default: {  // By number, or the horizon: known already.
+      const absl::StatusOr<bool> is_foreign = reader_->IsFromOtherRestore(
+          *position.stream, *position.shard, position.next);
+      if (!is_foreign.ok()) return call->done(is_foreign.status());
+      if (*is_foreign)
         return call->done(NumberOfOtherRestore(position, call->request));
+    }
   }
   call->done(std::move(position));
 }

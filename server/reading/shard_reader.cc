@@ -304,8 +304,9 @@ ShardState ShardReader::StateOf(const Stream& stream,
   return logs_->StateOf({extent.group, {stream.id, extent.log}});
 }
 
-bool ShardReader::IsFromOtherRestore(const Stream& stream, const Shard& shard,
-                                     Counter position) const {
+absl::StatusOr<bool> ShardReader::IsFromOtherRestore(const Stream& stream,
+                                                     const Shard& shard,
+                                                     Counter position) const {
   if (!MayBeFromOtherRestore(shard, StateOf(stream, shard), position))
     return false;
   if (shard.end.has_value())
@@ -313,13 +314,16 @@ bool ShardReader::IsFromOtherRestore(const Stream& stream, const Shard& shard,
   // A restore leaves a gap for the numbers that were issued after the backup.
   // The gap ends with the previous extent, or at the group's log index.
   Counter reached = shard.earlier.empty() ? 0 : shard.earlier.back().end;
+  bool is_reported = false;
   for (const KnownNode& node : logs_->replicas()->KnownNodes()) {
     for (const GroupReport& group : node.report.groups) {
       if (group.group != shard.group) continue;
+      is_reported = true;
       reached = std::max(reached, shard.NewestExtent().InShard(
                                       MakeCounter(group.commit_index + 1, 0)));
     }
   }
+  if (!is_reported) return NotHereYet(stream, shard);
   return CounterIndex(reached) >= kRestoreIndexGap && position > reached;
 }
 

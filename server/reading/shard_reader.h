@@ -115,9 +115,11 @@ class ShardReader {
   // Of one extent, as its log counts.
   ShardState StateOf(const Stream& stream, const Extent& extent) const;
   // Whether a reader at `position` would skip the new records of a restored
-  // shard. Call it after a read barrier.
-  bool IsFromOtherRestore(const Stream& stream, const Shard& shard,
-                          Counter position) const;
+  // shard. Call it after a read barrier. Errors: NotHereYet, if no node has
+  // reported the state of the shard's group.
+  absl::StatusOr<bool> IsFromOtherRestore(const Stream& stream,
+                                          const Shard& shard,
+                                          Counter position) const;
   // See Replicas::StalenessOf.
   absl::Duration StalenessOf(GroupId group) const {
     return logs_->replicas()->StalenessOf(group);

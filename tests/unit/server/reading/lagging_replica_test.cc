@@ -10,6 +10,7 @@
 #include "server/broker/subscribe_operations.h"
 #include "server/queues/queue_lookup.h"
 #include "server/reading/shard_reader.h"
+#include "storage/backup/restore_point.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/reading/subscription_sink.h"
 
@@ -145,6 +146,23 @@ TEST_F(LaggingReplicaTest, AStreamWhoseRestoreHasNotEndedHereIsNotHereYet) {
     EXPECT_EQ(read.value().outcome, ReadOutcome::kNotHereYet);
     EXPECT_EQ(read->run.next, from);
   }
+}
+
+TEST_F(LaggingReplicaTest, APositionIsJudgedOnlyOnceItsGroupIsReported) {
+  CatchUp(kMetaGroup);
+  CatchUp(first_);
+  const auto judge = [this] {
+    return reader_.IsFromOtherRestore(*stream(), stream()->shards[0],
+                                      MakeCounter(2 * kRestoreIndexGap, 0));
+  };
+  follower_.replicas.known.assign(1, KnownNode());
+  EXPECT_EQ(ReasonOf(judge().status()), ErrorReason::kNoLeader);
+  GroupReport& group = follower_.replicas.known[0].report.groups.emplace_back();
+  group.group = first_;
+  group.commit_index = kRestoreIndexGap;
+  EXPECT_TRUE(judge().value());
+  group.commit_index = 2 * kRestoreIndexGap;
+  EXPECT_FALSE(judge().value());
 }
 
 TEST_F(LaggingReplicaTest, AnExtentIsReadAsFarAsItIsHereAndNoFurther) {
