@@ -62,6 +62,11 @@ trireme_find(ZLIB 1.2 zlib1g-dev)
 # Requests to S3, signed, through proxies too, and downloads of the public keys
 # of token issuers (curl).
 trireme_find_pkg(CURL libcurl 7.88 libcurl4-openssl-dev)
+# The XML responses of S3 and STS (MIT).
+trireme_find_pkg(PUGIXML pugixml 1.12 libpugixml-dev)
+# OpenID Connect tokens and their signatures. It returns their headers as values
+# of Jansson (both MIT).
+trireme_find_pkg(CJOSE cjose 0.6.2 "libcjose-dev libjansson-dev")
 # Configuration files (MIT).
 trireme_find(yaml-cpp 0.7 libyaml-cpp-dev CONFIG)
 # The Kinesis endpoint: sockets and TLS (Asio), HTTP/1.1 (Beast), which also

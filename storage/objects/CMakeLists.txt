@@ -22,5 +22,6 @@ target_link_libraries(trireme_objects
   PUBLIC absl::function_ref absl::status absl::statusor absl::strings
          absl::synchronization absl::time
   PRIVATE trireme_warnings trireme_processes trireme_text absl::random_random
-          nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::CURL)
+          nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::CURL
+          PkgConfig::PUGIXML)
 trireme_seldom_called(trireme_objects)

@@ -76,7 +76,7 @@ absl::Status CheckAnswer(const S3Request& request, const S3Answer& answer) {
   if (answer.http_status / 100 != 2) return ErrorOf(answer);
   const absl::string_view method = request.method;
   if (method == "GET" && !request.is_for_bucket) return absl::OkStatus();
-  const absl::string_view root = XmlRoot(answer.body);
+  const std::string root = XmlRoot(answer.body);
   if (root == "Error") return ErrorOf(answer);
   const char* missing = nullptr;
   if (method == "PUT" && answer.Header("etag").empty()) {

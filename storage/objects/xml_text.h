@@ -1,6 +1,5 @@
-// Reads fields from the XML responses of S3 and STS. These documents are flat
-// and have no DTD or CDATA, so this is no general XML parser. Each function
-// takes time that is linear in its input.
+// Reads fields from the XML responses of S3 and STS. A document that is
+// malformed, incomplete or too large has no elements.
 #ifndef TRIREME_STORAGE_OBJECTS_XML_TEXT_H_
 #define TRIREME_STORAGE_OBJECTS_XML_TEXT_H_
 
@@ -11,13 +10,11 @@
 
 namespace trireme {
 
-// The name of the root element. It is empty unless the document is complete,
-// which means that it ends with the root's end tag.
-absl::string_view XmlRoot(absl::string_view xml);
+std::string XmlRoot(absl::string_view xml);  // The name of the root element.
 bool HasXmlElement(absl::string_view xml, absl::string_view element);
 // The decoded text of the first element with this name, or an empty string.
 std::string XmlText(absl::string_view xml, absl::string_view element);
-// The text of `element` in each `parent`.
+// The text of `element` in each `parent` that is a child of the root.
 std::vector<std::string> XmlTexts(absl::string_view xml,
                                   absl::string_view parent,
                                   absl::string_view element);

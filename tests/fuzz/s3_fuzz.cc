@@ -35,7 +35,9 @@ void CheckXml(const std::string& text) {
     bytes += key.size();
   }
   CHECK(bytes <= text.size());
-  CHECK(XmlText("<a>" + XmlEscape(text) + "</a>", "a") == text);
+  // XML cannot contain a NUL byte.
+  CHECK(text.find('\0') != std::string::npos ||
+        XmlText("<a>" + XmlEscape(text) + "</a>", "a") == text);
 }
 
 void CheckCredentials(const std::string& text) {

@@ -13,14 +13,33 @@ TEST(XmlTextTest, OnlyACompleteDocumentHasARoot) {
 }
 
 TEST(XmlTextTest, MatchesWholeNames) {
-  EXPECT_EQ(XmlText("<KeyCount>1</KeyCount><Key a=\"b\">k</Key>", "Key"), "k");
-  EXPECT_THAT(XmlTexts("<k>0</k><p><k>1</k></p><p/><p><k>2</k></p>", "p", "k"),
-              ::testing::ElementsAre("1", "", "2"));
+  EXPECT_EQ(XmlText("<r><KeyCount>1</KeyCount><Key a=\"b\">k</Key></r>", "Key"),
+            "k");
+  EXPECT_THAT(
+      XmlTexts("<r><k>0</k><p><k>1</k></p><p/><p><k>2</k></p></r>", "p", "k"),
+      ::testing::ElementsAre("1", "", "2"));
 }
 
 TEST(XmlTextTest, DecodesEachReferenceOnce) {
   EXPECT_EQ(XmlText("<a>&amp;lt;&#228;&#x1F600;&#9;&what; &</a>", "a"),
             "&lt;ä😀\t&what; &");
+}
+
+TEST(XmlTextTest, ReadsCdataAndSkipsComments) {
+  EXPECT_EQ(
+      XmlText("<r><!-- <k>0</k> --><k>a<![CDATA[<b>&amp;]]></k></r>", "k"),
+      "a<b>&amp;");
+}
+
+TEST(XmlTextTest, KeepsTheSpacesOfAKey) {
+  EXPECT_THAT(XmlTexts("<r><p><k> </k></p><p><k> a\r\n</k></p></r>", "p", "k"),
+              ::testing::ElementsAre(" ", " a\r\n"));
+}
+
+TEST(XmlTextTest, BuildsNoTreeOfMillionsOfNodes) {
+  std::string xml = "<r>";
+  for (int i = 0; i < 1'000'000; ++i) xml += "<a/>";
+  EXPECT_EQ(XmlRoot(xml + "</r>"), "");
 }
 
 TEST(XmlTextTest, KeepsALongText) {
