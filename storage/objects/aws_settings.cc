@@ -53,7 +53,7 @@ absl::StatusOr<std::map<std::string, std::string>> AwsProfileFiles::Read()
   if (profile.empty() && name != "default" &&
       !absl::StrContains(*config, absl::StrCat("[profile ", name, "]"))) {
     return absl::FailedPreconditionError(
-        absl::StrCat("AWS_PROFILE is '", name, "', but neither ", config_path,
+        absl::StrCat(selector, " is '", name, "', but neither ", config_path,
                      " nor ", credentials_path, " has that profile"));
   }
   return profile;
@@ -65,10 +65,12 @@ AwsSettings::AwsSettings(AwsVariables variables) : variables_(variables) {
     return value.empty() ? otherwise : value;
   };
   const std::string directory = variables("HOME") + "/.aws/";
+  const char* const selector =
+      variables("AWS_PROFILE").empty() ? "AWS_DEFAULT_PROFILE" : "AWS_PROFILE";
   files_ = {
-      variable_or("AWS_PROFILE", "default"),
+      variable_or(selector, "default"),
       variable_or("AWS_SHARED_CREDENTIALS_FILE", directory + "credentials"),
-      variable_or("AWS_CONFIG_FILE", directory + "config")};
+      variable_or("AWS_CONFIG_FILE", directory + "config"), selector};
   auto profile = files_.Read();
   profile_status_ = profile.status();
   if (profile.ok()) profile_ = *std::move(profile);

@@ -21,6 +21,7 @@ struct AwsProfileFiles {
   std::string name;
   std::string credentials_path;
   std::string config_path;
+  std::string selector = "AWS_PROFILE";  // The variable that names it.
 
   // Its settings. Those of its `services` section are named as in
   // "services.s3.endpoint_url". A file that does not exist counts as empty.

@@ -118,9 +118,26 @@ FoundSource ContainerSource(const AwsSettings& settings,
   return source;
 }
 
+absl::Status UnsupportedSetting(const AwsSettings& settings,
+                                const AwsSetting& setting) {
+  return absl::InvalidArgumentError(absl::StrCat(
+      setting.source,
+      " is not supported; select another profile that has "
+      "`credential_process = aws configure export-credentials --profile ",
+      settings.files().name, "`"));
+}
+
 // Null if the profile configures no credentials.
 std::optional<FoundSource> ProfileSource(const AwsSettings& settings,
                                          absl::string_view region) {
+  // A role comes first, as in AWS's tools. Keys beside it only serve to assume
+  // it, and have other permissions.
+  const AwsSetting role = settings.Profile("role_arn");
+  const AwsSetting token_file = settings.Profile("web_identity_token_file");
+  if (!role.value.empty()) {
+    if (token_file.value.empty()) return UnsupportedSetting(settings, role);
+    return WebIdentitySource(settings, token_file, region);
+  }
   const AwsSetting id = settings.Profile("aws_access_key_id");
   const AwsSetting secret = settings.Profile("aws_secret_access_key");
   if (IsAnySet(id, secret)) {
@@ -132,21 +149,15 @@ std::optional<FoundSource> ProfileSource(const AwsSettings& settings,
     source.profile = settings.files();
     return source;
   }
-  const AwsSetting token_file = settings.Profile("web_identity_token_file");
   const AwsSetting command = settings.Profile("credential_process");
   if (!command.value.empty()) return ProcessSource(command);
   if (!token_file.value.empty()) {
     return WebIdentitySource(settings, token_file, region);
   }
-  for (const char* name :
-       {"role_arn", "sso_session", "sso_start_url", "login_session"}) {
+  for (const char* name : {"sso_session", "sso_start_url", "login_session"}) {
     const AwsSetting unsupported = settings.Profile(name);
-    if (unsupported.value.empty()) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        unsupported.source,
-        " is not supported; select another profile that has "
-        "`credential_process = aws configure export-credentials --profile ",
-        settings.files().name, "`"));
+    if (!unsupported.value.empty())
+      return UnsupportedSetting(settings, unsupported);
   }
   return std::nullopt;
 }

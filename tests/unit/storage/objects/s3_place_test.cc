@@ -75,6 +75,30 @@ TEST_F(S3PlaceTest, AMissingProfileDoesNotFallBackToAws) {
   EXPECT_THAT(Error(), HasSubstr("[services gone]"));
 }
 
+TEST_F(S3PlaceTest, EitherVariableSelectsTheProfile) {
+  SetKey();
+  variables_["AWS_DEFAULT_PROFILE"] = "old";
+  EXPECT_THAT(Error(), HasSubstr("AWS_DEFAULT_PROFILE is 'old'"));
+  WriteFile(".aws/config",
+            "[profile old]\nendpoint_url = https://old.test\n"
+            "[profile new]\nendpoint_url = https://new.test\n");
+  EXPECT_EQ(Url(), "https://old.test/b");
+  variables_["AWS_PROFILE"] = "new";
+  EXPECT_EQ(Url(), "https://new.test/b");
+}
+
+TEST_F(S3PlaceTest, KeysDoNotTakeThePlaceOfTheProfilesRole) {
+  WriteFile(".aws/credentials",
+            "[default]\naws_access_key_id = a\naws_secret_access_key = b\n");
+  WriteFile(".aws/config",
+            "[default]\nrole_arn = role\nsource_profile = default\n");
+  EXPECT_THAT(Error(),
+              HasSubstr("role_arn of the profile 'default' is not supported"));
+  WriteFile(".aws/config",
+            "[default]\nrole_arn = role\nweb_identity_token_file = /token\n");
+  EXPECT_EQ(Source().kind, Kind::kWebIdentity);
+}
+
 TEST_F(S3PlaceTest, SourcesOfCredentialsHaveAnOrder) {
   variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = "http://127.0.0.1:1/key";
   EXPECT_EQ(Source().kind, Kind::kContainer);
