@@ -41,6 +41,21 @@ QueuePlace PlaceOf(const v1::Delivery& delivery) {
   return {ShardIndex(delivery.shard()), delivery.counter()};
 }
 
+// The receipt handles of release 0.2 lack the time of the receive.
+absl::Status CheckTotalTimeout(const v1::Delivery& delivery, int64_t now_ms) {
+  const int64_t seconds = delivery.visibility_timeout_s();
+  const int64_t passed_s = (now_ms - delivery.received_ms()) / 1'000;
+  if (seconds == 0 || delivery.received_ms() == 0 ||
+      passed_s + seconds <= kQueueVisibilitySecondsMax)
+    return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat("cannot hide the record for ", seconds,
+                   " more seconds: it was received ", passed_s,
+                   " seconds ago, and the limit for one receive is ",
+                   kQueueVisibilitySecondsMax, " seconds"));
+}
+
 v1::QueueChange::Kind KindOf(v1::DeliveriesCall::Kind kind) {
   switch (kind) {
     case v1::DeliveriesCall::KIND_SET_VISIBILITY:
@@ -103,10 +118,22 @@ void QueueKeeper::Tend(const v1::QueueSettings& settings) {
   turns_.Take([self = shared_from_this(), settings] {
     if (self->has_ended_) return;
     self->settings_ = settings;
+    self->ApplyReceiveLimit();
     self->ReadAhead();
     self->Expire();
     self->Serve();
   });
+}
+
+void QueueKeeper::ApplyReceiveLimit() {
+  const uint32_t limit = settings_.receives_max();
+  if (std::exchange(applied_receives_max_, limit) == limit ||
+      state_.AffectedByLimit(limit).empty())
+    return;
+  v1::QueueChange limited = NewChange(v1::QueueChange::KIND_LIMITED);
+  limited.set_receives_max(limit);
+  state_.Apply(limited);
+  Write(std::move(limited), [](const absl::Status&) {});
 }
 
 void QueueKeeper::ReadAhead() {
@@ -397,8 +424,9 @@ absl::Status QueueKeeper::Check(const v1::DeliveriesCall& call,
                      "longer a dead letter");
   }
   // The work is done, however late, even if the record is a dead letter by now.
-  if (acknowledges || record->receives == delivery.receive())
-    return absl::OkStatus();
+  if (acknowledges) return absl::OkStatus();
+  if (record->receives == delivery.receive())
+    return CheckTotalTimeout(delivery, NowMs());
   return MakeError(
       ErrorReason::kInvalidArgument,
       "the receipt handle is out of date: the record has been received again");

@@ -107,6 +107,7 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
 
   // These run in turns_.
   void Serve();
+  void ApplyReceiveLimit();
   // As long as somebody comes for records.
   void ReadAhead();
   void StopReading();
@@ -160,6 +161,7 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   // Owned by who has the turn.
   QueueState state_;
   v1::QueueSettings settings_;
+  std::optional<uint32_t> applied_receives_max_;
   std::shared_ptr<QueueSource> source_;         // Null: nobody reads.
   std::array<std::deque<Waiting>, 2> waiting_;  // For records; dead letters.
   absl::btree_set<QueuePlace> being_read_;

@@ -7,10 +7,24 @@
 #include "storage/base/check.h"
 
 namespace trireme {
+namespace {
+
+bool HasReachedLimit(const OpenRecord& record, uint32_t receives_max) {
+  return receives_max != 0 && record.receives >= receives_max;
+}
+
+}  // namespace
 
 void QueueState::Apply(const v1::QueueChange& change) {
   CHECK(change.shards_size() == change.counters_size());
   Advance(change.at_ms());
+  if (change.kind() == v1::QueueChange::KIND_LIMITED) {
+    for (const QueuePlace& place : AffectedByLimit(change.receives_max())) {
+      OpenRecord record = Take(open_.find(place));
+      record.is_last = !record.is_last;
+      Add(place, record);
+    }
+  }
   for (int i = 0; i < change.shards_size(); ++i)
     ApplyTo({ShardIndex(change.shards(i)), change.counters(i)}, change);
 }
@@ -52,8 +66,7 @@ void QueueState::Receive(const QueuePlace& place,
   }
   ++record.receives;
   record.visible_ms = change.visible_ms();
-  record.is_last =
-      change.receives_max() != 0 && record.receives >= change.receives_max();
+  record.is_last = HasReachedLimit(record, change.receives_max());
   Add(place, record);
 }
 
@@ -119,6 +132,17 @@ std::vector<QueuePlace> QueueState::ReceivedBefore(int64_t ms) const {
   std::vector<QueuePlace> places;
   for (const auto& [place, record] : open_) {
     if (record.first_received_ms < ms) places.push_back(place);
+  }
+  return places;
+}
+
+std::vector<QueuePlace> QueueState::AffectedByLimit(
+    uint32_t receives_max) const {
+  std::vector<QueuePlace> places;
+  for (const auto& [place, record] : open_) {
+    if (!record.is_dead &&
+        record.is_last != HasReachedLimit(record, receives_max))
+      places.push_back(place);
   }
   return places;
 }

@@ -78,6 +78,8 @@ class QueueState {
   // The first `count` unsettled records of each shard, in order.
   std::vector<QueuePlace> OldestOfEachShard(size_t count,
                                             bool with_dead_letters) const;
+  // The records for which this limit changes whether they are received again.
+  std::vector<QueuePlace> AffectedByLimit(uint32_t receives_max) const;
   // When there will be more of it, if nothing is changed.
   std::optional<int64_t> NextVisibleMs(bool dead) const;
   // In somebody's hands, dead letters too.

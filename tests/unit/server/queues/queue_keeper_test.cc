@@ -152,6 +152,46 @@ TEST_F(QueueKeeperTest, ARecordIsGivenUntilItIsAcknowledged) {
   EXPECT_THAT(DataIn(Receive(/*dead=*/true)), IsEmpty());
 }
 
+TEST_F(QueueKeeperTest, OneReceiveHidesARecordForTwelveHoursAtMost) {
+  keeper_ = TakeOver();
+  ASSERT_OK(node_.Put("s", "k", "one"));
+  v1::QueueReply received = ReceiveFirst();
+  const auto hide_for = [&](uint32_t seconds) {
+    received.mutable_records(0)->mutable_delivery()->set_visibility_timeout_s(
+        seconds);
+    return Settle(received, v1::DeliveriesCall::KIND_SET_VISIBILITY)
+        .outcomes(0)
+        .message();
+  };
+  EXPECT_EQ(hide_for(43'200), "");
+  node_.clock.Advance(absl::Hours(11));
+  keeper_ = TakeOver();
+  EXPECT_THAT(hide_for(3'601), ::testing::HasSubstr("is 43200 seconds"));
+  EXPECT_EQ(hide_for(3'600), "");
+  node_.clock.Advance(absl::Hours(1));
+  EXPECT_THAT(DataIn(Receive()), ElementsAre("one"));
+}
+
+TEST_F(QueueKeeperTest, ALoweredReceiveLimitAppliesToEarlierReceives) {
+  keeper_ = TakeOver();
+  for (const char* data : {"visible", "in flight"})
+    ASSERT_OK(node_.Put("s", "k", data));
+  const v1::QueueReply first = ReceiveFirst();
+  ReceiveFirst();
+  Settle(first, v1::DeliveriesCall::KIND_SET_VISIBILITY);
+  v1::QueueSettings lowered = queues_.Find("id")->row.settings();
+  lowered.set_receives_max(1);
+  keeper_->Tend(lowered);
+  EXPECT_THAT(DataIn(Receive()), IsEmpty());
+  EXPECT_THAT(DataIn(Receive(/*dead=*/true)), ElementsAre("visible"));
+
+  // The next keeper has the old limit, which revives no dead letter.
+  keeper_ = TakeOver();
+  node_.clock.Advance(absl::Seconds(30));
+  EXPECT_THAT(DataIn(Receive()), ElementsAre("in flight"));
+  EXPECT_THAT(DataIn(Receive(/*dead=*/true)), ElementsAre("visible"));
+}
+
 TEST_F(QueueKeeperTest, NothingIsReadForNobody) {
   keeper_ = TakeOver();
   for (const char* data : {"one", "two"}) ASSERT_OK(node_.Put("s", "k", data));
