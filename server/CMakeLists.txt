@@ -8,7 +8,7 @@ target_link_libraries(trireme_server_libraries INTERFACE
   trireme_objects trireme_processes trireme_record_formats trireme_text
   absl::random_random gRPC::grpc++_reflection nlohmann_json::nlohmann_json
   spdlog::spdlog yaml-cpp Boost::headers OpenSSL::Crypto OpenSSL::SSL
-  PkgConfig::CLI11 PkgConfig::CURL PkgConfig::ISAL PkgConfig::LIBCBOR
+  PkgConfig::CJOSE PkgConfig::CLI11 PkgConfig::CURL PkgConfig::ISAL PkgConfig::LIBCBOR
   PkgConfig::NGHTTP2 PkgConfig::RE2 PkgConfig::ZSTD Threads::Threads ZLIB::ZLIB)
 target_compile_definitions(trireme_server_libraries INTERFACE
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
@@ -39,7 +39,8 @@ trireme_server_unit(data_path
   tables/data_key_operations broker/broker broker/direct_put_streams
   broker/heartbeats broker/put_* broker/subscribe_operations)
 trireme_server_unit(delivery_path
-  channels/avro_decoder channels/channel_delivery channels/channel_record
+  channels/avro_decoder channels/batch_memory channels/channel_delivery
+  channels/channel_record channels/staged_objects
   channels/error_line channels/firehose/*_stage channels/firehose/firehose_batch
   channels/firehose/function_messages channels/glue_schemas
   channels/line_splitter channels/object_batch channels/object_key

@@ -1,4 +1,5 @@
 // trireme role put | list | delete
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,6 +19,7 @@ struct RoleOptions {
   std::string issuer;
   std::string audience;
   std::vector<std::string> subjects;
+  uint32_t max_session_seconds = 0;
 };
 
 int PutRole(Session& session, client::Client& client,
@@ -30,6 +32,7 @@ int PutRole(Session& session, client::Client& client,
   v1::PutRoleRequest request;
   request.set_user_name(options.name);
   request.set_policy(*policy);
+  request.set_max_session_duration_seconds(options.max_session_seconds);
   for (const std::string& subject : options.subjects) {
     v1::TrustRule& rule = *request.add_trust_rules();
     rule.set_issuer(options.issuer);
@@ -57,10 +60,12 @@ int ListRoles(Session& session, client::Client& client) {
           {user.user_name(), rule.issuer(), rule.audience(), rule.subject()});
     }
     if (rules.empty()) continue;
-    roles.push_back({{"RoleName", user.user_name()},
-                     {"Arn", user.arn()},
-                     {"TrustRules", rules},
-                     {"Policy", user.policy()}});
+    roles.push_back(
+        {{"RoleName", user.user_name()},
+         {"Arn", user.arn()},
+         {"TrustRules", rules},
+         {"Policy", user.policy()},
+         {"MaxSessionDuration", user.max_session_duration_seconds()}});
   }
   Console& console = session.console();
   if (session.json()) {
@@ -121,6 +126,9 @@ Examples:
                   "wildcards, and may be repeated")
       ->required()
       ->allow_extra_args(false);
+  put->add_option("--max-session-duration", options->max_session_seconds,
+                  "Longest session in seconds, from 900 to 43200 (the default)")
+      ->check(InRange(900, 43'200));
   RunWithClient(*put, session, [&session, options](client::Client& client) {
     return PutRole(session, client, *options);
   });

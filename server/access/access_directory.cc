@@ -84,6 +84,8 @@ absl::Status AccessDirectory::AddUser(absl::string_view name,
   for (const v1::TrustRuleRow& rule : row.trust_rules())
     user->trust_rules.push_back(
         {rule.issuer(), rule.audience(), rule.subject()});
+  if (row.session_seconds_max() != 0)
+    user->session_seconds_max = row.session_seconds_max();
   if (user->is_role()) {
     user->stored = {row.session_secret(), row.master_key()};
     user->session_secret =

@@ -32,6 +32,9 @@ inline constexpr absl::string_view kAccessKeyPrefix = "key/";
 // Who has the keys of the daemon's file. He may do everything.
 inline constexpr absl::string_view kRootUser = "root";
 
+inline constexpr uint32_t kSessionSecondsMin = 900;
+inline constexpr uint32_t kSessionSecondsMax = 43'200;
+
 struct AccessUser {
   std::string name;
   bool is_root = false;
@@ -42,6 +45,7 @@ struct AccessUser {
   std::vector<TrustRule> trust_rules;
   std::string session_secret;  // Empty if it is locked; see UserKey.
   StoredSecret stored;
+  uint32_t session_seconds_max = kSessionSecondsMax;
 
   bool is_role() const { return !trust_rules.empty(); }
   bool Trusts(const WebIdentity& identity) const;

@@ -69,7 +69,16 @@ constexpr Fact kFacts[] = {
     {"aws:PrincipalAccount", AccountOf},
     {"aws:ResourceAccount", AccountOf},
     {"aws:userid",
-     [](const AccessFacts& facts) { return OneOrNone(facts.user); }},
+     [](const AccessFacts& facts) {
+       if (facts.session_name.empty()) return OneOrNone(facts.user);
+       return Values{absl::StrCat(facts.user, ":", facts.session_name)};
+     }},
+    {"aws:TokenIssueTime",
+     [](const AccessFacts& facts) {
+       if (!facts.session_issued.has_value()) return Values();
+       return Values{absl::FormatTime(absl::RFC3339_full, *facts.session_issued,
+                                      absl::UTCTimeZone())};
+     }},
     {"aws:RequestedRegion",
      [](const AccessFacts& facts) { return Values{facts.account.region}; }},
     {"aws:TagKeys", TagKeysOf},

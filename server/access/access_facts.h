@@ -35,10 +35,13 @@ struct AccessFacts {
   // implies reading its stream. A NotAction or NotResource that exempts the
   // call itself exempts this action, too.
   const AccessFacts* implied_by = nullptr;
+  // Only statements that mention the action's service can restrict it.
+  bool is_destination = false;
 
   absl::string_view user;  // Who calls; empty: nobody knows.
   bool is_role = false;
   absl::string_view session_name;  // Of a role.
+  std::optional<absl::Time> session_issued;
   Account account;
   absl::string_view address;  // The caller's, without its port.
   bool secure = false;        // By TLS.

@@ -29,6 +29,9 @@ struct AccessedResource {
   const Tags* tags = nullptr;
   absl::string_view policy;           // JSON.
   std::shared_ptr<const void> owner;  // Keeps these three alive.
+  // Of a channel that is one, or of the stream that holds its direct puts. A
+  // Deny on it covers this resource, too.
+  std::shared_ptr<const AccessedResource> delivery_stream = nullptr;
 
   // For a resource that has tags and nothing else.
   void SetTags(Tags values) {

@@ -132,6 +132,11 @@ constexpr ApiOperation kOperations[] = {
     {"firehose:StartDeliveryStreamEncryption", kDeliveryStream},
     {"firehose:StopDeliveryStreamEncryption", kDeliveryStream},
 
+    // These are no calls. Whoever sets a channel's destinations needs them.
+    {"s3:PutObject", kDestination},
+    {"lambda:InvokeFunction", kDestination},
+    {"http:Post", kDestination},
+
     // Schemas.
     {.action = "glue:CreateRegistry",
      .acts_on = kRegistry,

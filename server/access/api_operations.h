@@ -47,6 +47,8 @@ enum class ActsOn {
   kDataCatalog,
   kDatabase,
   kCatalogTable,
+  // An object, a function or an endpoint that a channel delivers to.
+  kDestination,
 };
 
 struct ActionName {

@@ -25,28 +25,31 @@ constexpr size_t kAuditFiles = 10;
 
 // What begins so reads.
 constexpr absl::string_view kReadingVerbs[] = {
-    "Get", "List", "Describe", "BatchGet", "TransactGet", "Simulate"};
+    "Get",      "List",  "Describe", "BatchGet", "TransactGet",
+    "Simulate", "Query", "Scan",     "Search",   "Sample",
+    "Read",     "Check", "Receive"};
 // What streams, tables and workers live of.
-constexpr absl::string_view kTraffic[] = {"PutRecord",
-                                          "PutRecords",
-                                          "SubscribeToShard",
-                                          "JoinConsumerGroup",
-                                          "Heartbeat",
-                                          "Checkpoint",
-                                          "ReleaseLeases",
-                                          "LeaveConsumerGroup",
-                                          "PutItem",
-                                          "UpdateItem",
-                                          "DeleteItem",
-                                          "BatchWriteItem",
-                                          "TransactWriteItems",
-                                          "ConditionCheckItem",
-                                          "Query",
-                                          "Scan",
-                                          "PutMetricData",
-                                          "ReceiveQueueRecords",
-                                          "AcknowledgeQueueRecords",
-                                          "UpdateQueueRecordsVisibility"};
+constexpr absl::string_view kTraffic[] = {
+    "PutRecord",
+    "PutRecords",
+    "PutRecordBatch",
+    "SubscribeToShard",
+    "JoinConsumerGroup",
+    "Heartbeat",
+    "Checkpoint",
+    "ReleaseLeases",
+    "LeaveConsumerGroup",
+    "PutItem",
+    "UpdateItem",
+    "DeleteItem",
+    "BatchWriteItem",
+    "TransactWriteItems",
+    "ConditionCheckItem",
+    "PutMetricData",
+    "AcknowledgeQueueRecords",
+    "UpdateQueueRecordsVisibility",
+    "AcknowledgeDeadLetterQueueRecords",
+    "UpdateDeadLetterQueueRecordsVisibility"};
 
 }  // namespace
 

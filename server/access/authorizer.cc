@@ -206,6 +206,11 @@ absl::Status Authorizer::CheckUser(const AccessUser& user, const Caller& caller,
                                    const AccessedResource& resource,
                                    const RequestValues& values,
                                    bool is_current) {
+  // The key or the permission may have been revoked while this node was down.
+  // Operators must still be able to see why it does not catch up.
+  if (!is_current && !user.is_root && operation.acts_on != ActsOn::kNothing &&
+      operation.action != kStatus && operation.action != "trireme:GetMetrics")
+    return AccessNotCurrent();
   const AccessDecision decision =
       Decide(user, caller, operation, resource, values);
   absl::Status status;
@@ -235,7 +240,10 @@ AccessDecision Authorizer::Decide(const AccessUser& user, const Caller& caller,
   AccessFacts facts;
   facts.user = user.name;
   facts.is_role = user.is_role();
-  if (caller.session != nullptr) facts.session_name = caller.session->name;
+  if (caller.session != nullptr) {
+    facts.session_name = caller.session->name;
+    facts.session_issued = caller.session->issued;
+  }
   facts.account = account();
   facts.address = caller.address;
   facts.secure = caller.secure;

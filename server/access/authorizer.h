@@ -38,6 +38,7 @@ class Authorizer {
   const Access& access() const { return *access_; }
   const ResourceFinder& resources() const { return resources_; }
   const Account& account() const { return resources_.account(); }
+  absl::Time Now() const { return clock_->WallNow(); }
 
   // Nobody needs to be asked who he is: all may do everything.
   bool IsOpenToAll() const {

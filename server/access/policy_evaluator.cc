@@ -1,8 +1,8 @@
 #include "server/access/policy_evaluator.h"
 
-#include <array>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/match.h"
 
 namespace trireme {
@@ -33,6 +33,44 @@ bool NeedsAllowOnAncestors(ActsOn acts_on) {
          acts_on == ActsOn::kCatalogTable;
 }
 
+// What a Kinesis action on its channel or stream does to a delivery stream.
+// Only a Deny of all of Firehose's actions covers those without a counterpart.
+absl::string_view InFirehoseTerms(absl::string_view action) {
+  static constexpr std::pair<absl::string_view, absl::string_view>
+      kCounterparts[] = {
+          {"kinesis:PutRecord", "firehose:PutRecord"},
+          {"kinesis:PutRecords", "firehose:PutRecordBatch"},
+          {"kinesis:DeleteChannel", "firehose:DeleteDeliveryStream"},
+          {"kinesis:DeleteStream", "firehose:DeleteDeliveryStream"},
+          {"kinesis:DescribeChannel", "firehose:DescribeDeliveryStream"},
+          {"kinesis:TagResource", "firehose:TagDeliveryStream"},
+          {"kinesis:UntagResource", "firehose:UntagDeliveryStream"},
+          {"kinesis:ListTagsForResource", "firehose:ListTagsForDeliveryStream"},
+          {"kinesis:StartStreamEncryption",
+           "firehose:StartDeliveryStreamEncryption"},
+          {"kinesis:StopStreamEncryption",
+           "firehose:StopDeliveryStreamEncryption"}};
+  for (const auto& [kinesis, firehose] : kCounterparts) {
+    if (kinesis == action) return firehose;
+  }
+  return "firehose:*";
+}
+
+using ImpliedActions =
+    absl::InlinedVector<std::pair<ActionName, const AccessedResource*>, 3>;
+
+void AddDeliveryStream(const ApiOperation& operation,
+                       const AccessedResource* part, ImpliedActions* implied) {
+  if (part == nullptr || part->delivery_stream == nullptr) return;
+  const bool reads = operation.delivers_records ||
+                     operation.associate.name == "kinesis:GetRecords";
+  for (const ActionName& action :
+       {ActionName{operation.action, operation.former_action},
+        ActionName{InFirehoseTerms(operation.action)},
+        ActionName{reads ? "kinesis:GetRecords" : ""}})
+    implied->emplace_back(action, part->delivery_stream.get());
+}
+
 }  // namespace
 
 AccessDecision PolicyEvaluator::Decide(const AccessUser& user,
@@ -42,8 +80,12 @@ AccessDecision PolicyEvaluator::Decide(const AccessUser& user,
   if (user.is_root || operation.acts_on == ActsOn::kNothing)
     return {Outcome::kAllow, operation.action, resource.arn};
   const ActionName action{operation.action, operation.former_action};
-  const AccessFacts call = About(facts, action, resource);
+  AccessFacts call = About(facts, action, resource);
+  call.is_destination = operation.acts_on == ActsOn::kDestination;
   AccessDecision decision = DecideAction(user, resource, call);
+  if (call.is_destination && decision.outcome == Outcome::kImplicitDeny &&
+      !user.policy.ListsDestinations(call))
+    decision.outcome = Outcome::kAllow;
   if (decision.outcome != Outcome::kAllow) return decision;
 
   const AccessedResource* const parent = resource.parent.get();
@@ -66,16 +108,16 @@ AccessDecision PolicyEvaluator::Decide(const AccessUser& user,
   // These need no Allow, but a Deny of any of them denies the call.
   const bool sets_tags =
       facts.request != nullptr && !facts.request->tags.empty();
-  const std::array<std::pair<ActionName, const AccessedResource*>, 3> implied =
-      {{
-          {action, ManagesPolicy(action.name) ? nullptr : parent},
-          {{"kinesis:GetRecords"},
-           operation.delivers_records && has_source ? &source : nullptr},
-          {{operation.tag_action}, sets_tags ? &resource : nullptr},
-      }};
+  ImpliedActions implied = {
+      {action, ManagesPolicy(action.name) ? nullptr : parent},
+      {{"kinesis:GetRecords"},
+       operation.delivers_records && has_source ? &source : nullptr},
+      {{operation.tag_action}, sets_tags ? &resource : nullptr}};
+  AddDeliveryStream(operation, &resource, &implied);
+  AddDeliveryStream(operation, parent, &implied);
   for (const auto& [name, on] : implied) {
     if (name.name.empty() || on == nullptr) continue;
-    AccessFacts more = About(facts, name, *on);
+    AccessFacts more = About(call, name, *on);
     more.implied_by = &call;
     AccessDecision other = DecideAction(user, *on, more);
     if (other.outcome == Outcome::kExplicitDeny) return other;

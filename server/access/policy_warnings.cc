@@ -75,7 +75,10 @@ bool IsActionOfOtherService(absl::string_view action) {
 
 Problem CheckAction(absl::string_view action, const Words& actions) {
   if (MatchesAny(action, actions, LetterCase::kIgnored)) return std::nullopt;
-  if (IsActionOfOtherService(action)) return std::nullopt;
+  // Those of destinations are the only actions of their services here.
+  if (IsActionOfOtherService(action) &&
+      FindNearestWord(action, actions).edits > 1)
+    return std::nullopt;
   return absl::StrCat("the action \"", action,
                       "\" matches no action of Trireme; ",
                       Suggest(action, actions));
@@ -105,7 +108,9 @@ Problem CheckResource(absl::string_view arn, const Account& account) {
   // A wildcard may stand for several parts.
   if (parts.size() < 6 || absl::StrContains(arn, "${")) return std::nullopt;
   const absl::string_view service = parts[2];
-  if (absl::StrContains(service, '*') || IsOtherService(service))
+  const bool is_function = service == "lambda";
+  if (absl::StrContains(service, '*') ||
+      (IsOtherService(service) && !is_function))
     return std::nullopt;
   const auto check = [arn](absl::string_view what, absl::string_view word,
                            const Words& valid) -> Problem {
@@ -114,12 +119,13 @@ Problem CheckResource(absl::string_view arn, const Account& account) {
                         "\" matches nothing, because of its ", what, " \"",
                         word, "\"; ", Suggest(word, valid));
   };
-  for (Problem problem : {check("partition", parts[1], {"aws"}),
-                          check("service", service, Services()),
-                          check("region", parts[3], {account.region}),
-                          check("account", parts[4], {account.id}),
-                          check("type", parts[5].substr(0, parts[5].find('/')),
-                                ResourceTypesOf(service))}) {
+  for (Problem problem :
+       {check("partition", parts[1], {"aws"}),
+        check("service", service, is_function ? Words() : Services()),
+        check("region", parts[3], {account.region}),
+        check("account", parts[4], {account.id}),
+        check("type", parts[5].substr(0, parts[5].find('/')),
+              ResourceTypesOf(service))}) {
     if (problem.has_value()) return problem;
   }
   return CheckName(arn, parts[5]);
@@ -135,6 +141,9 @@ bool MayActOn(absl::string_view action, absl::string_view arn) {
     return true;
   // A Deny on a stream covers the delivery streams that read it.
   if (operation->acts_on == ActsOn::kDeliveryStream && parts[2] == "kinesis")
+    return true;
+  // A Deny on a delivery stream covers its channel and its stream.
+  if (parts[2] == "firehose" && absl::StartsWith(operation->action, "kinesis:"))
     return true;
   if (!absl::StartsWith(operation->action, parts[2])) return false;
   const bool needs_stream = operation->acts_on == ActsOn::kStream ||
@@ -244,7 +253,9 @@ std::vector<Problem> CheckStatement(const Policy::Statement& statement,
   bool is_for_trireme = statement.actions.negated;
   for (const PolicyText& action : statement.actions.any_of) {
     problems.push_back(CheckAction(action.written(), actions));
-    is_for_trireme |= !IsActionOfOtherService(action.written());
+    is_for_trireme |=
+        !IsActionOfOtherService(action.written()) ||
+        MatchesAny(action.written(), actions, LetterCase::kIgnored);
   }
   if (!is_for_trireme) return problems;
   if (statement.resources.has_value()) {

@@ -5,7 +5,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "server/api/shard_iterator.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -23,6 +25,31 @@ bool LooksLikeOutletId(absl::string_view name) {
 }
 
 }  // namespace
+
+// An object's parent is its bucket. A function is named by its program, whose
+// name may end with a version or an alias.
+AccessedResource DestinationResource(std::string arn) {
+  AccessedResource found{std::move(arn)};
+  size_t parent_end = std::string::npos;
+  if (absl::StartsWith(found.arn, "arn:aws:s3:")) {
+    parent_end = found.arn.find('/');
+  } else if (absl::StartsWith(found.arn, "arn:aws:http:")) {
+    found.aliases.push_back(found.arn + "/");
+  } else if (absl::StartsWith(found.arn, "arn:aws:lambda:")) {
+    parent_end = found.arn.find('.', found.arn.rfind(':'));
+    std::string& qualified = found.aliases.emplace_back(found.arn);
+    if (parent_end == std::string::npos) {
+      qualified += ":$LATEST";
+    } else {
+      qualified[parent_end] = ':';
+    }
+  }
+  if (parent_end != std::string::npos) {
+    found.parent = std::make_shared<AccessedResource>(
+        AccessedResource{found.arn.substr(0, parent_end)});
+  }
+  return found;
+}
 
 absl::StatusOr<AccessedResources> ResourceFinder::Find(
     ActsOn acts_on, const AccessTarget& target, absl::Time now) const {
@@ -95,12 +122,29 @@ absl::StatusOr<AccessedResource> ResourceFinder::FindOne(
 AccessedResource ResourceFinder::OfStream(absl::string_view name,
                                           StreamPtr stream) const {
   AccessedResource found{StreamArn(account_, name)};
+  found.delivery_stream = OwnerOfStream(name);
   found.is_unknown = stream == nullptr;
   if (found.is_unknown) return found;
   found.tags = &stream->tags;
   found.policy = stream->policy;
   found.owner = std::move(stream);
   return found;
+}
+
+// Direct puts are stored in a stream named firehose.NAME.ID.
+std::shared_ptr<const AccessedResource> ResourceFinder::OwnerOfStream(
+    absl::string_view name) const {
+  if (!absl::ConsumePrefix(&name, "firehose.")) return nullptr;
+  const size_t dot = name.rfind('.');
+  if (dot == absl::string_view::npos ||
+      !LooksLikeOutletId(name.substr(dot + 1)))
+    return nullptr;
+  name = name.substr(0, dot);
+  auto owner = std::make_shared<AccessedResource>(
+      AccessedResource{DeliveryStreamArn(account_, name)});
+  if (std::optional<OutletLabels> stored = outlets_(kChannelKind, name))
+    owner->SetTags(std::move(stored->tags));
+  return owner;
 }
 
 absl::StatusOr<AccessedResource> ResourceFinder::OfStream(StreamId id) const {
@@ -168,6 +212,13 @@ absl::StatusOr<AccessedResource> ResourceFinder::OfOutlet(
   if (const StreamPtr stream = catalog_->Find(labels->stream))
     found.parent =
         std::make_shared<AccessedResource>(OfStream(stream->name, stream));
+  if (labels->is_delivery_stream) {
+    found.delivery_stream = std::make_shared<AccessedResource>(
+        AccessedResource{.arn = DeliveryStreamArn(account_, labels->name),
+                         .name = labels->name,
+                         .tags = &labels->tags,
+                         .owner = labels});
+  }
   found.name = labels->name;
   found.tags = &labels->tags;
   found.policy = labels->policy;

@@ -60,6 +60,9 @@ using FindOutletLabels = std::function<std::optional<OutletLabels>(
 
 using AccessedResources = absl::InlinedVector<AccessedResource, 1>;
 
+// For the ARN of an object, a function or an endpoint.
+AccessedResource DestinationResource(std::string arn);
+
 class ResourceFinder {
  public:
   // `catalog` and `tables` must outlive it.
@@ -101,6 +104,8 @@ class ResourceFinder {
   absl::StatusOr<AccessedResource> OfNewQueue(const AccessTarget& target) const;
   absl::StatusOr<AccessedResource> OfDeliveryStream(
       const AccessTarget& target) const;
+  std::shared_ptr<const AccessedResource> OwnerOfStream(
+      absl::string_view name) const;
   absl::StatusOr<AccessedResource> OfArn(const StreamAddress& address) const;
 
   // Set at construction.

@@ -37,11 +37,16 @@ AccessKey DeriveSessionKey(absl::string_view role_secret,
 RoleSession SessionOf(const v1::RoleSessionToken& claims,
                       absl::string_view token, const AccessUser& role) {
   const v1::TrustRuleRow& identity = claims.identity();
+  const absl::Time expires = absl::FromUnixSeconds(claims.expires_s());
   return {
       .role = role.name,
       .name = claims.name(),
       .identity = {identity.issuer(), identity.audience(), identity.subject()},
-      .expires = absl::FromUnixSeconds(claims.expires_s()),
+      // Without the time, the earliest possible one keeps revocations working.
+      .issued = claims.issued_ms() == 0
+                    ? expires - absl::Seconds(kSessionSecondsMax)
+                    : absl::FromUnixMillis(claims.issued_ms()),
+      .expires = expires,
       .key = DeriveSessionKey(role.session_secret, token),
       .token = std::string(token),
       .role_secret = role.session_secret};
@@ -61,14 +66,16 @@ bool IsSessionToken(absl::string_view token) {
 }
 
 RoleSession StartSession(const AccessUser& role, absl::string_view name,
-                         const WebIdentity& identity, absl::Time expires) {
+                         const WebIdentity& identity, absl::Time now,
+                         absl::Duration duration) {
   v1::RoleSessionToken claims;
   claims.set_role(role.name);
   claims.set_name(std::string(name));
   claims.mutable_identity()->set_issuer(identity.issuer);
   claims.mutable_identity()->set_audience(identity.audience);
   claims.mutable_identity()->set_subject(identity.subject);
-  claims.set_expires_s(absl::ToUnixSeconds(expires));
+  claims.set_issued_ms(absl::ToUnixMillis(now));
+  claims.set_expires_s(absl::ToUnixSeconds(now + duration));
   std::array<unsigned char, 12> nonce = {};
   CHECK(RAND_bytes(nonce.data(), nonce.size()) == 1,
         "no random numbers are available");

@@ -22,6 +22,7 @@ struct RoleSession {
   std::string role;
   std::string name;  // Chosen by the client.
   WebIdentity identity;
+  absl::Time issued;
   absl::Time expires;
   AccessKey key;
   std::string token;
@@ -34,7 +35,8 @@ bool IsSessionToken(absl::string_view token);
 
 // `role` must trust `identity`, and its secret must not be locked.
 RoleSession StartSession(const AccessUser& role, absl::string_view name,
-                         const WebIdentity& identity, absl::Time expires);
+                         const WebIdentity& identity, absl::Time now,
+                         absl::Duration duration);
 
 // kUnauthenticated unless this cluster issued the token together with `key_id`.
 // The caller still has to prove that it holds the key's secret.

@@ -28,6 +28,7 @@
 #include "server/broker/stream_changes.h"
 #include "server/broker/stream_operations.h"
 #include "server/broker/subscribe_operations.h"
+#include "server/broker/user_removal.h"
 #include "server/channels/channel_operations.h"
 #include "server/channels/firehose/delivery_stream_operations.h"
 #include "server/channels/kept_channels.h"
@@ -37,6 +38,7 @@
 #include "server/cluster/upgrade.h"
 #include "server/inspection/inspection.h"
 #include "server/limits/admission.h"
+#include "server/limits/memory_budget.h"
 #include "server/queues/kept_queues.h"
 #include "server/queues/queue_operations.h"
 #include "server/reading/read_operations.h"
@@ -63,7 +65,11 @@ struct BrokerCore {
   const StreamUsageMeter usage;
   Admission puts_admission;
   Admission reads_admission;
+  MemoryBudget background_memory;
+  // Its callbacks run on the read pool, so only puts and reads may use it.
   Router router;
+  WorkPool* const admin_pool;
+  Router admin_router;
   const ClusterMembers members;
   const FeatureGate gate;
   Upgrade upgrade;
@@ -71,6 +77,7 @@ struct BrokerCore {
   SettledStreams settled_streams;
   StreamChanges stream_changes;
   TableOperations tables;
+  TableOperations key_tables;  // For data keys, which puts wait for.
   const QueueTable queue_table;
   const ChannelTable channel_table;
   TrafficMetrics traffic;
@@ -98,6 +105,7 @@ struct Broker::Operations : BrokerCore {
   ConsumerOperations consumers;
   ConsumerGroupOperations consumer_groups;
   AccessOperations access;
+  const UserRemoval user_removal;
   std::optional<EventRoom> event_room;
   Subscriptions pushed;
   SubscribeOperations subscribes;

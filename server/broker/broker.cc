@@ -44,6 +44,9 @@ ConsumerGroupOperations& Broker::consumer_groups() {
 TableOperations& Broker::tables() { return operations_->tables; }
 Authorizer& Broker::authorizer() const { return operations_->authorizer; }
 AccessOperations& Broker::access() { return operations_->access; }
+const UserRemoval& Broker::user_removal() const {
+  return operations_->user_removal;
+}
 TrafficMetrics& Broker::traffic() { return operations_->traffic; }
 Inspection& Broker::inspection() const { return operations_->inspection; }
 const StreamUsageMeter& Broker::usage() const { return operations_->usage; }
@@ -71,6 +74,7 @@ std::unique_ptr<StreamRestore> Broker::NewRestore() {
 
 BrokerLoad Broker::load() const {
   const std::optional<EventRoom>& room = operations_->event_room;
+  const MemoryBudget::Usage background = operations_->background_memory.usage();
   return {operations_->puts_admission.calls(),
           operations_->puts_admission.bytes(),
           operations_->reads_admission.calls(),
@@ -79,7 +83,9 @@ BrokerLoad Broker::load() const {
           room ? room->held_bytes() : 0,
           operations_->reader.not_here_yet_count(),
           operations_->reader.gap_count(),
-          room ? room->eviction_count() : 0};
+          room ? room->eviction_count() : 0,
+          background.bytes,
+          background.waiting};
 }
 
 // Users can create and delete these without end.

@@ -77,6 +77,7 @@ class Timers;
 class TrafficMetrics;
 class Transport;
 class Upgrade;
+class UserRemoval;
 class WorkPool;
 class WriteMeter;
 class WrittenStreams;
@@ -105,6 +106,8 @@ struct BrokerOptions {
   size_t subscriptions_max = 10'000;
   // Of events on their way; 0: no bound.
   uint64_t event_bytes_total_max = 0;
+  // Of deliveries and searches, which wait for their share.
+  uint64_t background_bytes_max = uint64_t{2} << 30;
 
   // No other node takes calls.
   bool is_alone = false;
@@ -143,6 +146,9 @@ struct BrokerParts {
   const StreamHistory* history = nullptr;
   StreamLoads* loads = nullptr;
   WorkPool* inspect_pool = nullptr;  // Null: searches use `read_pool`.
+  // The same for administration and tables, and for schema compatibility.
+  WorkPool* admin_pool = nullptr;
+  WorkPool* schema_pool = nullptr;
 };
 
 // What a node holds for its callers.
@@ -157,6 +163,9 @@ struct BrokerLoad {
   uint64_t reads_not_here_yet = 0;
   uint64_t read_gaps = 0;
   uint64_t subscribers_evicted = 0;
+  // See MemoryBudget.
+  uint64_t background_bytes = 0;
+  uint64_t background_waiting = 0;
 };
 
 class Broker {
@@ -194,6 +203,7 @@ class Broker {
   // Who may call, and do what. Front ends ask before each call.
   Authorizer& authorizer() const;
   AccessOperations& access();
+  const UserRemoval& user_removal() const;
   DataKeyOperations& data_keys();
   NodeOperations& nodes();
   BalanceOperations& balance();

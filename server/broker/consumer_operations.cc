@@ -1,5 +1,6 @@
 #include "server/broker/consumer_operations.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "storage/base/validation.h"
 #include "storage/catalog/account_settings.h"
 #include "storage/catalog/tag_rows.h"
+#include "storage/text/quantity.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -125,7 +127,9 @@ void ConsumerOperations::RegisterNow(const RegisterConsumerRequest& request,
         checked.Update(CheckRoomFor(**found, name));
         if (!checked.ok()) return done(std::move(checked));
         const v1::Command command =
-            RegistrationOf(**found, name, tags, ConsumersMax());
+            RegistrationOf(**found, name, tags,
+                           ConsumersMax() - std::min(CountQueues(**found),
+                                                     ConsumersMax() - 1));
         replicas_->Propose(ProposalOfCommand(
             kMetaGroup, command.SerializeAsString(),
             deadline - clock_->MonotonicNow(),
@@ -146,12 +150,22 @@ absl::Status ConsumerOperations::CheckRoomFor(const Stream& stream,
   }
   const size_t count = stream.consumers.by_name.size();
   const uint32_t max = ConsumersMax();
-  if (count < max) return absl::OkStatus();
+  const uint32_t queues = CountQueues(stream);
+  if (count + queues < max) return absl::OkStatus();
   return MakeError(
       ErrorReason::kLimitExceeded,
       absl::StrCat("Stream ", stream.name, " under account ", account.id,
-                   " has ", count, " registered consumers; the limit is ", max,
+                   " has ", count, " registered consumers",
+                   queues == 0 ? "" : " and " + Quantity(queues, "queue"),
+                   "; the limit is ", max,
                    ". Deregister one that is not needed."));
+}
+
+uint32_t ConsumerOperations::CountQueues(const Stream& stream) const {
+  return static_cast<uint32_t>(
+      std::ranges::count_if(queues_->List(), [&stream](const Queue& queue) {
+        return queue.row.stream_id() == stream.id.value();
+      }));
 }
 
 uint32_t ConsumerOperations::ConsumersMax() const {

@@ -19,6 +19,7 @@
 #include "server/api/router.h"
 #include "server/api/settings_api.h"
 #include "server/api/shard_iterator.h"
+#include "server/tables/outlet_table.h"
 #include "storage/base/clock.h"
 
 namespace trireme {
@@ -34,12 +35,13 @@ class ConsumerOperations {
   // All pointers must outlive this.
   ConsumerOperations(Router* router, Replicas* replicas,
                      const TokenSigner* signer, Clock* clock,
-                     const CallMeter* meter)
+                     const CallMeter* meter, const QueueTable* queues)
       : router_(router),
         replicas_(replicas),
         signer_(signer),
         clock_(clock),
-        meter_(meter) {}
+        meter_(meter),
+        queues_(queues) {}
 
   void Register(const RegisterConsumerRequest& request, absl::Duration timeout,
                 Done<FoundConsumer> done);
@@ -89,7 +91,8 @@ class ConsumerOperations {
   void Change(const ConsumerAddress& consumer, absl::Duration timeout,
               Plan plan, StatusDone done);
   absl::Status CheckRoomFor(const Stream& stream, absl::string_view name) const;
-  uint32_t ConsumersMax() const;  // Of a stream.
+  uint32_t ConsumersMax() const;  // Of a stream, including its queues.
+  uint32_t CountQueues(const Stream& stream) const;
   absl::StatusOr<ListConsumersResponse> ListFrom(const Stream& stream,
                                                  const std::string& after,
                                                  size_t limit) const;
@@ -100,6 +103,7 @@ class ConsumerOperations {
   const TokenSigner* const signer_;
   Clock* const clock_;
   const CallMeter* const meter_;
+  const QueueTable* const queues_;
 };
 
 }  // namespace trireme

@@ -83,7 +83,7 @@ void CheckSchemaAccess(Broker& broker, const Caller& caller,
   if (target.version_id.empty()) {
     if (!SchemaResource(broker, target.id).is_unknown)
       return done(check(target.id));
-    return broker.router().Refresh(
+    return broker.tables().Refresh(
         timeout, [check = std::move(check), id = target.id,
                   done = std::move(done)](const absl::Status& fresh) mutable {
           done(fresh.ok() ? check(id) : fresh);

@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "server/channels/firehose/firehose_batch.h"
 #include "server/channels/object_batch.h"
+#include "server/encryption/data_keys.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -25,6 +26,8 @@ constexpr int64_t kCountedBytesPerPeriod = 128 << 20;
 constexpr absl::Duration kStorePause = absl::Seconds(1);
 constexpr absl::Duration kFailedBatchShown = absl::Minutes(15);
 constexpr size_t kProblemBytesMax = 1'000;
+// An idle channel takes no steps, and the load says nothing about that time.
+constexpr absl::Duration kLoadPeriodMax = absl::Seconds(3);
 
 absl::StatusOr<std::string> SwapColumns(const DeliveryParts& parts,
                                         const std::string& id,
@@ -37,6 +40,14 @@ absl::StatusOr<std::string> SwapColumns(const DeliveryParts& parts,
     return absl::OkStatus();
   }));
   return *stored;
+}
+
+// Whoever reads the log may not be allowed to read the records.
+void LogOutput(const DeliveryParts& parts, StreamId stream,
+               const std::string& name, absl::string_view source,
+               absl::string_view text) {
+  if (parts.keys != nullptr && parts.keys->HasKeys(stream)) return;
+  LogInfo(absl::StrCat(name, ", ", source, ": ", ToUtf8(text)));
 }
 
 const v1::ChannelPositionRow& PositionIn(const PositionRows& rows,
@@ -72,6 +83,7 @@ ChannelDelivery::ChannelDelivery(const DeliveryParts* parts,
                    return SwapColumns(parts_, id_, expected, grown);
                  },
              .keys = parts->keys},
+      memory_(parts->memory),
       last_step_(parts->clock->MonotonicNow()) {}
 
 ChannelDelivery::~ChannelDelivery() { Cancel(); }
@@ -90,15 +102,23 @@ DeliveryCounts ChannelDelivery::counts() const {
   return counts_;
 }
 
-void ChannelDelivery::Step(const Channel& channel, const Stream& stream,
-                           const LogLoads& loads) {
+size_t ChannelDelivery::CountWorkers() const {
+  return static_cast<size_t>(
+      absl::c_count_if(workers_, std::mem_fn(&BackgroundJob::is_running)));
+}
+
+bool ChannelDelivery::Step(const Channel& channel, const Stream& stream,
+                           const LogLoads& loads, std::function<void()> wake) {
+  const bool had_workers = has_workers();
   const PositionRows positions = positions_.All(channel);
   const std::set<ShardIndex> shards = Survey(channel, stream, positions);
-  if (is_cancelled_) return;
-  StartWorker(channel, stream, loads, shards);
-  Publish(channel, stream, positions);
+  if (is_cancelled_) return true;
+  FindDue(channel, stream, loads, shards);
+  StartWorker(std::move(wake));
+  const absl::Status published = Publish(channel, stream, positions);
   CountBacklog(channel, stream, positions, shards);
   handlers_.EndIfIdle(parts_.clock->MonotonicNow());
+  return had_workers || !shards.empty() || !published.ok();
 }
 
 // Returns the shards of this node that have undelivered records.
@@ -131,12 +151,12 @@ std::set<ShardIndex> ChannelDelivery::Survey(const Channel& channel,
   return shards;
 }
 
-void ChannelDelivery::StartWorker(const Channel& channel, const Stream& stream,
-                                  const LogLoads& loads,
-                                  const std::set<ShardIndex>& shards) {
+void ChannelDelivery::FindDue(const Channel& channel, const Stream& stream,
+                              const LogLoads& loads,
+                              const std::set<ShardIndex>& shards) {
   const absl::Duration now = parts_.clock->MonotonicNow();
-  const double seconds =
-      absl::ToDoubleSeconds(now - std::exchange(last_step_, now));
+  const double seconds = absl::ToDoubleSeconds(
+      std::min(now - std::exchange(last_step_, now), kLoadPeriodMax));
   for (const Shard& shard : stream.shards) {
     const auto load = loads.find(ShardKey{stream.id, shard.NewestExtent().log});
     if (load != loads.end() && shards.contains(shard.index))
@@ -152,15 +172,24 @@ void ChannelDelivery::StartWorker(const Channel& channel, const Stream& stream,
     waiting_.MakeAllDue();
     bytes_not_due_ = 0;
   }
-  if (!health_.MayTry(now) || !waiting_.Summarize(now).can_claim) return;
+}
+
+void ChannelDelivery::StartWorker(std::function<void()> wake) {
+  const absl::Duration now = parts_.clock->MonotonicNow();
   // One a step, so the second starts only if the first leaves shards waiting.
   // It would not help a channel that fails.
   const size_t allowed = health_.problem().empty() ? kWorkersMax : 1;
-  if (static_cast<size_t>(absl::c_count_if(
-          workers_, std::mem_fn(&BackgroundJob::is_running))) >= allowed)
-    return;
+  if (!health_.MayTry(now) || !waiting_.Summarize(now).can_claim ||
+      CountWorkers() >= allowed)
+    return Pause();
+  if (next_ticket_.share == nullptr)
+    next_ticket_ = memory_.Request(std::move(wake));
+  if (!next_ticket_.share->is_granted()) return;
   absl::c_find_if_not(workers_, std::mem_fn(&BackgroundJob::is_running))
-      ->Start("deliver", [this] { Work(); });
+      ->Start("deliver",
+              [this, ticket = std::exchange(next_ticket_, {})]() mutable {
+                Work(std::move(ticket));
+              });
 }
 
 bool ChannelDelivery::IsDueBySize(const Channel& channel,
@@ -179,8 +208,9 @@ bool ChannelDelivery::IsDueBySize(const Channel& channel,
 }
 
 // One shard's row carries this node's problem, which DescribeChannel reads.
-void ChannelDelivery::Publish(const Channel& channel, const Stream& stream,
-                              const PositionRows& positions) {
+absl::Status ChannelDelivery::Publish(const Channel& channel,
+                                      const Stream& stream,
+                                      const PositionRows& positions) {
   const absl::Duration now = parts_.clock->MonotonicNow();
   const WaitingShards::Summary summary = waiting_.Summarize(now);
   if (!summary.oldest) health_.Report("");
@@ -220,7 +250,10 @@ void ChannelDelivery::Publish(const Channel& channel, const Stream& stream,
         "delivery is behind: the oldest undelivered record arrived at ",
         absl::FormatTime("%Y-%m-%d %H:%M UTC",
                          absl::FromUnixMillis(summary.oldest->arrival_ms),
-                         absl::UTCTimeZone()));
+                         absl::UTCTimeZone()),
+        next_ticket_.share == nullptr
+            ? ""
+            : "; the channel is waiting for the node's `memory`");
   }
   PositionChanges changes;
   for (const Shard& shard : stream.shards) {
@@ -230,7 +263,7 @@ void ChannelDelivery::Publish(const Channel& channel, const Stream& stream,
         parts_.Leads(shard.NewestExtent().group))
       changes.emplace_back(shard.index, SetProblem(std::string(wanted)));
   }
-  positions_.Change(channel, changes).IgnoreError();  // The next step retries.
+  return positions_.Change(channel, changes);
 }
 
 // Counting reads the backlog a second time. That would slow down a channel that
@@ -261,16 +294,31 @@ void ChannelDelivery::CountBacklog(const Channel& channel, const Stream& stream,
   positions_.Change(channel, changes).IgnoreError();  // They are counted again.
 }
 
-void ChannelDelivery::Work() {
-  while (!is_cancelled_ && health_.MayTry(parts_.clock->MonotonicNow())) {
+// A batch that must wait for memory is left to the next step.
+void ChannelDelivery::Work(ChannelMemory::Ticket ticket) {
+  Clock& clock = *parts_.clock;
+  do {
     std::vector<WaitingShard> claimed;
-    const absl::StatusOr<bool> had_work = DeliverBatch(&claimed);
-    if (had_work.ok() && *had_work) continue;
-    if (!had_work.ok())
-      health_.Failed(parts_.clock->MonotonicNow(), had_work.status());
-    for (WaitingShard& shard : claimed) waiting_.Return(std::move(shard));
-    return;
-  }
+    const absl::StatusOr<bool> had_work =
+        DeliverBatch(std::move(ticket), &claimed);
+    if (!had_work.ok() && !IsWaitingForMemory(had_work.status()))
+      health_.Failed(clock.MonotonicNow(), had_work.status());
+    if (!had_work.value_or(false)) {
+      for (WaitingShard& shard : claimed) waiting_.Return(std::move(shard));
+      return;
+    }
+    if (is_cancelled_ || !health_.MayTry(clock.MonotonicNow()) ||
+        !waiting_.Summarize(clock.MonotonicNow()).can_claim)
+      return;
+    ticket = memory_.Request(/*on_granted=*/nullptr);
+  } while (ticket.share->is_granted());
+}
+
+DeliveryTools ChannelDelivery::ToolsFor(const Channel& channel) const {
+  DeliveryTools tools = tools_;
+  tools.log_output = std::bind_front(LogOutput, std::cref(parts_), stream_id_,
+                                     LogNameOf(channel));
+  return tools;
 }
 
 // Nothing if there is no longer anything to deliver, or not yet.
@@ -285,43 +333,57 @@ std::optional<Channel> ChannelDelivery::CurrentChannel() const {
   return channel;
 }
 
-std::unique_ptr<DeliveryBatch> ChannelDelivery::NewBatch(const Channel& channel,
-                                                         const Stream& stream) {
+std::unique_ptr<DeliveryBatch> ChannelDelivery::NewBatch(
+    const Channel& channel, const Stream& stream, const DeliveryTools& tools) {
   if (channel.firehose() != nullptr)
-    return std::make_unique<FirehoseBatch>(channel, stream.name, tools_,
+    return std::make_unique<FirehoseBatch>(channel, stream.name, tools,
                                            &handlers_);
-  return std::make_unique<ObjectBatch>(channel, stream.name, tools_,
+  return std::make_unique<ObjectBatch>(channel, stream.name, tools,
                                        health_.NextUse());
 }
 
-absl::StatusOr<bool> ChannelDelivery::DeliverBatch(
-    std::vector<WaitingShard>* claimed) {
-  if (!waiting_.Summarize(parts_.clock->MonotonicNow()).can_claim) return false;
-  // Old positions would repeat records, and old columns would split the table.
-  RETURN_IF_ERROR(parts_.Refresh());
-  const std::optional<Channel> channel = CurrentChannel();
-  const StreamPtr stream = parts_.catalog->Find(stream_id_);
-  if (!channel || stream == nullptr) return false;
-  const std::unique_ptr<DeliveryBatch> batch = NewBatch(*channel, *stream);
-  const ShardFeed feed(parts_.reader, stream.get(), parts_.clock);
-  std::vector<FedShard> fed;
+absl::Status ChannelDelivery::FillBatch(const Stream& stream,
+                                        const DeliveryTools& tools,
+                                        DeliveryBatch* batch,
+                                        std::vector<WaitingShard>* claimed,
+                                        std::vector<FedShard>* fed) {
+  const ShardFeed feed(parts_.reader, &stream, parts_.clock);
   const auto takes = [&](int64_t arrival_ms) {
     return batch->Takes(arrival_ms);
   };
   while (auto next = waiting_.Claim(parts_.clock->MonotonicNow(), takes)) {
-    const Shard* const shard = stream->FindShard(next->index);
+    const Shard* const shard = stream.FindShard(next->index);
     if (shard == nullptr || !parts_.Leads(shard->NewestExtent().group)) {
       waiting_.Finish(next->index, next->position);
       continue;
     }
     claimed->push_back(*std::move(next));
-    ASSIGN_OR_RETURN(FedShard one,
-                     feed.Feed(*shard, positions_.Get(*channel, shard->index),
-                               claimed->back(), tools_.stops, batch.get()));
-    fed.push_back(std::move(one));
+    ASSIGN_OR_RETURN(
+        FedShard one,
+        feed.Feed(*shard, positions_.Get(batch->channel(), shard->index),
+                  claimed->back(), tools, batch));
+    fed->push_back(std::move(one));
   }
-  RETURN_IF_ERROR(batch->Finish());
-  const BatchTotals totals = batch->totals();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> ChannelDelivery::DeliverBatch(
+    ChannelMemory::Ticket ticket, std::vector<WaitingShard>* claimed) {
+  // Old positions would repeat records, and old columns would split the table.
+  RETURN_IF_ERROR(parts_.Refresh());
+  const std::optional<Channel> channel = CurrentChannel();
+  const StreamPtr stream = parts_.catalog->Find(stream_id_);
+  if (!channel || stream == nullptr) return false;
+  std::vector<FedShard> fed;
+  BatchTotals totals;
+  const auto write = [&](const DeliveryTools& tools) {
+    const auto batch = NewBatch(*channel, *stream, tools);
+    RETURN_IF_ERROR(FillBatch(*stream, tools, batch.get(), claimed, &fed));
+    RETURN_IF_ERROR(batch->Finish());
+    totals = batch->totals();
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(memory_.Run(std::move(ticket), ToolsFor(*channel), write));
   // The totals are sums over the shards, so one shard can carry the batch's.
   const auto carrier = absl::c_find_if(fed, [](const FedShard& one) {
     return one.progress.next > one.progress.from;

@@ -2,7 +2,7 @@
 // leads. A position is stored after its object, so a crash may repeat records
 // but loses none.
 //
-// One thread calls Step and destroys it. Up to two more threads write batches.
+// One thread at a time calls Step. Up to two more threads write batches.
 // Cancel and counts are thread-safe. Nothing survives a crash.
 #ifndef TRIREME_SERVER_CHANNELS_CHANNEL_DELIVERY_H_
 #define TRIREME_SERVER_CHANNELS_CHANNEL_DELIVERY_H_
@@ -11,6 +11,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -25,6 +26,7 @@
 #include "absl/time/time.h"
 #include "server/channels/background_job.h"
 #include "server/channels/buffer_gauge.h"
+#include "server/channels/channel_memory.h"
 #include "server/channels/channel_positions.h"
 #include "server/channels/delivery_batch.h"
 #include "server/channels/delivery_health.h"
@@ -59,17 +61,23 @@ class ChannelDelivery {
   ~ChannelDelivery();
 
   // Finds the shards that have records, starts workers if they are due, and
-  // stores the reason if they wait. Call it every second. It blocks.
-  void Step(const Channel& channel, const Stream& stream,
-            const LogLoads& loads);
+  // stores the reason if they wait. It blocks, but not on the destination.
+  // Returns whether it needs another step in a second, even without new
+  // records. Any thread may call `wake` later, to ask for a step.
+  bool Step(const Channel& channel, const Stream& stream, const LogLoads& loads,
+            std::function<void()> wake = nullptr);
+  // Call it instead of Step while nothing may be delivered.
+  void Pause() { next_ticket_ = {}; }
   // Running batches end soon.
   void Cancel();
   // Waits for the workers. Call it from the thread of Step.
   void Join();
+  bool has_workers() const { return CountWorkers() > 0; }
 
   DeliveryCounts counts() const;
   // For other batches of the channel.
-  const DeliveryTools& tools() const { return tools_; }
+  DeliveryTools ToolsFor(const Channel& channel) const;
+  ChannelMemory& memory() { return memory_; }
   std::string witness() const { return health_.NextUse().witness; }
 
  private:
@@ -84,23 +92,32 @@ class ChannelDelivery {
   };
 
   // The thread of Step:
+  size_t CountWorkers() const;
   std::set<ShardIndex> Survey(const Channel& channel, const Stream& stream,
                               const PositionRows& positions);
-  void StartWorker(const Channel& channel, const Stream& stream,
-                   const LogLoads& loads, const std::set<ShardIndex>& shards);
+  void FindDue(const Channel& channel, const Stream& stream,
+               const LogLoads& loads, const std::set<ShardIndex>& shards);
+  void StartWorker(std::function<void()> wake);
   bool IsDueBySize(const Channel& channel, const Stream& stream);
   void CountBacklog(const Channel& channel, const Stream& stream,
                     const PositionRows& positions,
                     const std::set<ShardIndex>& shards);
-  void Publish(const Channel& channel, const Stream& stream,
-               const PositionRows& positions);
+  absl::Status Publish(const Channel& channel, const Stream& stream,
+                       const PositionRows& positions);
 
-  // A worker's thread. Returns whether there was anything to deliver.
-  absl::StatusOr<bool> DeliverBatch(std::vector<WaitingShard>* claimed);
+  // A worker's thread:
+  void Work(ChannelMemory::Ticket ticket);
+  // Returns whether there was anything to deliver.
+  absl::StatusOr<bool> DeliverBatch(ChannelMemory::Ticket ticket,
+                                    std::vector<WaitingShard>* claimed);
+  absl::Status FillBatch(const Stream& stream, const DeliveryTools& tools,
+                         DeliveryBatch* batch,
+                         std::vector<WaitingShard>* claimed,
+                         std::vector<FedShard>* fed);
   std::optional<Channel> CurrentChannel() const;
   std::unique_ptr<DeliveryBatch> NewBatch(const Channel& channel,
-                                          const Stream& stream);
-  void Work();
+                                          const Stream& stream,
+                                          const DeliveryTools& tools);
   absl::Status AwaitSourceBackup();
   absl::Status Store(const Channel& channel, const std::vector<FedShard>& fed,
                      const std::vector<WaitingShard>& claimed);
@@ -119,6 +136,7 @@ class ChannelDelivery {
   MonotonicEvent cancelled_;
   WaitingShards waiting_;
   DeliveryHealth health_;
+  ChannelMemory memory_;
   HandlerProcesses handlers_{kWorkersMax};
   mutable absl::Mutex mu_;
   DeliveryCounts counts_ ABSL_GUARDED_BY(mu_);
@@ -130,6 +148,7 @@ class ChannelDelivery {
   double bytes_not_due_ = 0;  // An estimate.
   BufferGauge buffer_;
   std::string logged_problem_;
+  ChannelMemory::Ticket next_ticket_;  // It waits without a thread.
   std::array<BackgroundJob, kWorkersMax> workers_;
 };
 

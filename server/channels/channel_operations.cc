@@ -89,6 +89,12 @@ absl::Status ChannelOperations::Check(
   RETURN_IF_ERROR(
       CheckKeyTemplate(destination.key_template(), request.name, "s"));
   RETURN_IF_ERROR(CheckKeyPrefix(destination.error_prefix()));
+  // The API allows no other names, but a backup could contain anything.
+  for (const std::string& arn :
+       {destination.bucket_arn(), destination.error_bucket_arn()}) {
+    if (!arn.empty() && !IsBucketName(arn.substr(arn.rfind(':') + 1)))
+      return refuse(absl::StrCat("'", arn, "' is not the ARN of a bucket"));
+  }
   if (places_.buckets.empty()) {
     return refuse(
         "cannot create the channel: no object store is configured; set "

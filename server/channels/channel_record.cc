@@ -26,7 +26,8 @@ bool KeepsPlainFrames(const Channel& channel) {
 }  // namespace
 
 absl::Status UnpackForChannel(const EncodedRecord& stored,
-                              const Channel& channel, TakeChannelRecord take) {
+                              const Channel& channel, BatchMemory* memory,
+                              TakeChannelRecord take) {
   ChannelRecord record{.partition_key = stored.partition_key,
                        .sequence_number = stored.sequence_number,
                        .arrival_ms = stored.arrival_ms,
@@ -35,19 +36,28 @@ absl::Status UnpackForChannel(const EncodedRecord& stored,
   if (channel.is_direct_put() || (!client::MayBeCompressed(stored.data) &&
                                   !absl::StartsWith(stored.data, kKplMagic)))
     return take(record, "");
+  absl::Status unpacked;
+  if (client::MayBeCompressed(stored.data)) {
+    const absl::Status fits = memory->FitZstdFrame(stored.data);
+    if (IsWaitingForMemory(fits)) return fits;
+    if (absl::IsResourceExhausted(fits)) unpacked = fits;
+  }
   v1::Record message;
   message.set_partition_key(std::string(stored.partition_key));
   message.set_data(std::string(stored.data));
   std::vector<client::UserRecord> members;
   // Members that belong to another shard are delivered too. If their producer
   // puts them again, they are delivered twice.
-  const absl::Status unpacked =
-      client::Unpack(std::move(message), /*range=*/nullptr, &members);
+  if (unpacked.ok())
+    unpacked = client::Unpack(std::move(message), /*range=*/nullptr, &members);
   const bool is_plain = members.size() == 1 && !members[0].aggregated;
   // A Producer makes no frame that is too large to unpack.
   if (KeepsPlainFrames(channel) && (is_plain || !unpacked.ok()))
     return take(record, "");
   if (!unpacked.ok()) return take(record, unpacked.message());
+  // Many tiny members take far more memory than their bytes.
+  RETURN_IF_ERROR(
+      memory->FitRecord(members.size() * sizeof(client::UserRecord) / 4));
   for (const client::UserRecord& member : members) {
     record.partition_key = member.partition_key;
     record.data = member.data;

@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
 #include "server/api/record_encoding.h"
+#include "server/channels/batch_memory.h"
 
 namespace trireme {
 
@@ -30,7 +31,8 @@ using TakeChannelRecord = absl::FunctionRef<absl::Status(
 // them (docs/guides/channels.md#what-an-object-contains). Returns the errors of
 // `take`.
 absl::Status UnpackForChannel(const EncodedRecord& stored,
-                              const Channel& channel, TakeChannelRecord take);
+                              const Channel& channel, BatchMemory* memory,
+                              TakeChannelRecord take);
 
 }  // namespace trireme
 

@@ -17,7 +17,6 @@
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kStepPeriod = absl::Seconds(1);
 // While the stream of a delivery stream is created or deleted.
 constexpr absl::Duration kShortStepPeriod = absl::Milliseconds(50);
 
@@ -35,23 +34,35 @@ PositionChanges StartingAt(const ShardPositions& start) {
 }  // namespace
 
 ChannelRunner::ChannelRunner(
-    const DeliveryParts* parts, const Channel& channel,
+    const DeliveryParts* parts, WorkPool* pool, const Channel& channel,
     std::function<std::shared_ptr<const LogLoads>()> loads)
     : parts_(*parts),
+      pool_(pool),
       id_(channel.id),
       stream_id_(channel.row.stream_id()),
       loads_(std::move(loads)),
       delivery_(parts, channel),
-      source_backup_(parts, channel.SourceBackup()) {
-  loop_.Start("channel", [this] { Loop(); });
-}
+      source_backup_(parts, channel.SourceBackup()) {}
 
 ChannelRunner::~ChannelRunner() { Cancel(); }
 
 void ChannelRunner::Cancel() {
+  is_cancelled_ = true;
   delivery_.Cancel();
   source_backup_.Cancel();
-  cancelled_.Set();
+}
+
+bool ChannelRunner::is_running() const {
+  return wakes_ > 0 || redelivery_.is_running() || delivery_.has_workers() ||
+         source_backup_.has_workers();
+}
+
+void ChannelRunner::Join() {
+  redelivery_.Join();
+  for (ChannelDelivery* const delivery : {&delivery_, &source_backup_}) {
+    delivery->Pause();
+    delivery->Join();
+  }
 }
 
 DeliveryCounts ChannelRunner::counts() const {
@@ -65,69 +76,103 @@ DeliveryCounts ChannelRunner::counts() const {
   return counts;
 }
 
-void ChannelRunner::Loop() {
-  while (!cancelled_.WaitFor(Step())) {
+void ChannelRunner::Wake() {
+  if (!is_cancelled_ && wakes_++ == 0)
+    pool_->Schedule([self = shared_from_this()] { self->RunStep(); });
+}
+
+std::function<void()> ChannelRunner::Waker() {
+  return [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->Wake();
+  };
+}
+
+void ChannelRunner::RunStep() {
+  const int wakes = wakes_;
+  const Next next = Step();
+  is_idle_ = next == Next::kAfterAChange;
+  if (next == Next::kSoon && !has_timer_.exchange(true)) {
+    parts_.timers->After(kShortStepPeriod, [weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (self == nullptr) return;
+      self->has_timer_ = false;
+      self->Wake();
+    });
   }
-  redelivery_.Join();
-  delivery_.Join();
-  source_backup_.Join();
+  if (wakes_.fetch_sub(wakes) > wakes)
+    pool_->Schedule([self = shared_from_this()] { self->RunStep(); });
 }
 
 // The next step retries whatever fails here.
-absl::Duration ChannelRunner::Step() {
+ChannelRunner::Next ChannelRunner::Step() {
   const std::optional<Channel> channel = parts_.channels->Find(id_);
-  if (!channel || channel->row.stream_id() != stream_id_.value())
-    return kStepPeriod;
   const StreamPtr stream = parts_.catalog->Find(stream_id_);
+  const bool is_gone = is_cancelled_ || !channel ||
+                       channel->row.stream_id() != stream_id_.value();
+  if (const std::optional<Next> next =
+          is_gone ? Next::kInASecond : Manage(*channel, stream.get())) {
+    delivery_.Pause();
+    source_backup_.Pause();
+    return *next;
+  }
+  bool is_busy = channel->status() != OutletStatus::kActive ||
+                 channel->row.redelivery().running();
+  is_busy |= delivery_.Step(*channel, *stream, *loads_(), Waker());
+  has_source_backup_ = channel->has_source_backup();
+  if (has_source_backup_) {
+    is_busy |= source_backup_.Step(channel->SourceBackup(), *stream, *loads_(),
+                                   Waker());
+  } else {
+    source_backup_.Pause();
+  }
+  return is_busy ? Next::kInASecond : Next::kAfterAChange;
+}
+
+std::optional<ChannelRunner::Next> ChannelRunner::Manage(const Channel& channel,
+                                                         const Stream* stream) {
   const bool leads = parts_.Leads(kMetaGroup);
-  const bool is_deleted = channel->status() == OutletStatus::kDeleting;
-  if (!is_deleted && channel->is_direct_put() && stream_id_ == StreamId())
-    return leads ? AttachStream(*channel) : kStepPeriod;
+  const bool is_deleted = channel.status() == OutletStatus::kDeleting;
+  if (!is_deleted && channel.is_direct_put() && stream_id_ == StreamId())
+    return leads ? AttachStream(channel) : Next::kInASecond;
   if (is_deleted || stream == nullptr ||
       stream->status == StreamStatus::kDeleting)
-    return leads ? Remove(*channel) : kStepPeriod;
-  if (leads && channel->status() != OutletStatus::kActive)
-    Activate(*channel, *stream).IgnoreError();
-  if (channel->status() == OutletStatus::kCreating) return kStepPeriod;
-  if (channel->awaits_source_backup()) {
-    if (leads) StartSourceBackup(*channel).IgnoreError();
-    return kStepPeriod;
+    return leads ? Remove(channel) : Next::kInASecond;
+  if (leads && channel.status() != OutletStatus::kActive)
+    Activate(channel, *stream).IgnoreError();
+  if (channel.status() == OutletStatus::kCreating) return Next::kInASecond;
+  if (channel.awaits_source_backup()) {
+    if (leads) StartSourceBackup(channel).IgnoreError();
+    return Next::kInASecond;
   }
-  if (leads && channel->row.redelivery().running())
-    StartRedelivery(*channel, *stream);
-  if (leads) {
-    const ChannelPositions positions(parts_.tables);
-    positions.FoldExpired(*channel, *stream).IgnoreError();
-    positions.FoldExpired(channel->SourceBackup(), *stream).IgnoreError();
-  }
-  delivery_.Step(*channel, *stream, *loads_());
-  has_source_backup_ = channel->has_source_backup();
-  if (has_source_backup_)
-    source_backup_.Step(channel->SourceBackup(), *stream, *loads_());
-  return kStepPeriod;
+  if (!leads) return std::nullopt;
+  if (channel.row.redelivery().running()) StartRedelivery(channel, *stream);
+  const ChannelPositions positions(parts_.tables);
+  positions.FoldExpired(channel, *stream).IgnoreError();
+  positions.FoldExpired(channel.SourceBackup(), *stream).IgnoreError();
+  return std::nullopt;
 }
 
 // The stream goes first. Until it is gone, a node that lags could accept puts
 // into it for a new delivery stream of the same name.
-absl::Duration ChannelRunner::Remove(const Channel& channel) {
+ChannelRunner::Next ChannelRunner::Remove(const Channel& channel) {
   if (channel.is_direct_put()) {
     const absl::StatusOr<bool> is_gone = parts_.delete_stream(channel);
     if (!is_gone.ok()) return ReportProblem(channel, is_gone.status());
-    if (!*is_gone) return kShortStepPeriod;
+    if (!*is_gone) return Next::kSoon;
   }
   Await<absl::Status>([&](auto done) {
     parts_.channels->Remove(channel,
                             ChannelPositions(parts_.tables).KeysOf(channel),
                             DeliveryParts::kTimeout, std::move(done));
   }).IgnoreError();
-  return kStepPeriod;
+  return Next::kInASecond;
 }
 
 // The stream is empty, so no shard needs a start position.
-absl::Duration ChannelRunner::AttachStream(const Channel& channel) {
+ChannelRunner::Next ChannelRunner::AttachStream(const Channel& channel) {
   const absl::StatusOr<StreamId> stream = parts_.create_stream(channel);
   if (!stream.ok()) return ReportProblem(channel, stream.status());
-  if (*stream == StreamId()) return kShortStepPeriod;
+  if (*stream == StreamId()) return Next::kSoon;
   const auto attach = [id = stream->value()](v1::ChannelRow* row) {
     if (row->stream_id() != 0) return absl::OkStatus();
     row->set_stream_id(id);
@@ -139,20 +184,20 @@ absl::Duration ChannelRunner::AttachStream(const Channel& channel) {
     return absl::OkStatus();
   };
   parts_.Update(id_, attach).IgnoreError();
-  return kStepPeriod;
+  return Next::kInASecond;
 }
 
-absl::Duration ChannelRunner::ReportProblem(const Channel& channel,
-                                            const absl::Status& failure) {
+ChannelRunner::Next ChannelRunner::ReportProblem(const Channel& channel,
+                                                 const absl::Status& failure) {
   const std::string problem = ToUtf8(failure.message());
-  if (problem == channel.row.firehose().problem()) return kStepPeriod;
+  if (problem == channel.row.firehose().problem()) return Next::kInASecond;
   LogWarning(absl::StrCat(LogNameOf(channel), " is waiting: ", problem));
   const auto report = [problem](v1::ChannelRow* row) {
     row->mutable_firehose()->set_problem(problem);
     return absl::OkStatus();
   };
   parts_.Update(id_, report).IgnoreError();
-  return kStepPeriod;
+  return Next::kInASecond;
 }
 
 // The backup begins with the records that are not delivered yet.
@@ -220,7 +265,8 @@ void ChannelRunner::StartRedelivery(const Channel& channel,
     if (!parts_.Refresh().ok()) return;
     const std::optional<Channel> current = parts_.channels->Find(id_);
     if (!current || !current->row.redelivery().running()) return;
-    Redelivery(channel, name, delivery_.tools(), delivery_.witness())
+    Redelivery(channel, name, delivery_.ToolsFor(channel), &delivery_.memory(),
+               delivery_.witness())
         .Run(publish);
   });
 }

@@ -12,6 +12,8 @@
 #include "replication/replicas.h"
 #include "server/api/await.h"
 #include "server/api/channel_places.h"
+#include "server/api/timers.h"
+#include "server/limits/memory_budget.h"
 #include "server/limits/write_meter.h"
 #include "server/reading/shard_reader.h"
 #include "server/tables/outlet_table.h"
@@ -39,6 +41,8 @@ struct DeliveryParts {
   // it is gone.
   std::function<absl::StatusOr<StreamId>(const Channel&)> create_stream = {};
   std::function<absl::StatusOr<bool>(const Channel&)> delete_stream = {};
+  MemoryBudget* memory = nullptr;
+  Timers* timers = nullptr;
 
   bool Leads(GroupId group) const {
     return is_alone || (replicas->HasGroup(group) &&

@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "server/channels/batch_memory.h"
 #include "server/tables/outlet_table.h"
 
 namespace trireme {
@@ -22,6 +23,7 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> DeliveryTools::OpenBucket(
                    bucket),
       {.for_group = true,
        .must_exist = !makes_buckets,
+       .part_bytes = kUploadPartBytes,
        .stops = stops,
        .on_retry = [report = report](const absl::Status& failure) {
          report(failure.message());

@@ -15,6 +15,7 @@
 
 namespace trireme {
 
+class BatchMemory;
 class DataKeys;
 
 struct DeliveryTools {
@@ -24,7 +25,8 @@ struct DeliveryTools {
   TableOperations* tables = nullptr;  // For the schema registry.
   // True once the channel is deleted or the node stops.
   std::function<bool()> stops;
-  // Receives the reason why a call that is still running makes no progress.
+  // Receives the reason why a call that is still running makes no progress. It
+  // becomes the channel's status, so it must not quote records or programs.
   std::function<void(absl::string_view)> report;
   // Stores the Parquet columns `grown` if the channel still has `expected`, and
   // returns the columns that it has afterwards.
@@ -32,6 +34,12 @@ struct DeliveryTools {
                                             const std::string& grown)>
       swap_columns;
   const DataKeys* keys = nullptr;  // For the access keys of HTTP endpoints.
+  // Receives what a program or an endpoint has said, which may quote records.
+  // It logs that unless the stream is encrypted. Any thread may call it, for as
+  // long as the channel is delivered.
+  std::function<void(absl::string_view source, absl::string_view text)>
+      log_output = [](absl::string_view, absl::string_view) {};
+  BatchMemory* memory = nullptr;  // Set during a batch.
 
   absl::StatusOr<std::unique_ptr<ObjectStore>> OpenBucket(
       const std::string& bucket_arn) const;

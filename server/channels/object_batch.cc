@@ -13,6 +13,7 @@
 #include "server/channels/object_programs.h"
 #include "server/channels/packed_object.h"
 #include "server/channels/piped_object.h"
+#include "server/parquet/duckdb_command.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -48,7 +49,8 @@ ObjectBatch::ObjectBatch(Channel channel, std::string stream_name,
           DirectoryPeriodOf(channel_.row.destination().key_template()))),
       transformer_(std::move(transformer)),
       schemas_(tools.tables),
-      lines_(&channel_, &schemas_) {}
+      lines_(&channel_, &schemas_, tools.memory),
+      transformer_input_(tools.memory) {}
 
 ObjectBatch::~ObjectBatch() = default;
 
@@ -59,7 +61,7 @@ bool ObjectBatch::Takes(int64_t arrival_ms) const {
           (isolated_lines_.empty() ? kBatchBytesMax : kIsolatedBytesMax) ||
       isolated_lines_.size() >= kIsolatedLinesMax ||
       objects_->count() >= kBatchObjectsMax ||
-      schemas_.count() >= kBatchSchemasMax;
+      schemas_.count() >= kBatchSchemasMax || tools_.memory->is_full();
   return !is_full && arrival_ms / period_ms_ == first_ms_ / period_ms_;
 }
 
@@ -131,6 +133,8 @@ absl::Status ObjectBatch::AddLine(const RecordLine& line,
   if (transformer_.isolates) {
     isolated_lines_.push_back(line.text);
     isolated_fields_.push_back(error_fields());
+    // The lines, their error fields, the program's input and its output.
+    transformer_input_.Set(5 * bytes_);
     return absl::OkStatus();
   }
   if (program_ == nullptr) {
@@ -143,7 +147,18 @@ absl::Status ObjectBatch::AddLine(const RecordLine& line,
                            tools_));
     transformer_.witness = line.text;
   }
+  CountUnreturned(static_cast<int64_t>(line.text.size()));
   return program_->Write(line.text);
+}
+
+// A transformer may print nothing before the end of its input. The Parquet
+// writer then gets all of it, when the batch can no longer end early.
+void ObjectBatch::CountUnreturned(int64_t bytes) {
+  if (parquet_ == nullptr) return;
+  unreturned_bytes_ = std::max<int64_t>(unreturned_bytes_ + bytes, 0);
+  const auto unreturned = static_cast<uint64_t>(unreturned_bytes_);
+  transformer_input_.Set(DuckdbMemory(0, 0, unreturned) -
+                         DuckdbMemory(0, 0, 0));
 }
 
 absl::Status ObjectBatch::WriteRejected(absl::string_view error_fields,
@@ -160,6 +175,7 @@ absl::Status ObjectBatch::WritePlain(absl::string_view bytes) {
 
 absl::Status ObjectBatch::WriteTransformed(absl::string_view bytes) {
   if (parquet_ == nullptr) return WritePlain(bytes);
+  if (program_ != nullptr) CountUnreturned(-static_cast<int64_t>(bytes.size()));
   return transformed_lines_.Add(bytes, [this](absl::string_view line) {
     return AddTransformedRow(line);
   });

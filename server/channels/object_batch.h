@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
+#include "server/channels/batch_memory.h"
 #include "server/channels/channel_record.h"
 #include "server/channels/delivery_batch.h"
 #include "server/channels/delivery_tools.h"
@@ -66,6 +67,7 @@ class ObjectBatch : public DeliveryBatch {
 
   absl::Status Admit(const ChannelRecord& record);
   absl::Status AddLine(const RecordLine& line, const ChannelRecord& record);
+  void CountUnreturned(int64_t bytes);
   absl::Status WriteRejected(absl::string_view error_fields,
                              absl::string_view reason);
   absl::Status WritePlain(absl::string_view bytes);
@@ -90,6 +92,8 @@ class ObjectBatch : public DeliveryBatch {
   // The lines that wait for isolation, and their error fields.
   std::vector<std::string> isolated_lines_;
   std::vector<std::string> isolated_fields_;
+  int64_t unreturned_bytes_ = 0;  // Of the transformer's input.
+  BatchMemory::Charge transformer_input_;
 
   // The stages from last to first. Each is null until it is needed.
   std::unique_ptr<StagedObjects> objects_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/channels/batch_memory.h"
 #include "server/channels/object_programs.h"
 #include "server/channels/piped_object.h"
 #include "storage/base/status_macros.h"
@@ -14,6 +15,8 @@ namespace trireme {
 namespace {
 
 constexpr absl::string_view kParquetMagic = "PAR1";
+constexpr uint64_t kRowMemoryMin = 24U << 20;
+constexpr uint64_t kRowMemoryMax = 128U << 20;
 
 // A writer that exits with 0 has not necessarily printed a whole file.
 class CheckedParquetFile : public ObjectWriter {
@@ -52,23 +55,47 @@ absl::Status AsWriterOutage(absl::Status status) {
 
 class ParquetRows : public ObjectWriter {
  public:
-  explicit ParquetRows(std::unique_ptr<ObjectWriter> duckdb)
-      : duckdb_(std::move(duckdb)) {}
+  ParquetRows(std::unique_ptr<ObjectWriter> duckdb, size_t columns,
+              BatchMemory* memory)
+      : duckdb_(std::move(duckdb)),
+        columns_(columns),
+        reserved_(ParquetWriterBytes(columns, memory->capacity())),
+        beyond_reserved_(memory) {}
 
   absl::Status Write(absl::string_view rows) override {
+    bytes_ += rows.size();
+    rows_ += static_cast<size_t>(std::ranges::count(rows, '\n'));
+    const uint64_t memory = DuckdbMemory(columns_, rows_, bytes_);
+    beyond_reserved_.Set(memory - std::min(memory, reserved_));
     return AsWriterOutage(duckdb_->Write(rows));
   }
   absl::Status Finish() override { return AsWriterOutage(duckdb_->Finish()); }
 
  private:
   const std::unique_ptr<ObjectWriter> duckdb_;
+  const size_t columns_;
+  const uint64_t reserved_;
+
+  uint64_t rows_ = 0;
+  uint64_t bytes_ = 0;
+  BatchMemory::Charge beyond_reserved_;
 };
 
 }  // namespace
 
+// With room for rows, so that busy nodes write few files and not many tiny
+// ones.
+uint64_t ParquetWriterBytes(size_t columns, uint64_t capacity) {
+  return DuckdbMemory(columns, 0, 0) +
+         std::clamp(capacity / 8, kRowMemoryMin, kRowMemoryMax);
+}
+
 absl::StatusOr<std::unique_ptr<ObjectWriter>> BeginParquetFile(
     const Column& columns, absl::string_view codec, const ParquetLayout& layout,
     std::unique_ptr<ObjectWriter> object, const DeliveryTools& tools) {
+  const size_t count = columns.size().columns;
+  RETURN_IF_ERROR(tools.memory->FitWriter(
+      ParquetWriterBytes(count, tools.memory->capacity())));
   const absl::StatusOr<std::string> writer = FindParquetWriter(tools);
   if (!writer.ok()) return AsWriterOutage(writer.status());
   ASSIGN_OR_RETURN(
@@ -76,7 +103,7 @@ absl::StatusOr<std::unique_ptr<ObjectWriter>> BeginParquetFile(
       PipedObject::Begin(
           DuckdbCommand(*writer, columns, codec, layout),
           std::make_unique<CheckedParquetFile>(std::move(object)), tools));
-  return std::make_unique<ParquetRows>(std::move(duckdb));
+  return std::make_unique<ParquetRows>(std::move(duckdb), count, tools.memory);
 }
 
 }  // namespace trireme

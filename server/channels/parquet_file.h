@@ -19,6 +19,9 @@ absl::StatusOr<std::unique_ptr<ObjectWriter>> BeginParquetFile(
     const Column& columns, absl::string_view codec, const ParquetLayout& layout,
     std::unique_ptr<ObjectWriter> object, const DeliveryTools& tools);
 
+// What a batch reserves for its writer, of a MemoryBudget of `capacity` bytes.
+uint64_t ParquetWriterBytes(size_t columns, uint64_t capacity);
+
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_CHANNELS_PARQUET_FILE_H_

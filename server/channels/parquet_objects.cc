@@ -42,6 +42,7 @@ absl::Status ParquetObjects::Add(
   }
   held_.push_back({std::string(line), error_fields()});
   held_bytes_ += line.size() + held_.back().error_fields.size();
+  held_memory_.Set(held_bytes_);
   if (schema != nullptr && !absl::c_linear_search(held_schemas_, schema))
     held_schemas_.push_back(schema);
   return held_bytes_ < kHeldBytesMax ? absl::OkStatus() : WriteHeld();
@@ -100,6 +101,7 @@ absl::Status ParquetObjects::WriteHeld() {
   }
   held_schemas_.clear();
   held_bytes_ = 0;
+  held_memory_.Set(0);
   return absl::OkStatus();
 }
 

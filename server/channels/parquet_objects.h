@@ -18,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
+#include "server/channels/batch_memory.h"
 #include "server/channels/delivery_tools.h"
 #include "server/parquet/column.h"
 #include "server/parquet/json_tree.h"
@@ -54,7 +55,10 @@ class ParquetObjects {
 
   ParquetObjects(const Channel& channel, const DeliveryTools& tools,
                  Outputs outputs)
-      : channel_(channel), tools_(tools), outputs_(std::move(outputs)) {}
+      : channel_(channel),
+        tools_(tools),
+        outputs_(std::move(outputs)),
+        held_memory_(tools.memory) {}
 
   absl::Status UseColumns(const std::string& list);
   absl::Status Encode(absl::string_view line);
@@ -77,6 +81,7 @@ class ParquetObjects {
   std::vector<HeldLine> held_;
   std::vector<const Column*> held_schemas_;
   size_t held_bytes_ = 0;
+  BatchMemory::Charge held_memory_;
 };
 
 }  // namespace trireme

@@ -1,6 +1,7 @@
 #include "server/channels/piped_object.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -62,17 +63,21 @@ absl::StatusOr<std::string> RunProgram(const std::vector<std::string>& command,
 absl::StatusOr<std::unique_ptr<ObjectWriter>> PipedObject::Begin(
     const std::vector<std::string>& command,
     std::unique_ptr<ObjectWriter> object, const DeliveryTools& tools) {
+  const std::string& path = command.front();
+  std::string name = path.substr(path.rfind('/') + 1);
+  ASSIGN_OR_RETURN(
+      std::unique_ptr<OutputLines> errors,
+      OutputLines::Start(std::bind_front(tools.log_output, "program " + name)));
   absl::StatusOr<std::unique_ptr<ChildProcess>> program =
-      ChildProcess::Start(command, {});
+      ChildProcess::Start(command, {}, {.errors = errors->descriptor()});
   // The caller has found the file, so its interpreter is the usual cause.
   if (!program.ok()) {
     return absl::UnavailableError(absl::StrCat(
         program.status().message(),
         "; if it is a script, check its #! line, which must not end in CRLF"));
   }
-  const std::string& path = command.front();
   return std::unique_ptr<ObjectWriter>(
-      new PipedObject(path.substr(path.rfind('/') + 1), *std::move(program),
+      new PipedObject(std::move(name), std::move(errors), *std::move(program),
                       std::move(object), tools));
 }
 

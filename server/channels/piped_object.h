@@ -17,6 +17,7 @@
 #include "server/channels/delivery_tools.h"
 #include "storage/objects/object_store.h"
 #include "storage/processes/child_process.h"
+#include "storage/processes/output_lines.h"
 
 namespace trireme {
 
@@ -42,9 +43,11 @@ class PipedObject : public ObjectWriter {
   absl::Status Finish() override;
 
  private:
-  PipedObject(std::string name, std::unique_ptr<ChildProcess> program,
+  PipedObject(std::string name, std::unique_ptr<OutputLines> errors,
+              std::unique_ptr<ChildProcess> program,
               std::unique_ptr<ObjectWriter> object, const DeliveryTools& tools)
       : name_(std::move(name)),
+        errors_(std::move(errors)),
         program_(std::move(program)),
         object_(std::move(object)),
         tools_(tools) {}
@@ -59,6 +62,7 @@ class PipedObject : public ObjectWriter {
 
   // Set at construction.
   const std::string name_;
+  const std::unique_ptr<OutputLines> errors_;
   const std::unique_ptr<ChildProcess> program_;
   const std::unique_ptr<ObjectWriter> object_;
   const DeliveryTools& tools_;

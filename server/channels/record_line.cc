@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "client/internal/format/compression.h"
 #include "rapidjson/error/en.h"
 #include "rapidjson/reader.h"
 #include "server/channels/avro_decoder.h"
@@ -55,10 +54,13 @@ absl::StatusOr<absl::Span<const RecordLine>> RecordLines::Of(
     events_.push_back(data);
   }
   lines_.resize(events_.size());
-  for (size_t i = 0; i < events_.size(); ++i) {
+  // Avro, and the metadata of many events, can make a record much larger.
+  for (size_t i = 0, bytes = 0; i < events_.size(); ++i) {
     lines_[i].text.clear();
     Format(record, events_[i], &lines_[i].text);
     lines_[i].event = events_.size() > 1 ? std::string(events_[i]) : "";
+    bytes += lines_[i].text.size();
+    RETURN_IF_ERROR(memory_->FitRecord(bytes / 2));
   }
   return absl::MakeConstSpan(lines_);
 }
@@ -90,13 +92,10 @@ absl::StatusOr<absl::string_view> RecordLines::DecodeGlue(
 
 absl::StatusOr<absl::string_view> RecordLines::Inflate(CompressedFormat format,
                                                        absl::string_view data) {
-  absl::StatusOr<std::string> plain =
-      Decompress(format, data, client::kDecompressedBytesMax);
-  if (absl::IsResourceExhausted(plain.status())) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the decompressed record exceeds the limit of ",
-                     client::kDecompressedBytesMax, " bytes"));
-  }
+  absl::StatusOr<std::string> plain = memory_->Decompress(format, data);
+  if (IsWaitingForMemory(plain.status())) return plain.status();
+  if (absl::IsResourceExhausted(plain.status()))
+    return absl::InvalidArgumentError(plain.status().message());
   if (!plain.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the record's compressed data is ", plain.status().message()));

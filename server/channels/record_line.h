@@ -15,6 +15,7 @@
 #include "absl/types/span.h"
 #include "server/api/channel_api.h"
 #include "server/api/decompression.h"
+#include "server/channels/batch_memory.h"
 #include "server/channels/channel_record.h"
 #include "server/channels/glue_schemas.h"
 #include "server/parquet/column.h"
@@ -31,9 +32,9 @@ struct RecordLine {
 
 class RecordLines {
  public:
-  // Both must outlive it.
-  RecordLines(const Channel* channel, GlueSchemas* schemas)
-      : channel_(channel), schemas_(schemas) {}
+  // All must outlive it.
+  RecordLines(const Channel* channel, GlueSchemas* schemas, BatchMemory* memory)
+      : channel_(channel), schemas_(schemas), memory_(memory) {}
 
   // The result is valid until the next call. InvalidArgument means that the
   // record is to be rejected. Other errors are temporary.
@@ -53,6 +54,7 @@ class RecordLines {
   // Set at construction.
   const Channel* const channel_;
   GlueSchemas* const schemas_;
+  BatchMemory* const memory_;
 
   // These belong to the last record.
   const Column* schema_columns_ = nullptr;

@@ -7,6 +7,7 @@
 #include "server/channels/error_line.h"
 #include "server/channels/line_splitter.h"
 #include "server/channels/object_names.h"
+#include "server/channels/parquet_file.h"
 #include "server/channels/piped_object.h"
 #include "storage/base/status_macros.h"
 #include "storage/text/utf8.h"
@@ -41,7 +42,6 @@ absl::Status Redelivery::RunAll(const Publish& publish) {
     if (tools_.stops() || !publish(progress_).ok())
       return absl::CancelledError("the redelivery was cancelled");
     const absl::Status done = RedeliverObject(key);
-    batch_.reset();
     progress_.set_processed_objects(progress_.processed_objects() + 1);
     if (done.ok()) continue;
     absl::Status failure(
@@ -74,16 +74,37 @@ absl::Status Redelivery::ListObjects(const std::string& directory, int depth,
 }
 
 absl::Status Redelivery::RedeliverObject(const std::string& key) {
-  LineSplitter lines;
-  const auto add = [this](absl::string_view line) { return AddLine(line); };
-  RETURN_IF_ERROR(errors_->Read(
-      key, [&](absl::string_view bytes) { return lines.Add(bytes, add); }));
-  RETURN_IF_ERROR(lines.Finish(add));
-  RETURN_IF_ERROR(FinishBatch());
+  ChannelMemory::Ticket ticket = memory_->Request(
+      /*on_granted=*/nullptr,
+      channel_.row.parquet() ? ParquetWriterBytes(0, memory_->capacity()) : 0);
+  // A restart would repeat the object's earlier batches.
+  ticket.may_restart = false;
+  if (!ticket.share->Await(tools_.stops))
+    return absl::CancelledError("the redelivery was cancelled");
+  RETURN_IF_ERROR(
+      memory_->Run(std::move(ticket), tools_, [&](const DeliveryTools& tools) {
+        absl::Status read = ReadObject(key, tools);
+        batch_.reset();
+        return read;
+      }));
   return errors_->Remove(key);
 }
 
-absl::Status Redelivery::AddLine(absl::string_view line) {
+absl::Status Redelivery::ReadObject(const std::string& key,
+                                    const DeliveryTools& tools) {
+  ASSIGN_OR_RETURN(const auto errors,
+                   tools.OpenBucket(ErrorBucketOf(channel_)));
+  LineSplitter lines;
+  const auto add = [&](absl::string_view line) { return AddLine(line, tools); };
+  RETURN_IF_ERROR(errors->Read(
+      key, [&](absl::string_view bytes) { return lines.Add(bytes, add); }));
+  RETURN_IF_ERROR(lines.Finish(add));
+  return FinishBatch();
+}
+
+absl::Status Redelivery::AddLine(absl::string_view line,
+                                 const DeliveryTools& tools) {
+  RETURN_IF_ERROR(tools.memory->FitRecord(line.size()));
   ASSIGN_OR_RETURN(const RejectedRecord record, ParseErrorLine(line));
   if (batch_ != nullptr && !batch_->Takes(record.arrival_ms))
     RETURN_IF_ERROR(FinishBatch());
@@ -95,7 +116,7 @@ absl::Status Redelivery::AddLine(absl::string_view line) {
                        tools_.swap_columns("", ""));
     }
     batch_ = std::make_unique<ObjectBatch>(
-        std::move(current), stream_name_, tools_,
+        std::move(current), stream_name_, tools,
         TransformerUse{.isolates = true, .witness = witness_});
   }
   return record.is_transformed ? batch_->AddTransformed(record.view())

@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
+#include "server/channels/channel_memory.h"
 #include "server/channels/delivery_tools.h"
 #include "server/channels/object_batch.h"
 
@@ -26,12 +27,13 @@ class Redelivery {
   // the redelivery ends without another call.
   using Publish = std::function<absl::Status(const v1::RedeliveryRow&)>;
 
-  // `tools` must outlive it. `witness` is as in FailureIsolation.
-  Redelivery(Channel channel, std::string stream_name,
-             const DeliveryTools& tools, std::string witness)
+  // `memory` must outlive it. `witness` is as in FailureIsolation.
+  Redelivery(Channel channel, std::string stream_name, DeliveryTools tools,
+             ChannelMemory* memory, std::string witness)
       : channel_(std::move(channel)),
         stream_name_(std::move(stream_name)),
-        tools_(tools),
+        tools_(std::move(tools)),
+        memory_(memory),
         witness_(std::move(witness)) {}
 
   void Run(const Publish& publish);
@@ -41,13 +43,15 @@ class Redelivery {
   absl::Status ListObjects(const std::string& directory, int depth,
                            std::vector<std::string>* keys);
   absl::Status RedeliverObject(const std::string& key);
-  absl::Status AddLine(absl::string_view line);
+  absl::Status ReadObject(const std::string& key, const DeliveryTools& tools);
+  absl::Status AddLine(absl::string_view line, const DeliveryTools& tools);
   absl::Status FinishBatch();
 
   // Set at construction.
   const Channel channel_;
   const std::string stream_name_;
-  const DeliveryTools& tools_;
+  const DeliveryTools tools_;
+  ChannelMemory* const memory_;
 
   std::string witness_;
   v1::RedeliveryRow progress_;

@@ -51,7 +51,7 @@ FedShard ShardFeed::Peek(const Shard& shard,
 absl::StatusOr<FedShard> ShardFeed::Feed(const Shard& shard,
                                          const v1::ChannelPositionRow& position,
                                          const WaitingShard& known,
-                                         const std::function<bool()>& stops,
+                                         const DeliveryTools& tools,
                                          DeliveryBatch* batch) const {
   const auto add = [batch](const ChannelRecord& record,
                            absl::string_view problem) {
@@ -59,13 +59,18 @@ absl::StatusOr<FedShard> ShardFeed::Feed(const Shard& shard,
                            : batch->Reject(record, problem);
   };
   const auto take = [&](const EncodedRecord& record) -> absl::StatusOr<bool> {
+    // If it does not fit, only an empty batch still takes it.
+    const absl::Status fits = tools.memory->FitRecord(record.data.size());
     if (!batch->Takes(record.arrival_ms)) return false;
-    RETURN_IF_ERROR(UnpackForChannel(record, batch->channel(), add));
+    RETURN_IF_ERROR(fits);
+    RETURN_IF_ERROR(
+        UnpackForChannel(record, batch->channel(), tools.memory, add));
     return true;
   };
   FedShard fed = NothingFed(position, &known);
   for (bool has_more = true; has_more;) {
-    if (stops()) return absl::CancelledError("the delivery was cancelled");
+    if (tools.stops())
+      return absl::CancelledError("the delivery was cancelled");
     batch->OnNewRead();
     ASSIGN_OR_RETURN(has_more, Step(shard, kReadAtOnce, &known, take, &fed));
   }

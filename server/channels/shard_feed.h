@@ -6,7 +6,6 @@
 #define TRIREME_SERVER_CHANNELS_SHARD_FEED_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 
 #include "absl/functional/function_ref.h"
@@ -14,6 +13,7 @@
 #include "server/channels/backlog_count.h"
 #include "server/channels/channel_positions.h"
 #include "server/channels/delivery_batch.h"
+#include "server/channels/delivery_tools.h"
 #include "server/channels/waiting_shards.h"
 #include "server/reading/shard_reader.h"
 #include "storage/base/clock.h"
@@ -42,7 +42,7 @@ class ShardFeed {
   absl::StatusOr<FedShard> Feed(const Shard& shard,
                                 const v1::ChannelPositionRow& position,
                                 const WaitingShard& known,
-                                const std::function<bool()>& stops,
+                                const DeliveryTools& tools,
                                 DeliveryBatch* batch) const;
 
   // Counts records that the position's count lacks. It reads at most about

@@ -1,5 +1,7 @@
 #include "server/channels/staged_objects.h"
 
+#include <algorithm>
+
 #include "server/channels/packed_object.h"
 #include "storage/base/status_macros.h"
 
@@ -14,6 +16,7 @@ class StagedObjects::Writer : public ObjectWriter {
     if (object_ == nullptr) {
       ASSIGN_OR_RETURN(object_, objects_->StartRecords(tag_));
     }
+    objects_->Buffer(bytes.size(), &buffered_);
     return object_->Write(bytes);
   }
   absl::Status Finish() override { return absl::OkStatus(); }
@@ -22,6 +25,7 @@ class StagedObjects::Writer : public ObjectWriter {
   StagedObjects* const objects_;
   const std::string tag_;
   ObjectWriter* object_ = nullptr;
+  size_t buffered_ = 0;
 };
 
 std::unique_ptr<ObjectWriter> StagedObjects::Create(std::string tag) {
@@ -51,12 +55,21 @@ absl::Status StagedObjects::WriteError(absl::string_view kind,
                      error_store_->Create(errors.key));
     errors.writer = PackedObject(names_.error_packing, std::move(object));
   }
+  Buffer(line.size(), &errors.buffered);
   return errors.writer->Write(line);
+}
+
+void StagedObjects::Buffer(size_t bytes, size_t* buffered) {
+  const size_t added = std::min(bytes, kUploadPartBytes - *buffered);
+  *buffered += added;
+  buffered_ += added;
+  buffers_.Set(buffered_);
 }
 
 // The errors come first. If their bucket is unavailable, the retries then do
 // not duplicate the records.
 absl::Status StagedObjects::Commit() {
+  tools_.memory->Trim();
   for (const auto& [kind, errors] : errors_)
     RETURN_IF_ERROR(errors.writer->Finish());
   for (const std::unique_ptr<ObjectWriter>& object : records_) {

@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "server/channels/batch_memory.h"
 #include "server/channels/delivery_tools.h"
 #include "server/channels/object_names.h"
 #include "storage/objects/object_store.h"
@@ -25,7 +26,7 @@ class StagedObjects {
  public:
   // `tools` must outlive it.
   StagedObjects(ObjectNames names, const DeliveryTools& tools)
-      : names_(std::move(names)), tools_(tools) {}
+      : names_(std::move(names)), tools_(tools), buffers_(tools.memory) {}
 
   // Starts an object for records when its first bytes are written. Its Finish
   // does nothing. `tag` begins the unique part of its key.
@@ -42,14 +43,19 @@ class StagedObjects {
   struct ErrorObject {
     std::string key;
     std::unique_ptr<ObjectWriter> writer;
+    size_t buffered = 0;
   };
 
   absl::StatusOr<ObjectWriter*> StartRecords(absl::string_view tag);
+  // Charges `bytes` more for an object that holds `*buffered` already.
+  void Buffer(size_t bytes, size_t* buffered);
 
   // Set at construction.
   const ObjectNames names_;
   const DeliveryTools& tools_;
 
+  size_t buffered_ = 0;
+  BatchMemory::Charge buffers_;
   // The stores outlive their writers.
   std::unique_ptr<ObjectStore> record_store_;
   std::unique_ptr<ObjectStore> error_store_;

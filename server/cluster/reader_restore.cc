@@ -39,10 +39,15 @@ absl::Status CheckCount(const std::vector<Channel>& channels, const Channel&) {
                                 " channels, which is the limit"));
 }
 
-const OutletKind& KindOfReader(const Queue&) { return kQueueKind; }
+absl::Status MayCreate(const MayCreateReader& may_create, const Queue& queue) {
+  return may_create(kQueueKind, queue.row.name(), nullptr);
+}
 
-const OutletKind& KindOfReader(const Channel& channel) {
-  return channel.row.has_firehose() ? kDeliveryStreamKind : kChannelKind;
+absl::Status MayCreate(const MayCreateReader& may_create,
+                       const Channel& channel) {
+  return may_create(
+      channel.row.has_firehose() ? kDeliveryStreamKind : kChannelKind,
+      channel.row.name(), &channel);
 }
 
 }  // namespace
@@ -82,8 +87,7 @@ std::vector<RestoredReader> ReaderRestore::RestoreAll(
         outlet.status() == OutletStatus::kDeleting)
       continue;
     outlet.row.set_stream_id(request.stream.value());
-    absl::Status outcome =
-        request.may_create(KindOfReader(outlet), outlet.row.name());
+    absl::Status outcome = MayCreate(request.may_create, outlet);
     if (outcome.ok()) outcome = CheckResourceName("id", outlet.id);
     if (outcome.ok()) outcome = check(outlet);
     if (outcome.ok()) {

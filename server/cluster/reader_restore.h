@@ -21,9 +21,10 @@ struct RestoredReader {
   absl::Status outcome;
 };
 
-// Why a queue or a channel of this name may not be created.
-using MayCreateReader = std::function<absl::Status(const OutletKind& kind,
-                                                   const std::string& name)>;
+// Why a queue or a channel of this name may not be created. `channel` is null
+// for a queue.
+using MayCreateReader = std::function<absl::Status(
+    const OutletKind& kind, const std::string& name, const Channel* channel)>;
 
 class ReaderRestore {
  public:

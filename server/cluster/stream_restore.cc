@@ -325,14 +325,16 @@ void StreamRestore::RestoreReaders(const RestoreRequest& request) {
   const ItemTables& backup = kept_tables_.tables();
   const ReaderRestore::Request readers{
       &backup, kept_->id, id_,
-      [&](const OutletKind& kind, const std::string& name) {
+      [&](const OutletKind& kind, const std::string& name,
+          const Channel* channel) {
         // A copy must not deliver to the original's bucket, or take the names.
         if (request.name != request.kept_name) {
           return MakeError(ErrorReason::kInvalidArgument,
                            "queues and channels are restored only when the "
                            "stream keeps its name");
         }
-        return upgraded.ok() ? request.may_create(kind, name) : upgraded;
+        return upgraded.ok() ? request.may_create(kind, name, channel)
+                             : upgraded;
       }};
   restored_.queues = readers_.RestoreQueues(readers);
   restored_.channels = readers_.RestoreChannels(readers);

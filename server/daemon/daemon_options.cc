@@ -43,6 +43,7 @@ void LimitMemory(const MemoryShares& shares, FrontEndOptions* options) {
   options->broker.put_bytes_max = shares.puts;
   options->broker.read_bytes_max = shares.reads;
   options->broker.event_bytes_total_max = shares.events;
+  options->broker.background_bytes_max = shares.background;
   options->grpc.transport_bytes_max = shares.grpc_buffers;
   options->tail_bytes_max = shares.tails;
   if (options->kinesis.has_value()) {

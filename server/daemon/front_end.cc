@@ -33,6 +33,9 @@ constexpr int kWakeThreads = 2;
 constexpr size_t kJobsMax = 100'000;
 constexpr int kInspectThreads = 2;
 constexpr size_t kInspectionsMax = 64;  // That wait for a thread.
+constexpr int kAdminThreads = 4;
+constexpr int kSchemaThreads = 2;
+constexpr size_t kSchemaChangesMax = 1'000;
 constexpr absl::Duration kHearTimeout = absl::Seconds(10);
 constexpr absl::Duration kHearPause = absl::Milliseconds(100);
 // A node that has not caught up by then lacks a quorum, and is not just
@@ -95,6 +98,8 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       read_pool_("read", options.read_threads, kJobsMax),
       far_pool_("far", options.read_threads, kJobsMax),
       inspect_pool_("inspect", kInspectThreads, kInspectionsMax),
+      admin_pool_("admin", kAdminThreads, kJobsMax),
+      schema_pool_("schemas", kSchemaThreads, kSchemaChangesMax),
       timers_(Machine::Current().clock()),
       tails_(options.tail_bytes_max, &wake_pool_, &data_keys_),
       claims_(&wake_pool_),
@@ -272,10 +277,10 @@ void FrontEnd::RunEverySecond(uint64_t second) {
 }
 
 void FrontEnd::ExpireItems() {
-  read_pool_.Schedule([this] { broker_->data_keys().RemoveOutlived(); });
+  admin_pool_.Schedule([this] { broker_->data_keys().RemoveOutlived(); });
   for (dynamodb::TablePtr& table :
        dynamodb::TablesWithTimeToLive(&broker_->tables())) {
-    read_pool_.Schedule([this, table = std::move(table)] {
+    admin_pool_.Schedule([this, table = std::move(table)] {
       dynamodb::DeleteExpiredItems(&broker_->tables(), *table,
                                    broker_->clock()->WallNow());
     });
@@ -303,7 +308,8 @@ void FrontEnd::Serve(Node* node) {
                   audit_,        &data_keys_,        backups_.get(),
                   &written_,     &node->transport(), remote_logs_.get(),
                   &far_pool_,    node_calls_.get(),  &history_.written(),
-                  &history_,     loads_.get(),       &inspect_pool_});
+                  &history_,     loads_.get(),       &inspect_pool_,
+                  &admin_pool_,  &schema_pool_});
   log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
       &node->state(), &node->loop(), &tails_, &claims_, &written_, &meter_,
       &history_.written(), &read_pool_, &timers_, clock});
@@ -429,6 +435,8 @@ void FrontEnd::Stop(absl::Duration grace) {
   read_pool_.Stop();
   far_pool_.Stop();
   inspect_pool_.Stop();
+  admin_pool_.Stop();
+  schema_pool_.Stop();
 }
 
 }  // namespace trireme

@@ -172,6 +172,8 @@ class FrontEnd {
   WorkPool read_pool_;
   WorkPool far_pool_;  // Its threads wait for other cells.
   WorkPool inspect_pool_;
+  WorkPool admin_pool_;
+  WorkPool schema_pool_;
   Timers timers_;
   StartGate gate_{&timers_};
   ShardTails tails_;

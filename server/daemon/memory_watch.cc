@@ -44,7 +44,8 @@ void MemoryWatch::Run() {
   absl::Duration pause = kMemoryLookPeriod;
   while (!stop_.WaitFor(pause)) {
     pause = kMemoryLookPeriod;
-    if (ResidentBytes() < bytes_max_ / 4 * 3) continue;
+    // Parquet writers may take a quarter, which does not show here.
+    if (ResidentBytes() < bytes_max_ / 8 * 5) continue;
     const absl::Duration begun = SystemClock::Get()->MonotonicNow();
     ::malloc_trim(/*pad=*/0);
     const absl::Duration took = SystemClock::Get()->MonotonicNow() - begun;

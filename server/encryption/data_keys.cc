@@ -108,6 +108,18 @@ absl::StatusOr<DataKeys::Current> DataKeys::CurrentOf(StreamId stream) const {
   return current;
 }
 
+bool DataKeys::HasKeys(StreamId stream) const {
+  const ItemTableSet* tables = nullptr;
+  {
+    absl::MutexLock lock(&mu_);
+    tables = tables_;
+  }
+  bool is_due = false;
+  return tables != nullptr &&
+         NewestRow(*tables, stream, absl::InfiniteFuture(), &is_due)
+             .has_value();
+}
+
 std::optional<DataKeys::Row> DataKeys::NewestRow(const ItemTableSet& tables,
                                                  StreamId stream,
                                                  absl::Time now, bool* is_due) {

@@ -73,6 +73,9 @@ class DataKeys {
   // What records are put with now. Errors: those of MasterKeys::Unwrap.
   absl::StatusOr<Current> CurrentOf(StreamId stream) const;
 
+  // Whether the stream may have encrypted records.
+  bool HasKeys(StreamId stream) const;
+
   // The record as it was put; views of `text`. Errors: the same, kKmsNotFound
   // if its key no longer exists, and kNodeStarting if this node has not
   // replicated its key yet.

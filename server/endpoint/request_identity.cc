@@ -157,9 +157,15 @@ AwsError RequestIdentity::Refuse(const HttpRequest& request,
     const absl::Status why =
         MakeError(ErrorReason::kUnauthenticated,
                   absl::StrCat(error.code, ": ", error.message));
+    Caller claimed = caller;
+    claimed.access_key_id =
+        BasicCredentialsOf(request).value_or(AccessKey{ShownKeyId(request)}).id;
+    // An unknown ID may be a secret that was given in its place.
+    if (access_->directory()->FindKey(claimed.access_key_id) == nullptr)
+      claimed.access_key_id.clear();
     (*broker)
         ->authorizer()
-        .Refuse(caller, ClaimedAction(request), why)
+        .Refuse(claimed, ClaimedAction(request), why)
         .IgnoreError();
   }
   return error;

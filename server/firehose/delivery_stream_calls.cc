@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/channels/channel_destinations.h"
 #include "server/channels/firehose/delivery_stream_operations.h"
 #include "server/firehose/delivery_plan.h"
 #include "server/firehose/description.h"
@@ -86,6 +87,11 @@ absl::StatusOr<DeliveryStreamDestination> AuthorizedPlan(
             {delivery.conversion().database(), delivery.conversion().table()}),
         {}));
   }
+  Channel planned;
+  planned.row.set_name(std::string(call.name()));
+  *planned.row.mutable_firehose() = destination.firehose;
+  RETURN_IF_ERROR(AuthorizeDestinations(authorizer, call.aws().caller(),
+                                        planned, /*stream_name=*/""));
   return destination;
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/api/router.h"
 #include "server/channels/firehose/delivery_stream_operations.h"
+#include "server/tables/table_operations.h"
 #include "storage/text/utf8.h"
 
 namespace trireme {
@@ -81,11 +82,13 @@ void FirehoseApi::Run(std::shared_ptr<AwsCall> aws) {
         known->is_direct_put())
       return RunFirehoseCall(operation, call, known);
   }
-  (*broker)->router().Refresh(
-      kFirehoseTimeout, [&operation, call](const absl::Status& fresh) {
-        if (!fresh.ok()) return call->Fail(fresh);
-        RunFirehoseCall(operation, call, NamedDeliveryStream(*call));
-      });
+  Router& router =
+      operation.is_put ? (*broker)->router() : (*broker)->tables().router();
+  router.Refresh(kFirehoseTimeout,
+                 [&operation, call](const absl::Status& fresh) {
+                   if (!fresh.ok()) return call->Fail(fresh);
+                   RunFirehoseCall(operation, call, NamedDeliveryStream(*call));
+                 });
 }
 
 }  // namespace trireme

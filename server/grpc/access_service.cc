@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "server/access/access_facts.h"
 #include "server/access/policy_warnings.h"
+#include "server/broker/user_removal.h"
 #include "server/grpc/access_simulation.h"
 #include "server/grpc/stream_messages.h"
 #include "server/tables/access_operations.h"
@@ -33,6 +34,8 @@ void ToMessage(const AccessDirectory& known, const Account& account,
       trusted.set_audience(rule.audience);
       trusted.set_subject(rule.subject);
     }
+    if (user->is_role())
+      added.set_max_session_duration_seconds(user->session_seconds_max);
     added.set_policy(user->policy_text);
     added.set_is_root(user->is_root);
     if (!user->is_root) ToTimestamp(user->created, added.mutable_created());
@@ -95,9 +98,11 @@ void OnPutRole(UnaryCallPtr<v1::PutRoleRequest, v1::PutRoleResponse> call,
   std::vector<TrustRule> rules;
   for (const v1::TrustRule& rule : message.trust_rules())
     rules.push_back({rule.issuer(), rule.audience(), rule.subject()});
+  const uint32_t seconds = message.max_session_duration_seconds();
   AccessOperations& access = call->broker().access();
   access.PutRole(message.user_name(), message.policy(), std::move(rules),
-                 timeout, [call = std::move(call)](const absl::Status& put) {
+                 seconds == 0 ? kSessionSecondsMax : seconds, timeout,
+                 [call = std::move(call)](const absl::Status& put) {
                    if (!put.ok()) return call->Reply(put);
                    v1::PutRoleResponse response;
                    response.set_role_arn(RoleArn(call->broker().account(),
@@ -112,8 +117,8 @@ void OnDeleteUser(
     UnaryCallPtr<v1::DeleteUserRequest, v1::DeleteUserResponse> call,
     absl::Duration timeout) {
   const v1::DeleteUserRequest& message = call->request();
-  AccessOperations& access = call->broker().access();
-  access.DeleteUser(message.user_name(), timeout, Acknowledge(std::move(call)));
+  const UserRemoval& removal = call->broker().user_removal();
+  removal.Delete(message.user_name(), timeout, Acknowledge(std::move(call)));
 }
 
 void OnListUsers(UnaryCallPtr<v1::ListUsersRequest, v1::ListUsersResponse> call,

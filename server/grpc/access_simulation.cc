@@ -62,6 +62,8 @@ absl::StatusOr<AccessedResource> ResourceNamed(
   if (absl::StartsWith(operation.action, "dynamodb:"))
     return TableNamed(resources, name);
   const ActsOn acts_on = operation.acts_on;
+  if (acts_on == ActsOn::kDestination)
+    return DestinationResource(std::string(name));
   const bool is_list = acts_on == ActsOn::kAllStreams ||
                        acts_on == ActsOn::kFilteredQueues ||
                        acts_on == ActsOn::kFilteredChannels;

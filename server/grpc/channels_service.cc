@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/channels/channel_destinations.h"
 #include "server/channels/channel_operations.h"
 #include "server/channels/object_key.h"
 #include "server/grpc/outlet_calls.h"
@@ -158,6 +159,11 @@ void OnCreateChannel(
   }
   if (request.has_schema()) create.schema = request.schema().definition();
   ChannelOperations& channels = call->broker().channels();
+  absl::Status allowed = channels.Check(create);
+  if (allowed.ok())
+    allowed = AuthorizeDestinations(call->broker().authorizer(), call->caller(),
+                                    create);
+  if (!allowed.ok()) return call->Reply(allowed);
   channels.Create(create, timeout,
                   ReplyWithChannel<v1::CreateChannelResponse>(std::move(call)));
 }

@@ -6,6 +6,7 @@
 #include "server/api/error_map.h"
 #include "server/broker/broker.h"
 #include "server/broker/retention_operations.h"
+#include "server/channels/channel_destinations.h"
 #include "server/cluster/stream_restore.h"
 #include "server/grpc/record_messages.h"
 #include "storage/base/errors.h"
@@ -60,16 +61,20 @@ absl::Status RestoreCall::Restore(Broker* broker, const CallAccess& access) {
   if (Take(&bytes)) RETURN_IF_ERROR(ParseMessage(bytes, &message));
   RETURN_IF_ERROR(access.Check(message));
   ASSIGN_OR_RETURN(RestoreRequest request, ToRequest(message));
-  request.may_create = [&](const OutletKind& kind, const std::string& name) {
+  request.may_create = [&](const OutletKind& kind, const std::string& name,
+                           const Channel* channel) {
     AccessTarget target;
     target.stream = {request.name, ""};
     target.outlet = name;
     const absl::string_view service =
         &kind == &kDeliveryStreamKind ? "firehose" : "kinesis";
-    return broker->authorizer().Check(
+    RETURN_IF_ERROR(broker->authorizer().Check(
         access.caller(),
         DeclaredOperation(absl::StrCat(service, ":Create", kind.title)),
-        target);
+        target));
+    if (channel == nullptr) return absl::OkStatus();
+    return AuthorizeDestinations(broker->authorizer(), access.caller(),
+                                 *channel, request.name);
   };
   const std::unique_ptr<StreamRestore> restore = broker->NewRestore();
   const absl::StatusOr<RestoredStream> restored =

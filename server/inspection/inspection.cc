@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +12,7 @@
 #include "server/inspection/record_search.h"
 #include "server/inspection/rejected_records.h"
 #include "server/inspection/stream_metrics.h"
+#include "server/limits/memory_budget.h"
 #include "server/reading/shard_extents.h"
 #include "server/schemas/schema_registry.h"
 #include "storage/base/errors.h"
@@ -24,6 +26,9 @@ namespace {
 constexpr absl::Duration kScanBudget = absl::Milliseconds(500);
 constexpr absl::Duration kObjectStoreBudget = absl::Seconds(5);
 constexpr int kInspectedShardsMax = 100;
+// One record as it is decompressed, parsed and converted, and the response.
+constexpr uint64_t kSearchMemoryBytes = 3 * RecordDecoder::kDecodedBytesMax;
+constexpr absl::Duration kSearchMemoryWaitMax = absl::Seconds(8);
 
 }  // namespace
 
@@ -37,6 +42,19 @@ void Inspection::Schedule(Work work, Done<Response> done) const {
   (*reply)(
       MakeError(ErrorReason::kOverloaded,
                 "too many searches are waiting on this node; retry later"));
+}
+
+template <typename Work>
+auto Inspection::InBudget(Work work) const {
+  return [this, work = std::move(work)](const auto&... stream)
+             -> std::invoke_result_t<const Work&, decltype(stream)...> {
+    MemoryBudget::Share share(parts_.memory,
+                              {.bytes = kSearchMemoryBytes, .is_urgent = true});
+    if (share.Await(Deadline(kSearchMemoryWaitMax))) return work(stream...);
+    return MakeError(ErrorReason::kOverloaded,
+                     "deliveries are using this node's memory for searches; "
+                     "retry later, or raise `memory`");
+  };
 }
 
 template <typename Response, typename Work>
@@ -239,7 +257,8 @@ void Inspection::SearchRecords(const v1::SearchRecordsRequest& request,
                         &stream, &request)
         .Run(now, Deadline(kScanBudget));
   };
-  WithRecords(request.stream_name(), timeout, search, std::move(done));
+  WithRecords(request.stream_name(), timeout, InBudget(search),
+              std::move(done));
 }
 
 void Inspection::SampleHotKeys(const v1::SampleHotKeysRequest& request,
@@ -253,7 +272,8 @@ void Inspection::SampleHotKeys(const v1::SampleHotKeysRequest& request,
     return CountHotKeys(*parts_.reader, stream, shards, parts_.clock->WallNow(),
                         Deadline(kScanBudget));
   };
-  WithRecords(request.stream_name(), timeout, sample, std::move(done));
+  WithRecords(request.stream_name(), timeout, InBudget(sample),
+              std::move(done));
 }
 
 void Inspection::ReadRejectedRecords(
@@ -273,7 +293,8 @@ void Inspection::ReadRejectedRecords(
         page.status().message(), "; the last error was: ", failure));
     return page;
   };
-  Schedule<v1::ReadRejectedRecordsResponse>(std::move(read), std::move(done));
+  Schedule<v1::ReadRejectedRecordsResponse>(InBudget(std::move(read)),
+                                            std::move(done));
 }
 
 }  // namespace trireme

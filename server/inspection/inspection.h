@@ -62,6 +62,9 @@ class Inspection {
   // Runs `work` on the pool, or fails the call if too many are waiting.
   template <typename Response, typename Work>
   void Schedule(Work work, Done<Response> done) const;
+  // Wraps work that decodes records, so that it first waits for memory.
+  template <typename Work>
+  auto InBudget(Work work) const;
   // Calls `done` with the result of `work`, which gets the current stream.
   template <typename Response, typename Work>
   void WithStream(const std::string& name, absl::Duration timeout, Work work,

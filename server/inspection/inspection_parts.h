@@ -19,6 +19,7 @@
 namespace trireme {
 
 class ChannelOperations;
+class MemoryBudget;
 
 // All pointers must outlive the Inspection.
 struct InspectionParts {
@@ -37,6 +38,7 @@ struct InspectionParts {
   WorkPool* pool = nullptr;  // Its jobs may block for seconds.
   Clock* clock = nullptr;
   ChannelPlaces places;
+  MemoryBudget* memory = nullptr;
 };
 
 }  // namespace trireme

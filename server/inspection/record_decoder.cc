@@ -1,5 +1,7 @@
 #include "server/inspection/record_decoder.h"
 
+#include <zstd.h>
+
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -41,6 +43,14 @@ absl::StatusOr<std::string> DecompressLayer(CompressedFormat format,
 std::optional<UnpackedAggregate> UnpackAggregate(const EncodedRecord& stored) {
   UnpackedAggregate aggregate{{}, client::MayBeCompressed(stored.data)};
   if (!aggregate.is_compressed && !client::MayBeAggregated(stored.data))
+    return std::nullopt;
+  // Decode reports a frame that exceeds the limit.
+  if (aggregate.is_compressed &&
+      ZSTD_getFrameContentSize(stored.data.data(), stored.data.size()) >
+          RecordDecoder::kDecodedBytesMax &&
+      !Decompress(CompressedFormat::kZstd, stored.data,
+                  RecordDecoder::kDecodedBytesMax)
+           .ok())
     return std::nullopt;
   v1::Record message;
   message.set_data(std::string(stored.data));

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "server/channels/channel_destinations.h"
 #include "server/channels/channel_operations.h"
 #include "server/channels/characters.h"
 #include "server/channels/object_key.h"
@@ -230,6 +231,11 @@ void CreateChannel(KinesisCallPtr call) {
         std::string(errors->String("ErrorOutputPrefix")));
   }
   ChannelOperations& channels = call->broker().channels();
+  refused = channels.Check(request);
+  if (refused.ok())
+    refused = AuthorizeDestinations(call->broker().authorizer(),
+                                    call->aws().caller(), request);
+  if (!refused.ok()) return call->Fail(refused);
   channels.Create(request, kKinesisCallTimeout,
                   ReplyWith(std::move(call), WriteChannel));
 }

@@ -8,16 +8,14 @@ namespace trireme {
 namespace {
 
 constexpr uint64_t kMiB = 1u << 20;
-// The program itself, its threads and their connections.
-constexpr uint64_t kProgramBytes = 64 * kMiB;
 
 }  // namespace
 
 MemoryShares ShareOutMemory(uint64_t memory) {
   CHECK(memory >= kMemoryBytesMin, "so little memory is refused before");
-  // A fifth is left for records on their way from one of these to another, and
-  // for what malloc cannot give back.
-  const uint64_t part = (memory - kProgramBytes) / 72;
+  // A fifth is left for the program, for records on their way from one of these
+  // to another, and for fragmentation.
+  const uint64_t part = memory / 100;
   MemoryShares shares;
   shares.puts = 4 * part;
   shares.reads = 4 * part;
@@ -35,6 +33,7 @@ MemoryShares ShareOutMemory(uint64_t memory) {
   shares.group_uncommitted = std::min(2 * part, 64 * kMiB);
   shares.group_inflight = std::min(part / 2, 16 * kMiB);
   shares.log_kept = std::min(8 * part, 256 * kMiB);
+  shares.background = memory / 4;
   return shares;
 }
 

@@ -38,6 +38,8 @@ struct MemoryShares {
   // Entries that the log keeps for peers that are behind. Only what is known of
   // them stands in memory, which of small ones is half as much as they are.
   uint64_t log_kept = 0;
+  // Of deliveries, their Parquet writers, and searches (MemoryBudget).
+  uint64_t background = 0;
 };
 
 // Below this a node has no room for the largest requests.

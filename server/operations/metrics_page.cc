@@ -452,6 +452,13 @@ void AddLoad(const MetricSources& sources, MetricText* text) {
   text->Add({{"kind", "puts"}}, double(load.put_bytes));
   text->Add({{"kind", "reads"}}, double(load.read_bytes));
   text->Add({{"kind", "events"}}, double(load.event_bytes));
+  text->Single("trireme_background_memory_bytes", Kind::kGauge,
+               "Memory that is granted to deliveries, their Parquet writers "
+               "and searches, in bytes.",
+               double(load.background_bytes));
+  text->Single("trireme_background_memory_waiting", Kind::kGauge,
+               "Batches of channels and searches that are waiting for memory.",
+               double(load.background_waiting));
   text->Single("trireme_subscriptions", Kind::kGauge,
                "Open subscriptions on this node.", double(load.subscriptions));
   text->Single("trireme_subscribers_evicted_total", Kind::kCounter,

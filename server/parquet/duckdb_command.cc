@@ -27,7 +27,8 @@ constexpr size_t kShownVersionBytesMax = 40;
 
 // One thread leaves the other cores to the node.
 constexpr char kCopyStatement[] =
-    "SET threads = 1; SET memory_limit = '1GB'; SET temp_directory = ''; SET "
+    "SET threads = 1; SET async_threads = 0; SET memory_limit = '1GB'; SET "
+    "temp_directory = ''; SET "
     "autoinstall_known_extensions = false; COPY (SELECT * FROM "
     "read_json('/dev/stdin', format = 'newline_delimited', records = true, "
     "auto_detect = false, maximum_object_size = %d, columns = {%s})) TO "
@@ -66,6 +67,11 @@ std::string SqlType(const Column& column) {
     default:
       return TypeText(column);
   }
+}
+
+uint64_t RowGroupRows(size_t columns) {
+  return std::clamp(kRowGroupValues / (columns + 1), kRowGroupRowsMin,
+                    kRowGroupRowsMax);
 }
 
 bool ContainsInt(const Column& column) {
@@ -129,8 +135,7 @@ std::vector<std::string> DuckdbCommand(const std::string& path,
     absl::StrAppend(out, SqlQuoted(column.name(), "\""), ":",
                     SqlQuoted(SqlType(column), "'"));
   };
-  const size_t rows = std::clamp(kRowGroupValues / (columns.size().columns + 1),
-                                 kRowGroupRowsMin, kRowGroupRowsMax);
+  const size_t rows = RowGroupRows(columns.size().columns);
   // The user's own start-up file must not apply.
   return {
       path, "-init", "/dev/null", "-c",
@@ -138,6 +143,19 @@ std::vector<std::string> DuckdbCommand(const std::string& path,
                       absl::StrJoin(columns.fields(), ",", append), codec, rows,
                       layout.dictionaries ? "" : ", DICTIONARY_SIZE_LIMIT 0",
                       layout.version == 2 ? ", PARQUET_VERSION V2" : "")};
+}
+
+// The factors fit the peaks of DuckDB 2.0.1 for 2 to 1,000 columns, with values
+// of 8 bytes to 9 MB and with nulls. Its own limit cannot replace them, because
+// DuckDB fails at that limit instead of writing smaller row groups.
+uint64_t DuckdbMemory(size_t columns, uint64_t rows, uint64_t bytes) {
+  constexpr uint64_t kProgramBytes = 48U << 20;
+  constexpr uint64_t kColumnBytes = 32U << 10;
+  constexpr uint64_t kValueBytes = 32;
+  constexpr uint64_t kInputCopies = 4;
+  const uint64_t values = std::min(rows, RowGroupRows(columns)) * columns;
+  return kProgramBytes + kColumnBytes * columns + kValueBytes * values +
+         kInputCopies * bytes;
 }
 
 }  // namespace trireme

@@ -4,6 +4,8 @@
 #ifndef TRIREME_SERVER_PARQUET_DUCKDB_COMMAND_H_
 #define TRIREME_SERVER_PARQUET_DUCKDB_COMMAND_H_
 
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -41,6 +43,10 @@ std::vector<std::string> DuckdbCommand(const std::string& path,
                                        const Column& columns,
                                        absl::string_view codec,
                                        const ParquetLayout& layout = {});
+
+// An estimate of that command's resident memory, once it has read so many rows
+// and bytes.
+uint64_t DuckdbMemory(size_t columns, uint64_t rows, uint64_t bytes);
 
 }  // namespace trireme
 

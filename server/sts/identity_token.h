@@ -2,6 +2,9 @@
 #ifndef TRIREME_SERVER_STS_IDENTITY_TOKEN_H_
 #define TRIREME_SERVER_STS_IDENTITY_TOKEN_H_
 
+#include <cjose/jws.h>
+
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -25,8 +28,8 @@ struct IdentityToken {
   std::vector<std::string> audiences;
   absl::Time expires;
   absl::Time not_before = absl::InfinitePast();
-  std::string signed_part;
-  std::string signature;
+  // Verifying changes it, so one thread at a time may do that.
+  std::shared_ptr<cjose_jws_t> jws;
 };
 
 }  // namespace trireme

@@ -2,14 +2,15 @@
 #ifndef TRIREME_SERVER_STS_KEY_SET_H_
 #define TRIREME_SERVER_STS_KEY_SET_H_
 
+#include <cjose/jwk.h>
+
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-
-struct evp_pkey_st;
+#include "server/sts/identity_token.h"
 
 namespace trireme {
 
@@ -22,16 +23,15 @@ class KeySet {
   // InvalidArgument if it has only other keys. An empty set verifies nothing.
   static absl::StatusOr<KeySet> Parse(absl::string_view json);
 
-  // An empty `key_id` stands for any key. Each key has its one algorithm, so a
-  // token cannot choose a weaker one.
-  bool Verifies(absl::string_view key_id, absl::string_view algorithm,
-                absl::string_view message, absl::string_view signature) const;
+  // A token without a key ID may have any key. Each key has its one algorithm,
+  // so a token cannot choose a weaker one.
+  bool Verifies(const IdentityToken& token) const;
 
  private:
   struct Key {
     std::string id;
     std::string algorithm;
-    std::shared_ptr<evp_pkey_st> key;
+    std::shared_ptr<cjose_jwk_t> key;
   };
 
   std::vector<Key> keys_;

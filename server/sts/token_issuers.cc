@@ -78,9 +78,7 @@ absl::Status TokenIssuers::Verify(const IdentityToken& token, absl::Time now) {
         absl::StrCat("its issuer '", token.issuer.substr(0, 255),
                      "' is not in this node's oidc_issuers"));
   const auto verifies = [&token](const Loaded& loaded) {
-    return loaded.keys != nullptr &&
-           loaded.keys->Verifies(token.key_id, token.algorithm,
-                                 token.signed_part, token.signature);
+    return loaded.keys != nullptr && loaded.keys->Verifies(token);
   };
   const bool is_file = !issuer->jwks_file.empty();
   Loaded loaded =

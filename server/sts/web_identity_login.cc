@@ -1,5 +1,6 @@
 #include "server/sts/web_identity_login.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -14,9 +15,7 @@
 namespace trireme {
 namespace {
 
-constexpr int kSessionSecondsMin = 900;
-constexpr int kSessionSecondsMax = 43'200;
-constexpr int kSessionSeconds = 3'600;
+constexpr uint32_t kSessionSeconds = 3'600;
 constexpr size_t kLoginNameBytesMax = 64;
 // How far the issuer's clock may be ahead of ours.
 constexpr absl::Duration kIssuerSkew = absl::Minutes(1);
@@ -61,14 +60,14 @@ AwsOr<LoginRequest> ParseLogin(FormFields form, const Account& account) {
   if (request.session_name.size() < 2 || !IsLoginName(request.session_name))
     return InvalidField("RoleSessionName", request.session_name,
                         "2 to 64 letters, digits and _+=,.@-");
-  int seconds = kSessionSeconds;
-  if (form.contains("DurationSeconds") &&
-      (!absl::SimpleAtoi(form["DurationSeconds"], &seconds) ||
-       seconds < kSessionSecondsMin || seconds > kSessionSecondsMax))
+  if (!form.contains("DurationSeconds")) return request;
+  uint32_t seconds = 0;
+  if (!absl::SimpleAtoi(form["DurationSeconds"], &seconds) ||
+      seconds < kSessionSecondsMin || seconds > kSessionSecondsMax)
     return InvalidField(
         "DurationSeconds", form["DurationSeconds"],
         absl::StrCat(kSessionSecondsMin, " to ", kSessionSecondsMax));
-  request.duration = absl::Seconds(seconds);
+  request.seconds = seconds;
   return request;
 }
 
@@ -114,8 +113,15 @@ AwsOr<RoleSession> AssumeRole(const LoginRequest& request,
     if (!absl::c_linear_search(token.audiences, rule.audience)) continue;
     if (role->session_secret.empty())
       return ToAwsError(LockedSecret(role->stored));
-    return StartSession(*role, request.session_name, identity,
-                        now + request.duration);
+    const uint32_t seconds = request.seconds.value_or(
+        std::min(kSessionSeconds, role->session_seconds_max));
+    if (seconds > role->session_seconds_max) {
+      return InvalidField("DurationSeconds", absl::StrCat(seconds),
+                          absl::StrCat("at most ", role->session_seconds_max,
+                                       ", the MaxSessionDuration of the role"));
+    }
+    return StartSession(*role, request.session_name, identity, now,
+                        absl::Seconds(seconds));
   }
   if (!trusts_subject) return denied;
   return InvalidToken(absl::StrCat("the role does not accept its audience '",

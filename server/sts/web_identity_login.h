@@ -2,7 +2,9 @@
 #ifndef TRIREME_SERVER_STS_WEB_IDENTITY_LOGIN_H_
 #define TRIREME_SERVER_STS_WEB_IDENTITY_LOGIN_H_
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "absl/time/time.h"
@@ -21,7 +23,7 @@ struct LoginRequest {
   std::string role;
   std::string session_name;
   std::string token;
-  absl::Duration duration;
+  std::optional<uint32_t> seconds;
 };
 
 // ValidationError.
@@ -33,7 +35,7 @@ AwsOr<IdentityToken> VerifyToken(const std::string& text, TokenIssuers& issuers,
                                  absl::Time now);
 
 // For a verified token. AccessDenied; InvalidIdentityToken if only its audience
-// is wrong.
+// is wrong; ValidationError if the role allows only shorter sessions.
 AwsOr<RoleSession> AssumeRole(const LoginRequest& request,
                               const IdentityToken& token,
                               const AccessDirectory& known, absl::Time now);

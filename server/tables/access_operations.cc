@@ -142,6 +142,8 @@ TableWrite PutUserRow(const AccessUser& user) {
     added.set_audience(rule.audience);
     added.set_subject(rule.subject);
   }
+  if (user.session_seconds_max != kSessionSecondsMax)
+    row.set_session_seconds_max(user.session_seconds_max);
   row.set_session_secret(user.stored.text);
   row.set_master_key(user.stored.master_key);
   return PutRow(kUserPrefix, user.name, row);
@@ -176,6 +178,15 @@ absl::Status CheckTrustRules(const std::vector<TrustRule>& rules) {
   }
   for (const TrustRule& rule : rules) RETURN_IF_ERROR(rule.Check());
   return absl::OkStatus();
+}
+
+absl::Status CheckSessionSeconds(uint32_t seconds) {
+  if (seconds >= kSessionSecondsMin && seconds <= kSessionSecondsMax)
+    return absl::OkStatus();
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("the maximum session duration is ", seconds,
+                                " seconds; it must be ", kSessionSecondsMin,
+                                " to ", kSessionSecondsMax));
 }
 
 // As many rows as fit one command, with their secrets under the current key.
@@ -287,16 +298,21 @@ void AccessOperations::PutUser(absl::string_view name, absl::string_view policy,
 
 void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
                                std::vector<TrustRule> trust_rules,
+                               uint32_t session_seconds_max,
                                absl::Duration timeout, StatusDone done) {
   absl::Status checked = CheckUserName(name);
   if (checked.ok()) checked = CheckUserPolicy(policy);
   if (checked.ok()) checked = CheckTrustRules(trust_rules);
   if (checked.ok())
     checked = gate_->Check("verify temporary credentials", /*level=*/3);
+  if (checked.ok()) checked = CheckSessionSeconds(session_seconds_max);
+  if (checked.ok() && session_seconds_max != kSessionSecondsMax)
+    checked = gate_->Check("limit the duration of sessions", /*level=*/4);
   if (!checked.ok()) return done(std::move(checked));
   Change(
-      [this, name = std::string(name), policy = std::string(policy),
-       trust_rules = std::move(trust_rules), now = tables_->clock()->WallNow()](
+      [this, session_seconds_max, name = std::string(name),
+       policy = std::string(policy), trust_rules = std::move(trust_rules),
+       now = tables_->clock()->WallNow()](
           const AccessDirectory& known) -> absl::StatusOr<Changes> {
         ASSIGN_OR_RETURN(AccessUser role,
                          UserWithPolicy(known, name, policy, now));
@@ -312,26 +328,35 @@ void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
                                         "another name, or delete the user"));
         }
         role.trust_rules = trust_rules;
+        role.session_seconds_max = session_seconds_max;
         return Changes{{PutUserRow(role)}, known.closed_by_cluster()};
       },
       timeout, std::move(done));
 }
 
+AccessOperations::Planner AccessOperations::RemovalOf(absl::string_view name) {
+  return [name = std::string(name)](
+             const AccessDirectory& known) -> absl::StatusOr<Changes> {
+    const auto user = known.FindUser(name);
+    if (user == nullptr || user->is_root) return NoSuchUser(name);
+    Changes plan{{RemoveRow(kUserPrefix, name)}, known.closed_by_cluster()};
+    for (const auto& [id, key] : known.keys()) {
+      if (key.user != user) continue;
+      plan.writes.push_back(RemoveRow(kAccessKeyPrefix, id));
+    }
+    return plan;
+  };
+}
+
+absl::Status AccessOperations::CheckDeleteUser(absl::string_view name) const {
+  return Plan(RemovalOf(name),
+              tables_->Find(kAccessTable).value_or(FoundTable()))
+      .status();
+}
+
 void AccessOperations::DeleteUser(absl::string_view name,
                                   absl::Duration timeout, StatusDone done) {
-  Change(
-      [name = std::string(name)](
-          const AccessDirectory& known) -> absl::StatusOr<Changes> {
-        const auto user = known.FindUser(name);
-        if (user == nullptr || user->is_root) return NoSuchUser(name);
-        Changes plan{{RemoveRow(kUserPrefix, name)}, known.closed_by_cluster()};
-        for (const auto& [id, key] : known.keys()) {
-          if (key.user != user) continue;
-          plan.writes.push_back(RemoveRow(kAccessKeyPrefix, id));
-        }
-        return plan;
-      },
-      timeout, std::move(done));
+  Change(RemovalOf(name), timeout, std::move(done));
 }
 
 void AccessOperations::CreateKey(absl::string_view user_name,

@@ -46,8 +46,11 @@ class AccessOperations {
   void PutUser(absl::string_view name, absl::string_view policy,
                absl::Duration timeout, Done<bool> done);
   void PutRole(absl::string_view name, absl::string_view policy,
-               std::vector<TrustRule> trust_rules, absl::Duration timeout,
-               StatusDone done);
+               std::vector<TrustRule> trust_rules, uint32_t session_seconds_max,
+               absl::Duration timeout, StatusDone done);
+  // Why DeleteUser would fail, as far as this node knows.
+  absl::Status CheckDeleteUser(absl::string_view name) const;
+  // Front ends call UserRemoval instead.
   void DeleteUser(absl::string_view name, absl::Duration timeout,
                   StatusDone done);
   void CreateKey(absl::string_view user, absl::Duration timeout,
@@ -74,6 +77,7 @@ class AccessOperations {
   using Planner =
       std::function<absl::StatusOr<Changes>(const AccessDirectory&)>;
 
+  static Planner RemovalOf(absl::string_view name);
   // The ID of the master key for a new secret. Empty: it is stored plain.
   std::string MasterKeyForSecrets(const AccessDirectory& known) const;
   void RewrapSome(uint64_t count, absl::Duration deadline, Done<uint64_t> done);

@@ -53,6 +53,12 @@ absl::Status Malformed() {
   return absl::DataLossError("malformed reply to a table command");
 }
 
+absl::Status TooManySchemaChanges() {
+  return MakeError(ErrorReason::kOverloaded,
+                   "too many schema changes are waiting on this node; nothing "
+                   "was done, so retry later");
+}
+
 // The budget of a write. A transaction's token goes with its items.
 TableBudget BudgetOfWrites(const ItemTables& tables,
                            const std::vector<TableWrite>& writes) {
@@ -221,26 +227,35 @@ void TableOperations::ChangeOwn(absl::string_view name, Planner planner,
 }
 
 void TableOperations::Try(const std::shared_ptr<OwnChange>& change) {
-  const auto left = [this, change] {
-    return change->deadline - clock_->MonotonicNow();
-  };
-  OpenOwn(
-      change->name, left(),
-      [this, change, left](const absl::StatusOr<FoundTable>& table) {
-        if (!table.ok()) return change->done(table.status());
-        absl::StatusOr<std::vector<TableWrite>> writes =
-            change->planner(*table);
-        if (!writes.ok()) return change->done(writes.status());
-        if (writes->empty()) return change->done(absl::OkStatus());
-        for (TableWrite& write : *writes) write.table = table->number;
-        Write(*writes, left(),
-              [this, change](
-                  const absl::StatusOr<std::vector<WriteConflict>>& conflicts) {
-                if (!conflicts.ok()) return change->done(conflicts.status());
-                if (!conflicts->empty()) return Try(change);
-                change->done(absl::OkStatus());
-              });
-      });
+  OpenOwn(change->name, change->deadline - clock_->MonotonicNow(),
+          [this, change](const absl::StatusOr<FoundTable>& table) {
+            if (!table.ok()) return change->done(table.status());
+            if (schema_pool_ == nullptr ||
+                BudgetOf(change->name) != TableBudget::kSchemas)
+              return PlanAndWrite(change, *table);
+            WorkPool::Job job = [this, change, table = *table] {
+              if (clock_->MonotonicNow() >= change->deadline)
+                return change->done(TooManySchemaChanges());
+              PlanAndWrite(change, table);
+            };
+            if (!schema_pool_->TrySchedule(job))
+              change->done(TooManySchemaChanges());
+          });
+}
+
+void TableOperations::PlanAndWrite(const std::shared_ptr<OwnChange>& change,
+                                   const FoundTable& table) {
+  absl::StatusOr<std::vector<TableWrite>> writes = change->planner(table);
+  if (!writes.ok()) return change->done(writes.status());
+  if (writes->empty()) return change->done(absl::OkStatus());
+  for (TableWrite& write : *writes) write.table = table.number;
+  Write(*writes, change->deadline - clock_->MonotonicNow(),
+        [this,
+         change](const absl::StatusOr<std::vector<WriteConflict>>& conflicts) {
+          if (!conflicts.ok()) return change->done(conflicts.status());
+          if (!conflicts->empty()) return Try(change);
+          change->done(absl::OkStatus());
+        });
 }
 
 void TableOperations::Update(TableNumber table, ItemVersion version,

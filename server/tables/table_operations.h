@@ -41,14 +41,16 @@ class TableOperations {
   using Planner =
       std::function<absl::StatusOr<std::vector<TableWrite>>(const FoundTable&)>;
 
-  // All pointers must outlive it.
+  // All pointers must outlive it. Changes of schemas can take seconds to plan,
+  // so they are planned on `schema_pool` unless that is null.
   TableOperations(const ItemTableSet* tables, Router* router,
                   Replicas* replicas, WorkPool* pool, Clock* clock,
-                  const TableQuota& quota)
+                  const TableQuota& quota, WorkPool* schema_pool = nullptr)
       : tables_(tables),
         router_(router),
         replicas_(replicas),
         pool_(pool),
+        schema_pool_(schema_pool),
         clock_(clock),
         quota_(quota) {}
 
@@ -106,6 +108,8 @@ class TableOperations {
   };
 
   void Try(const std::shared_ptr<OwnChange>& change);
+  void PlanAndWrite(const std::shared_ptr<OwnChange>& change,
+                    const FoundTable& table);
   void Change(v1::TableCommand command, absl::Duration timeout,
               Done<bool> done);
   void Propose(v1::TableCommand command, absl::Duration timeout, Replied done);
@@ -115,6 +119,7 @@ class TableOperations {
   Router* const router_;
   Replicas* const replicas_;
   WorkPool* const pool_;
+  WorkPool* const schema_pool_;
   Clock* const clock_;
   const TableQuota quota_;
 };

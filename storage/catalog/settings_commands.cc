@@ -52,7 +52,7 @@ CatalogDecision UpdateStreamSettings(
 
 CatalogDecision SetPolicy(const CatalogState& state,
                           const v1::SetPolicyCommand& command) {
-  auto stream = command.consumer() == 0
+  auto stream = command.consumer() == 0 && !command.has_replaced_policy()
                     ? TakeActive(state, command.stream_id())
                     : TakeLiving(state, command.stream_id());
   if (!stream.ok()) return Refuse(stream.status());
@@ -67,7 +67,8 @@ CatalogDecision SetPolicy(const CatalogState& state,
     }
     policy = &row->second.policy;
   }
-  *policy = command.policy();
+  if (!command.has_replaced_policy() || *policy == command.replaced_policy())
+    *policy = command.policy();
   return Put(*std::move(stream));
 }
 

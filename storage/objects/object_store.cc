@@ -39,8 +39,10 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
   absl::StatusOr<S3Place> found = S3Place::Parse(place, S3Place::VariableHere);
   if (!found.ok()) return found.status();
   return std::make_unique<S3Store>(
-      *std::move(found), S3Retries{.stops = std::move(options.stops),
-                                   .on_retry = std::move(options.on_retry)});
+      *std::move(found),
+      S3Retries{.stops = std::move(options.stops),
+                .on_retry = std::move(options.on_retry)},
+      options.part_bytes);
 }
 
 absl::Status ObjectStore::Gather(

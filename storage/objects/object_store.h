@@ -39,6 +39,8 @@ struct SmallObject {
   std::string version;  // Of these bytes, for Replace.
 };
 
+inline constexpr size_t kPartBytesDefault = 16U << 20;
+
 // Prints a warning to standard error.
 void WarnOfRetry(const absl::Status& failure);
 
@@ -50,6 +52,8 @@ struct ObjectStoreOptions {
   // A folder that is not there is an error: what should be mounted there is
   // not.
   bool must_exist = false;
+  // What an upload to S3 holds in memory, at first. At least 5 MiB.
+  size_t part_bytes = kPartBytesDefault;
   // Polled at least every 50 ms while a call waits or retries. Once it returns
   // true, the call returns Cancelled. It may be null.
   std::function<bool()> stops;

@@ -23,7 +23,7 @@ constexpr int kGetAttempts = 3;
 
 absl::StatusOr<std::unique_ptr<ObjectWriter>> S3Store::Create(
     const std::string& name) {
-  return std::make_unique<S3Upload>(client_, name);
+  return std::make_unique<S3Upload>(client_, name, part_bytes_);
 }
 
 absl::StatusOr<SmallObject> S3Store::Get(const std::string& name) {

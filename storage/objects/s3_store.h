@@ -17,8 +17,10 @@ namespace trireme {
 
 class S3Store : public ObjectStore {
  public:
-  S3Store(S3Place place, S3Retries retries)
-      : client_(std::move(place), std::move(retries)) {}
+  S3Store(S3Place place, S3Retries retries,
+          size_t part_bytes = kPartBytesDefault)
+      : client_(std::move(place), std::move(retries)),
+        part_bytes_(part_bytes) {}
 
   // Writers are used while the store is there.
   absl::StatusOr<std::unique_ptr<ObjectWriter>> Create(
@@ -40,6 +42,7 @@ class S3Store : public ObjectStore {
                            absl::string_view problem) const;
 
   S3Client client_;
+  const size_t part_bytes_;
 };
 
 }  // namespace trireme

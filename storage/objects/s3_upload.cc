@@ -12,7 +12,6 @@ namespace {
 
 // S3 takes 10,000 parts of an object, of 5 MiB at least but for the last.
 constexpr size_t kPartsMax = 10'000;
-constexpr size_t kFirstPartBytes = 16u << 20;
 constexpr size_t kPartsOfOneSize = 2000;
 // A completion can take minutes. S3 sends whitespace meanwhile, but other
 // services and buffering proxies are silent.
@@ -29,8 +28,11 @@ S3Upload::~S3Upload() {
 
 absl::Status S3Upload::Write(absl::string_view bytes) {
   while (status_.ok() && !bytes.empty()) {
-    const size_t wanted = kFirstPartBytes << (etags_.size() / kPartsOfOneSize);
+    const size_t wanted = first_part_bytes_
+                          << (etags_.size() / kPartsOfOneSize);
     const size_t taken = std::min(bytes.size(), wanted - part_.size());
+    // Growing by doubling would take up to three times the part.
+    if (part_.size() + taken > wanted / 8) part_.reserve(wanted);
     part_.append(bytes.data(), taken);
     bytes.remove_prefix(taken);
     if (part_.size() == wanted) status_ = SendPart();

@@ -17,8 +17,10 @@ namespace trireme {
 
 class S3Upload : public ObjectWriter {
  public:
-  S3Upload(S3Client& client, std::string name)
-      : client_(client), name_(std::move(name)) {}
+  S3Upload(S3Client& client, std::string name, size_t first_part_bytes)
+      : client_(client),
+        name_(std::move(name)),
+        first_part_bytes_(first_part_bytes) {}
   ~S3Upload() override;
 
   absl::Status Write(absl::string_view bytes) override;
@@ -35,6 +37,7 @@ class S3Upload : public ObjectWriter {
 
   S3Client& client_;
   const std::string name_;
+  const size_t first_part_bytes_;
   std::string part_;
   std::string upload_id_;  // Empty before the first part and after completion.
   std::string marker_;     // A random value in the object's metadata.

@@ -100,6 +100,8 @@ int BecomeProgram(int input, int output, pid_t parent,
                               dup2(options.output, STDERR_FILENO) < 0)) {
     return errno;
   }
+  if (options.errors >= 0 && dup2(options.errors, STDERR_FILENO) < 0)
+    return errno;
   // Whatever a library of ours left open to programs.
   close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
   execve(arguments[0], arguments, environment);

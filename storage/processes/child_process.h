@@ -42,6 +42,7 @@ struct ChildOptions {
   bool killed_with_parent = false;
   // It does not inherit the variables whose names begin with one of these.
   std::vector<std::string> hidden_variables = {};
+  int errors = -1;  // Unless it is -1, it takes the standard error.
 };
 
 class ChildProcess {

@@ -61,6 +61,13 @@ set_tests_properties(compat_parquet PROPERTIES
   LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
   "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production:${compat_build}/python")
 
+add_test(NAME compat_crowded
+  COMMAND ${here}/isolated ${python} -B ${here}/python/crowded.py -v)
+set_tests_properties(compat_crowded PROPERTIES
+  LABELS compat TIMEOUT 590 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
+  "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production"
+  ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${compat_build}/python/duckdb_cli)
+
 add_test(NAME compat_proxies
   COMMAND ${here}/isolated ${python} -B ${here}/proxies_test.py -v)
 set_tests_properties(compat_proxies PROPERTIES

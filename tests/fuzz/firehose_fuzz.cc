@@ -116,7 +116,7 @@ void CheckHandlerResponse(const std::string& text) {
 void CheckEndpointResponse(const std::string& text) {
   const std::optional<RecordFailure> failure =
       FailureOfResponse({500, {}, text}, "a");
-  CHECK(failure && IsValidHeaderValue(failure->message));
+  CHECK(failure && IsValidHeaderValue(failure->summary + failure->detail));
   const json response = json::parse(text, nullptr, /*allow_exceptions=*/false);
   const bool is_acknowledged = !FailureOfResponse({200, {}, text}, "a");
   if (response.dump() != text) return;

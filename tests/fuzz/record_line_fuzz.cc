@@ -71,7 +71,10 @@ void CheckRecord(const std::string& data) {
     channel.row.set_with_metadata(form >= 3);
     channel.row.set_decompression(static_cast<uint32_t>(Packing::kGzip));
     GlueSchemas schemas(nullptr);
-    RecordLines lines(&channel, &schemas);
+    MemoryBudget budget(1U << 30, SystemClock::Get());
+    MemoryBudget::Share share(&budget, {});
+    BatchMemory memory(&share, {}, /*may_restart=*/true);
+    RecordLines lines(&channel, &schemas, &memory);
     const auto found = lines.Of(record);
     if (!found.ok() || form == 1 || form == 2) continue;
     for (const RecordLine& line : *found) {

@@ -60,8 +60,7 @@ void CheckLogin(const std::string& token_text, const std::string& key_set) {
   CHECK(token.ok() || absl::IsInvalidArgument(token.status()));
   CHECK(keys.ok() || absl::IsInvalidArgument(keys.status()));
   if (!token.ok() || !keys.ok()) return;
-  CHECK(!keys->Verifies(token->key_id, token->algorithm, token->signed_part,
-                        token->signature));
+  CHECK(!keys->Verifies(*token));
 }
 
 void Run(Input input) {
@@ -70,6 +69,10 @@ void Run(Input input) {
   CheckLogin(token, KeySetOf(choices));
   const std::string text = input.Rest();
   CheckLogin(text, text);
+  // Each part is decoded only if the parts before it are valid.
+  for (const size_t part :
+       {size_t{0}, token.find('.') + 1, token.rfind('.') + 1})
+    CheckLogin(std::string(token).insert(part, text.substr(0, 8)), "");
   FormFields form;
   for (const QueryParameter& field : ParseForm(text))
     form[field.name] = field.value;

@@ -38,6 +38,8 @@ NEED_NO_PERMISSION = {
     "sts:GetCallerIdentity",
     "trireme:ListAccessibleResources",  # It filters its result.
 }
+# They are no calls. teams_test.py tests them.
+DESTINATIONS = {"s3:PutObject", "lambda:InvokeFunction", "http:Post"}
 # These have no action of their own. Their parts in tenant.py need these actions.
 PARTS_OF_TRANSACTIONS = {
     "dynamodb:TransactGetItems": "dynamodb:GetItem",
@@ -151,7 +153,7 @@ class AuthorizationTest(ProductionTest):
         routed = {route.action for route in all_routes()}
         self.assertEqual(
             surface.declared_actions() - routed,
-            NEED_NO_PERMISSION | {"dynamodb:ConditionCheckItem"},
+            NEED_NO_PERMISSION | DESTINATIONS | {"dynamodb:ConditionCheckItem"},
         )
 
     def test_a_key_for_one_tenant_cannot_reach_another(self):

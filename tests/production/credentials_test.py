@@ -1,5 +1,6 @@
 """Temporary credentials, and the secrets and certificates on disk."""
 
+import datetime
 import functools
 import http.server
 import json
@@ -11,7 +12,7 @@ import time
 import unittest
 
 from clients import CallError, Client, Key
-from deployment import allow, new_master_key, policy_of
+from deployment import allow, deny, new_master_key, policy_of
 from issuer import AUDIENCE, SUBJECT, Issuer, openssl
 from processes import free_port, wait_for
 from production import ProductionTest, arn, covers, events, shard_id
@@ -67,12 +68,12 @@ class TemporaryCredentialsTest(ProductionTest):
             self.root.through(node).cli("role list")
         return made["Arn"]
 
-    def log_in(self, role, token, **fields):
+    def log_in(self, role, token, name="pod", **fields):
         response = Client(self.cluster, None).form(
             "sts:AssumeRoleWithWebIdentity",
             Version="2011-06-15",
             RoleArn=role,
-            RoleSessionName="pod",
+            RoleSessionName=name,
             WebIdentityToken=token,
             **fields,
         )
@@ -137,6 +138,57 @@ class TemporaryCredentialsTest(ProductionTest):
         with self.assertRaisesRegex(CallError, "^UnrecognizedClient"):
             session.aws("kinesis:ListShards", StreamName=stream)
 
+    def test_a_policy_revokes_sessions_by_name_or_by_age(self):
+        def put_role(condition):
+            revocation = [deny("*:*", Condition=condition)] if condition else []
+            policy = policy_of(allow("DescribeLimits"), *revocation)
+            return self.put_role("batch", "--policy", policy)
+
+        def works(client):
+            try:
+                return bool(client.aws("kinesis:DescribeLimits"))
+            except CallError as error:
+                self.assertRegex(str(error), "explicit deny")
+                return False
+
+        role = put_role(None)
+        old, other = (
+            self.log_in(role, self.local.token(), name) for name in ("old", "other")
+        )
+        put_role({"StringLike": {"aws:userid": "*:old"}})
+        self.assertEqual([works(old), works(other)], [False, True])
+        user_id = other.form("sts:GetCallerIdentity")["UserId"]
+        put_role({"StringEquals": {"aws:userid": user_id}})
+        self.assertEqual([works(old), works(other)], [True, False])
+
+        now = datetime.datetime.now(datetime.UTC).isoformat()
+        before_now = {"DateLessThan": {"aws:TokenIssueTime": now}}
+        put_role(before_now)
+        new = self.log_in(role, self.local.token(), "old")
+        # A long-term key has no such time.
+        user = self.user(allow("DescribeLimits"), deny("*:*", Condition=before_now))
+        self.assertEqual(
+            list(map(works, (old, other, new, user))), [False, False, True, True]
+        )
+
+    def test_a_role_limits_the_duration_of_its_sessions(self):
+        role = self.put_role("brief", "--role", "view", "--max-session-duration", 1000)
+        roles = {one["RoleName"]: one for one in self.root.cli("role list")["Roles"]}
+        self.assertEqual(roles["brief"]["MaxSessionDuration"], 1000)
+        self.log_in(role, self.local.token(), DurationSeconds=1000)
+        with self.assertRaisesRegex(
+            CallError, "^ValidationError.*1001.*1000.*MaxSessionDuration"
+        ):
+            self.log_in(role, self.local.token(), DurationSeconds=1001)
+        response = Client(self.cluster, None).form(
+            "sts:AssumeRoleWithWebIdentity",
+            RoleArn=role,
+            RoleSessionName="pod",
+            WebIdentityToken=self.local.token(),
+        )
+        end = datetime.datetime.fromisoformat(response["Expiration"])
+        self.assertLessEqual(end.timestamp(), time.time() + 1000)
+
     @covers("Access/PutRole")
     def test_a_session_ends_when_its_subject_is_no_longer_trusted(self):
         admin = self.user(allow("trireme:PutRole")).through(self.cluster.nodes[0])
@@ -175,6 +227,7 @@ class TemporaryCredentialsTest(ProductionTest):
             ("InvalidIdentityToken.*audience", role, issuer.token(aud="other"), {}),
             ("InvalidIdentityToken.*algorithm", role, issuer.token("none"), {}),
             ("InvalidIdentityToken.*algorithm", role, issuer.token("HS256"), {}),
+            ("InvalidIdentityToken.*JSON Web Token", role, "A===.A.A", {}),
             ("InvalidIdentityToken.*signature", role, altered, {}),
             (
                 "InvalidIdentityToken.*signature",

@@ -264,7 +264,10 @@ class FirehoseDeliveryTest(FirehoseTestCase):
         name = self.to_s3("rejecting", **processing(handler))
         self.send(name, [b"raise now\n"])
         self.failed(name, 1)
-        wait_for("the reason", lambda: "as requested" in self.failure(name))
+        wait_for("the reason", lambda: "Lambda.FunctionError" in self.failure(name))
+        # The handler's message could quote a record.
+        self.assertNotIn("as requested", self.failure(name))
+        self.assertIn("as requested", self.logs())
         self.assertRegex(self.failure(name), r"^node \d: all records of the last batch")
         self.assertIn("delivery stream rejecting, function noisy: loading", self.logs())
         self.send(name, [b"afterwards\n"])

@@ -45,6 +45,10 @@ def handle(event):
         signal.pause()
     while b"wait" in words and not LOG.with_suffix(".continue").exists():
         time.sleep(0.01)
+    if b"quote" in words:
+        text = base64.b64decode(event["records"][0]["data"]).decode()
+        print(text, flush=True)
+        return "error", {"errorType": text, "errorMessage": text}
     if b"invalid" in words:
         return "response", {"records": "none"}
     if b"raise" in words or (b"flaky" in words and LOG.read_text().count("\n") < 3):

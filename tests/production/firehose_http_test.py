@@ -239,7 +239,8 @@ class FirehoseHttpTest(FirehoseTestCase):
         )
         name = self.to_endpoint("moved", key="old key", retry_seconds=7200)
         records = self.send(name, numbered(3))
-        wait_for("the reason", lambda: "down" in self.failure(name))
+        wait_for("the reason", lambda: "status 500" in self.failure(name))
+        self.assertIn("delivery stream moved, endpoint: down", self.logs())
         self.assertGreater(self.metric("failing", name), 0)
         wait_for("the delay", lambda: self.metric("behind_seconds", name))
 

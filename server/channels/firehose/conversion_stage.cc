@@ -42,11 +42,12 @@ absl::Status ConversionStage::Add(const ChannelRecord& record) {
   rows_.clear();
   if (const absl::Status converted = converter_->Append(record.data, &rows_);
       !converted.ok()) {
-    return failed_->Add(record, {RecordFailure::Stage::kConversion,
-                                 absl::IsDataLoss(converted)
-                                     ? "DataFormatConversion.ParseError"
+    return failed_->Add(
+        record,
+        {RecordFailure::Stage::kConversion,
+         absl::IsDataLoss(converted) ? "DataFormatConversion.ParseError"
                                      : "DataFormatConversion.MalformedData",
-                                 std::string(converted.message())});
+         /*summary=*/"", std::string(converted.message())});
   }
   if (rows_.empty()) return absl::OkStatus();
   if (file_ == nullptr) {
@@ -59,7 +60,8 @@ absl::Status ConversionStage::Add(const ChannelRecord& record) {
 }
 
 absl::Status ConversionStage::Finish() {
-  return file_ == nullptr ? absl::OkStatus() : file_->Finish();
+  if (file_ == nullptr) return absl::OkStatus();
+  return std::exchange(file_, nullptr)->Finish();
 }
 
 }  // namespace trireme

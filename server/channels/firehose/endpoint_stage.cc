@@ -75,14 +75,13 @@ std::optional<RecordFailure> FailureOfResponse(const S3Answer& response,
                          "the endpoint responded with status 200, but not with "
                          "a JSON object that has the request's requestId"};
   }
-  const absl::string_view message = field("errorMessage");
   return RecordFailure{
       RecordFailure::Stage::kEndpoint,
       response.http_status == kContentTooLarge
           ? kTooLargeCode
           : "HttpEndpoint.DestinationException",
-      absl::StrCat("the endpoint responded with status ", response.http_status,
-                   message.empty() ? "" : ": ", PrintableText(message))};
+      absl::StrCat("the endpoint responded with status ", response.http_status),
+      PrintableText(field("errorMessage"))};
 }
 
 absl::Status EndpointStage::Add(const ChannelRecord& record) {
@@ -93,10 +92,14 @@ absl::Status EndpointStage::Add(const ChannelRecord& record) {
     RETURN_IF_ERROR(Flush());
   records_.emplace_back(record);
   body_bytes_ += bytes;
+  request_memory_.Set(2 * body_bytes_ + sizeof(HeldRecord) * records_.size());
   return absl::OkStatus();
 }
 
-absl::Status EndpointStage::Finish() { return Flush(); }
+absl::Status EndpointStage::Finish() {
+  tools_.memory->Trim();
+  return Flush();
+}
 
 absl::Status EndpointStage::Flush() {
   if (records_.empty()) return absl::OkStatus();
@@ -118,6 +121,7 @@ absl::Status EndpointStage::Flush() {
 absl::StatusOr<std::string> EndpointStage::Body(
     absl::string_view request_id) const {
   std::string body;
+  body.reserve(kBodyHeadBytesMax + body_bytes_);
   const std::unique_ptr<ObjectWriter> writer =
       PackedObject(endpoint_.gzip() ? Packing::kGzip : Packing::kNone,
                    std::make_unique<StringObject>(&body));
@@ -190,7 +194,9 @@ absl::StatusOr<std::optional<RecordFailure>> EndpointStage::Send(
     const absl::Duration now = clock.MonotonicNow();
     if (attempts == 1) deadline = now + absl::Seconds(endpoint_.retry_s());
     if (now >= deadline || failure->code == kTooLargeCode) return failure;
-    tools_.report(failure->message);
+    if (!failure->detail.empty())
+      tools_.log_output("endpoint", failure->detail);
+    tools_.report(failure->summary);
     waits.stops = UntilUpdated(channel_, tools_);
     RETURN_IF_ERROR(waits.Pause(std::min(WithJitter(pause), deadline - now)));
     pause = std::min(2 * pause, kRequestPauseMax);

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
+#include "server/channels/batch_memory.h"
 #include "server/channels/delivery_tools.h"
 #include "server/channels/firehose/failed_records.h"
 #include "server/channels/firehose/held_record.h"
@@ -30,7 +31,8 @@ class EndpointStage : public RecordStage {
       : channel_(channel),
         endpoint_(channel.firehose()->endpoint()),
         tools_(tools),
-        failed_(failed) {}
+        failed_(failed),
+        request_memory_(tools.memory) {}
 
   absl::Status Add(const ChannelRecord& record) override;
   absl::Status Finish() override;
@@ -53,6 +55,7 @@ class EndpointStage : public RecordStage {
   // The records of the next request, and their size in its body.
   std::vector<HeldRecord> records_;
   size_t body_bytes_ = 0;
+  BatchMemory::Charge request_memory_;
 };
 
 }  // namespace trireme

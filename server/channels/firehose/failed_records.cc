@@ -24,9 +24,15 @@ constexpr std::array<absl::string_view, 4> kErrorOutputTypes = {
 absl::Status FailedRecords::Add(const ChannelRecord& record,
                                 const RecordFailure& failure) {
   using Stage = RecordFailure::Stage;
-  const std::string message(
-      Utf8Prefix(ToUtf8(failure.message), kFailureMessageBytesMax));
-  if (count_++ == 0) first_reason_ = absl::StrCat(failure.code, ": ", message);
+  const auto join = [](absl::string_view head, absl::string_view tail) {
+    return absl::StrCat(head, head.empty() || tail.empty() ? "" : ": ", tail);
+  };
+  const std::string message(Utf8Prefix(
+      ToUtf8(join(failure.summary, failure.detail)), kFailureMessageBytesMax));
+  if (count_++ == 0) {
+    first_reason_ = join(failure.code, failure.summary);
+    if (!failure.detail.empty()) tools_.log_output(failure.code, message);
+  }
   const bool is_conversion = failure.stage == Stage::kConversion;
   const uint64_t sub_sequence_number = record.sub_sequence_number.value_or(0);
   nlohmann::ordered_json line = {

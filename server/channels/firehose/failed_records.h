@@ -21,7 +21,8 @@ struct RecordFailure {
 
   Stage stage;
   absl::string_view code;
-  std::string message;
+  std::string summary;  // It must not quote records, programs or endpoints.
+  std::string detail;   // It may, so the channel's status leaves it out.
   uint32_t attempts = 1;
 };
 
@@ -35,6 +36,7 @@ class FailedRecords {
   absl::Status Add(const ChannelRecord& record, const RecordFailure& failure);
 
   uint64_t count() const { return count_; }
+  // Without its detail.
   const std::string& first_reason() const { return first_reason_; }
 
  private:

@@ -4,8 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "client/internal/format/compression.h"
-#include "server/api/decompression.h"
+#include "server/channels/batch_memory.h"
 #include "server/channels/firehose/conversion_stage.h"
 #include "server/channels/firehose/endpoint_stage.h"
 #include "server/channels/firehose/firehose_keys.h"
@@ -74,7 +73,8 @@ FirehoseBatch::FirehoseBatch(Channel channel, std::string stream_name,
 
 bool FirehoseBatch::Takes(int64_t arrival_ms) const {
   return stages_ == nullptr ||
-         (bytes_ < settings_.buffer_bytes() && arrival_ms >= hour_start_ms_ &&
+         (bytes_ < settings_.buffer_bytes() && !tools_.memory->is_full() &&
+          arrival_ms >= hour_start_ms_ &&
           arrival_ms < hour_start_ms_ + kHourMs);
 }
 
@@ -130,8 +130,9 @@ std::unique_ptr<RecordStage> FirehoseBatch::NewStages() {
 absl::Status FirehoseBatch::Add(const ChannelRecord& record) {
   RETURN_IF_ERROR(Admit(record));
   if (!settings_.decompresses()) return stages_->Add(record);
-  const absl::StatusOr<std::string> data = Decompress(
-      CompressedFormat::kGzip, record.data, client::kDecompressedBytesMax);
+  const absl::StatusOr<std::string> data =
+      tools_.memory->Decompress(CompressedFormat::kGzip, record.data);
+  if (IsWaitingForMemory(data.status())) return data.status();
   if (!data.ok()) {
     return failed_.Add(
         record, {RecordFailure::Stage::kDecompression, "Decompression.Failed",

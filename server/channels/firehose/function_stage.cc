@@ -40,7 +40,7 @@ absl::Status FunctionStage::Add(const ChannelRecord& record) {
                  absl::StrCat("the record takes ", json.size(),
                               " bytes in an event; the limit of an event is ",
                               kFunctionPayloadBytesMax),
-                 /*attempts=*/0});
+                 /*detail=*/"", /*attempts=*/0});
   }
   const int64_t span_ms = std::max<int64_t>(function_.interval_s(), 1) * 1'000;
   if (!records_.empty() &&
@@ -51,11 +51,14 @@ absl::Status FunctionStage::Add(const ChannelRecord& record) {
   records_.emplace_back(record);
   ids_.push_back(FirehoseRecordId(record.sequence_number,
                                   record.sub_sequence_number.value_or(0)));
+  // The records, their JSON, the event, the response and its results.
+  event_memory_.Set(5 * records_json_.size());
   return absl::OkStatus();
 }
 
 absl::Status FunctionStage::Finish() {
   if (!records_.empty()) RETURN_IF_ERROR(Flush());
+  event_memory_.Set(0);
   return next_->Finish();
 }
 
@@ -72,9 +75,9 @@ absl::Status FunctionStage::Flush() {
     } else if (one.result == Transformation::Result::kDropped) {
       ++*parts_.dropped;
     } else {
-      RETURN_IF_ERROR(
-          parts_.failed->Add(record, {RecordFailure::Stage::kProcessing,
-                                      one.error_code, one.text, attempts}));
+      RETURN_IF_ERROR(parts_.failed->Add(
+          record, {RecordFailure::Stage::kProcessing, one.error_code,
+                   /*summary=*/"", one.text, attempts}));
     }
   }
   records_.clear();
@@ -120,8 +123,9 @@ absl::StatusOr<std::vector<Transformation>> FunctionStage::Transform(
     }
     if (*attempts > function_.retries())
       return std::vector<Transformation>(records_.size(), failure);
-    tools.report(absl::StrCat("function ", function_.program(),
-                              " failed: ", failure.text));
+    const std::string source = "function " + function_.program();
+    tools.log_output(source, failure.text);
+    tools.report(absl::StrCat(source, " failed with ", failure.error_code));
     RETURN_IF_ERROR(waits.Pause(pause));
   }
 }

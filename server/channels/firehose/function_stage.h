@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
+#include "server/channels/batch_memory.h"
 #include "server/channels/delivery_tools.h"
 #include "server/channels/firehose/failed_records.h"
 #include "server/channels/firehose/function_messages.h"
@@ -36,7 +37,8 @@ class FunctionStage : public RecordStage {
   FunctionStage(const Parts& parts, std::unique_ptr<RecordStage> next)
       : parts_(parts),
         function_(parts.channel->firehose()->function()),
-        next_(std::move(next)) {}
+        next_(std::move(next)),
+        event_memory_(parts.tools->memory) {}
 
   absl::Status Add(const ChannelRecord& record) override;
   absl::Status Finish() override;
@@ -56,6 +58,7 @@ class FunctionStage : public RecordStage {
   std::vector<HeldRecord> records_;
   std::vector<std::string> ids_;
   std::string records_json_;
+  BatchMemory::Charge event_memory_;
 };
 
 }  // namespace trireme

@@ -1,14 +1,12 @@
 #include "server/channels/firehose/handler_processes.h"
 
+#include <functional>
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "server/channels/object_programs.h"
-#include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 #include "storage/processes/function_pool.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -40,16 +38,18 @@ absl::StatusOr<std::shared_ptr<FunctionPool>> HandlerProcesses::Get(
   options.timeout = tools.places.function_timeout;
   options.concurrency = count_max_;
   // These are the node's credentials, or the ways to get them.
-  options.hidden_variables = {
-      "TRIREME_",          "AWS_ACCESS_KEY_ID",
-      "AWS_SECRET_",       "AWS_SESSION_TOKEN",
-      "AWS_CONTAINER_",    "AWS_ROLE_",
-      "AWS_WEB_IDENTITY_", "AWS_PROFILE",
-      "AWS_CONFIG_FILE",   "AWS_SHARED_CREDENTIALS_FILE"};
-  options.on_output = [name = LogNameOf(channel),
-                       program](absl::string_view line) {
-    LogInfo(absl::StrCat(name, ", function ", program, ": ", ToUtf8(line)));
-  };
+  options.hidden_variables = {"TRIREME_",
+                              "AWS_ACCESS_KEY_ID",
+                              "AWS_SECRET_",
+                              "AWS_SESSION_TOKEN",
+                              "AWS_CONTAINER_",
+                              "AWS_ROLE_",
+                              "AWS_WEB_IDENTITY_",
+                              "AWS_PROFILE",
+                              "AWS_DEFAULT_PROFILE",
+                              "AWS_CONFIG_FILE",
+                              "AWS_SHARED_CREDENTIALS_FILE"};
+  options.on_output = std::bind_front(tools.log_output, "function " + program);
   replaced =
       std::exchange(pool_, std::make_shared<FunctionPool>(std::move(options)));
   return pool_;

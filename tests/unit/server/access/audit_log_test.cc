@@ -6,8 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "server/access/api_operations.h"
 #include "storage/base/errors.h"
 
 namespace trireme {
@@ -60,6 +62,20 @@ TEST_F(AuditLogTest, KeepsChangesAndRefusalsButNoTraffic) {
                                       {"allowed", true}}));
   EXPECT_EQ(lines[1]["error"], "AccessDeniedException");
   EXPECT_EQ(lines[1]["message"], "\"no\"\n");
+}
+
+// One line for each such call would rotate the history away within hours.
+TEST_F(AuditLogTest, NoOperationOnRecordsOrItemsIsKept) {
+  for (const ApiOperation& operation : ApiOperations()) {
+    const absl::string_view action = operation.action;
+    const bool is_traffic = absl::EndsWith(action, "Record") ||
+                            absl::StrContains(action, "Records") ||
+                            absl::StrContains(action, "RecordBatch") ||
+                            absl::StrContains(action, "Item");
+    if (is_traffic && action != "kinesis:RestoreDeadLetterQueueRecords") {
+      EXPECT_FALSE(IsAudited(action)) << action;
+    }
+  }
 }
 
 TEST_F(AuditLogTest, RefusalsThatAreAlikeAreCounted) {

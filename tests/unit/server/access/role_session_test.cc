@@ -30,9 +30,9 @@ class RoleSessionTest : public testing::Test {
   const std::shared_ptr<const AccessDirectory> known_ =
       DirectoryWithRole("first");
   const absl::Time expires_ = absl::FromUnixSeconds(1'800'000'000);
-  const RoleSession session_ =
-      StartSession(*known_->FindUser("job"), "name",
-                   {"issuer", "trireme", "pod:1"}, expires_);
+  const RoleSession session_ = StartSession(
+      *known_->FindUser("job"), "name", {"issuer", "trireme", "pod:1"},
+      expires_ - absl::Hours(1), absl::Hours(1));
 };
 
 TEST_F(RoleSessionTest, AnotherNodeDerivesTheSameKeyUntilItExpires) {

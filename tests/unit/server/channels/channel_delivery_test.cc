@@ -57,7 +57,8 @@ class ChannelDeliveryTest : public ::testing::Test {
               .catalog = &node_.broker.catalog(),
               .reader = &node_.broker.reader(),
               .clock = &node_.clock,
-              .places = {Bucket(""), Bucket("")}};
+              .places = {Bucket(""), Bucket("")},
+              .memory = &memory_};
     Restart();
   }
   void Restart() { delivery_.emplace(&parts_, channel_); }
@@ -115,6 +116,7 @@ class ChannelDeliveryTest : public ::testing::Test {
 
   TestNode node_;
   ChannelTable table_;
+  MemoryBudget memory_{128U << 20, &node_.clock};
   Channel channel_;
   DeliveryParts parts_;
   std::optional<ChannelDelivery> delivery_;
@@ -286,6 +288,52 @@ TEST_F(ChannelDeliveryTest, OnlyAggregatesAreUnpackedForBytes) {
             std::string(100, 'a') + std::string(100, 'b') + own_frame);
 }
 
+TEST_F(ChannelDeliveryTest, ABatchWaitsForMemoryAndSaysSo) {
+  Start();
+  Put("1");
+  {
+    const MemoryBudget::Share others(&memory_, {memory_.capacity()});
+    StepAfter(absl::Minutes(1));
+    EXPECT_EQ(Delivered(), "");
+    EXPECT_THAT(Progress().problem,
+                HasSubstr("waiting for the node's `memory`"));
+  }
+  StepAfter(absl::Seconds(1));
+  EXPECT_EQ(Delivered(), "1\n");
+  EXPECT_EQ(Progress().problem, "");
+  EXPECT_EQ(memory_.usage().bytes, 0U);
+}
+
+TEST_F(ChannelDeliveryTest, AnExpandingRecordWaitsForItsMemoryOrIsRejected) {
+  channel_.row.set_format(static_cast<uint32_t>(RecordFormat::kString));
+  Start();
+  // Producers do not compress by more than a factor of 1,000.
+  const auto text_of = [](size_t bytes) {
+    std::string text;
+    while (text.size() < bytes)
+      absl::StrAppend(&text, text.size(), std::string(500, 'a'));
+    return text;
+  };
+  const std::string fits = text_of(10U << 20);
+  client::Compressor zstd(1);
+  Put("first");
+  Put(zstd.Compress(fits).value_or(""));
+  Put(zstd.Compress(text_of(17U << 20)).value_or(""));
+  Put("last");
+  {
+    const MemoryBudget::Share others(&memory_, {100U << 20});
+    StepAfter(absl::Seconds(5));
+    EXPECT_EQ(Delivered(), "");
+    EXPECT_EQ(Progress().problem, "");
+  }
+  StepAfter(absl::Seconds(1));
+  EXPECT_TRUE(Delivered() == absl::StrCat("first\n", fits, "\nlast\n"));
+  const auto errors = ObjectsIn("bad");
+  ASSERT_THAT(errors, SizeIs(1));
+  EXPECT_THAT(errors.begin()->second,
+              HasSubstr("limit of 16777216 bytes; raise `memory`"));
+}
+
 TEST_F(ChannelDeliveryTest, ABrokenTransformerRejectsNothing) {
   SetTransformer("exit 1");
   Start();
@@ -309,7 +357,8 @@ TEST_F(ChannelDeliveryTest, RejectedRecordsCanBeRedelivered) {
 
   SetTransformer("cat");
   v1::RedeliveryRow last;
-  Redelivery(channel_, "s", delivery_->tools(), "")
+  Redelivery(channel_, "s", delivery_->ToolsFor(channel_), &delivery_->memory(),
+             "")
       .Run([&](const v1::RedeliveryRow& progress) {
         last = progress;
         return absl::OkStatus();

@@ -27,7 +27,10 @@ std::string TextOf(const std::string& data, RecordFormat format,
   channel.row.set_with_metadata(with_metadata);
   channel.row.set_decompression(static_cast<uint32_t>(decompression));
   GlueSchemas schemas(nullptr);
-  RecordLines lines(&channel, &schemas);
+  MemoryBudget budget(1U << 30, SystemClock::Get());
+  MemoryBudget::Share share(&budget, {});
+  BatchMemory memory(&share, {}, /*may_restart=*/true);
+  RecordLines lines(&channel, &schemas, &memory);
   const auto found = lines.Of({.partition_key = "a \"key\"",
                                .sequence_number = "49",
                                .arrival_ms = 1'700'000'000'007,

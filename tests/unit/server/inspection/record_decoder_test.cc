@@ -86,6 +86,29 @@ TEST_F(RecordDecoderTest, ProtobufMessagesAreNumberedByTheirFullNames) {
               HasSubstr("not a valid shop.Order"));
 }
 
+TEST_F(RecordDecoderTest, AProtobufMessageThatExpandsTooMuchIsReported) {
+  std::string wide;
+  for (int i = 1; i <= 200; ++i)
+    absl::StrAppend(&wide, "string f", i, " = ", i, ";");
+  Register(
+      "PROTOBUF",
+      absl::StrCat(
+          R"(syntax = "proto3"; message A { repeated B wide = 1; repeated C named = 2; }
+         message B {)",
+          wide, "} message C { bool ", std::string(1'000, 'n'), " = 1; }"));
+  const auto decode_repeated = [this](absl::string_view hex, int count) {
+    std::string payload = "00";
+    for (int i = 0; i < count; ++i) absl::StrAppend(&payload, hex);
+    return Decode(Glue(payload));
+  };
+  EXPECT_EQ(decode_repeated("0a00", 2).bytes, R"({"wide":[{},{}]})");
+  EXPECT_THAT(decode_repeated("0a00", 500'000).error,
+              HasSubstr("limit of 16777216 bytes for decoding in memory"));
+  EXPECT_EQ(decode_repeated("12020801", 10'000).error, "");
+  EXPECT_THAT(decode_repeated("12020801", 50'000).error,
+              HasSubstr("limit of 16777216 bytes for decoding as JSON"));
+}
+
 TEST_F(RecordDecoderTest, ASchemaThatIsUnknownOrForbiddenIsNotUsed) {
   EXPECT_THAT(Decode(Glue("7b7d")).error,
               HasSubstr("not in the schema registry"));

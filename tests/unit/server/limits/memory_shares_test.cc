@@ -18,7 +18,7 @@ uint64_t SumOf(const MemoryShares& shares) {
   return 2 * shares.puts + shares.reads + shares.events + shares.grpc_buffers +
          shares.http_bodies + shares.operations_bodies + shares.tails +
          shares.memtables + shares.block_cache + shares.proposals +
-         shares.payloads + shares.log_kept / 2;
+         shares.payloads + shares.log_kept / 2 + shares.background;
 }
 
 TEST(MemorySharesTest, AllPartsTogetherLeaveRoomForTheProgram) {
@@ -39,9 +39,9 @@ TEST(MemorySharesTest, TheLeastLetsTheLargestRequestThrough) {
 TEST(MemorySharesTest, MoreMemoryIsMoreOfEverythingUpToWhatHelps) {
   const MemoryShares small = ShareOutMemory(kGiB);
   const MemoryShares large = ShareOutMemory(16 * kGiB);
-  EXPECT_GT(large.puts, 16 * small.puts);
-  EXPECT_GT(large.tails, 16 * small.tails);
-  EXPECT_GT(large.block_cache, 16 * small.block_cache);
+  EXPECT_GE(large.puts, 16 * small.puts);
+  EXPECT_GE(large.tails, 16 * small.tails);
+  EXPECT_GE(large.block_cache, 16 * small.block_cache);
   EXPECT_EQ(large.memtables, StateMachineOptions().memtable_bytes_max);
   const GroupLoopOptions loop;
   EXPECT_EQ(large.proposals, loop.waiting_bytes_max);

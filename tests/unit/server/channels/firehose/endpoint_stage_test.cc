@@ -13,7 +13,9 @@ namespace {
 std::string VerdictOn(int status, const std::string& body) {
   const std::optional<RecordFailure> failure =
       FailureOfResponse({status, {}, body}, "17");
-  return failure ? absl::StrCat(failure->code, ": ", failure->message)
+  return failure ? absl::StrCat(failure->code, ": ", failure->summary,
+                                failure->detail.empty() ? "" : ": ",
+                                failure->detail)
                  : "delivered";
 }
 
