@@ -39,6 +39,7 @@ SECTIONS = {
     "Channels": {
         "trireme_channel_records_total": "channel outcome",
         "trireme_channel_*": "channel",
+        "trireme_background_memory_*": "",
     },
     "Requests": {
         "trireme_call_seconds": "api operation",

@@ -90,12 +90,12 @@ TEST_F(RecordDecoderTest, AProtobufMessageThatExpandsTooMuchIsReported) {
   std::string wide;
   for (int i = 1; i <= 200; ++i)
     absl::StrAppend(&wide, "string f", i, " = ", i, ";");
-  Register(
-      "PROTOBUF",
-      absl::StrCat(
-          R"(syntax = "proto3"; message A { repeated B wide = 1; repeated C named = 2; }
+  Register("PROTOBUF", absl::StrCat(
+                           R"(syntax = "proto3";
+         message A { repeated B wide = 1; repeated C named = 2; }
          message B {)",
-          wide, "} message C { bool ", std::string(1'000, 'n'), " = 1; }"));
+                           wide, "} message C { bool ", std::string(1'000, 'n'),
+                           " = 1; }"));
   const auto decode_repeated = [this](absl::string_view hex, int count) {
     std::string payload = "00";
     for (int i = 0; i < count; ++i) absl::StrAppend(&payload, hex);
