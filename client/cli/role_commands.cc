@@ -127,7 +127,8 @@ Examples:
       ->required()
       ->allow_extra_args(false);
   put->add_option("--max-session-duration", options->max_session_seconds,
-                  "Longest session in seconds, from 900 to 43200 (the default)")
+                  "Longest session in seconds, from 900 to 43200. Without it, "
+                  "a role keeps its value, which starts at 43200")
       ->check(InRange(900, 43'200));
   RunWithClient(*put, session, [&session, options](client::Client& client) {
     return PutRole(session, client, *options);

@@ -217,6 +217,8 @@ absl::Status Authorizer::CheckUser(const AccessUser& user, const Caller& caller,
   if (decision.outcome != AccessDecision::Outcome::kAllow) {
     if (!is_current) return AccessNotCurrent();
     status = StatusOf(decision, CallerArn(caller, user));
+  } else if (operation.acts_on == ActsOn::kDestination) {
+    return status;  // The call itself has a line in the audit log.
   }
   audit_->Add({caller, user.name, decision.action, decision.resource, status},
               clock_->WallNow());

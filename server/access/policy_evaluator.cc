@@ -33,6 +33,8 @@ bool NeedsAllowOnAncestors(ActsOn acts_on) {
          acts_on == ActsOn::kCatalogTable;
 }
 
+constexpr absl::string_view kAllOfFirehose = "firehose:*";
+
 // What a Kinesis action on its channel or stream does to a delivery stream.
 // Only a Deny of all of Firehose's actions covers those without a counterpart.
 absl::string_view InFirehoseTerms(absl::string_view action) {
@@ -53,7 +55,7 @@ absl::string_view InFirehoseTerms(absl::string_view action) {
   for (const auto& [kinesis, firehose] : kCounterparts) {
     if (kinesis == action) return firehose;
   }
-  return "firehose:*";
+  return kAllOfFirehose;
 }
 
 using ImpliedActions =
@@ -120,6 +122,7 @@ AccessDecision PolicyEvaluator::Decide(const AccessUser& user,
     AccessFacts more = About(call, name, *on);
     more.implied_by = &call;
     AccessDecision other = DecideAction(user, *on, more);
+    if (name.name == kAllOfFirehose) other.action = operation.action;
     if (other.outcome == Outcome::kExplicitDeny) return other;
   }
   return decision;

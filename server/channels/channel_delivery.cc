@@ -1,6 +1,7 @@
 #include "server/channels/channel_delivery.h"
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -44,9 +45,13 @@ absl::StatusOr<std::string> SwapColumns(const DeliveryParts& parts,
 
 // Whoever reads the log may not be allowed to read the records.
 void LogOutput(const DeliveryParts& parts, StreamId stream,
-               const std::string& name, absl::string_view source,
-               absl::string_view text) {
-  if (parts.keys != nullptr && parts.keys->HasKeys(stream)) return;
+               const std::string& name,
+               const std::shared_ptr<std::atomic<bool>>& has_withheld,
+               absl::string_view source, absl::string_view text) {
+  if (parts.keys != nullptr && parts.keys->HasKeys(stream)) {
+    if (has_withheld->exchange(true)) return;
+    text = "its output is not logged, because the stream is encrypted";
+  }
   LogInfo(absl::StrCat(name, ", ", source, ": ", ToUtf8(text)));
 }
 
@@ -246,8 +251,8 @@ absl::Status ChannelDelivery::Publish(const Channel& channel,
   problem = std::string(Utf8Prefix(ToUtf8(problem), kProblemBytesMax));
   if (behind > kBehindReported) {
     absl::StrAppend(
-        &problem, problem.empty() ? "" : "; ",
-        "delivery is behind: the oldest undelivered record arrived at ",
+        &problem, problem.empty() ? "" : "; ", kDeliveryIsBehind,
+        ": the oldest undelivered record arrived at ",
         absl::FormatTime("%Y-%m-%d %H:%M UTC",
                          absl::FromUnixMillis(summary.oldest->arrival_ms),
                          absl::UTCTimeZone()),
@@ -317,7 +322,8 @@ void ChannelDelivery::Work(ChannelMemory::Ticket ticket) {
 DeliveryTools ChannelDelivery::ToolsFor(const Channel& channel) const {
   DeliveryTools tools = tools_;
   tools.log_output = std::bind_front(LogOutput, std::cref(parts_), stream_id_,
-                                     LogNameOf(channel));
+                                     LogNameOf(channel),
+                                     std::make_shared<std::atomic<bool>>());
   return tools;
 }
 

@@ -22,6 +22,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/channels/background_job.h"
@@ -38,6 +39,9 @@
 #include "storage/base/monotonic_event.h"
 
 namespace trireme {
+
+// A problem begins with this if the node has no error to report.
+inline constexpr absl::string_view kDeliveryIsBehind = "delivery is behind";
 
 // What a node knows of the shards that it delivers.
 struct DeliveryCounts {

@@ -1,7 +1,9 @@
 #include "server/channels/channel_operations.h"
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/api/tags.h"
+#include "server/channels/channel_delivery.h"
 #include "server/channels/firehose/firehose_checks.h"
 #include "server/channels/object_key.h"
 #include "server/channels/object_programs.h"
@@ -161,7 +163,10 @@ ChannelProgress ChannelOperations::ProgressOfPositions(
     // A closed shard leaves the stream when its last record has expired.
     if (stream->FindShard(shard) == nullptr) {
       progress.expired += BacklogCount(row).records();
-    } else if (progress.problem.empty()) {
+    } else if (!row.problem().empty() &&
+               (progress.problem.empty() ||
+                absl::StartsWith(progress.problem, kDeliveryIsBehind))) {
+      // One node's error may explain another node's delay.
       progress.problem = row.problem();
     }
   }

@@ -98,10 +98,9 @@ void OnPutRole(UnaryCallPtr<v1::PutRoleRequest, v1::PutRoleResponse> call,
   std::vector<TrustRule> rules;
   for (const v1::TrustRule& rule : message.trust_rules())
     rules.push_back({rule.issuer(), rule.audience(), rule.subject()});
-  const uint32_t seconds = message.max_session_duration_seconds();
   AccessOperations& access = call->broker().access();
   access.PutRole(message.user_name(), message.policy(), std::move(rules),
-                 seconds == 0 ? kSessionSecondsMax : seconds, timeout,
+                 message.max_session_duration_seconds(), timeout,
                  [call = std::move(call)](const absl::Status& put) {
                    if (!put.ok()) return call->Reply(put);
                    v1::PutRoleResponse response;

@@ -305,9 +305,11 @@ void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
   if (checked.ok()) checked = CheckTrustRules(trust_rules);
   if (checked.ok())
     checked = gate_->Check("verify temporary credentials", /*level=*/3);
-  if (checked.ok()) checked = CheckSessionSeconds(session_seconds_max);
-  if (checked.ok() && session_seconds_max != kSessionSecondsMax)
-    checked = gate_->Check("limit the duration of sessions", /*level=*/4);
+  if (checked.ok() && session_seconds_max != 0 &&
+      session_seconds_max != kSessionSecondsMax) {
+    checked = CheckSessionSeconds(session_seconds_max);
+    checked.Update(gate_->Check("limit the duration of sessions", /*level=*/4));
+  }
   if (!checked.ok()) return done(std::move(checked));
   Change(
       [this, session_seconds_max, name = std::string(name),
@@ -328,7 +330,8 @@ void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
                                         "another name, or delete the user"));
         }
         role.trust_rules = trust_rules;
-        role.session_seconds_max = session_seconds_max;
+        if (session_seconds_max != 0)
+          role.session_seconds_max = session_seconds_max;
         return Changes{{PutUserRow(role)}, known.closed_by_cluster()};
       },
       timeout, std::move(done));

@@ -173,6 +173,7 @@ class TemporaryCredentialsTest(ProductionTest):
 
     def test_a_role_limits_the_duration_of_its_sessions(self):
         role = self.put_role("brief", "--role", "view", "--max-session-duration", 1000)
+        self.put_role("brief", "--role", "view")  # It keeps the limit.
         roles = {one["RoleName"]: one for one in self.root.cli("role list")["Roles"]}
         self.assertEqual(roles["brief"]["MaxSessionDuration"], 1000)
         self.log_in(role, self.local.token(), DurationSeconds=1000)

@@ -151,6 +151,7 @@ class SecrecyTest(FirehoseTestCase):
         for text in (MARKER, *encodings):
             self.assertEqual([one for one in shown if text in one], [])
         self.assertEqual(self.on_disk([MARKER]), set())
+        self.assertIn("not logged, because the stream is encrypted", self.logs())
 
         # The reasons are not lost: the error objects have them.
         for bucket in ("converted", "transformed", "posted", "columns"):

@@ -302,13 +302,16 @@ class TeamsTest(FirehoseTestCase):
 
     def test_puts_are_not_audited(self):
         self.assert_delivered("quiet", self.send(self.to_s3("quiet"), numbered(3)))
-        actions = {
-            one["action"]
+        decisions = {
+            (one["action"], one["allowed"])
             for node in self.cluster.nodes
             for one in self.audit_entries(node)
         }
+        actions = {action for action, _ in decisions}
         self.assertIn("firehose:CreateDeliveryStream", actions)
         self.assertNotIn("firehose:PutRecordBatch", actions)
+        self.assertNotIn("firehose:*", actions)
+        self.assertNotIn(("s3:PutObject", True), decisions)
 
     def audit_entries(self, node):
         path = self.cluster.directory / f"audit-{node.number}.log"

@@ -174,6 +174,20 @@ TEST_F(ChannelDeliveryTest, AfterAnOutageEachRecordIsInItsOwnHour) {
   EXPECT_EQ(Progress().problem, "");
 }
 
+TEST_F(ChannelDeliveryTest, OneNodesErrorIsShownBeforeAnothersDelay) {
+  Start(/*shards=*/3);
+  PositionChanges changes;
+  for (const char* problem : {"delivery is behind: 1", "the bucket is missing",
+                              "delivery is behind: 2"}) {
+    changes.emplace_back(ShardIndex(changes.size()),
+                         [problem](auto* row) { row->set_problem(problem); });
+  }
+  RunBlocking([&] {
+    EXPECT_OK(ChannelPositions(parts_.tables).Change(channel_, changes));
+  });
+  EXPECT_EQ(Progress().problem, "the bucket is missing");
+}
+
 TEST_F(ChannelDeliveryTest, ExpiredRecordsAreCountedAcrossARestart) {
   Start();
   fs::remove(Bucket("good"));
