@@ -58,6 +58,7 @@ Destination EndpointDestination(absl::string_view url) {
 absl::Status AddFirehose(const v1::FirehoseDelivery& delivery,
                          absl::string_view name, const Account& account,
                          absl::Time now, Destinations* found) {
+  RETURN_IF_ERROR(CheckFirehoseKeys(delivery.bucket(), name));
   for (const absl::string_view error_type : {"", "processing-failed"}) {
     if (delivery.has_endpoint() && error_type.empty()) continue;
     ASSIGN_OR_RETURN(

@@ -54,12 +54,13 @@ KeyPtr RsaKeyOf(const nlohmann::json& json) {
 KeyPtr EllipticKeyOf(const nlohmann::json& json) {
   KeyNumber x = NumberOfKey(json, "x");
   KeyNumber y = NumberOfKey(json, "y");
-  cjose_jwk_ec_keyspec spec = {};
-  spec.crv = CJOSE_JWK_EC_P_256;
-  spec.x = x.data();
-  spec.xlen = x.size();
-  spec.y = y.data();
-  spec.ylen = y.size();
+  const cjose_jwk_ec_keyspec spec = {.crv = CJOSE_JWK_EC_P_256,
+                                     .d = nullptr,
+                                     .dlen = 0,
+                                     .x = x.data(),
+                                     .xlen = x.size(),
+                                     .y = y.data(),
+                                     .ylen = y.size()};
   return Own(cjose_jwk_create_EC_spec(&spec, nullptr));
 }
 
