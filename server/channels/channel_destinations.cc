@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "server/channels/firehose/firehose_keys.h"
+#include "server/channels/object_key.h"
 #include "server/channels/object_names.h"
 #include "storage/base/status_macros.h"
 
@@ -19,12 +20,10 @@ using Destinations = std::vector<Destination>;
 // 400 days, 13 hours, 11 minutes and 11.111 seconds.
 constexpr absl::Duration kEveryFieldLater = absl::Milliseconds(34'607'471'111);
 
-// The bucket is found as DeliveryTools::OpenBucket finds it.
 Destination ObjectDestination(absl::string_view bucket_arn,
                               absl::string_view key) {
   return {"s3:PutObject",
-          absl::StrCat("arn:aws:s3:::",
-                       bucket_arn.substr(bucket_arn.rfind(':') + 1), "/", key)};
+          absl::StrCat("arn:aws:s3:::", BucketOfArn(bucket_arn), "/", key)};
 }
 
 Destination FunctionDestination(const Account& account,

@@ -94,7 +94,7 @@ absl::Status ChannelOperations::Check(
   // The API allows no other names, but a backup could contain anything.
   for (const std::string& arn :
        {destination.bucket_arn(), destination.error_bucket_arn()}) {
-    if (!arn.empty() && !IsBucketName(arn.substr(arn.rfind(':') + 1)))
+    if (!arn.empty() && !IsBucketName(BucketOfArn(arn)))
       return refuse(absl::StrCat("'", arn, "' is not the ARN of a bucket"));
   }
   if (places_.buckets.empty()) {

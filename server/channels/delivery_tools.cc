@@ -5,6 +5,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "server/channels/batch_memory.h"
+#include "server/channels/object_key.h"
 #include "server/tables/outlet_table.h"
 
 namespace trireme {
@@ -17,7 +18,7 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> DeliveryTools::OpenBucket(
         "a node has no object store; set `channels` in every node's "
         "configuration");
   }
-  const std::string bucket = bucket_arn.substr(bucket_arn.rfind(':') + 1);
+  const std::string bucket = BucketOfArn(bucket_arn);
   return ObjectStore::Open(
       absl::StrCat(places.buckets == "s3" ? "s3:/" : places.buckets, "/",
                    bucket),

@@ -113,6 +113,10 @@ absl::Status CheckFolders(absl::string_view what, absl::string_view text,
   return absl::OkStatus();
 }
 
+std::string BucketOfArn(absl::string_view arn) {
+  return std::string(arn.substr(arn.rfind(':') + 1));
+}
+
 bool IsBucketName(absl::string_view text) {
   return text.size() >= 3 && text.size() <= 63 && IsOf(text, "._-") &&
          absl::c_none_of(text, absl::ascii_isupper);

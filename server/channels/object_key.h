@@ -34,6 +34,7 @@ inline constexpr size_t kPrefixCharactersMax = 512;
 absl::Status CheckFolders(absl::string_view what, absl::string_view text,
                           absl::string_view key);
 
+std::string BucketOfArn(absl::string_view arn);
 bool IsBucketName(absl::string_view text);
 // It has only what templates may have; prefixes may have less.
 bool IsKeyTemplate(absl::string_view text);

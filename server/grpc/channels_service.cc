@@ -22,13 +22,10 @@ constexpr absl::string_view kBucketArn = "arn:aws:s3:::";
 std::string BucketArn(absl::string_view bucket) {
   return bucket.empty() ? "" : absl::StrCat(kBucketArn, bucket);
 }
-std::string BucketOf(absl::string_view arn) {
-  return std::string(arn.substr(arn.rfind(':') + 1));
-}
 
 void ToMessage(const v1::ChannelRow& row, v1::ChannelSettings* message) {
   const v1::ChannelDestination& destination = row.destination();
-  message->set_bucket(BucketOf(destination.bucket_arn()));
+  message->set_bucket(BucketOfArn(destination.bucket_arn()));
   message->set_record_format(
       static_cast<v1::ChannelSettings::RecordFormat>(row.format()));
   message->set_with_metadata(row.with_metadata());
@@ -38,7 +35,7 @@ void ToMessage(const v1::ChannelRow& row, v1::ChannelSettings* message) {
       static_cast<v1::ChannelSettings::Compression>(destination.packing()));
   message->set_key_template(destination.key_template());
   message->set_freshness_seconds(row.freshness_s());
-  message->set_error_bucket(BucketOf(destination.error_bucket_arn()));
+  message->set_error_bucket(BucketOfArn(destination.error_bucket_arn()));
   message->set_error_prefix(destination.error_prefix());
   message->set_decompression(
       static_cast<v1::ChannelSettings::Decompression>(row.decompression()));

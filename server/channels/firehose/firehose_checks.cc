@@ -42,7 +42,7 @@ absl::Status CheckDelivery(const v1::FirehoseDelivery& delivery,
   if (IsMalformed(delivery))
     return CannotRun("the settings of the delivery stream are malformed");
   const std::string& arn = delivery.bucket().arn();
-  if (!IsBucketName(arn.substr(arn.rfind(':') + 1))) {
+  if (!IsBucketName(BucketOfArn(arn))) {
     return CannotRun(
         absl::StrCat("BucketARN '", arn,
                      "' is invalid: a bucket name must be 3 to 63 characters "
