@@ -95,6 +95,7 @@ class ClientSimulationTest : public ::testing::TestWithParam<uint32_t> {
         faults_(GetParam()) {
     node_.FinishUpgrade();
     node_.replicas.intercept = [this](Proposal& put) { return Disturb(put); };
+    node_.lifecycle.Start();
     node_.timers.Start();
     assigner_.Start();
     ticker_ = std::thread([this] {

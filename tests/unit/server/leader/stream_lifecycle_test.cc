@@ -204,6 +204,21 @@ TEST(StreamLifecycleTest, TheTimerDrivesWithoutBeingWoken) {
   EXPECT_EQ(Find(node, "s")->status, StreamStatus::kActive);
 }
 
+TEST(StreamLifecycleTest, TheTimerDrivesAReshardThatDirectlyFollowsAnother) {
+  TestNode node;
+  node.lifecycle.Start();
+  node.CreateActive("s", 2);
+  node.replicas.leader = NodeId(2);
+  ASSERT_OK(node.Split("s", "0", "1000"));
+  node.replicas.leader = NodeId(1);
+  node.lifecycle.RunOnce();
+  // The driver has not seen the stream ACTIVE in between, so it pauses.
+  ASSERT_OK(node.Split("s", "2", "500"));
+  EXPECT_EQ(Find(node, "s")->status, StreamStatus::kUpdating);
+  node.Advance(absl::Milliseconds(200));
+  EXPECT_EQ(Find(node, "s")->status, StreamStatus::kActive);
+}
+
 TEST(StreamLifecycleTest, ExpiredShardsLeaveTheirStreamAndTheirGroups) {
   TestNode node;
   const StreamPtr before = node.CreateActive("s", 2);
