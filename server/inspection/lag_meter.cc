@@ -1,9 +1,11 @@
 #include "server/inspection/lag_meter.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "server/api/await.h"
 #include "server/channels/channel_operations.h"
 #include "server/reading/checkpoint_lag.h"
@@ -18,6 +20,8 @@ constexpr absl::Duration kOtherCellTimeout = absl::Seconds(2);
 // the spans that it remembers, which take 5 MB.
 constexpr size_t kLagReadBytes = 16U << 20;
 constexpr size_t kLagSpansMax = 100'000;
+// An idle channel is measured only in one of so many measurements.
+constexpr uint64_t kIdleChannelTurns = 12;
 
 std::string CheckpointText(const Shard& shard, const LeasePosition& position) {
   switch (position.kind) {
@@ -35,6 +39,11 @@ std::string CheckpointText(const Shard& shard, const LeasePosition& position) {
   return SequenceNumber{shard.created_s, shard.index, position.counter,
                         position.record_s}
       .ToString();
+}
+
+History::Series SeriesOf(const Channel& channel) {
+  return {StreamId(channel.row.stream_id()), History::Kind::kChannelBehind,
+          channel.row.name()};
 }
 
 uint32_t CountLeaseOwners(const ReaderLeases& leases) {
@@ -57,12 +66,19 @@ std::vector<ReaderLag> LagMeter::MeasureAll(
       readers.push_back(std::move(leases));
     }
   }
-  for (const Channel& channel : parts_.channels->List()) {
+  Streams streams;
+  for (const ReaderLeases& leases : readers)
+    streams.try_emplace(leases.stream->id, leases.stream);
+  std::vector<Channel> channels;
+  for (Channel& channel : parts_.channels->List()) {
     StreamPtr stream = catalog.Find(StreamId(channel.row.stream_id()));
-    if (stream != nullptr && channel.status() != OutletStatus::kDeleting)
-      readers.push_back(ChannelLeases(channel, std::move(stream)));
+    if (stream == nullptr || channel.status() == OutletStatus::kDeleting)
+      continue;
+    streams.try_emplace(stream->id, stream);
+    channels.push_back(std::move(channel));
   }
-  DownGroups down = AskOtherCells(readers);
+  DownGroups down = AskOtherCells(streams);
+  std::vector<ReaderLag> idle = AddChannels(channels, streams, down, &readers);
   std::vector<ReaderLag> lags;
   size_t lagging = 0;
   for (ReaderLeases& leases : readers) {
@@ -72,12 +88,14 @@ std::vector<ReaderLag> LagMeter::MeasureAll(
   }
   for (size_t i = 0; i < lags.size(); ++i)
     CountRecords(*readers[i].stream, std::max<size_t>(lagging, 1), &lags[i]);
+  std::ranges::move(idle, std::back_inserter(lags));
   AddQueues(&lags);
   std::map<History::Series, Memory> kept;
   for (ReaderLag& lag : lags) {
     Memory& memory = kept[lag.reader] = std::move(memories_[lag.reader]);
     lag.stays_unmeasured = memory.was_unmeasured && lag.unmeasured_shards > 0;
     memory.was_unmeasured = lag.unmeasured_shards > 0;
+    if (lag.millis_behind != 0 || lag.is_failing) memory.idle_mark.reset();
     if (lag.reader.kind == History::Kind::kChannelBehind)
       lag.shards = std::vector<ShardLag>();
   }
@@ -90,16 +108,57 @@ std::optional<ReaderLag> LagMeter::MeasureGroup(
     const History::Series& group) const {
   const std::vector<ReaderLeases> found = GroupLeases(&group);
   if (found.empty()) return std::nullopt;
-  DownGroups down = AskOtherCells(found);
+  DownGroups down = AskOtherCells({{group.stream, found.front().stream}});
   return MeasureTime(found.front(), &down);
 }
 
 ReaderLag LagMeter::MeasureChannel(const Channel& channel,
                                    StreamPtr stream) const {
-  const std::vector<ReaderLeases> found{
-      ChannelLeases(channel, std::move(stream))};
-  DownGroups down = AskOtherCells(found);
-  return MeasureTime(found.front(), &down);
+  const ReaderLeases leases = ChannelLeases(channel, std::move(stream));
+  DownGroups down = AskOtherCells({{leases.stream->id, leases.stream}});
+  return MeasureTime(leases, &down);
+}
+
+std::vector<ReaderLag> LagMeter::AddChannels(
+    const std::vector<Channel>& channels, const Streams& streams,
+    const DownGroups& down, std::vector<ReaderLeases>* readers) {
+  std::map<StreamId, std::optional<size_t>> ends;
+  std::vector<ReaderLag> idle;
+  uint64_t turn = ++measurements_;
+  for (const Channel& channel : channels) {
+    const StreamPtr& stream = streams.at(StreamId(channel.row.stream_id()));
+    const auto [end, is_new] = ends.try_emplace(stream->id);
+    if (is_new) end->second = HashOfEnds(*stream, down);
+    History::Series reader = SeriesOf(channel);
+    std::optional<size_t> mark;
+    if (end->second.has_value() && !channel.has_source_backup() &&
+        channel.row.firehose().problem().empty())
+      mark = absl::HashOf(*end->second, channel.id);
+    const bool is_its_turn = turn++ % kIdleChannelTurns == 0;
+    if (std::exchange(memories_[reader].idle_mark, mark) != mark ||
+        !mark.has_value() || is_its_turn) {
+      readers->push_back(ChannelLeases(channel, stream));
+      continue;
+    }
+    idle.push_back(
+        {.reader = std::move(reader), .millis_behind = 0, .records_behind = 0});
+  }
+  return idle;
+}
+
+std::optional<size_t> LagMeter::HashOfEnds(const Stream& stream,
+                                           const DownGroups& down) const {
+  const Replicas& replicas = *parts_.logs->replicas();
+  if (replicas.IsStale(kMetaGroup)) return std::nullopt;
+  size_t hash = 0;
+  for (const Shard& shard : stream.shards) {
+    if (down.contains(shard.group) || replicas.IsStale(shard.group))
+      return std::nullopt;
+    const ShardState state = parts_.reader->StateOf(stream, shard);
+    if (!state.exists) return std::nullopt;
+    hash = absl::HashOf(hash, shard.index, state.next, state.end);
+  }
+  return hash;
 }
 
 std::vector<ReaderLeases> LagMeter::GroupLeases(
@@ -130,8 +189,7 @@ std::vector<ReaderLeases> LagMeter::GroupLeases(
 ReaderLeases LagMeter::ChannelLeases(const Channel& channel,
                                      StreamPtr stream) const {
   ReaderLeases leases;
-  leases.reader = {stream->id, History::Kind::kChannelBehind,
-                   channel.row.name()};
+  leases.reader = SeriesOf(channel);
   leases.stream = std::move(stream);
   leases.is_failing =
       !parts_.channel_operations->ProgressOf(channel).problem.empty();
@@ -146,16 +204,13 @@ ReaderLeases LagMeter::ChannelLeases(const Channel& channel,
   return leases;
 }
 
-LagMeter::DownGroups LagMeter::AskOtherCells(
-    const std::vector<ReaderLeases>& readers) const {
-  std::set<StreamId> streams;
+LagMeter::DownGroups LagMeter::AskOtherCells(const Streams& streams) const {
   std::map<GroupId, std::vector<LogPlace>> elsewhere;
-  for (const ReaderLeases& leases : readers) {
-    if (!streams.insert(leases.stream->id).second) continue;
-    for (const Shard& shard : leases.stream->shards) {
+  for (const auto& [id, stream] : streams) {
+    for (const Shard& shard : stream->shards) {
       if (parts_.logs->IsHere(shard.group)) continue;
       elsewhere[shard.group].push_back(
-          {shard.group, {leases.stream->id, shard.NewestExtent().log}});
+          {shard.group, {id, shard.NewestExtent().log}});
     }
   }
   DownGroups down;

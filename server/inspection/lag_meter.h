@@ -7,6 +7,7 @@
 #define TRIREME_SERVER_INSPECTION_LAG_METER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -35,18 +36,29 @@ class LagMeter {
   // The groups of the cells that have failed to respond. One timeout for each
   // of their shards would delay the lag of every reader.
   using DownGroups = std::set<GroupId>;
+  using Streams = std::map<StreamId, StreamPtr>;
   // What one measurement leaves for the next.
   struct Memory {
     std::map<ShardIndex, ShardBacklog> backlogs;
     std::map<ShardIndex, Counter> pinned_ends;
     bool was_unmeasured = false;
+    // Of a channel without a lag or an error. It has none until this changes.
+    std::optional<size_t> idle_mark;
   };
 
   // Null: all groups.
   std::vector<ReaderLeases> GroupLeases(const History::Series* only) const;
   ReaderLeases ChannelLeases(const Channel& channel, StreamPtr stream) const;
-  // Learns where the logs of the readers' streams in other cells end.
-  DownGroups AskOtherCells(const std::vector<ReaderLeases>& readers) const;
+  // Adds the channels that need measuring to `readers`, and returns the others.
+  std::vector<ReaderLag> AddChannels(const std::vector<Channel>& channels,
+                                     const Streams& streams,
+                                     const DownGroups& down,
+                                     std::vector<ReaderLeases>* readers);
+  // Of the stream's shards. Nothing if this node may not know them.
+  std::optional<size_t> HashOfEnds(const Stream& stream,
+                                   const DownGroups& down) const;
+  // Learns where the logs of the streams in other cells end.
+  DownGroups AskOtherCells(const Streams& streams) const;
   void MarkCellDown(GroupId group, DownGroups* down) const;
   // A lease at LATEST has no position, but it lags at least by the records that
   // have arrived since this node first saw it.
@@ -58,7 +70,9 @@ class LagMeter {
 
   const InspectionParts& parts_;  // Set at construction.
 
-  std::map<History::Series, Memory> memories_;  // Owned by MeasureAll.
+  // Owned by MeasureAll.
+  std::map<History::Series, Memory> memories_;
+  uint64_t measurements_ = 0;
 };
 
 }  // namespace trireme

@@ -13,6 +13,7 @@
 #include "gmock/gmock.h"
 #include "server/channels/channel_operations.h"
 #include "server/channels/redelivery.h"
+#include "server/inspection/inspection.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -121,6 +122,24 @@ class ChannelDeliveryTest : public ::testing::Test {
   DeliveryParts parts_;
   std::optional<ChannelDelivery> delivery_;
 };
+
+TEST_F(ChannelDeliveryTest, AnIdleChannelsLagFollowsRecordsAndStalenessAtOnce) {
+  Start(/*shards=*/2);
+  const auto lag_ms = [this] {
+    return node_.broker.inspection().MeasureLags({}).at(0).millis_behind;
+  };
+  // The second measurement in a row reuses the first.
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(lag_ms(), 0);
+  Put("1");
+  for (const int64_t expected : {1'000, 2'000}) {
+    node_.Advance(absl::Seconds(1));
+    EXPECT_EQ(lag_ms(), expected);
+  }
+  StepAfter(absl::Seconds(5));
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(lag_ms(), 0);
+  node_.replicas.staleness = absl::Seconds(4);
+  EXPECT_EQ(lag_ms(), std::nullopt);
+}
 
 TEST_F(ChannelDeliveryTest, AllShardsShareOneObjectWhenTheOldestIsDue) {
   Start(64);
