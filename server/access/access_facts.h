@@ -20,6 +20,7 @@ struct RequestValues {
   Tags tags;  // That it sets.
   std::vector<std::string> removed_tag_keys;
   std::string metric_namespace;
+  std::optional<bool> disabled = std::nullopt;  // Of an access key.
 };
 
 // The views and pointers belong to who asks.

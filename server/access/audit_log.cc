@@ -126,6 +126,7 @@ void AuditLog::Add(const AuditedCall& call, absl::Time now) {
       {"action", call.action},
       {"resource", call.resource},
       {"allowed", call.refusal.ok()}};
+  if (call.disabled.has_value()) line["disabled"] = *call.disabled;
   const absl::string_view request_id = call.caller.request_id.text();
   if (!request_id.empty()) line["requestId"] = request_id;
   if (const RoleSession* const session = call.caller.session.get()) {

@@ -30,6 +30,7 @@ struct AuditedCall {
   absl::string_view action;    // "kinesis:CreateStream".
   absl::string_view resource;  // An ARN, or "*"; empty: not known yet.
   absl::Status refusal;        // OK: it was let in.
+  std::optional<bool> disabled = std::nullopt;  // See RequestValues.
 };
 
 class AuditLog {

@@ -220,7 +220,8 @@ absl::Status Authorizer::CheckUser(const AccessUser& user, const Caller& caller,
   } else if (operation.acts_on == ActsOn::kDestination) {
     return status;  // The call itself has a line in the audit log.
   }
-  audit_->Add({caller, user.name, decision.action, decision.resource, status},
+  audit_->Add({caller, user.name, decision.action, decision.resource, status,
+               values.disabled},
               clock_->WallNow());
   return status;
 }

@@ -15,6 +15,8 @@ RequestValues RequestValuesOf(const Message& message) {
   if constexpr (requires { message.tag_keys(); })
     values.removed_tag_keys = {message.tag_keys().begin(),
                                message.tag_keys().end()};
+  if constexpr (requires { message.disabled(); })
+    values.disabled = message.disabled();
   return values;
 }
 

@@ -299,6 +299,13 @@ class TeamsTest(FirehoseTestCase):
         self.assertEqual(self.stored(stream), [])
         last = self.audit_entries(late)[-1]
         self.assertEqual((last["accessKeyId"], last["allowed"]), (user.key.id, False))
+        updates = [
+            one["disabled"]
+            for one in self.audit_entries(others[0])
+            if one["action"] == "trireme:UpdateAccessKey"
+            and one["resource"].endswith(user.key.id)
+        ]
+        self.assertEqual(updates, [True])
 
     def test_puts_are_not_audited(self):
         self.assert_delivered("quiet", self.send(self.to_s3("quiet"), numbered(3)))
