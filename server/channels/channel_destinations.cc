@@ -2,8 +2,6 @@
 
 #include <cstddef>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -11,6 +9,7 @@
 #include "server/channels/object_key.h"
 #include "server/channels/object_names.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/percent_decoding.h"
 
 namespace trireme {
 namespace {
@@ -38,16 +37,7 @@ Destination EndpointDestination(absl::string_view url) {
   url = url.substr(0, url.find_first_of("?#"));
   if (const size_t scheme = url.find("://"); scheme != absl::string_view::npos)
     url.remove_prefix(scheme + 3);
-  std::string plain;
-  for (size_t i = 0; i < url.size(); ++i) {
-    const bool is_escape =
-        url[i] == '%' && i + 2 < url.size() &&
-        absl::ascii_isxdigit(static_cast<unsigned char>(url[i + 1])) &&
-        absl::ascii_isxdigit(static_cast<unsigned char>(url[i + 2]));
-    plain +=
-        is_escape ? absl::HexStringToBytes(url.substr(i + 1, 2))[0] : url[i];
-    if (is_escape) i += 2;
-  }
+  const std::string plain = PercentDecode(url);
   const std::vector<absl::string_view> segments = absl::StrSplit(
       plain, '/',
       [](absl::string_view one) { return !one.empty() && one != "."; });

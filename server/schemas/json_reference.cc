@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -13,24 +12,10 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "storage/text/percent_decoding.h"
 
 namespace trireme {
 namespace {
-
-std::string DecodeFragment(absl::string_view text) {
-  std::string decoded;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%' && i + 2 < text.size() &&
-        absl::ascii_isxdigit(text[i + 1]) &&
-        absl::ascii_isxdigit(text[i + 2])) {
-      decoded += absl::HexStringToBytes(text.substr(i + 1, 2));
-      i += 2;
-    } else {
-      decoded += text[i];
-    }
-  }
-  return decoded;
-}
 
 std::string WithoutDotSegments(absl::string_view path) {
   std::vector<absl::string_view> kept;
@@ -69,7 +54,7 @@ JsonReference ResolveJsonReference(absl::string_view base,
                                    absl::string_view reference) {
   const std::pair<absl::string_view, absl::string_view> parts =
       absl::StrSplit(reference, absl::MaxSplits('#', 1));
-  return {ResolveUri(base, parts.first), DecodeFragment(parts.second)};
+  return {ResolveUri(base, parts.first), PercentDecode(parts.second)};
 }
 
 const nlohmann::json* FindJsonPointer(const nlohmann::json& root,

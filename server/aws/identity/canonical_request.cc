@@ -2,23 +2,18 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "storage/text/percent_decoding.h"
 
 namespace trireme {
 namespace {
 
 constexpr absl::string_view kSignatureParameter = "X-Amz-Signature";
-
-bool IsHexDigit(char c) {
-  return absl::ascii_isxdigit(static_cast<unsigned char>(c));
-}
 
 // RFC 3986's unreserved characters.
 bool IsUnreserved(char c) {
@@ -43,28 +38,11 @@ std::string Encode(absl::string_view text, absl::string_view kept = "") {
   return encoded;
 }
 
-std::string Decode(absl::string_view text) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (size_t i = 0; i < text.size(); ++i) {
-    uint32_t byte = 0;
-    if (text[i] == '%' && i + 2 < text.size() && IsHexDigit(text[i + 1]) &&
-        IsHexDigit(text[i + 2]) &&
-        absl::SimpleHexAtoi(text.substr(i + 1, 2), &byte)) {
-      decoded.push_back(static_cast<char>(byte));
-      i += 2;
-    } else {
-      decoded.push_back(text[i]);
-    }
-  }
-  return decoded;
-}
-
 // What was sent in the one way to encode it, but for each '+'.
 std::string Recode(absl::string_view sent, absl::string_view plus) {
   std::vector<std::string> parts;
   for (const absl::string_view part : absl::StrSplit(sent, '+')) {
-    parts.push_back(Encode(Decode(part)));
+    parts.push_back(Encode(PercentDecode(part)));
   }
   return absl::StrJoin(parts, plus);
 }
@@ -129,7 +107,7 @@ absl::string_view QueryOf(absl::string_view target) {
 std::vector<QueryParameter> ParseQuery(absl::string_view query) {
   std::vector<QueryParameter> parameters;
   for (const auto& [name, value] : SplitQuery(query)) {
-    parameters.push_back({Decode(name), Decode(value)});
+    parameters.push_back({PercentDecode(name), PercentDecode(value)});
   }
   return parameters;
 }
@@ -154,7 +132,7 @@ std::string CanonicalQuery(absl::string_view query, absl::string_view plus) {
   if (query.empty()) return "";
   std::vector<std::pair<std::string, std::string>> pairs;
   for (const auto& [name, value] : SplitQuery(query)) {
-    if (Decode(name) == kSignatureParameter) continue;
+    if (PercentDecode(name) == kSignatureParameter) continue;
     pairs.emplace_back(Recode(name, plus), Recode(value, plus));
   }
   std::sort(pairs.begin(), pairs.end());
