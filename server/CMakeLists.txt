@@ -33,7 +33,7 @@ endfunction()
 # The code that runs for each record, or for each put or read.
 trireme_server_unit(data_path
   metrics/* encryption/* limits/* api/* peers/* reading/* queues/*
-  access/access access/access_directory access/address_range access/audit_log
+  access/access access/access_directory access/audit_log
   access/authorizer access/key_token access/policy_conditions
   access/policy_evaluator access/resource_finder
   tables/data_key_operations broker/broker broker/direct_put_streams

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
-#include "server/access/address_range.h"
 #include "server/access/policy_values.h"
 #include "storage/base/status_macros.h"
+#include "storage/text/address_range.h"
 #include "storage/text/closest_word.h"
 
 namespace trireme {

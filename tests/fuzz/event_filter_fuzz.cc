@@ -20,8 +20,9 @@ namespace {
 constexpr uint64_t kDepthMax = 5;
 
 std::string Text(Input& input) {
-  static constexpr const char* kTexts[] = {"", "a", "B", "ab", "bA", "\\u00e9"};
-  return absl::StrCat("\"", kTexts[input.Below(6)], "\"");
+  static constexpr const char* kTexts[] = {
+      "", "a", "B", "ab", "bA", "\\u00e9", "*b*", "::1", "::/127"};
+  return absl::StrCat("\"", kTexts[input.Below(9)], "\"");
 }
 
 // One of the first `choices`; from the fifth on it is no number, then a text.
@@ -38,14 +39,15 @@ std::string Bool(Input& input) {
 }
 
 std::string Field(Input& input) {
-  static constexpr const char* kNames[] = {"\"a\":", "\"b\":", "\"\":"};
-  return kNames[input.Below(3)];
+  static constexpr const char* kNames[] = {
+      "\"a\":", "\"b\":", "\"\":", "\"a.b\":"};
+  return kNames[input.Below(4)];
 }
 
 std::string Test(Input& input) {
   static constexpr const char* kSigns[] = {"\"=\",", "\"<\",", "\"<=\",",
                                            "\">\",", "\">=\","};
-  switch (input.Below(9)) {
+  switch (input.Below(11)) {
     case 0:
       return absl::StrCat("{\"prefix\":", Text(input), "}");
     case 1:
@@ -63,6 +65,10 @@ std::string Test(Input& input) {
     case 6:
       return absl::StrCat("{\"numeric\":[", kSigns[input.Below(5)],
                           Scalar(input, input.Mostly(8) ? 4 : 12), "]}");
+    case 7:
+      return absl::StrCat("{\"wildcard\":", Text(input), "}");
+    case 8:
+      return absl::StrCat("{\"cidr\":", Text(input), "}");
     default:
       return Scalar(input);
   }

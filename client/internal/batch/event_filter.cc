@@ -71,6 +71,39 @@ absl::StatusOr<EventPattern> ReadPattern(const std::string& text) {
   return EventPattern::Parse(json);
 }
 
+// Where both have a value for the same path, either may match.
+void MergeValue(Json added, Json& to) {
+  if (!added.is_object() || !to.is_object()) {
+    if (!to.is_array()) to = Json::array({std::move(to)});
+    to.push_back(std::move(added));
+    return;
+  }
+  for (const auto& [name, value] : added.items()) {
+    const auto [known, is_new] = to.emplace(name, nullptr);
+    if (is_new) known->swap(value);
+    if (!is_new) MergeValue(std::move(value), *known);
+  }
+}
+
+// Turns {"a.b": 1} into {"a": {"b": 1}}, as far as a pattern can look.
+void NestDottedNames(Json& value, size_t levels) {
+  if (!value.is_structured() || levels == 0) return;
+  Json nested;
+  for (auto field = value.begin(); value.is_object() && field != value.end();) {
+    const std::string& name = field.key();
+    const size_t dot = name.find('.');
+    if (dot == std::string::npos) {
+      ++field;
+      continue;
+    }
+    nested[name.substr(0, dot)][name.substr(dot + 1)] = std::move(*field);
+    field = value.erase(field);
+  }
+  if (nested.is_object()) MergeValue(std::move(nested), value);
+  for (Json& inner : value)
+    NestDottedNames(inner, value.is_object() ? levels - 1 : levels);
+}
+
 Json Metadata(const UserRecord& record) {
   return {{"partitionKey", record.partition_key},
           {"sequenceNumber", record.position.sequence_number},
@@ -115,6 +148,7 @@ bool EventFilter::Matches(const UserRecord& record) const {
   if (patterns_->read_data_text) event[EventPattern::kDataText] = record.data;
   if (patterns_->read_data && DepthOf(record.data) <= kDepthMax) {
     Json data = Json::parse(record.data, nullptr, /*allow_exceptions=*/false);
+    NestDottedNames(data, kDepthMax);
     if (!data.is_discarded()) event["data"] = std::move(data);
   }
   return std::any_of(

@@ -5,25 +5,9 @@
 //    "subSequenceNumber": 0, "approximateArrivalTimestamp": 1700000000.123,
 //    "data": <the record's data>}
 //
-// An object in a pattern names fields that must all match; a list names values
-// of which one must: "text", 5, true, null, or one of
+// docs/guides/batch-processing.md#filters describes the patterns.
 //
-//   {"prefix": "a"}  {"suffix": "z"}  {"equals-ignore-case": "aBc"}
-//   {"numeric": [">", 0, "<=", 5]}    = < <= > >=, one or two of them
-//   {"exists": true}                  or false
-//   {"anything-but": V}               V: a text, a number, a list of them, or
-//                                     one of the first three above
-//
-// `"$or": [{...}, {...}]` beside fields: one of the objects must match. Where
-// the record has an array one of its elements must match. Texts in prefix and
-// suffix may be {"equals-ignore-case": "a"} too; only ASCII letters have cases.
-//
-// An object under `data` is matched with the data as JSON: data that is not
-// JSON, or deeper than kDepthMax, does not match. A list under `data` is
-// matched with the data as one text.
-//
-// Immutable; any thread. Described in docs/guides/batch-processing.md and
-// docs/guides/batch-processing.md#filters.
+// Immutable; any thread.
 #ifndef TRIREME_CLIENT_INTERNAL_BATCH_EVENT_FILTER_H_
 #define TRIREME_CLIENT_INTERNAL_BATCH_EVENT_FILTER_H_
 

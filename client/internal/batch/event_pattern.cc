@@ -38,6 +38,7 @@ using SharedFields = std::shared_ptr<const Fields>;
 
 constexpr char kOr[] = "$or";
 constexpr char kData[] = "data";
+constexpr int kPathPartsMax = 64;
 
 // The top of a pattern names what every record has.
 bool IsRecordField(absl::string_view name) {
@@ -99,6 +100,38 @@ absl::StatusOr<Fields::Field> ReadField(const std::string& name,
   return field;
 }
 
+// Fields that share a part of their path share its object, so that one element
+// of an array must match all of them.
+void Merge(Fields::Field field, Fields* fields) {
+  for (Fields::Field& known : fields->all) {
+    if (known.name != field.name || !known.inside || !field.inside) continue;
+    auto both = std::make_shared<Fields>(*known.inside);
+    for (const Fields::Field& added : field.inside->all)
+      Merge(added, both.get());
+    std::ranges::copy(field.inside->any, std::back_inserter(both->any));
+    known.inside = std::move(both);
+    return;
+  }
+  fields->all.push_back(std::move(field));
+}
+
+// "a.b" is the field b of the object a.
+absl::Status AddField(const std::string& path, const Json& value,
+                      const std::string& place, bool top, Fields* fields) {
+  if (std::ranges::count(Inside(place, path), '.') >= kPathPartsMax) {
+    return BadPattern(Inside(place, path),
+                      absl::StrCat("has more than ", kPathPartsMax, " levels"));
+  }
+  const std::string name = path.substr(0, path.find('.'));
+  Json nested = value;
+  if (name != path)
+    nested = Json::object({{path.substr(name.size() + 1), value}});
+  CLIENT_ASSIGN_OR_RETURN(Fields::Field field,
+                          ReadField(name, nested, Inside(place, name), top));
+  Merge(std::move(field), fields);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<SharedFields> ReadFields(const Json& pattern,
                                         const std::string& place, bool top) {
   const std::string shown = place.empty() ? "pattern" : place;
@@ -106,57 +139,69 @@ absl::StatusOr<SharedFields> ReadFields(const Json& pattern,
   if (pattern.empty()) return BadPattern(shown, "must have at least one field");
   auto fields = std::make_shared<Fields>();
   for (const auto& [name, value] : pattern.items()) {
-    const std::string inside = Inside(place, name);
     if (name == kOr) {
       CLIENT_ASSIGN_OR_RETURN(std::vector<SharedFields> any,
-                              ReadOr(value, inside, top));
+                              ReadOr(value, Inside(place, name), top));
       fields->any.push_back(std::move(any));
     } else {
-      CLIENT_ASSIGN_OR_RETURN(Fields::Field field,
-                              ReadField(name, value, inside, top));
-      fields->all.push_back(std::move(field));
+      CLIENT_RETURN_IF_ERROR(AddField(name, value, place, top, fields.get()));
     }
   }
   return SharedFields(std::move(fields));
 }
 
-bool MatchesFields(const Fields& fields, const Json* event);
+// A pattern that only asks for absent fields holds for an array if it holds for
+// every element. Any other match needs one element. The order is that of an OR.
+enum class Match { kNone, kByAbsence, kByValue };
 
-bool MatchesField(const Fields::Field& field, const Json* event) {
+Match Both(Match a, Match b) {
+  return std::min(a, b) == Match::kNone ? Match::kNone : std::max(a, b);
+}
+
+Match MatchFields(const Fields& fields, const Json* event);
+
+Match MatchField(const Fields::Field& field, const Json* event) {
   const Json* value = nullptr;
   if (event != nullptr && event->is_object()) {
     const auto found = event->find(field.name);
     if (found != event->end()) value = &*found;
   }
-  if (field.required && field.inside != nullptr && value == nullptr) {
-    return false;
+  if (field.inside != nullptr) {
+    return field.required && value == nullptr
+               ? Match::kNone
+               : MatchFields(*field.inside, value);
   }
-  if (field.inside != nullptr) return MatchesFields(*field.inside, value);
-  return std::any_of(
-      field.tests.begin(), field.tests.end(),
-      [value](const ValueTest& test) { return test.Passes(value); });
+  Match match = Match::kNone;
+  for (const ValueTest& test : field.tests) {
+    if (!test.Passes(value)) continue;
+    if (!test.asks_for_absence()) return Match::kByValue;
+    match = Match::kByAbsence;
+  }
+  return match;
 }
 
-// What is not an object has no fields.
-bool MatchesFields(const Fields& fields, const Json* event) {
+// Only an object has fields.
+Match MatchFields(const Fields& fields, const Json* event) {
+  Match match = Match::kByAbsence;
   if (event != nullptr && event->is_array() && !event->empty()) {
-    return std::any_of(event->begin(), event->end(),
-                       [&fields](const Json& element) {
-                         return MatchesFields(fields, &element);
-                       });
+    for (const Json& element : *event) {
+      const Match one = MatchFields(fields, &element);
+      if (one == Match::kByValue) return one;
+      match = Both(match, one);
+    }
+    return match;
   }
-  return std::all_of(fields.all.begin(), fields.all.end(),
-                     [event](const Fields::Field& field) {
-                       return MatchesField(field, event);
-                     }) &&
-         std::all_of(fields.any.begin(), fields.any.end(),
-                     [event](const std::vector<SharedFields>& any) {
-                       return std::any_of(any.begin(), any.end(),
-                                          [event](const SharedFields& fields) {
-                                            return MatchesFields(*fields,
-                                                                 event);
-                                          });
-                     });
+  for (const Fields::Field& field : fields.all) {
+    match = Both(match, MatchField(field, event));
+    if (match == Match::kNone) return match;
+  }
+  for (const std::vector<SharedFields>& alternatives : fields.any) {
+    Match best = Match::kNone;
+    for (const SharedFields& alternative : alternatives)
+      best = std::max(best, MatchFields(*alternative, event));
+    match = Both(match, best);
+  }
+  return match;
 }
 
 // At the top; `data` stands nowhere else.
@@ -182,7 +227,7 @@ absl::StatusOr<EventPattern> EventPattern::Parse(const Json& pattern) {
 }
 
 bool EventPattern::Matches(const Json& event) const {
-  return MatchesFields(*fields_, &event);
+  return MatchFields(*fields_, &event) != Match::kNone;
 }
 
 bool EventPattern::reads_data() const { return Reads(*fields_, kData); }

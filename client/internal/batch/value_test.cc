@@ -1,20 +1,243 @@
 #include "client/internal/batch/value_test.h"
 
 #include <algorithm>
+#include <clocale>
+#include <cstddef>
+#include <cwctype>
+#include <map>
+#include <optional>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
 #include "client/status_macros.h"
+#include "storage/text/address_range.h"
+#include "storage/text/utf8.h"
 
 namespace trireme::client {
 namespace {
 
 using Json = nlohmann::json;
+using ValuePredicate = std::function<bool(const Json&)>;
+using TextPredicate = std::function<bool(const std::string&)>;
+
+constexpr char kIgnoreCase[] = "equals-ignore-case";
 
 bool IsTextTest(absl::string_view name) {
-  return name == "prefix" || name == "suffix" || name == "equals-ignore-case";
+  return name == "prefix" || name == "suffix" || name == kIgnoreCase ||
+         name == "wildcard";
+}
+
+// Null on a system that lacks it.
+locale_t UnicodeLocale() {
+  static locale_t locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  return locale;
+}
+
+// The lowercase code points. A byte that is not valid UTF-8 stands for itself.
+std::u32string FoldCase(absl::string_view text) {
+  std::u32string folded;
+  for (size_t i = 0; i < text.size();) {
+    const size_t bytes = std::max<size_t>(1, Utf8CharacterBytes(text, i));
+    wint_t point = static_cast<unsigned char>(absl::ascii_tolower(text[i]));
+    if (bytes > 1) point &= 0x7FU >> bytes;
+    for (const char next : text.substr(i + 1, bytes - 1))
+      point = point << 6 | (static_cast<unsigned char>(next) & 0x3FU);
+    // By way of the capital, because a letter can have two lowercase forms.
+    if (bytes > 1 && UnicodeLocale() != nullptr)
+      point = towlower_l(towupper_l(point, UnicodeLocale()), UnicodeLocale());
+    folded += static_cast<char32_t>(point);
+    i += bytes;
+  }
+  return folded;
+}
+
+template <typename String>
+bool HasPart(const std::string& part, const String& text, const String& asked) {
+  if (part == "prefix") return text.starts_with(asked);
+  return part == "suffix" ? text.ends_with(asked) : text == asked;
+}
+
+// The pieces are those between the asterisks.
+bool MatchesPieces(absl::string_view text,
+                   const std::vector<std::string>& pieces) {
+  if (pieces.size() == 1) return text == pieces.front();
+  if (!absl::StartsWith(text, pieces.front())) return false;
+  text.remove_prefix(pieces.front().size());
+  for (size_t i = 1; i + 1 < pieces.size(); ++i) {
+    const size_t found = text.find(pieces[i]);
+    if (found == absl::string_view::npos) return false;
+    text.remove_prefix(found + pieces[i].size());
+  }
+  return absl::EndsWith(text, pieces.back());
+}
+
+absl::StatusOr<TextPredicate> ParseWildcard(const std::string& text,
+                                            const std::string& place) {
+  std::vector<std::string> pieces(1);
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '*') {
+      if (text[i + 1] == '*')
+        return BadPattern(place, "must not have two asterisks in a row");
+      pieces.emplace_back();
+      continue;
+    }
+    if (text[i] == '\\') {
+      ++i;
+      if (text[i] != '*' && text[i] != '\\')
+        return BadPattern(place,
+                          "has a backslash that escapes neither an asterisk "
+                          "nor a backslash");
+    }
+    pieces.back() += text[i];
+  }
+  return [pieces](const std::string& value) {
+    return MatchesPieces(value, pieces);
+  };
+}
+
+absl::StatusOr<TextPredicate> ParseCidr(const std::string& text,
+                                        const std::string& place) {
+  const std::optional<AddressRange> range = AddressRange::Parse(text);
+  if (!range.has_value() || !absl::StrContains(text, '/'))
+    return BadPattern(place, "must be an address range such as 10.0.0.0/24");
+  return [range = *range](const std::string& value) {
+    return range.Contains(value);
+  };
+}
+
+absl::StatusOr<TextPredicate> ParseText(const std::string& name,
+                                        const Json& value,
+                                        const std::string& place) {
+  const bool is_nested = (name == "prefix" || name == "suffix") &&
+                         value.size() == 1 && value.contains(kIgnoreCase);
+  const Json& given = is_nested ? value.front() : value;
+  if (!given.is_string()) return BadPattern(place, "must be a string");
+  const auto& text = given.get_ref<const std::string&>();
+  if (name == "wildcard") return ParseWildcard(text, place);
+  if (name == "cidr") return ParseCidr(text, place);
+  if (!is_nested && name != kIgnoreCase) {
+    return [name, text](const std::string& found) {
+      return HasPart(name, found, text);
+    };
+  }
+  if (UnicodeLocale() == nullptr && Utf8Characters(text) != text.size())
+    return BadPattern(place,
+                      "needs the locale C.UTF-8, which is not installed");
+  return [name, folded = FoldCase(text)](const std::string& found) {
+    return HasPart(name, FoldCase(found), folded);
+  };
+}
+
+absl::StatusOr<ValuePredicate> ParseTextOperator(const std::string& name,
+                                                 const Json& value,
+                                                 const std::string& place) {
+  CLIENT_ASSIGN_OR_RETURN(const TextPredicate passes,
+                          ParseText(name, value, place));
+  return [passes](const Json& found) {
+    return found.is_string() && passes(found.get_ref<const std::string&>());
+  };
+}
+
+absl::StatusOr<ValuePredicate> ParseNumeric(const Json& value,
+                                            const std::string& place) {
+  if (!value.is_array() || (value.size() != 2 && value.size() != 4)) {
+    return BadPattern(place,
+                      "must be a list of one or two comparisons, such as "
+                      "[\">\", 0, \"<=\", 5]");
+  }
+  using Compare = std::function<bool(double, double)>;
+  const std::map<Json, Compare> signs = {{"=", std::equal_to<>()},
+                                         {"<", std::less<>()},
+                                         {"<=", std::less_equal<>()},
+                                         {">", std::greater<>()},
+                                         {">=", std::greater_equal<>()}};
+  std::vector<std::pair<Compare, double>> limits;
+  for (size_t i = 0; i < value.size(); i += 2) {
+    const auto sign = signs.find(value[i]);
+    if (sign == signs.end())
+      return BadPattern(ElementAt(place, i), "must be one of = < <= > >=");
+    if (!value[i + 1].is_number())
+      return BadPattern(ElementAt(place, i + 1), "must be a number");
+    limits.emplace_back(sign->second, value[i + 1].get<double>());
+  }
+  return [limits](const Json& found) {
+    return found.is_number() &&
+           std::ranges::all_of(limits, [&found](const auto& limit) {
+             return limit.first(found.get<double>(), limit.second);
+           });
+  };
+}
+
+ValuePredicate EqualTo(const Json& value) {
+  return [value = Json(value)](const Json& found) { return found == value; };
+}
+
+absl::StatusOr<ValuePredicate> ParseAnythingBut(const Json& value,
+                                                const std::string& place) {
+  // {"prefix": ["a", "b"]} excludes both.
+  std::string name;
+  std::string inside = place;
+  const Json* given = &value;
+  if (value.is_object()) {
+    if (value.size() != 1 || !IsTextTest(value.begin().key())) {
+      return BadPattern(
+          place,
+          "must be a string, a number, a list of them, or one of the operators "
+          "prefix, suffix, wildcard and equals-ignore-case");
+    }
+    name = value.begin().key();
+    inside = absl::StrCat(place, ".", name);
+    given = &value.front();
+  }
+  const Json list = given->is_array() ? *given : Json::array({*given});
+  if (list.empty()) return BadPattern(inside, "must not be an empty list");
+  std::vector<ValuePredicate> excluded;
+  for (size_t i = 0; i < list.size(); ++i) {
+    const std::string at = given->is_array() ? ElementAt(inside, i) : inside;
+    if (!name.empty()) {
+      CLIENT_ASSIGN_OR_RETURN(ValuePredicate text,
+                              ParseTextOperator(name, list[i], at));
+      excluded.push_back(std::move(text));
+    } else if (list[i].is_structured()) {
+      return BadPattern(at, "must be a string or a number");
+    } else {
+      excluded.push_back(EqualTo(list[i]));
+    }
+  }
+  return [excluded](const Json& found) {
+    return std::ranges::none_of(
+        excluded, [&found](const auto& passes) { return passes(found); });
+  };
+}
+
+absl::StatusOr<ValuePredicate> ParseOperator(const std::string& name,
+                                             const Json& value,
+                                             const std::string& place) {
+  if (IsTextTest(name) || name == "cidr")
+    return ParseTextOperator(name, value, place);
+  if (name == "numeric") return ParseNumeric(value, place);
+  if (name == "anything-but") return ParseAnythingBut(value, place);
+  if (name != "exists") {
+    return BadPattern(place,
+                      "is not an operator; use prefix, suffix, wildcard, cidr, "
+                      "anything-but, numeric, exists or equals-ignore-case");
+  }
+  if (!value.is_boolean()) return BadPattern(place, "must be true or false");
+  if (!value.get<bool>()) return ValuePredicate();
+  return [](const Json&) { return true; };
+}
+
+// Arrays are searched, and objects are not.
+bool HasScalar(const Json& value, const ValuePredicate& passes) {
+  if (!value.is_array())
+    return !value.is_object() && (!passes || passes(value));
+  return std::any_of(value.begin(), value.end(), [&passes](const Json& one) {
+    return HasScalar(one, passes);
+  });
 }
 
 }  // namespace
@@ -35,153 +258,21 @@ absl::StatusOr<ValueTest> ValueTest::Parse(const Json& element,
     return BadPattern(place,
                       "must be a value or an operator, not a nested list");
   }
-  if (!element.is_object()) return ValueTest(Equals{element});
+  if (!element.is_object()) return ValueTest(EqualTo(element));
   if (element.size() != 1) {
     return BadPattern(
         place, absl::StrCat("has ", element.size(),
                             " fields; an operator must have exactly one"));
   }
-  const std::string& name = element.begin().key();
-  const Json& value = element.begin().value();
-  const std::string inside = absl::StrCat(place, ".", name);
-  if (IsTextTest(name)) return ParseText(name, value, inside);
-  if (name == "numeric") return ParseNumeric(value, inside);
-  if (name == "anything-but") return ParseAnythingBut(value, inside);
-  if (name == "exists") {
-    if (value.is_boolean()) return ValueTest(Exists{value.get<bool>()});
-    return BadPattern(inside, "must be true or false");
-  }
-  return BadPattern(inside,
-                    "is not an operator; use prefix, suffix, anything-but, "
-                    "numeric, exists or equals-ignore-case");
-}
-
-absl::StatusOr<ValueTest> ValueTest::ParseText(const std::string& name,
-                                               const Json& value,
-                                               const std::string& place) {
-  Text test = {name == "prefix"   ? Text::Part::kStart
-               : name == "suffix" ? Text::Part::kEnd
-                                  : Text::Part::kWhole};
-  const Json* text = &value;
-  test.ignore_case = test.part == Text::Part::kWhole;
-  if (!test.ignore_case && value.is_object() && value.size() == 1 &&
-      value.contains("equals-ignore-case")) {
-    test.ignore_case = true;
-    text = &value.begin().value();
-  }
-  if (!text->is_string()) return BadPattern(place, "must be a string");
-  test.text = text->get<std::string>();
-  return ValueTest(std::move(test));
-}
-
-absl::StatusOr<ValueTest> ValueTest::ParseNumeric(const Json& value,
-                                                  const std::string& place) {
-  if (!value.is_array() || (value.size() != 2 && value.size() != 4)) {
-    return BadPattern(place,
-                      "must be a list of one or two comparisons, such as "
-                      "[\">\", 0, \"<=\", 5]");
-  }
-  Numeric test;
-  for (size_t i = 0; i < value.size(); i += 2) {
-    static constexpr absl::string_view kSigns[] = {"=", "<", "<=", ">", ">="};
-    if (!value[i].is_string() ||
-        std::count(std::begin(kSigns), std::end(kSigns),
-                   value[i].get<std::string>()) == 0) {
-      return BadPattern(ElementAt(place, i), "must be one of = < <= > >=");
-    }
-    if (!value[i + 1].is_number()) {
-      return BadPattern(ElementAt(place, i + 1), "must be a number");
-    }
-    test.comparisons.push_back(
-        {value[i].get<std::string>(), value[i + 1].get<double>()});
-  }
-  return ValueTest(std::move(test));
-}
-
-absl::StatusOr<ValueTest> ValueTest::ParseAnythingBut(
-    const Json& value, const std::string& place) {
-  AnythingBut test;
-  // {"prefix": ["a", "b"]} excludes both.
-  std::string name;
-  std::string inside = place;
-  const Json* excluded = &value;
-  if (value.is_object()) {
-    if (value.size() != 1 || !IsTextTest(value.begin().key())) {
-      return BadPattern(place,
-                        "must be a string, a number, a list of them, or one of "
-                        "the operators prefix, suffix and equals-ignore-case");
-    }
-    name = value.begin().key();
-    inside = absl::StrCat(place, ".", name);
-    excluded = &value.begin().value();
-  }
-  const Json list = excluded->is_array() ? *excluded : Json::array({*excluded});
-  if (list.empty()) return BadPattern(inside, "must not be an empty list");
-  for (size_t i = 0; i < list.size(); ++i) {
-    const std::string at = excluded->is_array() ? ElementAt(inside, i) : inside;
-    if (!name.empty()) {
-      CLIENT_ASSIGN_OR_RETURN(ValueTest text, ParseText(name, list[i], at));
-      test.excluded.push_back(std::move(text));
-    } else if (list[i].is_structured()) {
-      return BadPattern(at, "must be a string or a number");
-    } else {
-      test.excluded.push_back(ValueTest(Equals{list[i]}));
-    }
-  }
-  return ValueTest(std::move(test));
+  const std::string name = element.begin().key();
+  CLIENT_ASSIGN_OR_RETURN(
+      Predicate passes,
+      ParseOperator(name, element.front(), absl::StrCat(place, ".", name)));
+  return ValueTest(std::move(passes));
 }
 
 bool ValueTest::Passes(const Json* value) const {
-  if (const auto* const exists = std::get_if<Exists>(test_.get())) {
-    return (value != nullptr) == exists->exists;
-  }
-  if (value == nullptr || value->is_object()) return false;
-  if (!value->is_array()) return PassesOne(*value);
-  return std::any_of(value->begin(), value->end(),
-                     [this](const Json& element) { return Passes(&element); });
-}
-
-bool ValueTest::PassesOne(const Json& value) const {
-  if (const auto* const equals = std::get_if<Equals>(test_.get())) {
-    return value == equals->value;
-  }
-  if (const auto* const text = std::get_if<Text>(test_.get())) {
-    return value.is_string() &&
-           PassesOne(*text, value.get_ref<const std::string&>());
-  }
-  if (const auto* const numeric = std::get_if<Numeric>(test_.get())) {
-    return value.is_number() && PassesOne(*numeric, value.get<double>());
-  }
-  const auto& excluded = std::get<AnythingBut>(*test_).excluded;
-  return std::none_of(
-      excluded.begin(), excluded.end(),
-      [&](const ValueTest& test) { return test.PassesOne(value); });
-}
-
-bool ValueTest::PassesOne(const Text& test, const std::string& value) {
-  switch (test.part) {
-    case Text::Part::kStart:
-      return test.ignore_case ? absl::StartsWithIgnoreCase(value, test.text)
-                              : absl::StartsWith(value, test.text);
-    case Text::Part::kEnd:
-      return test.ignore_case ? absl::EndsWithIgnoreCase(value, test.text)
-                              : absl::EndsWith(value, test.text);
-    case Text::Part::kWhole:
-      return absl::EqualsIgnoreCase(value, test.text);
-  }
-  return false;
-}
-
-bool ValueTest::PassesOne(const Numeric& test, double value) {
-  const auto holds = [value](const Numeric::Comparison& comparison) {
-    const double limit = comparison.limit;
-    if (comparison.sign == "=") return value == limit;
-    if (comparison.sign == "<") return value < limit;
-    if (comparison.sign == "<=") return value <= limit;
-    if (comparison.sign == ">") return value > limit;
-    return value >= limit;
-  };
-  return std::all_of(test.comparisons.begin(), test.comparisons.end(), holds);
+  return (value != nullptr && HasScalar(*value, passes_)) != asks_for_absence();
 }
 
 }  // namespace trireme::client

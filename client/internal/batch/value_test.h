@@ -4,12 +4,10 @@
 #ifndef TRIREME_CLIENT_INTERNAL_BATCH_VALUE_TEST_H_
 #define TRIREME_CLIENT_INTERNAL_BATCH_VALUE_TEST_H_
 
-#include <memory>
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
-#include <variant>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -32,49 +30,15 @@ class ValueTest {
   // `value` null: the record has no such field. Of an array one element must
   // pass.
   bool Passes(const nlohmann::json* value) const;
+  bool asks_for_absence() const { return passes_ == nullptr; }
 
  private:
-  struct Equals {
-    nlohmann::json value;
-  };
-  struct Text {
-    enum class Part { kStart, kEnd, kWhole };
-    Part part;
-    std::string text;
-    bool ignore_case = false;
-  };
-  struct Numeric {
-    struct Comparison {
-      std::string sign;
-      double limit;
-    };
-    std::vector<Comparison> comparisons;
-  };
-  struct Exists {
-    bool exists;
-  };
-  struct AnythingBut {
-    std::vector<ValueTest> excluded;
-  };
-  using Test = std::variant<Equals, Text, Numeric, Exists, AnythingBut>;
+  // It gets no array and no object.
+  using Predicate = std::function<bool(const nlohmann::json&)>;
 
-  template <typename T>
-  explicit ValueTest(T test)
-      : test_(std::make_shared<const Test>(std::in_place_type<T>,
-                                           std::move(test))) {}
+  explicit ValueTest(Predicate passes) : passes_(std::move(passes)) {}
 
-  static absl::StatusOr<ValueTest> ParseText(const std::string& name,
-                                             const nlohmann::json& value,
-                                             const std::string& place);
-  static absl::StatusOr<ValueTest> ParseNumeric(const nlohmann::json& value,
-                                                const std::string& place);
-  static absl::StatusOr<ValueTest> ParseAnythingBut(const nlohmann::json& value,
-                                                    const std::string& place);
-  bool PassesOne(const nlohmann::json& value) const;
-  static bool PassesOne(const Text& test, const std::string& value);
-  static bool PassesOne(const Numeric& test, double value);
-
-  std::shared_ptr<const Test> test_;
+  Predicate passes_;  // Null: {"exists": false}.
 };
 
 }  // namespace trireme::client

@@ -80,6 +80,80 @@ TEST(EventFilterTest, PartsOfTexts) {
        {OnA(R"({"equals-ignore-case": "alice"})"), R"({"a": "alic"})", false}});
 }
 
+TEST(EventFilterTest, EveryAlphabetHasCases) {
+  Check({{OnA(R"({"equals-ignore-case": "ÄΣЖ"})"), R"({"a": "äςж"})", true},
+         {OnA(R"({"equals-ignore-case": "Ä"})"), R"({"a": "ö"})", false},
+         {R"({"data": [{"prefix": {"equals-ignore-case": "É"}}]})", "é\xff",
+          true}});
+}
+
+TEST(EventFilterTest, Wildcards) {
+  const std::string image = OnA(R"({"wildcard": "in/*/*.png"})");
+  Check({{image, R"({"a": "in/x/y/z.png"})", true},
+         {image, R"({"a": "in//.png"})", true},
+         {image, R"({"a": "in/z.png"})", false},
+         {image, R"({"a": "in/x/z.png.gz"})", false},
+         {OnA(R"({"wildcard": "ab*ba"})"), R"({"a": "aba"})", false},
+         {OnA(R"({"wildcard": "*"})"), R"({"a": 1})", false},
+         {OnA(R"({"wildcard": ""})"), R"({"a": "x"})", false},
+         {OnA(R"({"wildcard": "\\**\\\\"})"), R"({"a": "*x\\"})", true},
+         {OnA(R"({"wildcard": "\\*"})"), R"({"a": "x"})", false},
+         {OnA(R"({"anything-but": {"wildcard": ["x*", "*y"]}})"),
+          R"({"a": "ay"})", false},
+         {OnA(R"({"anything-but": {"wildcard": "x*"}})"), R"({"a": null})",
+          true}});
+  EXPECT_THAT(RefusalOf({OnA(R"({"wildcard": "a**"})")}),
+              HasSubstr("two asterisks"));
+  EXPECT_THAT(RefusalOf({OnA(R"({"wildcard": "a\\"})")}),
+              HasSubstr("has a backslash"));
+}
+
+TEST(EventFilterTest, AddressRanges) {
+  const std::string office = OnA(R"({"cidr": "192.0.2.64/26"})");
+  Check({{office, R"({"a": "192.0.2.127"})", true},
+         {office, R"({"a": "192.0.2.128"})", false},
+         {office, R"({"a": "192.0.2.65\u0000x"})", false},
+         {office, R"({"a": 7})", false},
+         {OnA(R"({"cidr": "2001:db8::/32"})"), R"({"a": "2001:DB8::1"})", true},
+         {OnA(R"({"cidr": "::/0"})"), R"({"a": "2001:db8::1"})", true}});
+  for (const char* const range : {"192.0.2.1", "192.0.2.0/33", "x/8"}) {
+    EXPECT_THAT(RefusalOf({OnA(absl::StrCat(R"({"cidr": ")", range, "\"}"))}),
+                HasSubstr("data.a[0].cidr: must be an address range"));
+  }
+}
+
+TEST(EventFilterTest, ADottedNameIsAPathInPatternsAndInData) {
+  for (const char* const pattern :
+       {R"({"data": {"a": {"b": {"c": [1], "d": [2]}}}})",
+        R"({"data": {"a.b.c": [1], "a": {"b.d": [2]}}})",
+        R"({"data.a.b.c": [1], "data.a.b.d": [2]})"}) {
+    Check({{pattern, R"({"a": {"b": {"c": 1, "d": 2}}})", true},
+           {pattern, R"({"a.b.c": 1, "a.b": {"d": 2}, "a": {"e": 3}})", true},
+           {pattern, R"({"a": 0, "a.b.c": 1, "a.b.d": 2})", true},
+           {pattern, R"({"a": [{"b.c": 1, "b.d": 2}]})", true},
+           {pattern, R"({"a": [{"b.c": 1}, {"b.d": 2}]})", false},
+           {pattern, R"({"a.b": {"b": {"c": 1, "d": 2}}})", false}});
+  }
+  const std::string dots(1'000'000, '.');
+  Check({{OnA("1"), absl::StrCat(R"({"a": 1, ")", dots, R"(": 2})"), true}});
+  EXPECT_THAT(
+      RefusalOf({absl::StrCat("{\"data", dots.substr(0, 99), "\":[1]}")}),
+      HasSubstr("has more than 64 levels"));
+}
+
+TEST(EventFilterTest, OnlyAValueExists) {
+  const std::string lacks = R"({"data": {"a": {"b": [{"exists": false}]}}})";
+  const std::string anchored =
+      R"({"data": {"a": {"b": [{"exists": false}], "c": [2]}}})";
+  Check({{OnA(R"({"exists": true})"), R"({"a": {"b": 1}})", false},
+         {OnA(R"({"exists": true})"), R"({"a": []})", false},
+         {OnA(R"({"exists": true})"), R"({"a": [[0]]})", true},
+         {OnA(R"({"exists": false})"), R"({"a": {"b": 1}})", true},
+         {lacks, R"({"a": [{"b": 1}, {"c": 2}]})", false},
+         {lacks, R"({"a": [{"c": 1}, {"c": 2}]})", true},
+         {anchored, R"({"a": [{"b": 1}, {"c": 2}]})", true}});
+}
+
 TEST(EventFilterTest, Numbers) {
   Check({{OnA(R"({"numeric": ["=", 3.018e2]})"), R"({"a": 301.8})", true},
          {OnA(R"({"numeric": [">", 0, "<=", 5]})"), R"({"a": 5})", true},
@@ -192,7 +266,8 @@ TEST(EventFilterTest, OneOfThePatternsMustMatch) {
 TEST(EventFilterTest, RefusalsNameThePlace) {
   EXPECT_EQ(RefusalOf({OnA("1"), R"({"data": {"a": {"b": [{"like": 1}]}}})"}),
             "filters[1]: data.a.b[0].like: is not an operator; use prefix, "
-            "suffix, anything-but, numeric, exists or equals-ignore-case");
+            "suffix, wildcard, cidr, anything-but, numeric, exists or "
+            "equals-ignore-case");
   EXPECT_EQ(RefusalOf({R"({"a")"}),
             "filters[0]: is not valid JSON: syntax error at byte 5");
   EXPECT_EQ(RefusalOf({"[]"}), "filters[0]: pattern: must be an object");
