@@ -14,7 +14,7 @@ namespace {
 
 constexpr absl::string_view kKplMagic = "\xF3\x89\x9A\xC2";
 
-// A Producer's frame of one record looks like a frame that the user made.
+// Whether a zstd frame that the user made is delivered as it is.
 bool KeepsPlainFrames(const Channel& channel) {
   if (const v1::FirehoseDelivery* const firehose = channel.firehose())
     return firehose->has_function() || !firehose->has_conversion();
@@ -51,8 +51,9 @@ absl::Status UnpackForChannel(const EncodedRecord& stored,
   if (unpacked.ok())
     unpacked = client::Unpack(std::move(message), /*range=*/nullptr, &members);
   const bool is_plain = members.size() == 1 && !members[0].aggregated;
-  // A Producer makes no frame that is too large to unpack.
-  if (KeepsPlainFrames(channel) && (is_plain || !unpacked.ok()))
+  // Older Producers did not mark their frames, but an aggregate shows itself.
+  if (KeepsPlainFrames(channel) && !client::HasProducerMark(stored.data) &&
+      (is_plain || !unpacked.ok()))
     return take(record, "");
   if (!unpacked.ok()) return take(record, unpacked.message());
   // Many tiny members take far more memory than their bytes.

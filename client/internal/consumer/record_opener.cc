@@ -7,31 +7,37 @@
 
 #include "client/internal/format/aggregation.h"
 #include "client/internal/format/compression.h"
+#include "client/status_macros.h"
 #include "client/unpack.h"
 
 namespace trireme::client {
 
+bool RecordOpener::MayBePacked(const UserRecord& record) const {
+  if (!MayBeCompressed(record.data)) return MayBeAggregated(record.data);
+  if (!keeps_other_frames_ || HasProducerMark(record.data)) return true;
+  return record.partition_key == kAggregatePartitionKey &&
+         MayBeAggregated(Decompress(record.data).value_or(""));
+}
+
 absl::Status RecordOpener::Add(UserRecord record,
                                const std::optional<RecordPosition>& done,
                                std::vector<UserRecord>* to) {
-  if (!MayBeCompressed(record.data) && !MayBeAggregated(record.data)) {
+  if (!MayBePacked(record)) {
     if (record.position > done) to->push_back(std::move(record));
     return absl::OkStatus();
   }
   if (unpack_) return AddUnpacked(record, done, to);
-  absl::Status status;
-  if (decompress_ || record.position <= done) {
+  if (record.position <= done) {
     // It is left out if all of its user records are done.
     std::vector<UserRecord> members;
-    status = AddUnpacked(record, done, &members);
+    AddUnpacked(record, done, &members).IgnoreError();
     if (members.empty()) return absl::OkStatus();
   }
   gave_container_ = true;
-  if (decompress_ && status.ok()) {
-    record.data = Decompress(record.data).value_or(record.data);
-  }
-  to->push_back(std::move(record));
-  return decompress_ ? status : absl::OkStatus();
+  UserRecord& whole = to->emplace_back(std::move(record));
+  if (!decompress_ || !MayBeCompressed(whole.data)) return absl::OkStatus();
+  CLIENT_ASSIGN_OR_RETURN(whole.data, Decompress(whole.data));
+  return absl::OkStatus();
 }
 
 absl::Status RecordOpener::AddUnpacked(

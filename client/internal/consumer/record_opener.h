@@ -18,8 +18,12 @@ namespace trireme::client {
 class RecordOpener {
  public:
   // The flags are those of ReadingOptions. `range` is the shard's.
-  RecordOpener(bool unpack, bool decompress, std::optional<HashKeyRange> range)
-      : unpack_(unpack), decompress_(decompress), range_(range) {}
+  RecordOpener(bool unpack, bool decompress, std::optional<HashKeyRange> range,
+               bool keeps_other_frames = false)
+      : unpack_(unpack),
+        decompress_(decompress),
+        keeps_other_frames_(keeps_other_frames),
+        range_(range) {}
 
   // Appends what comes after `done`. After an
   // error, the record was appended as it is stored.
@@ -36,6 +40,7 @@ class RecordOpener {
       std::optional<RecordPosition> stored) const;
 
  private:
+  bool MayBePacked(const UserRecord& record) const;
   absl::Status AddUnpacked(const UserRecord& record,
                            const std::optional<RecordPosition>& done,
                            std::vector<UserRecord>* to);
@@ -43,6 +48,7 @@ class RecordOpener {
   // Set at construction.
   const bool unpack_;
   const bool decompress_;
+  const bool keeps_other_frames_;
   const std::optional<HashKeyRange> range_;
 
   // A record that may hold several user records was appended whole.

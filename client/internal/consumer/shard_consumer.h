@@ -66,6 +66,9 @@ struct ReadingOptions {
   // shards over too, if there are other workers, and takes no new ones until a
   // lease duration after the processor has returned.
   absl::Duration stall_timeout = absl::InfiniteDuration();
+  // Only what a Producer compressed is decompressed. Other zstd frames stay as
+  // they are, and so do single records of a Producer up to release 0.3.
+  bool keeps_other_frames = false;
 };
 
 struct ShardProgress {

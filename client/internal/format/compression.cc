@@ -17,6 +17,28 @@ constexpr absl::string_view kZstdMagic = "\x28\xB5\x2F\xFD";
 // 64 MiB: of frames that do not say how long their content is.
 constexpr int kWindowLogMax = 26;
 
+// An empty raw block that is not the last. A frame may begin with one, but no
+// zstd library writes it (docs/reference/contract.md#aggregated-records).
+constexpr absl::string_view kProducerMark("\0\0\0", 3);
+
+// RFC 8878, section 3.1.1.1. The frame has at least its descriptor.
+size_t FrameHeaderBytes(absl::string_view frame) {
+  const auto descriptor = static_cast<unsigned char>(frame[kZstdMagic.size()]);
+  const bool is_single_segment = (descriptor & 0x20U) != 0;
+  const unsigned size_flag = descriptor >> 6U;
+  const size_t window_bytes = is_single_segment ? 0 : 1;
+  const size_t size_bytes =
+      size_flag > 0 || is_single_segment ? 1U << size_flag : 0;
+  const size_t dictionary_bytes = (1U << (descriptor & 3U)) / 2;
+  return kZstdMagic.size() + 1 + window_bytes + dictionary_bytes + size_bytes;
+}
+
+std::string WithProducerMark(absl::string_view frame) {
+  const size_t header = FrameHeaderBytes(frame);
+  return absl::StrCat(frame.substr(0, header), kProducerMark,
+                      frame.substr(header));
+}
+
 struct FreeContext {
   void operator()(ZSTD_DCtx* context) const { ZSTD_freeDCtx(context); }
 };
@@ -98,16 +120,22 @@ std::optional<std::string> Compressor::Compress(absl::string_view data) {
                         data.data(), data.size(), level_);
   if (ZSTD_isError(bytes)) return std::nullopt;
   const bool is_readable = data.size() <= BytesMax(bytes);
-  const bool is_better = bytes < data.size() && is_readable;
+  const bool is_better =
+      bytes + kProducerMark.size() < data.size() && is_readable;
   if (!is_better && !MayBeCompressed(data)) return std::nullopt;
-  if (!is_readable) return CompressInSmallBlocks(context_, data, level_);
-  compressed.resize(bytes);
-  compressed.shrink_to_fit();
-  return compressed;
+  if (!is_readable)
+    return WithProducerMark(CompressInSmallBlocks(context_, data, level_));
+  return WithProducerMark({compressed.data(), bytes});
 }
 
 bool MayBeCompressed(absl::string_view data) {
   return absl::StartsWith(data, kZstdMagic);
+}
+
+bool HasProducerMark(absl::string_view data) {
+  return MayBeCompressed(data) && data.size() > kZstdMagic.size() &&
+         absl::StartsWith(absl::ClippedSubstr(data, FrameHeaderBytes(data)),
+                          kProducerMark);
 }
 
 absl::StatusOr<std::string> Decompress(std::string data) {

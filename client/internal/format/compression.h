@@ -45,6 +45,9 @@ class Compressor {
 
 // Begins as a zstd frame does.
 bool MayBeCompressed(absl::string_view data);
+// Tells a frame of a Compressor from one that the user made. Releases up to 0.3
+// did not write the mark.
+bool HasProducerMark(absl::string_view data);
 
 // Data that is not one whole zstd frame is returned as it is. Errors:
 // ResourceExhausted (DecompressedTooLarge).

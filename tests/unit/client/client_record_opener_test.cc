@@ -1,7 +1,10 @@
+#include <zstd.h>
+
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "client/internal/consumer/record_opener.h"
 #include "client/internal/format/aggregation.h"
 #include "client/internal/format/compression.h"
@@ -60,7 +63,32 @@ TEST(RecordOpenerTest, DecompressingKeepsAnAggregateWhole) {
   RecordOpener raw(false, false, std::nullopt);
   EXPECT_EQ(Opened(raw, packed).at(0).data, packed);
   RecordOpener wrong_shard(false, true, HashKeyRange{0, 1});
-  EXPECT_EQ(Opened(wrong_shard, packed).size(), 0);
+  EXPECT_EQ(Opened(wrong_shard, packed).at(0).data, AggregateOfThree());
+}
+
+TEST(RecordOpenerTest, AFrameOfTheUserCanStayAsItIs) {
+  const auto frame_of = [](const std::string& data) {
+    std::string frame(ZSTD_compressBound(data.size()), '\0');
+    frame.resize(
+        ZSTD_compress(frame.data(), frame.size(), data.data(), data.size(), 1));
+    return frame;
+  };
+  for (const bool unpack : {false, true}) {
+    RecordOpener opener(unpack, true, std::nullopt,
+                        /*keeps_other_frames=*/true);
+    // The header of a frame has another size for each.
+    for (const size_t bytes : {100, 1'000, 100'000, 3'000'000}) {
+      std::string text;
+      while (text.size() < bytes) absl::StrAppend(&text, "order ", text.size());
+      EXPECT_EQ(Opened(opener, frame_of(text)).at(0).data, frame_of(text));
+      EXPECT_EQ(
+          Opened(opener, Compressor(1).Compress(text).value_or("")).at(0).data,
+          text);
+    }
+    // As a Producer of release 0.3 wrote it.
+    EXPECT_EQ(Opened(opener, frame_of(AggregateOfThree())).at(0).data,
+              unpack ? std::string(100, 'x') : AggregateOfThree());
+  }
 }
 
 }  // namespace

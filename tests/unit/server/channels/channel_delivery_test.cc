@@ -305,20 +305,21 @@ TEST_F(ChannelDeliveryTest, ThePositionOfAnExpiredShardGoesButItsTotalStays) {
   EXPECT_EQ(Progress().expired, 0U);
 }
 
-TEST_F(ChannelDeliveryTest, OnlyAggregatesAreUnpackedForBytes) {
+TEST_F(ChannelDeliveryTest, OnlyAProducersFramesAreUnpackedForBytes) {
   channel_.row.set_format(static_cast<uint32_t>(RecordFormat::kByteArray));
   Start();
   client::Aggregate aggregate;
   for (const char c : {'a', 'b'}) aggregate.Add({"k", std::string(100, c)});
   client::Compressor zstd(1);
-  const std::string own_frame =
-      zstd.Compress(std::string(100, 'c')).value_or("");
-  ASSERT_FALSE(own_frame.empty());
+  // One raw block with the byte 'c'.
+  const std::string own_frame("\x28\xB5\x2F\xFD\x20\x01\x09\0\0c", 10);
+  ASSERT_EQ(client::Decompress(own_frame).value_or(""), "c");
   Put(zstd.Compress(aggregate.Encode()).value_or(""));
   Put(own_frame);
+  Put(zstd.Compress(std::string(100, 'd')).value_or(""));
   StepAfter(absl::Seconds(5));
-  EXPECT_EQ(Delivered(),
-            std::string(100, 'a') + std::string(100, 'b') + own_frame);
+  EXPECT_EQ(Delivered(), std::string(100, 'a') + std::string(100, 'b') +
+                             own_frame + std::string(100, 'd'));
 }
 
 TEST_F(ChannelDeliveryTest, ABatchWaitsForMemoryAndSaysSo) {
