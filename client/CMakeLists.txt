@@ -21,6 +21,7 @@ add_library(trireme_client STATIC
   internal/batch/failure_destination.cc
   internal/batch/shard_batches.cc
   internal/batch/value_test.cc
+  internal/batch/window_progress.cc
   internal/consumer/consumer.cc
   internal/consumer/record_opener.cc
   internal/consumer/record_source.cc

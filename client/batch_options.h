@@ -66,6 +66,9 @@ struct BatchOptions {
   // CheckpointMode::kAutomatic, all shards then share one call that no batch
   // waits for. The end of a window is still checkpointed immediately.
   bool checkpoint_when_idle = true;
+  // The state of an open window is stored with the lease, unencrypted, so that
+  // the shard's next worker continues the window instead of replaying it.
+  bool store_window_state = false;
 };
 
 // Errors: InvalidArgument (InvalidArgumentException) that names the option, its

@@ -26,6 +26,19 @@ void BatchLane::Add(uint64_t number, UserRecord record, absl::Time now) {
   queue_.push_back({number, std::move(record), now, bytes});
 }
 
+void BatchLane::Resume(const LaneProgress& progress) {
+  finished_ = progress.finished;
+  if (!window_.has_value() || !progress.window_start.has_value()) return;
+  window_->Open(*progress.window_start);
+  window_->SetState(progress.state);
+  window_->Touch();
+}
+
+LaneProgress BatchLane::progress() const {
+  return {finished_, window_start(),
+          window_.has_value() ? window_->state() : ""};
+}
+
 absl::Time BatchLane::due_at() const {
   if (under_way_) return absl::InfiniteFuture();
   if (final_due_ || !pieces_.empty()) return retry_at_;
@@ -166,10 +179,12 @@ DiscardedBatch BatchLane::MakeDiscarded(absl::Time now) const {
 void BatchLane::DiscardTooOld(absl::Time now) {
   if (discard_.has_value()) return;
   size_t end = batch_done_;
-  while (end < pieces_.back().end &&
-         now - batch_[end].approximate_arrival_timestamp >
-             options_.max_record_age) {
-    ++end;
+  for (; end < pieces_.back().end; ++end) {
+    const UserRecord& record = batch_[end];
+    const absl::Time since = record.position <= replayed_
+                                 ? replayed_at_
+                                 : record.approximate_arrival_timestamp;
+    if (now - since <= options_.max_record_age) break;
   }
   if (end > batch_done_) StartDiscard(end, DiscardReason::kRecordAgeExceeded);
 }
@@ -263,6 +278,7 @@ BatchLane::Finished BatchLane::OnFinalResult(const BatchResult& result,
 
 void BatchLane::OnFailure(bool progress, absl::Time now) {
   const bool split = Bisect(progress);
+  if (progress) pieces_.back().failures = 0;
   // Not the same batch again: the pauses begin anew.
   if (split || progress) backoff_.Reset();
   if (split) {
@@ -270,6 +286,8 @@ void BatchLane::OnFailure(bool progress, absl::Time now) {
     return;
   }
   Piece& piece = pieces_.back();
+  // This was the first attempt to fail at the record that is now the first.
+  if (progress) piece.invocations = 1;
   ++piece.failures;
   if (options_.max_retry_attempts < 0 ||
       piece.failures <= options_.max_retry_attempts) {
@@ -297,7 +315,10 @@ BatchLane::Finished BatchLane::FinishTo(size_t end) {
   const Finished finished(
       numbers_.begin() + static_cast<ptrdiff_t>(batch_done_),
       numbers_.begin() + static_cast<ptrdiff_t>(end));
-  if (window_.has_value() && end > batch_done_) window_->Touch();
+  if (window_.has_value() && end > batch_done_) {
+    window_->Touch();
+    finished_ = batch_[end - 1].position;
+  }
   for (; batch_done_ < end; ++batch_done_) {
     batch_bytes_ -= sizes_[batch_done_];
   }

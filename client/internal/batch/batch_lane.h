@@ -17,6 +17,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -27,6 +28,7 @@
 #include "client/batch_options.h"
 #include "client/failure_destination.h"
 #include "client/internal/batch/tumbling_window.h"
+#include "client/internal/batch/window_progress.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/record_processor.h"
 #include "client/user_record.h"
@@ -52,6 +54,18 @@ class BatchLane {
   // Nothing will be added any more: batches wait for no more records, and the
   // window ends.
   void Flush() { flushing_ = true; }
+
+  // These two come before the first record. The lane continues the window of an
+  // earlier worker, and must not be given the records that it had finished.
+  void Resume(const LaneProgress& progress);
+  // Records up to `position` are replayed, so their age counts from `now`.
+  void SetReplayed(RecordPosition position, absl::Time now) {
+    replayed_ = std::move(position);
+    replayed_at_ = now;
+  }
+  // Only with tumbling windows.
+  const RecordPosition& finished() const { return finished_; }
+  LaneProgress progress() const;
 
   Work Next(absl::Time now);
   // The outcome of what Next gave, at `now`.
@@ -148,6 +162,9 @@ class BatchLane {
   std::optional<TumblingWindow> window_;
   bool final_due_ = false;  // The window's, or for a state that is too large.
   int final_invocations_ = 0;
+  RecordPosition finished_;
+  RecordPosition replayed_;
+  absl::Time replayed_at_;
 
   bool under_way_ = false;
   absl::Time retry_at_ = absl::InfinitePast();

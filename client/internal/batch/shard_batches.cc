@@ -39,6 +39,7 @@ ShardBatches::ShardBatches(BatchOptions options, EventFilter filter,
   }
   if (options_.tumbling_window > absl::ZeroDuration()) {
     windows_.emplace(options_.tumbling_window);
+    ResumeWindows();
   }
   if (!parallel()) return;
   for (size_t i = 0; i < lanes; ++i) {
@@ -47,6 +48,23 @@ ShardBatches::ShardBatches(BatchOptions options, EventFilter filter,
 }
 
 ShardBatches::~ShardBatches() { StopLanes(); }
+
+void ShardBatches::ResumeWindows() {
+  const auto stored = WindowProgress::Parse(lease_.pending_state);
+  if (!stored.has_value()) return;
+  const bool has_states = options_.store_window_state &&
+                          stored->length == options_.tumbling_window &&
+                          stored->lanes.size() == lanes_.size();
+  const absl::Time now = Now();
+  const absl::MutexLock lock(&mu_);
+  newest_ = stored->newest;
+  for (size_t i = 0; i < lanes_.size(); ++i) {
+    lanes_[i]->SetReplayed(newest_, now);
+    // A call that had timed out can store its state after the window's end.
+    if (has_states && stored->lanes[i].finished > lease_.checkpoint)
+      lanes_[i]->Resume(stored->lanes[i]);
+  }
+}
 
 bool ShardBatches::Ending() const {
   Checkpointer* const checkpointer = checkpointer_;
@@ -140,10 +158,14 @@ void ShardBatches::Take(RecordBatch& batch) {
   absl::MutexLock lock(&mu_);
   for (size_t i = 0; i < batch.records.size(); ++i) {
     UserRecord& record = batch.records[i];
-    if (windows_.has_value()) windows_->Add(record, passes[i]);
+    BatchLane& lane = *lanes_[LaneOf(record)];
+    if (windows_.has_value()) {
+      windows_->Add(record, passes[i]);
+      taken_ = record.position;
+      if (record.position <= lane.finished()) passes[i] = false;
+    }
     if (passes[i]) {
       const uint64_t number = positions_.Add(record.position);
-      BatchLane& lane = *lanes_[LaneOf(record)];
       lane.Add(number, std::move(record), now);
     } else {
       positions_.AddDone(record.position);
@@ -219,7 +241,8 @@ void ShardBatches::Call(size_t lane, Batch batch) {
   absl::MutexLock lock(&mu_);
   // Until the checkpoint, a takeover would report the window a second time.
   if (batch.window.has_value() && batch.window->is_final) {
-    checkpoint_at_ = absl::InfinitePast();
+    checkpoint_at_ = store_progress_at_ = absl::InfinitePast();
+    is_progress_stored_ = false;
   }
   NoteFinished(lanes_[lane]->OnResult(std::move(result), now));
 }
@@ -238,7 +261,12 @@ void ShardBatches::NoteFinished(const BatchLane::Finished& finished) {
   --under_way_;
   for (const uint64_t number : finished) positions_.Finish(number);
   Checkpointer& checkpointer = *checkpointer_;
-  if (!finished.empty()) checkpointer.NoteProgress();
+  if (!finished.empty()) {
+    checkpointer.NoteProgress();
+    is_progress_stored_ = false;
+    for (const auto& lane : lanes_)
+      newest_ = std::max(newest_, lane->finished());
+  }
   checkpointer.SetWorking(under_way_ > 0 ||
                           std::ranges::any_of(lanes_, &BatchLane::has_batch));
   NoteDone();
@@ -288,7 +316,8 @@ void ShardBatches::AwaitWork(size_t lane, uint64_t changes_seen) {
   // A lease that was in doubt may be confirmed again.
   const absl::Time due =
       ending ? now + kEndingPoll
-             : std::min(lanes_[lane]->due_at(), CheckpointDueAt(now));
+             : std::min({lanes_[lane]->due_at(), CheckpointDueAt(now),
+                         ProgressDueAt()});
   if (due > now) changed_.WaitWithTimeout(&mu_, due - now);
 }
 
@@ -306,7 +335,7 @@ absl::Time ShardBatches::NextWakeUp() const {
   if (Ending()) return absl::InfiniteFuture();
   const absl::Time now = Now();
   absl::MutexLock lock(&mu_);
-  absl::Time due = CheckpointDueAt(now);
+  absl::Time due = std::min(CheckpointDueAt(now), ProgressDueAt());
   if (windows_.has_value()) due = std::min(due, windows_->check_due_at());
   // Lanes with threads wake up by themselves.
   return parallel() ? due : std::min(due, lanes_.front()->due_at());
@@ -333,7 +362,7 @@ void ShardBatches::OnHandOff(Checkpointer& checkpointer) {
   StopLanes();
   {
     absl::MutexLock lock(&mu_);
-    checkpoint_at_ = absl::InfinitePast();
+    checkpoint_at_ = store_progress_at_ = absl::InfinitePast();
     checkpoint_again_at_ = absl::InfinitePast();
   }
   MaybeCheckpoint();
@@ -342,7 +371,8 @@ void ShardBatches::OnHandOff(Checkpointer& checkpointer) {
 void ShardBatches::OnLeaseLost() { lost_ = true; }
 
 absl::Time ShardBatches::CheckpointDueAt(absl::Time now) const {
-  if (checkpointing_ || done_ == checkpointed_) return absl::InfiniteFuture();
+  if (checkpointing_ || done_ == checkpointed_ || taken_ < newest_)
+    return absl::InfiniteFuture();
   return !options_.checkpoint_when_idle || Moves(now)
              ? std::max(checkpoint_at_, checkpoint_again_at_)
              : checkpoint_again_at_;
@@ -370,26 +400,71 @@ bool ShardBatches::CheckpointLater(Checkpointer& checkpointer) {
 void ShardBatches::MaybeCheckpoint() {
   Checkpointer* const checkpointer = checkpointer_;
   if (checkpointer != nullptr && CheckpointLater(*checkpointer)) return;
-  while (checkpointer != nullptr && !lost_ && checkpointer->holds_lease()) {
-    const absl::Time now = Now();
-    RecordPosition position;
-    {
-      absl::MutexLock lock(&mu_);
-      if (CheckpointDueAt(now) > now) return;
-      position = *done_;
-      checkpointing_ = true;
-    }
-    const absl::Status status = checkpointer->Checkpoint(position);
-    if (absl::IsFailedPrecondition(status)) lost_ = true;
-    absl::MutexLock lock(&mu_);
-    checkpointing_ = false;
-    if (status.ok()) {
-      checkpointed_ = position;
-      checkpoint_at_ = now + kCheckpointPeriod;
-    } else {
-      checkpoint_again_at_ = now + kCheckpointPause;
-    }
+  while (checkpointer != nullptr && !lost_ && checkpointer->holds_lease() &&
+         (TryCheckpoint(*checkpointer) || TryStoreProgress(*checkpointer))) {
   }
+}
+
+bool ShardBatches::TryCheckpoint(Checkpointer& checkpointer) {
+  const absl::Time now = Now();
+  RecordPosition position;
+  {
+    absl::MutexLock lock(&mu_);
+    if (CheckpointDueAt(now) > now) return false;
+    position = *done_;
+    checkpointing_ = true;
+  }
+  const absl::Status status = checkpointer.Checkpoint(position);
+  if (absl::IsFailedPrecondition(status)) lost_ = true;
+  absl::MutexLock lock(&mu_);
+  checkpointing_ = false;
+  if (status.ok()) {
+    checkpointed_ = position;
+    checkpoint_at_ = now + kCheckpointPeriod;
+    // A checkpoint removes the pending state.
+    is_progress_stored_ = false;
+    store_progress_at_ = absl::InfinitePast();
+  } else {
+    checkpoint_again_at_ = now + kCheckpointPause;
+  }
+  return true;
+}
+
+absl::Time ShardBatches::ProgressDueAt() const {
+  const bool is_needed = options_.store_window_state ||
+                         options_.max_record_age != absl::InfiniteDuration();
+  if (!windows_.has_value() || !is_needed || checkpointing_ ||
+      is_progress_stored_ || taken_ < newest_ || newest_ <= checkpointed_)
+    return absl::InfiniteFuture();
+  return std::max(store_progress_at_, checkpoint_again_at_);
+}
+
+bool ShardBatches::TryStoreProgress(Checkpointer& checkpointer) {
+  const absl::Time now = Now();
+  WindowProgress progress{.length = options_.tumbling_window};
+  {
+    const absl::MutexLock lock(&mu_);
+    if (ProgressDueAt() > now) return false;
+    progress.newest = newest_;
+    for (const auto& lane : lanes_) {
+      if (options_.store_window_state)
+        progress.lanes.push_back(lane->progress());
+    }
+    checkpointing_ = is_progress_stored_ = true;
+    store_progress_at_ = now + kCheckpointPeriod;
+  }
+  absl::Status status =
+      checkpointer.Prepare(progress.newest, progress.Encode());
+  // The states of the group's other shards have used up the limit.
+  if (absl::IsResourceExhausted(status)) {
+    progress.lanes.clear();
+    status = checkpointer.Prepare(progress.newest, progress.Encode());
+  }
+  if (absl::IsFailedPrecondition(status)) lost_ = true;
+  const absl::MutexLock lock(&mu_);
+  checkpointing_ = false;
+  if (!status.ok()) is_progress_stored_ = false;
+  return true;
 }
 
 }  // namespace trireme::client

@@ -101,6 +101,11 @@ class ShardBatches : public RecordProcessor {
   bool CheckpointLater(Checkpointer& checkpointer);
   absl::Time CheckpointDueAt(absl::Time now) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // These two do one call if it is due, and return false otherwise.
+  bool TryCheckpoint(Checkpointer& checkpointer);
+  bool TryStoreProgress(Checkpointer& checkpointer);
+  absl::Time ProgressDueAt() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void ResumeWindows();
 
   // Set at construction.
   const BatchOptions options_;
@@ -129,6 +134,13 @@ class ShardBatches : public RecordProcessor {
   absl::Time checkpoint_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
   // The last one failed: not before it.
   absl::Time checkpoint_again_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
+  // With tumbling windows: the last record that was taken, and the last one
+  // that any worker has finished. Nothing is stored before the first has caught
+  // up.
+  RecordPosition taken_ ABSL_GUARDED_BY(mu_);
+  RecordPosition newest_ ABSL_GUARDED_BY(mu_);
+  bool is_progress_stored_ ABSL_GUARDED_BY(mu_) = true;
+  absl::Time store_progress_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
 
   std::vector<std::thread> threads_;  // By lane, if parallel.
 };

@@ -1,8 +1,7 @@
 // The tumbling window that a shard is in, and the state its invocations carry
 // from one to the next (docs/guides/batch-processing.md#tumbling-windows).
 // Windows are aligned to the epoch; a record belongs to one by its approximate
-// arrival timestamp. State is kept in memory only: whoever has the shard next
-// reads the window again from its first record, with an empty state.
+// arrival timestamp.
 //
 // Owned by a BatchLane.
 #ifndef TRIREME_CLIENT_INTERNAL_BATCH_TUMBLING_WINDOW_H_

@@ -99,13 +99,18 @@ class FakeCheckpointer : public Checkpointer {
     const int number = NumberOf(position);
     EXPECT_GT(number, taken_.empty() ? 0 : taken_.back());
     taken_.push_back(number);
+    pending_state_.clear();
     return absl::OkStatus();
   }
   absl::Status Checkpoint() override {
     ADD_FAILURE() << "not everything that was given is done";
     return absl::OkStatus();
   }
-  absl::Status Prepare(const RecordPosition&, absl::string_view) override {
+  absl::Status Prepare(const RecordPosition&,
+                       absl::string_view state) override {
+    absl::MutexLock lock(&mu_);
+    if (!next_error_.ok()) return std::exchange(next_error_, absl::OkStatus());
+    pending_state_ = std::string(state);
     return absl::OkStatus();
   }
   bool holds_lease() const override { return holds_lease_; }
@@ -128,6 +133,14 @@ class FakeCheckpointer : public Checkpointer {
     absl::MutexLock lock(&mu_);
     return taken_;
   }
+  // What the shard's next worker gets.
+  ShardLease lease() const {
+    absl::MutexLock lock(&mu_);
+    ShardLease lease{"orders", "group", "worker-2", "shardId-000000000003"};
+    if (!taken_.empty()) lease.checkpoint = PositionOf(taken_.back());
+    lease.pending_state = pending_state_;
+    return lease;
+  }
   void Await(int number) {
     const auto reached = [this, number]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
       return !taken_.empty() && taken_.back() >= number;
@@ -142,6 +155,7 @@ class FakeCheckpointer : public Checkpointer {
   std::atomic<bool> has_delivered_ = true;
   mutable absl::Mutex mu_;
   std::vector<int> taken_ ABSL_GUARDED_BY(mu_);
+  std::string pending_state_ ABSL_GUARDED_BY(mu_);
   absl::Status next_error_ ABSL_GUARDED_BY(mu_);
 };
 
@@ -216,14 +230,14 @@ class BatchTest : public ::testing::Test {
     options.failure_destination = destination;
   }
 
-  void Start() {
+  void Start(const ShardLease& lease = {"orders", "group", "worker-1",
+                                        "shardId-000000000003"}) {
     const auto factory =
         MakeBatchProcessorFactory(options, [this](const ShardLease&) {
           return std::make_unique<FakeFunction>(script, calls);
         });
     ASSERT_TRUE(factory.ok()) << factory.status();
-    processor = (*factory)(
-        ShardLease{"orders", "group", "worker-1", "shardId-000000000003"});
+    processor = (*factory)(lease);
   }
   absl::Status Give(const RecordBatch& batch) {
     return processor->Process(batch, checkpointer);

@@ -171,6 +171,23 @@ TEST_F(BatchFailuresTest, ReportedRecordsUseUpAttemptsAndGiveNoError) {
   EXPECT_EQ(checkpointer.last(), 3);
 }
 
+TEST_F(BatchFailuresTest, ARecordThatFailsUsesUpNoAttemptsOfLaterOnes) {
+  options.report_batch_item_failures = true;
+  options.max_retry_attempts = 3;
+  // Every tenth record fails once, and the last one always.
+  script = [failed = 0](const Invocation& call) mutable {
+    failed = std::min(failed + 10, call.records.back());
+    return FailedAt({failed});
+  };
+  Start();
+  ASSERT_TRUE(Give(1, 100).ok());
+  WakeUpUntilIdle();
+  EXPECT_THAT(calls, SizeIs(9 + 4));
+  ASSERT_THAT(destination->sent, SizeIs(1));
+  EXPECT_EQ(destination->sent[0].records, Records{100});
+  EXPECT_EQ(destination->sent[0].invoke_count, 4);
+}
+
 TEST_F(BatchFailuresTest, BisectingSinglesOutTheRecordThatFails) {
   options.bisect_on_error = true;
   options.max_retry_attempts = 2;

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "client/internal/batch/tumbling_window.h"
+#include "client/internal/batch/window_progress.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/unit/client/batch_fixture.h"
@@ -269,6 +270,104 @@ TEST_F(TumblingWindowTest, EveryWindowIsCheckpointedAfterItsFinalCall) {
   EXPECT_THAT(checkpointer.taken(), ElementsAre(1, 2, 3));
 }
 
+// The first worker finishes records 1 to 3 of a window. The second one starts
+// ten minutes later, when they are too old, and record 4 has just arrived.
+class WindowRestartTest : public TumblingWindowTest {
+ protected:
+  WindowRestartTest() {
+    options.tumbling_window = absl::Minutes(15);
+    options.max_record_age = absl::Minutes(1);
+    options.store_window_state = true;
+  }
+  void RunFirstWorker() {
+    Start();
+    ASSERT_TRUE(GiveAt(absl::Seconds(1), {1, 2, 3}).ok());
+    processor->OnHandOff(checkpointer);
+  }
+  std::vector<std::string> CallsOfSecondWorker() {
+    calls.clear();
+    now += absl::Minutes(10);
+    Start(checkpointer.lease());
+    EXPECT_TRUE(GiveAt(absl::Seconds(1), {1, 2, 3}, absl::Minutes(10)).ok());
+    EXPECT_TRUE(GiveAt(absl::Minutes(10), {4}).ok());
+    WakeUpUntilIdle();
+    EXPECT_THAT(destination->sent, SizeIs(0));
+    EXPECT_THAT(checkpointer.taken(), ElementsAre(4));
+    EXPECT_EQ(checkpointer.lease().pending_state, "");
+    return Calls();
+  }
+
+  const std::vector<std::string> replay_ = {
+      "2 records, state ''", "1 records, state '3'", "1 records, state '6'",
+      "0 records, state '10', final"};
+};
+
+TEST_F(WindowRestartTest, TheNextWorkerContinuesWithTheStoredState) {
+  RunFirstWorker();
+  EXPECT_THAT(
+      CallsOfSecondWorker(),
+      ElementsAre("1 records, state '6'", "0 records, state '10', final"));
+}
+
+TEST_F(WindowRestartTest, TheStateIsStoredWithinASecondWithoutAHandOff) {
+  Start();
+  ASSERT_TRUE(GiveAt(absl::Seconds(1), {1, 2, 3}).ok());
+  ASSERT_TRUE(WakeUp());
+  EXPECT_EQ(now, TestStart() + absl::Seconds(1));
+  EXPECT_THAT(CallsOfSecondWorker(), SizeIs(2));
+}
+
+TEST_F(WindowRestartTest, WithoutAStoredStateTheReplayedRecordsAreNotTooOld) {
+  options.store_window_state = false;
+  RunFirstWorker();
+  EXPECT_EQ(CallsOfSecondWorker(), replay_);
+}
+
+TEST_F(WindowRestartTest, AStateThatDoesNotFitIsReplayed) {
+  script = [](const Invocation&) {
+    return BatchResult{.state = std::string(WindowProgress::kBytesMax, 'x')};
+  };
+  RunFirstWorker();
+  script = Sums;
+  EXPECT_EQ(CallsOfSecondWorker(), replay_);
+}
+
+TEST_F(WindowRestartTest, AStateIsReplayedIfTheGroupHasNoCapacityForIt) {
+  Start();
+  ASSERT_TRUE(GiveAt(absl::Seconds(1), {1, 2, 3}).ok());
+  checkpointer.FailNext(absl::ResourceExhaustedError("16 MiB"));
+  processor->OnHandOff(checkpointer);
+  EXPECT_EQ(CallsOfSecondWorker(), replay_);
+}
+
+TEST_F(WindowRestartTest, AStateOfAnotherWindowLengthIsReplayed) {
+  options.tumbling_window = absl::Minutes(5);
+  RunFirstWorker();
+  options.tumbling_window = absl::Minutes(15);
+  EXPECT_EQ(CallsOfSecondWorker(), replay_);
+}
+
+TEST_F(WindowRestartTest, AStateThatWasStoredAfterItsWindowEndedIsIgnored) {
+  RunFirstWorker();
+  ShardLease lease = checkpointer.lease();
+  lease.checkpoint = PositionOf(3);
+  calls.clear();
+  Start(lease);
+  ASSERT_TRUE(GiveAt(absl::Minutes(15), {4}).ok());
+  EXPECT_THAT(Calls(), ElementsAre("1 records, state ''"));
+}
+
+TEST(WindowProgressTest, EveryPrefixOfAnEncodingIsRejected) {
+  const WindowProgress progress = {
+      kWindow,
+      {"9", 2},
+      {{{"9", 2}, TestStart(), "a \n b"}, {}, {{"7"}, TestStart(), "c"}}};
+  const std::string bytes = progress.Encode();
+  EXPECT_EQ(WindowProgress::Parse(bytes), progress);
+  for (size_t size = 0; size < bytes.size(); ++size)
+    EXPECT_FALSE(WindowProgress::Parse(bytes.substr(0, size)).has_value());
+}
+
 // Adds up the final states of all lanes by window.
 class WindowTotals {
  public:
@@ -339,6 +438,32 @@ TEST(ParallelWindowsTest, OnlyWindowsThatEndedInEveryLaneAreCheckpointed) {
   }
   checkpointer.Await(500);
   EXPECT_EQ(totals.Of(TestStart() + 50 * kWindow), 0);
+}
+
+TEST(ParallelWindowsTest, EachLaneContinuesItsWindowAfterAHandOff) {
+  WindowTotals totals;
+  WindowCheckpointer checkpointer(totals);
+  const auto factory = MakeBatchProcessorFactory(
+      {.batch_size = 2,
+       .parallelization_factor = 4,
+       .tumbling_window = kWindow,
+       .now = TestStart,
+       .store_window_state = true},
+      [&](const ShardLease&) {
+        return std::make_unique<TotalsFunction>(totals);
+      });
+  ASSERT_TRUE(factory.ok()) << factory.status();
+  // The totals would count a final call that is repeated.
+  for (int last = 7; last <= 504; last += 7) {
+    const auto processor = (*factory)(checkpointer.lease());
+    for (int i = checkpointer.last() + 1; i <= last; ++i) {
+      const UserRecord record = RecordOf(i, absl::StrCat(i % 7),
+                                         TestStart() + (i - 1) / 10 * kWindow);
+      ASSERT_TRUE(processor->Process({{record}}, checkpointer).ok());
+    }
+    if (last == 504) checkpointer.Await(500);
+    processor->OnHandOff(checkpointer);
+  }
 }
 
 TEST_F(TumblingWindowTest, FilteredRecordsOpenNoWindow) {
