@@ -3,6 +3,7 @@ add_library(trireme_processes STATIC
   child_process.cc
   function_pool.cc
   function_process.cc
+  handler_directory.cc
   output_lines.cc
   peer_user.cc
   polled_server.cc

@@ -80,10 +80,12 @@ std::vector<std::string> Environment(const std::vector<std::string>& added,
 
 // What the new process does before it becomes the program, in our memory: only
 // calls that are safe while other threads of ours are anywhere. Gives the error
-// there was.
+// there was, negated if it is that of `prepare`.
 int BecomeProgram(int input, int output, pid_t parent,
                   const ChildOptions& options, char* const* arguments,
                   char* const* environment) {
+  if (const int error = options.prepare ? options.prepare() : 0; error != 0)
+    return -error;
   setpgid(0, 0);
   prctl(PR_SET_PDEATHSIG, options.killed_with_parent ? SIGKILL : SIGTERM);
   if (getppid() != parent) _exit(EXIT_FAILURE);  // It ended before that.
@@ -183,6 +185,7 @@ absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Start(
   } while (got < 0 && errno == EINTR);
   if (got > 0) {
     waitpid(pid, nullptr, 0);
+    if (error < 0) return absl::FailedPreconditionError(std::strerror(-error));
     if (error != ENOENT || !IsProgram(command[0]))
       return SystemError(command[0], error);
     return absl::UnavailableError(

@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,6 +44,10 @@ struct ChildOptions {
   // It does not inherit the variables whose names begin with one of these.
   std::vector<std::string> hidden_variables = {};
   int errors = -1;  // Unless it is -1, it takes the standard error.
+  // The new process calls it first, so it must be async-signal-safe. Unless it
+  // returns 0, Start fails with FailedPrecondition and that error number's
+  // text.
+  std::function<int()> prepare = nullptr;
 };
 
 class ChildProcess {

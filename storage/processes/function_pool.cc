@@ -106,6 +106,9 @@ absl::StatusOr<FunctionPool::Process> FunctionPool::AcquireReady(
       return DropUnstarted(nullptr, acquired.status().message());
     }
     Process process = *std::move(acquired);
+    if (!process->warning().empty() && options_.on_warning &&
+        !has_warned_.exchange(true))
+      options_.on_warning(process->warning());
     absl::Status ready = process->AwaitReady(waiter.stops);
     if (ready.ok()) return process;
     if (absl::IsCancelled(ready)) {

@@ -8,6 +8,7 @@
 
 #include <sys/types.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -47,6 +48,9 @@ struct FunctionOptions {
   // It takes each line that a handler prints, on another thread. Without it,
   // they go to our standard error.
   std::function<void(absl::string_view line)> on_output;
+  bool shares_tmp = false;  // Otherwise each process has its own.
+  // It is called once if the processes have to share /tmp after all.
+  std::function<void(const std::string& message)> on_warning = nullptr;
 };
 
 // The result of an invocation whose event reached the handler.
@@ -63,6 +67,7 @@ struct Invocation {
   std::string response;  // After kSucceeded.
   std::string error;     // Otherwise: one line for people.
   absl::Duration duration;
+  bool was_terminated = false;  // SIGTERM or SIGINT has ended the process.
 };
 
 class FunctionProcess;
@@ -118,6 +123,8 @@ class FunctionPool {
   // Set at construction.
   const FunctionOptions options_;
   const std::unique_ptr<ParentThread> parent_;
+
+  std::atomic<bool> has_warned_ = false;
 
   // Guarded by mu_.
   mutable absl::Mutex mu_;

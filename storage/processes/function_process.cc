@@ -30,8 +30,6 @@ absl::StatusOr<std::unique_ptr<FunctionProcess>> FunctionProcess::Start(
                             }});
   if (!server.ok()) return server.status();
   process->server_ = *std::move(server);
-  const std::vector<std::string> environment =
-      RuntimeEnvironment(options, process->server_->port(), process->NewId());
   ChildOptions child_options{.output = STDERR_FILENO,
                              .killed_with_parent = true,
                              .hidden_variables = options.hidden_variables};
@@ -41,14 +39,46 @@ absl::StatusOr<std::unique_ptr<FunctionProcess>> FunctionProcess::Start(
     process->output_ = *std::move(output);
     child_options.output = process->output_->descriptor();
   }
-  absl::StatusOr<std::unique_ptr<ChildProcess>> child;
-  parent.Run([&] {
-    child = ChildProcess::Start(options.command, environment, child_options);
-  });
-  if (!child.ok()) return child.status();
-  process->child_ = *std::move(child);
+  absl::Status started;
+  parent.Run([&] { started = process->StartChild(child_options); });
+  if (!started.ok()) return started;
   process->child_->CloseInput();
   return process;
+}
+
+absl::Status FunctionProcess::StartChild(ChildOptions child_options) {
+  const auto start = [&](const std::string& tmp) {
+    std::vector<std::string> environment =
+        RuntimeEnvironment(options_, server_->port(), NewId());
+    if (!tmp.empty()) environment.push_back("TMPDIR=" + tmp);
+    auto child =
+        ChildProcess::Start(options_.command, environment, child_options);
+    if (!child.ok()) return child.status();
+    child_ = *std::move(child);
+    return absl::OkStatus();
+  };
+  if (options_.shares_tmp) return start("");
+  const auto warn = [this](const absl::Status& cause) {
+    warning_ = absl::StrCat(
+        "the processes of the function '", options_.name,
+        "' share /tmp, because they cannot have their own (", cause.message(),
+        "); a file with a fixed name is ",
+        directory_ == nullptr ? "not safe there" : "safe only in $TMPDIR");
+  };
+  auto directory = HandlerDirectory::Create(options_.user.has_value());
+  if (!directory.ok()) {
+    warn(directory.status());
+    return start("");
+  }
+  directory_ = *std::move(directory);
+  child_options.prepare = [this] { return directory_->Mount(); };
+  absl::Status started = directory_->PrepareMount(options_.command);
+  if (started.ok()) started = start("/tmp");
+  if (!absl::IsFailedPrecondition(started)) return started;
+  directory_->Clear();
+  warn(started);
+  child_options.prepare = nullptr;
+  return start(directory_->path());
 }
 
 // The runtime API has no authentication, and events hold the stream's records.
@@ -131,9 +161,12 @@ absl::StatusOr<Invocation> FunctionProcess::AwaitResult(
     if (result_.has_value()) break;
     if (stops && stops()) return absl::CancelledError("the call was cancelled");
     if (!served && child_->HasEnded()) {
-      result_ =
-          Finish(Outcome::kFunctionError, "the handler's process ended with " +
-                                              child_->Kill().ToString());
+      const ProcessEnd end = child_->Kill();
+      result_ = Finish(Outcome::kFunctionError,
+                       "the handler's process ended with " + end.ToString());
+      // Shells and the JVM exit with 128 plus the number of the signal.
+      const int signal = end.signal != 0 ? end.signal : end.exit_code - 128;
+      result_->was_terminated = signal == SIGTERM || signal == SIGINT;
       break;
     }
     if (left <= absl::ZeroDuration()) {

@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "storage/processes/child_process.h"
 #include "storage/processes/function_pool.h"
+#include "storage/processes/handler_directory.h"
 #include "storage/processes/output_lines.h"
 #include "storage/processes/parent_thread.h"
 #include "storage/processes/polled_server.h"
@@ -52,6 +53,8 @@ class FunctionProcess {
   // the handler.
   absl::StatusOr<Invocation> AwaitResult(const std::function<bool()>& stops);
 
+  // Empty unless it shares /tmp against the options.
+  const std::string& warning() const { return warning_; }
   // It has been given an event.
   bool was_invoked() const { return was_invoked_; }
   // It finished its last invocation, and can have another.
@@ -66,6 +69,7 @@ class FunctionProcess {
   explicit FunctionProcess(const FunctionOptions& options)
       : options_(options) {}
 
+  absl::Status StartChild(ChildOptions child_options);
   bool Admits(int socket);
   std::string NewId();
   // Handles at most one request. Returns false if none was complete.
@@ -80,7 +84,9 @@ class FunctionProcess {
   // Set by Start.
   const FunctionOptions& options_;
   std::unique_ptr<PolledServer> server_;
-  std::unique_ptr<OutputLines> output_;  // Null without `on_output`.
+  std::unique_ptr<OutputLines> output_;          // Null without `on_output`.
+  std::unique_ptr<HandlerDirectory> directory_;  // May be null.
+  std::string warning_;
   std::unique_ptr<ChildProcess> child_;  // Killed before its port closes.
 
   absl::BitGen random_;

@@ -298,16 +298,21 @@ absl::Status ReadSource(const Setting& source, EventSourceMapping& to) {
   return absl::OkStatus();
 }
 
-absl::Status ReadDestination(const Setting& config, EventSourceMapping& to) {
+absl::Status ReadDestination(const Setting& config, bool is_ignored,
+                             EventSourceMapping& to) {
   CLIENT_RETURN_IF_ERROR(config.CheckFields({"OnFailure"}));
   const Setting on_failure = config.Field("OnFailure");
   CLIENT_RETURN_IF_ERROR(on_failure.CheckFields({"Destination"}));
   const Setting destination = on_failure.Field("Destination");
   std::string text;
   CLIENT_RETURN_IF_ERROR(destination.Read(&text));
-  if (text.empty()) return absl::OkStatus();
+  if (text.empty() || is_ignored) return absl::OkStatus();
   absl::StatusOr<OnFailure> parsed = OnFailure::Parse(text);
-  if (!parsed.ok()) return destination.Named(parsed.status());
+  if (!parsed.ok()) {
+    return BadSetting(destination.Named(parsed.status()).message(),
+                      "; to leave the mapping as it is, pass that destination "
+                      "in --on-failure");
+  }
   to.on_failure = *std::move(parsed);
   return absl::OkStatus();
 }
@@ -404,7 +409,7 @@ absl::StatusOr<OnFailure> OnFailure::Parse(absl::string_view text) {
 }
 
 absl::StatusOr<EventSourceMapping> EventSourceMapping::Parse(
-    absl::string_view json, absl::Time now) {
+    absl::string_view json, absl::Time now, bool ignores_destination) {
   CLIENT_ASSIGN_OR_RETURN(MappingJson parsed, ReadMappingJson(json));
   DropDescription(parsed);
   const Setting all(&parsed, "");
@@ -414,7 +419,7 @@ absl::StatusOr<EventSourceMapping> EventSourceMapping::Parse(
        "FunctionResponseTypes", "MaximumBatchingWindowInSeconds",
        "MaximumRecordAgeInSeconds", "MaximumRetryAttempts",
        "ParallelizationFactor", "StartingPosition", "StartingPositionTimestamp",
-       "TumblingWindowInSeconds"}));
+       "Tags", "TumblingWindowInSeconds"}));
   EventSourceMapping mapping;
   CLIENT_RETURN_IF_ERROR(all.Field("Enabled").Read(&mapping.enabled));
   CLIENT_RETURN_IF_ERROR(ReadFunction(all.Field("FunctionName"), mapping));
@@ -423,8 +428,12 @@ absl::StatusOr<EventSourceMapping> EventSourceMapping::Parse(
   CLIENT_RETURN_IF_ERROR(ReadBatchSettings(all, mapping.batches));
   CLIENT_RETURN_IF_ERROR(
       ReadFilters(all.Field("FilterCriteria"), mapping.batches));
-  CLIENT_RETURN_IF_ERROR(
-      ReadDestination(all.Field("DestinationConfig"), mapping));
+  CLIENT_RETURN_IF_ERROR(ReadDestination(all.Field("DestinationConfig"),
+                                         ignores_destination, mapping));
+  // Tags only label the mapping in an AWS account.
+  const Setting tags = all.Field("Tags");
+  if (tags.given() && !tags.json().is_object())
+    return tags.Rejected("it must be an object");
   return mapping;
 }
 

@@ -56,8 +56,8 @@ struct EventSourceMapping {
   client::BatchOptions batches;
 
   // Errors: InvalidArgument, which names the setting.
-  static absl::StatusOr<EventSourceMapping> Parse(absl::string_view json,
-                                                  absl::Time now);
+  static absl::StatusOr<EventSourceMapping> Parse(
+      absl::string_view json, absl::Time now, bool ignores_destination = false);
 };
 
 }  // namespace trireme::cli

@@ -90,7 +90,8 @@ void AddMappingFlags(CLI::App& app, FunctionFlags& flags) {
                     {absl::ZeroDuration(), Limits::kTumblingWindowMax});
   app.add_option("--on-failure", flags.on_failure,
                  "Where to report discarded batches: a stream's name or ARN, a "
-                 "bucket's ARN, or s3://BUCKET/PREFIX (DestinationConfig)")
+                 "bucket's ARN, or s3://BUCKET/PREFIX. It replaces the "
+                 "mapping's destination, even an SQS queue (DestinationConfig)")
       ->type_name("DESTINATION");
 }
 
@@ -123,6 +124,12 @@ void AddFunctionProcessFlags(CLI::App& app, FunctionWorkerOptions& worker) {
                "Deliver the user records of an aggregated record separately. "
                "Filters and a parallelization factor imply this")
       ->excludes("--raw");
+  app.add_flag("--decompress", worker.decompress,
+               "Decompress every record that is a zstd frame, not only those "
+               "that Trireme's producer compressed")
+      ->excludes("--raw");
+  app.add_flag("--shared-tmp", function.shares_tmp,
+               "Let the processes use the system's /tmp instead of their own");
   app.add_option_function<std::string>(
          "--metrics-listen",
          [&worker](const std::string& text) {
@@ -173,7 +180,8 @@ absl::StatusOr<EventSourceMapping> MappingOf(const FunctionFlags& flags) {
   if (flags.command->count("--mapping") > 0) {
     const absl::StatusOr<std::string> text = ReadTextOption(flags.mapping);
     if (!text.ok()) return BadFlag("--mapping", text.status());
-    auto parsed = EventSourceMapping::Parse(*text, absl::Now());
+    auto parsed = EventSourceMapping::Parse(
+        *text, absl::Now(), flags.command->count("--on-failure") > 0);
     if (!parsed.ok()) return BadFlag("--mapping", parsed.status());
     mapping = *std::move(parsed);
   }

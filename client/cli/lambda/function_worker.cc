@@ -76,6 +76,7 @@ void SetReading(FunctionWorkerOptions& options) {
   reading.unpack =
       !options.raw && (options.deaggregate || NeedsUserRecords(batches));
   reading.decompress = !options.raw;
+  reading.keeps_other_frames = !options.decompress;
   reading.consumer_arn = options.mapping.consumer_arn;
   // A shard needs only its next event ready, and there may be many shards.
   reading.buffer_bytes_max = 1;
@@ -102,6 +103,8 @@ absl::StatusOr<FunctionTarget> ResolveTarget(FunctionWorkerOptions& options,
   target.function_arn = function.ArnBeside(target.stream);
   options.function.name = function.name;
   options.function.region = target.stream.region;
+  // The state derives from the records, and leases are not encrypted.
+  options.mapping.batches.store_window_state = summary.key_id().empty();
   SetReading(options);
   return target;
 }
@@ -123,7 +126,7 @@ class FunctionWorker {
                 absl::StrCat("arn:", target_.stream.partition,
                              ":iam::", target_.stream.account, ":role/",
                              options.function.name)),
-        pool_(options.function),
+        pool_(PoolOptions()),
         context_{pool_,
                  stats_,
                  events_,
@@ -132,7 +135,8 @@ class FunctionWorker {
                  options.mapping.on_failure.has_value(),
                  [this](absl::string_view shard, const std::string& message) {
                    Log(shard, message);
-                 }} {}
+                 },
+                 &session.interrupt()} {}
 
   absl::Status Run() {
     CLIENT_ASSIGN_OR_RETURN(client::RecordProcessorFactory factory,
@@ -161,6 +165,14 @@ class FunctionWorker {
   const std::string& summary() const { return summary_; }
 
  private:
+  FunctionOptions PoolOptions() {
+    FunctionOptions function = options_.function;
+    function.on_warning = [this](const std::string& message) {
+      Log("", "warning: " + message);
+    };
+    return function;
+  }
+
   absl::StatusOr<client::RecordProcessorFactory> MakeFactory() {
     client::BatchOptions batches = options_.mapping.batches;
     events_.LimitBatches(batches);

@@ -13,6 +13,8 @@ namespace {
 
 // A lane logs at most one failure in this time.
 constexpr absl::Duration kFailureLogPeriod = absl::Seconds(10);
+// The worker's own signal may come so much later than that of a handler.
+constexpr absl::Duration kStopSignalsApart = absl::Seconds(1);
 // A lane does not keep the memory of a larger event.
 constexpr size_t kKeptEventBytesMax = 256U << 10;
 
@@ -79,7 +81,7 @@ client::BatchResult LambdaFunction::Invoke(const client::Batch& batch,
   *finished = 0;
   client::BatchResult result;
   absl::StatusOr<Invocation> invocation = Send(batch);
-  if (!invocation.ok()) {
+  if (!invocation.ok() || WasEndedByStop(*invocation)) {
     result.deferred = true;
     return result;
   }
@@ -122,6 +124,15 @@ absl::StatusOr<Invocation> LambdaFunction::Send(const client::Batch& batch) {
     NoteFailure(batch.shard_id, absl::StrCat(invocation.status().message(),
                                              "; the records are waiting"));
   }
+}
+
+// A service manager signals the handlers and their children too, in any order.
+bool LambdaFunction::WasEndedByStop(const Invocation& invocation) const {
+  if (context_.stop == nullptr ||
+      invocation.outcome != Invocation::Outcome::kFunctionError)
+    return false;
+  if (invocation.was_terminated) context_.stop->WaitFor(kStopSignalsApart);
+  return context_.stop->cancelled();
 }
 
 void LambdaFunction::OnDiscard(const client::DiscardedBatch& batch,

@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "client/batch_function.h"
+#include "client/cancellation.h"
 #include "client/cli/lambda/function_stats.h"
 #include "client/cli/lambda/lambda_event.h"
 #include "storage/processes/function_pool.h"
@@ -29,6 +30,7 @@ struct LambdaContext {
   bool has_destination = false;
   // Writes a line for the user. Any thread.
   std::function<void(absl::string_view shard, const std::string& message)> log;
+  client::Cancellation* stop = nullptr;  // Of the worker.
   std::shared_ptr<std::atomic<bool>> warned_of_ignored_failures =
       std::make_shared<std::atomic<bool>>(false);
 };
@@ -47,6 +49,7 @@ class LambdaFunction : public client::BatchFunction {
   client::BatchResult Invoke(const client::Batch& batch, size_t* finished);
   // Waits for as long as the handler cannot start. Errors: Cancelled.
   absl::StatusOr<Invocation> Send(const client::Batch& batch);
+  bool WasEndedByStop(const Invocation& invocation) const;
   void WarnOfIgnoredFailures(absl::string_view shard,
                              absl::string_view response) const;
   void NoteFailure(absl::string_view shard, const std::string& message);

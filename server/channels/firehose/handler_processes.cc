@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/channels/object_programs.h"
+#include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 #include "storage/processes/function_pool.h"
 
@@ -50,6 +51,7 @@ absl::StatusOr<std::shared_ptr<FunctionPool>> HandlerProcesses::Get(
                               "AWS_CONFIG_FILE",
                               "AWS_SHARED_CREDENTIALS_FILE"};
   options.on_output = std::bind_front(tools.log_output, "function " + program);
+  options.on_warning = [](const std::string& text) { LogWarning(text); };
   replaced =
       std::exchange(pool_, std::make_shared<FunctionPool>(std::move(options)));
   return pool_;

@@ -169,9 +169,11 @@ class RetryTest(RemoteTest):
         )
         self.expect("abcde").respond(report(numbers[3], numbers[1]))
         self.expect("bcde").respond(report(numbers[3]))
-        self.expect("de").respond(report(numbers[3]))
+        for _ in range(2):
+            self.expect("de").respond(report(numbers[3]))
         self.expect_no_more()
         (failure,) = self.failures(1)
+        self.assertEqual(failure["requestContext"]["approximateInvokeCount"], 3)
         self.assertEqual(range_of(failure), (numbers[3], numbers[4], 2))
 
     def test_a_printed_sequence_number_acknowledges_nothing(self):
@@ -234,6 +236,15 @@ class ProcessTest(RemoteTest):
         self.assertTrue(has_ended(call.context["pid"]))
         self.start({})
         self.expect_no_more()
+
+    def test_sigterm_to_the_handlers_and_their_worker_is_not_an_attempt(self):
+        self.put_records("a")
+        self.start({"MaximumRetryAttempts": 0})
+        handler = self.expect("a").context["pid"]
+        os.kill(handler, signal.SIGTERM)
+        self.assertEqual(self.worker.stop()["DiscardedRecords"], 0)
+        self.start({})
+        self.expect("a").respond()
 
     def test_the_runtime_api_is_on_loopback_and_handlers_end_with_their_worker(self):
         self.put_records("a")

@@ -3,6 +3,7 @@
 import base64
 import json
 import os
+import pathlib
 import socket
 import sys
 
@@ -43,6 +44,17 @@ def windows(event, context):
     total = int(event["state"].get("sum", 0))
     total += sum(int(data_of(record)) for record in event["Records"])
     return {"state": {"sum": str(total)}}
+
+
+def staging(event, context):
+    """It keeps the event in a file with a fixed name until the test responds."""
+    staged = pathlib.Path(f"/tmp/staged-{context.function_name}")
+    staged.write_text(json.dumps(event))
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(os.environ["TEST_SOCKET"])
+        connection.sendall(json.dumps({"event": event}).encode() + b"\n")
+        connection.recv(100)
+    log_invocation(json.loads(staged.read_text()), context)
 
 
 def remote(event, context):

@@ -3,9 +3,11 @@
 import base64
 import collections
 import json
+import os
 import time
 import unittest
 
+from function_case import json_lines, on_failure, python_runtime, text_of
 from production import arn, events, shard_id
 from remote_case import REPORTS, RemoteTest, report
 from runtime_checks import seconds
@@ -180,6 +182,58 @@ class BatchTest(RemoteTest):
         self.start({})
         self.expect([text]).respond()
 
+    def test_a_zstd_frame_of_the_user_stays_unless_the_worker_decompresses(self):
+        # One raw block with the byte "c".
+        frame = base64.b64encode(bytes.fromhex("28b52ffd200109000063")).decode()
+        self.root.aws(
+            "kinesis:PutRecord", StreamName=self.stream, PartitionKey="k", Data=frame
+        )
+        for flags in ((), ("--deaggregate",)):
+            self.start({}, "--worker-id", "only", *flags)
+            self.assertEqual([one["data"] for one in self.call().records], [frame])
+            self.worker.kill()
+        self.start({}, "--worker-id", "only", "--decompress")
+        self.expect("c").respond()
+
+    def test_a_flag_replaces_the_sqs_destination_of_a_mapping_with_tags(self):
+        stream = self.failure_stream()["OnFailure"]["Destination"]
+        mapping = {
+            "MaximumRetryAttempts": 0,
+            "DestinationConfig": on_failure("arn:aws:sqs:eu-west-1:123456789012:dlq"),
+            "Tags": {"team": "billing"},
+        }
+        (number,) = self.put_records("a")
+        self.start(mapping, "--on-failure", stream)
+        self.expect("a").throw()
+        (failure,) = self.failures(1)
+        self.assertEqual(failure["KinesisBatchInfo"]["endSequenceNumber"], number)
+
+    def test_concurrent_handlers_can_use_the_same_file_name_in_tmp(self):
+        log = self.cluster.directory / f"{self.stream}.log"
+        self.worker = self.start_worker(
+            {"FunctionName": self.stream},
+            python_runtime("handlers.staging"),
+            TEST_SOCKET=self.listener.getsockname(),
+            INVOCATION_LOG=log,
+        )
+        calls = []
+        for shard in range(4):
+            self.root.aws(
+                "kinesis:PutRecord",
+                StreamName=self.stream,
+                PartitionKey="k",
+                ExplicitHashKey=str(shard << 126),
+                Data=base64.b64encode(b"%d" % shard).decode(),
+            )
+            calls.append(self.call())
+        for call in calls:
+            call.respond()
+        self.worker.wait_for_metric("records_total", 4)
+        staged = [text_of(one["event"]["Records"][0]) for one in json_lines(log)]
+        self.assertCountEqual(staged, "0123")
+        self.assertFalse(os.path.exists(f"/tmp/staged-{self.stream}"))
+        self.assertNotIn("warning", self.worker.output())
+
 
 class WindowTest(RemoteTest):
     def put_into_one_window(self, *texts):
@@ -240,7 +294,7 @@ class WindowTest(RemoteTest):
         self.expect_state("b", {}).respond({"state": {"seen": "b"}})
         self.expect_state("", {"seen": "b"}, is_final=True).respond()
 
-    def test_the_next_worker_replays_an_unfinished_window_from_its_start(self):
+    def test_the_next_worker_replays_the_window_of_an_encrypted_stream(self):
         self.window = self.put_into_one_window(*"ab")
         mapping = {"TumblingWindowInSeconds": 2, "BatchSize": 1}
         for _ in range(2):
@@ -250,6 +304,21 @@ class WindowTest(RemoteTest):
             self.expect_state("", {"seen": "ab"}, is_final=True)
             self.assertGreater(self.lags()[shard_id(0)], 0)
             self.worker.kill()
+
+    def test_the_next_worker_continues_the_window_of_an_unencrypted_stream(self):
+        self.stream += "-plain"
+        self.root.text("stream create", self.stream, "--shards", 1, "--wait")
+        self.roles = [f"consume:{self.stream}"]
+        self.window = self.put_into_one_window(*"ab")
+        mapping = {"TumblingWindowInSeconds": 2, "BatchSize": 1}
+        self.start(mapping, "--worker-id", "only")
+        self.expect_state("a", {}).respond({"state": {"seen": "a"}})
+        self.expect_state("b", {"seen": "a"})
+        self.worker.kill()
+
+        self.start(mapping, "--worker-id", "only")
+        self.expect_state("b", {"seen": "a"}).respond({"state": {"seen": "ab"}})
+        self.expect_state("", {"seen": "ab"}, is_final=True).respond()
 
 
 if __name__ == "__main__":

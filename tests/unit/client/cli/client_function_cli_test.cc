@@ -48,7 +48,7 @@ TEST_F(FunctionCliTest, FlagsOverrideAMappingThatWindowsSaved) {
     interrupt_.Cancel();
   });
   const int code = Consume({"--mapping", "file://" + mapping, "--batch-size",
-                            "1", "--output", "json"},
+                            "1", "--output", "json", "--shared-tmp"},
                            "OUTPUT = '" + output + "'" + R"(
 def handle(event):
     keys = [r["kinesis"]["partitionKey"] for r in json.loads(event)["Records"]]

@@ -76,6 +76,26 @@ def handle(event):
                                     piece, std::string(1'696, 'x')));
 }
 
+TEST_F(FunctionPoolTest, AProcessHasATemporaryDirectoryUntilItEnds) {
+  // The pool cannot replace /tmp for a process that works there.
+  const std::filesystem::path before = std::filesystem::current_path();
+  std::filesystem::current_path("/tmp");
+  std::vector<std::string> warnings;
+  options_.on_warning = [&](const std::string& text) {
+    warnings.push_back(text);
+  };
+  Start();
+  const std::string first = Invoke("os.environ['TMPDIR']").response;
+  EXPECT_TRUE(std::filesystem::is_empty(first));
+  EXPECT_TRUE(Invoke("os.kill(os.getpid(), 15)").was_terminated);
+  EXPECT_FALSE(std::filesystem::exists(first));
+  EXPECT_NE(Invoke("os.environ['TMPDIR']").response, first);
+  EXPECT_THAT(warnings, ::testing::ElementsAre(HasSubstr(
+                            "share /tmp, because they cannot have their own "
+                            "(the working directory is /tmp)")));
+  std::filesystem::current_path(before);
+}
+
 TEST_F(FunctionPoolTest, HiddenVariablesAreNotInherited) {
   setenv("FUNCTION_POOL_SECRET_KEY", "1", /*overwrite=*/1);
   setenv("FUNCTION_POOL_SETTING", "1", /*overwrite=*/1);
@@ -245,6 +265,7 @@ TEST_F(FunctionPoolTest, InitializationIsBounded) {
 }
 
 TEST_F(FunctionPoolTest, OnlyStopsEndsAHandlerThatHasItsEvent) {
+  options_.shares_tmp = true;
   Start();
   const pid_t pid = Pid();
   const std::string file = absl::StrCat(::testing::TempDir(), "/begun.", pid);
