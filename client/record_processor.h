@@ -28,6 +28,7 @@ struct ShardLease {
   // What an owner before prepared as a checkpoint and did not complete.
   std::optional<RecordPosition> pending_checkpoint;
   std::string pending_state;
+  bool unpacks = true;  // As in ReadingOptions.
 };
 
 struct RecordBatch {

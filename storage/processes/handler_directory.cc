@@ -25,6 +25,8 @@ namespace fs = std::filesystem;
 
 constexpr char kSystemTmp[] = "/tmp";
 constexpr char kDirectoryPrefix[] = "trireme-handler-";
+// Its name also shows that a directory is one of these.
+constexpr char kMountPoint[] = "trireme-system-tmp";
 // A newer directory may be about to be locked.
 constexpr time_t kAbandonedAfterSeconds = 10;
 
@@ -61,7 +63,7 @@ fs::path ParentDirectory() {
 void RemoveDirectory(const fs::path& root) {
   std::error_code ignored;
   fs::remove_all(root / "tmp", ignored);
-  fs::remove(root / "shared", ignored);
+  fs::remove(root / kMountPoint, ignored);
   fs::remove(root, ignored);
 }
 
@@ -71,7 +73,8 @@ void RemoveAbandoned(const fs::path& parent) {
     const int directory = OpenDirectory(path);
     if (directory < 0) continue;
     struct stat facts = {};
-    if (fstat(directory, &facts) == 0 && facts.st_uid == geteuid() &&
+    if (faccessat(directory, kMountPoint, F_OK, 0) == 0 &&
+        fstat(directory, &facts) == 0 && facts.st_uid == geteuid() &&
         facts.st_mtime + kAbandonedAfterSeconds < std::time(nullptr) &&
         flock(directory, LOCK_EX | LOCK_NB) == 0)
       RemoveDirectory(path);
@@ -114,7 +117,7 @@ HandlerDirectory::HandlerDirectory(const std::string& root,
                                    bool is_for_other_user)
     : root_(root),
       own_(root + "/tmp"),
-      shared_(root + "/shared"),
+      shared_(root + "/" + kMountPoint),
       is_for_other_user_(is_for_other_user),
       user_map_(absl::StrCat(geteuid(), " ", geteuid(), " 1")),
       group_map_(absl::StrCat(getegid(), " ", getegid(), " 1")),

@@ -103,8 +103,6 @@ absl::StatusOr<FunctionTarget> ResolveTarget(FunctionWorkerOptions& options,
   target.function_arn = function.ArnBeside(target.stream);
   options.function.name = function.name;
   options.function.region = target.stream.region;
-  // The state derives from the records, and leases are not encrypted.
-  options.mapping.batches.store_window_state = summary.key_id().empty();
   SetReading(options);
   return target;
 }

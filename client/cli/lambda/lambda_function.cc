@@ -81,7 +81,7 @@ client::BatchResult LambdaFunction::Invoke(const client::Batch& batch,
   *finished = 0;
   client::BatchResult result;
   absl::StatusOr<Invocation> invocation = Send(batch);
-  if (!invocation.ok() || WasEndedByStop(*invocation)) {
+  if (!invocation.ok()) {
     result.deferred = true;
     return result;
   }
@@ -102,6 +102,10 @@ client::BatchResult LambdaFunction::Invoke(const client::Batch& batch,
   } else {
     result.status = response.status();
     error = ErrorOf(invocation->outcome);
+  }
+  if (error.has_value() && IsStopping(*invocation)) {
+    *finished = 0;
+    return {.deferred = true};
   }
   context_.stats.CountInvocation(invocation->duration, error);
   return result;
@@ -127,10 +131,8 @@ absl::StatusOr<Invocation> LambdaFunction::Send(const client::Batch& batch) {
 }
 
 // A service manager signals the handlers and their children too, in any order.
-bool LambdaFunction::WasEndedByStop(const Invocation& invocation) const {
-  if (context_.stop == nullptr ||
-      invocation.outcome != Invocation::Outcome::kFunctionError)
-    return false;
+bool LambdaFunction::IsStopping(const Invocation& invocation) const {
+  if (context_.stop == nullptr) return false;
   if (invocation.was_terminated) context_.stop->WaitFor(kStopSignalsApart);
   return context_.stop->cancelled();
 }

@@ -49,7 +49,7 @@ class LambdaFunction : public client::BatchFunction {
   client::BatchResult Invoke(const client::Batch& batch, size_t* finished);
   // Waits for as long as the handler cannot start. Errors: Cancelled.
   absl::StatusOr<Invocation> Send(const client::Batch& batch);
-  bool WasEndedByStop(const Invocation& invocation) const;
+  bool IsStopping(const Invocation& invocation) const;
   void WarnOfIgnoredFailures(absl::string_view shard,
                              absl::string_view response) const;
   void NoteFailure(absl::string_view shard, const std::string& message);

@@ -119,6 +119,7 @@ struct EventFilter::Patterns {
   std::vector<EventPattern> all;
   bool read_data = false;
   bool read_data_text = false;
+  size_t depth = 1;
 };
 
 absl::StatusOr<EventFilter> EventFilter::Parse(
@@ -137,6 +138,7 @@ absl::StatusOr<EventFilter> EventFilter::Parse(
     }
     read->read_data |= pattern->reads_data();
     read->read_data_text |= pattern->reads_data_text();
+    read->depth = std::max(read->depth, pattern->depth());
     read->all.push_back(*pattern);
   }
   return EventFilter(std::move(read));
@@ -148,7 +150,7 @@ bool EventFilter::Matches(const UserRecord& record) const {
   if (patterns_->read_data_text) event[EventPattern::kDataText] = record.data;
   if (patterns_->read_data && DepthOf(record.data) <= kDepthMax) {
     Json data = Json::parse(record.data, nullptr, /*allow_exceptions=*/false);
-    NestDottedNames(data, kDepthMax);
+    NestDottedNames(data, patterns_->depth - 1);
     if (!data.is_discarded()) event["data"] = std::move(data);
   }
   return std::any_of(

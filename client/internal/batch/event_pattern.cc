@@ -204,6 +204,19 @@ Match MatchFields(const Fields& fields, const Json* event) {
   return match;
 }
 
+size_t DepthOfFields(const Fields& fields) {
+  size_t depth = 1;
+  for (const Fields::Field& field : fields.all) {
+    if (field.inside != nullptr)
+      depth = std::max(depth, 1 + DepthOfFields(*field.inside));
+  }
+  for (const std::vector<SharedFields>& alternatives : fields.any) {
+    for (const SharedFields& alternative : alternatives)
+      depth = std::max(depth, DepthOfFields(*alternative));
+  }
+  return depth;
+}
+
 // At the top; `data` stands nowhere else.
 bool Reads(const Fields& fields, absl::string_view name) {
   return std::any_of(fields.all.begin(), fields.all.end(),
@@ -229,6 +242,8 @@ absl::StatusOr<EventPattern> EventPattern::Parse(const Json& pattern) {
 bool EventPattern::Matches(const Json& event) const {
   return MatchFields(*fields_, &event) != Match::kNone;
 }
+
+size_t EventPattern::depth() const { return DepthOfFields(*fields_); }
 
 bool EventPattern::reads_data() const { return Reads(*fields_, kData); }
 

@@ -4,6 +4,7 @@
 #ifndef TRIREME_CLIENT_INTERNAL_BATCH_EVENT_PATTERN_H_
 #define TRIREME_CLIENT_INTERNAL_BATCH_EVENT_PATTERN_H_
 
+#include <cstddef>
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <utility>
@@ -30,6 +31,8 @@ class EventPattern {
   // An object, or a list, stands under `data` somewhere.
   bool reads_data() const;
   bool reads_data_text() const;
+  // The number of names in its longest path.
+  size_t depth() const;
 
  private:
   explicit EventPattern(std::shared_ptr<const Fields> fields)

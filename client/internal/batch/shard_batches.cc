@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "client/internal/format/aggregation.h"
 
 namespace trireme::client {
 namespace {
@@ -22,6 +23,12 @@ uint64_t LaneHash(absl::string_view text) {
     hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
   }
   return hash ^ (hash >> 32);
+}
+
+std::string WindowSettings(const BatchOptions& options,
+                           const ShardLease& lease) {
+  return absl::StrCat(absl::ToInt64Seconds(options.tumbling_window),
+                      lease.unpacks ? ",unpacked" : ",whole");
 }
 
 }  // namespace
@@ -52,14 +59,17 @@ ShardBatches::~ShardBatches() { StopLanes(); }
 void ShardBatches::ResumeWindows() {
   const auto stored = WindowProgress::Parse(lease_.pending_state);
   if (!stored.has_value()) return;
-  const bool has_states = options_.store_window_state &&
-                          stored->length == options_.tumbling_window &&
-                          stored->lanes.size() == lanes_.size();
+  const bool has_states =
+      options_.store_window_state &&
+      stored->settings == WindowSettings(options_, lease_) &&
+      stored->lanes.size() == lanes_.size();
   const absl::Time now = Now();
   const absl::MutexLock lock(&mu_);
   newest_ = stored->newest;
+  const RecordPosition replayed = {newest_.sequence_number, kWholeRecord};
+  if (!lease_.unpacks) newest_.sub_sequence_number = 0;
   for (size_t i = 0; i < lanes_.size(); ++i) {
-    lanes_[i]->SetReplayed(newest_, now);
+    lanes_[i]->SetReplayed(replayed, now);
     // A call that had timed out can store its state after the window's end.
     if (has_states && stored->lanes[i].finished > lease_.checkpoint)
       lanes_[i]->Resume(stored->lanes[i]);
@@ -279,8 +289,8 @@ void ShardBatches::NoteDone() {
     const std::optional<absl::Time> start = lane->window_start();
     if (start.has_value()) oldest = std::min(*start, oldest.value_or(*start));
   }
-  if (!windows_.has_value() ||
-      (!oldest.has_value() && (!parallel() || positions_.size() == 0))) {
+  if (!windows_.has_value() || (!oldest.has_value() && taken_ >= newest_ &&
+                                (!parallel() || positions_.size() == 0))) {
     done_ = positions_.done();
   }
   if (!windows_.has_value()) return;
@@ -441,7 +451,7 @@ absl::Time ShardBatches::ProgressDueAt() const {
 
 bool ShardBatches::TryStoreProgress(Checkpointer& checkpointer) {
   const absl::Time now = Now();
-  WindowProgress progress{.length = options_.tumbling_window};
+  WindowProgress progress{.settings = WindowSettings(options_, lease_)};
   {
     const absl::MutexLock lock(&mu_);
     if (ProgressDueAt() > now) return false;

@@ -102,10 +102,14 @@ absl::StatusOr<TextPredicate> ParseWildcard(const std::string& text,
 absl::StatusOr<TextPredicate> ParseCidr(const std::string& text,
                                         const std::string& place) {
   const std::optional<AddressRange> range = AddressRange::Parse(text);
-  if (!range.has_value() || !absl::StrContains(text, '/'))
+  // AddressRange would take a bare number for an address.
+  const auto has_parts = [](const std::string& address) {
+    return address.find_first_of(".:") != std::string::npos;
+  };
+  if (!range.has_value() || !has_parts(text) || !absl::StrContains(text, '/'))
     return BadPattern(place, "must be an address range such as 10.0.0.0/24");
-  return [range = *range](const std::string& value) {
-    return range.Contains(value);
+  return [range = *range, has_parts](const std::string& value) {
+    return has_parts(value) && range.Contains(value);
   };
 }
 
@@ -128,7 +132,10 @@ absl::StatusOr<TextPredicate> ParseText(const std::string& name,
     return BadPattern(place,
                       "needs the locale C.UTF-8, which is not installed");
   return [name, folded = FoldCase(text)](const std::string& found) {
-    return HasPart(name, FoldCase(found), folded);
+    // These bytes hold more characters than `folded` has.
+    const size_t bytes = std::min(found.size(), 4 * folded.size() + 4);
+    const size_t first = name == "suffix" ? found.size() - bytes : 0;
+    return HasPart(name, FoldCase(found.substr(first, bytes)), folded);
   };
 }
 

@@ -1,5 +1,5 @@
 // The format is a line of words, followed by the lanes' states:
-//   windows LENGTH_S SEQUENCE SUB_SEQUENCE [SEQUENCE SUB_SEQUENCE START_S
+//   windows SETTINGS SEQUENCE SUB_SEQUENCE [SEQUENCE SUB_SEQUENCE START_S
 //   BYTES]...
 #include "client/internal/batch/window_progress.h"
 
@@ -30,12 +30,10 @@ std::optional<WindowProgress> WindowProgress::Parse(absl::string_view bytes) {
       absl::StrSplit(bytes.substr(0, line_end), ' ');
   absl::string_view states = bytes.substr(line_end + 1);
   WindowProgress progress;
-  uint32_t seconds = 0;
   if (words.size() % kWordsPerPart != 0 || words[0] != kProgressTag ||
-      !absl::SimpleAtoi(words[1], &seconds) ||
       !absl::SimpleAtoi(words[3], &progress.newest.sub_sequence_number))
     return std::nullopt;
-  progress.length = absl::Seconds(seconds);
+  progress.settings = words[1];
   progress.newest.sequence_number = words[2];
   for (size_t i = kWordsPerPart; i < words.size(); i += kWordsPerPart) {
     LaneProgress& lane = progress.lanes.emplace_back();
@@ -53,8 +51,8 @@ std::optional<WindowProgress> WindowProgress::Parse(absl::string_view bytes) {
 }
 
 std::string WindowProgress::Encode() const {
-  const std::string head = absl::StrCat(
-      kProgressTag, " ", absl::ToInt64Seconds(length), PositionWords(newest));
+  const std::string head =
+      absl::StrCat(kProgressTag, " ", settings, PositionWords(newest));
   std::string all = head;
   for (const LaneProgress& lane : lanes) {
     absl::StrAppend(&all, PositionWords(lane.finished), " ");

@@ -34,7 +34,7 @@ struct WindowProgress {
 
   bool operator==(const WindowProgress&) const = default;
 
-  absl::Duration length;  // Of a window.
+  std::string settings;   // One word. The lanes are valid only with the same.
   RecordPosition newest;  // That any worker has finished.
   // Without them, the next worker replays the open windows.
   std::vector<LaneProgress> lanes;

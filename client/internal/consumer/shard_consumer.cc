@@ -77,6 +77,7 @@ ShardConsumer::ShardConsumer(std::shared_ptr<const ShardContext> context,
   lease_.group_name = context_->group_name;
   lease_.worker_id = context_->worker_id;
   lease_.shard_id = lease.shard_id();
+  lease_.unpacks = context_->reading.unpack;
   lease_.checkpoint = opener_.Shown(skip_to_);
   if (lease.details().has_pending_checkpoint()) {
     lease_.pending_checkpoint =

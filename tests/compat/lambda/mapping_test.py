@@ -294,7 +294,7 @@ class WindowTest(RemoteTest):
         self.expect_state("b", {}).respond({"state": {"seen": "b"}})
         self.expect_state("", {"seen": "b"}, is_final=True).respond()
 
-    def test_the_next_worker_replays_the_window_of_an_encrypted_stream(self):
+    def test_the_next_worker_replays_an_unfinished_window_from_its_start(self):
         self.window = self.put_into_one_window(*"ab")
         mapping = {"TumblingWindowInSeconds": 2, "BatchSize": 1}
         for _ in range(2):
@@ -304,21 +304,6 @@ class WindowTest(RemoteTest):
             self.expect_state("", {"seen": "ab"}, is_final=True)
             self.assertGreater(self.lags()[shard_id(0)], 0)
             self.worker.kill()
-
-    def test_the_next_worker_continues_the_window_of_an_unencrypted_stream(self):
-        self.stream += "-plain"
-        self.root.text("stream create", self.stream, "--shards", 1, "--wait")
-        self.roles = [f"consume:{self.stream}"]
-        self.window = self.put_into_one_window(*"ab")
-        mapping = {"TumblingWindowInSeconds": 2, "BatchSize": 1}
-        self.start(mapping, "--worker-id", "only")
-        self.expect_state("a", {}).respond({"state": {"seen": "a"}})
-        self.expect_state("b", {"seen": "a"})
-        self.worker.kill()
-
-        self.start(mapping, "--worker-id", "only")
-        self.expect_state("b", {"seen": "a"}).respond({"state": {"seen": "ab"}})
-        self.expect_state("", {"seen": "ab"}, is_final=True).respond()
 
 
 if __name__ == "__main__":

@@ -116,7 +116,7 @@ TEST(EventFilterTest, AddressRanges) {
          {office, R"({"a": 7})", false},
          {OnA(R"({"cidr": "2001:db8::/32"})"), R"({"a": "2001:DB8::1"})", true},
          {OnA(R"({"cidr": "::/0"})"), R"({"a": "2001:db8::1"})", true}});
-  for (const char* const range : {"192.0.2.1", "192.0.2.0/33", "x/8"}) {
+  for (const char* const range : {"192.0.2.1", "192.0.2.0/33", "x/8", "10/8"}) {
     EXPECT_THAT(RefusalOf({OnA(absl::StrCat(R"({"cidr": ")", range, "\"}"))}),
                 HasSubstr("data.a[0].cidr: must be an address range"));
   }

@@ -347,6 +347,13 @@ TEST_F(WindowRestartTest, AStateOfAnotherWindowLengthIsReplayed) {
   EXPECT_EQ(CallsOfSecondWorker(), replay_);
 }
 
+TEST_F(WindowRestartTest, AStateOfWholeAggregatesIsReplayedForTheirMembers) {
+  Start({.unpacks = false});
+  ASSERT_TRUE(GiveAt(absl::Seconds(1), {1, 2, 3}).ok());
+  processor->OnHandOff(checkpointer);
+  EXPECT_EQ(CallsOfSecondWorker(), replay_);
+}
+
 TEST_F(WindowRestartTest, AStateThatWasStoredAfterItsWindowEndedIsIgnored) {
   RunFirstWorker();
   ShardLease lease = checkpointer.lease();
@@ -359,7 +366,7 @@ TEST_F(WindowRestartTest, AStateThatWasStoredAfterItsWindowEndedIsIgnored) {
 
 TEST(WindowProgressTest, EveryPrefixOfAnEncodingIsRejected) {
   const WindowProgress progress = {
-      kWindow,
+      "60,whole",
       {"9", 2},
       {{{"9", 2}, TestStart(), "a \n b"}, {}, {{"7"}, TestStart(), "c"}}};
   const std::string bytes = progress.Encode();
