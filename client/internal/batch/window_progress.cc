@@ -1,6 +1,6 @@
-// The format is a line of words, followed by the lanes' states:
-//   windows SETTINGS SEQUENCE SUB_SEQUENCE [SEQUENCE SUB_SEQUENCE START_S
-//   BYTES]...
+// The format is a line of words, followed by the lanes' states. The line is
+// "windows SETTINGS SEQUENCE SUB_SEQUENCE", and then for each lane
+// "SEQUENCE SUB_SEQUENCE START_SECOND STATE_BYTES".
 #include "client/internal/batch/window_progress.h"
 
 #include <cstdint>

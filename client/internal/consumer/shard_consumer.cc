@@ -165,10 +165,9 @@ void ShardConsumer::OnCheckpoint(const RecordPosition& position,
 }
 
 void ShardConsumer::NoteCheckpoint(const RecordPosition& position) {
-  if (!checkpointed_.has_value() || *checkpointed_ < position) {
-    checkpointed_ = position;
-    RestartStall();
-  }
+  if (position <= checkpointed_) return;
+  checkpointed_ = position;
+  RestartStall();
 }
 
 ShardProgress ShardConsumer::progress() const {
