@@ -165,7 +165,7 @@ TEST_F(QueueKeeperTest, OneReceiveHidesARecordForTwelveHoursAtMost) {
   };
   EXPECT_EQ(hide_for(43'200), "");
   node_.clock.Advance(absl::Hours(11));
-  keeper_ = TakeOver();
+  std::exchange(keeper_, TakeOver())->Stop();
   EXPECT_THAT(hide_for(3'601), ::testing::HasSubstr("is 43200 seconds"));
   EXPECT_EQ(hide_for(3'600), "");
   node_.clock.Advance(absl::Hours(1));
@@ -186,7 +186,7 @@ TEST_F(QueueKeeperTest, ALoweredReceiveLimitAppliesToEarlierReceives) {
   EXPECT_THAT(DataIn(Receive(/*dead=*/true)), ElementsAre("visible"));
 
   // The next keeper has the old limit, which revives no dead letter.
-  keeper_ = TakeOver();
+  std::exchange(keeper_, TakeOver())->Stop();
   node_.clock.Advance(absl::Seconds(30));
   EXPECT_THAT(DataIn(Receive()), ElementsAre("in flight"));
   EXPECT_THAT(DataIn(Receive(/*dead=*/true)), ElementsAre("visible"));
