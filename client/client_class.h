@@ -232,6 +232,8 @@ class Client {
       const v1::StartingPosition& from);
   absl::StatusOr<v1::GetRecordsResponse> GetRecords(absl::string_view iterator,
                                                     int limit);
+  absl::StatusOr<v1::GetRecordsResponse> GetRecords(
+      v1::GetRecordsRequest request);
 
   // --- who may call (access.proto) ---
   // JSON as IAM has it. True: there was no such user.

@@ -127,6 +127,7 @@ struct GetRecordsRequest {
   absl::string_view stream_id;   // Empty: none.
   bool dry_run = false;
   size_t bytes_max = kGetRecordsBytesMax;  // Of the records.
+  bool with_log_time = false;
 };
 struct GetRecordsResponse {
   RecordRun records;
@@ -134,9 +135,10 @@ struct GetRecordsResponse {
   std::string next_shard_iterator;
   int64_t millis_behind_latest = 0;
   std::vector<ChildShard> child_shards;
-  bool skipped_expired = false;  // See ShardRead.
+  bool skipped_expired = false;              // See ShardRead.
   std::string continuation_sequence_number;  // Only without records.
-  bool encrypted = false;  // The stream is.
+  bool encrypted = false;                    // The stream is.
+  std::optional<int64_t> log_time_ms;        // As in records.proto.
   Ticket ticket;  // Held until the answer has left the node.
 };
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "google/protobuf/util/time_util.h"
 #include "server/api/type_names.h"
 #include "server/grpc/record_batches.h"
 #include "server/limits/limits.h"
@@ -146,6 +147,7 @@ GetRecordsRequest FromMessage(const v1::GetRecordsRequest& message) {
   request.bytes_max = message.bytes_max() > 0
                           ? static_cast<size_t>(message.bytes_max())
                           : kUnaskedBytesMax;
+  request.with_log_time = message.with_log_time();
   return request;
 }
 
@@ -251,6 +253,11 @@ grpc::ByteBuffer ToBuffer(const GetRecordsResponse& response) {
   rest.set_millis_behind_latest(response.millis_behind_latest);
   rest.set_skipped_expired_records(response.skipped_expired);
   rest.set_continuation_sequence_number(response.continuation_sequence_number);
+  if (response.log_time_ms) {
+    *rest.mutable_log_time() =
+        google::protobuf::util::TimeUtil::MillisecondsToTimestamp(
+            *response.log_time_ms);
+  }
   for (const ChildShard& child : response.child_shards) {
     ToMessage(child, rest.add_child_shards());
   }

@@ -28,10 +28,16 @@ void ClaimRequests::Claim(const WantedShard& wanted, absl::Duration timeout) {
   Propose(wanted.group, {asked});
 }
 
-void ClaimRequests::Propose(GroupId group, Batch batch) {
+v1::Command EmptyClaimsCommand() {
   v1::Command command;
+  command.mutable_claim_shards()->set_held_ms(
+      absl::ToInt64Milliseconds(kSubscriptionHeld));
+  return command;
+}
+
+void ClaimRequests::Propose(GroupId group, Batch batch) {
+  v1::Command command = EmptyClaimsCommand();
   v1::ClaimShardsCommand& claims = *command.mutable_claim_shards();
-  claims.set_held_ms(absl::ToInt64Milliseconds(kSubscriptionHeld));
   absl::Duration deadline;
   for (const Asked& asked : batch) {
     v1::ShardClaim& claim = *claims.add_claims();

@@ -23,6 +23,13 @@
 
 namespace trireme {
 
+namespace v1 {
+class Command;
+}
+
+// As it is, it changes nothing, and the data groups of every release apply it.
+v1::Command EmptyClaimsCommand();
+
 class ClaimRequests {
  public:
   // All pointers must outlive this.

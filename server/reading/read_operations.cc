@@ -8,10 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "server/api/dry_run.h"
 #include "server/limits/limits.h"
+#include "server/reading/claim_requests.h"
 #include "server/reading/read_checks.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {
@@ -54,6 +56,9 @@ struct ReadOperations::ReadCall {
   ShardIterator iterator;
   StreamAddress address;  // May be empty.
   bool dry_run = false;
+  bool with_log_time = false;
+  GroupId stamped_group;  // These two are set by StampLog.
+  int64_t stamp_ms = 0;
   RunLimits limits;
   absl::Duration deadline;  // Monotonic.
   StreamPtr stream;
@@ -256,6 +261,7 @@ void ReadOperations::GetRecords(const GetRecordsRequest& request,
   call->address = {"", request.stream_arn, /*is_resource=*/false,
                    request.stream_id};
   call->dry_run = request.dry_run;
+  call->with_log_time = request.with_log_time;
   call->limits.records_max = static_cast<uint32_t>(
       request.limit == 0 ? kGetRecordsMax : request.limit);
   call->limits.bytes_max = std::min(request.bytes_max, kGetRecordsBytesMax);
@@ -292,19 +298,36 @@ void ReadOperations::BeginRead(const std::shared_ptr<ReadCall>& call) {
   }
   if (call->dry_run) return call->done(DryRunSucceeded());
   const absl::Duration left = call->deadline - clock_->MonotonicNow();
-  rates_->EnterGetRecords(*call->stream, *call->shard, left,
-                          [this, call](const absl::Status& admitted) {
-                            if (admitted.ok()) return AwaitFresh(call);
-                            traffic_->AddRead(
-                                call->iterator.shard, "", {.throttled = 1},
-                                absl::ZeroDuration(), clock_->WallNow());
-                            call->done(admitted);
-                          });
+  rates_->EnterGetRecords(
+      *call->stream, *call->shard, left,
+      [this, call](const absl::Status& admitted) {
+        if (admitted.ok())
+          return call->with_log_time ? StampLog(call) : AwaitFresh(call);
+        traffic_->AddRead(call->iterator.shard, "", {.throttled = 1},
+                          absl::ZeroDuration(), clock_->WallNow());
+        call->done(admitted);
+      });
+}
+
+// The entry follows all puts that the leader has stamped, even those that wait
+// for a slow disk. No later entry of the group gets an earlier stamp.
+void ReadOperations::StampLog(const std::shared_ptr<ReadCall>& call) {
+  call->stamped_group = call->shard->NewestExtent().group;
+  replicas_->Propose(ProposalOfCommand(
+      call->stamped_group, EmptyClaimsCommand().SerializeAsString(),
+      call->deadline - clock_->MonotonicNow(),
+      [this, call](const ProposalOutcome& outcome) {
+        if (!outcome.status.ok()) return call->done(outcome.status);
+        call->stamp_ms = outcome.stamp_ms;
+        WorkPool::Job job = [this, call] { AwaitFresh(call); };
+        if (!pool_->TrySchedule(job)) call->done(TooManyReads());
+      }));
 }
 
 void ReadOperations::AwaitFresh(const std::shared_ptr<ReadCall>& call) {
   call->placement_version = reader_->placement_version();
   if (read_from_ == ReadFrom::kNearest && !call->has_refreshed &&
+      !call->with_log_time &&
       reader_->StateOf(*call->stream, *call->shard).exists &&
       !reader_->IsElsewhere(*call->shard, call->iterator.next)) {
     return ScheduleRead(call);
@@ -393,6 +416,11 @@ GetRecordsResponse ReadOperations::ResponseOf(const ReadCall& call,
                     absl::Milliseconds(read.millis_behind_latest),
                     clock_->WallNow());
   response.skipped_expired = read.skipped_expired;
+  if (call.with_log_time) {
+    const bool has_moved =
+        call.shard->NewestExtent().group != call.stamped_group;
+    response.log_time_ms = has_moved ? 0 : call.stamp_ms;
+  }
   // The last records come with an iterator, as from a shard that goes on, and
   // the end after them: some readers overlook records without an iterator.
   if (read.outcome == ReadOutcome::kEnd)

@@ -39,13 +39,14 @@ struct ShardPosition {
 class ReadOperations {
  public:
   // All pointers must outlive this.
-  ReadOperations(ReadFrom read_from, Router* router, FreshShards* fresh_shards,
-                 const ShardReader* reader, const TokenSigner* signer,
-                 Admission* admission, const RateLimits* rates,
-                 TrafficMetrics* traffic, WorkPool* pool, WorkPool* far_pool,
-                 Clock* clock)
+  ReadOperations(ReadFrom read_from, Router* router, Replicas* replicas,
+                 FreshShards* fresh_shards, const ShardReader* reader,
+                 const TokenSigner* signer, Admission* admission,
+                 const RateLimits* rates, TrafficMetrics* traffic,
+                 WorkPool* pool, WorkPool* far_pool, Clock* clock)
       : read_from_(read_from),
         router_(router),
+        replicas_(replicas),
         fresh_shards_(fresh_shards),
         reader_(reader),
         signer_(signer),
@@ -87,6 +88,7 @@ class ReadOperations {
     return reader_->IsElsewhere(shard, from) ? far_pool_ : pool_;
   }
   void BeginRead(const std::shared_ptr<ReadCall>& call);
+  void StampLog(const std::shared_ptr<ReadCall>& call);
   void AwaitFresh(const std::shared_ptr<ReadCall>& call);
   // Continues the call with a newer version of its stream; false when that
   // has ended the call.
@@ -101,6 +103,7 @@ class ReadOperations {
   // Set at construction.
   const ReadFrom read_from_;
   Router* const router_;
+  Replicas* const replicas_;
   FreshShards* const fresh_shards_;
   const ShardReader* const reader_;
   const TokenSigner* const signer_;

@@ -103,6 +103,9 @@ absl::StatusOr<FunctionTarget> ResolveTarget(FunctionWorkerOptions& options,
   target.function_arn = function.ArnBeside(target.stream);
   options.function.name = function.name;
   options.function.region = target.stream.region;
+  // Leases are not encrypted, and a state may repeat what records contain.
+  options.mapping.batches.store_window_state =
+      summary.encryption_type() == v1::NONE;
   SetReading(options);
   return target;
 }

@@ -71,8 +71,10 @@ void ShardBatches::ResumeWindows() {
   for (size_t i = 0; i < lanes_.size(); ++i) {
     lanes_[i]->SetReplayed(replayed, now);
     // A call that had timed out can store its state after the window's end.
-    if (has_states && stored->lanes[i].finished > lease_.checkpoint)
-      lanes_[i]->Resume(stored->lanes[i]);
+    if (!has_states || stored->lanes[i].finished <= lease_.checkpoint) continue;
+    lanes_[i]->Resume(stored->lanes[i]);
+    if (const auto start = stored->lanes[i].window_start)
+      windows_->Resume(*start);
   }
 }
 

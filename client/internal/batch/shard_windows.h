@@ -34,8 +34,13 @@ class ShardWindows {
       complete_until_ = std::max(complete_until_, start);
       wake_again_at_ = check_again_at_ = absl::InfinitePast();
     }
-    if (handled) handled_end_ = newest_end_;
+    if (handled) handled_end_ = std::max(handled_end_, newest_end_);
     last_ = record.position;
+  }
+  // An earlier worker has left this window open. It must end even if all its
+  // records have expired since.
+  void Resume(absl::Time start) {
+    handled_end_ = std::max(handled_end_, start + length_);
   }
 
   // Every record that arrived before this time was added.
@@ -47,8 +52,8 @@ class ShardWindows {
     return std::max(handled_end_ + TumblingWindow::kGrace, wake_again_at_);
   }
   // The time up to which the cluster should now confirm that no record is
-  // missing, if that is worth asking. It leaves half of the grace period for
-  // puts in flight, and half for the difference between the clocks.
+  // missing, if that is worth asking. The margin is for a shard that moves to a
+  // group whose leader's clock is behind.
   std::optional<absl::Time> TakeCheck(absl::Time now, bool caught_up) {
     if (complete_until_ >= handled_end_ ||
         now < handled_end_ + TumblingWindow::kGrace || now < check_again_at_) {

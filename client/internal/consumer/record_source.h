@@ -63,8 +63,8 @@ absl::StatusOr<std::string> FindTip(Client& client, const std::string& stream,
                                     const std::string& shard_id,
                                     absl::Time until);
 
-// Whether the cluster's clock has passed `time`, and no record after
-// `sequence_number` arrived before `time`.
+// Whether the shard's log guarantees that no record after `sequence_number`
+// has, or will have, an arrival time before `time`.
 absl::StatusOr<bool> IsCompleteUntil(Client& client, const std::string& stream,
                                      const std::string& shard_id,
                                      const std::string& sequence_number,

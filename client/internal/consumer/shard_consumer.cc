@@ -19,7 +19,6 @@ constexpr char kInvalidArgument[] = "InvalidArgumentException";
 constexpr char kCheckpointCall[] = "Checkpoint";
 // How long one look for a shard's tip may take.
 constexpr absl::Duration kTipTimeout = absl::Seconds(5);
-constexpr absl::Duration kCheckSlow = absl::Milliseconds(250);
 // A load that differs by a smaller part from what was said before is not told.
 constexpr double kLoadChangeMin = 0.1;
 
@@ -492,16 +491,11 @@ bool ShardConsumer::CheckpointLater(const RecordPosition& position) {
 
 bool ShardConsumer::HasDeliveredUntil(absl::Time time) {
   if (read_through_.empty()) return false;
-  const absl::Duration start = LeaseNow();
   const absl::StatusOr<bool> complete =
       IsCompleteUntil(context_->client, lease_.stream_name, lease_.shard_id,
                       read_through_, time);
   if (!complete.ok()) context_->on_error(lease_.shard_id, complete.status());
-  // When a quorum returns, puts that arrived long ago may commit just after the
-  // read barrier. So a check that follows or spans an outage is repeated.
-  const bool was_slow = LeaseNow() - start > kCheckSlow && !check_repeats_;
-  check_repeats_ = std::exchange(check_failed_, !complete.ok()) || was_slow;
-  return complete.value_or(false) && !check_repeats_;
+  return complete.value_or(false);
 }
 
 absl::Status ShardConsumer::CheckMayCheckpoint(

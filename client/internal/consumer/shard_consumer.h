@@ -210,9 +210,6 @@ class ShardConsumer : private Checkpointer {
   std::optional<RecordPosition> skip_to_;  // Itself too.
   std::optional<std::string> tip_;         // Where a LATEST lease begins.
   std::string read_through_;  // The last record that was given or passed over.
-  // Of HasDeliveredUntil: its last check failed, or was one to repeat.
-  bool check_failed_ = false;
-  bool check_repeats_ = false;
   bool end_processed_ = false;  // OnShardEnd said OK.
   bool at_end_ = false;         // And checkpointed so.
 

@@ -481,7 +481,12 @@ absl::StatusOr<v1::GetRecordsResponse> Client::GetRecords(
   v1::GetRecordsRequest request;
   request.set_shard_iterator(std::string(iterator));
   request.set_limit(limit);
-  request.set_bytes_max(kReadBytesMax);
+  return GetRecords(std::move(request));
+}
+
+absl::StatusOr<v1::GetRecordsResponse> Client::GetRecords(
+    v1::GetRecordsRequest request) {
+  if (request.bytes_max() == 0) request.set_bytes_max(kReadBytesMax);
   v1::GetRecordsResponse response;
   CLIENT_RETURN_IF_ERROR(
       Call("GetRecords", Repeat::kFreely,

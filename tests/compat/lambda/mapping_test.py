@@ -294,7 +294,23 @@ class WindowTest(RemoteTest):
         self.expect_state("b", {}).respond({"state": {"seen": "b"}})
         self.expect_state("", {"seen": "b"}, is_final=True).respond()
 
-    def test_the_next_worker_replays_an_unfinished_window_from_its_start(self):
+    def test_the_next_worker_continues_a_window_of_an_unencrypted_stream(self):
+        self.root.text("stream stop-stream-encryption", self.stream, "--wait")
+        self.put_records(*"ab")
+        mapping = {"TumblingWindowInSeconds": 900, "BatchSize": 2}
+        self.start(mapping)
+        first = self.expect("ab")
+        first.respond({"state": {"seen": "ab"}})
+        self.worker.wait_for_metric("records_total", 2)
+        self.worker.stop()
+        self.put_records("c")
+        self.start(mapping)
+        # If the window has ended meanwhile, this is its final call.
+        event = self.call().event
+        self.assertEqual(event["window"], first.event["window"])
+        self.assertEqual(event["state"], {"seen": "ab"})
+
+    def test_the_next_worker_replays_a_window_of_an_encrypted_stream(self):
         self.window = self.put_into_one_window(*"ab")
         mapping = {"TumblingWindowInSeconds": 2, "BatchSize": 1}
         for _ in range(2):

@@ -394,6 +394,7 @@ TEST_F(AggregatingProducerTest, ASplitWithFewNumbersLeftOnlySlowsItDown) {
   ProducerOptions options = Options("one");
   options.aggregation->aggregate_records_max = 2;
   options.request_records_max = 500;
+  options.delivery_timeout = absl::Minutes(15);  // A sanitizer needs minutes.
   Outcomes outcomes;
   Producer producer(*client_, options);
   PutRange(producer, 0, 1, 1, outcomes);

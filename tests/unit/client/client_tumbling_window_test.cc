@@ -309,6 +309,15 @@ TEST_F(WindowRestartTest, TheNextWorkerContinuesWithTheStoredState) {
       ElementsAre("1 records, state '6'", "0 records, state '10', final"));
 }
 
+TEST_F(WindowRestartTest, AStoredWindowEndsAlthoughItsRecordsHaveExpired) {
+  RunFirstWorker();
+  calls.clear();
+  now += absl::Hours(1);
+  Start(checkpointer.lease());
+  ASSERT_TRUE(GiveAt(absl::Hours(1), {}).ok());
+  EXPECT_THAT(Calls(), ElementsAre("0 records, state '6', final"));
+}
+
 TEST_F(WindowRestartTest, TheStateIsStoredWithinASecondWithoutAHandOff) {
   Start();
   ASSERT_TRUE(GiveAt(absl::Seconds(1), {1, 2, 3}).ok());
