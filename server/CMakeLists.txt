@@ -40,13 +40,13 @@ trireme_server_unit(data_path
   broker/heartbeats broker/put_* broker/subscribe_operations)
 trireme_server_unit(delivery_path
   channels/avro_decoder channels/batch_memory channels/channel_delivery
-  channels/channel_record channels/staged_objects
-  channels/error_line channels/firehose/*_stage channels/firehose/firehose_batch
-  channels/firehose/function_messages channels/glue_schemas
-  channels/line_splitter channels/object_batch channels/object_key
-  channels/packed_object channels/parquet_* channels/piped_object
-  channels/record_line channels/shard_feed parquet/column_inference
-  parquet/exact_number parquet/hive_* parquet/json_tree parquet/row_encoding
+  channels/channel_record channels/delivery_batch channels/error_line
+  channels/firehose/*_stage channels/firehose/function_messages
+  channels/glue_schemas channels/line_splitter channels/object_key
+  channels/packed_object channels/parquet_file channels/piped_object
+  channels/record_line channels/shard_feed channels/*_stage*
+  channels/staged_objects parquet/column_inference parquet/exact_*
+  parquet/hive_value parquet/json_tree parquet/row_encoding
   inspection/protobuf_decoder inspection/record_*)
 trireme_server_unit(http http/*)
 trireme_server_unit(aws_path

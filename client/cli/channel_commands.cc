@@ -197,18 +197,27 @@ int Describe(Session& session, client::Client& client,
 
 int Update(Session& session, client::Client& client,
            const ChannelOptions& options) {
-  if (!options.freshness_s && !options.schema && !options.registry_schema)
+  const std::string& key_template = options.settings.key_template();
+  if (!options.freshness_s && !options.schema && !options.registry_schema &&
+      key_template.empty())
     return session.FailUsage(
-        "nothing to update; specify --freshness, --schema or "
-        "--registry-schema");
+        "nothing to update; specify --freshness, --schema, --registry-schema "
+        "or --key-template");
   if (options.freshness_s == 0U)
     return session.FailUsage("--freshness is 0; it must be 1 to 900");
   v1::UpdateChannelRequest request;
   request.set_channel(options.name);
   request.set_freshness_seconds(options.freshness_s.value_or(0));
+  request.set_key_template(key_template);
   const absl::Status added = AddSchema(client, options, &request);
   if (!added.ok()) return session.Fail(added);
-  return Tell(session, client.UpdateChannel(request), "was updated");
+  const absl::StatusOr<v1::Channel> channel = client.UpdateChannel(request);
+  if (channel.ok() && !key_template.empty() &&
+      channel->settings().key_template() != key_template) {
+    return session.Fail(absl::UnimplementedError(
+        "the node has ignored --key-template; upgrade the cluster first"));
+  }
+  return Tell(session, channel, "was updated");
 }
 
 std::string ProgressText(const v1::ChannelRedelivery& redelivery) {
@@ -307,9 +316,6 @@ void AddSettings(CLI::App* create, ChannelOptions* options) {
   add_text("--transformer", settings->mutable_transformer(),
            "Program in the nodes' transformer directory that filters or "
            "changes the records");
-  add_text("--key-template", settings->mutable_key_template(),
-           "Template for the object keys, in Kinesis's syntax, such as "
-           "'lake/!{yyyy}/!{MM}/!{extension}'");
   add_text("--error-bucket", settings->mutable_error_bucket(),
            "Bucket for rejected records [default: the same as --bucket]");
   add_text("--error-prefix", settings->mutable_error_prefix(),
@@ -323,6 +329,10 @@ void AddChangeableOptions(CLI::App* command, ChannelOptions* options) {
                       "Seconds that a record waits before it is delivered, "
                       "from 1 to 900, or from 300 to 900 with `limits: "
                       "kinesis` [default: 300 for a new channel]");
+  command->add_option(
+      "--key-template", *options->settings.mutable_key_template(),
+      "Template for the object keys, in Kinesis's syntax, such as "
+      "'lake/!{yyyy}/!{MM}/!{extension}'");
   CLI::Option* const schema = command->add_option(
       "--schema", options->schema,
       "Parquet columns, as a list such as 'id bigint, name string', an Avro "
@@ -355,6 +365,8 @@ constexpr char kChannelUpdateFooter[] = R"(
 Examples:
   trireme channel update lake --freshness 60
   trireme channel update tables --schema 'coupon string'
+  trireme channel update tables --schema 'price double' \
+    --key-template 'tables-v2/!{yyyy}/!{MM}/!{dd}/!{extension}'
 )";
 constexpr char kChannelRedeliverFooter[] = R"(
 Fix the cause first. Records that are rejected again go to new error objects.
@@ -411,7 +423,8 @@ void AddChannelCommands(CLI::App& app, Session& session) {
       ->footer("\nExamples:\n  trireme channel describe lake\n");
   AddChangeableOptions(create, options.get());
   CLI::App* const update = add_named(
-      "update", "Change a channel's freshness, or add Parquet columns", Update);
+      "update", "Change a channel's freshness, key template or Parquet columns",
+      Update);
   update->footer(kChannelUpdateFooter);
   AddChangeableOptions(update, options.get());
   add_named("redeliver", "Send rejected records through the channel again",

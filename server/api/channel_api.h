@@ -3,9 +3,11 @@
 #define TRIREME_SERVER_API_CHANNEL_API_H_
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "server/api/outlets.h"
@@ -79,7 +81,12 @@ struct CreateChannelRequest {
 struct UpdateChannelRequest {
   std::optional<uint32_t> freshness_s;
   std::optional<v1::ChannelLogs> logs;
-  std::optional<std::string> schema;  // Its new columns are added.
+  // Its new columns are added, and its types replace the old ones.
+  std::optional<std::string> schema;
+  std::optional<std::string> key_template;
+  // With a key template, it gets the changed channel and its stream's name. An
+  // error prevents the change.
+  std::function<absl::Status(const Channel&, const std::string&)> authorize;
 };
 
 struct ChannelProgress {

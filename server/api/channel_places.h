@@ -13,6 +13,9 @@
 namespace trireme {
 
 class ObjectStore;
+struct CurlRequest;
+struct Invocation;
+struct S3Answer;
 
 // The store of a bucket, by its ARN.
 using OpenBucket = std::function<absl::StatusOr<std::unique_ptr<ObjectStore>>(
@@ -35,6 +38,10 @@ struct ChannelPlaces {
   std::vector<AllowedEndpoint> endpoints = {};
   // Of one invocation of a delivery stream's Lambda handler.
   absl::Duration function_timeout = absl::Seconds(60);
+  // These replace the handlers' processes and the network, unless they are
+  // null.
+  std::function<Invocation(const std::string& event)> invoke = nullptr;
+  std::function<absl::StatusOr<S3Answer>(const CurlRequest&)> post = nullptr;
 };
 
 }  // namespace trireme

@@ -56,6 +56,17 @@ void BatchMemory::Charge::Set(uint64_t bytes) {
   }
 }
 
+bool BatchMemory::Charge::TrySet(uint64_t bytes) {
+  BatchMemory& memory = *memory_;
+  const uint64_t used = memory.used() + bytes - bytes_;
+  if (bytes > bytes_ && used > memory.secured_) {
+    if (!memory.share_->TryGrowTo(used)) return false;
+    memory.secured_ = used;
+  }
+  Set(bytes);
+  return true;
+}
+
 BatchMemory::BatchMemory(MemoryBudget::Share* share, BatchNeeds needs,
                          bool may_restart)
     : share_(share),

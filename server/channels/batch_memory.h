@@ -42,6 +42,8 @@ class BatchMemory {
 
     // It never fails, but the batch may be full afterwards.
     void Set(uint64_t bytes);
+    // Returns false, and changes nothing, if the budget has no room.
+    bool TrySet(uint64_t bytes);
 
    private:
     BatchMemory* const memory_;

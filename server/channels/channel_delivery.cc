@@ -9,8 +9,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "server/channels/firehose/firehose_batch.h"
-#include "server/channels/object_batch.h"
 #include "server/encryption/data_keys.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
@@ -32,10 +30,14 @@ constexpr absl::Duration kLoadPeriodMax = absl::Seconds(3);
 
 absl::StatusOr<std::string> SwapColumns(const DeliveryParts& parts,
                                         const std::string& id,
+                                        const std::string& key_template,
                                         const std::string& expected,
                                         const std::string& grown) {
   const auto stored = std::make_shared<std::string>();
   RETURN_IF_ERROR(parts.Update(id, [=](v1::ChannelRow* row) {
+    // The columns may have other types than the files in the batch's directory.
+    if (row->destination().key_template() != key_template)
+      return absl::CancelledError("the channel has a new key template");
     if (row->columns() == expected) row->set_columns(grown);
     *stored = row->columns();
     return absl::OkStatus();
@@ -83,10 +85,6 @@ ChannelDelivery::ChannelDelivery(const DeliveryParts* parts,
              .stops = [this] { return is_cancelled_.load(); },
              .report =
                  [this](absl::string_view problem) { health_.Report(problem); },
-             .swap_columns =
-                 [this](const std::string& expected, const std::string& grown) {
-                   return SwapColumns(parts_, id_, expected, grown);
-                 },
              .keys = parts->keys},
       memory_(parts->memory),
       last_step_(parts->clock->MonotonicNow()) {}
@@ -118,11 +116,12 @@ bool ChannelDelivery::Step(const Channel& channel, const Stream& stream,
   const PositionRows positions = positions_.All(channel);
   const std::set<ShardIndex> shards = Survey(channel, stream, positions);
   if (is_cancelled_) return true;
+  has_shards_ = !shards.empty();
+  handlers_.Adjust(shards.size(), parts_.clock->MonotonicNow());
   FindDue(channel, stream, loads, shards);
   StartWorker(std::move(wake));
   const absl::Status published = Publish(channel, stream, positions);
   CountBacklog(channel, stream, positions, shards);
-  handlers_.EndIfIdle(parts_.clock->MonotonicNow());
   return had_workers || !shards.empty() || !published.ok();
 }
 
@@ -324,7 +323,17 @@ DeliveryTools ChannelDelivery::ToolsFor(const Channel& channel) const {
   tools.log_output = std::bind_front(LogOutput, std::cref(parts_), stream_id_,
                                      LogNameOf(channel),
                                      std::make_shared<std::atomic<bool>>());
+  tools.swap_columns =
+      std::bind_front(SwapColumns, std::cref(parts_), id_,
+                      channel.row.destination().key_template());
   return tools;
+}
+
+void ChannelDelivery::Redeliver(const Channel& channel, const Stream& stream,
+                                const Redelivery::Publish& publish) {
+  Redelivery({channel, stream.name, stream.retention, ToolsFor(channel),
+              health_.NextPrecautions(), &handlers_, &memory_})
+      .Run(publish);
 }
 
 // Nothing if there is no longer anything to deliver, or not yet.
@@ -337,15 +346,6 @@ std::optional<Channel> ChannelDelivery::CurrentChannel() const {
     return std::nullopt;
   channel->is_source_backup = is_source_backup_;
   return channel;
-}
-
-std::unique_ptr<DeliveryBatch> ChannelDelivery::NewBatch(
-    const Channel& channel, const Stream& stream, const DeliveryTools& tools) {
-  if (channel.firehose() != nullptr)
-    return std::make_unique<FirehoseBatch>(channel, stream.name, tools,
-                                           &handlers_);
-  return std::make_unique<ObjectBatch>(channel, stream.name, tools,
-                                       health_.NextUse());
 }
 
 absl::Status ChannelDelivery::FillBatch(const Stream& stream,
@@ -383,13 +383,16 @@ absl::StatusOr<bool> ChannelDelivery::DeliverBatch(
   std::vector<FedShard> fed;
   BatchTotals totals;
   const auto write = [&](const DeliveryTools& tools) {
-    const auto batch = NewBatch(*channel, *stream, tools);
-    RETURN_IF_ERROR(FillBatch(*stream, tools, batch.get(), claimed, &fed));
-    RETURN_IF_ERROR(batch->Finish());
-    totals = batch->totals();
+    DeliveryBatch batch({*channel, stream->name, stream->retention, tools,
+                         health_.NextPrecautions(), &handlers_, &outage_});
+    RETURN_IF_ERROR(FillBatch(*stream, tools, &batch, claimed, &fed));
+    RETURN_IF_ERROR(batch.Finish());
+    totals = batch.totals();
     return absl::OkStatus();
   };
-  RETURN_IF_ERROR(memory_.Run(std::move(ticket), ToolsFor(*channel), write));
+  DeliveryTools tools = ToolsFor(*channel);
+  tools.is_superseded = [this] { return !has_shards_; };
+  RETURN_IF_ERROR(memory_.Run(std::move(ticket), std::move(tools), write));
   // The totals are sums over the shards, so one shard can carry the batch's.
   const auto carrier = absl::c_find_if(fed, [](const FedShard& one) {
     return one.progress.next > one.progress.from;

@@ -33,7 +33,9 @@
 #include "server/channels/delivery_health.h"
 #include "server/channels/delivery_parts.h"
 #include "server/channels/delivery_tools.h"
+#include "server/channels/firehose/endpoint_outage.h"
 #include "server/channels/firehose/handler_processes.h"
+#include "server/channels/redelivery.h"
 #include "server/channels/shard_feed.h"
 #include "server/channels/waiting_shards.h"
 #include "storage/base/monotonic_event.h"
@@ -79,10 +81,9 @@ class ChannelDelivery {
   bool has_workers() const { return CountWorkers() > 0; }
 
   DeliveryCounts counts() const;
-  // For other batches of the channel.
-  DeliveryTools ToolsFor(const Channel& channel) const;
-  ChannelMemory& memory() { return memory_; }
-  std::string witness() const { return health_.NextUse().witness; }
+  // Runs a Redelivery, and blocks until its end. Any thread may call it.
+  void Redeliver(const Channel& channel, const Stream& stream,
+                 const Redelivery::Publish& publish);
 
  private:
   static constexpr size_t kWorkersMax = 2;
@@ -119,9 +120,7 @@ class ChannelDelivery {
                          std::vector<WaitingShard>* claimed,
                          std::vector<FedShard>* fed);
   std::optional<Channel> CurrentChannel() const;
-  std::unique_ptr<DeliveryBatch> NewBatch(const Channel& channel,
-                                          const Stream& stream,
-                                          const DeliveryTools& tools);
+  DeliveryTools ToolsFor(const Channel& channel) const;
   absl::Status AwaitSourceBackup();
   absl::Status Store(const Channel& channel, const std::vector<FedShard>& fed,
                      const std::vector<WaitingShard>& claimed);
@@ -137,11 +136,13 @@ class ChannelDelivery {
   const DeliveryTools tools_;
 
   std::atomic<bool> is_cancelled_ = false;
+  std::atomic<bool> has_shards_ = false;  // With undelivered records.
   MonotonicEvent cancelled_;
   WaitingShards waiting_;
   DeliveryHealth health_;
   ChannelMemory memory_;
-  HandlerProcesses handlers_{kWorkersMax};
+  HandlerProcesses handlers_;
+  EndpointOutage outage_;
   mutable absl::Mutex mu_;
   DeliveryCounts counts_ ABSL_GUARDED_BY(mu_);
   std::optional<FailedBatch> failed_batch_ ABSL_GUARDED_BY(mu_);  // The latest.

@@ -44,22 +44,28 @@ Destination EndpointDestination(absl::string_view url) {
   return {"http:Post", "arn:aws:http:::" + absl::StrJoin(segments, "/")};
 }
 
-absl::Status AddFirehose(const v1::FirehoseDelivery& delivery,
-                         absl::string_view name, const Account& account,
-                         absl::Time now, Destinations* found) {
-  RETURN_IF_ERROR(CheckFirehoseKeys(delivery.bucket(), name));
-  for (const absl::string_view error_type : {"", "processing-failed"}) {
-    if (delivery.has_endpoint() && error_type.empty()) continue;
-    ASSIGN_OR_RETURN(
-        const std::string key,
-        NewFirehoseKey(delivery.bucket(), {name, 1, now, "", error_type}));
-    found->push_back(ObjectDestination(delivery.bucket().arn(), key));
+absl::Status AddDestinations(const Channel& channel,
+                             absl::string_view stream_name,
+                             const Account& account, absl::Time now,
+                             Destinations* found) {
+  const v1::FirehoseDelivery* const firehose = channel.firehose();
+  if (firehose != nullptr)
+    RETURN_IF_ERROR(CheckFirehoseKeys(firehose->bucket(), channel.row.name()));
+  const bool has_endpoint = firehose != nullptr && firehose->has_endpoint();
+  const ObjectNames names = ObjectNamesOf(channel, std::string(stream_name));
+  if (!has_endpoint) {
+    ASSIGN_OR_RETURN(const std::string key, names.record_key("", now));
+    found->push_back(ObjectDestination(names.bucket_arn, key));
   }
-  if (delivery.has_function())
-    found->push_back(
-        FunctionDestination(account, delivery.function().program()));
-  if (delivery.has_endpoint())
-    found->push_back(EndpointDestination(delivery.endpoint().url()));
+  ASSIGN_OR_RETURN(const std::string error_key,
+                   names.error_key("processing-failed", now));
+  found->push_back(ObjectDestination(names.error_bucket_arn, error_key));
+  const std::string& program = firehose != nullptr
+                                   ? firehose->function().program()
+                                   : channel.row.transformer();
+  if (!program.empty()) found->push_back(FunctionDestination(account, program));
+  if (has_endpoint)
+    found->push_back(EndpointDestination(firehose->endpoint().url()));
   return absl::OkStatus();
 }
 
@@ -70,23 +76,11 @@ absl::StatusOr<Destinations> DestinationsOf(const Channel& channel,
                                             const Account& account,
                                             absl::Time now) {
   Destinations found;
-  const v1::ChannelRow& row = channel.row;
-  if (row.has_firehose()) {
-    RETURN_IF_ERROR(AddFirehose(row.firehose().delivery(), row.name(), account,
-                                now, &found));
-    if (channel.has_source_backup())
-      RETURN_IF_ERROR(AddFirehose(row.firehose().source_backup(), row.name(),
-                                  account, now, &found));
-    return found;
+  RETURN_IF_ERROR(AddDestinations(channel, stream_name, account, now, &found));
+  if (channel.has_source_backup()) {
+    RETURN_IF_ERROR(AddDestinations(channel.SourceBackup(), stream_name,
+                                    account, now, &found));
   }
-  const ObjectNames names =
-      ObjectNamesOf(channel, std::string(stream_name), now);
-  ASSIGN_OR_RETURN(const std::string record_key, names.record_key(""));
-  ASSIGN_OR_RETURN(const std::string error_key, names.error_key(""));
-  found.push_back(ObjectDestination(names.bucket_arn, record_key));
-  found.push_back(ObjectDestination(names.error_bucket_arn, error_key));
-  if (!row.transformer().empty())
-    found.push_back(FunctionDestination(account, row.transformer()));
   return found;
 }
 
@@ -118,6 +112,17 @@ absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
   Channel channel{NewOutletId(), request.settings};
   channel.row.set_name(std::string(request.name));
   return AuthorizeDestinations(authorizer, caller, channel, stream);
+}
+
+absl::Status AuthorizeRedirection(Authorizer& authorizer, const Caller& caller,
+                                  const Channel& channel,
+                                  const std::string& stream_name) {
+  if (authorizer.IsOpenToAll()) return absl::OkStatus();
+  AccessTarget target;
+  target.stream.name = stream_name;
+  RETURN_IF_ERROR(authorizer.Check(
+      caller, DeclaredOperation("kinesis:CreateChannel"), target));
+  return AuthorizeDestinations(authorizer, caller, channel, stream_name);
 }
 
 }  // namespace trireme

@@ -33,6 +33,11 @@ absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
                                    absl::string_view stream_name);
 absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
                                    const CreateChannelRequest& request);
+// Whoever gives a channel another key template chooses where the stream's
+// records go, and so needs the permissions to create such a channel.
+absl::Status AuthorizeRedirection(Authorizer& authorizer, const Caller& caller,
+                                  const Channel& channel,
+                                  const std::string& stream_name);
 
 }  // namespace trireme
 

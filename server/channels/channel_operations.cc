@@ -28,8 +28,10 @@ constexpr absl::Duration kExpiryReported = absl::Hours(24);
 // The clocks of a client and a node may differ by so much.
 constexpr absl::Duration kStartAheadMax = absl::Seconds(1);
 constexpr uint32_t kChannelFeaturesLevel = 3;
+constexpr uint32_t kChannelRepairLevel = 4;
 
-absl::Status AddSchema(absl::string_view definition, v1::ChannelRow* row) {
+absl::Status AddSchema(absl::string_view definition, TypeChange allowed,
+                       v1::ChannelRow* row) {
   const auto add = [&]() -> absl::Status {
     if (!row->parquet())
       return absl::InvalidArgumentError(
@@ -44,7 +46,7 @@ absl::Status AddSchema(absl::string_view definition, v1::ChannelRow* row) {
       added = ColumnsWithMetadata(&added);
     }
     ASSIGN_OR_RETURN(Column columns, ParseColumnList(row->columns()));
-    RETURN_IF_ERROR(AddColumns(added, &columns));
+    RETURN_IF_ERROR(AddColumns(added, &columns, allowed));
     row->set_columns(ToColumnList(columns));
     // The metadata adds a level, which may be one too many.
     return ParseColumnList(row->columns()).status();
@@ -65,12 +67,10 @@ absl::Status CheckFreshness(uint32_t seconds, bool is_limited) {
                    " seconds", is_limited ? " with `limits: kinesis`" : ""));
 }
 
-absl::Status RefuseDeliveryStream(const v1::ChannelRow& row,
-                                  absl::string_view advice) {
-  if (!row.has_firehose()) return absl::OkStatus();
-  return MakeError(ErrorReason::kInvalidArgument,
-                   absl::StrCat("channel '", row.name(),
-                                "' is a Firehose delivery stream; ", advice));
+// Whether a reader of either directory sees no files of the other.
+bool IsSeparateDirectory(const std::string& old, const std::string& other) {
+  return !absl::StartsWith(old, other) &&
+         (old.empty() || !absl::StartsWith(other, old));
 }
 
 }  // namespace
@@ -200,7 +200,7 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
   if (checked.ok()) checked = CheckNewFeatures(request);
   Channel channel{NewOutletId(), request.settings};
   if (checked.ok() && request.schema)
-    checked = AddSchema(*request.schema, &channel.row);
+    checked = AddSchema(*request.schema, TypeChange::kNone, &channel.row);
   if (!checked.ok()) return done(std::move(checked));
 
   channel.row.set_name(std::string(request.name));
@@ -245,19 +245,54 @@ void ChannelOperations::Update(absl::string_view arn,
         gate_->Check("run channels with a schema", kChannelFeaturesLevel);
     if (!allowed.ok()) return done(allowed);
   }
+  if (request.key_template) {
+    const absl::Status allowed =
+        gate_->Check("change a key template", kChannelRepairLevel);
+    if (!allowed.ok()) return done(allowed);
+  }
   Change(
       arn,
-      [this, request](v1::ChannelRow* row) {
-        RETURN_IF_ERROR(RefuseDeliveryStream(
-            *row, "change it with Firehose's UpdateDestination"));
-        if (request.logs) *row->mutable_logs() = *request.logs;
-        if (request.schema) RETURN_IF_ERROR(AddSchema(*request.schema, row));
-        if (!request.freshness_s) return absl::OkStatus();
-        row->set_freshness_s(*request.freshness_s);
-        return CheckFreshness(*request.freshness_s,
-                              IsLimited(StreamId(row->stream_id())));
+      [this, request, id = Resolve(arn).value_or("")](v1::ChannelRow* row) {
+        return Apply(request, id, row);
       },
       timeout, std::move(done));
+}
+
+absl::Status ChannelOperations::Apply(const UpdateChannelRequest& request,
+                                      const std::string& id,
+                                      v1::ChannelRow* row) const {
+  if (row->has_firehose()) {
+    return MakeError(ErrorReason::kInvalidArgument,
+                     absl::StrCat("channel '", row->name(),
+                                  "' is a Firehose delivery stream; change it "
+                                  "with Firehose's UpdateDestination"));
+  }
+  if (request.logs) *row->mutable_logs() = *request.logs;
+  TypeChange allowed = TypeChange::kPromotion;
+  if (request.key_template) {
+    const StreamPtr stream =
+        router_->catalog().Find(StreamId(row->stream_id()));
+    if (stream == nullptr) {
+      return MakeError(ErrorReason::kResourceNotFound,
+                       "the channel's stream no longer exists");
+    }
+    RETURN_IF_ERROR(
+        CheckKeyTemplate(*request.key_template, row->name(), stream->name));
+    const ObjectKey key{.channel_name = row->name(),
+                        .channel_id = id,
+                        .stream_name = stream->name};
+    if (IsSeparateDirectory(
+            RootDirectoryOf(row->destination().key_template(), key),
+            RootDirectoryOf(*request.key_template, key)))
+      allowed = TypeChange::kAny;
+    row->mutable_destination()->set_key_template(*request.key_template);
+    RETURN_IF_ERROR(request.authorize({id, *row}, stream->name));
+  }
+  if (request.schema) RETURN_IF_ERROR(AddSchema(*request.schema, allowed, row));
+  if (!request.freshness_s) return absl::OkStatus();
+  row->set_freshness_s(*request.freshness_s);
+  return CheckFreshness(*request.freshness_s,
+                        IsLimited(StreamId(row->stream_id())));
 }
 
 void ChannelOperations::Redeliver(absl::string_view arn, absl::Duration timeout,
@@ -267,11 +302,11 @@ void ChannelOperations::Redeliver(absl::string_view arn, absl::Duration timeout,
   if (!allowed.ok()) return done(allowed);
   Change(
       arn,
-      [](v1::ChannelRow* row) {
-        RETURN_IF_ERROR(
-            RefuseDeliveryStream(*row,
-                                 "put the rawData of its failed records into a "
-                                 "DirectPut delivery stream instead"));
+      [this](v1::ChannelRow* row) {
+        if (row->has_firehose()) {
+          RETURN_IF_ERROR(gate_->Check("redeliver for a delivery stream",
+                                       kChannelRepairLevel));
+        }
         if (!row->redelivery().running()) row->clear_redelivery();
         row->mutable_redelivery()->set_running(true);
         return absl::OkStatus();

@@ -46,6 +46,8 @@ class ChannelOperations : public OutletOperations<Channel> {
 
  private:
   ChannelProgress ProgressOfPositions(const Channel& channel) const;
+  absl::Status Apply(const UpdateChannelRequest& request, const std::string& id,
+                     v1::ChannelRow* row) const;
   bool IsLimited(StreamId stream) const;
   absl::Status CheckNewFeatures(const CreateChannelRequest& request) const;
 

@@ -14,6 +14,8 @@
 
 namespace trireme {
 
+class Column;
+
 // It owns none of its text.
 struct ChannelRecord {
   absl::string_view partition_key;
@@ -21,6 +23,13 @@ struct ChannelRecord {
   std::optional<uint64_t> sub_sequence_number;  // Within an aggregated record.
   int64_t arrival_ms = 0;
   absl::string_view data;
+
+  // Once `data` is a line of a channel: what it was made from, which an error
+  // object gets in its place, and the columns of its Glue schema.
+  std::optional<absl::string_view> source = std::nullopt;
+  const Column* schema = nullptr;
+  bool is_transformed = false;  // A channel's transformer has printed it.
+  bool is_packed = false;  // It is the stream's record, which failed to unpack.
 };
 
 // `problem` is empty, or says why the stream's record cannot be unpacked.

@@ -9,7 +9,6 @@
 #include "absl/time/time.h"
 #include "server/api/await.h"
 #include "server/channels/channel_positions.h"
-#include "server/channels/redelivery.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 #include "storage/text/utf8.h"
@@ -145,7 +144,7 @@ std::optional<ChannelRunner::Next> ChannelRunner::Manage(const Channel& channel,
     return Next::kInASecond;
   }
   if (!leads) return std::nullopt;
-  if (channel.row.redelivery().running()) StartRedelivery(channel, *stream);
+  if (channel.row.redelivery().running()) StartRedelivery();
   const ChannelPositions positions(parts_.tables);
   positions.FoldExpired(channel, *stream).IgnoreError();
   positions.FoldExpired(channel.SourceBackup(), *stream).IgnoreError();
@@ -250,8 +249,7 @@ absl::StatusOr<ShardPositions> ChannelRunner::StartOf(
       absl::FromUnixMillis(std::max<int64_t>(row.start_ms(), horizon_ms)));
 }
 
-void ChannelRunner::StartRedelivery(const Channel& channel,
-                                    const Stream& stream) {
+void ChannelRunner::StartRedelivery() {
   const auto publish = [this](const v1::RedeliveryRow& progress) {
     if (!parts_.Leads(kMetaGroup))
       return absl::AbortedError("another node leads the meta group");
@@ -260,14 +258,13 @@ void ChannelRunner::StartRedelivery(const Channel& channel,
       return absl::OkStatus();
     });
   };
-  redelivery_.Start("redeliver", [this, channel, name = stream.name, publish] {
+  redelivery_.Start("redeliver", [this, publish] {
     // The row that the step saw may be older than the end of the last run.
     if (!parts_.Refresh().ok()) return;
     const std::optional<Channel> current = parts_.channels->Find(id_);
-    if (!current || !current->row.redelivery().running()) return;
-    Redelivery(channel, name, delivery_.ToolsFor(channel), &delivery_.memory(),
-               delivery_.witness())
-        .Run(publish);
+    const StreamPtr stream = parts_.catalog->Find(stream_id_);
+    if (current && current->row.redelivery().running() && stream != nullptr)
+      delivery_.Redeliver(*current, *stream, publish);
   });
 }
 

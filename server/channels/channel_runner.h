@@ -62,7 +62,7 @@ class ChannelRunner : public std::enable_shared_from_this<ChannelRunner> {
   absl::Status Activate(const Channel& channel, const Stream& stream);
   absl::StatusOr<ShardPositions> StartOf(const Channel& channel,
                                          const Stream& stream) const;
-  void StartRedelivery(const Channel& channel, const Stream& stream);
+  void StartRedelivery();
 
   // Set at construction.
   const DeliveryParts& parts_;

@@ -1,4 +1,11 @@
-// DeliveryBatch takes the records that one worker delivers together.
+// DeliveryBatch passes the records that one worker delivers together through a
+// chain of stages. All of them belong in the same time directory.
+//
+//                    decoding    processing       destination
+//   channel          lines       transformer      object or Parquet files
+//   delivery stream  gunzip      Lambda handler   the same, or an HTTP endpoint
+//
+// A record that fails on the way goes to an error object.
 //
 // One thread. Calls block. After an error, nothing of the batch counts as
 // delivered, and no further call is allowed.
@@ -6,41 +13,49 @@
 #define TRIREME_SERVER_CHANNELS_DELIVERY_BATCH_H_
 
 #include <cstdint>
-#include <string>
+#include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
-#include "server/api/channel_api.h"
-#include "server/channels/channel_record.h"
+#include "server/channels/record_stage.h"
+#include "server/channels/staged_objects.h"
 
 namespace trireme {
 
-struct BatchTotals {
-  uint64_t delivered = 0;
-  uint64_t rejected = 0;
-  uint64_t dropped = 0;  // By a Lambda handler.
-  // Of a delivery stream: why its first rejected record failed.
-  std::string rejection = {};
-  // As DeliveryHealth::Succeeded takes them.
-  bool blamed = false;
-  std::string witness = {};
-};
-
 class DeliveryBatch {
  public:
-  virtual ~DeliveryBatch() = default;
+  using Stage = RecordFailure::Stage;
 
-  virtual const Channel& channel() const = 0;
+  explicit DeliveryBatch(BatchParts parts);
+
+  const Channel& channel() const { return parts_.channel; }
   // Whether a record with this arrival time may be added. An empty batch takes
   // any.
-  virtual bool Takes(int64_t arrival_ms) const = 0;
-  // The records that follow may be newer than what the batch has looked up.
-  virtual void OnNewRead() {}
-  virtual absl::Status Add(const ChannelRecord& record) = 0;
-  virtual absl::Status Reject(const ChannelRecord& record,
-                              absl::string_view reason) = 0;
-  virtual absl::Status Finish() = 0;
-  virtual BatchTotals totals() const = 0;  // After Finish.
+  bool Takes(int64_t arrival_ms) const;
+  void OnNewRead();  // As in RecordStage.
+  // A redelivered record begins at the stage that has rejected it.
+  absl::Status Add(const ChannelRecord& record, Stage from = Stage::kDecoding);
+  // Adds the user records that a record of the stream contains.
+  absl::Status AddStored(const EncodedRecord& stored);
+  absl::Status Finish();
+  BatchTotals totals() const;  // After Finish.
+
+ private:
+  absl::Status Admit(const ChannelRecord& record);
+  absl::Status AddDestination();
+  void AddEarlierStages();
+  // Puts a stage in front of the others.
+  template <typename NewStage>
+  void Prepend();
+
+  BatchParts parts_;
+  StagedObjects objects_;
+  // The arrival times of the directory.
+  int64_t start_ms_ = 0;
+  int64_t end_ms_ = 0;
+  // From last to first. There are none before the first record.
+  std::vector<std::unique_ptr<RecordStage>> stages_;
+  RecordStage* processing_ = nullptr;  // The first stage after the decoding.
 };
 
 }  // namespace trireme

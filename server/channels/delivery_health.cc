@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/channels/parquet_file.h"
 #include "server/channels/piped_object.h"
 
 namespace trireme {
@@ -13,6 +14,7 @@ constexpr absl::Duration kRetryPauseMax = absl::Seconds(10);
 constexpr absl::Duration kSuspicionLasts = absl::Minutes(10);
 // So many small batches cover the large one that failed.
 constexpr int kIsolatingBatches = 32;
+constexpr uint64_t kFileRowMemoryMin = 2U << 20;
 
 }  // namespace
 
@@ -25,6 +27,7 @@ void DeliveryHealth::Succeeded(absl::Duration now, std::string witness,
   witness_ = std::move(witness);
   if (isolating_batches_left_ > 0) --isolating_batches_left_;
   if (blamed) suspicious_until_ = now + kSuspicionLasts;
+  if (now >= small_files_until_) file_row_memory_max_ = kFileRowMemoryMax;
 }
 
 void DeliveryHealth::Failed(absl::Duration now, const absl::Status& failure) {
@@ -32,6 +35,11 @@ void DeliveryHealth::Failed(absl::Duration now, const absl::Status& failure) {
   problem_ = std::string(failure.message());
   pause_ = std::clamp(2 * pause_, kRetryPauseMin, kRetryPauseMax);
   not_before_ = now + pause_;
+  if (IsWriterOutOfMemory(failure)) {
+    file_row_memory_max_ =
+        std::max(file_row_memory_max_ / 4, kFileRowMemoryMin);
+    small_files_until_ = now + kSuspicionLasts;
+  }
   if (!IsProgramFailure(failure)) return;
   if (!transformer_fails_since_) transformer_fails_since_ = now;
   const absl::Duration isolation =
@@ -51,9 +59,11 @@ bool DeliveryHealth::MayTry(absl::Duration now) const {
   return now >= not_before_;
 }
 
-TransformerUse DeliveryHealth::NextUse() const {
+Precautions DeliveryHealth::NextPrecautions() const {
   const absl::MutexLock lock(&mu_);
-  return {.isolates = isolating_batches_left_ > 0, .witness = witness_};
+  return {.isolates = isolating_batches_left_ > 0,
+          .witness = witness_,
+          .file_row_memory_max = file_row_memory_max_};
 }
 
 std::string DeliveryHealth::problem() const {

@@ -1,11 +1,13 @@
 // DeliveryHealth remembers how a channel's recent batches have ended on this
-// node. It decides when to retry, and when to look for the records that a
-// transformer fails on (docs/guides/channels.md#transformers).
+// node. It decides when to retry, when to look for the records that a
+// transformer fails on (docs/guides/channels.md#transformers), and how large
+// Parquet files may be.
 //
 // Thread-safe. Times are on the monotonic clock.
 #ifndef TRIREME_SERVER_CHANNELS_DELIVERY_HEALTH_H_
 #define TRIREME_SERVER_CHANNELS_DELIVERY_HEALTH_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -14,7 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "server/channels/object_batch.h"
+#include "server/channels/record_stage.h"
 
 namespace trireme {
 
@@ -30,7 +32,7 @@ class DeliveryHealth {
   void Report(absl::string_view problem);
 
   bool MayTry(absl::Duration now) const;
-  TransformerUse NextUse() const;
+  Precautions NextPrecautions() const;
   std::string problem() const;
 
  private:
@@ -42,6 +44,8 @@ class DeliveryHealth {
   // Until then, a failure is likely to be a record's fault again.
   absl::Duration suspicious_until_ ABSL_GUARDED_BY(mu_);
   int isolating_batches_left_ ABSL_GUARDED_BY(mu_) = 0;
+  uint64_t file_row_memory_max_ ABSL_GUARDED_BY(mu_) = kFileRowMemoryMax;
+  absl::Duration small_files_until_ ABSL_GUARDED_BY(mu_);
   std::string witness_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -1,5 +1,6 @@
 #include "server/channels/delivery_tools.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "absl/status/status.h"
@@ -7,11 +8,13 @@
 #include "server/channels/batch_memory.h"
 #include "server/channels/object_key.h"
 #include "server/tables/outlet_table.h"
+#include "storage/base/monotonic_event.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme {
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> DeliveryTools::OpenBucket(
-    const std::string& bucket_arn) const {
+    const std::string& bucket_arn, const std::string& kms_key) const {
   if (places.open != nullptr) return places.open(bucket_arn);
   if (places.buckets.empty()) {
     return absl::FailedPreconditionError(
@@ -26,9 +29,11 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> DeliveryTools::OpenBucket(
        .must_exist = !makes_buckets,
        .part_bytes = kUploadPartBytes,
        .stops = stops,
-       .on_retry = [report = report](const absl::Status& failure) {
-         report(failure.message());
-       }});
+       .on_retry =
+           [report = report](const absl::Status& failure) {
+             report(failure.message());
+           },
+       .kms_key = kms_key});
 }
 
 std::string LogNameOf(const Channel& channel) {
@@ -40,15 +45,33 @@ std::string LogNameOf(const Channel& channel) {
                       label.empty() ? "" : absl::StrCat(" (", label, ")"));
 }
 
-std::function<bool()> UntilUpdated(const Channel& channel,
-                                   const DeliveryTools& tools) {
-  return [&channel, &tools] {
-    if (tools.stops()) return true;
+absl::Status PauseBeforeRetry(const Channel& channel,
+                              const DeliveryTools& tools,
+                              absl::Duration duration) {
+  constexpr absl::Duration kPollPeriod = absl::Milliseconds(100);
+  for (;; duration -= kPollPeriod) {
     const std::optional<Channel> current =
         ChannelTable(tools.tables).Find(channel.id);
-    return current &&
-           current->row.firehose().version() > channel.row.firehose().version();
-  };
+    if (tools.stops() || (tools.is_superseded && tools.is_superseded()) ||
+        (current &&
+         current->row.firehose().version() > channel.row.firehose().version()))
+      return absl::CancelledError("the delivery was cancelled");
+    if (duration <= absl::ZeroDuration()) return absl::OkStatus();
+    MonotonicEvent().WaitFor(std::min(duration, kPollPeriod));
+  }
+}
+
+absl::Status RetryOutage(const Channel& channel, const DeliveryTools& tools,
+                         absl::FunctionRef<absl::Status()> attempt) {
+  constexpr absl::Duration kPauseMax = absl::Seconds(10);
+  for (absl::Duration pause = absl::Milliseconds(500);;
+       pause = std::min(2 * pause, kPauseMax)) {
+    absl::Status ended = attempt();
+    if (ended.ok() || absl::IsCancelled(ended) || !tools.is_superseded)
+      return ended;
+    tools.report(ended.message());
+    RETURN_IF_ERROR(PauseBeforeRetry(channel, tools, pause));
+  }
 }
 
 }  // namespace trireme

@@ -6,8 +6,10 @@
 #include <memory>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "server/api/channel_api.h"
 #include "server/api/channel_places.h"
 #include "server/tables/table_operations.h"
@@ -40,18 +42,26 @@ struct DeliveryTools {
   std::function<void(absl::string_view source, absl::string_view text)>
       log_output = [](absl::string_view, absl::string_view) {};
   BatchMemory* memory = nullptr;  // Set during a batch.
+  // True once other nodes deliver all of the batch's shards. It is null for a
+  // redelivery, which reports a failure instead of waiting for its end.
+  std::function<bool()> is_superseded = nullptr;
 
   absl::StatusOr<std::unique_ptr<ObjectStore>> OpenBucket(
-      const std::string& bucket_arn) const;
+      const std::string& bucket_arn, const std::string& kms_key = "") const;
 };
 
 // How log lines name the channel, such as "channel lake".
 std::string LogNameOf(const Channel& channel);
-// Like `tools.stops`, but also true once the delivery stream has a newer
-// version, whose settings may fix what a batch keeps retrying. Both must
-// outlive the result.
-std::function<bool()> UntilUpdated(const Channel& channel,
-                                   const DeliveryTools& tools);
+// Waits before a stage's next attempt. It returns Cancelled if the batch stops
+// or is superseded, or if the delivery stream has a newer version, whose
+// settings may fix what the stage keeps retrying.
+absl::Status PauseBeforeRetry(const Channel& channel,
+                              const DeliveryTools& tools,
+                              absl::Duration duration);
+// Repeats `attempt` until it succeeds, and reports each failure. Errors:
+// Cancelled, and during a redelivery those of `attempt`.
+absl::Status RetryOutage(const Channel& channel, const DeliveryTools& tools,
+                         absl::FunctionRef<absl::Status()> attempt);
 
 }  // namespace trireme
 

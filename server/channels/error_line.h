@@ -1,40 +1,52 @@
-// The lines of error objects (docs/guides/channels.md#rejected-records).
+// The lines of error objects (docs/guides/channels.md#rejected-records and
+// docs/guides/firehose.md#failed-records).
 #ifndef TRIREME_SERVER_CHANNELS_ERROR_LINE_H_
 #define TRIREME_SERVER_CHANNELS_ERROR_LINE_H_
 
+#include <array>
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "server/channels/channel_record.h"
+#include "absl/time/time.h"
+#include "server/api/channel_api.h"
+#include "server/channels/held_record.h"
 
 namespace trireme {
 
-// All fields of a record's line except the reason, which may come later.
-std::string ErrorFieldsOf(const ChannelRecord& record);
-// The same for a line that a transformer has printed.
-std::string ErrorFieldsOfTransformed(absl::string_view line,
-                                     int64_t arrival_ms);
-std::string ErrorLineOf(absl::string_view fields, absl::string_view reason);
+struct RecordFailure {
+  enum class Stage { kDecoding, kProcessing, kConversion, kEndpoint };
 
-struct RejectedRecord {
-  std::string partition_key;
-  std::string sequence_number;
-  std::optional<uint64_t> sub_sequence_number;
-  int64_t arrival_ms = 0;
-  std::string data;
-  bool is_transformed = false;
-  std::string reason;
+  std::string Message() const;
 
-  ChannelRecord view() const {
-    return {partition_key, sequence_number, sub_sequence_number, arrival_ms,
-            data};
-  }
+  Stage stage;
+  absl::string_view code;  // Only delivery streams show it.
+  std::string summary;     // It must not quote records, programs or endpoints.
+  std::string detail;      // It may, so the channel's status leaves it out.
+  uint32_t attempts = 1;
+  std::string column = {};  // That a value does not fit.
 };
-// Errors: DataLoss.
+
+// Firehose's names of the stages, in their order.
+inline constexpr std::array<absl::string_view, 4> kErrorOutputTypes = {
+    "decompression-failed", "processing-failed", "format-conversion-failed",
+    "http-endpoint-failed"};
+
+std::string ErrorLineOf(const ChannelRecord& record, absl::string_view reason);
+std::string FirehoseErrorLineOf(const ChannelRecord& record,
+                                const RecordFailure& failure,
+                                const v1::FirehoseDelivery& settings,
+                                const Account& account, absl::Time now);
+
+struct RejectedRecord : HeldRecord {
+  std::string reason;  // Only of a channel.
+  bool is_packed = false;
+};
+// Errors of both: DataLoss.
 absl::StatusOr<RejectedRecord> ParseErrorLine(absl::string_view line);
+// Some lines of release 0.3 have no key and no sequence number.
+absl::StatusOr<RejectedRecord> ParseFirehoseErrorLine(absl::string_view line);
 
 }  // namespace trireme
 

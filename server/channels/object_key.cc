@@ -1,6 +1,7 @@
 #include "server/channels/object_key.h"
 
-#include <optional>
+#include <algorithm>
+#include <functional>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
@@ -22,9 +23,8 @@ constexpr absl::string_view kOwnExtension = "!{extension:";
 // The rest of a key's 1,024 characters is for the suffix.
 constexpr size_t kExpandedCharactersMax = 986;
 
-// Nothing: there is no such part.
-std::optional<std::string> PartOf(absl::string_view name,
-                                  const ObjectKey& key) {
+absl::StatusOr<std::string> PartOf(const ObjectKey& key,
+                                   absl::string_view name) {
   const auto time = [&key](const char* format) {
     return absl::FormatTime(format, key.time, absl::UTCTimeZone());
   };
@@ -38,34 +38,14 @@ std::optional<std::string> PartOf(absl::string_view name,
   if (name == "dd") return time("%d");
   if (name == "HH") return time("%H");
   if (name == "mm") return time("%M");
-  return std::nullopt;
-}
-
-// Errors name the part.
-absl::StatusOr<std::string> Expand(absl::string_view text,
-                                   const ObjectKey& key) {
-  std::string expanded;
-  while (true) {
-    const size_t opens = text.find(kOpens);
-    absl::StrAppend(&expanded, text.substr(0, opens));
-    if (opens == absl::string_view::npos) return expanded;
-    text.remove_prefix(opens + kOpens.size());
-    const size_t closes = text.find('}');
-    const absl::string_view name = text.substr(0, closes);
-    const std::optional<std::string> part = PartOf(name, key);
-    if (closes == absl::string_view::npos || !part.has_value()) {
-      return MakeError(
-          ErrorReason::kInvalidArgument,
-          absl::StrCat("the key template has an invalid variable at '!{",
-                       name.substr(0, 40),
-                       "'; use !{channel-name}, !{channel-id}, !{stream-name}, "
-                       "!{yyyy}, !{yy}, !{MM}, !{dd}, !{HH} or !{mm}, and at "
-                       "the end !{extension} or a lowercase extension such as "
-                       "!{extension:.json.gz}"));
-    }
-    absl::StrAppend(&expanded, *part);
-    text.remove_prefix(closes + 1);
-  }
+  return MakeError(
+      ErrorReason::kInvalidArgument,
+      absl::StrCat("the key template has an invalid variable at '!{",
+                   name.substr(0, 40),
+                   "'; use !{channel-name}, !{channel-id}, !{stream-name}, "
+                   "!{yyyy}, !{yy}, !{MM}, !{dd}, !{HH} or !{mm}, and at "
+                   "the end !{extension} or a lowercase extension such as "
+                   "!{extension:.json.gz}"));
 }
 
 // Removes an extension from the end of the template, and returns it.
@@ -100,6 +80,28 @@ absl::Status RefuseCharacters(absl::string_view what, absl::string_view text) {
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> ExpandExpressions(
+    absl::string_view text,
+    absl::FunctionRef<absl::StatusOr<std::string>(absl::string_view)>
+        evaluate) {
+  std::string expanded;
+  while (true) {
+    const size_t opens = text.find(kOpens);
+    absl::StrAppend(&expanded, text.substr(0, opens));
+    if (opens == absl::string_view::npos) return expanded;
+    text.remove_prefix(opens + kOpens.size());
+    const size_t closes = text.find('}');
+    if (closes == absl::string_view::npos) {
+      return MakeError(ErrorReason::kInvalidArgument,
+                       absl::StrCat("the expression '!{", text.substr(0, 40),
+                                    "' has no closing brace"));
+    }
+    ASSIGN_OR_RETURN(const std::string value, evaluate(text.substr(0, closes)));
+    expanded += value;
+    text.remove_prefix(closes + 1);
+  }
+}
 
 absl::Status CheckFolders(absl::string_view what, absl::string_view text,
                           absl::string_view key) {
@@ -157,11 +159,25 @@ absl::StatusOr<std::string> ExpandKeyTemplate(absl::string_view text,
   if (text.empty()) text = kObjectKeyTemplate;
   const absl::string_view whole = text;
   const absl::string_view extension = ConsumeExtension(&text, key.extension);
-  ASSIGN_OR_RETURN(std::string expanded, Expand(text, key));
+  ASSIGN_OR_RETURN(std::string expanded,
+                   ExpandExpressions(text, std::bind_front(PartOf, key)));
   const bool is_named = !expanded.empty() && expanded.back() != '/';
   absl::StrAppend(&expanded, is_named ? "-" : "", key.suffix, extension);
   RETURN_IF_ERROR(CheckFolders("key template", whole, expanded));
   return expanded;
+}
+
+std::string RootDirectoryOf(absl::string_view text, ObjectKey key) {
+  key.suffix = "s";
+  key.time = kEarlyKeyTime;
+  const std::string early = ExpandKeyTemplate(text, key).value_or("");
+  key.time = kLateKeyTime;
+  return CommonDirectory(early, ExpandKeyTemplate(text, key).value_or(""));
+}
+
+std::string CommonDirectory(absl::string_view one, absl::string_view other) {
+  const std::string common(one.begin(), std::ranges::mismatch(one, other).in1);
+  return common.substr(0, common.rfind('/') + 1);
 }
 
 absl::Duration DirectoryPeriodOf(absl::string_view text) {

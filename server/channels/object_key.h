@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -29,6 +30,11 @@ struct ObjectKey {
 inline constexpr size_t kKeyCharactersMax = 1'024;
 inline constexpr size_t kPrefixCharactersMax = 512;
 
+// Replaces each !{EXPRESSION} with what `evaluate` returns for it.
+absl::StatusOr<std::string> ExpandExpressions(
+    absl::string_view text,
+    absl::FunctionRef<absl::StatusOr<std::string>(absl::string_view)> evaluate);
+
 // InvalidArgumentException if `key`, which `text` expands to, has a segment
 // that would lead out of a directory. `what` names the text in the message.
 absl::Status CheckFolders(absl::string_view what, absl::string_view text,
@@ -51,6 +57,16 @@ absl::Status CheckKeyPrefix(absl::string_view prefix);
 // those of CheckKeyTemplate, except for the length.
 absl::StatusOr<std::string> ExpandKeyTemplate(absl::string_view text,
                                               const ObjectKey& key);
+
+// The directory that has all of the template's objects. It is empty, or ends
+// with a slash.
+std::string RootDirectoryOf(absl::string_view text, ObjectKey key);
+// The directory that two keys have in common, in the same form.
+std::string CommonDirectory(absl::string_view one, absl::string_view other);
+// Two times that differ in every field.
+inline constexpr absl::Time kEarlyKeyTime = absl::FromUnixSeconds(31'536'000);
+inline constexpr absl::Time kLateKeyTime =
+    absl::FromUnixMillis(3'754'511'999'999);
 
 // How long one directory of the template lasts, but at most an hour.
 absl::Duration DirectoryPeriodOf(absl::string_view text);

@@ -13,23 +13,24 @@
 namespace trireme {
 
 struct ObjectNames {
-  // Each call returns a new key.
-  using NewKey = std::function<absl::StatusOr<std::string>(absl::string_view)>;
+  // Each call returns a new key, for records that have arrived at `time`.
+  using NewKey = std::function<absl::StatusOr<std::string>(absl::string_view,
+                                                           absl::Time time)>;
 
   std::string bucket_arn;
   NewKey record_key;  // It takes the tag of StagedObjects::Create.
   std::string error_bucket_arn;
-  NewKey error_key;  // It takes the kind of error.
+  NewKey error_key;  // It takes one of kErrorOutputTypes.
   Packing error_packing = Packing::kNone;
+  std::string kms_key = {};
 };
 
-// `time` is the arrival of the batch's first record. `channel` must outlive the
-// result.
-ObjectNames ObjectNamesOf(const Channel& channel, std::string stream_name,
-                          absl::Time time);
+// `channel` must outlive the result.
+ObjectNames ObjectNamesOf(const Channel& channel, std::string stream_name);
 
 const std::string& ErrorBucketOf(const Channel& channel);
-// The directory that has all error objects of the channel. It ends with a
+// The directory that has all error objects of a channel that is no delivery
+// stream. It ends with a
 // slash.
 std::string ErrorDirectoryOf(const Channel& channel);
 

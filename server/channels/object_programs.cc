@@ -30,9 +30,12 @@ absl::StatusOr<ProgramCommand> FindTransformer(const std::string& folder,
 
 absl::StatusOr<std::string> FindParquetWriter(const DeliveryTools& tools) {
   ASSIGN_OR_RETURN(std::string path, FindDuckdb());
-  ASSIGN_OR_RETURN(const std::string version,
-                   RunProgram({path, "--version"}, "", tools));
-  RETURN_IF_ERROR(CheckDuckdbVersion(path, version));
+  const absl::StatusOr<std::string> version =
+      RunProgram({path, "--version"}, "", tools);
+  if (IsProgramFailure(version.status()))
+    return absl::UnavailableError(version.status().message());
+  RETURN_IF_ERROR(version.status());
+  RETURN_IF_ERROR(CheckDuckdbVersion(path, *version));
   return path;
 }
 

@@ -6,6 +6,8 @@
 #include <array>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/match.h"
 #include "storage/base/check.h"
 #include "storage/base/status_macros.h"
 
@@ -108,6 +110,34 @@ std::unique_ptr<ObjectWriter> PackedObject(
   if (packing == Packing::kZstd)
     return std::make_unique<ZstdObject>(std::move(object));
   return object;
+}
+
+absl::Status ReadUnpacked(ObjectStore& store, const std::string& name,
+                          TakeBytes take) {
+  if (!absl::EndsWith(name, ExtensionOf(Packing::kGzip)))
+    return store.Read(name, take);
+  z_stream stream = {};
+  CHECK(inflateInit2(&stream, kGzipWindow) == Z_OK);
+  const absl::Cleanup end = [&stream] { inflateEnd(&stream); };
+  const auto out = std::make_unique<Buffer>();
+  int result = Z_OK;
+  const auto corrupt = [] {
+    return absl::DataLossError("its gzip data is corrupt or incomplete");
+  };
+  RETURN_IF_ERROR(store.Read(name, [&](absl::string_view bytes) {
+    stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
+    stream.avail_in = static_cast<uInt>(bytes.size());
+    do {
+      stream.next_out = reinterpret_cast<Bytef*>(out->data());
+      stream.avail_out = static_cast<uInt>(out->size());
+      result = inflate(&stream, Z_NO_FLUSH);
+      if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)
+        return corrupt();
+      RETURN_IF_ERROR(take({out->data(), out->size() - stream.avail_out}));
+    } while (stream.avail_out == 0);
+    return stream.avail_in == 0 ? absl::OkStatus() : corrupt();
+  }));
+  return result == Z_STREAM_END ? absl::OkStatus() : corrupt();
 }
 
 }  // namespace trireme

@@ -5,6 +5,7 @@
 #define TRIREME_SERVER_CHANNELS_PACKED_OBJECT_H_
 
 #include <memory>
+#include <string>
 
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
@@ -18,6 +19,11 @@ absl::string_view ExtensionOf(Packing packing);
 // `object` itself when nothing is to be packed.
 std::unique_ptr<ObjectWriter> PackedObject(
     Packing packing, std::unique_ptr<ObjectWriter> object);
+
+// Like ObjectStore::Read, but it decompresses an object whose name ends with
+// ".gz". DataLoss means that this is corrupt or incomplete.
+absl::Status ReadUnpacked(ObjectStore& store, const std::string& name,
+                          TakeBytes take);
 
 }  // namespace trireme
 

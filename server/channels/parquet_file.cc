@@ -1,19 +1,22 @@
 #include "server/channels/parquet_file.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstddef>
 #include <string>
 #include <utility>
 
+#include "absl/strings/cord.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "server/channels/batch_memory.h"
-#include "server/channels/object_programs.h"
+#include "server/channels/characters.h"
 #include "server/channels/piped_object.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
 
+constexpr absl::string_view kOutOfMemoryMark = "trireme/writer-out-of-memory";
 constexpr absl::string_view kParquetMagic = "PAR1";
 constexpr uint64_t kRowMemoryMin = 24U << 20;
 constexpr uint64_t kRowMemoryMax = 128U << 20;
@@ -47,63 +50,81 @@ class CheckedParquetFile : public ObjectWriter {
   size_t bytes_ = 0;
 };
 
-// The rows have been checked, so the writer's failures are never their fault.
-absl::Status AsWriterOutage(absl::Status status) {
-  if (!IsProgramFailure(status)) return status;
-  return absl::UnavailableError(status.message());
+// DuckDB begins with the type of an error, such as "IO Error". The rest may
+// quote records.
+absl::string_view TypeOfDuckdbError(absl::string_view line) {
+  const absl::string_view type = line.substr(0, line.find(':'));
+  return absl::EndsWith(type, " Error") && IsOf(type, " ") ? type : "";
 }
-
-class ParquetRows : public ObjectWriter {
- public:
-  ParquetRows(std::unique_ptr<ObjectWriter> duckdb, size_t columns,
-              BatchMemory* memory)
-      : duckdb_(std::move(duckdb)),
-        columns_(columns),
-        reserved_(ParquetWriterBytes(columns, memory->capacity())),
-        beyond_reserved_(memory) {}
-
-  absl::Status Write(absl::string_view rows) override {
-    bytes_ += rows.size();
-    rows_ += static_cast<size_t>(std::ranges::count(rows, '\n'));
-    const uint64_t memory = DuckdbMemory(columns_, rows_, bytes_);
-    beyond_reserved_.Set(memory - std::min(memory, reserved_));
-    return AsWriterOutage(duckdb_->Write(rows));
-  }
-  absl::Status Finish() override { return AsWriterOutage(duckdb_->Finish()); }
-
- private:
-  const std::unique_ptr<ObjectWriter> duckdb_;
-  const size_t columns_;
-  const uint64_t reserved_;
-
-  uint64_t rows_ = 0;
-  uint64_t bytes_ = 0;
-  BatchMemory::Charge beyond_reserved_;
-};
 
 }  // namespace
 
 // With room for rows, so that busy nodes write few files and not many tiny
 // ones.
 uint64_t ParquetWriterBytes(size_t columns, uint64_t capacity) {
-  return DuckdbMemory(columns, 0, 0) +
+  return DuckdbMemory(columns).program_bytes() +
          std::clamp(capacity / 8, kRowMemoryMin, kRowMemoryMax);
 }
 
-absl::StatusOr<std::unique_ptr<ObjectWriter>> BeginParquetFile(
-    const Column& columns, absl::string_view codec, const ParquetLayout& layout,
-    std::unique_ptr<ObjectWriter> object, const DeliveryTools& tools) {
-  const size_t count = columns.size().columns;
-  RETURN_IF_ERROR(tools.memory->FitWriter(
-      ParquetWriterBytes(count, tools.memory->capacity())));
-  const absl::StatusOr<std::string> writer = FindParquetWriter(tools);
-  if (!writer.ok()) return AsWriterOutage(writer.status());
+bool IsWriterOutOfMemory(const absl::Status& status) {
+  return status.GetPayload(kOutOfMemoryMark).has_value();
+}
+
+ParquetFile::ParquetFile(size_t columns, uint64_t row_memory_max,
+                         DeliveryTools tools)
+    : columns_(columns),
+      row_memory_max_(row_memory_max),
+      tools_(std::move(tools)),
+      memory_(columns),
+      beyond_reserved_(tools_.memory) {
+  tools_.log_output = [this, log = tools_.log_output](absl::string_view source,
+                                                      absl::string_view line) {
+    if (first_error_line_.empty()) first_error_line_ = std::string(line);
+    log(source, line);
+  };
+}
+
+absl::StatusOr<bool> ParquetFile::Fit(absl::string_view rows,
+                                      uint64_t nested_values) {
+  memory_.Add(static_cast<uint64_t>(std::ranges::count(rows, '\n')),
+              rows.size(), nested_values);
+  const uint64_t bytes = memory_.program_bytes() + memory_.row_bytes();
+  if (reserved_ > 0) {
+    return memory_.row_bytes() <= row_memory_max_ &&
+           beyond_reserved_.TrySet(bytes - std::min(bytes, reserved_));
+  }
+  reserved_ =
+      std::max(bytes, ParquetWriterBytes(columns_, tools_.memory->capacity()));
+  RETURN_IF_ERROR(tools_.memory->FitWriter(reserved_));
+  return true;
+}
+
+absl::Status ParquetFile::Begin(const std::vector<std::string>& command,
+                                std::unique_ptr<ObjectWriter> object) {
   ASSIGN_OR_RETURN(
-      std::unique_ptr<ObjectWriter> duckdb,
+      duckdb_,
       PipedObject::Begin(
-          DuckdbCommand(*writer, columns, codec, layout),
-          std::make_unique<CheckedParquetFile>(std::move(object)), tools));
-  return std::make_unique<ParquetRows>(std::move(duckdb), count, tools.memory);
+          command, std::make_unique<CheckedParquetFile>(std::move(object)),
+          tools_));
+  return absl::OkStatus();
+}
+
+// The rows have been checked, so the writer's failures are never their fault.
+absl::Status ParquetFile::Explain(absl::Status status) {
+  if (!IsProgramFailure(status)) return status;
+  duckdb_.reset();
+  const absl::string_view type = TypeOfDuckdbError(first_error_line_);
+  // The kernel ends a process in this way when memory runs out.
+  const bool is_killed = absl::StrContains(
+      status.message(), ProcessEnd{.signal = SIGKILL}.ToString());
+  const bool lacks_memory = is_killed || type == "Out of Memory Error";
+  absl::Status outage = absl::UnavailableError(absl::StrCat(
+      status.message(), type.empty() ? "" : ": ", type,
+      lacks_memory ? "; the next attempt writes smaller files, which need less "
+                     "memory"
+                   : ""));
+  if (lacks_memory) outage.SetPayload(kOutOfMemoryMark, absl::Cord());
+  return outage;
 }
 
 }  // namespace trireme

@@ -16,8 +16,8 @@
 #include "absl/strings/string_view.h"
 #include "server/api/channel_api.h"
 #include "server/channels/channel_memory.h"
-#include "server/channels/delivery_tools.h"
-#include "server/channels/object_batch.h"
+#include "server/channels/delivery_batch.h"
+#include "server/channels/firehose/endpoint_outage.h"
 
 namespace trireme {
 
@@ -27,36 +27,46 @@ class Redelivery {
   // the redelivery ends without another call.
   using Publish = std::function<absl::Status(const v1::RedeliveryRow&)>;
 
-  // `memory` must outlive it. `witness` is as in FailureIsolation.
-  Redelivery(Channel channel, std::string stream_name, DeliveryTools tools,
-             ChannelMemory* memory, std::string witness)
-      : channel_(std::move(channel)),
-        stream_name_(std::move(stream_name)),
-        tools_(std::move(tools)),
-        memory_(memory),
-        witness_(std::move(witness)) {}
+  // The pointers must outlive the redelivery.
+  struct Parts {
+    Channel channel;
+    std::string stream_name;
+    absl::Duration retention;
+    DeliveryTools tools;
+    Precautions precautions;
+    HandlerProcesses* handlers;
+    ChannelMemory* memory;
+  };
+
+  explicit Redelivery(Parts parts) : parts_(std::move(parts)) {}
 
   void Run(const Publish& publish);
 
  private:
+  struct ErrorObject {
+    std::string key;
+    RecordFailure::Stage stage;  // Its records begin there.
+  };
+
   absl::Status RunAll(const Publish& publish);
-  absl::Status ListObjects(const std::string& directory, int depth,
-                           std::vector<std::string>* keys);
-  absl::Status RedeliverObject(const std::string& key);
-  absl::Status ReadObject(const std::string& key, const DeliveryTools& tools);
-  absl::Status AddLine(absl::string_view line, const DeliveryTools& tools);
+  absl::StatusOr<std::unique_ptr<ObjectStore>> OpenErrorBucket(
+      const DeliveryTools& tools) const;
+  absl::Status ListAll();
+  absl::Status List(const std::string& directory, size_t depth,
+                    RecordFailure::Stage stage);
+  absl::Status RedeliverObject(const ErrorObject& object);
+  absl::Status ReadObject(const ErrorObject& object,
+                          const DeliveryTools& tools);
+  absl::Status AddLine(absl::string_view line, RecordFailure::Stage stage,
+                       const DeliveryTools& tools);
   absl::Status FinishBatch();
 
-  // Set at construction.
-  const Channel channel_;
-  const std::string stream_name_;
-  const DeliveryTools tools_;
-  ChannelMemory* const memory_;
-
-  std::string witness_;
+  Parts parts_;
+  EndpointOutage outage_;
   v1::RedeliveryRow progress_;
   std::unique_ptr<ObjectStore> errors_;
-  std::unique_ptr<ObjectBatch> batch_;
+  std::vector<ErrorObject> objects_;
+  std::unique_ptr<DeliveryBatch> batch_;
 };
 
 }  // namespace trireme

@@ -53,18 +53,12 @@ absl::StatusOr<FedShard> ShardFeed::Feed(const Shard& shard,
                                          const WaitingShard& known,
                                          const DeliveryTools& tools,
                                          DeliveryBatch* batch) const {
-  const auto add = [batch](const ChannelRecord& record,
-                           absl::string_view problem) {
-    return problem.empty() ? batch->Add(record)
-                           : batch->Reject(record, problem);
-  };
   const auto take = [&](const EncodedRecord& record) -> absl::StatusOr<bool> {
     // If it does not fit, only an empty batch still takes it.
     const absl::Status fits = tools.memory->FitRecord(record.data.size());
     if (!batch->Takes(record.arrival_ms)) return false;
     RETURN_IF_ERROR(fits);
-    RETURN_IF_ERROR(
-        UnpackForChannel(record, batch->channel(), tools.memory, add));
+    RETURN_IF_ERROR(batch->AddStored(record));
     return true;
   };
   FedShard fed = NothingFed(position, &known);

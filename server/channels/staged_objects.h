@@ -1,15 +1,19 @@
-// StagedObjects starts the objects of one batch, and makes them visible only
-// when the whole batch has been written.
+// StagedObjects is the last stage of a batch. It starts the batch's objects,
+// and makes them visible only when the whole batch has been written.
+//
+// Objects are streamed, and a failure of the bucket ends the batch. But a
+// handler or an endpoint should not get a record again for that reason. The
+// objects of such a batch stay in memory, and Commit retries them.
 //
 // One thread. Calls block on the buckets.
 #ifndef TRIREME_SERVER_CHANNELS_STAGED_OBJECTS_H_
 #define TRIREME_SERVER_CHANNELS_STAGED_OBJECTS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,43 +28,39 @@ namespace trireme {
 
 class StagedObjects {
  public:
-  // `tools` must outlive it.
-  StagedObjects(ObjectNames names, const DeliveryTools& tools)
-      : names_(std::move(names)), tools_(tools), buffers_(tools.memory) {}
+  // `channel` and `tools` must outlive it.
+  StagedObjects(const Channel& channel, std::string stream_name,
+                const DeliveryTools& tools);
+  ~StagedObjects();
 
   // Starts an object for records when its first bytes are written. Its Finish
-  // does nothing. `tag` begins the unique part of its key.
-  std::unique_ptr<ObjectWriter> Create(std::string tag);
-  // Each kind of error has its own object.
-  absl::Status WriteError(absl::string_view kind, absl::string_view line);
-  size_t count() const { return records_.size(); }
+  // does nothing, but must come before the next Create. `tag` begins the unique
+  // part of its key.
+  absl::StatusOr<std::unique_ptr<ObjectWriter>> Create(std::string tag,
+                                                       int64_t arrival_ms);
+  // Each type of error has its own object.
+  absl::Status WriteError(absl::string_view type, int64_t arrival_ms,
+                          absl::string_view line);
 
   // The last call.
   absl::Status Commit();
 
  private:
-  class Writer;
-  struct ErrorObject {
-    std::string key;
-    std::unique_ptr<ObjectWriter> writer;
-    size_t buffered = 0;
-  };
+  class Object;
+  class Handle;
 
-  absl::StatusOr<ObjectWriter*> StartRecords(absl::string_view tag);
-  // Charges `bytes` more for an object that holds `*buffered` already.
-  void Buffer(size_t bytes, size_t* buffered);
+  absl::Status CommitRecords();
 
   // Set at construction.
-  const ObjectNames names_;
+  const Channel& channel_;
   const DeliveryTools& tools_;
+  const ObjectNames names_;
+  const bool holds_objects_;
 
-  size_t buffered_ = 0;
-  BatchMemory::Charge buffers_;
-  // The stores outlive their writers.
-  std::unique_ptr<ObjectStore> record_store_;
-  std::unique_ptr<ObjectStore> error_store_;
-  std::vector<std::unique_ptr<ObjectWriter>> records_;
-  std::map<std::string, ErrorObject> errors_;
+  std::map<std::string, std::unique_ptr<ObjectStore>> stores_;  // By ARN.
+  std::vector<std::unique_ptr<Object>> records_;
+  std::vector<std::unique_ptr<Object>> errors_;
+  std::map<std::string, std::unique_ptr<ObjectWriter>> error_writers_;
 };
 
 }  // namespace trireme

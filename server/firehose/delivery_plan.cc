@@ -55,6 +55,15 @@ absl::Status PlanBucket(const MessageView& s3, v1::FirehoseBucket* bucket) {
   }
   bucket->set_packing(static_cast<uint32_t>(
       compression == "GZIP" ? Packing::kGzip : Packing::kNone));
+  const MessageView encryption = Section(s3, "EncryptionConfiguration");
+  if (encryption.Has("NoEncryptionConfig") &&
+      encryption.Has("KMSEncryptionConfig")) {
+    return BadSetting(
+        "EncryptionConfiguration has both NoEncryptionConfig and "
+        "KMSEncryptionConfig; give only one");
+  }
+  bucket->set_kms_key_arn(std::string(
+      Section(encryption, "KMSEncryptionConfig").String("AWSKMSKeyARN")));
   bucket->set_arn(std::string(s3.String("BucketARN")));
   bucket->set_prefix(std::string(s3.String("Prefix")));
   bucket->set_error_prefix(std::string(s3.String("ErrorOutputPrefix")));

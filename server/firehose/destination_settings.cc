@@ -30,7 +30,8 @@ void RenameField(const char* from, const char* to, json* object) {
 void MergeSettings(const json& update, json* settings) {
   for (const auto& [name, value] : update.items()) {
     const bool is_choice = name == "InputFormatConfiguration" ||
-                           name == "OutputFormatConfiguration";
+                           name == "OutputFormatConfiguration" ||
+                           name == "EncryptionConfiguration";
     // Terraform removes the conversion this way, and expects nothing to remain.
     const bool is_removal = name == "DataFormatConversionConfiguration" &&
                             value == json{{"Enabled", false}};
@@ -60,10 +61,9 @@ json BufferAndLogDefaults() {
 
 void FillBucketDefaults(json* bucket) {
   FillDefaults(BufferAndLogDefaults(), bucket);
-  FillDefaults(
-      {{"CompressionFormat", "UNCOMPRESSED"},
-       {"EncryptionConfiguration", {{"NoEncryptionConfig", "NoEncryption"}}}},
-      bucket);
+  FillDefaults({{"CompressionFormat", "UNCOMPRESSED"}}, bucket);
+  json& encryption = (*bucket)["EncryptionConfiguration"];
+  if (encryption.empty()) encryption = {{"NoEncryptionConfig", "NoEncryption"}};
 }
 
 void FillS3Defaults(json* s3) {

@@ -23,6 +23,12 @@ constexpr Pattern kBucketArnPattern{
              name != absl::string_view::npos &&
              IsResourceName(text.substr(name + 6));
     }};
+constexpr Pattern kKmsKeyPattern{
+    R"(arn:.*:kms:[a-zA-Z0-9\-]+:\d{12}:(key|alias)/[a-zA-Z_0-9+=,.@\-_/]+)",
+    [](absl::string_view text) {
+      return absl::StartsWith(text, "arn:") &&
+             absl::StrContains(text, ":kms:") && IsOf(text, ":_+=,.@-/");
+    }};
 constexpr Pattern kFirehoseRolePattern{
     R"(arn:.*:iam::\d{12}:role/[a-zA-Z_0-9+=,.@\-_/]+)",
     [](absl::string_view text) {
@@ -133,7 +139,12 @@ std::vector<ShapeMember> S3Members(DestinationUse use) {
       {"CompressionFormat", String().OneOf({"UNCOMPRESSED", "GZIP", "ZIP",
                                             "Snappy", "HADOOP_SNAPPY"})},
       {"EncryptionConfiguration",
-       Structure({{"NoEncryptionConfig", String().OneOf({"NoEncryption"})}})},
+       Structure({{"NoEncryptionConfig", String().OneOf({"NoEncryption"})},
+                  {"KMSEncryptionConfig",
+                   Structure({{"AWSKMSKeyARN", String()
+                                                   .Required()
+                                                   .Matching(kKmsKeyPattern)
+                                                   .Length(1, 512)}})}})},
       {"CloudWatchLoggingOptions", LoggingShape()}};
 }
 

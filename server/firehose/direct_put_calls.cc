@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/broker/put_operations.h"
 #include "server/broker/settings_operations.h"
-#include "server/channels/firehose/held_record.h"
+#include "server/channels/held_record.h"
 #include "server/firehose/firehose_call.h"
 #include "server/firehose/stream_encryption_settings.h"
 #include "storage/base/errors.h"

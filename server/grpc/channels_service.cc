@@ -1,5 +1,6 @@
 #include "server/grpc/channels_service.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -174,7 +175,14 @@ void OnUpdateChannel(
               UpdateChannelRequest update;
               if (request.has_schema())
                 update.schema = request.schema().definition();
-              if (!request.has_schema() || request.freshness_seconds() != 0)
+              if (!request.key_template().empty()) {
+                update.key_template = request.key_template();
+                update.authorize = std::bind_front(
+                    AuthorizeRedirection,
+                    std::ref(found->broker().authorizer()), found->caller());
+              }
+              if ((!update.schema && !update.key_template) ||
+                  request.freshness_seconds() != 0)
                 update.freshness_s = request.freshness_seconds();
               ChannelOperations& channels = found->broker().channels();
               channels.Update(arn, update, left,

@@ -18,19 +18,32 @@ std::string PlainName(absl::string_view field) {
   return name;
 }
 
+bool IsPromotion(const Column& from, const Column& to) {
+  if (from.type() == Column::Type::kInt)
+    return to.type() == Column::Type::kBigint;
+  return from.type() == Column::Type::kDecimal && to.type() == from.type() &&
+         to.scale() == from.scale() && to.precision() > from.precision();
+}
+
 absl::Status MergeColumn(const Column& added, const std::string& path,
-                         Column* column) {
+                         TypeChange allowed, Column* column) {
   if (added.type() != column->type() || added.scale() != column->scale() ||
       added.precision() != column->precision()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("column ", path,
-                     " already exists with a different type, and a column's "
-                     "type cannot change"));
+    if (allowed == TypeChange::kAny ||
+        (allowed == TypeChange::kPromotion && IsPromotion(*column, added))) {
+      column->Retype(added);
+      return absl::OkStatus();
+    }
+    return absl::InvalidArgumentError(absl::StrCat(
+        "column ", path,
+        " already exists with a different type, and files with both types "
+        "would not read as one table; to change it, also give a key template "
+        "(--key-template) that begins with a new directory"));
   }
   if (added.type() != Column::Type::kStruct) {
-    return added.fields().empty()
-               ? absl::OkStatus()
-               : MergeColumn(added.element(), path, &column->element());
+    return added.fields().empty() ? absl::OkStatus()
+                                  : MergeColumn(added.element(), path, allowed,
+                                                &column->element());
   }
   absl::Status merged;
   for (const Column& field : added.fields()) {
@@ -41,7 +54,7 @@ absl::Status MergeColumn(const Column& added, const std::string& path,
     }
     merged.Update(MergeColumn(
         field, absl::StrCat(path, path.empty() ? "" : ".", field.field()),
-        known));
+        allowed, known));
   }
   return merged;
 }
@@ -124,9 +137,16 @@ bool Column::AddVerbatim(absl::string_view name, Column column) {
   return true;
 }
 
-absl::Status AddColumns(const Column& added, Column* columns) {
+void Column::Retype(Column other) {
+  other.field_ = std::move(field_);
+  other.name_ = std::move(name_);
+  *this = std::move(other);
+}
+
+absl::Status AddColumns(const Column& added, Column* columns,
+                        TypeChange allowed) {
   Column result = *columns;
-  absl::Status merged = MergeColumn(added, "", &result);
+  absl::Status merged = MergeColumn(added, "", allowed, &result);
   const Column::Size size = result.size();
   if (!size.IsWithinLimits()) {
     return absl::InvalidArgumentError(absl::StrCat(

@@ -88,6 +88,8 @@ class Column {
   // Adds a field that keeps its name in the files. Returns false, and adds
   // nothing, if the name is taken, whatever its case.
   bool AddVerbatim(absl::string_view name, Column column);
+  // Takes the type of `other`, and keeps its own names.
+  void Retype(Column other);
 
  private:
   Type type_;
@@ -102,10 +104,20 @@ class Column {
   std::set<std::string> lowercase_names_;
 };
 
-// Adds the fields that `columns` lacks, at every level. InvalidArgument names
-// the first field whose types differ, or a limit. `columns` then has the other
-// additions, or none at a limit.
-absl::Status AddColumns(const Column& added, Column* columns);
+enum class TypeChange {
+  kNone,
+  // From int to bigint, or to a decimal with more digits before the point. The
+  // old and the new files still read as one table.
+  kPromotion,
+  kAny,
+};
+
+// Adds the fields that `columns` lacks, at every level, and changes the types
+// that are `allowed` to change. InvalidArgument names the first other field
+// whose types differ, or a limit. `columns` then has the other additions, or
+// none at a limit.
+absl::Status AddColumns(const Column& added, Column* columns,
+                        TypeChange allowed = TypeChange::kNone);
 
 }  // namespace trireme
 

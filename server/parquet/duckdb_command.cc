@@ -145,17 +145,32 @@ std::vector<std::string> DuckdbCommand(const std::string& path,
                       layout.version == 2 ? ", PARQUET_VERSION V2" : "")};
 }
 
+void DuckdbMemory::Add(uint64_t rows, uint64_t bytes, uint64_t nested_values) {
+  // DuckDB ends a row group only after a whole chunk.
+  const uint64_t group = (RowGroupRows(columns_) + kRowGroupRowsMin - 1) /
+                         kRowGroupRowsMin * kRowGroupRowsMin;
+  nested_values_ += nested_values;
+  nested_values_peak_ = std::max(nested_values_peak_, nested_values_);
+  if ((rows_ + rows) / group > rows_ / group) nested_values_ = nested_values;
+  rows_ += rows;
+  bytes_ += bytes;
+}
+
 // The factors fit the peaks of DuckDB 2.0.1 for 2 to 1,000 columns, with values
-// of 8 bytes to 9 MB and with nulls. Its own limit cannot replace them, because
-// DuckDB fails at that limit instead of writing smaller row groups.
-uint64_t DuckdbMemory(size_t columns, uint64_t rows, uint64_t bytes) {
+// of 8 bytes to 9 MB, with nulls, and with arrays of sparse structs. Its own
+// limit cannot replace them, because DuckDB fails at that limit instead of
+// writing smaller row groups.
+uint64_t DuckdbMemory::program_bytes() const {
   constexpr uint64_t kProgramBytes = 48U << 20;
   constexpr uint64_t kColumnBytes = 32U << 10;
+  return kProgramBytes + kColumnBytes * columns_;
+}
+
+uint64_t DuckdbMemory::row_bytes() const {
   constexpr uint64_t kValueBytes = 32;
   constexpr uint64_t kInputCopies = 4;
-  const uint64_t values = std::min(rows, RowGroupRows(columns)) * columns;
-  return kProgramBytes + kColumnBytes * columns + kValueBytes * values +
-         kInputCopies * bytes;
+  return kValueBytes * std::min(rows_, RowGroupRows(columns_)) * columns_ +
+         kNestedValueBytes * nested_values_peak_ + kInputCopies * bytes_;
 }
 
 }  // namespace trireme

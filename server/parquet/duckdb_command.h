@@ -37,16 +37,32 @@ struct ParquetLayout {
 absl::Status CheckParquetLayout(const Column& columns,
                                 const ParquetLayout& layout);
 
-// The command reads the lines of AppendRow or HiveRows and prints a Parquet
+// The command reads the lines of a RowEncoder and prints a Parquet
 // file. `codec` is "uncompressed", "gzip", "snappy" or "zstd".
 std::vector<std::string> DuckdbCommand(const std::string& path,
                                        const Column& columns,
                                        absl::string_view codec,
                                        const ParquetLayout& layout = {});
 
-// An estimate of that command's resident memory, once it has read so many rows
-// and bytes.
-uint64_t DuckdbMemory(size_t columns, uint64_t rows, uint64_t bytes);
+// DuckdbMemory estimates that command's resident memory from its input so far.
+class DuckdbMemory {
+ public:
+  static constexpr uint64_t kNestedValueBytes = 64;
+
+  explicit DuckdbMemory(size_t columns) : columns_(columns) {}
+
+  // `nested_values` is as RowEncoder counts them.
+  void Add(uint64_t rows, uint64_t bytes, uint64_t nested_values);
+  uint64_t program_bytes() const;  // Without any input.
+  uint64_t row_bytes() const;      // In addition.
+
+ private:
+  size_t columns_;
+  uint64_t rows_ = 0;
+  uint64_t bytes_ = 0;
+  uint64_t nested_values_ = 0;  // In the current row group.
+  uint64_t nested_values_peak_ = 0;
+};
 
 }  // namespace trireme
 

@@ -1,236 +1,357 @@
 #include "server/parquet/row_encoding.h"
 
+#include <algorithm>
 #include <bitset>
-#include <cstddef>
-#include <cstdint>
 #include <optional>
-#include <utility>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "absl/time/civil_time.h"
-#include "absl/time/time.h"
 #include "server/parquet/column_list.h"
-#include "server/parquet/exact_number.h"
+#include "server/parquet/exact_value.h"
+#include "server/parquet/hive_value.h"
+#include "storage/base/status_macros.h"
 #include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {
 
-constexpr size_t kShownValueBytesMax = 60;
-constexpr size_t kMicrosecondDigits = 6;
-constexpr absl::string_view kDatePattern = "0000-00-00";
-constexpr absl::string_view kTimePattern = "00:00:00";
+constexpr size_t kShownTextBytesMax = 60;
 
-// `pattern` has a zero for each digit.
-bool ConsumePattern(absl::string_view pattern, absl::string_view* text) {
-  if (text->size() < pattern.size()) return false;
-  for (size_t i = 0; i < pattern.size(); ++i) {
-    const char c = (*text)[i];
-    if (pattern[i] == '0' ? !absl::ascii_isdigit(c) : c != pattern[i])
-      return false;
+// Keys that the options make equivalent have the same form.
+std::string MatchingForm(absl::string_view key, const HiveOptions& options) {
+  std::string form(key);
+  if (options.case_insensitive) absl::AsciiStrToLower(&form);
+  if (options.dots_to_underscores)
+    std::replace(form.begin(), form.end(), '.', '_');
+  return form;
+}
+
+JsonNode StringNode(absl::string_view text) {
+  return {.kind = JsonNode::Kind::kString, .text = text};
+}
+
+absl::StatusOr<Column> ColumnsOfGlueTable(
+    const std::vector<std::pair<std::string, std::string>>& columns) {
+  if (columns.empty())
+    return absl::InvalidArgumentError(
+        "the table has no columns; add at least one");
+  Column table;
+  for (const auto& [name, type] : columns) {
+    absl::StatusOr<Column> column = ParseGlueType(type);
+    if (!column.ok()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("column '", ToUtf8(name),
+                       "' has an invalid type: ", column.status().message()));
+    }
+    RETURN_IF_ERROR(AddGlueColumn(name, *std::move(column), &table));
   }
-  text->remove_prefix(pattern.size());
-  return true;
+  const Column::Size size = table.size();
+  if (size.IsWithinLimits()) return table;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the table has ", size.columns, " columns, including nested ones, with ",
+      size.name_bytes, " bytes of names; the limits are ", kColumnsMax,
+      " columns and ", kColumnNameBytesMax, " bytes"));
 }
 
-bool IsDateText(absl::string_view text) {
-  absl::CivilDay day;
-  absl::string_view rest = text;
-  return ConsumePattern(kDatePattern, &rest) && rest.empty() &&
-         absl::ParseCivilTime(text, &day) && day.year() > 0;
-}
+}  // namespace
 
-// The time in UTC, if the text is RFC 3339 and has whole microseconds.
-std::optional<std::string> TimestampText(absl::string_view text) {
-  absl::string_view rest = text;
-  if (!ConsumePattern(kDatePattern, &rest) ||
-      !absl::ConsumePrefix(&rest, "T") || !ConsumePattern(kTimePattern, &rest))
-    return std::nullopt;
-  // A leap second would become the next second.
-  if (text[text.size() - rest.size() - 2] == '6') return std::nullopt;
-  if (absl::ConsumePrefix(&rest, ".")) {
-    const absl::string_view fraction =
-        rest.substr(0, rest.find_first_not_of("0123456789"));
-    if (fraction.find_first_not_of('0', kMicrosecondDigits) !=
-        absl::string_view::npos)
-      return std::nullopt;
-  }
-  absl::Time time;
-  if (!absl::ParseTime(absl::RFC3339_full, text, &time, nullptr) ||
-      absl::ToCivilYear(time, absl::UTCTimeZone()).year() < 1)
-    return std::nullopt;
-  return absl::FormatTime("%E4Y-%m-%d %H:%M:%E6S", time, absl::UTCTimeZone());
-}
-
-class RowEncoder {
+// Writes the rows of one record.
+class RowEncoder::Writer {
  public:
-  explicit RowEncoder(std::string* out) : out_(out) {}
+  Writer(RowEncoder* encoder, std::string* out)
+      : encoder_(*encoder),
+        hive_(encoder->hive_ ? &*encoder->hive_ : nullptr),
+        out_(out),
+        out_bytes_max_(out->size() + kRowBytesMax) {}
 
   // False if the value does not fit; error() then says why.
-  bool Append(const JsonNode& value, const Column& column) {
+  bool Append(const JsonNode& value, const Column& column, const Keys& keys) {
     if (value.kind == JsonNode::Kind::kNull) return AppendText("null");
+    const bool is_object = value.kind == JsonNode::Kind::kObject;
     switch (column.type()) {
       case Column::Type::kStruct:
+        return is_object ? AppendStruct(value, column, keys)
+                         : Reject("value", value, column);
       case Column::Type::kMap:
-        if (value.kind != JsonNode::Kind::kObject) break;
-        return AppendObject(value, column);
+        return is_object ? AppendMap(value, column, keys)
+                         : Reject("value", value, column);
       case Column::Type::kArray:
-        if (value.kind != JsonNode::Kind::kArray) break;
-        return AppendArray(value, column.element());
+        return AppendArray(value, column, keys);
       default:
-        if (AppendScalar(value, column)) return true;
+        return AppendScalar(value, column);
     }
-    problem_ = absl::StrCat("has the value ", JsonExcerpt(value),
-                            ", which its column of type ",
-                            Utf8Prefix(TypeText(column), kShownValueBytesMax),
-                            " cannot hold unchanged");
-    return false;
   }
 
   absl::Status error() const {
-    return {code_, absl::StrCat("field ", absl::StripPrefix(path_, "."), " ",
-                                problem_)};
+    if (problem_.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the record's rows exceed the limit of ", kRowBytesMax,
+                       " bytes; send smaller records"));
+    }
+    return {code_, absl::StrCat(hive_ != nullptr ? "column " : "field ",
+                                absl::StripPrefix(path_, "."), " ", problem_)};
   }
 
  private:
+  // Every value ends here. Mappings can make the rows far larger than the
+  // record, so the limit is checked while they grow.
   bool AppendText(absl::string_view text) {
     out_->append(text.data(), text.size());
-    return true;
-  }
-  bool AppendString(absl::string_view text) {
-    AppendJsonString(text, out_);
-    return true;
+    return out_->size() <= out_bytes_max_;
   }
 
-  bool AppendNumber(absl::string_view literal, const Column& column) {
-    const ExactNumber number(literal);
-    if (column.type() == Column::Type::kDouble)
-      return number.FitsDouble() && AppendText(literal);
-    if (column.type() == Column::Type::kDecimal) {
-      // As a string, it does not pass through a double.
-      return number.scale() <= column.scale() &&
-             number.integer_digits() <= column.precision() - column.scale() &&
-             AppendString(number.ToPlainText());
-    }
-    const std::optional<int64_t> integer = number.AsInt64();
-    if (!integer.has_value()) return false;
-    return (column.type() == Column::Type::kBigint ||
-            std::in_range<int32_t>(*integer)) &&
-           AppendText(absl::AlphaNum(*integer).Piece());
+  void AppendKey(absl::string_view key, bool is_first) {
+    if (!is_first) out_->push_back(',');
+    AppendJsonString(key, out_);
+    out_->push_back(':');
   }
 
   bool AppendScalar(const JsonNode& value, const Column& column) {
-    const bool is_string = value.kind == JsonNode::Kind::kString;
+    if (hive_ == nullptr) {
+      return AppendExactValue(value, column, out_)
+                 ? AppendText("")
+                 : Reject("value", value, column);
+    }
+    const std::optional<std::string> text = HiveValueText(value, column);
+    if (!text.has_value()) return Reject("value", value, column);
     switch (column.type()) {
       case Column::Type::kBoolean:
-        return value.kind == JsonNode::Kind::kBoolean && AppendText(value.text);
-      case Column::Type::kString:
-        return is_string && AppendString(value.text);
-      case Column::Type::kDate:
-        return is_string && IsDateText(value.text) && AppendString(value.text);
-      case Column::Type::kTimestamp:
-      case Column::Type::kTimestampTz: {
-        const auto time = is_string ? TimestampText(value.text) : std::nullopt;
-        const bool has_zone = column.type() == Column::Type::kTimestampTz;
-        return time.has_value() &&
-               AppendString(has_zone ? *time + "+00" : *time);
-      }
-      case Column::Type::kJson: {
-        std::string json;
-        AppendJsonText(value, &json);
-        return AppendString(json);
-      }
+      case Column::Type::kTinyint:
+      case Column::Type::kSmallint:
+      case Column::Type::kInt:
+      case Column::Type::kBigint:
+        return AppendText(*text);
       default:
-        return value.kind == JsonNode::Kind::kNumber &&
-               AppendNumber(value.text, column);
+        // As strings, decimals and floats do not pass through a double.
+        AppendJsonString(*text, out_);
+        return AppendText("");
     }
   }
 
-  bool AppendArray(const JsonNode& array, const Column& element) {
+  bool AppendElement(const JsonNode& value, const Column& parent,
+                     const Keys& keys) {
+    encoder_.nested_values_ += keys.children.front().values;
+    return Append(value, parent.element(), keys.children.front());
+  }
+
+  bool AppendArray(const JsonNode& array, const Column& column,
+                   const Keys& keys) {
     out_->push_back('[');
+    if (array.kind != JsonNode::Kind::kArray) {
+      // The OpenX SerDe reads a single value as an array of one element, but an
+      // empty string as null.
+      if (hive_ == nullptr ||
+          (array.kind == JsonNode::Kind::kString && array.text.empty()))
+        return Reject("value", array, column);
+      return AppendElement(array, column, keys) && AppendText("]");
+    }
     size_t index = 0;
     for (const JsonNode& value : array) {
       if (index > 0) out_->push_back(',');
-      if (!Append(value, element)) {
-        path_ = absl::StrCat("[", index, "]", path_);
-        return false;
-      }
+      if (!AppendElement(value, column, keys))
+        return FailIn(absl::StrCat("[", index, "]"));
       ++index;
     }
     return AppendText("]");
   }
 
-  bool AppendObject(const JsonNode& object, const Column& column) {
-    const bool is_map = column.type() == Column::Type::kMap;
-    std::bitset<kColumnsMax> written;
-    absl::flat_hash_set<absl::string_view> keys;
+  bool AppendMap(const JsonNode& object, const Column& column,
+                 const Keys& keys) {
+    const Column::Type key_type = column.key().type();
+    const bool is_real =
+        key_type == Column::Type::kFloat || key_type == Column::Type::kDouble;
+    const bool is_text = key_type == Column::Type::kString ||
+                         key_type == Column::Type::kVarchar ||
+                         key_type == Column::Type::kChar;
+    // DuckDB fails the whole file if a map has two equal keys.
+    absl::flat_hash_set<std::string> written;
     out_->push_back('{');
-    const size_t start = out_->size();
     for (const JsonNode& value : object) {
-      const Column* const field =
-          is_map ? &column.element() : column.Find(value.key);
-      if (field == nullptr && value.kind == JsonNode::Kind::kNull) continue;
-      if (field == nullptr) {
-        code_ = absl::StatusCode::kNotFound;
-        problem_ = "has no column";
-        return FailIn(value);
-      }
-      // A map has only one child, so its keys are compared instead.
-      const auto index = static_cast<size_t>(field - column.fields().data());
-      if (is_map ? !keys.insert(value.key).second : written.test(index)) {
-        problem_ = "occurs twice";
-        return FailIn(value);
-      }
-      written.set(index);
-      if (out_->size() > start) out_->push_back(',');
-      AppendString(is_map ? value.key : field->name());
-      out_->push_back(':');
-      if (!Append(value, *field)) return FailIn(value);
+      const JsonNode given = StringNode(value.key);
+      std::optional<std::string> key = HiveValueText(given, column.key());
+      if (!key.has_value()) return Reject("key", given, column);
+      if (is_text && hive_ != nullptr && hive_->case_insensitive &&
+          hive_->lowercase_map_keys)
+        absl::AsciiStrToLower(&*key);
+      const bool is_new =
+          written.insert(is_real && *key == "-0" ? "0" : *key).second;
+      AppendKey(*key, written.size() == 1);
+      ++encoder_.nested_values_;
+      if (is_new ? AppendElement(value, column, keys)
+                 : RejectRepeated(value.key))
+        continue;
+      if (hive_ == nullptr) return FailInField(value.key);
+      return is_new && FailIn(absl::StrCat("[", JsonExcerpt(given), "]"));
     }
     return AppendText("}");
   }
 
-  bool FailIn(const JsonNode& field) {
-    path_ =
-        absl::StrCat(".", Utf8Prefix(field.key, kShownValueBytesMax), path_);
+  bool AppendStruct(const JsonNode& object, const Column& column,
+                    const Keys& keys) {
+    std::bitset<kColumnsMax> written;
+    out_->push_back('{');
+    const size_t start = out_->size();
+    for (const JsonNode& value : object) {
+      const auto found =
+          hive_ == nullptr
+              ? keys.fields_by_key.find(value.key)
+              : keys.fields_by_key.find(MatchingForm(value.key, *hive_));
+      if (found == keys.fields_by_key.end()) {
+        if (hive_ != nullptr || value.kind == JsonNode::Kind::kNull) continue;
+        code_ = absl::StatusCode::kNotFound;
+        problem_ = "has no column";
+        return FailInField(value.key);
+      }
+      for (const size_t index : found->second) {
+        const Column& field = column.fields()[index];
+        AppendKey(field.name(), out_->size() == start);
+        const bool fits = written.test(index)
+                              ? RejectRepeated(value.key)
+                              : Append(value, field, keys.children[index]);
+        written.set(index);
+        if (fits) continue;
+        if (encoder_.misfit_ != nullptr) encoder_.misfit_ = &field;
+        return FailInField(field.field());
+      }
+    }
+    return AppendText("}");
+  }
+
+  bool Reject(absl::string_view what, const JsonNode& value,
+              const Column& column) {
+    encoder_.misfit_ = &column;
+    const std::string type(Utf8Prefix(TypeText(column), kShownTextBytesMax));
+    problem_ = absl::StrCat(
+        "has the ", what, " ", JsonExcerpt(value), ", which ",
+        hive_ != nullptr
+            ? "does not fit its type " + type
+            : "its column of type " + type + " cannot hold unchanged");
     return false;
   }
 
+  bool RejectRepeated(absl::string_view key) {
+    problem_ = hive_ == nullptr
+                   ? "occurs twice"
+                   : absl::StrCat("gets two values, because the key ",
+                                  JsonExcerpt(StringNode(key)),
+                                  " matches an earlier key of its object");
+    return false;
+  }
+
+  bool FailIn(absl::string_view step) {
+    path_ = absl::StrCat(step, path_);
+    return false;
+  }
+  bool FailInField(absl::string_view name) {
+    return FailIn(absl::StrCat(".", Utf8Prefix(name, kShownTextBytesMax)));
+  }
+
+  RowEncoder& encoder_;
+  const HiveOptions* const hive_;  // Null for a channel.
   std::string* const out_;
+  const size_t out_bytes_max_;
   absl::StatusCode code_ = absl::StatusCode::kInvalidArgument;
   std::string path_;
-  std::string problem_;
+  std::string problem_;  // Empty if the rows are too large.
 };
 
-}  // namespace
+RowEncoder::RowEncoder(Column columns)
+    : columns_(std::move(columns)),
+      keys_(KeysOf(columns_, /*unused=*/nullptr)) {}
 
-absl::Status AppendRow(const JsonNode& record, const Column& columns,
-                       std::string* rows) {
-  if (record.kind != JsonNode::Kind::kObject)
-    return absl::InvalidArgumentError("the record is not a JSON object");
+absl::StatusOr<RowEncoder> RowEncoder::ForGlueTable(
+    const std::vector<std::pair<std::string, std::string>>& columns,
+    HiveOptions options) {
+  ASSIGN_OR_RETURN(Column table, ColumnsOfGlueTable(columns));
+  // Hive's column names are always case-insensitive.
+  std::map<std::string, std::string> mappings;
+  std::set<std::string> unused;
+  for (const auto& [column, key] : options.json_key_by_column) {
+    const std::string name = absl::AsciiStrToLower(column);
+    if (!unused.insert(name).second) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("ColumnToJsonKeyMappings maps column '", ToUtf8(name),
+                       "' twice; remove one of the mappings"));
+    }
+    mappings[name] = key;
+  }
+  options.json_key_by_column = std::move(mappings);
+  RowEncoder rows(std::move(table));
+  rows.hive_ = std::move(options);
+  rows.keys_ = rows.KeysOf(rows.columns_, &unused);
+  if (unused.empty()) return rows;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "ColumnToJsonKeyMappings maps column '", ToUtf8(*unused.begin()),
+      "', which the table does not have; add the column or remove the "
+      "mapping"));
+}
+
+absl::Status RowEncoder::Parse(absl::string_view record) {
+  if (!hive_) {
+    const absl::Status parsed = tree_.Parse(record);
+    if (!parsed.ok()) return absl::DataLossError(parsed.message());
+    return tree_.root().kind == JsonNode::Kind::kObject
+               ? absl::OkStatus()
+               : absl::DataLossError("the record is not a JSON object");
+  }
+  absl::ConsumePrefix(&record, "\xEF\xBB\xBF");  // A byte order mark.
+  const absl::Status parsed = tree_.ParseSequence(record);
+  if (!parsed.ok()) return absl::DataLossError(parsed.message());
+  if (tree_.root().size == 1)
+    return absl::DataLossError(
+        "the record is empty; send one or more JSON objects");
+  for (const JsonNode& value : tree_.root()) {
+    if (value.kind == JsonNode::Kind::kObject) continue;
+    return absl::DataLossError(
+        absl::StrCat("the record contains ", JsonExcerpt(value),
+                     ", which is not a JSON object; send objects one after "
+                     "another, without an enclosing array"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RowEncoder::Append(absl::string_view record, std::string* rows) {
+  nested_values_ = 0;
+  misfit_ = nullptr;
+  RETURN_IF_ERROR(Parse(record));
   const size_t before = rows->size();
-  RowEncoder encoder(rows);
-  absl::Status appended =
-      encoder.Append(record, columns) ? absl::OkStatus() : encoder.error();
-  if (appended.ok() && columns.fields().empty()) {
-    appended = absl::InvalidArgumentError(
-        "the record has no values, and the channel has no columns yet");
-  }
-  if (appended.ok() && rows->size() - before > kRowBytesMax) {
-    appended = absl::InvalidArgumentError(
-        absl::StrCat("the row has ", rows->size() - before,
-                     " bytes; the limit is ", kRowBytesMax));
-  }
-  if (appended.ok()) {
+  Writer writer(this, rows);
+  const JsonNode& root = tree_.root();
+  for (auto object = hive_ ? root.begin() : JsonNode::Iterator(&root);
+       object != root.end(); ++object) {
+    if (!writer.Append(*object, columns_, keys_)) {
+      rows->resize(before);
+      return writer.error();
+    }
     rows->push_back('\n');
-  } else {
-    rows->resize(before);
   }
-  return appended;
+  if (!columns_.fields().empty()) return absl::OkStatus();
+  rows->resize(before);
+  return absl::InvalidArgumentError(
+      "the record has no values, and the channel has no columns yet");
+}
+
+RowEncoder::Keys RowEncoder::KeysOf(const Column& column,
+                                    std::set<std::string>* unused) const {
+  Keys keys;
+  for (const Column& child : column.fields()) {
+    if (column.type() == Column::Type::kStruct) {
+      std::string key = child.field();
+      if (hive_) {
+        // As in the OpenX SerDe, a mapping applies to nested fields too.
+        const std::string name = absl::AsciiStrToLower(key);
+        const auto mapping = hive_->json_key_by_column.find(name);
+        if (mapping != hive_->json_key_by_column.end()) key = mapping->second;
+        key = MatchingForm(key, *hive_);
+        unused->erase(name);
+      }
+      keys.fields_by_key[key].push_back(keys.children.size());
+    }
+    keys.values += keys.children.emplace_back(KeysOf(child, unused)).values;
+  }
+  return keys;
 }
 
 }  // namespace trireme

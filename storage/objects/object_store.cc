@@ -25,6 +25,10 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
   }
   if (!S3Place::IsMeantBy(place)) {
     if (!absl::StrContains(place, "://")) {
+      if (!options.kms_key.empty()) {
+        return absl::InvalidArgumentError(absl::StrCat(
+            "directory ", place, " cannot encrypt with a KMS key; use S3"));
+      }
       std::error_code error;
       if (options.must_exist && !std::filesystem::is_directory(place, error)) {
         return absl::UnavailableError(absl::StrCat(
@@ -38,6 +42,7 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
   }
   absl::StatusOr<S3Place> found = S3Place::Parse(place, S3Place::VariableHere);
   if (!found.ok()) return found.status();
+  found->kms_key = std::move(options.kms_key);
   return std::make_unique<S3Store>(
       *std::move(found),
       S3Retries{.stops = std::move(options.stops),

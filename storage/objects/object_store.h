@@ -60,6 +60,9 @@ struct ObjectStoreOptions {
   // Receives each failure after which the call continues. A failure that ends
   // the call is only returned. It may be null.
   std::function<void(const absl::Status& failure)> on_retry = WarnOfRetry;
+  // S3 encrypts what Create writes with this KMS key, unless it is empty. A
+  // directory cannot be opened with one.
+  std::string kms_key = {};
 };
 
 class ObjectStore {

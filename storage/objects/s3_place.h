@@ -34,6 +34,7 @@ struct S3Place {
   bool is_virtual_hosted = false;  // The bucket is part of the host name.
   std::string authorities;         // A file; empty: those of the system.
   S3CredentialSource credentials;
+  std::string kms_key;  // As in ObjectStoreOptions.
 };
 
 }  // namespace trireme

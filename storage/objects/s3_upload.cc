@@ -18,6 +18,16 @@ constexpr size_t kPartsOfOneSize = 2000;
 constexpr absl::Duration kCompletionIdleTimeout = absl::Minutes(15);
 constexpr char kMarkerHeader[] = "x-amz-meta-trireme-upload";
 
+// For the request that creates an object. S3 rejects these headers on a part.
+std::vector<std::string> WithEncryption(const S3Place& place,
+                                        std::vector<std::string> headers) {
+  if (place.kms_key.empty()) return headers;
+  headers.emplace_back("x-amz-server-side-encryption: aws:kms");
+  headers.push_back("x-amz-server-side-encryption-aws-kms-key-id: " +
+                    place.kms_key);
+  return headers;
+}
+
 }  // namespace
 
 S3Upload::~S3Upload() {
@@ -43,7 +53,11 @@ absl::Status S3Upload::Write(absl::string_view bytes) {
 absl::Status S3Upload::Finish() {
   if (!status_.ok()) return status_;
   if (upload_id_.empty()) {
-    return client_.Ask({.method = "PUT", .name = name_, .body = part_})
+    return client_
+        .Ask({.method = "PUT",
+              .name = name_,
+              .headers = WithEncryption(client_.place(), {}),
+              .body = part_})
         .status();
   }
   if (!part_.empty()) status_ = SendPart();
@@ -56,12 +70,13 @@ absl::Status S3Upload::Begin() {
   absl::BitGen random;
   marker_ = absl::StrCat(
       absl::Hex(absl::Uniform<uint64_t>(random), absl::kZeroPad16));
-  const auto begun =
-      client_.Ask({.method = "POST",
-                   .name = name_,
-                   .query = "uploads=",
-                   .headers = {absl::StrCat(kMarkerHeader, ": ", marker_)},
-                   .result_element = "UploadId"});
+  const auto begun = client_.Ask(
+      {.method = "POST",
+       .name = name_,
+       .query = "uploads=",
+       .headers = WithEncryption(client_.place(),
+                                 {absl::StrCat(kMarkerHeader, ": ", marker_)}),
+       .result_element = "UploadId"});
   if (!begun.ok()) return begun.status();
   upload_id_ = XmlText(begun->body, "UploadId");
   if (!upload_id_.empty()) return absl::OkStatus();

@@ -90,6 +90,23 @@ absl::Status FunctionPool::Warm(const std::function<bool()>& stops) {
   return absl::OkStatus();
 }
 
+void FunctionPool::SetConcurrency(size_t concurrency) {
+  const absl::MutexLock lock(&mu_);
+  concurrency_ = concurrency;
+}
+
+void FunctionPool::EndSpare(absl::Duration idle) {
+  std::vector<Process> spare;
+  {
+    const absl::MutexLock lock(&mu_);
+    while (idle_.size() > 1 && SteadyNow() - idle_.front()->sent_at() >= idle) {
+      spare.push_back(std::move(idle_.front()));
+      idle_.erase(idle_.begin());
+    }
+  }
+  for (Process& process : spare) Drop(std::move(process));
+}
+
 FunctionPool::Counts FunctionPool::counts() const {
   absl::MutexLock lock(&mu_);
   return counts_;
@@ -140,7 +157,7 @@ absl::StatusOr<FunctionPool::Process> FunctionPool::Acquire(Waiter& waiter) {
       result = start_error_;
       break;
     }
-    if (is_first && counts_.processes < options_.concurrency &&
+    if (is_first && counts_.processes < concurrency_ &&
         SteadyNow() >= next_start_) {
       ++counts_.processes;
       ++counts_.starts;
@@ -158,7 +175,7 @@ absl::StatusOr<FunctionPool::Process> FunctionPool::Acquire(Waiter& waiter) {
     }
   }
   waiters_.erase(place);
-  if (!idle_.empty() || counts_.processes < options_.concurrency) {
+  if (!idle_.empty() || counts_.processes < concurrency_) {
     WakeFirstWaiter();
   }
   return result;
@@ -183,7 +200,7 @@ void FunctionPool::HandOver(Process process) {
     next = waiters_.front();
     next->is_claimed = true;
     waiters_.pop_front();
-    if (!idle_.empty() || counts_.processes < options_.concurrency) {
+    if (!idle_.empty() || counts_.processes < concurrency_) {
       WakeFirstWaiter();
     }
   }

@@ -67,7 +67,8 @@ struct Invocation {
   std::string response;  // After kSucceeded.
   std::string error;     // Otherwise: one line for people.
   absl::Duration duration;
-  bool was_terminated = false;  // SIGTERM or SIGINT has ended the process.
+  bool has_crashed = false;     // The process has ended.
+  bool was_terminated = false;  // SIGTERM or SIGINT has ended it.
 };
 
 class FunctionProcess;
@@ -101,6 +102,11 @@ class FunctionPool {
   // Waits until one process has initialized. Errors: as for Invoke.
   absl::Status Warm(const std::function<bool()>& stops);
 
+  // Replaces the option. Processes that exist already are still used.
+  void SetConcurrency(size_t concurrency);
+  // Ends the processes that have had no event for `idle`, except for one.
+  void EndSpare(absl::Duration idle);
+
   Counts counts() const;
 
  private:
@@ -128,6 +134,7 @@ class FunctionPool {
 
   // Guarded by mu_.
   mutable absl::Mutex mu_;
+  size_t concurrency_ ABSL_GUARDED_BY(mu_) = options_.concurrency;
   std::vector<Process> idle_ ABSL_GUARDED_BY(mu_);  // The last is used first.
   std::list<Waiter*> waiters_ ABSL_GUARDED_BY(mu_);
   Counts counts_ ABSL_GUARDED_BY(mu_);

@@ -164,6 +164,7 @@ absl::StatusOr<Invocation> FunctionProcess::AwaitResult(
       const ProcessEnd end = child_->Kill();
       result_ = Finish(Outcome::kFunctionError,
                        "the handler's process ended with " + end.ToString());
+      result_->has_crashed = true;
       // Shells and the JVM exit with 128 plus the number of the signal.
       const int signal = end.signal != 0 ? end.signal : end.exit_code - 128;
       result_->was_terminated = signal == SIGTERM || signal == SIGINT;

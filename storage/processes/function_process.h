@@ -57,6 +57,7 @@ class FunctionProcess {
   const std::string& warning() const { return warning_; }
   // It has been given an event.
   bool was_invoked() const { return was_invoked_; }
+  absl::Duration sent_at() const { return sent_at_; }  // By SteadyNow.
   // It finished its last invocation, and can have another.
   bool is_reusable() const { return request_id_.empty(); }
 

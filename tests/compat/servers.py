@@ -181,6 +181,7 @@ class Minio(Process):
     """A real S3 server."""
 
     KEY_ID, SECRET = "channels", "only-for-this-test"
+    KMS_KEY = "lake"
 
     def __init__(self, program, folder):
         address = "127.0.0.1:%d" % free_port()
@@ -194,6 +195,7 @@ class Minio(Process):
             {
                 "MINIO_ROOT_USER": self.KEY_ID,
                 "MINIO_ROOT_PASSWORD": self.SECRET,
+                "MINIO_KMS_SECRET_KEY": f"{self.KMS_KEY}:{'A' * 43}=",
                 "MINIO_BROWSER": "off",
                 "MINIO_UPDATE": "off",
             },

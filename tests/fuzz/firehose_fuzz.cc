@@ -135,6 +135,12 @@ void CheckPrefixes(const std::string& prefix, const std::string& error_prefix) {
         NewFirehoseKey(bucket, {"s", 1, absl::UnixEpoch(), "", type});
     CHECK(key.ok() && key->size() <= 1'024 && IsValidHeaderValue(*key));
     CHECK(absl::StrContains(*key, type));
+    // A redelivery finds every error object.
+    CHECK(type.empty() ||
+              (IsFirehoseErrorKey(bucket, "s", type, *key) &&
+               absl::StartsWith(*key, *FirehoseErrorDirectory(bucket, type))),
+          *key);
+    IsFirehoseErrorKey(bucket, "s", type, prefix);
     for (const absl::string_view segment : absl::StrSplit(*key, '/'))
       CHECK(!segment.empty() && segment != "." && segment != "..");
   }

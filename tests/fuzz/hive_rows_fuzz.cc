@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "server/parquet/column_list.h"
-#include "server/parquet/hive_rows.h"
+#include "server/parquet/row_encoding.h"
 #include "storage/base/check.h"
 #include "storage/text/utf8.h"
 #include "tests/fuzz/fuzz_targets.h"
@@ -74,8 +74,8 @@ std::pair<std::string, std::string> TypeAndValue(Input* input, int depth) {
 }
 
 void CheckConversion(const std::string& type, const std::string& record) {
-  absl::StatusOr<HiveRows> table =
-      HiveRows::Create({{"v", type}}, {.dots_to_underscores = true});
+  absl::StatusOr<RowEncoder> table =
+      RowEncoder::ForGlueTable({{"v", type}}, {.dots_to_underscores = true});
   if (!table.ok()) {
     CHECK(absl::IsInvalidArgument(table.status()));
     CHECK(IsUtf8(table.status().message()));

@@ -40,7 +40,7 @@ void CheckParquetRow(const std::string& json) {
   const Column columns = inference.Result();
   CheckColumnList(columns);
   std::string row;
-  if (AppendRow(tree.root(), columns, &row).ok()) CheckJsonLine(row);
+  if (RowEncoder(columns).Append(json, &row).ok()) CheckJsonLine(row);
 }
 
 void CheckAvro(const std::string& data) {
@@ -60,11 +60,17 @@ void CheckRecord(const std::string& data) {
   const std::string key = data.substr(0, data.size() / 2);
   const ChannelRecord record{
       .partition_key = key, .sequence_number = "49", .data = data};
-  const std::string error = ErrorLineOf(ErrorFieldsOf(record), key);
+  const std::string error = ErrorLineOf(record, key);
   CheckJsonLine(error);
   const absl::StatusOr<RejectedRecord> rejected = ParseErrorLine(error);
   CHECK(rejected.ok() && rejected->data == data);
   ParseErrorLine(data).IgnoreError();
+  ParseFirehoseErrorLine(data).IgnoreError();
+  const absl::StatusOr<RejectedRecord> failed = ParseFirehoseErrorLine(
+      FirehoseErrorLineOf({key, "49", 0, 1, data},
+                          {RecordFailure::Stage::kProcessing, "code", "", key},
+                          {}, {}, absl::UnixEpoch()));
+  CHECK(failed.ok() && failed->data == data);
   for (uint32_t form = 0; form < 6; ++form) {
     Channel channel;
     channel.row.set_format(form % 3);

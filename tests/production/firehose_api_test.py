@@ -192,9 +192,8 @@ class FirehoseApiTest(FirehoseTestCase):
             self.send("zz-1", [b"no"])
         with self.rejects("InvalidArgument"):
             self.call("StartDeliveryStreamEncryption", "zz-1")
-        for command in (("update", "--freshness", 5), ("redeliver",)):
-            with self.assertRaisesRegex(CallError, "delivery stream"):
-                self.root.text(f"channel {command[0]}", "zz-1", *command[1:])
+        with self.assertRaisesRegex(CallError, "delivery stream"):
+            self.root.text("channel update", "zz-1", "--freshness", 5)
         self.remove("zz-1")
         self.assertEqual(self.summary(stream)["stream_status"], "ACTIVE")
 

@@ -282,6 +282,36 @@ class FirehoseDeliveryTest(FirehoseTestCase):
         self.assertEqual(sum(sizes), 20)
         self.assertIn(max(sizes), (3, 4))
 
+    def test_one_shard_has_five_processes(self):
+        handler = transform(self.set_program("five"), BufferSizeInMBs=0.2)
+        name = self.to_s3("five", **processing(handler))
+        records = [b"wait ".ljust(120_000, b"x") + one for one in numbered(12)]
+        self.send(name, records)
+        wait_for("five calls", lambda: len(self.invocations("five")) >= 5)
+        (self.programs / "five.continue").touch()
+        self.assert_content(name, b"".join(upper(records)))
+        self.assertEqual(len({one["pid"] for one in self.invocations("five")}), 5)
+
+    def test_failed_records_are_redelivered_after_an_update(self):
+        stream = self.new_stream("again")
+        steps = processing(DECOMPRESSION, transform(self.set_program("again")))
+        name = self.to_s3("again", stream, Prefix="ok/", ErrorOutputPrefix="e/", **steps)
+        plain, failing = numbered(200), [b"fail " + one for one in numbered(200)]
+        self.send_to_stream(stream, [*plain, *map(gzip.compress, failing)])
+        self.failed(name, 400, "e/")
+
+        def redeliver():
+            result = self.root.cli("channel redeliver", name)["Redelivery"]
+            return result["DeliveredRecords"], result["RejectedRecords"]
+
+        self.update(name, **processing(transform("again")))
+        self.assertEqual(redeliver(), (200, 200))
+        self.assert_delivered(name, upper(plain), "ok/")
+        self.update(name, ProcessingConfiguration={"Enabled": False})
+        self.assertEqual(redeliver(), (200, 0))
+        self.assert_delivered(name, upper(plain) + failing, "ok/")
+        self.assertEqual(self.keys(name, "e/"), [])
+
     def test_records_wait_for_a_handler_that_cannot_start(self):
         program = self.set_program("broken", "echo no module named app >&2; exit 1")
         logging = {"Enabled": True, "LogGroupName": "my-group", "LogStreamName": "s"}

@@ -215,6 +215,17 @@ class FirehoseHttpTest(FirehoseTestCase):
             lambda: self.metric("records_total", "expired", outcome="refused") == 3,
         )
 
+    def test_a_missing_error_bucket_does_not_repeat_accepted_requests(self):
+        handler = processing(transform(self.set_program("once")))
+        name = self.to_endpoint("once", **handler)
+        (self.cluster.buckets / name).rmdir()
+        self.send(name, [b"one\n", b"fail it\n"])
+        wait_for("the reason", lambda: "does not exist" in self.failure(name))
+        self.new_bucket(name)
+        self.assertEqual(list(self.failed(name, 1)), [b"fail it\n"])
+        self.assertEqual(len(self.assert_accepted("/in/once", [b"ONE\n"])), 1)
+        self.assertEqual(len(self.invocations("once")), 1)
+
     def test_all_data_keeps_the_source_records(self):
         handler = processing(transform(self.set_program("upper")))
         name = self.to_endpoint(

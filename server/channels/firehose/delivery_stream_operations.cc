@@ -4,9 +4,9 @@
 #include "absl/strings/str_cat.h"
 #include "server/api/tags.h"
 #include "server/channels/channel_operations.h"
-#include "server/channels/firehose/conversion_stage.h"
 #include "server/channels/firehose/endpoint_access.h"
 #include "server/channels/firehose/firehose_checks.h"
+#include "server/channels/parquet_stage.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -14,6 +14,7 @@ namespace trireme {
 namespace {
 
 constexpr uint32_t kFirehoseLevel = 3;
+constexpr uint32_t kBucketKeyLevel = 4;
 constexpr absl::Duration kActivationPatience = absl::Seconds(5);
 constexpr absl::Duration kActivationPoll = absl::Milliseconds(50);
 
@@ -90,7 +91,7 @@ absl::Status DeliveryStreamOperations::SetDestination(
   }
   if (given.delivery().has_conversion()) {
     const absl::Status usable =
-        RowsOfTable(given.delivery().conversion(), parts_.tables).status();
+        EncoderOfTable(given.delivery().conversion(), parts_.tables).status();
     if (!usable.ok()) {
       return MakeError(
           ErrorReason::kInvalidArgument,
@@ -98,6 +99,10 @@ absl::Status DeliveryStreamOperations::SetDestination(
                        usable.message()));
     }
   }
+  if (!given.delivery().bucket().kms_key_arn().empty() ||
+      !given.source_backup().bucket().kms_key_arn().empty())
+    RETURN_IF_ERROR(
+        parts_.gate->Check("pass a KMS key to S3", kBucketKeyLevel));
   given.set_version(stored.version() + 1);
   if (stored.version() > 0)
     given.set_updated_ms(absl::ToUnixMillis(clock_->WallNow()));

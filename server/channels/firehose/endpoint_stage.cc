@@ -8,13 +8,14 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "server/api/request_id.h"
 #include "server/channels/firehose/endpoint_access.h"
+#include "server/channels/firehose/endpoint_outage.h"
 #include "server/channels/packed_object.h"
 #include "server/encryption/data_keys.h"
 #include "server/parquet/json_tree.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
+#include "storage/objects/sha256_sum.h"
 
 namespace trireme {
 namespace {
@@ -29,6 +30,8 @@ constexpr int kContentTooLarge = 413;
 
 constexpr absl::string_view kTooLargeCode =
     "HttpEndpoint.RequestEntityTooLarge";
+// Overdue records get one attempt, until such attempts have failed for so long.
+constexpr absl::Duration kWastedTimeMax = absl::Seconds(5);
 // For the fields around the records.
 constexpr size_t kBodyHeadBytesMax = 128;
 
@@ -84,11 +87,32 @@ std::optional<RecordFailure> FailureOfResponse(const S3Answer& response,
       PrintableText(field("errorMessage"))};
 }
 
+EndpointStage::EndpointStage(BatchParts* batch)
+    : batch_(*batch),
+      endpoint_(batch->channel.firehose()->endpoint()),
+      tools_(batch->tools),
+      version_(batch->channel.row.firehose().version()),
+      retry_duration_(WithinRetention(absl::Seconds(endpoint_.retry_s()))),
+      interval_(WithinRetention(batch->channel.freshness())),
+      overdue_until_(batch->outage->Get(version_).overdue_until),
+      request_memory_(batch->tools.memory) {}
+
+// The records behind a request must not expire while it waits.
+absl::Duration EndpointStage::WithinRetention(absl::Duration wanted) const {
+  return std::min(wanted, batch_.retention / 4);
+}
+
+// A newer record would make the overdue ones of all shards wait with it.
+bool EndpointStage::Takes(int64_t arrival_ms) const {
+  return absl::FromUnixMillis(batch_.first_ms) > overdue_until_ ||
+         absl::FromUnixMillis(arrival_ms) <= overdue_until_;
+}
+
 absl::Status EndpointStage::Add(const ChannelRecord& record) {
   const size_t bytes = BodyBytesOf(record.data);
   if (records_.size() == kRequestRecordsMax ||
       kBodyHeadBytesMax + body_bytes_ + bytes >
-          channel_.firehose()->buffer_bytes())
+          batch_.channel.firehose()->buffer_bytes())
     RETURN_IF_ERROR(Flush());
   records_.emplace_back(record);
   body_bytes_ += bytes;
@@ -103,19 +127,31 @@ absl::Status EndpointStage::Finish() {
 
 absl::Status EndpointStage::Flush() {
   if (records_.empty()) return absl::OkStatus();
-  const RequestId id = RequestId::Random();
-  ASSIGN_OR_RETURN(CurlRequest request, Request(id.text()));
-  ASSIGN_OR_RETURN(const std::string body, Body(id.text()));
-  request.body = body;
-  ASSIGN_OR_RETURN(const std::optional<RecordFailure> failure,
-                   Send(request, id.text()));
+  ASSIGN_OR_RETURN(const std::optional<RecordFailure> failure, Deliver());
   if (failure) {
     for (const HeldRecord& record : records_)
-      RETURN_IF_ERROR(failed_->Add(record.view(), *failure));
+      RETURN_IF_ERROR(batch_.Reject(record.view(), *failure));
   }
   records_.clear();
   body_bytes_ = 0;
   return absl::OkStatus();
+}
+
+// The same records get the same ID after a restart, and on another node.
+std::string EndpointStage::IdOfRequest() const {
+  Sha256Sum sum;
+  sum.Add(batch_.channel.id);
+  for (const HeldRecord& record : records_) {
+    sum.Add(absl::StrCat(" ", record.sequence_number, " ",
+                         record.sub_sequence_number.value_or(0), " ",
+                         record.data.size(), " "));
+    sum.Add(record.data);
+  }
+  const std::string hex = sum.Finish();
+  // It has the form of a random UUID.
+  return absl::StrCat(hex.substr(0, 8), "-", hex.substr(8, 4), "-4",
+                      hex.substr(12, 3), "-8", hex.substr(15, 3), "-",
+                      hex.substr(18, 12));
 }
 
 absl::StatusOr<std::string> EndpointStage::Body(
@@ -144,7 +180,7 @@ absl::StatusOr<CurlRequest> EndpointStage::Request(
   // The configuration may have changed since the delivery stream was created.
   ASSIGN_OR_RETURN(const AllowedEndpoint allowed,
                    FindAllowedEndpoint(tools_.places, endpoint_.url()));
-  const std::string& name = channel_.row.name();
+  const std::string& name = batch_.channel.row.name();
   ASSIGN_OR_RETURN(const std::string key,
                    AccessKeyOf(endpoint_, tools_.keys->master_keys(), name));
   CurlRequest request;
@@ -167,40 +203,95 @@ absl::StatusOr<CurlRequest> EndpointStage::Request(
   const char* const bundle = std::getenv("AWS_CA_BUNDLE");
   if (request.authorities.empty() && bundle != nullptr)
     request.authorities = bundle;
-  request.idle_timeout = kResponseTimeout;
+  request.idle_timeout = WithinRetention(kResponseTimeout);
   request.response_bytes_max = kResponseBytesMax;
   return request;
 }
 
-absl::StatusOr<std::optional<RecordFailure>> EndpointStage::Send(
-    const CurlRequest& request, absl::string_view request_id) {
+EndpointStage::Outcome EndpointStage::Deliver() {
+  const absl::Time newest = absl::FromUnixMillis(
+      std::ranges::max_element(records_, {}, &HeldRecord::arrival_ms)
+          ->arrival_ms);
+  EndpointOutage::State outage = batch_.outage->Get(version_);
+  // The records of a redelivery are all overdue, and cannot expire.
+  if (tools_.is_superseded && outage.failure &&
+      newest <= outage.overdue_until && outage.wasted >= kWastedTimeMax) {
+    outage.failure->attempts = 0;
+    absl::StrAppend(&outage.failure->summary,
+                    " while the record waited behind other requests");
+    return outage.failure;
+  }
+  const std::string id = IdOfRequest();
+  ASSIGN_OR_RETURN(CurlRequest request, Request(id));
+  ASSIGN_OR_RETURN(const std::string body, Body(id));
+  request.body = body;
+  return Retry(request, id, newest);
+}
+
+EndpointStage::Outcome EndpointStage::Retry(const CurlRequest& request,
+                                            absl::string_view request_id,
+                                            absl::Time newest) {
+  using State = EndpointOutage::State;
   Clock& clock = *tools_.tables->clock();
-  // An update does not cancel the first attempt, which is likely to succeed.
-  S3Retries waits{.stops = tools_.stops};
+  const absl::Duration start = clock.MonotonicNow();
   absl::Duration deadline;
   absl::Duration pause = kRequestPauseMin;
   for (uint32_t attempts = 1;; ++attempts) {
-    const absl::StatusOr<S3Answer> response = connection_.Send(request, waits);
-    if (absl::IsCancelled(response.status())) return response.status();
-    std::optional<RecordFailure> failure =
-        response.ok()
-            ? FailureOfResponse(*response, request_id)
-            : RecordFailure{RecordFailure::Stage::kEndpoint,
-                            "HttpEndpoint.ConnectionFailed",
-                            absl::StrCat("the request to the endpoint failed: ",
-                                         response.status().message())};
-    if (!failure) return failure;
+    ASSIGN_OR_RETURN(std::optional<RecordFailure> failure,
+                     Attempt(request, request_id));
+    if (!failure) {
+      batch_.outage->Change(version_, [](State& state) { state = {}; });
+      return failure;
+    }
     failure->attempts = attempts;
+    if (failure->code == kTooLargeCode) return failure;
     const absl::Duration now = clock.MonotonicNow();
-    if (attempts == 1) deadline = now + absl::Seconds(endpoint_.retry_s());
-    if (now >= deadline || failure->code == kTooLargeCode) return failure;
+    const absl::Time time = clock.WallNow();
+    batch_.outage->Change(version_, [&](State& state) {
+      if (!state.since) state.since = time;
+      if (attempts == 1) {
+        const absl::Time due = std::max(*state.since, newest + interval_);
+        deadline = now + retry_duration_ - (time - std::min(due, time));
+      }
+      if (now < deadline) return;
+      state.failure = failure;
+      if (newest <= state.overdue_until) {
+        state.wasted += now - start;
+      } else {
+        state.overdue_until = time - retry_duration_ - interval_;
+      }
+    });
+    if (now >= deadline) return failure;
     if (!failure->detail.empty())
       tools_.log_output("endpoint", failure->detail);
     tools_.report(failure->summary);
-    waits.stops = UntilUpdated(channel_, tools_);
-    RETURN_IF_ERROR(waits.Pause(std::min(WithJitter(pause), deadline - now)));
+    RETURN_IF_ERROR(PauseBeforeRetry(
+        batch_.channel, tools_, std::min(WithJitter(pause), deadline - now)));
     pause = std::min(2 * pause, kRequestPauseMax);
   }
+}
+
+EndpointStage::Outcome EndpointStage::Attempt(const CurlRequest& request,
+                                              absl::string_view request_id) {
+  // An update cancels only the attempts at an endpoint that is known to fail.
+  const bool is_failing = batch_.outage->Get(version_).since.has_value();
+  const auto stops = [&] {
+    return is_failing
+               ? !PauseBeforeRetry(batch_.channel, tools_, absl::ZeroDuration())
+                      .ok()
+               : tools_.stops();
+  };
+  const absl::StatusOr<S3Answer> response =
+      tools_.places.post != nullptr
+          ? tools_.places.post(request)
+          : connection_.Send(request, {.stops = stops});
+  if (absl::IsCancelled(response.status())) return response.status();
+  if (response.ok()) return FailureOfResponse(*response, request_id);
+  return RecordFailure{RecordFailure::Stage::kEndpoint,
+                       "HttpEndpoint.ConnectionFailed",
+                       absl::StrCat("the request to the endpoint failed: ",
+                                    response.status().message()),
+                       /*detail=*/""};
 }
 
 }  // namespace trireme

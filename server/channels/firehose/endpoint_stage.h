@@ -1,20 +1,19 @@
 // EndpointStage sends records to an HTTP endpoint in Firehose's protocol
-// (docs/guides/firehose.md#deliver-to-an-http-endpoint).
+// (docs/guides/firehose.md#deliver-to-an-http-endpoint), one request at a time.
 #ifndef TRIREME_SERVER_CHANNELS_FIREHOSE_ENDPOINT_STAGE_H_
 #define TRIREME_SERVER_CHANNELS_FIREHOSE_ENDPOINT_STAGE_H_
 
+#include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "server/api/channel_api.h"
-#include "server/channels/batch_memory.h"
-#include "server/channels/delivery_tools.h"
-#include "server/channels/firehose/failed_records.h"
-#include "server/channels/firehose/held_record.h"
-#include "server/channels/firehose/record_stage.h"
+#include "absl/time/time.h"
+#include "server/channels/held_record.h"
+#include "server/channels/record_stage.h"
 #include "storage/objects/curl_connection.h"
 
 namespace trireme {
@@ -25,31 +24,35 @@ std::optional<RecordFailure> FailureOfResponse(const S3Answer& response,
 
 class EndpointStage : public RecordStage {
  public:
-  // All must outlive it.
-  EndpointStage(const Channel& channel, const DeliveryTools& tools,
-                FailedRecords* failed)
-      : channel_(channel),
-        endpoint_(channel.firehose()->endpoint()),
-        tools_(tools),
-        failed_(failed),
-        request_memory_(tools.memory) {}
+  explicit EndpointStage(BatchParts* batch);
 
+  bool Takes(int64_t arrival_ms) const override;
   absl::Status Add(const ChannelRecord& record) override;
   absl::Status Finish() override;
 
  private:
+  // Nothing if the endpoint has accepted the records.
+  using Outcome = absl::StatusOr<std::optional<RecordFailure>>;
+
+  absl::Duration WithinRetention(absl::Duration wanted) const;
   absl::Status Flush();
+  std::string IdOfRequest() const;
   absl::StatusOr<std::string> Body(absl::string_view request_id) const;
   absl::StatusOr<CurlRequest> Request(absl::string_view request_id) const;
-  // Returns the last failure if no attempt succeeds in time.
-  absl::StatusOr<std::optional<RecordFailure>> Send(
-      const CurlRequest& request, absl::string_view request_id);
+  Outcome Deliver();
+  // `newest` is the arrival of the request's newest record.
+  Outcome Retry(const CurlRequest& request, absl::string_view request_id,
+                absl::Time newest);
+  Outcome Attempt(const CurlRequest& request, absl::string_view request_id);
 
   // Set at construction.
-  const Channel& channel_;
+  BatchParts& batch_;
   const v1::FirehoseEndpoint& endpoint_;
   const DeliveryTools& tools_;
-  FailedRecords* const failed_;
+  const uint64_t version_;
+  const absl::Duration retry_duration_;
+  const absl::Duration interval_;  // A record is due after it.
+  const absl::Time overdue_until_;
 
   CurlConnection connection_;
   // The records of the next request, and their size in its body.

@@ -7,9 +7,9 @@
 #include "absl/strings/string_view.h"
 #include "server/channels/firehose/endpoint_access.h"
 #include "server/channels/firehose/firehose_keys.h"
-#include "server/channels/object_batch.h"
 #include "server/channels/object_key.h"
 #include "server/channels/object_programs.h"
+#include "server/channels/record_stage.h"
 #include "server/parquet/duckdb_command.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -31,6 +31,7 @@ bool IsMalformed(const v1::FirehoseDelivery& delivery) {
          delivery.function().event_bytes() > kFunctionPayloadBytesMax / 2 ||
          !IsValidHeaderValue(delivery.function().arn()) ||
          !IsValidHeaderValue(delivery.log_label()) ||
+         !IsValidHeaderValue(delivery.bucket().kms_key_arn()) ||
          !IsValidHeaderValue(delivery.endpoint().common_attributes()) ||
          (delivery.has_conversion() && codec != "snappy" && codec != "gzip" &&
           codec != "uncompressed");
@@ -49,7 +50,12 @@ absl::Status CheckDelivery(const v1::FirehoseDelivery& delivery,
                      "from a-z, 0-9, '.', '_' and '-'"));
   }
   RETURN_IF_ERROR(CheckFirehoseKeys(delivery.bucket(), name));
-  if (delivery.has_function()) {
+  if (!delivery.bucket().kms_key_arn().empty() && places.buckets != "s3") {
+    return CannotRun(
+        "KMSEncryptionConfig needs buckets in S3, but the nodes write to "
+        "directories; remove it, or set `channels` to s3");
+  }
+  if (delivery.has_function() && places.invoke == nullptr) {
     const auto program =
         FindTransformer(places.transformers, delivery.function().program());
     if (!program.ok()) {

@@ -1,6 +1,7 @@
 #include "server/channels/firehose/firehose_keys.h"
 
 #include <cstddef>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -21,6 +22,9 @@ namespace {
 constexpr absl::string_view kExpressionStart = "!{";
 constexpr absl::string_view kErrorType = "!{firehose:error-output-type}";
 constexpr absl::string_view kDefaultDirectories = "!{timestamp:yyyy/MM/dd/HH/}";
+constexpr absl::string_view kKeyTimeFormat = "-%Y-%m-%d-%H-%M-%S-";
+constexpr size_t kKeyTimeCharacters = 21;
+constexpr size_t kUuidCharacters = 36;
 constexpr size_t kRandomStringCharacters = 11;
 // A file name has at most 255 bytes, and a few more while it is written.
 constexpr size_t kSegmentBytesMax = 240;
@@ -37,6 +41,7 @@ absl::StatusOr<std::string> Evaluate(absl::string_view expression,
   if (absl::ConsumePrefix(&expression, "timestamp:"))
     return FormatJavaTime(expression, key.time, zone);
   if (expression == "firehose:random-string") {
+    if (!key.random.empty()) return std::string(key.random);
     return std::string(
         RequestId::Random().text().substr(0, kRandomStringCharacters));
   }
@@ -56,20 +61,10 @@ absl::StatusOr<std::string> Evaluate(absl::string_view expression,
 absl::StatusOr<std::string> EvaluatePrefix(absl::string_view prefix,
                                            const FirehoseKey& key,
                                            absl::TimeZone zone) {
-  std::string result;
-  for (size_t start = 0;
-       (start = prefix.find(kExpressionStart)) != absl::string_view::npos;) {
-    absl::StrAppend(&result, prefix.substr(0, start));
-    prefix.remove_prefix(start + kExpressionStart.size());
-    const size_t end = prefix.find('}');
-    if (end == absl::string_view::npos)
-      return absl::InvalidArgumentError("an expression has no closing brace");
-    ASSIGN_OR_RETURN(const std::string value,
-                     Evaluate(prefix.substr(0, end), key, zone));
-    result += value;
-    prefix.remove_prefix(end + 1);
-  }
-  absl::StrAppend(&result, prefix);
+  ASSIGN_OR_RETURN(std::string result,
+                   ExpandExpressions(prefix, [&](absl::string_view expression) {
+                     return Evaluate(expression, key, zone);
+                   }));
   if (absl::c_any_of(result, absl::ascii_iscntrl))
     return absl::InvalidArgumentError("it has a control character");
   if (result.size() <= kPrefixCharactersMax) return result;
@@ -88,6 +83,25 @@ std::string CompletePrefix(const std::string& prefix, bool is_for_errors) {
   return absl::StrContains(prefix, "!{timestamp:")
              ? prefix
              : absl::StrCat(prefix, kDefaultDirectories);
+}
+
+// The prefixes of error objects at two times, whose random strings differ in
+// every character.
+absl::StatusOr<std::pair<std::string, std::string>> ErrorPrefixesAt(
+    const v1::FirehoseBucket& bucket, absl::string_view type, absl::Time early,
+    absl::Time late) {
+  const std::string prefix = CompletePrefix(
+      bucket.error_prefix().empty() ? bucket.prefix() : bucket.error_prefix(),
+      /*is_for_errors=*/true);
+  const auto evaluate = [&](absl::Time time, char random) {
+    return EvaluatePrefix(
+        prefix,
+        {"", 0, time, "", type, std::string(kRandomStringCharacters, random)},
+        absl::UTCTimeZone());
+  };
+  ASSIGN_OR_RETURN(std::string first, evaluate(early, '0'));
+  ASSIGN_OR_RETURN(std::string second, evaluate(late, 'f'));
+  return std::pair(std::move(first), std::move(second));
 }
 
 }  // namespace
@@ -115,7 +129,7 @@ absl::StatusOr<std::string> NewFirehoseKey(const v1::FirehoseBucket& bucket,
   if (!result.ok())
     return InvalidSetting(setting, given, result.status().message());
   absl::StrAppend(&*result, key.stream_name, "-", key.version,
-                  absl::FormatTime("-%Y-%m-%d-%H-%M-%S-", key.time, zone),
+                  absl::FormatTime(kKeyTimeFormat, key.time, zone),
                   RequestId::Random().text(),
                   is_for_errors || bucket.extension().empty()
                       ? key.extension
@@ -160,6 +174,41 @@ absl::Status CheckFirehoseKeys(const v1::FirehoseBucket& bucket,
         absl::StrCat("if it has expressions, one must be ", kErrorType));
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> FirehoseErrorDirectory(
+    const v1::FirehoseBucket& bucket, absl::string_view error_type) {
+  ASSIGN_OR_RETURN(
+      const auto prefixes,
+      ErrorPrefixesAt(bucket, error_type, kEarlyKeyTime, kLateKeyTime));
+  return CommonDirectory(prefixes.first, prefixes.second);
+}
+
+// The name has the time, which gives the prefix up to its milliseconds and its
+// random strings.
+bool IsFirehoseErrorKey(const v1::FirehoseBucket& bucket,
+                        absl::string_view stream_name,
+                        absl::string_view error_type, absl::string_view key) {
+  absl::ConsumeSuffix(&key, ".gz");
+  if (key.size() < kKeyTimeCharacters + kUuidCharacters) return false;
+  const size_t time_at = key.size() - kKeyTimeCharacters - kUuidCharacters;
+  absl::Time time;
+  if (!absl::ParseTime(kKeyTimeFormat, key.substr(time_at, kKeyTimeCharacters),
+                       &time, nullptr))
+    return false;
+  key = key.substr(0, time_at);
+  if (absl::EndsWith(key, "-0")) return false;
+  key = key.substr(0, key.find_last_not_of("0123456789") + 1);
+  const auto prefixes =
+      ErrorPrefixesAt(bucket, error_type, time, time + absl::Milliseconds(999));
+  if (!absl::ConsumeSuffix(&key, absl::StrCat(stream_name, "-")) ||
+      !prefixes.ok() || key.size() != prefixes->first.size())
+    return false;
+  const auto& [early, late] = *prefixes;
+  for (size_t i = 0; i < key.size(); ++i) {
+    if (key[i] != early[i] && early[i] == late[i]) return false;
+  }
+  return true;
 }
 
 }  // namespace trireme

@@ -20,6 +20,7 @@ struct FirehoseKey {
   absl::Time time;
   absl::string_view extension = {};   // Unless the bucket has its own.
   absl::string_view error_type = {};  // Empty for an object of records.
+  absl::string_view random = {};      // Replaces the random strings.
 };
 
 // All errors are InvalidArgumentException, and name the setting.
@@ -29,6 +30,15 @@ absl::StatusOr<std::string> NewFirehoseKey(const v1::FirehoseBucket& bucket,
                                            const FirehoseKey& key);
 absl::Status CheckFirehoseKeys(const v1::FirehoseBucket& bucket,
                                absl::string_view stream_name);
+
+// The directory that has all error objects of this type.
+absl::StatusOr<std::string> FirehoseErrorDirectory(
+    const v1::FirehoseBucket& bucket, absl::string_view error_type);
+// Whether NewFirehoseKey could have returned `key` for such an object. The
+// version 0 does not count.
+bool IsFirehoseErrorKey(const v1::FirehoseBucket& bucket,
+                        absl::string_view stream_name,
+                        absl::string_view error_type, absl::string_view key);
 
 }  // namespace trireme
 

@@ -5,7 +5,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "server/channels/firehose/held_record.h"
+#include "server/channels/held_record.h"
 #include "server/parquet/json_tree.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/shard_id.h"

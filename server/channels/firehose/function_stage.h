@@ -1,64 +1,53 @@
 // FunctionStage collects records in events, and passes on what a Lambda handler
-// returns for them, in their original order.
+// returns for them, in their original order. Each call has its own thread and
+// its own retries.
 #ifndef TRIREME_SERVER_CHANNELS_FIREHOSE_FUNCTION_STAGE_H_
 #define TRIREME_SERVER_CHANNELS_FIREHOSE_FUNCTION_STAGE_H_
 
-#include <cstdint>
+#include <atomic>
+#include <cstddef>
+#include <deque>
 #include <memory>
 #include <string>
-#include <utility>
-#include <vector>
 
-#include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
-#include "server/api/channel_api.h"
-#include "server/channels/batch_memory.h"
-#include "server/channels/delivery_tools.h"
-#include "server/channels/firehose/failed_records.h"
-#include "server/channels/firehose/function_messages.h"
-#include "server/channels/firehose/handler_processes.h"
-#include "server/channels/firehose/held_record.h"
-#include "server/channels/firehose/record_stage.h"
+#include "absl/status/status.h"
+#include "server/channels/record_stage.h"
 
 namespace trireme {
 
 class FunctionStage : public RecordStage {
  public:
-  // All of them outlive the stage.
-  struct Parts {
-    const Channel* channel;
-    absl::string_view stream_name;
-    const DeliveryTools* tools;
-    HandlerProcesses* handlers;
-    FailedRecords* failed;
-    uint64_t* dropped;  // It counts the dropped records.
-  };
+  FunctionStage(BatchParts* batch, RecordStage* next);
+  // It cancels the calls that are in flight.
+  ~FunctionStage() override;
 
-  FunctionStage(const Parts& parts, std::unique_ptr<RecordStage> next)
-      : parts_(parts),
-        function_(parts.channel->firehose()->function()),
-        next_(std::move(next)),
-        event_memory_(parts.tools->memory) {}
-
+  bool Takes(int64_t arrival_ms) const override;
   absl::Status Add(const ChannelRecord& record) override;
   absl::Status Finish() override;
 
  private:
-  absl::Status Flush();
-  std::string Event() const;
-  // If all attempts fail, each record has the last failure as its result.
-  absl::StatusOr<std::vector<Transformation>> Transform(uint32_t* attempts);
+  struct Call;
+
+  size_t call_bytes() const;  // The memory for a full event and its response.
+  size_t calls_max() const;
+  // Makes `unsent_`, once another call may run.
+  absl::Status BeginEvent();
+  void SendEvent();
+  // Waits for the oldest call, and passes on its results.
+  absl::Status PassOnOldest();
+  // These run on a call's thread.
+  std::string Event(const Call& call) const;
+  absl::Status Transform(Call* call) const;
 
   // Set at construction.
-  const Parts parts_;
+  BatchParts& batch_;
+  RecordStage& next_;
   const v1::FirehoseFunction& function_;
-  const std::unique_ptr<RecordStage> next_;
+  DeliveryTools tools_;  // These also stop when the stage ends.
 
-  // The records of the next event.
-  std::vector<HeldRecord> records_;
-  std::vector<std::string> ids_;
-  std::string records_json_;
-  BatchMemory::Charge event_memory_;
+  std::atomic<bool> is_ending_ = false;
+  std::unique_ptr<Call> unsent_;  // May be null.
+  std::deque<std::unique_ptr<Call>> sent_;
 };
 
 }  // namespace trireme

@@ -1,5 +1,6 @@
 #include "server/channels/firehose/handler_processes.h"
 
+#include <algorithm>
 #include <functional>
 #include <system_error>
 #include <utility>
@@ -14,8 +15,25 @@ namespace {
 
 // Longer than the longest buffer interval.
 constexpr absl::Duration kHandlerIdleMax = absl::Minutes(20);
+// For all processes but one.
+constexpr absl::Duration kSpareHandlerIdleMax = absl::Minutes(1);
 
 }  // namespace
+
+absl::StatusOr<Invocation> HandlerProcesses::Invoke(const Channel& channel,
+                                                    const DeliveryTools& tools,
+                                                    const std::string& event) {
+  if (tools.places.invoke != nullptr) return tools.places.invoke(event);
+  ASSIGN_OR_RETURN(const std::shared_ptr<FunctionPool> pool,
+                   Get(channel, tools));
+  pool->SetConcurrency(concurrency_);
+  ASSIGN_OR_RETURN(
+      Invocation invocation,
+      pool->Invoke(event, channel.firehose()->function().arn(), tools.stops));
+  response_bytes_ =
+      std::max(invocation.response.size(), response_bytes_ / 8 * 7);
+  return invocation;
+}
 
 absl::StatusOr<std::shared_ptr<FunctionPool>> HandlerProcesses::Get(
     const Channel& channel, const DeliveryTools& tools) {
@@ -37,7 +55,6 @@ absl::StatusOr<std::shared_ptr<FunctionPool>> HandlerProcesses::Get(
   options.name = program;
   options.region = tools.tables->account().region;
   options.timeout = tools.places.function_timeout;
-  options.concurrency = count_max_;
   // These are the node's credentials, or the ways to get them.
   options.hidden_variables = {"TRIREME_",
                               "AWS_ACCESS_KEY_ID",
@@ -57,10 +74,15 @@ absl::StatusOr<std::shared_ptr<FunctionPool>> HandlerProcesses::Get(
   return pool_;
 }
 
-void HandlerProcesses::EndIfIdle(absl::Duration now) {
-  std::shared_ptr<FunctionPool> idle;  // It ends outside the lock.
-  const absl::MutexLock lock(&mu_);
-  if (now - used_ > kHandlerIdleMax) idle.swap(pool_);
+void HandlerProcesses::Adjust(size_t shards, absl::Duration now) {
+  concurrency_ = std::clamp(shards * kCallsPerShard, kCallsPerShard, kCallsMax);
+  std::shared_ptr<FunctionPool> pool;  // Processes end outside the lock.
+  {
+    const absl::MutexLock lock(&mu_);
+    pool = pool_;
+    if (now - used_ > kHandlerIdleMax) pool_.reset();
+  }
+  if (pool != nullptr) pool->EndSpare(kSpareHandlerIdleMax);
 }
 
 }  // namespace trireme

@@ -27,6 +27,7 @@ from production import arn, events
 HOUR = r"\d{4}/\d\d/\d\d/\d\d/"
 TIME = r"(?P<time>\d{4}(?:-\d\d){5})"
 UUID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
+NO_BUFFERING = {"BufferingHints": {"SizeInMBs": 1, "IntervalInSeconds": 0}}
 DELIMITER = {"Type": "AppendDelimiterToRecord"}
 COLUMNS = {
     "id": "bigint",
@@ -205,6 +206,44 @@ class ClientsTest(MinioCase):
         delivered = sorted(wait_for("all bytes", parts), key=expected.find)
         self.assertTrue(b"".join(delivered) == expected)
         self.assert_keys_match("", f"{HOUR}direct-1-{TIME}-{UUID}")
+
+    def test_the_kms_key_of_a_bucket_is_passed_on_to_s3(self):
+        self.prepare("kms")
+        # MinIO takes what follows this prefix as the name of its key.
+        key = f"arn:aws:kms:{self.minio.KMS_KEY}"
+        encryption = {"KMSEncryptionConfig": {"AWSKMSKeyARN": key}}
+        self.create(EncryptionConfiguration=encryption)
+
+        def described():
+            (destination,) = self.describe()["Destinations"]
+            settings = destination["ExtendedS3DestinationDescription"]
+            return settings["EncryptionConfiguration"]
+
+        def update(**settings):
+            self.firehose.update_destination(
+                DeliveryStreamName=self.name,
+                CurrentDeliveryStreamVersionId=self.describe()["VersionId"],
+                DestinationId="destinationId-000000000001",
+                ExtendedS3DestinationUpdate=settings,
+            )
+
+        def key_of(prefix):
+            (name,) = wait_for("an object", lambda: self.contents(self.name, prefix))
+            head = self.minio.s3.head_object(Bucket=self.name, Key=name)
+            return head.get("SSEKMSKeyId")
+
+        self.put_batch([b"small"])
+        self.assertEqual((key_of(""), described()), (key, encryption))
+        # This object needs a multipart upload.
+        update(Prefix="large/", BufferingHints={"SizeInMBs": 9, "IntervalInSeconds": 900})
+        for count in (4, 4, 2):
+            self.put_batch([bytes(1_000_000)] * count)
+        self.assertEqual(key_of("large/"), key)
+
+        plain = {"NoEncryptionConfig": "NoEncryption"}
+        update(Prefix="plain/", EncryptionConfiguration=plain, **NO_BUFFERING)
+        self.put_batch([b"plain"])
+        self.assertEqual((key_of("plain/"), described()), (None, plain))
 
     def test_boto3_raises_the_exceptions_of_its_model(self):
         self.prepare("typed")

@@ -21,7 +21,7 @@ import duckdb_cli
 import pyarrow.dataset
 import pyarrow.parquet
 from clients import CallError
-from deployment import allow
+from deployment import allow, deny
 from processes import wait_for
 from production import ProductionTest, arn
 from pyiceberg.catalog.sql import SqlCatalog
@@ -247,6 +247,70 @@ class ParquetTest(ProductionTest):
         self.assertEqual(rows[1]["at"].isoformat(), "2026-01-01T00:00:00.500000+00:00")
         self.assertEqual(rows[1]["tags"], [("a-b", 1)])
         self.assertEqual((rows[2]["coupon"], self.rejected()), ("X", {}))
+
+    def test_a_column_is_widened_into_a_new_directory(self):
+        self.start("widened")
+        self.deliver('{"id": 1, "price": 20}')
+        late = '{"id": 2, "price": 17.5}'
+        self.deliver(late)
+        self.assertIn("trireme channel update widened --schema", self.rejected()[late])
+
+        def update(template=None, user=self.owner):
+            options = ("--key-template", template) if template else ()
+            user.text("channel update", self.name, "--schema", "price double", *options)
+
+        below = "kinesis-channel/!{channel-name}/!{channel-id}/v2/"
+        for template in (None, below, "kinesis-channel/!{yyyy}/", "!{yyyy}/v2/"):
+            with self.assertRaisesRegex(CallError, "column price .* new directory"):
+                update(template)
+        channels = allow("*Channel", on="arn:aws:kinesis:*:*:channel/*")
+        creation = allow("CreateChannel", "GetRecords", on=arn(self.name))
+        directory = deny("s3:PutObject", on=f"arn:aws:s3:::{self.name}/v2/*")
+        for statements in ([channels], [channels, creation, directory]):
+            with self.assertRaisesRegex(CallError, "AccessDenied|not authorized"):
+                update("v2/!{extension}", self.cluster.user(*statements))
+        self.assertEqual(self.describe()["Columns"], "id bigint, price bigint")
+
+        update("v2/!{yyyy}/!{extension}")
+        self.owner.text("channel redeliver", self.name)
+        self.deliver('{"id": 3, "price": 4}')
+        for prefix, prices in (("kinesis-channel", [20]), ("v2", [4.0, 17.5])):
+            table = pyarrow.dataset.dataset(self.cluster.buckets / self.name / prefix)
+            self.assertEqual(sorted(table.to_table()["price"].to_pylist()), prices)
+        self.assertEqual(self.rejected(), {})
+
+    def sparse_records(self, name, count):
+        """Each has 100 structs, and each of those one of 200 fields."""
+        fields = ",".join(f"f{i}:string" for i in range(200))
+        self.start(name, "--schema", f"id bigint, items array<struct<{fields}>>")
+        items = [{f"f{2 * i}": "x"} for i in range(100)]
+        return [json.dumps({"id": number, "items": items}) for number in range(count)]
+
+    def ids(self):
+        table = pyarrow.dataset.dataset(self.cluster.buckets / self.name)
+        return sorted(table.to_table(columns=["id"])["id"].to_pylist())
+
+    def test_sparse_structs_are_split_into_files_that_the_writer_can_hold(self):
+        records = self.sparse_records("sparse", 2000)
+        too_large = json.dumps({"id": -1, "items": [{}] * 50_000})
+        self.deliver(*records, too_large, key="k")
+        self.assertEqual(self.ids(), list(range(2000)))
+        self.assertIn("have 10050000 values", self.rejected()[too_large])
+
+    def test_files_become_smaller_after_the_writer_has_run_out_of_memory(self):
+        records = self.sparse_records("shrinking", 150)
+        self.addCleanup(self.set_writer, f'exec {DUCKDB} "$@"')
+        self.set_writer(
+            f'[ "$1" = --version ] && exec {DUCKDB} "$@"\n'
+            f'exec {DUCKDB} "$1" "$2" "$3" "$(printf %s "$4" | sed s/1GB/120MB/)"'
+        )
+        self.root.text("put", self.name, "--key", "k", stdin="\n".join(records))
+        wait_for(
+            "the cause",
+            lambda: "Out of Memory" in self.describe()["ChannelStatusReason"],
+        )
+        self.wait_for_more(len(records))
+        self.assertEqual((self.ids(), self.rejected()), (list(range(150)), {}))
 
     def test_the_registry_gives_the_columns(self):
         day = {"type": "int", "logicalType": "date"}

@@ -23,6 +23,7 @@ void StartBurst(Scene& scene, StreamLedger& stream, const std::string& key);
 struct ReaderOptions {
   bool reads_are_fresh = true;  // The nodes have `read: leader`.
   std::string consumer_arn;  // Some subscriptions use it, unless it is empty.
+  bool asks_log_time = false;
 };
 
 // Starts pollers and subscribers again and again: at any shard, position and
@@ -47,8 +48,10 @@ void StartConsumerGroup(Scene& scene, StreamLedger& stream,
 // it again under the same name.
 void StartQueue(Scene& scene, StreamLedger& stream, const std::string& name);
 class SimBuckets;
+// The last two are Firehose delivery streams.
+enum class ChannelKind { kChannel, kHandlerToBucket, kHandlerToEndpoint };
 void StartChannel(Scene& scene, StreamLedger& stream, const SimBuckets& buckets,
-                  const std::string& name);
+                  const std::string& name, ChannelKind kind);
 
 // --- operators.cc ---
 

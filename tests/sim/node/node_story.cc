@@ -44,7 +44,6 @@ WholeClusterOptions ClusterFor(uint64_t seed, bool trace, Random& random) {
   front_end.broker.read_from =
       random.Chance(0.7) ? ReadFrom::kLeader : ReadFrom::kNearest;
   front_end.broker.event_bytes_total_max = random.Chance(0.7) ? 0 : 8u << 10;
-  front_end.broker.channels.buckets = "simulated";
   return options;
 }
 
@@ -52,6 +51,9 @@ class Story {
  public:
   Story(uint64_t seed, bool trace)
       : choices_(seed ^ 0x5EED),
+        channel_kind_(seed % 2 == 0   ? ChannelKind::kChannel
+                      : seed % 4 == 1 ? ChannelKind::kHandlerToBucket
+                                      : ChannelKind::kHandlerToEndpoint),
         buckets_(seed),
         cluster_(OptionsFor(seed, trace)),
         scene_(&cluster_),
@@ -75,8 +77,9 @@ class Story {
   WholeClusterOptions OptionsFor(uint64_t seed, bool trace) {
     WholeClusterOptions options = ClusterFor(seed, trace, choices_);
     BrokerOptions& broker = options.node.front_end.broker;
-    broker.channels.open = buckets_.Opener();
+    broker.channels = buckets_.Places();
     readers_.reads_are_fresh = broker.read_from == ReadFrom::kLeader;
+    readers_.asks_log_time = seed % 2 == 1;
     return options;
   }
 
@@ -123,8 +126,9 @@ class Story {
     Maybe(0.4, duration,
           [this] { StartConsumerGroup(scene_, *stream_, "billing"); });
     Maybe(0.6, duration, [this] { StartQueue(scene_, *stream_, "work"); });
-    Maybe(0.4, duration,
-          [this] { StartChannel(scene_, *stream_, buckets_, "lake"); });
+    Maybe(0.4, duration, [this] {
+      StartChannel(scene_, *stream_, buckets_, "lake", channel_kind_);
+    });
     Maybe(0.2, duration, [this] { StartShortLivedStreams(scene_, readers_); });
     Maybe(0.2, duration, [this] { StartBackup(scene_, *stream_, readers_); });
     if (choices_.Chance(0.1)) buckets_.set_failure_chance(0.1);
@@ -225,6 +229,7 @@ class Story {
   }
 
   Random choices_;
+  const ChannelKind channel_kind_;
   SimBuckets buckets_;
   ReaderOptions readers_;
   WholeCluster cluster_;

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/channels/channel_operations.h"
+#include "server/channels/firehose/delivery_stream_operations.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -263,8 +264,10 @@ class QueueUser : public OutletUser<Queue> {
 class ChannelUser : public OutletUser<Channel> {
  public:
   ChannelUser(Scene* scene, Scene::Actor* actor, StreamLedger* stream,
-              const SimBuckets* buckets, std::string name)
-      : OutletUser(scene, actor, stream, std::move(name)), buckets_(*buckets) {}
+              const SimBuckets* buckets, std::string name, ChannelKind kind)
+      : OutletUser(scene, actor, stream, std::move(name)),
+        buckets_(*buckets),
+        kind_(kind) {}
 
  private:
   OutletOperations<Channel>& OperationsOf(Broker& broker) override {
@@ -276,7 +279,31 @@ class ChannelUser : public OutletUser<Channel> {
     return absl::StrCat("arn:aws:s3:::", name_, "-", generation_);
   }
 
+  absl::Status CreateDeliveryStream(int node) {
+    CreateDeliveryStreamRequest request;
+    request.name = name_;
+    request.stream = stream_.address();
+    v1::FirehoseDelivery& delivery =
+        *request.destination.firehose.mutable_delivery();
+    delivery.set_interval_s(static_cast<uint32_t>(scene_.random().Below(3)));
+    // A batch then has several events, and several requests or objects.
+    delivery.set_buffer_bytes(4U << 10);
+    delivery.mutable_function()->set_event_bytes(2U << 10);
+    delivery.mutable_function()->set_retries(1);
+    delivery.set_appends_newline(true);
+    delivery.mutable_bucket()->set_arn(BucketArn());
+    if (kind_ == ChannelKind::kHandlerToEndpoint) {
+      delivery.mutable_endpoint()->set_url(
+          absl::StrCat(SimBuckets::kEndpoint, BucketArn()));
+      delivery.mutable_endpoint()->set_retry_s(2);
+    }
+    return scene_.Do(node, [&](Broker& broker, auto done) {
+      broker.delivery_streams().Create(request, kCallTimeout, std::move(done));
+    });
+  }
+
   absl::Status Create(int node) override {
+    if (kind_ != ChannelKind::kChannel) return CreateDeliveryStream(node);
     CreateChannelRequest request{name_, stream_.address()};
     request.settings.set_format(static_cast<uint32_t>(RecordFormat::kString));
     request.settings.set_freshness_s(
@@ -298,10 +325,15 @@ class ChannelUser : public OutletUser<Channel> {
     const size_t known = done_->received.size();
     for (const std::string& line : buckets_.LinesOf(BucketArn()))
       stream_.Receive(*done_, line);
-    scene_.Count("records of channels", done_->received.size() - known);
+    scene_.Count(kind_ == ChannelKind::kChannel ? "records of channels"
+                                                : "records of delivery streams",
+                 done_->received.size() - known);
+    if (buckets_.has_ambiguous_id())
+      scene_.Fail("unique_request_ids", "two different requests had one ID");
   }
 
   const SimBuckets& buckets_;
+  const ChannelKind kind_;
 };
 
 }  // namespace
@@ -314,11 +346,12 @@ void StartQueue(Scene& scene, StreamLedger& stream, const std::string& name) {
 }
 
 void StartChannel(Scene& scene, StreamLedger& stream, const SimBuckets& buckets,
-                  const std::string& name) {
-  scene.Spawn(absl::StrCat("channel ", name), Scene::Role::kReader,
-              [&scene, &stream, &buckets, name](Scene::Actor& actor) {
-                ChannelUser(&scene, &actor, &stream, &buckets, name).Run();
-              });
+                  const std::string& name, ChannelKind kind) {
+  scene.Spawn(
+      absl::StrCat("channel ", name), Scene::Role::kReader,
+      [&scene, &stream, &buckets, name, kind](Scene::Actor& actor) {
+        ChannelUser(&scene, &actor, &stream, &buckets, name, kind).Run();
+      });
 }
 
 }  // namespace trireme::sim

@@ -49,17 +49,24 @@ absl::StatusOr<std::string> GetIterator(Scene& scene, int node,
 }
 
 absl::StatusOr<Page> GetPage(Scene& scene, int node,
-                             const std::string& iterator, int32_t limit) {
+                             const std::string& iterator, int32_t limit,
+                             bool with_log_time) {
   return scene.Call<Page>(node, [&](Broker& broker, auto done) {
     // The response's ticket stays on the node.
     broker.reads().GetRecords(
-        {iterator, limit}, kCallTimeout,
+        {.shard_iterator = iterator,
+         .limit = limit,
+         .stream_arn = "",
+         .stream_id = "",
+         .with_log_time = with_log_time},
+        kCallTimeout,
         [done =
              std::move(done)](absl::StatusOr<GetRecordsResponse> got) mutable {
           if (!got.ok()) return done(got.status());
           done(Page{std::move(got->records),
                     std::move(got->next_shard_iterator),
-                    got->millis_behind_latest, std::move(got->child_shards)});
+                    got->millis_behind_latest, std::move(got->child_shards),
+                    got->log_time_ms});
         });
   });
 }

@@ -18,6 +18,7 @@ struct Page {
   std::string next;  // The next iterator, or the continuation sequence number.
   int64_t millis_behind = 0;
   std::vector<ChildShard> children;  // Only at the end of the shard.
+  std::optional<int64_t> log_time_ms = std::nullopt;
 };
 
 // Calls `take` with each record of the page.
@@ -29,7 +30,8 @@ absl::StatusOr<std::string> GetIterator(Scene& scene, int node,
                                         ShardIndex shard,
                                         const ReadStart& start);
 absl::StatusOr<Page> GetPage(Scene& scene, int node,
-                             const std::string& iterator, int32_t limit);
+                             const std::string& iterator, int32_t limit,
+                             bool with_log_time = false);
 
 // One SubscribeToShard call. The destructor cancels it.
 class Subscriber {

@@ -100,10 +100,16 @@ class ShardFollower {
     while (!IsDone()) {
       const Micros asked_at = scene_.now();
       const absl::StatusOr<Page> page =
-          GetPage(scene_, plan_.node, iterator_, plan_.limit);
+          GetPage(scene_, plan_.node, iterator_, plan_.limit,
+                  plan_.options.asks_log_time && ++polls_ % 4 == 0);
       if (!page.ok()) return page.status();
       Take(*page, "records polled");
       iterator_ = page->next;
+      if (page->log_time_ms && page->records.record_count == 0 &&
+          page->millis_behind == 0) {
+        complete_until_ms_ = std::max(complete_until_ms_, *page->log_time_ms);
+        scene_.Count("log times");
+      }
       if (page->millis_behind == 0) CheckIsFresh(asked_at);
       if (plan_.roams) plan_.node = scene_.cluster().AnyMember();
       if (page->records.record_count == 0)
@@ -143,6 +149,13 @@ class ShardFollower {
   void Take(const Page& page, const std::string& counted) {
     ForEachRecord(page, [this](const EncodedRecord& record) {
       ResumeAfter(stream_.Receive(receipts_, record));
+      if (record.arrival_ms < complete_until_ms_ &&
+          !scene_.cluster().clocks_have_jumped()) {
+        scene_.Fail("log_time",
+                    absl::StrCat(actor_.name, " got a record ",
+                                 complete_until_ms_ - record.arrival_ms,
+                                 " ms before a log time that it had"));
+      }
     });
     scene_.Count(counted, page.records.record_count);
     if (!page.next.empty()) return;
@@ -167,6 +180,8 @@ class ShardFollower {
   std::string iterator_;
   bool has_resume_point_ = false;
   bool has_ended_ = false;
+  int polls_ = 0;
+  int64_t complete_until_ms_ = 0;
 };
 
 void StartReader(Scene& scene, StreamLedger& stream, const ReaderPlan& plan) {

@@ -3,12 +3,28 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "nlohmann/json.hpp"
+#include "storage/base/check.h"
 #include "storage/base/monotonic_event.h"
+#include "storage/objects/curl_connection.h"
 #include "storage/objects/object_store.h"
+#include "storage/processes/function_pool.h"
 
 namespace trireme::sim {
+namespace {
+
+std::string DataIn(const nlohmann::json& base64) {
+  std::string data;
+  CHECK(absl::Base64Unescape(base64.get<std::string>(), &data));
+  return data;
+}
+
+}  // namespace
 
 class SimBuckets::Writer : public ObjectWriter {
  public:
@@ -75,17 +91,60 @@ class SimBuckets::Bucket : public ObjectStore {
   const std::string arn_;
 };
 
-OpenBucket SimBuckets::Opener() {
-  return [this](const std::string& arn) {
-    return std::make_unique<Bucket>(this, arn);
-  };
+ChannelPlaces SimBuckets::Places() {
+  return {.buckets = "simulated",
+          .transformers = "",
+          .open =
+              [this](const std::string& arn) {
+                return std::make_unique<Bucket>(this, arn);
+              },
+          .endpoints = {{std::string(kEndpoint)}},
+          .invoke = [this](const std::string& event) { return Invoke(event); },
+          .post = [this](const CurlRequest& request) { return Post(request); }};
+}
+
+Invocation SimBuckets::Invoke(const std::string& event) {
+  MonotonicEvent().WaitFor(absl::Milliseconds(random_.Between(1, 500)));
+  Invocation invocation;
+  if (random_.Chance(0.2)) {
+    invocation.outcome = Invocation::Outcome::kFunctionError;
+    return invocation;
+  }
+  nlohmann::json response = nlohmann::json::parse(event);
+  for (nlohmann::json& record : response["records"])
+    record["result"] = random_.Chance(0.05) ? "ProcessingFailed" : "Ok";
+  invocation.response = response.dump();
+  return invocation;
+}
+
+absl::StatusOr<S3Answer> SimBuckets::Post(const CurlRequest& request) {
+  const nlohmann::json body = nlohmann::json::parse(request.body);
+  std::string records;
+  for (const nlohmann::json& record : body["records"])
+    records += DataIn(record["data"]);
+  const auto known = requests_.emplace(body["requestId"], records).first;
+  has_ambiguous_id_ = has_ambiguous_id_ || known->second != records;
+  MonotonicEvent().WaitFor(absl::Milliseconds(random_.Between(1, 300)));
+  const bool fails = random_.Chance(0.4);
+  // The response may get lost.
+  if (!fails || random_.Chance(0.3))
+    contents_[request.url.substr(kEndpoint.size())] += records;
+  if (fails) return absl::UnavailableError("injected failure of the endpoint");
+  return S3Answer{200, {}, nlohmann::json{{"requestId", known->first}}.dump()};
 }
 
 std::vector<std::string> SimBuckets::LinesOf(
     const std::string& bucket_arn) const {
   const auto found = contents_.find(bucket_arn);
   if (found == contents_.end()) return {};
-  return absl::StrSplit(found->second, '\n', absl::SkipEmpty());
+  std::vector<std::string> lines =
+      absl::StrSplit(found->second, '\n', absl::SkipEmpty());
+  for (std::string& line : lines) {
+    if (!absl::StartsWith(line, R"({"attemptsMade")")) continue;
+    line = std::string(absl::StripSuffix(
+        DataIn(nlohmann::json::parse(line)["rawData"]), "\n"));
+  }
+  return lines;
 }
 
 }  // namespace trireme::sim

@@ -75,8 +75,7 @@ class Years {
     node.front_end.auto_balance = false;
     node.front_end.tail_bytes_max = 64u << 10;
     node.front_end.broker.group_count = 3;
-    node.front_end.broker.channels.buckets = "simulated";
-    node.front_end.broker.channels.open = buckets_.Opener();
+    node.front_end.broker.channels = buckets_.Places();
     return options;
   }
 

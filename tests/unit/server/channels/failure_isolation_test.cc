@@ -74,7 +74,7 @@ TEST(DeliveryHealthTest, IsolationStartsOnlyAfterALongFailureOfTheProgram) {
     DeliveryHealth health;
     health.Failed(absl::Seconds(100), failure);
     health.Failed(absl::Seconds(100 + seconds), failure);
-    return health.NextUse().isolates;
+    return health.NextPrecautions().isolates;
   };
   EXPECT_FALSE(isolates_after(FailureWithExitCode("1"), 20));
   EXPECT_TRUE(isolates_after(FailureWithExitCode("1"), 30));

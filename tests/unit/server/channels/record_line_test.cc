@@ -94,9 +94,8 @@ TEST(RecordLineTest, MetadataStandsBesideTheData) {
 }
 
 TEST(ErrorLineTest, ItKeepsTheWholeRecord) {
-  const auto parsed = ParseErrorLine(
-      ErrorLineOf(ErrorFieldsOf({"k\"", "49", 3, 1'700'000'000'007, "\xFF\n"}),
-                  "a \xFF reason"));
+  const auto parsed = ParseErrorLine(ErrorLineOf(
+      {"k\"", "49", 3, 1'700'000'000'007, "\xFF\n"}, "a \xFF reason"));
   ASSERT_TRUE(parsed.ok()) << parsed.status();
   EXPECT_EQ(parsed->partition_key, "k\"");
   EXPECT_EQ(parsed->sequence_number, "49");

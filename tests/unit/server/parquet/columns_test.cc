@@ -25,11 +25,9 @@ std::string Inferred(const std::vector<std::string>& records,
 
 // The row, or the reason why the record does not fit.
 std::string RowFor(absl::string_view columns, absl::string_view record) {
-  JsonTree tree;
   std::string row;
-  absl::Status status = tree.Parse(record);
-  if (status.ok())
-    status = AppendRow(tree.root(), *ParseColumnList(columns), &row);
+  const absl::Status status =
+      RowEncoder(*ParseColumnList(columns)).Append(record, &row);
   return status.ok() ? row.substr(0, row.size() - 1)
                      : std::string(status.message());
 }
@@ -125,6 +123,36 @@ TEST(DuckdbCommandTest, OnlyThePinnedSeriesIsAccepted) {
   EXPECT_TRUE(CheckDuckdbVersion("duckdb", "v2.0.3 (Name) 0123\n").ok());
   EXPECT_THAT(std::string(CheckDuckdbVersion("duckdb", "v1.1.0\n").message()),
               ::testing::HasSubstr("reports the version 'v1.1.0'"));
+}
+
+TEST(RowEncoderTest, EveryFieldOfEveryElementIsAValue) {
+  RowEncoder encoder(*ParseColumnList(
+      "id int, items array<struct<a:int,b:int,c:int>>, tags map<string,int>"));
+  std::string rows;
+  ASSERT_TRUE(
+      encoder.Append(R"({"items":[{},{"a":1}],"tags":{"x":1}})", &rows).ok());
+  EXPECT_EQ(encoder.nested_values(), 2 * 4 + 2);
+  EXPECT_FALSE(encoder.Append(R"({"items":[{"b":"x"}]})", &rows).ok());
+  EXPECT_EQ(encoder.misfit(), encoder.columns().Find("items"));
+}
+
+TEST(ColumnTest, ATypeChangesOnlyAsFarAsItIsAllowed) {
+  const auto changed = [](absl::string_view list, TypeChange allowed) {
+    Column columns = *ParseColumnList(
+        "n int, `the price` decimal(5,2), s struct<a:bigint,b:string>");
+    const absl::Status added =
+        AddColumns(*ParseColumnList(list), &columns, allowed);
+    return added.ok() ? ToColumnList(columns) : "rejected";
+  };
+  EXPECT_EQ(changed("n bigint", TypeChange::kNone), "rejected");
+  EXPECT_EQ(
+      changed("n bigint, `the price` decimal(9,2)", TypeChange::kPromotion),
+      "n bigint, `the price` decimal(9,2), s struct<a:bigint,b:string>");
+  for (const char* list : {"n double", "`the price` decimal(9,3)",
+                           "`the price` decimal(4,2)", "s struct<a:int>"})
+    EXPECT_EQ(changed(list, TypeChange::kPromotion), "rejected") << list;
+  EXPECT_EQ(changed("s struct<a:double>", TypeChange::kAny),
+            "n int, `the price` decimal(5,2), s struct<a:double,b:string>");
 }
 
 }  // namespace

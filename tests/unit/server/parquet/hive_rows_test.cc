@@ -1,5 +1,3 @@
-#include "server/parquet/hive_rows.h"
-
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +8,7 @@
 #include "gtest/gtest.h"
 #include "server/parquet/column_list.h"
 #include "server/parquet/duckdb_command.h"
+#include "server/parquet/row_encoding.h"
 
 namespace trireme {
 namespace {
@@ -22,7 +21,7 @@ using GlueTestColumns = std::vector<std::pair<std::string, std::string>>;
 std::string HiveRowsFor(const GlueTestColumns& columns,
                         absl::string_view record,
                         const HiveOptions& options = {}) {
-  absl::StatusOr<HiveRows> table = HiveRows::Create(columns, options);
+  absl::StatusOr<RowEncoder> table = RowEncoder::ForGlueTable(columns, options);
   if (!table.ok()) return table.status().ToString();
   std::string rows = "earlier\n";
   const absl::Status status = table->Append(record, &rows);
@@ -280,8 +279,8 @@ TEST(HiveRowsTest, MappingsCannotMakeRowsOfAnySize) {
 }
 
 TEST(HiveRowsTest, TheCommandQuotesNamesAndHasTheLayout) {
-  const absl::StatusOr<HiveRows> table =
-      HiveRows::Create({{"a'\"", "struct<b'\":map<char(1),binary>>"}}, {});
+  const absl::StatusOr<RowEncoder> table = RowEncoder::ForGlueTable(
+      {{"a'\"", "struct<b'\":map<char(1),binary>>"}}, {});
   ASSERT_TRUE(table.ok());
   const std::string plain =
       DuckdbCommand("duckdb", table->columns(), "snappy").back();
@@ -297,8 +296,9 @@ TEST(HiveRowsTest, TheCommandQuotesNamesAndHasTheLayout) {
 
 TEST(HiveRowsTest, VersionTwoIsRejectedForIntColumns) {
   const auto check = [](const char* type, int version) {
-    return CheckParquetLayout(HiveRows::Create({{"v", type}}, {})->columns(),
-                              {.version = version});
+    return CheckParquetLayout(
+        RowEncoder::ForGlueTable({{"v", type}}, {})->columns(),
+        {.version = version});
   };
   for (const char* type : {"int", "array<struct<a:int>>", "map<int,string>"}) {
     EXPECT_TRUE(check(type, 1).ok()) << type;

@@ -109,5 +109,32 @@ TEST(FirehoseKeysTest, ATimeZoneOrAnExtensionCannotBeAPath) {
   }
 }
 
+TEST(FirehoseKeysTest, ErrorKeysAreRecognizedByTheirWholePrefix) {
+  v1::FirehoseBucket bucket =
+      BucketWith("",
+                 "e/!{firehose:error-output-type}/!{timestamp:yyyy/HH-SSS}/"
+                 "!{firehose:random-string}");
+  bucket.set_time_zone("Asia/Kolkata");
+  const absl::string_view type = "processing-failed";
+  const std::string key =
+      NewFirehoseKey(
+          bucket,
+          {"clicks", 12, absl::FromUnixMillis(1'700'000'000'123), ".gz", type})
+          .value();
+  EXPECT_EQ(FirehoseErrorDirectory(bucket, type).value(),
+            "e/processing-failed/");
+  EXPECT_TRUE(IsFirehoseErrorKey(bucket, "clicks", type, key));
+  EXPECT_FALSE(IsFirehoseErrorKey(bucket, "licks", type, key));
+  EXPECT_FALSE(
+      IsFirehoseErrorKey(bucket, "clicks", "http-endpoint-failed", key));
+  EXPECT_FALSE(IsFirehoseErrorKey(bucket, "clicks", type, key + ".part"));
+  for (const char letter : absl::string_view("yuYwMdDEHhamsS")) {
+    bucket.set_error_prefix(
+        absl::StrCat("e/!{timestamp:", std::string(1, letter),
+                     "}/!{firehose:error-output-type}/"));
+    EXPECT_EQ(FirehoseErrorDirectory(bucket, type).value(), "e/") << letter;
+  }
+}
+
 }  // namespace
 }  // namespace trireme

@@ -1,6 +1,6 @@
 // A copy of a record, for the stages that collect records.
-#ifndef TRIREME_SERVER_CHANNELS_FIREHOSE_HELD_RECORD_H_
-#define TRIREME_SERVER_CHANNELS_FIREHOSE_HELD_RECORD_H_
+#ifndef TRIREME_SERVER_CHANNELS_HELD_RECORD_H_
+#define TRIREME_SERVER_CHANNELS_HELD_RECORD_H_
 
 #include <cstdint>
 #include <optional>
@@ -13,20 +13,35 @@
 namespace trireme {
 
 struct HeldRecord {
+  HeldRecord() = default;
   explicit HeldRecord(const ChannelRecord& record)
-      : sequence_number(record.sequence_number),
+      : partition_key(record.partition_key),
+        sequence_number(record.sequence_number),
         sub_sequence_number(record.sub_sequence_number),
         arrival_ms(record.arrival_ms),
-        data(record.data) {}
+        data(record.data),
+        source(record.source),
+        schema(record.schema),
+        is_transformed(record.is_transformed) {}
 
   ChannelRecord view() const {
-    return {"", sequence_number, sub_sequence_number, arrival_ms, data};
+    return {
+        partition_key, sequence_number, sub_sequence_number, arrival_ms, data,
+        source,        schema,          is_transformed};
+  }
+  uint64_t memory_bytes() const {
+    return sizeof(*this) + partition_key.size() + sequence_number.size() +
+           data.size() + (source ? source->size() : 0);
   }
 
+  std::string partition_key;
   std::string sequence_number;
   std::optional<uint64_t> sub_sequence_number;
-  int64_t arrival_ms;
+  int64_t arrival_ms = 0;
   std::string data;
+  std::optional<std::string> source;
+  const Column* schema = nullptr;
+  bool is_transformed = false;
 };
 
 // The ID that PutRecord returns and that a handler sees. A sequence number
@@ -38,4 +53,4 @@ inline std::string FirehoseRecordId(absl::string_view sequence_number,
 
 }  // namespace trireme
 
-#endif  // TRIREME_SERVER_CHANNELS_FIREHOSE_HELD_RECORD_H_
+#endif  // TRIREME_SERVER_CHANNELS_HELD_RECORD_H_
