@@ -13,6 +13,7 @@ add_library(trireme_objects STATIC
   s3_credentials.cc
   s3_place.cc
   s3_retries.cc
+  s3_signature.cc
   s3_store.cc
   s3_upload.cc
   sha256_sum.cc

@@ -75,12 +75,6 @@ void SetRequestOptions(CURL* curl, const CurlRequest& request) {
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
                      static_cast<curl_off_t>(request.body.size()));
   }
-  if (!request.region.empty()) {
-    const std::string scope = absl::StrCat("aws:amz:", request.region, ":s3");
-    curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, scope.c_str());
-    curl_easy_setopt(curl, CURLOPT_USERNAME, request.key_id.c_str());
-    curl_easy_setopt(curl, CURLOPT_PASSWORD, request.key_secret.c_str());
-  }
   if (!request.authorities.empty()) {
     curl_easy_setopt(curl, CURLOPT_CAINFO, request.authorities.c_str());
   }

@@ -23,8 +23,6 @@ struct CurlRequest {
   std::string url;
   std::vector<std::string> headers;  // Each is "name: value".
   absl::string_view body;
-  // If `region` is set, the request is signed for S3 with Signature Version 4.
-  std::string region, key_id, key_secret;
   std::string authorities;  // A CA bundle. If empty, the system's is used.
   bool bypasses_proxy = false;
   // The request fails after this long without a byte in either direction.

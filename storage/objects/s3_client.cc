@@ -9,6 +9,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "storage/objects/s3_signature.h"
 #include "storage/objects/sha256_sum.h"
 #include "storage/objects/xml_text.h"
 
@@ -192,9 +194,7 @@ absl::StatusOr<S3Answer> S3Client::Attempt(Call& call) {
       http.headers.push_back("x-amz-security-token: " + key->session_token);
     }
     http.body = request.body;
-    http.region = place_.region;
-    http.key_id = key->id;
-    http.key_secret = key->secret;
+    SignForS3(place_.region, key->id, key->secret, absl::Now(), &http);
     http.authorities = place_.authorities;
     http.idle_timeout = request.idle_timeout;
     http.response_bytes_max = kBodyBytesMax;

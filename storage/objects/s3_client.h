@@ -23,7 +23,8 @@ namespace trireme {
 struct S3Request {
   const char* method = "GET";
   std::string name = {};  // Of the object, below the place's prefix.
-  // Encoded and sorted, each parameter with its '=', as libcurl signs it as is.
+  // Encoded and sorted, each parameter with its '=', because it is signed as
+  // is.
   std::string query = {};
   std::vector<std::string> headers = {};  // "name: value", in lower case.
   absl::string_view body = {};

@@ -1,5 +1,6 @@
 #include "storage/objects/s3_client.h"
 
+#include "storage/objects/s3_signature.h"
 #include "tests/unit/storage/objects/scripted_s3.h"
 
 namespace trireme {
@@ -31,6 +32,21 @@ TEST_F(S3ClientTest, SignsAndEncodesTheKey) {
   const std::string authorization = s3_.header(0, "authorization");
   EXPECT_THAT(authorization, StartsWith("AWS4-HMAC-SHA256 Credential=id/"));
   EXPECT_THAT(authorization, HasSubstr("/here/s3/aws4_request"));
+}
+
+// These values are from the examples in AWS's documentation of S3.
+TEST(S3SignatureTest, MatchesThePublishedExample) {
+  CurlRequest request;
+  request.url = "https://examplebucket.s3.amazonaws.com/test.txt";
+  request.headers = {
+      "x-amz-content-sha256: "
+      "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
+      "range:  bytes=0-9 "};
+  SignForS3("us-east-1", "id", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY",
+            absl::FromUnixSeconds(1'369'353'600), &request);
+  EXPECT_THAT(request.headers.back(),
+              HasSubstr("=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd9103"
+                        "9c6036bdb41"));
 }
 
 TEST_F(S3ClientTest, SendsAChecksumWithEachPut) {
