@@ -130,9 +130,12 @@ absl::Status ParquetStage::Reject(const ChannelRecord& record,
   if (batch_.channel.firehose() != nullptr) {
     if (misfit != nullptr) failure.column = misfit->name();
   } else if (misfit != nullptr) {
+    const bool is_plain =
+        misfit->fields().empty() && misfit->name() == misfit->field();
     absl::StrAppend(&failure.detail,
                     "; to change the type, run `trireme channel update ", name,
-                    " --schema 'NAME TYPE' --key-template "
+                    " --schema '", is_plain ? misfit->name() : "COLUMN",
+                    " NEW_TYPE' --key-template "
                     "'NEW_DIRECTORY/!{yyyy}/!{MM}/!{dd}/!{extension}'`, and "
                     "then `trireme channel redeliver ",
                     name, "`");

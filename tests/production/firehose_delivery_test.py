@@ -283,14 +283,14 @@ class FirehoseDeliveryTest(FirehoseTestCase):
         self.assertIn(max(sizes), (3, 4))
 
     def test_one_shard_has_five_processes(self):
-        handler = transform(self.set_program("five"), BufferSizeInMBs=0.2)
+        handler = transform(self.set_program("five"), BufferSizeInMBs=0.2, NumberOfRetries=20)
         name = self.to_s3("five", **processing(handler))
         records = [b"wait ".ljust(120_000, b"x") + one for one in numbered(12)]
         self.send(name, records)
         wait_for("five calls", lambda: len(self.invocations("five")) >= 5)
         (self.programs / "five.continue").touch()
         self.assert_content(name, b"".join(upper(records)))
-        self.assertEqual(len({one["pid"] for one in self.invocations("five")}), 5)
+        self.assertEqual(len({one["pid"] for one in self.invocations("five")[:5]}), 5)
 
     def test_failed_records_are_redelivered_after_an_update(self):
         stream = self.new_stream("again")

@@ -93,13 +93,14 @@ EndpointStage::EndpointStage(BatchParts* batch)
       tools_(batch->tools),
       version_(batch->channel.row.firehose().version()),
       retry_duration_(WithinRetention(absl::Seconds(endpoint_.retry_s()))),
-      interval_(WithinRetention(batch->channel.freshness())),
+      interval_(std::min(batch->channel.freshness(), batch->retention / 4)),
       overdue_until_(batch->outage->Get(version_).overdue_until),
       request_memory_(batch->tools.memory) {}
 
-// The records behind a request must not expire while it waits.
+// The records behind a request must not expire. They wait for the interval, for
+// two retry durations and for three timeouts at most.
 absl::Duration EndpointStage::WithinRetention(absl::Duration wanted) const {
-  return std::min(wanted, batch_.retention / 4);
+  return std::min(wanted, batch_.retention / 10);
 }
 
 // A newer record would make the overdue ones of all shards wait with it.
@@ -217,8 +218,10 @@ EndpointStage::Outcome EndpointStage::Deliver() {
   if (tools_.is_superseded && outage.failure &&
       newest <= outage.overdue_until && outage.wasted >= kWastedTimeMax) {
     outage.failure->attempts = 0;
-    absl::StrAppend(&outage.failure->summary,
-                    " while the record waited behind other requests");
+    outage.failure->summary.insert(
+        0,
+        "the record was not sent, because earlier requests failed for its "
+        "whole retry duration; ");
     return outage.failure;
   }
   const std::string id = IdOfRequest();

@@ -8,7 +8,7 @@ import time
 import unittest
 
 from function_case import json_lines, on_failure, python_runtime, text_of
-from production import arn, events, shard_id
+from production import KEY_ALIAS, arn, events, shard_id
 from remote_case import REPORTS, RemoteTest, report
 from runtime_checks import seconds
 
@@ -295,9 +295,12 @@ class WindowTest(RemoteTest):
         self.expect_state("", {"seen": "b"}, is_final=True).respond()
 
     def test_the_next_worker_continues_a_window_of_an_unencrypted_stream(self):
-        self.root.text("stream stop-stream-encryption", self.stream, "--wait")
+        key = ("--key-id", KEY_ALIAS)
+        self.root.text("stream stop-stream-encryption", self.stream, *key, "--wait")
         self.put_records(*"ab")
-        mapping = {"TumblingWindowInSeconds": 900, "BatchSize": 2}
+        # The window must not end during the test.
+        length = max(range(600, 901), key=lambda one: one - (time.time() - 60) % one)
+        mapping = {"TumblingWindowInSeconds": length, "BatchSize": 2}
         self.start(mapping)
         first = self.expect("ab")
         first.respond({"state": {"seen": "ab"}})
@@ -305,8 +308,7 @@ class WindowTest(RemoteTest):
         self.worker.stop()
         self.put_records("c")
         self.start(mapping)
-        # If the window has ended meanwhile, this is its final call.
-        event = self.call().event
+        event = self.expect("c").event
         self.assertEqual(event["window"], first.event["window"])
         self.assertEqual(event["state"], {"seen": "ab"})
 

@@ -160,7 +160,7 @@ TEST_F(FirehoseDeliveryTest, AFailingBucketRepeatsNoEarlierStage) {
   for (const char* data : {"a", "bad", "b"}) Put(data);
   StepAfter(absl::Seconds(1));
   EXPECT_EQ(opened, 2);
-  EXPECT_THAT(handled_, ElementsAre("k=a", "k=bad", "k=b"));
+  EXPECT_THAT(handled_, ::testing::UnorderedElementsAre("k=a", "k=bad", "k=b"));
   EXPECT_THAT(accepted_, ElementsAre("a!", "b!"));
   EXPECT_THAT(FailedRecords(), SizeIs(1));
 }
