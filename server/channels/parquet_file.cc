@@ -85,9 +85,8 @@ ParquetFile::ParquetFile(size_t columns, uint64_t row_memory_max,
 }
 
 absl::StatusOr<bool> ParquetFile::Fit(absl::string_view rows,
-                                      uint64_t nested_values) {
-  memory_.Add(static_cast<uint64_t>(std::ranges::count(rows, '\n')),
-              rows.size(), nested_values);
+                                      RowCounts counts) {
+  memory_.Add(counts.rows, rows.size(), counts.nested_values);
   const uint64_t bytes = memory_.program_bytes() + memory_.row_bytes();
   if (reserved_ > 0) {
     return memory_.row_bytes() <= row_memory_max_ &&

@@ -17,6 +17,7 @@
 #include "server/channels/batch_memory.h"
 #include "server/channels/delivery_tools.h"
 #include "server/parquet/duckdb_command.h"
+#include "server/parquet/row_encoding.h"
 #include "storage/objects/object_store.h"
 
 namespace trireme {
@@ -34,7 +35,7 @@ class ParquetFile {
   // Finds the memory for the lines of a RowEncoder, which Write must get next.
   // Returns false if they must go to another file. The first always fit, unless
   // the batch must wait for memory.
-  absl::StatusOr<bool> Fit(absl::string_view rows, uint64_t nested_values);
+  absl::StatusOr<bool> Fit(absl::string_view rows, RowCounts counts);
   // `command` is a DuckdbCommand. Call it once, before Write.
   absl::Status Begin(const std::vector<std::string>& command,
                      std::unique_ptr<ObjectWriter> object);

@@ -110,9 +110,9 @@ absl::Status ParquetStage::Encode(const ChannelRecord& record) {
   const uint64_t limit =
       std::min(kRecordValuesMax, batch_.tools.memory->capacity() / 2 /
                                      DuckdbMemory::kNestedValueBytes);
-  if (encoder_.nested_values() <= limit) return absl::OkStatus();
+  if (encoder_.counts().nested_values <= limit) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat(
-      "the record's arrays and maps have ", encoder_.nested_values(),
+      "the record's arrays and maps have ", encoder_.counts().nested_values,
       " values, including the nulls of missing fields; the limit is ", limit,
       limit < kRecordValuesMax ? "; raise `memory` in the nodes' configuration"
                                : ""));
@@ -149,15 +149,14 @@ absl::Status ParquetStage::Reject(const ChannelRecord& record,
 
 absl::Status ParquetStage::WriteRows(int64_t arrival_ms) {
   if (file_ != nullptr) {
-    ASSIGN_OR_RETURN(const bool fits,
-                     file_->Fit(rows_, encoder_.nested_values()));
+    ASSIGN_OR_RETURN(const bool fits, file_->Fit(rows_, encoder_.counts()));
     if (fits) return file_->Write(rows_);
     RETURN_IF_ERROR(FinishFile());
   }
   const size_t columns = encoder_.columns().size().columns;
   file_ = std::make_unique<ParquetFile>(
       columns, batch_.precautions.file_row_memory_max, batch_.tools);
-  RETURN_IF_ERROR(file_->Fit(rows_, encoder_.nested_values()).status());
+  RETURN_IF_ERROR(file_->Fit(rows_, encoder_.counts()).status());
   // Readers take a table's columns from its first file, and fail if a later
   // file lacks one. So files with more columns sort later.
   ASSIGN_OR_RETURN(

@@ -1,5 +1,6 @@
 #include "server/parquet/exact_value.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -73,6 +74,13 @@ bool AppendQuoted(absl::string_view text, std::string* out) {
 
 bool AppendExactNumber(absl::string_view literal, const Column& column,
                        std::string* out) {
+  // Most numbers are short integers, which both types hold as they are written.
+  constexpr size_t kShortDigits = 9;
+  if ((column.type() == Column::Type::kBigint ||
+       column.type() == Column::Type::kInt) &&
+      literal.size() <= kShortDigits &&
+      std::ranges::all_of(literal, [](char c) { return c >= '0' && c <= '9'; }))
+    return AppendLiteral(literal, out);
   const ExactNumber number(literal);
   if (column.type() == Column::Type::kDouble)
     return number.FitsDouble() && AppendLiteral(literal, out);

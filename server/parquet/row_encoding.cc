@@ -102,12 +102,6 @@ class RowEncoder::Writer {
     return out_->size() <= out_bytes_max_;
   }
 
-  void AppendKey(absl::string_view key, bool is_first) {
-    if (!is_first) out_->push_back(',');
-    AppendJsonString(key, out_);
-    out_->push_back(':');
-  }
-
   bool AppendScalar(const JsonNode& value, const Column& column) {
     if (hive_ == nullptr) {
       return AppendExactValue(value, column, out_)
@@ -132,7 +126,7 @@ class RowEncoder::Writer {
 
   bool AppendElement(const JsonNode& value, const Column& parent,
                      const Keys& keys) {
-    encoder_.nested_values_ += keys.children.front().values;
+    encoder_.counts_.nested_values += keys.children.front().values;
     return Append(value, parent.element(), keys.children.front());
   }
 
@@ -177,8 +171,10 @@ class RowEncoder::Writer {
         absl::AsciiStrToLower(&*key);
       const bool is_new =
           written.insert(is_real && *key == "-0" ? "0" : *key).second;
-      AppendKey(*key, written.size() == 1);
-      ++encoder_.nested_values_;
+      if (written.size() > 1) out_->push_back(',');
+      AppendJsonString(*key, out_);
+      out_->push_back(':');
+      ++encoder_.counts_.nested_values;
       if (is_new ? AppendElement(value, column, keys)
                  : RejectRepeated(value.key))
         continue;
@@ -206,7 +202,8 @@ class RowEncoder::Writer {
       }
       for (const size_t index : found->second) {
         const Column& field = column.fields()[index];
-        AppendKey(field.name(), out_->size() == start);
+        if (out_->size() > start) out_->push_back(',');
+        out_->append(keys.children[index].written_key);
         const bool fits = written.test(index)
                               ? RejectRepeated(value.key)
                               : Append(value, field, keys.children[index]);
@@ -313,7 +310,7 @@ absl::Status RowEncoder::Parse(absl::string_view record) {
 }
 
 absl::Status RowEncoder::Append(absl::string_view record, std::string* rows) {
-  nested_values_ = 0;
+  counts_ = {};
   misfit_ = nullptr;
   RETURN_IF_ERROR(Parse(record));
   const size_t before = rows->size();
@@ -326,6 +323,7 @@ absl::Status RowEncoder::Append(absl::string_view record, std::string* rows) {
       return writer.error();
     }
     rows->push_back('\n');
+    ++counts_.rows;
   }
   if (!columns_.fields().empty()) return absl::OkStatus();
   rows->resize(before);
@@ -349,7 +347,10 @@ RowEncoder::Keys RowEncoder::KeysOf(const Column& column,
       }
       keys.fields_by_key[key].push_back(keys.children.size());
     }
-    keys.values += keys.children.emplace_back(KeysOf(child, unused)).values;
+    Keys& below = keys.children.emplace_back(KeysOf(child, unused));
+    AppendJsonString(child.name(), &below.written_key);
+    below.written_key.push_back(':');
+    keys.values += below.values;
   }
   return keys;
 }

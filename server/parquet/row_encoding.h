@@ -25,6 +25,13 @@ namespace trireme {
 
 inline constexpr size_t kRowBytesMax = 24U << 20;
 
+struct RowCounts {
+  uint64_t rows = 0;
+  // The writer stores a value, if only a null, for every column below each
+  // element of an array or a map.
+  uint64_t nested_values = 0;
+};
+
 struct HiveOptions {
   bool case_insensitive = true;
   bool dots_to_underscores = false;
@@ -54,9 +61,8 @@ class RowEncoder {
   // value that does not fit.
   absl::Status Append(absl::string_view record, std::string* rows);
 
-  // These describe the last record. The writer stores a value, if only a null,
-  // for every column below each element of an array or a map.
-  uint64_t nested_values() const { return nested_values_; }
+  // These describe the last record.
+  RowCounts counts() const { return counts_; }
   // The top-level column that had a value of another type, or null.
   const Column* misfit() const { return misfit_; }
 
@@ -68,7 +74,8 @@ class RowEncoder {
     // Mappings can give one key to several fields.
     absl::flat_hash_map<std::string, std::vector<size_t>> fields_by_key;
     std::vector<Keys> children;
-    size_t values = 1;  // The column and all columns below it.
+    std::string written_key;  // Of a field: its name in JSON, and a colon.
+    size_t values = 1;        // The column and all columns below it.
   };
 
   absl::Status Parse(absl::string_view record);
@@ -80,7 +87,7 @@ class RowEncoder {
   std::optional<HiveOptions> hive_;
   Keys keys_;
   JsonTree tree_;
-  uint64_t nested_values_ = 0;
+  RowCounts counts_;
   const Column* misfit_ = nullptr;
 };
 

@@ -131,7 +131,7 @@ TEST(RowEncoderTest, EveryFieldOfEveryElementIsAValue) {
   std::string rows;
   ASSERT_TRUE(
       encoder.Append(R"({"items":[{},{"a":1}],"tags":{"x":1}})", &rows).ok());
-  EXPECT_EQ(encoder.nested_values(), 2 * 4 + 2);
+  EXPECT_EQ(encoder.counts().nested_values, 2 * 4 + 2);
   EXPECT_FALSE(encoder.Append(R"({"items":[{"b":"x"}]})", &rows).ok());
   EXPECT_EQ(encoder.misfit(), encoder.columns().Find("items"));
 }
