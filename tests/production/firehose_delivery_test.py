@@ -283,7 +283,9 @@ class FirehoseDeliveryTest(FirehoseTestCase):
         self.assertIn(max(sizes), (3, 4))
 
     def test_one_shard_has_five_processes(self):
-        handler = transform(self.set_program("five"), BufferSizeInMBs=0.2, NumberOfRetries=20)
+        handler = transform(
+            self.set_program("five"), BufferSizeInMBs=0.2, NumberOfRetries=20
+        )
         name = self.to_s3("five", **processing(handler))
         records = [b"wait ".ljust(120_000, b"x") + one for one in numbered(12)]
         self.send(name, records)
@@ -295,7 +297,9 @@ class FirehoseDeliveryTest(FirehoseTestCase):
     def test_failed_records_are_redelivered_after_an_update(self):
         stream = self.new_stream("again")
         steps = processing(DECOMPRESSION, transform(self.set_program("again")))
-        name = self.to_s3("again", stream, Prefix="ok/", ErrorOutputPrefix="e/", **steps)
+        name = self.to_s3(
+            "again", stream, Prefix="ok/", ErrorOutputPrefix="e/", **steps
+        )
         plain, failing = numbered(200), [b"fail " + one for one in numbered(200)]
         self.send_to_stream(stream, [*plain, *map(gzip.compress, failing)])
         self.failed(name, 400, "e/")

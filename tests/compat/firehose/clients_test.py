@@ -235,7 +235,9 @@ class ClientsTest(MinioCase):
         self.put_batch([b"small"])
         self.assertEqual((key_of(""), described()), (key, encryption))
         # This object needs a multipart upload.
-        update(Prefix="large/", BufferingHints={"SizeInMBs": 9, "IntervalInSeconds": 900})
+        update(
+            Prefix="large/", BufferingHints={"SizeInMBs": 9, "IntervalInSeconds": 900}
+        )
         for count in (4, 4, 2):
             self.put_batch([bytes(1_000_000)] * count)
         self.assertEqual(key_of("large/"), key)
