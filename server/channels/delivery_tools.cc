@@ -45,16 +45,21 @@ std::string LogNameOf(const Channel& channel) {
                       label.empty() ? "" : absl::StrCat(" (", label, ")"));
 }
 
+bool StopsRetrying(const Channel& channel, const DeliveryTools& tools) {
+  if (tools.stops() || (tools.is_superseded && tools.is_superseded()))
+    return true;
+  const std::optional<Channel> current =
+      ChannelTable(tools.tables).Find(channel.id);
+  return current &&
+         current->row.firehose().version() > channel.row.firehose().version();
+}
+
 absl::Status PauseBeforeRetry(const Channel& channel,
                               const DeliveryTools& tools,
                               absl::Duration duration) {
   constexpr absl::Duration kPollPeriod = absl::Milliseconds(100);
   for (;; duration -= kPollPeriod) {
-    const std::optional<Channel> current =
-        ChannelTable(tools.tables).Find(channel.id);
-    if (tools.stops() || (tools.is_superseded && tools.is_superseded()) ||
-        (current &&
-         current->row.firehose().version() > channel.row.firehose().version()))
+    if (StopsRetrying(channel, tools))
       return absl::CancelledError("the delivery was cancelled");
     if (duration <= absl::ZeroDuration()) return absl::OkStatus();
     MonotonicEvent().WaitFor(std::min(duration, kPollPeriod));

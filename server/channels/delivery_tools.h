@@ -52,9 +52,10 @@ struct DeliveryTools {
 
 // How log lines name the channel, such as "channel lake".
 std::string LogNameOf(const Channel& channel);
-// Waits before a stage's next attempt. It returns Cancelled if the batch stops
-// or is superseded, or if the delivery stream has a newer version, whose
-// settings may fix what the stage keeps retrying.
+// Whether a stage should stop retrying: the batch stops or is superseded, or
+// the delivery stream has a newer version, whose settings may fix the failure.
+bool StopsRetrying(const Channel& channel, const DeliveryTools& tools);
+// Waits before a stage's next attempt. Errors: Cancelled, once StopsRetrying.
 absl::Status PauseBeforeRetry(const Channel& channel,
                               const DeliveryTools& tools,
                               absl::Duration duration);

@@ -41,7 +41,6 @@ std::string FirehoseErrorLineOf(const ChannelRecord& record,
 
 struct RejectedRecord : HeldRecord {
   std::string reason;  // Only of a channel.
-  bool is_packed = false;
 };
 // Errors of both: DataLoss.
 absl::StatusOr<RejectedRecord> ParseErrorLine(absl::string_view line);

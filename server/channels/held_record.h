@@ -22,12 +22,13 @@ struct HeldRecord {
         data(record.data),
         source(record.source),
         schema(record.schema),
-        is_transformed(record.is_transformed) {}
+        is_transformed(record.is_transformed),
+        is_packed(record.is_packed) {}
 
   ChannelRecord view() const {
     return {
         partition_key, sequence_number, sub_sequence_number, arrival_ms, data,
-        source,        schema,          is_transformed};
+        source,        schema,          is_transformed,      is_packed};
   }
   uint64_t memory_bytes() const {
     return sizeof(*this) + partition_key.size() + sequence_number.size() +
@@ -42,6 +43,7 @@ struct HeldRecord {
   std::optional<std::string> source;
   const Column* schema = nullptr;
   bool is_transformed = false;
+  bool is_packed = false;
 };
 
 // The ID that PutRecord returns and that a handler sees. A sequence number

@@ -30,8 +30,7 @@ ObjectNames ObjectNamesOf(const Channel& channel, std::string stream_name);
 
 const std::string& ErrorBucketOf(const Channel& channel);
 // The directory that has all error objects of a channel that is no delivery
-// stream. It ends with a
-// slash.
+// stream. It ends with a slash.
 std::string ErrorDirectoryOf(const Channel& channel);
 
 }  // namespace trireme

@@ -60,8 +60,8 @@ struct BatchParts {
   EndpointOutage* const outage;
 
   StagedObjects* objects = nullptr;
-  int64_t first_ms =
-      0;                // Shards are read in the order of their oldest records.
+  // Shards are read in the order of their oldest records.
+  int64_t first_ms = 0;
   uint64_t events = 0;  // Records, or the events that they contain.
   uint64_t bytes = 0;   // Of those, once they are decoded.
   BatchTotals totals = {};

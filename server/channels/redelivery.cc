@@ -44,9 +44,7 @@ absl::Status Redelivery::RunAll(const Publish& publish) {
   absl::Status skipped;
   for (const ErrorObject& object : objects_) {
     // After an update, the redelivery starts again with the new settings.
-    RETURN_IF_ERROR(
-        PauseBeforeRetry(parts_.channel, parts_.tools, absl::ZeroDuration()));
-    if (!publish(progress_).ok())
+    if (StopsRetrying(parts_.channel, parts_.tools) || !publish(progress_).ok())
       return absl::CancelledError("the redelivery was cancelled");
     const absl::Status done = RedeliverObject(object);
     progress_.set_processed_objects(progress_.processed_objects() + 1);
@@ -171,7 +169,6 @@ absl::Status Redelivery::AddLine(absl::string_view line, Stage stage,
       ASSIGN_OR_RETURN(*channel.row.mutable_columns(),
                        tools.swap_columns("", ""));
     }
-    parts_.precautions.isolates = true;
     batch_ = std::make_unique<DeliveryBatch>(
         BatchParts{channel, parts_.stream_name, parts_.retention, tools,
                    parts_.precautions, parts_.handlers, &outage_});

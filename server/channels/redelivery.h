@@ -38,7 +38,9 @@ class Redelivery {
     ChannelMemory* memory;
   };
 
-  explicit Redelivery(Parts parts) : parts_(std::move(parts)) {}
+  explicit Redelivery(Parts parts) : parts_(std::move(parts)) {
+    parts_.precautions.isolates = true;
+  }
 
   void Run(const Publish& publish);
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "google/protobuf/util/time_util.h"
 #include "server/api/type_names.h"
 #include "server/grpc/record_batches.h"
+#include "server/grpc/stream_messages.h"
 #include "server/limits/limits.h"
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
@@ -254,9 +254,8 @@ grpc::ByteBuffer ToBuffer(const GetRecordsResponse& response) {
   rest.set_skipped_expired_records(response.skipped_expired);
   rest.set_continuation_sequence_number(response.continuation_sequence_number);
   if (response.log_time_ms) {
-    *rest.mutable_log_time() =
-        google::protobuf::util::TimeUtil::MillisecondsToTimestamp(
-            *response.log_time_ms);
+    ToTimestamp(absl::FromUnixMillis(*response.log_time_ms),
+                rest.mutable_log_time());
   }
   for (const ChildShard& child : response.child_shards) {
     ToMessage(child, rest.add_child_shards());

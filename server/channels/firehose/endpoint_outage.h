@@ -29,16 +29,16 @@ class EndpointOutage {
     std::optional<RecordFailure> failure;
   };
 
-  // Returns the state after the change.
-  State Change(uint64_t version, absl::FunctionRef<void(State&)> change) {
+  void Change(uint64_t version, absl::FunctionRef<void(State&)> change) {
     const absl::MutexLock lock(&mu_);
     if (version != version_) state_ = {};
     version_ = version;
     change(state_);
-    return state_;
   }
   State Get(uint64_t version) {
-    return Change(version, [](State&) {});
+    State copy;
+    Change(version, [&copy](const State& state) { copy = state; });
+    return copy;
   }
 
  private:

@@ -279,10 +279,7 @@ EndpointStage::Outcome EndpointStage::Attempt(const CurlRequest& request,
   // An update cancels only the attempts at an endpoint that is known to fail.
   const bool is_failing = batch_.outage->Get(version_).since.has_value();
   const auto stops = [&] {
-    return is_failing
-               ? !PauseBeforeRetry(batch_.channel, tools_, absl::ZeroDuration())
-                      .ok()
-               : tools_.stops();
+    return is_failing ? StopsRetrying(batch_.channel, tools_) : tools_.stops();
   };
   const absl::StatusOr<S3Answer> response =
       tools_.places.post != nullptr
