@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "replication/crew.h"
 #include "replication/restore.h"
-#include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 
@@ -188,12 +187,18 @@ GroupLoop::Group GroupLoop::Restore(GroupId id, const Replay& replay,
 
 // The core itself looks into these.
 void GroupLoop::ReadMemberships(GroupId group,
-                                std::vector<raft::Entry>* entries) const {
+                                std::vector<raft::Entry>* entries) {
   for (raft::Entry& entry : *entries) {
     if (entry.type != raft::EntryType::kConfig) continue;
     absl::StatusOr<Payload> payload = log_->Read(group, entry.index);
-    CHECK(payload.ok(), payload.status().ToString());
-    entry.payload = *std::move(payload);
+    if (payload.ok()) {
+      entry.payload = *std::move(payload);
+    } else {
+      Fail(payload.status());
+      // This only lets the core be constructed. A failed loop writes and sends
+      // nothing.
+      entry.type = raft::EntryType::kNoop;
+    }
   }
 }
 
@@ -425,9 +430,10 @@ void GroupLoop::ProposeWaiting(RaftGroup& group) {
   if (writing_ && !(is_entry && room > 0)) return;
   if (!compressor_ && options_.may_compress && options_.may_compress())
     compressor_.emplace(options_.compressed_batch_bytes_min);
-  group.ProposeWaiting(StampFor(group.id()), options_.entry_bytes_max,
-                       std::max<uint64_t>(room, 1),
-                       compressor_ ? &*compressor_ : nullptr);
+  absl::Status status = group.ProposeWaiting(
+      StampFor(group.id()), options_.entry_bytes_max,
+      std::max<uint64_t>(room, 1), compressor_ ? &*compressor_ : nullptr);
+  if (!status.ok()) Fail(std::move(status));
 }
 
 // By the cluster's clock, and never below what is applied: the entries that

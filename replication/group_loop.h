@@ -219,7 +219,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
     return options_.cell.empty() ? options_.nodes : options_.cell;
   }
   bool IsOfOwnCell(NodeId node) const;
-  void ReadMemberships(GroupId group, std::vector<raft::Entry>* entries) const;
+  void ReadMemberships(GroupId group, std::vector<raft::Entry>* entries);
   void Dispatch(InboxEvent event);
   void OnEnvelope(Envelope envelope);
   void OnWritten(LogWriter::Written written);

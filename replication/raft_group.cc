@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/errors.h"
@@ -50,14 +49,14 @@ void RaftGroup::Enqueue(PendingProposal proposal) {
   waiting_.Add(std::move(proposal));
 }
 
-void RaftGroup::ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
-                               uint64_t bytes_max,
-                               BatchCompressor* compressor) {
+absl::Status RaftGroup::ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
+                                       uint64_t bytes_max,
+                                       BatchCompressor* compressor) {
   const uint64_t waiting_before = waiting_.bytes();
   while (!waiting_.empty() && core_.role() == raft::Role::kLeader &&
          core_.uncommitted_bytes() < uncommitted_bytes_max_ &&
          waiting_before - waiting_.bytes() < bytes_max) {
-    RaiseStamp(now_ms);
+    RETURN_IF_ERROR(RaiseStamp(now_ms));
     std::vector<PendingProposal> proposals =
         waiting_.TakeEntry(entry_bytes_max);
     Packed packed = Pack(proposals, compressor);
@@ -67,10 +66,12 @@ void RaftGroup::ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
     if (!index.ok()) {
       // Refused while leadership is being handed over: they stay and are
       // moved, or tried again, by a later turn.
-      return waiting_.PutBack(std::move(proposals));
+      waiting_.PutBack(std::move(proposals));
+      break;
     }
     AddWaiters(std::move(proposals), std::move(packed), *index);
   }
+  return absl::OkStatus();
 }
 
 RaftGroup::Packed RaftGroup::Pack(const std::vector<PendingProposal>& proposals,
@@ -146,7 +147,7 @@ size_t RaftGroup::CountProposals(size_t enough) const {
   return count;
 }
 
-void RaftGroup::RaiseStamp(int64_t now_ms) {
+absl::Status RaftGroup::RaiseStamp(int64_t now_ms) {
   // A new leader's stamps go on from the newest one in its log, which another
   // leader with another clock may have made
   // (docs/internals/architecture.md#time).
@@ -154,15 +155,14 @@ void RaftGroup::RaiseStamp(int64_t now_ms) {
        stamp_term_ != core_.term() && index > core_.base_index(); --index) {
     const raft::Entry& entry = core_.EntryAt(index);
     if (entry.type != raft::EntryType::kData) continue;
-    const absl::StatusOr<Payload> payload = PayloadOf(entry);
-    CHECK(payload.ok(), payload.status().ToString());
-    const absl::StatusOr<DecodedPayload> decoded = DecodePayload(**payload);
-    CHECK(decoded.ok(), decoded.status().ToString());
-    stamp_ms_ = std::max(stamp_ms_, decoded->stamp_ms);
+    ASSIGN_OR_RETURN(const Payload payload, PayloadOf(entry));
+    ASSIGN_OR_RETURN(const DecodedPayload decoded, DecodePayload(*payload));
+    stamp_ms_ = std::max(stamp_ms_, decoded.stamp_ms);
     break;
   }
   stamp_term_ = core_.term();
   stamp_ms_ = std::max(stamp_ms_, now_ms);
+  return absl::OkStatus();
 }
 
 std::vector<PendingProposal> RaftGroup::TakeWaiting() {

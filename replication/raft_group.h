@@ -47,10 +47,11 @@ class RaftGroup {
   size_t CountProposals(size_t enough) const;
   // Packs what waits into entries of up to `entry_bytes_max` and proposes
   // them, as far as the core takes them, until `bytes_max` are reached. Both
-  // limits count bytes before compression. `compressor` may be null.
-  void ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
-                      uint64_t bytes_max,
-                      BatchCompressor* compressor = nullptr);
+  // limits count bytes before compression. `compressor` may be null. An error
+  // comes from the disk and is final.
+  absl::Status ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
+                              uint64_t bytes_max,
+                              BatchCompressor* compressor = nullptr);
   // Everything not yet packed, when this replica does not lead any more.
   std::vector<PendingProposal> TakeWaiting();
 
@@ -109,7 +110,7 @@ class RaftGroup {
   // Payloads up to `index`, and further ones while they are more than
   // `bytes_max`.
   void Evict(LogIndex index, uint64_t bytes_max);
-  void RaiseStamp(int64_t now_ms);
+  absl::Status RaiseStamp(int64_t now_ms);
 
   // Set at construction.
   const GroupId id_;

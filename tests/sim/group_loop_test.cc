@@ -6,11 +6,14 @@
 #include <memory>
 #include <optional>
 #include <random>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "replication/raft/membership.h"
 #include "replication/restore.h"
 #include "spdlog/spdlog.h"
+#include "storage/base/crc32c.h"
 #include "storage/base/entry_payload.h"
 #include "tests/sim/fault_disk.h"
 #include "tests/sim/sim_clock.h"
@@ -107,8 +110,10 @@ class GroupLoopTest : public ::testing::Test {
     log_ =
         *SegmentLog::Open(&disk_, "log", {.segment_bytes = 64u << 10}, &replay);
     EXPECT_TRUE(CheckPromises(replay, ours_, 1).ok());
-    const auto fatal = [](const absl::Status& status) {
-      ADD_FAILURE() << status;
+    if (reads_fail_) disk_.KillProcess();  // The open files return errors.
+    const auto fatal = [this](const absl::Status& status) {
+      EXPECT_TRUE(reads_fail_) << status;
+      failure_ = status;
     };
     applier_.emplace(&ours_, nullptr, fatal);
     writer_.emplace(log_.get());
@@ -179,7 +184,62 @@ class GroupLoopTest : public ::testing::Test {
   std::optional<LogWriter> writer_;
   std::optional<CatchUp> catch_up_;
   std::unique_ptr<GroupLoop> loop_;
+  bool reads_fail_ = false;
+  absl::Status failure_;
 };
+
+// A leader's append of a first entry that has a payload.
+raft::Message AppendOf(raft::EntryType type, std::string payload) {
+  raft::Message append = Append(3, 1, 0, 0, {1});
+  raft::Entry& entry = append.entries.front();
+  entry.type = type;
+  entry.payload_crc = Crc32c(payload);
+  entry.payload_bytes = static_cast<uint32_t>(payload.size());
+  entry.payload = MakePayload(std::move(payload));
+  return append;
+}
+
+TEST_F(GroupLoopTest, ANewLeaderStopsIfItCannotReadItsLastEntry) {
+  Open();
+  Receive(
+      AppendOf(raft::EntryType::kData, EncodeCommandPayload(1, "1 plain 0")));
+  Settle();
+  // After a restart, the payload is only on the disk.
+  disk_.KillProcess();
+  Open();
+  Receive(Append(3, 1, 1, 1, {}));
+  Receive(FromPeer(raft::MessageType::kTimeoutNow, 3, 1));
+  Settle();
+  Receive(FromPeer(raft::MessageType::kVoteReply, 3, 2));
+  Settle();
+  ASSERT_EQ(transport_.LastSentTo(3), 2u);
+
+  reads_fail_ = true;
+  disk_.KillProcess();
+  loop_->Propose(ProposalOfCommand(kGroup, "1 plain 0", absl::Seconds(1),
+                                   [](const ProposalOutcome&) {}));
+  Settle();
+  EXPECT_FALSE(failure_.ok());
+  EXPECT_EQ(transport_.LastSentTo(3), 2u);
+}
+
+TEST_F(GroupLoopTest, AStartStopsIfItCannotReadAMembership) {
+  Open();
+  raft::Membership membership;
+  membership.voters = {kSelf, NodeId(3)};
+  Receive(
+      AppendOf(raft::EntryType::kConfig, raft::EncodeMembership(membership)));
+  Settle();
+  ASSERT_EQ(transport_.vouched(), 1u);
+
+  disk_.KillProcess();
+  reads_fail_ = true;
+  Open();
+  EXPECT_FALSE(failure_.ok());
+  Receive(Append(3, 1, 1, 1, {1}));
+  Settle();
+  EXPECT_EQ(transport_.vouched(), 1u);
+}
 
 TEST_F(GroupLoopTest, WhatAnAppendReplacesIsWrittenThoughAPullEndsWithIt) {
   Open();

@@ -142,7 +142,7 @@ class RaftGroupTest : public ::testing::Test {
   // Returns the bytes that left the queue.
   uint64_t Propose(int64_t now_ms = 0, uint64_t bytes_max = kNoLimit) {
     const uint64_t before = group_->waiting_bytes();
-    group_->ProposeWaiting(now_ms, kLoadBytes, bytes_max);
+    EXPECT_TRUE(group_->ProposeWaiting(now_ms, kLoadBytes, bytes_max).ok());
     Drain();
     return before - group_->waiting_bytes();
   }
@@ -265,7 +265,7 @@ TEST_F(RaftGroupTest, AnEntryHasNoMoreRecordsThanItHasPositions) {
     for (uint32_t j = 0; j < put.record_count; ++j) put.batch += Encoded("");
     Enqueue(std::move(body));
   }
-  group_->ProposeWaiting(0, kNoLimit, kNoLimit);
+  ASSERT_TRUE(group_->ProposeWaiting(0, kNoLimit, kNoLimit).ok());
   Drain();
   EXPECT_EQ(TakeCommitted().size(), 2u);
 }
