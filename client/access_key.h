@@ -1,6 +1,6 @@
 // Whose calls a client makes: an access key, and the tokens that show it
-// without its secret (docs/operate/security.md#tokens). A token is good for a
-// while, so the secret never leaves the process.
+// without its secret (docs/guides/grpc.md#authentication). A token is good for
+// a while, so the secret never leaves the process.
 #ifndef TRIREME_CLIENT_ACCESS_KEY_H_
 #define TRIREME_CLIENT_ACCESS_KEY_H_
 

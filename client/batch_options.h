@@ -1,6 +1,6 @@
 // How a shard's records are made into batches, and what happens to batches that
 // fail: the settings of an event source mapping
-// (docs/guides/batch-processing.md#settings), by our names.
+// (docs/reference/cpp-client.md#batchoptions), by our names.
 // docs/guides/batch-processing.md explains them.
 #ifndef TRIREME_CLIENT_BATCH_OPTIONS_H_
 #define TRIREME_CLIENT_BATCH_OPTIONS_H_

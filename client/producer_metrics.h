@@ -27,8 +27,8 @@ struct TimeSummary {
 };
 
 // The names are those of Kinesis's producer library, where it has them
-// (docs/guides/producing.md#metrics). A container record is what the stream
-// stores: a user record, or an aggregate of several.
+// (docs/reference/cpp-client.md#producer-metrics). A container record is what
+// the stream stores: a user record, or an aggregate of several.
 struct ProducerMetrics {
   uint64_t user_records_received = 0;  // Put has taken them.
   uint64_t user_records_pending = 0;   // Their outcomes are not told yet.

@@ -1,5 +1,5 @@
 // The limits of the queue API that both the server and the command line use
-// (docs/reference/contract.md#queues).
+// (docs/reference/grpc-api.md#queues-service).
 #ifndef TRIREME_PROTO_QUEUE_LIMITS_H_
 #define TRIREME_PROTO_QUEUE_LIMITS_H_
 

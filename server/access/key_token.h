@@ -1,7 +1,7 @@
 // A token shows whose access key a call is made with, without showing the
-// secret (docs/operate/security.md#tokens): "trireme-v1.ID.MADE.SECONDS.MAC",
-// made at that Unix second, good for so many seconds, and HMAC-SHA256 of all
-// before the last dot with the secret, in hex.
+// secret (docs/guides/grpc.md#authentication):
+// "trireme-v1.ID.MADE.SECONDS.MAC", made at that Unix second, good for so many
+// seconds, and HMAC-SHA256 of all before the last dot with the secret, in hex.
 // client/internal/rpc/access_key.cc makes them.
 #ifndef TRIREME_SERVER_ACCESS_KEY_TOKEN_H_
 #define TRIREME_SERVER_ACCESS_KEY_TOKEN_H_

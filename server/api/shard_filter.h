@@ -1,4 +1,4 @@
-// Which shards ListShards shows (docs/reference/contract.md#streams): every
+// Which shards ListShards shows (docs/reference/grpc-api.md#shardfilter): every
 // filter by time is a window on when shards began and ended.
 #ifndef TRIREME_SERVER_API_SHARD_FILTER_H_
 #define TRIREME_SERVER_API_SHARD_FILTER_H_

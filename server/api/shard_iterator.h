@@ -1,6 +1,6 @@
 // Shard iterators and list tokens: positions a client holds for up to 300
-// seconds (docs/reference/contract.md#reading). Positions, not cursors: using
-// one again gives the same again.
+// seconds (docs/reference/grpc-api.md#getrecords). Positions, not cursors:
+// using one again gives the same again.
 #ifndef TRIREME_SERVER_API_SHARD_ITERATOR_H_
 #define TRIREME_SERVER_API_SHARD_ITERATOR_H_
 

@@ -1,5 +1,5 @@
 // The cluster's limit of open shards, in the service's words
-// (docs/reference/contract.md#streams, LimitExceededException).
+// (docs/reference/grpc-api.md#streams-service, LimitExceededException).
 #ifndef TRIREME_SERVER_API_SHARD_LIMIT_H_
 #define TRIREME_SERVER_API_SHARD_LIMIT_H_
 

@@ -1,5 +1,5 @@
 // What a shard's row says about its numbers and its relatives, as clients see
-// it (docs/reference/contract.md#reading).
+// it (docs/reference/grpc-api.md#getrecords).
 #ifndef TRIREME_SERVER_API_SHARD_LINEAGE_H_
 #define TRIREME_SERVER_API_SHARD_LINEAGE_H_
 

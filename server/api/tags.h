@@ -1,5 +1,5 @@
 // The rules for tags (docs/reference/contract.md#names-and-values,
-// docs/reference/contract.md#settings-tags-and-policies).
+// docs/reference/grpc-api.md#streams-service).
 #ifndef TRIREME_SERVER_API_TAGS_H_
 #define TRIREME_SERVER_API_TAGS_H_
 

@@ -1,5 +1,5 @@
 // AccountOperations is what is set for all streams together
-// (docs/reference/contract.md#capacity, DescribeAccountSettings).
+// (docs/reference/grpc-api.md#streams-service, DescribeAccountSettings).
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_ACCOUNT_OPERATIONS_H_

@@ -1,5 +1,5 @@
 // AutoPlacement says which shards the records of one put go to when the service
-// decides that (docs/reference/contract.md#writing, AUTO): runs of them to one
+// decides that (docs/guides/streams.md, AUTO): runs of them to one
 // open shard after the other. A small put goes to one shard as a whole, which
 // costs one batch; a large one is spread.
 //

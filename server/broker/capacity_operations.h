@@ -1,8 +1,8 @@
 // CapacityOperations changes who says how many shards a stream has, what it is
 // to be ready for, and who says where records go
-// (docs/reference/contract.md#capacity). The first two are answered when the
-// change is under way: the stream is UPDATING, and StreamLifecycle drives it
-// on.
+// (docs/reference/grpc-api.md#streams-service). The first two are answered when
+// the change is under way: the stream is UPDATING, and StreamLifecycle drives
+// it on.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_CAPACITY_OPERATIONS_H_

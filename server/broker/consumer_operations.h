@@ -1,5 +1,5 @@
 // ConsumerOperations is the part of the control plane about registered
-// consumers (docs/reference/contract.md#registered-consumers). A registration
+// consumers (docs/reference/grpc-api.md#consumer). A registration
 // is one entry of the meta group and takes effect with it: there is no work
 // left to do while a consumer would be CREATING or DELETING, so none is ever
 // found in these states.

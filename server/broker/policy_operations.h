@@ -1,5 +1,5 @@
 // PolicyOperations keeps the policies of resources
-// (docs/reference/contract.md#settings-tags-and-policies): JSON that is given
+// (docs/reference/grpc-api.md#streams-service): JSON that is given
 // back as it came. The Authorizer goes by them.
 //
 // Owned by the Broker; thread-safe.

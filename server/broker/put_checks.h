@@ -1,7 +1,7 @@
 // What is checked of a put before anything is written
 // (docs/reference/contract.md#names-and-values,
-// docs/reference/contract.md#writing): first the shape (ValidationException),
-// then the values.
+// docs/reference/grpc-api.md#putrecords): first the shape
+// (ValidationException), then the values.
 #ifndef TRIREME_SERVER_BROKER_PUT_CHECKS_H_
 #define TRIREME_SERVER_BROKER_PUT_CHECKS_H_
 

@@ -1,5 +1,5 @@
 // ReshardOperations is the part of the control plane that changes which shards
-// a stream has (docs/reference/contract.md#resharding). An operation is
+// a stream has (docs/reference/grpc-api.md#splitshard). An operation is
 // answered when the reshard is under way: the stream is UPDATING, and
 // StreamLifecycle drives it on (docs/internals/decisions/0005).
 //

@@ -1,6 +1,6 @@
 // RetentionOperations change which records a stream keeps
-// (docs/reference/contract.md#retention). They check the request and begin the
-// change. StreamLifecycle completes that of a retention period.
+// (docs/reference/grpc-api.md#streamretention). They check the request and
+// begin the change. StreamLifecycle completes that of a retention period.
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BROKER_RETENTION_OPERATIONS_H_

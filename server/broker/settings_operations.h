@@ -1,7 +1,6 @@
 // SettingsOperations is the part of the control plane that changes what is
 // noted of a stream: its tags and its settings
-// (docs/reference/contract.md#streams,
-// docs/reference/contract.md#settings-tags-and-policies). What they change
+// (docs/reference/grpc-api.md#streams-service). What they change
 // holds as soon as they are answered; a stream whose encryption changes is
 // UPDATING for a moment.
 //

@@ -1,6 +1,6 @@
 // SubscribeOperations is SubscribeToShard before its first event: whose stream
 // and position is meant, and, for a registered consumer, whether the shard may
-// be its own (docs/reference/contract.md#registered-consumers,
+// be its own (docs/reference/grpc-api.md#subscribetoshard,
 // docs/internals/decisions/0007).
 //
 // Owned by the Broker; thread-safe.

@@ -1,5 +1,5 @@
 // ChannelOperations is what clients do with channels
-// (docs/reference/contract.md#channels).
+// (docs/reference/grpc-api.md#channels-service).
 //
 // Owned by the Broker; thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_CHANNELS_CHANNEL_OPERATIONS_H_

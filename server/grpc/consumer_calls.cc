@@ -38,7 +38,7 @@ void OnRegisterStreamConsumer(UnaryCallPtr<v1::RegisterStreamConsumerRequest,
       [call = std::move(call)](absl::StatusOr<FoundConsumer> made) {
         if (!made.ok()) return call->Reply(made.status());
         // What clients wait for in a loop begins with CREATING
-        // (docs/reference/contract.md#registered-consumers); the first they ask
+        // (docs/reference/grpc-api.md#consumer); the first they ask
         // is told ACTIVE.
         v1::RegisterStreamConsumerResponse response;
         SetCommon(*made, call->broker().account(), v1::Consumer::CREATING,

@@ -15,7 +15,7 @@ void WriteRegistered(const FoundConsumer& consumer, KinesisCall& call,
                      MessageWriter* writer) {
   writer->Key("Consumer").BeginMap();
   // What clients wait for in a loop begins with CREATING
-  // (docs/reference/contract.md#registered-consumers); the first they ask is
+  // (docs/reference/grpc-api.md#consumer); the first they ask is
   // told ACTIVE.
   WriteConsumer(consumer, "CREATING", call.account(), writer);
   writer->EndMap();

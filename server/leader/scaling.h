@@ -1,6 +1,7 @@
 // What an on-demand stream should do about its load
-// (docs/reference/contract.md#capacity): split the hottest shard where its load
-// halves, or merge the coldest neighbours. A pure function; Autoscaler asks it.
+// (docs/guides/streams.md#use-on-demand-capacity): split the hottest shard
+// where its load halves, or merge the coldest neighbours. A pure function;
+// Autoscaler asks it.
 #ifndef TRIREME_SERVER_LEADER_SCALING_H_
 #define TRIREME_SERVER_LEADER_SCALING_H_
 

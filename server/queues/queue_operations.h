@@ -1,6 +1,6 @@
 // QueueOperations is what clients do with queues
-// (docs/reference/contract.md#queues): calls about records go to the node that
-// keeps the queue.
+// (docs/reference/grpc-api.md#queues-service): calls about records go to the
+// node that keeps the queue.
 //
 // Owned by the Broker; thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_QUEUES_QUEUE_OPERATIONS_H_

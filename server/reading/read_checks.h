@@ -1,5 +1,5 @@
 // What is checked of a read before a shard is looked at
-// (docs/reference/contract.md#reading): the shape of the request, the
+// (docs/reference/grpc-api.md#getrecords): the shape of the request, the
 // combination of its members, whether a sequence number belongs to the shard.
 #ifndef TRIREME_SERVER_READING_READ_CHECKS_H_
 #define TRIREME_SERVER_READING_READ_CHECKS_H_

@@ -73,7 +73,7 @@ bool MayBeFromOtherRestore(const Shard& shard, const ShardState& state,
 
 // A read AFTER this sequence number continues at `next`, where `run` has ended.
 // Without records the counter stays and the time moves, so that progress is
-// seen (docs/reference/contract.md#registered-consumers).
+// seen (docs/reference/grpc-api.md#subscribetoshardevent).
 std::string ContinuationOf(const Shard& shard, Counter next,
                            const RecordRun& run, absl::Time now);
 

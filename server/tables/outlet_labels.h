@@ -1,5 +1,5 @@
 // OutletLabelOperations keeps the tags and the policies of queues and channels
-// (docs/reference/contract.md#settings-tags-and-policies). As those of streams
+// (docs/reference/grpc-api.md#streams-service). As those of streams
 // they say who may do what; so the Authorizer looks here too.
 //
 // Owned by the Broker; thread-safe; nothing blocks.

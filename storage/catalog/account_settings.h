@@ -1,5 +1,6 @@
-// What is set for all streams together (docs/reference/contract.md#capacity,
-// DescribeAccountSettings), as the catalogue keeps it.
+// What is set for all streams together
+// (docs/reference/grpc-api.md#streams-service, DescribeAccountSettings), as the
+// catalogue keeps it.
 #ifndef TRIREME_STORAGE_CATALOG_ACCOUNT_SETTINGS_H_
 #define TRIREME_STORAGE_CATALOG_ACCOUNT_SETTINGS_H_
 

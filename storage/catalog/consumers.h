@@ -1,5 +1,5 @@
 // The consumers registered for a stream
-// (docs/reference/contract.md#registered-consumers), as part of its row in the
+// (docs/reference/grpc-api.md#consumer), as part of its row in the
 // catalogue.
 #ifndef TRIREME_STORAGE_CATALOG_CONSUMERS_H_
 #define TRIREME_STORAGE_CATALOG_CONSUMERS_H_

@@ -1,5 +1,5 @@
 // Which shards end and which begin when a stream is resharded, as pure
-// functions of the stream (docs/reference/contract.md#resharding;
+// functions of the stream (docs/reference/grpc-api.md#splitshard;
 // docs/internals/decisions/0005).
 #ifndef TRIREME_STORAGE_CATALOG_RESHARDING_H_
 #define TRIREME_STORAGE_CATALOG_RESHARDING_H_

@@ -1,6 +1,6 @@
 // Which metrics a stream's shards report one by one: enhanced monitoring
 // (docs/reference/contract.md#names-and-values,
-// docs/reference/contract.md#settings-tags-and-policies).
+// docs/reference/grpc-api.md#streams-service).
 #ifndef TRIREME_STORAGE_CATALOG_SHARD_METRICS_H_
 #define TRIREME_STORAGE_CATALOG_SHARD_METRICS_H_
 

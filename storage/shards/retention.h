@@ -1,6 +1,6 @@
 // How long streams keep records, and which time partitions hold those of which
 // streams (docs/internals/design.md#time-partitions;
-// docs/reference/contract.md#retention). Pure functions.
+// docs/reference/grpc-api.md#streamretention). Pure functions.
 #ifndef TRIREME_STORAGE_SHARDS_RETENTION_H_
 #define TRIREME_STORAGE_SHARDS_RETENTION_H_
 

@@ -61,7 +61,7 @@ class Key:
     session_token: str = ""
 
     def token(self):
-        """As docs/operate/security.md#tokens specifies it."""
+        """As docs/guides/grpc.md#authentication specifies it."""
         text = f"trireme-v1.{self.id}.{int(time.time())}.600"
         mac = hmac.new(as_bytes(self.secret), as_bytes(text), hashlib.sha256)
         session = self.session_token and f"~{self.session_token}"

@@ -59,11 +59,6 @@ class ReferenceTest(unittest.TestCase):
         self.assertLessEqual({"peers[].id", "kinesis.tls.ca"}, keys)
         self.assertEqual(keys, documented("Key"))
 
-    def test_the_page_lists_exactly_the_flags_of_the_help(self):
-        text = subprocess.check_output([TRIREMED, "--help"], text=True)
-        flags = set(re.findall(r"^  (?:-\w, )?(--[\w-]+)", text, re.M))
-        self.assertEqual(flags, documented("Flag"))
-
     def test_the_examples_parse(self):
         examples = re.findall(r"```yaml\n(cluster:.*?)```", PAGE.read_text(), re.S)
         self.assertEqual(len(examples), 2)

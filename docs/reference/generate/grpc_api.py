@@ -23,7 +23,7 @@ PACKAGE = ".trireme.v1."
 INTRODUCTION = """\
 This page lists every call, message and enum of the package `trireme.v1`. The
 [gRPC guide](../guides/grpc.md) shows how to generate stubs, authenticate, retry and
-fail over. See also the [exact behavior](contract.md) of operations, the
+fail over. See also the [rules that all calls share](contract.md), the
 [errors](errors.md), the [limits](limits.md), and the [policies](policies.md) that grant
 permissions.
 
