@@ -195,8 +195,8 @@ void GroupLoop::ReadMemberships(GroupId group,
       entry.payload = *std::move(payload);
     } else {
       Fail(payload.status());
-      // This only lets the core be constructed. A failed loop writes and sends
-      // nothing.
+      // This only lets the core be constructed. A failed loop starts no new
+      // batch and sends nothing.
       entry.type = raft::EntryType::kNoop;
     }
   }

@@ -31,6 +31,7 @@ permissions.
 - Errors are named by the `reason` in `google.rpc.ErrorInfo`. A call lists only its
   particular errors.
 - Permissions apply when authentication is enabled.
+- [Upgrade](../operate/upgrading.md) lists the format levels.
 - Sequence numbers and hash keys are decimal strings. Compare them as integers.
 - Nodes also serve `grpc.health.v1.Health` and server reflection."""
 
