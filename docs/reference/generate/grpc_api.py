@@ -1,10 +1,14 @@
-"""docs/reference/grpc-api.md, from the public protos and the descriptions in grpc/.
+"""docs/reference/grpc-api.md, from the public protos and their comments.
 
-grpc/NAME.toml describes NAME.proto. It has a table for each service, message and
-enum, whose keys are the RPCs, fields or values. The key "_" describes the table's
-own subject. grpc/common.toml describes the fields that many messages have.
+The comment above a declaration describes it, in Markdown. [Name] links to a message
+or a call, and other links start with docs/.
+
+The declarations of the first release are described in grpc/NAME.toml instead. It has
+a table for each service, message and enum, whose keys are the RPCs, fields or values.
+The key "_" describes the table's own subject. Add nothing to those files.
 """
 
+import codecs
 import collections
 import dataclasses
 import pathlib
@@ -77,26 +81,41 @@ RESOURCES = {
     "kSchema": "the schema",
     "kSchemaVersion": "the schema",
 }
+# The fields of descriptor.proto that hold declarations, by their parent and number.
+MEMBERS = {
+    ("file", 4): "message_type",
+    ("file", 5): "enum_type",
+    ("file", 6): "service",
+    ("message_type", 2): "field",
+    ("message_type", 3): "nested_type",
+    ("message_type", 4): "enum_type",
+    ("nested_type", 2): "field",
+    ("nested_type", 3): "nested_type",
+    ("nested_type", 4): "enum_type",
+    ("enum_type", 2): "value",
+    ("service", 2): "method",
+}
 
 
 @dataclasses.dataclass
 class Descriptor:
     """A message of descriptor.proto. Parsing its text format needs no library."""
 
-    values: dict[str, str] = dataclasses.field(default_factory=dict)
+    values: dict[str, list[str]] = dataclasses.field(
+        default_factory=lambda: collections.defaultdict(list)
+    )
     children: dict[str, list["Descriptor"]] = dataclasses.field(
         default_factory=lambda: collections.defaultdict(list)
     )
 
     def __getitem__(self, key: str) -> str:
-        return self.values.get(key, "")
+        return "".join(self.values[key])
 
 
 def read_protos() -> dict[str, Descriptor]:
     paths = sorted((TOP / "proto/trireme/v1").glob("*.proto"))
-    encoded = subprocess.check_output(
-        ["protoc", "-I", TOP / "proto", "--descriptor_set_out=/dev/stdout", *paths]
-    )
+    output = ("--include_source_info", "--descriptor_set_out=/dev/stdout")
+    encoded = subprocess.check_output(["protoc", "-I", TOP / "proto", *output, *paths])
     decode = "--decode=google.protobuf.FileDescriptorSet"
     text = subprocess.check_output(
         ["protoc", decode, "google/protobuf/descriptor.proto"], input=encoded
@@ -111,8 +130,25 @@ def read_protos() -> dict[str, Descriptor]:
             stack.append(child)
         else:
             key, value = line.split(": ", 1)
-            stack[-1].values[key] = value.strip('"')
+            value = value.removeprefix('"').removesuffix('"')
+            value = codecs.decode(value, "unicode_escape").encode("latin-1").decode()
+            stack[-1].values[key].append(value)
+    for file in stack[0].children["file"]:
+        attach_comments(file)
     return {pathlib.Path(one["name"]).stem: one for one in stack[0].children["file"]}
+
+
+def attach_comments(file: Descriptor) -> None:
+    """Gives each declaration of the file the comment above it, as "comment"."""
+    for location in file.children["source_code_info"][0].children["location"]:
+        path = [int(step) for step in location.values["path"]]
+        kind, declaration = "file", file
+        for number, index in zip(path[::2], path[1::2], strict=False):
+            if (kind := MEMBERS.get((kind, number), "")) == "":
+                break
+            declaration = declaration.children[kind][index]
+        if kind and len(path) % 2 == 0:
+            declaration.values["comment"] = location.values["leading_comments"]
 
 
 def types_of(scope: Descriptor, prefix: str = "") -> Iterator[tuple[str, Descriptor]]:
@@ -164,11 +200,19 @@ def permission(service: str, rpc: str) -> str:
     return text + "."
 
 
+def comment_text(declaration: Descriptor) -> str:
+    """Its comment, with links that work from the page."""
+    text = " ".join(declaration["comment"].split())
+    text = re.sub(r"(?<!\S)\[([A-Z]\w+)\](?!\()", lambda name: link(name[1]), text)
+    text = re.sub(r"\]\(docs/reference/(?:grpc-api\.md)?", "](", text)
+    return text.replace("](docs/", "](../")
+
+
 class Descriptions:
     """Notes which descriptions are missing, and which are never used."""
 
     def __init__(self) -> None:
-        self.texts: dict[tuple[str, str, str], str] = {}
+        self.texts: dict[tuple[str, ...], str] = {}
         for path in (HERE / "grpc").glob("*.toml"):
             for subject, members in tomllib.loads(path.read_text()).items():
                 for member, text in members.items():
@@ -176,22 +220,26 @@ class Descriptions:
         self.unused = set(self.texts)
         self.missing: list[tuple[str, str, str]] = []
 
-    def get(self, file: str, subject: str, member: str, required: bool = True) -> str:
-        common = "requests" if subject.endswith("Request") else "others"
-        for key in ((file, subject, member), ("common", common, member)):
-            if key in self.texts:
-                self.unused.discard(key)
-                return self.texts[key]
-        if required:
+    def take(self, *key: str) -> str:
+        self.unused.discard(key)
+        return self.texts.get(key, "")
+
+    def get(self, file: str, subject: str, member: str, declaration: Descriptor) -> str:
+        text = self.take(file, subject, member) or comment_text(declaration)
+        if not text and (HERE / f"grpc/{file}.toml").exists():
+            common = "requests" if subject.endswith("Request") else "others"
+            text = self.take("common", common, member)
+        belongs_to_a_call = member == "_" and subject.endswith(("Request", "Response"))
+        if not text and not belongs_to_a_call:
             self.missing.append((file, subject, member))
-        return ""
+        return text
 
     def check(self) -> None:
         problems = [
-            f"docs/reference/generate/grpc/{file}.toml: [{subject}] {member} {problem}"
-            for problem, keys in (
-                ("needs a description", self.missing),
-                ("is not in the protos; remove it", sorted(self.unused)),
+            f"{file}.{extension}: [{subject}] {member} {problem}"
+            for extension, problem, keys in (
+                ("proto", "needs a comment above it", self.missing),
+                ("toml", "is not in the protos; remove it", sorted(self.unused)),
             )
             for file, subject, member in keys
         ]
@@ -237,12 +285,11 @@ class Reference:
         file, descriptor = self.types[name]
         describe = self.descriptions.get
         yield f"#### {name}"
-        belongs_to_a_call = name.endswith(("Request", "Response"))
-        if text := describe(file, name, "_", required=not belongs_to_a_call):
+        if text := describe(file, name, "_", descriptor):
             yield wrap(text)
         rows = [
-            (f"`{value['name']}`", value["number"], describe(file, name, value["name"]))
-            for value in descriptor.children["value"]
+            (f"`{one['name']}`", one["number"], describe(file, name, one["name"], one))
+            for one in descriptor.children["value"]
         ]
         if rows:
             yield table(("Value", "Number", "Description"), rows)
@@ -253,14 +300,14 @@ class Reference:
             if field["oneof_index"] and not field["proto3_optional"]:
                 oneof = descriptor.children["oneof_decl"][int(field["oneof_index"])]
                 kind += f", in the oneof `{oneof['name']}`"
-            text = describe(file, name, field["name"])
+            text = describe(file, name, field["name"], field)
             fields.append((f"`{field['name']}`", field["number"], kind, text))
         header = ("Field", "Number", "Type", "Description")
         yield table(header, fields) if fields else "This message has no fields."
 
     def rpc_blocks(self, file: str, service: str, rpc: Descriptor) -> Iterator[str]:
         yield f"### {rpc['name']}"
-        yield wrap(self.descriptions.get(file, service, rpc["name"]))
+        yield wrap(self.descriptions.get(file, service, rpc["name"], rpc))
         request = rpc["input_type"].removeprefix(PACKAGE)
         response = rpc["output_type"].removeprefix(PACKAGE)
         sent = "a stream of " if rpc["client_streaming"] else ""
@@ -276,7 +323,7 @@ class Reference:
     def section_blocks(self, file: str) -> Iterator[str]:
         yield f"## {SECTIONS[file]}"
         for service in self.files[file].children["service"]:
-            yield wrap(self.descriptions.get(file, service["name"], "_"))
+            yield wrap(self.descriptions.get(file, service["name"], "_", service))
             for rpc in service.children["method"]:
                 yield from self.rpc_blocks(file, service["name"], rpc)
         if names := [name for name in self.unwritten if self.types[name][0] == file]:
