@@ -68,7 +68,7 @@ class ConsumerGroupTest : public ClusterTest {
     for (const std::string& worker : workers_.running()) {
       const auto code = workers_.Terminate(worker);
       ASSERT_OK(code.status());
-      EXPECT_EQ(*code, 0);
+      EXPECT_EQ(*code, 0) << "worker " << worker;
     }
     const auto shards = client_->ListShards("load");
     ASSERT_OK(shards.status());
