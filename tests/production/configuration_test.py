@@ -46,9 +46,9 @@ def accepted_keys(wrap=lambda value: value, prefix=""):
     return keys
 
 
-def documented(heading):
-    """The names in the first column of the page's tables with this heading."""
-    tables = re.findall(rf"^\| {heading} \|.*\n((?:\|.*\n)+)", PAGE.read_text(), re.M)
+def documented_keys():
+    """The names in the first column of the page's tables of keys."""
+    tables = re.findall(r"^\| Key \|.*\n((?:\|.*\n)+)", PAGE.read_text(), re.M)
     cells = re.findall(r"^\|([^|]*)\|", "".join(tables), re.M)
     return set(re.findall(r"`([^` ]+)[^`]*`", "".join(cells)))
 
@@ -57,7 +57,7 @@ class ReferenceTest(unittest.TestCase):
     def test_the_page_lists_exactly_the_keys_that_the_parser_accepts(self):
         keys = accepted_keys()
         self.assertLessEqual({"peers[].id", "kinesis.tls.ca"}, keys)
-        self.assertEqual(keys, documented("Key"))
+        self.assertEqual(keys, documented_keys())
 
     def test_the_examples_parse(self):
         examples = re.findall(r"```yaml\n(cluster:.*?)```", PAGE.read_text(), re.S)
