@@ -123,13 +123,20 @@ class QueueFailoverTest(QueueCase):
 
     def test_a_node_stops_while_its_calls_wait_for_a_frozen_peer(self):
         self.new_queue("frozen")
-        owner, _ = self.owner("frozen", 0)
-        first, second = (one for one in self.cluster.nodes if one is not owner)
-        user = self.user(roles=["receive:frozen"])
-        arn = self.root.cli("queue describe", "frozen")["Queues"][0]["QueueARN"]
         self.addCleanup(self.restart_stopped_nodes)
-        self.addCleanup(owner.kill)
-        poll = ("Queues/ReceiveQueueRecords",)
+        # No call is blocked if the queue changes its owner before the freeze, or
+        # if the poll arrives after the election that follows it.
+        logs = (self.stop_nodes_that_poll_a_frozen_owner("frozen") for _ in range(4))
+        self.assertTrue(any("calls that are still blocked" in log for log in logs))
+
+    def stop_nodes_that_poll_a_frozen_owner(self, queue):
+        """Returns the log of the node that was polled over gRPC."""
+        self.restart_stopped_nodes()
+        owner, _ = self.owner(queue, 0)
+        first, second = (one for one in self.cluster.nodes if one is not owner)
+        user = self.user(roles=[f"receive:{queue}"])
+        arn = self.root.cli("queue describe", queue)["Queues"][0]["QueueARN"]
+        poll = "Queues/ReceiveQueueRecords"
         with ThreadPoolExecutor() as pool:
             pool.submit(
                 user.through(first).aws,
@@ -138,12 +145,15 @@ class QueueFailoverTest(QueueCase):
                 WaitTimeSeconds=20,
             )
             pool.submit(
-                user.through(second).rpc, *poll, queue="frozen", wait_time_seconds=20
+                user.through(second).rpc, poll, queue=queue, wait_time_seconds=20
             )
-            user.rpc(*poll, queue="frozen", wait_time_seconds=1)
+            user.rpc(poll, queue=queue, wait_time_seconds=1)
             owner.signal(signal.SIGSTOP)
-            list(pool.map(lambda node: node.stop(), (first, second)))
-        self.assertIn("calls that are still blocked", second.log.read_text())
+            try:
+                list(pool.map(lambda node: node.stop(), (first, second)))
+            finally:
+                owner.kill()
+        return second.log.read_text()
 
     def restart_stopped_nodes(self):
         for node in self.cluster.nodes:
