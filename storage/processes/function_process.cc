@@ -66,6 +66,7 @@ absl::Status FunctionProcess::StartChild(ChildOptions child_options) {
         directory_ == nullptr ? "not safe there" : "safe only in $TMPDIR");
   };
   auto directory = HandlerDirectory::Create(options_.user.has_value());
+  if (absl::IsUnavailable(directory.status())) return directory.status();
   if (!directory.ok()) {
     warn(directory.status());
     return start("");

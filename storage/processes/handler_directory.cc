@@ -82,10 +82,16 @@ void RemoveAbandoned(const fs::path& parent) {
   }
 }
 
-absl::Status DirectoryError(const fs::path& parent) {
-  return absl::UnavailableError(
-      absl::StrCat("cannot create a directory in ", parent.string(), ": ",
-                   std::generic_category().message(errno)));
+// A shortage passes, so it is no reason to share /tmp.
+absl::Status CreationError(const fs::path& parent, int error = errno) {
+  const bool is_shortage = error == ENOSPC || error == EDQUOT ||
+                           error == EMFILE || error == ENFILE ||
+                           error == ENOMEM;
+  return {
+      is_shortage ? absl::StatusCode::kUnavailable
+                  : absl::StatusCode::kFailedPrecondition,
+      absl::StrCat("cannot create a temporary directory in ", parent.string(),
+                   ": ", std::generic_category().message(error))};
 }
 
 bool WriteControl(const char* path, absl::string_view text) {
@@ -101,15 +107,15 @@ absl::StatusOr<std::unique_ptr<HandlerDirectory>> HandlerDirectory::Create(
   const fs::path parent = ParentDirectory();
   RemoveAbandoned(parent);
   std::string root = parent / absl::StrCat(kDirectoryPrefix, "XXXXXX");
-  if (mkdtemp(root.data()) == nullptr) return DirectoryError(parent);
+  if (mkdtemp(root.data()) == nullptr) return CreationError(parent);
   std::unique_ptr<HandlerDirectory> made(
       new HandlerDirectory(root, is_for_other_user));
-  if (flock(made->lock_, LOCK_SH) != 0 ||
+  if (made->lock_ < 0 || flock(made->lock_, LOCK_SH) != 0 ||
       mkdir(made->own_.c_str(), 0700) != 0 ||
       mkdir(made->shared_.c_str(), 0700) != 0 ||
       (is_for_other_user && (chmod(root.c_str(), 0711) != 0 ||
                              chmod(made->own_.c_str(), 01777) != 0)))
-    return DirectoryError(parent);
+    return CreationError(parent);
   return made;
 }
 
@@ -146,7 +152,7 @@ absl::Status HandlerDirectory::PrepareMount(
       continue;
     fs::create_symlink(shared_ / path.filename(), own_ / path.filename(),
                        error);
-    if (error) return absl::FailedPreconditionError(error.message());
+    if (error) return CreationError(root_, error.value());
   }
   return absl::OkStatus();
 }

@@ -15,7 +15,8 @@ namespace trireme {
 
 class HandlerDirectory {
  public:
-  // `is_for_other_user`: the process will change its user. Errors: Unavailable.
+  // `is_for_other_user`: the process will change its user. Errors:
+  // Unavailable while space or descriptors are short; else FailedPrecondition.
   static absl::StatusOr<std::unique_ptr<HandlerDirectory>> Create(
       bool is_for_other_user);
   ~HandlerDirectory();
@@ -25,8 +26,8 @@ class HandlerDirectory {
   // For TMPDIR, in a process that cannot mount it.
   const std::string& path() const { return own_; }
 
-  // Adds links to the entries of /tmp that the command may need. Errors:
-  // FailedPrecondition if it cannot replace /tmp.
+  // Adds links to the entries of /tmp that the command may need. Errors: as for
+  // Create, and FailedPrecondition if it cannot replace /tmp.
   absl::Status PrepareMount(const std::vector<std::string>& command);
   // Gives the calling process a mount namespace in which it is /tmp. It is
   // async-signal-safe, and returns an error number or 0.

@@ -12,6 +12,7 @@ import subprocess
 import time
 import unittest
 
+import disks
 import stored_release
 from backup_case import BackupTestCase
 from clients import CallError
@@ -58,14 +59,7 @@ class AgingTest(BackupTestCase):
         cls.cluster = cls.new_cluster()
         cls.cluster.settings = {"disk": None}
         for node in cls.cluster.nodes:
-            image = node.data.with_suffix(".ext4")
-            with image.open("wb") as file:
-                file.truncate(FILE_SYSTEM_BYTES)
-            node.data.mkdir()
-            subprocess.run(["mkfs.ext4", "-q", "-m", "0", image], check=True)
-            subprocess.run(["mount", "-o", "loop", image, node.data], check=True)
-            cls.addClassCleanup(subprocess.run, ["umount", node.data], check=True)
-            (node.data / "lost+found").rmdir()
+            disks.mount(cls, node.data, FILE_SYSTEM_BYTES)
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()
 
