@@ -1,6 +1,6 @@
 // RateLedger counts what the leader of a group is asked to count: calls, bytes
 // that were read. It knows buckets by name only; what they stand for, and
-// their rates, is the asker's business (server/api/rate_limits.h).
+// their rates, is the asker's business (server/base/api/rate_limits.h).
 //
 // Owned by the GroupLoop, for its turns. Nothing survives a crash, or a
 // change of the leader: every bucket is full then.

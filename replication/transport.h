@@ -79,7 +79,8 @@ class EnvelopeReceiver {
   virtual void ConnectionLost(NodeId peer) = 0;
 };
 
-// Receives the calls of other nodes as bytes; server/peers/ gives them meaning.
+// Receives the calls of other nodes as bytes; server/base/peers/ gives them
+// meaning.
 class QuestionReceiver {
  public:
   // Called once, on any thread.

@@ -32,28 +32,28 @@ endfunction()
 
 # The code that runs for each record, or for each put or read.
 trireme_server_unit(data_path
-  metrics/* encryption/* limits/* api/* peers/* reading/* queues/*
-  access/access access/access_directory access/audit_log
+  base/metrics/* base/encryption/* base/limits/* base/api/* base/peers/*
+  streams/reading/* streams/writing/* streams/data_key_operations
+  streams/direct_put_streams streams/heartbeats streams/subscribe_operations
+  queues/* access/access access/access_directory access/audit_log
   access/authorizer access/key_token access/policy_conditions
-  access/policy_evaluator access/resource_finder
-  tables/data_key_operations broker/broker broker/direct_put_streams
-  broker/heartbeats broker/put_* broker/subscribe_operations)
+  access/policy_evaluator access/resource_finder broker/broker)
 trireme_server_unit(delivery_path
-  channels/avro_decoder channels/batch_memory channels/channel_delivery
-  channels/channel_record channels/delivery_batch channels/error_line
-  channels/firehose/*_stage channels/firehose/function_messages
-  channels/glue_schemas channels/line_splitter channels/object_key
-  channels/packed_object channels/parquet_file channels/piped_object
-  channels/record_line channels/shard_feed channels/*_stage*
-  channels/staged_objects parquet/column_inference parquet/exact_*
-  parquet/hive_value parquet/json_tree parquet/row_encoding
-  inspection/protobuf_decoder inspection/record_*)
-trireme_server_unit(http http/*)
+  delivery/avro_decoder delivery/batch_memory delivery/channel_delivery
+  delivery/channel_record delivery/delivery_batch delivery/error_line
+  delivery/function_messages delivery/glue_schemas delivery/line_splitter
+  delivery/object_key delivery/packed_object delivery/parquet_file
+  delivery/piped_object delivery/record_line delivery/shard_feed
+  delivery/*_stage* delivery/staged_objects delivery/column_inference
+  delivery/exact_* delivery/hive_value delivery/json_tree delivery/row_encoding
+  cluster/inspection/protobuf_decoder cluster/inspection/record_*)
+trireme_server_unit(http base/http/*)
 trireme_server_unit(aws_path
-  aws/* intake/* endpoint/aws_server endpoint/request_identity
-  endpoint/service_names firehose/direct_put_calls kinesis/access_target
-  kinesis/get_records kinesis/kinesis_api kinesis/put_record*
-  kinesis/queue_records kinesis/subscribe_to_shard)
+  aws/protocol/* aws/intake/* aws/endpoint/aws_server
+  aws/endpoint/request_identity aws/endpoint/service_names
+  aws/firehose/direct_put_calls aws/kinesis/access_target
+  aws/kinesis/get_records aws/kinesis/kinesis_api aws/kinesis/put_record*
+  aws/kinesis/queue_records aws/kinesis/subscribe_to_shard)
 trireme_server_unit(grpc_path
   grpc/api_service grpc/call_* grpc/grpc_status grpc/put_records_stream
   grpc/queues_service grpc/record* grpc/start_interceptor grpc/subscribe_call
@@ -61,12 +61,10 @@ trireme_server_unit(grpc_path
 
 # The rest of each directory.
 trireme_server_unit(administration
-  access/* tables/* schemas/* parquet/* channels/* cluster/* inspection/*
-  broker/* leader/*)
-trireme_server_unit(aws_services
-  kinesis/* firehose/* dynamodb/* glue/* sts/* endpoint/*)
+  access/* streams/* schemas/* delivery/* cluster/* broker/*)
+trireme_server_unit(aws_services aws/*)
 trireme_sources(main daemon/main)
-trireme_server_unit(daemon config/* grpc/* operations/* daemon/*)
+trireme_server_unit(daemon base/config/* grpc/* operations/* daemon/*)
 trireme_seldom_called(trireme_administration trireme_aws_services trireme_daemon)
 
 # The console's files become part of the program.

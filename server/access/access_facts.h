@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "server/api/resource_names.h"
+#include "server/base/api/resource_names.h"
 #include "storage/catalog/catalog.h"
 
 namespace trireme {

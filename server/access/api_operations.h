@@ -30,7 +30,7 @@ enum class ActsOn {
   kDeliveryStream,  // A new one has the named stream as its source.
   kUser,
   kAccessKey,
-  // server/dynamodb/table_access.cc resolves these.
+  // server/aws/dynamodb/table_access.cc resolves these.
   kAllTables,
   kTable,
   kTableOrIndex,
@@ -43,7 +43,7 @@ enum class ActsOn {
   kSchema,
   kSchemaVersion,  // The schema of the version ID, or else the named schema.
   kGlueArn,
-  // server/glue/ resolves these.
+  // server/aws/glue/ resolves these.
   kDataCatalog,
   kDatabase,
   kCatalogTable,

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "server/api/request_id.h"
+#include "server/base/api/request_id.h"
 
 namespace trireme {
 

@@ -11,7 +11,7 @@
 #include "server/access/access_directory.h"
 #include "server/access/accessed_resource.h"
 #include "server/access/policy.h"
-#include "server/api/resource_names.h"
+#include "server/base/api/resource_names.h"
 
 namespace trireme {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "server/api/shard_iterator.h"
+#include "server/base/api/shard_iterator.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"

@@ -5,7 +5,7 @@
 #include "nlohmann/json.hpp"
 #include "server/access/policy.h"
 #include "server/access/policy_json.h"
-#include "server/limits/limits.h"
+#include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"

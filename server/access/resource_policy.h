@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "server/api/settings_api.h"
+#include "server/base/api/settings_api.h"
 
 namespace trireme {
 

@@ -11,7 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "server/api/sha256.h"
+#include "server/base/api/sha256.h"
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "trireme/internal/access_rows.pb.h"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "server/encryption/master_keys.h"
+#include "server/base/encryption/master_keys.h"
 
 namespace trireme {
 

@@ -17,13 +17,13 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "server/api/api.h"
-#include "server/api/channel_places.h"
-#include "server/api/consumer_api.h"
-#include "server/api/read_from.h"
-#include "server/api/settings_api.h"
+#include "server/base/api/api.h"
+#include "server/base/api/channel_places.h"
+#include "server/base/api/consumer_api.h"
+#include "server/base/api/read_from.h"
+#include "server/base/api/settings_api.h"
+#include "server/base/limits/limits_profile.h"
 #include "server/cluster/cluster_status.h"
-#include "server/limits/limits_profile.h"
 
 namespace trireme {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "server/api/router.h"
+#include "server/base/api/router.h"
 #include "server/schemas/schema_registry.h"
 #include "storage/base/errors.h"
 

@@ -10,8 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "server/base/metrics/call_metrics.h"
 #include "server/broker/broker.h"
-#include "server/metrics/call_metrics.h"
 #include "storage/base/errors.h"
 
 namespace trireme {

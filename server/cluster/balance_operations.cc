@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/reading/other_cells.h"
+#include "server/streams/reading/other_cells.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "trireme/internal/command.pb.h"

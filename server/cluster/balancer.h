@@ -7,7 +7,7 @@
 #define TRIREME_SERVER_CLUSTER_BALANCER_H_
 
 #include "replication/replicas.h"
-#include "server/api/timers.h"
+#include "server/base/api/timers.h"
 #include "server/cluster/balance_operations.h"
 
 namespace trireme {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "replication/replicas.h"
-#include "server/api/timers.h"
+#include "server/base/api/timers.h"
 #include "server/cluster/group_growth.h"
 
 namespace trireme {

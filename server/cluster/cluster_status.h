@@ -10,7 +10,7 @@
 
 #include "absl/time/time.h"
 #include "replication/node_report.h"
-#include "server/api/cluster_members.h"
+#include "server/base/api/cluster_members.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/cell_use.h"
 #include "storage/catalog/recent_moves.h"

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/api/await.h"
-#include "server/api/sha256.h"
-#include "server/encryption/data_keys.h"
+#include "server/base/api/await.h"
+#include "server/base/api/sha256.h"
+#include "server/base/encryption/data_keys.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/state/state_transfer.h"

@@ -14,11 +14,11 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
-#include "server/api/api.h"
-#include "server/api/feature_gate.h"
-#include "server/api/router.h"
+#include "server/base/api/api.h"
+#include "server/base/api/feature_gate.h"
+#include "server/base/api/router.h"
 #include "server/cluster/cluster_status.h"
-#include "server/tables/outlet_table.h"
+#include "server/streams/tables/outlet_table.h"
 
 namespace trireme {
 

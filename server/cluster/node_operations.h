@@ -18,7 +18,7 @@
 #include "replication/replicas.h"
 #include "replication/transport.h"
 #include "server/cluster/cluster_status.h"
-#include "server/tables/table_operations.h"
+#include "server/streams/tables/table_operations.h"
 #include "storage/base/ids.h"
 #include "storage/tables/item_table_set.h"
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/api/outlets.h"
-#include "server/channels/channel_operations.h"
-#include "server/tables/outlet_table.h"
-#include "server/tables/table_operations.h"
+#include "server/base/api/outlets.h"
+#include "server/delivery/channels/channel_operations.h"
+#include "server/streams/tables/outlet_table.h"
+#include "server/streams/tables/table_operations.h"
 #include "storage/tables/item_tables.h"
 
 namespace trireme {

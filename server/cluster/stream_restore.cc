@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "server/api/await.h"
-#include "server/api/shard_limit.h"
+#include "server/base/api/await.h"
+#include "server/base/api/shard_limit.h"
 #include "storage/base/errors.h"
 #include "storage/base/monotonic_event.h"
 #include "storage/base/record.h"

@@ -9,8 +9,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
-#include "server/api/feature_gate.h"
-#include "server/api/timers.h"
+#include "server/base/api/feature_gate.h"
+#include "server/base/api/timers.h"
 
 namespace trireme {
 

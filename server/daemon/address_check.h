@@ -4,7 +4,7 @@
 #define TRIREME_SERVER_DAEMON_ADDRESS_CHECK_H_
 
 #include "absl/status/status.h"
-#include "server/config/config.h"
+#include "server/base/config/config.h"
 
 namespace trireme {
 

@@ -12,9 +12,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "server/config/certificate.h"
-#include "server/config/config.h"
-#include "server/config/tls_files.h"
+#include "server/base/config/certificate.h"
+#include "server/base/config/config.h"
+#include "server/base/config/tls_files.h"
 #include "server/daemon/front_end.h"
 
 namespace trireme {

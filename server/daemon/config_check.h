@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/config/config.h"
+#include "server/base/config/config.h"
 
 namespace trireme {
 

@@ -6,8 +6,8 @@
 #define TRIREME_SERVER_DAEMON_DAEMON_H_
 
 #include "absl/status/status.h"
-#include "server/config/config.h"
-#include "server/config/flags.h"
+#include "server/base/config/config.h"
+#include "server/base/config/flags.h"
 
 namespace trireme {
 

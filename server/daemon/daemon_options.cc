@@ -4,13 +4,13 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "server/config/address.h"
-#include "server/config/self_signed_certificate.h"
+#include "server/base/config/address.h"
+#include "server/base/config/self_signed_certificate.h"
+#include "server/base/limits/memory_shares.h"
 #include "server/daemon/daemon.h"
 #include "server/daemon/dev_cluster.h"
 #include "server/daemon/open_files.h"
 #include "server/daemon/secret_sources.h"
-#include "server/limits/memory_shares.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {

@@ -8,8 +8,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "replication/identity.h"
-#include "server/config/config.h"
-#include "server/config/flags.h"
+#include "server/base/config/config.h"
+#include "server/base/config/flags.h"
 #include "server/daemon/front_end.h"
 #include "server/daemon/node.h"
 

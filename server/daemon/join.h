@@ -5,7 +5,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "replication/identity.h"
-#include "server/config/config.h"
+#include "server/base/config/config.h"
 
 namespace trireme {
 

@@ -20,8 +20,9 @@ namespace {
 
 constexpr absl::Duration kUpkeepPeriod = absl::Milliseconds(500);
 constexpr absl::Duration kDrainCheckPeriod = absl::Milliseconds(50);
-// Longer than a reader relies on its catalog (server/reading/trim_horizons.cc),
-// as StateMachine::AdoptTrims requires.
+// Longer than a reader relies on its catalog
+// (server/streams/reading/trim_horizons.cc), as StateMachine::AdoptTrims
+// requires.
 constexpr absl::Duration kExpiryPeriod = absl::Seconds(6);
 constexpr absl::Duration kReclaimPeriod = absl::Seconds(10);
 constexpr absl::Duration kObstacleLogDelay = absl::Minutes(1);

@@ -25,7 +25,7 @@
 #include "replication/log_writer.h"
 #include "replication/repair_turn.h"
 #include "replication/transport.h"
-#include "server/limits/limits_profile.h"
+#include "server/base/limits/limits_profile.h"
 #include "storage/base/clock.h"
 #include "storage/base/folder_limit.h"
 #include "storage/base/machine.h"

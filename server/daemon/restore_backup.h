@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "replication/identity.h"
-#include "server/config/flags.h"
-#include "server/encryption/master_keys.h"
+#include "server/base/config/flags.h"
+#include "server/base/encryption/master_keys.h"
 #include "storage/backup/backup_index.h"
 #include "storage/backup/restore_point.h"
 

@@ -4,8 +4,8 @@
 #define TRIREME_SERVER_DAEMON_RESTORE_DRILL_H_
 
 #include "absl/status/status.h"
-#include "server/config/config.h"
-#include "server/config/flags.h"
+#include "server/base/config/config.h"
+#include "server/base/config/flags.h"
 
 namespace trireme {
 

@@ -7,8 +7,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "server/access/access_keys.h"
-#include "server/config/config.h"
-#include "server/encryption/master_keys.h"
+#include "server/base/config/config.h"
+#include "server/base/encryption/master_keys.h"
 
 namespace trireme {
 

@@ -11,10 +11,10 @@
 #include "absl/strings/str_join.h"
 #include "server/access/access_facts.h"
 #include "server/access/policy_warnings.h"
-#include "server/broker/user_removal.h"
 #include "server/grpc/access_simulation.h"
 #include "server/grpc/stream_messages.h"
-#include "server/tables/access_operations.h"
+#include "server/streams/admin/user_removal.h"
+#include "server/streams/tables/access_operations.h"
 #include "storage/base/validation.h"
 
 namespace trireme {

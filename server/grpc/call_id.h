@@ -4,7 +4,7 @@
 
 #include <grpcpp/server_context.h>
 
-#include "server/api/request_id.h"
+#include "server/base/api/request_id.h"
 
 namespace trireme {
 

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/channels/channel_destinations.h"
-#include "server/channels/channel_operations.h"
-#include "server/channels/object_key.h"
+#include "server/delivery/channels/channel_destinations.h"
+#include "server/delivery/channels/channel_operations.h"
+#include "server/delivery/channels/object_key.h"
 #include "server/grpc/outlet_calls.h"
 #include "server/grpc/stream_messages.h"
 #include "storage/base/errors.h"

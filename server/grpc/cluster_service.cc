@@ -2,20 +2,20 @@
 
 #include <utility>
 
-#include "server/channels/firehose/delivery_stream_operations.h"
+#include "server/base/config/address.h"
 #include "server/cluster/balance_operations.h"
 #include "server/cluster/cluster_status.h"
 #include "server/cluster/group_growth.h"
+#include "server/cluster/inspection/inspection.h"
 #include "server/cluster/node_operations.h"
 #include "server/cluster/status_message.h"
 #include "server/cluster/upgrade.h"
-#include "server/config/address.h"
+#include "server/delivery/channels/firehose/delivery_stream_operations.h"
 #include "server/grpc/backup_call.h"
 #include "server/grpc/restore_call.h"
 #include "server/grpc/verify_call.h"
-#include "server/inspection/inspection.h"
-#include "server/tables/access_operations.h"
-#include "server/tables/data_key_operations.h"
+#include "server/streams/tables/access_operations.h"
+#include "server/streams/tables/data_key_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 

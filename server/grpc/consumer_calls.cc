@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/broker/consumer_operations.h"
 #include "server/grpc/stream_messages.h"
+#include "server/streams/consumers/consumer_operations.h"
 
 namespace trireme {
 namespace {

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/error_map.h"
-#include "server/broker/consumer_group_operations.h"
+#include "server/base/api/error_map.h"
 #include "server/grpc/stream_messages.h"
+#include "server/streams/consumers/consumer_group_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/shard_id.h"

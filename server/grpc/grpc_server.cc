@@ -12,6 +12,7 @@
 #include "grpc/health/v1/health.pb.h"
 #include "proto/call_metadata.h"
 #include "replication/transport/grpc_listener.h"
+#include "server/base/limits/limits.h"
 #include "server/grpc/access_service.h"
 #include "server/grpc/callback_waker.h"
 #include "server/grpc/channels_service.h"
@@ -25,8 +26,7 @@
 #include "server/grpc/start_interceptor.h"
 #include "server/grpc/streams_service.h"
 #include "server/grpc/tls_credentials.h"
-#include "server/limits/limits.h"
-#include "server/reading/subscriptions.h"
+#include "server/streams/reading/subscriptions.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {

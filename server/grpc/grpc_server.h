@@ -14,8 +14,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "server/base/config/tls_files.h"
 #include "server/broker/served_broker.h"
-#include "server/config/tls_files.h"
 
 namespace grpc {
 class Server;

@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "google/rpc/error_details.pb.h"
-#include "server/api/error_map.h"
+#include "server/base/api/error_map.h"
 #include "storage/base/validation.h"
 #include "storage/text/utf8.h"
 

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "server/api/request_id.h"
+#include "server/base/api/request_id.h"
 
 namespace trireme {
 

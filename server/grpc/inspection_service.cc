@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "server/broker/schema_access.h"
-#include "server/channels/channel_operations.h"
+#include "server/cluster/inspection/inspection.h"
+#include "server/delivery/channels/channel_operations.h"
 #include "server/grpc/outlet_calls.h"
-#include "server/inspection/inspection.h"
 
 namespace trireme {
 namespace {

@@ -17,7 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "server/access/access_keys.h"
-#include "server/api/request_id.h"
+#include "server/base/api/request_id.h"
 
 namespace trireme {
 

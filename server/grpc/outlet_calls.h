@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/api/outlets.h"
+#include "server/base/api/outlets.h"
 
 namespace trireme {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "replication/transport/peer_connection.h"
+#include "server/base/limits/memory_shares.h"
 #include "server/grpc/tls_credentials.h"
-#include "server/limits/memory_shares.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {

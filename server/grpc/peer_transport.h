@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "replication/formation.h"
 #include "replication/transport/grpc_transport.h"
-#include "server/config/config.h"
+#include "server/base/config/config.h"
 
 namespace trireme {
 

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/api/router.h"
-#include "server/broker/put_operations.h"
+#include "server/base/api/router.h"
+#include "server/base/limits/limits.h"
 #include "server/grpc/grpc_status.h"
 #include "server/grpc/record_messages.h"
-#include "server/limits/limits.h"
+#include "server/streams/writing/put_operations.h"
 
 namespace trireme {
 namespace {

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "server/base/limits/limits.h"
 #include "server/grpc/outlet_calls.h"
 #include "server/grpc/stream_messages.h"
-#include "server/limits/limits.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/validation.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "google/protobuf/repeated_field.h"
-#include "server/api/error_map.h"
+#include "server/base/api/error_map.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/api/api.h"
+#include "server/base/api/api.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme {

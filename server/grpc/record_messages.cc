@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/api/type_names.h"
+#include "server/base/api/type_names.h"
+#include "server/base/limits/limits.h"
 #include "server/grpc/record_batches.h"
 #include "server/grpc/stream_messages.h"
-#include "server/limits/limits.h"
 #include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/hash_key.h"

@@ -6,7 +6,7 @@
 
 #include <grpcpp/support/byte_buffer.h>
 
-#include "server/api/api.h"
+#include "server/base/api/api.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme {

@@ -2,13 +2,13 @@
 
 #include <utility>
 
-#include "server/broker/put_operations.h"
 #include "server/grpc/grpc_status.h"
 #include "server/grpc/put_records_stream.h"
 #include "server/grpc/record_messages.h"
 #include "server/grpc/subscribe_call.h"
 #include "server/grpc/unary_call.h"
-#include "server/reading/read_operations.h"
+#include "server/streams/reading/read_operations.h"
+#include "server/streams/writing/put_operations.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme {

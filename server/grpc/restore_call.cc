@@ -3,12 +3,12 @@
 #include <memory>
 #include <utility>
 
-#include "server/api/error_map.h"
+#include "server/base/api/error_map.h"
 #include "server/broker/broker.h"
-#include "server/broker/retention_operations.h"
-#include "server/channels/channel_destinations.h"
 #include "server/cluster/stream_restore.h"
+#include "server/delivery/channels/channel_destinations.h"
 #include "server/grpc/record_messages.h"
+#include "server/streams/admin/retention_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "trireme/v1/cluster.pb.h"

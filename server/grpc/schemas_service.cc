@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "server/api/request_id.h"
+#include "server/base/api/request_id.h"
 #include "server/grpc/stream_messages.h"
 #include "server/schemas/schema_registry.h"
 #include "storage/base/status_macros.h"

@@ -6,14 +6,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
-#include "server/broker/account_operations.h"
-#include "server/broker/capacity_operations.h"
-#include "server/broker/resource_operations.h"
-#include "server/broker/retention_operations.h"
-#include "server/broker/settings_operations.h"
 #include "server/grpc/record_messages.h"
 #include "server/grpc/stream_messages.h"
 #include "server/grpc/streams_service.h"
+#include "server/streams/admin/account_operations.h"
+#include "server/streams/admin/capacity_operations.h"
+#include "server/streams/admin/resource_operations.h"
+#include "server/streams/admin/retention_operations.h"
+#include "server/streams/admin/settings_operations.h"
 #include "storage/base/validation.h"
 
 namespace trireme {

@@ -5,7 +5,7 @@
 
 #include <grpcpp/server_builder.h>
 
-#include "server/api/start_gate.h"
+#include "server/base/api/start_gate.h"
 
 namespace trireme {
 

@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "server/api/resource_names.h"
+#include "server/base/api/resource_names.h"
 #include "server/grpc/record_messages.h"
 #include "storage/base/validation.h"
 #include "storage/catalog/catalog.h"

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "server/broker/subscribe_operations.h"
 #include "server/grpc/grpc_status.h"
 #include "server/grpc/record_messages.h"
+#include "server/streams/consumers/subscribe_operations.h"
 
 namespace trireme {
 

@@ -15,7 +15,7 @@
 
 #include "server/grpc/call_access.h"
 #include "server/grpc/unary_call.h"
-#include "server/reading/subscription.h"
+#include "server/streams/reading/subscription.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme {

@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "replication/transport/peer_addresses.h"
-#include "server/config/tls_files.h"
+#include "server/base/config/tls_files.h"
 
 namespace trireme {
 

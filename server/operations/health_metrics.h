@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/base/metrics/metric_text.h"
 #include "server/cluster/cluster_status.h"
-#include "server/inspection/reader_lag.h"
-#include "server/metrics/metric_text.h"
+#include "server/cluster/inspection/reader_lag.h"
 #include "storage/catalog/catalog.h"
 
 namespace trireme {

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
-#include "server/aws/identity/basic_credentials.h"
-#include "server/aws/identity/canonical_request.h"
+#include "server/aws/protocol/identity/basic_credentials.h"
+#include "server/aws/protocol/identity/canonical_request.h"
 #include "server/grpc/call_id.h"
 
 namespace trireme {

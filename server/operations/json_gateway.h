@@ -7,8 +7,8 @@
 
 #include <memory>
 
+#include "server/base/http/http_exchange.h"
 #include "server/grpc/json_calls.h"
-#include "server/http/http_exchange.h"
 
 namespace trireme {
 

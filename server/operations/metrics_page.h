@@ -8,13 +8,13 @@
 
 #include "absl/time/time.h"
 #include "replication/log_writer.h"
+#include "server/aws/sts/token_issuers.h"
+#include "server/base/encryption/data_keys.h"
+#include "server/base/metrics/call_metrics.h"
+#include "server/base/metrics/client_metrics.h"
 #include "server/broker/broker.h"
-#include "server/encryption/data_keys.h"
-#include "server/inspection/stream_history.h"
-#include "server/metrics/call_metrics.h"
-#include "server/metrics/client_metrics.h"
-#include "server/reading/stream_loads.h"
-#include "server/sts/token_issuers.h"
+#include "server/cluster/inspection/stream_history.h"
+#include "server/streams/reading/stream_loads.h"
 
 namespace trireme {
 

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "server/api/router.h"
-#include "server/reading/stream_loads.h"
+#include "server/base/api/router.h"
+#include "server/streams/reading/stream_loads.h"
 
 namespace trireme {
 

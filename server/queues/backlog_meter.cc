@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/api/await.h"
-#include "server/reading/shard_extents.h"
+#include "server/base/api/await.h"
+#include "server/streams/reading/shard_extents.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 

@@ -19,10 +19,10 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "server/api/turns.h"
+#include "server/base/api/turns.h"
 #include "server/queues/queue_keeper.h"
-#include "server/reading/shard_backlog.h"
-#include "server/reading/shard_logs.h"
+#include "server/streams/reading/shard_backlog.h"
+#include "server/streams/reading/shard_logs.h"
 #include "storage/base/clock.h"
 #include "trireme/internal/queue_calls.pb.h"
 

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/api/await.h"
+#include "server/base/api/await.h"
 #include "server/queues/queue_steps.h"
-#include "server/reading/shard_extents.h"
-#include "server/reading/start_positions.h"
+#include "server/streams/reading/shard_extents.h"
+#include "server/streams/reading/start_positions.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"

@@ -18,7 +18,7 @@
 #include "absl/synchronization/mutex.h"
 #include "replication/proposal.h"
 #include "replication/replicas.h"
-#include "server/reading/remote_logs.h"
+#include "server/streams/reading/remote_logs.h"
 #include "storage/base/ids.h"
 #include "trireme/internal/queue_rows.pb.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/api/tags.h"
-#include "server/limits/limits.h"
+#include "server/base/api/tags.h"
+#include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"

@@ -17,8 +17,8 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "server/reading/subscription.h"
-#include "server/reading/subscriptions.h"
+#include "server/streams/reading/subscription.h"
+#include "server/streams/reading/subscriptions.h"
 #include "storage/catalog/catalog.h"
 #include "storage/queues/queue_state.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/api/await.h"
+#include "server/base/api/await.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 

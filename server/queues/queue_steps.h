@@ -9,8 +9,8 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/queues/queue_takeover.h"
-#include "server/reading/shard_logs.h"
-#include "server/tables/outlet_table.h"
+#include "server/streams/reading/shard_logs.h"
+#include "server/streams/tables/outlet_table.h"
 
 namespace trireme {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/api/outlets.h"
+#include "server/base/api/outlets.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/queues/journal_replay.h"

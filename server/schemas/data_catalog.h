@@ -15,9 +15,9 @@
 #include "absl/strings/string_view.h"
 #include "server/access/accessed_resource.h"
 #include "server/access/api_operations.h"
-#include "server/api/resource_names.h"
+#include "server/base/api/resource_names.h"
 #include "server/schemas/schema_table.h"
-#include "server/tables/table_operations.h"
+#include "server/streams/tables/table_operations.h"
 #include "trireme/internal/data_catalog_rows.pb.h"
 
 namespace trireme {

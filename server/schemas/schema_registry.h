@@ -10,10 +10,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "server/api/api.h"
+#include "server/base/api/api.h"
 #include "server/schemas/schema_changes.h"
 #include "server/schemas/schema_table.h"
-#include "server/tables/table_operations.h"
+#include "server/streams/tables/table_operations.h"
 
 namespace trireme {
 

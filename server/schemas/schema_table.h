@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "server/tables/table_operations.h"
+#include "server/streams/tables/table_operations.h"
 #include "trireme/internal/schema_rows.pb.h"
 
 namespace trireme {

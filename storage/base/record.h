@@ -5,7 +5,7 @@
 //   batch  = record*
 //   record = key_bytes u16 | flags u16 | data_bytes u32 | key | data
 // Of a sealed record (flag 1) the data is a cipher, and the key is in it; who
-// puts and who reads have the keys (server/encryption), nobody in between.
+// puts and who reads have the keys (server/base/encryption), nobody in between.
 // Integers are little-endian. A batch does not know its shard, its sequence
 // numbers or its arrival time: the entry or block around it does.
 #ifndef TRIREME_STORAGE_BASE_RECORD_H_

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "server/http/asio.h"
+#include "server/base/http/asio.h"
 // After asio.h, which includes what Boost's own headers lack.
 #include <boost/beast/core/flat_buffer.hpp>
 

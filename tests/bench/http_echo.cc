@@ -11,7 +11,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "server/http/http_server.h"
+#include "server/base/http/http_server.h"
 
 namespace trireme {
 namespace {

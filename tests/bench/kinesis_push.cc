@@ -3,7 +3,7 @@
 #include <boost/asio/detached.hpp>
 #include <memory>
 
-#include "server/aws/event_stream.h"
+#include "server/aws/protocol/event_stream.h"
 #include "storage/base/check.h"
 #include "tests/bench/http1_client.h"
 #include "tests/bench/http_load.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "server/aws/message_format.h"
+#include "server/aws/protocol/message_format.h"
 
 namespace trireme::bench {
 

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "server/aws/message_writer.h"
+#include "server/aws/protocol/message_writer.h"
 #include "storage/base/check.h"
 #include "tests/bench/http_load.h"
 #include "tests/free_ports.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "server/aws/message_format.h"
+#include "server/aws/protocol/message_format.h"
 #include "tests/bench/cluster.h"
 #include "tests/bench/process.h"
 

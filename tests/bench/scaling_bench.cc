@@ -16,7 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_format.h"
 #include "nlohmann/json.hpp"
-#include "server/leader/stream_steps.h"
+#include "server/streams/leader/stream_steps.h"
 #include "spdlog/spdlog.h"
 #include "storage/base/check.h"
 #include "storage/base/entry_payload.h"

@@ -2,7 +2,7 @@
 # with random inputs, and with the files in corpus/NAME if there are any.
 file(GLOB files CONFIGURE_DEPENDS *_fuzz.cc)
 add_library(trireme_fuzz_targets OBJECT ${files} input_message.cc
-            ../unit/server/http/http_wire.cc)
+            ../unit/server/base/http/http_wire.cc)
 target_link_libraries(trireme_fuzz_targets
   PUBLIC trireme_server trireme_cli trireme_fault_disk GTest::gtest
   PRIVATE trireme_warnings)

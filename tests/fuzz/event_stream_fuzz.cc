@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string>
 
-#include "server/aws/crc32.h"
-#include "server/aws/event_stream.h"
+#include "server/aws/protocol/crc32.h"
+#include "server/aws/protocol/event_stream.h"
 #include "storage/base/check.h"
 #include "storage/base/fixed_ints.h"
 #include "tests/fuzz/fuzz_targets.h"

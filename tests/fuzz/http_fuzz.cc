@@ -10,11 +10,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "server/http/http_server.h"
+#include "server/base/http/http_server.h"
 #include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
-#include "tests/unit/server/http/http_wire.h"
+#include "tests/unit/server/base/http/http_wire.h"
 
 namespace trireme::http_fuzz {
 namespace {

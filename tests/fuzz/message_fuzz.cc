@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "server/aws/base64.h"
-#include "server/aws/message_reader.h"
+#include "server/aws/protocol/base64.h"
+#include "server/aws/protocol/message_reader.h"
 #include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 

@@ -6,13 +6,13 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "server/channels/avro_decoder.h"
-#include "server/channels/error_line.h"
-#include "server/channels/record_line.h"
-#include "server/parquet/column_inference.h"
-#include "server/parquet/column_list.h"
-#include "server/parquet/row_encoding.h"
-#include "server/parquet/schema_columns.h"
+#include "server/delivery/channels/avro_decoder.h"
+#include "server/delivery/channels/error_line.h"
+#include "server/delivery/channels/record_line.h"
+#include "server/delivery/parquet/column_inference.h"
+#include "server/delivery/parquet/column_list.h"
+#include "server/delivery/parquet/row_encoding.h"
+#include "server/delivery/parquet/schema_columns.h"
 #include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "server/inspection/protobuf_decoder.h"
-#include "server/inspection/record_decoder.h"
-#include "server/inspection/record_filter.h"
+#include "server/cluster/inspection/protobuf_decoder.h"
+#include "server/cluster/inspection/record_decoder.h"
+#include "server/cluster/inspection/record_filter.h"
 #include "storage/base/check.h"
 #include "storage/text/utf8.h"
 #include "tests/fuzz/fuzz_targets.h"

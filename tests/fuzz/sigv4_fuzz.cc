@@ -13,12 +13,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "server/aws/identity/canonical_request.h"
-#include "server/aws/identity/sigv4.h"
+#include "server/aws/protocol/identity/canonical_request.h"
+#include "server/aws/protocol/identity/sigv4.h"
 #include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
-#include "tests/unit/server/aws/identity/sigv4_examples.h"
+#include "tests/unit/server/aws/protocol/identity/sigv4_examples.h"
 
 namespace trireme::sigv4_fuzz {
 namespace {

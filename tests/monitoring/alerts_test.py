@@ -188,7 +188,7 @@ class AlertsTest(unittest.TestCase):
         kinds = found(
             r'(?:Add\(\s*\w+,|Problem\[\] =|ReaderProblem\{)\s*"(\w+)"',
             *TOP.glob("proto/cluster_problems.*"),
-            "server/inspection/reader_lag.cc",
+            "server/cluster/inspection/reader_lag.cc",
         )
         tested = re.findall(r'problems\{[^}]*kind="(\w+)"', str([c.bad for c in CASES]))
         self.assertEqual(kinds, {*tested, "authentication_disabled"})

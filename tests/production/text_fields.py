@@ -126,7 +126,7 @@ def encode_proto(message, request):
 
 
 class Shapes:
-    """The declarations (server/aws/shape.h) in the directory of one AWS service."""
+    """The declarations (server/aws/protocol/shape.h) of one AWS service."""
 
     FUNCTION = r"(?m)^(?:inline )?(?:Shape|std::vector<ShapeMember>) (\w+)\([^;]*?\) \{"
     VARIABLE = r"(?m)^ +(?:const )?(?:Shape|ShapeMember) (\w+)(?: =)?([\s{][^;]*);"
@@ -134,7 +134,7 @@ class Shapes:
     MEMBER = re.compile(r'\{(?:use == [\w:]+ \? "(\w+)"\s*: )?"(\w+)",|\b(\w+)\b')
 
     def __init__(self, service):
-        files = sorted((ROOT / "server" / service).iterdir())
+        files = sorted((ROOT / "server/aws" / service).iterdir())
         text = "".join(map(without_comments, files))
         self.text = re.sub(r"\.OneOf\(\s*\{[^}]*\}\)", "", text)
         self.definitions = {}

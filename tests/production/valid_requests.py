@@ -336,7 +336,7 @@ def dynamodb_requests(tenant):
 
 def dynamodb_examples(tenant):
     """DynamoDB has no shapes. Other names in its sources are tried as text fields."""
-    sources = (text_fields.ROOT / "server/dynamodb").glob("*.cc")
+    sources = (text_fields.ROOT / "server/aws/dynamodb").glob("*.cc")
     code = "".join(map(text_fields.without_comments, sources))
     names = set(re.findall(r'[(,]\s*"([A-Z][a-z]+[A-Z]\w+)"[,)]', code))
     requests = dynamodb_requests(tenant)

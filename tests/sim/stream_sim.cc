@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "replication/cell_handover.h"
-#include "server/api/router.h"
-#include "server/leader/lease_assigner.h"
+#include "server/base/api/router.h"
+#include "server/streams/leader/lease_assigner.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
 #include "tests/sim/stream_commands.h"

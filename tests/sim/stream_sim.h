@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "server/api/timers.h"
-#include "server/leader/stream_lifecycle.h"
+#include "server/base/api/timers.h"
+#include "server/streams/leader/stream_lifecycle.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_producers.h"
 #include "tests/sim/sim_workers.h"

@@ -90,21 +90,7 @@ const std::map<std::string, std::vector<std::string>>& Forbidden() {
        {"client/", "tests/", "rocksdb/", "grpc", "boost/", "nghttp2/"}},
 
       {"server/grpc/", {"client/", "tests/", "rocksdb/", "boost/", "nghttp2/"}},
-      {"server/http/",
-       {"client/", "tests/", "rocksdb/", "grpc", "server/aws/",
-        "server/kinesis/", "server/dynamodb/", "server/endpoint/",
-        "server/broker/"}},
-      {"server/aws/",
-       {"client/", "tests/", "rocksdb/", "grpc", "boost/", "nghttp2/",
-        "server/kinesis/", "server/dynamodb/", "server/endpoint/",
-        "server/grpc/"}},
-      // The services of AWS do not know each other.
-      {"server/kinesis/",
-       {"client/", "tests/", "rocksdb/", "grpc", "boost/", "nghttp2/",
-        "server/dynamodb/", "server/intake/", "server/endpoint/"}},
-      {"server/dynamodb/",
-       {"client/", "tests/", "rocksdb/", "grpc", "boost/", "nghttp2/",
-        "server/kinesis/", "server/intake/", "server/endpoint/"}},
+      {"server/base/http/", {"client/", "tests/", "rocksdb/", "grpc"}},
       {"server/daemon/", {"client/", "tests/", "rocksdb/", "grpc"}},
       {"client/",
        {"server/", "replication/", "storage/", "tests/", "trireme/internal/",
@@ -157,8 +143,8 @@ TEST(TidyTest, FoldersIncludeOnlyWhatTheyMay) {
         if (file.path == "storage/processes/request_reader.cc" &&
             forbidden == "boost/")
           continue;
-        if ((StartsWith(file.path, "server/channels/") ||
-             StartsWith(file.path, "server/inspection/")) &&
+        if ((StartsWith(file.path, "server/delivery/channels/") ||
+             StartsWith(file.path, "server/cluster/inspection/")) &&
             IsRecordFormat(match[1]))
           continue;
         EXPECT_FALSE(StartsWith(match[1], forbidden))
@@ -169,10 +155,10 @@ TEST(TidyTest, FoldersIncludeOnlyWhatTheyMay) {
 }
 
 // The folders in the tables of docs/internals/architecture.md, such as
-// "server/api/", each with the number of its row.
+// "server/base/api/", each with the number of its row.
 std::map<std::string, size_t> FolderRows() {
-  const std::regex heading(R"(^\| `(\w+/)` \| \|$)");
-  const std::regex folder("`([a-z_]+/)`");
+  const std::regex heading(R"(^\| `([a-z/]+/)` \| \|$)");
+  const std::regex folder("`([a-z_/]+/)`");
   std::map<std::string, size_t> rows;
   std::ifstream in(fs::path(TRIREME_SOURCE_DIR) /
                    "docs/internals/architecture.md");
@@ -194,25 +180,28 @@ std::map<std::string, size_t> FolderRows() {
   return rows;
 }
 
-// "server/api/" for a file in or below it; empty for "server/CMakeLists.txt".
-std::string FolderOf(const std::string& path) {
-  return path.substr(0, path.find('/', path.find('/') + 1) + 1);
+// The row of the deepest listed directory that contains the file.
+const std::pair<const std::string, size_t>* RowOf(const std::string& path) {
+  static const std::map<std::string, size_t> rows = FolderRows();
+  const auto found = std::find_if(
+      rows.rbegin(), rows.rend(),
+      [&](const auto& row) { return StartsWith(path, row.first); });
+  return found == rows.rend() ? nullptr : &*found;
 }
 
 TEST(TidyTest, AFolderIncludesOnlyThoseAboveItInTheArchitecture) {
-  const std::map<std::string, size_t> rows = FolderRows();
   const std::regex include("^#include \"([^\"]+)\"");
   for (const SourceFile& file : Sources()) {
     const std::string top = file.path.substr(0, file.path.find('/') + 1);
     if (top != "server/" && top != "storage/") continue;
-    const std::string own = FolderOf(file.path);
-    ASSERT_TRUE(rows.contains(own)) << "the architecture lacks " << own;
+    const auto* const own = RowOf(file.path);
+    ASSERT_NE(own, nullptr) << "the architecture lacks " << file.path;
     for (const std::string& line : file.lines) {
       std::smatch match;
       if (!std::regex_search(line, match, include)) continue;
-      const std::string other = FolderOf(match[1]);
-      if (!StartsWith(other, top) || other == own) continue;
-      EXPECT_TRUE(rows.contains(other) && rows.at(other) < rows.at(own))
+      const auto* const other = RowOf(match[1]);
+      if (!StartsWith(match[1], top) || other == own) continue;
+      EXPECT_TRUE(other != nullptr && other->second < own->second)
           << file.path << " must not include " << match[1];
     }
   }

@@ -8,7 +8,8 @@ function(trireme_unit_test name)
 endfunction()
 
 # The clients that tests of several directories use.
-trireme_sources(sources server/http/http_wire server/http/http2_client)
+trireme_sources(sources server/base/http/http_wire
+                server/base/http/http2_client)
 add_library(trireme_http_clients STATIC ${sources})
 target_link_libraries(trireme_http_clients PUBLIC trireme_server GTest::gmock
                       PRIVATE trireme_warnings)
@@ -17,9 +18,8 @@ trireme_unoptimized(trireme_http_clients)
 # The tests of object stores run an HTTP server.
 trireme_unit_test(front_end_test
   storage/objects/* storage/backup/backup_chunks_test
-  storage/backup/backup_index_test server/aws/* server/dynamodb/*
-  server/endpoint/* server/grpc/* server/http/* server/intake/* server/kinesis/*
-  server/operations/*
+  storage/backup/backup_index_test server/aws/* server/grpc/*
+  server/base/http/* server/operations/*
   LIBRARIES trireme_http_clients trireme_cli trireme_free_ports)
 trireme_unit_test(storage_test storage/*
   LIBRARIES trireme_backup trireme_fault_disk trireme_processes trireme_text)

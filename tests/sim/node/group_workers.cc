@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/consumer_group_operations.h"
+#include "server/streams/consumers/consumer_group_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"

@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "server/api/api.h"
+#include "server/base/api/api.h"
 #include "storage/base/sequence_number.h"
 #include "tests/sim/sim_events.h"
 #include "tests/sim/sim_history.h"

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "server/api/consumer_names.h"
-#include "server/broker/consumer_operations.h"
-#include "server/broker/put_operations.h"
-#include "server/broker/settings_operations.h"
+#include "server/base/api/consumer_names.h"
+#include "server/streams/admin/settings_operations.h"
+#include "server/streams/consumers/consumer_operations.h"
+#include "server/streams/writing/put_operations.h"
 #include "tests/sim/node/actors.h"
 #include "tests/sim/node/sim_buckets.h"
 #include "tests/sim/sim_faults.h"

@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/reshard_operations.h"
-#include "server/broker/stream_operations.h"
 #include "server/cluster/balance_operations.h"
 #include "server/cluster/group_backups.h"
 #include "server/cluster/group_growth.h"
 #include "server/cluster/stream_restore.h"
+#include "server/streams/admin/reshard_operations.h"
+#include "server/streams/admin/stream_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"

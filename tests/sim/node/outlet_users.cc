@@ -6,8 +6,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "server/channels/channel_operations.h"
-#include "server/channels/firehose/delivery_stream_operations.h"
+#include "server/delivery/channels/channel_operations.h"
+#include "server/delivery/channels/firehose/delivery_stream_operations.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

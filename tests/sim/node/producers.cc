@@ -2,7 +2,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/put_operations.h"
+#include "server/streams/writing/put_operations.h"
 #include "tests/sim/node/actors.h"
 
 namespace trireme::sim {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "server/broker/stream_operations.h"
+#include "server/streams/admin/stream_operations.h"
 #include "storage/base/errors.h"
 
 namespace trireme::sim {

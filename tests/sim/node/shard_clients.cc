@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/broker/subscribe_operations.h"
-#include "server/reading/read_operations.h"
+#include "server/streams/consumers/subscribe_operations.h"
+#include "server/streams/reading/read_operations.h"
 #include "storage/base/shard_id.h"
 
 namespace trireme::sim {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/api/type_names.h"
+#include "server/base/api/type_names.h"
 #include "storage/base/errors.h"
 #include "tests/sim/node/actors.h"
 #include "tests/sim/node/shard_clients.h"

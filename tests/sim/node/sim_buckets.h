@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "server/api/channel_places.h"
+#include "server/base/api/channel_places.h"
 #include "tests/sim/random.h"
 
 namespace trireme::sim {

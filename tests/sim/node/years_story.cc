@@ -14,7 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "server/channels/channel_operations.h"
+#include "server/delivery/channels/channel_operations.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 #include "tests/sim/node/actors.h"

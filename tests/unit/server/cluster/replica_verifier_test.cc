@@ -9,7 +9,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "replication/transport/local_transport.h"
-#include "server/reading/applied_fanout.h"
+#include "server/streams/reading/applied_fanout.h"
 #include "storage/base/errors.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/storage/state/digest_fixture.h"

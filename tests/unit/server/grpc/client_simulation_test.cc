@@ -20,7 +20,7 @@
 #include "client/unpack.h"
 #include "gmock/gmock.h"
 #include "server/grpc/grpc_server.h"
-#include "server/leader/lease_assigner.h"
+#include "server/streams/leader/lease_assigner.h"
 #include "tests/sanitizers/slowdown.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 

@@ -16,7 +16,7 @@
 #include "client/error.h"
 #include "client/subscriber.h"
 #include "gmock/gmock.h"
-#include "server/api/resource_names.h"
+#include "server/base/api/resource_names.h"
 #include "tests/unit/server/grpc/grpc_server_fixture.h"
 #include "tests/unit/server/grpc/raw_call.h"
 #include "trireme/internal/command.pb.h"

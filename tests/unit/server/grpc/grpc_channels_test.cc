@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
-#include "server/channels/kept_channels.h"
+#include "server/delivery/channels/kept_channels.h"
 #include "tests/unit/server/grpc/grpc_command_fixture.h"
 
 namespace trireme {

@@ -5,7 +5,7 @@
 
 #include "client/client.h"
 #include "gmock/gmock.h"
-#include "server/api/start_gate.h"
+#include "server/base/api/start_gate.h"
 #include "server/grpc/grpc_server.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "tests/unit/server/grpc/raw_call.h"

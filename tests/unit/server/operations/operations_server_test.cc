@@ -14,9 +14,9 @@
 #include "absl/strings/strip.h"
 #include "absl/synchronization/notification.h"
 #include "nlohmann/json.hpp"
-#include "server/inspection/inspection.h"
+#include "server/cluster/inspection/inspection.h"
+#include "tests/unit/server/base/http/http_wire.h"
 #include "tests/unit/server/grpc/grpc_server_fixture.h"
-#include "tests/unit/server/http/http_wire.h"
 
 namespace trireme {
 namespace {

@@ -8,10 +8,10 @@
 #include "absl/synchronization/notification.h"
 #include "absl/time/clock.h"
 #include "gmock/gmock.h"
-#include "server/api/await.h"
-#include "server/broker/stream_operations.h"
+#include "server/base/api/await.h"
 #include "server/queues/queue_steps.h"
-#include "server/tables/outlet_table.h"
+#include "server/streams/admin/stream_operations.h"
+#include "server/streams/tables/outlet_table.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {

@@ -1,6 +1,6 @@
 #include "storage/objects/s3_upload.h"
 
-#include "tests/unit/server/http/http_services.h"
+#include "tests/unit/server/base/http/http_services.h"
 #include "tests/unit/storage/objects/scripted_s3.h"
 
 namespace trireme {

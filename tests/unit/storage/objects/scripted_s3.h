@@ -20,7 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "gmock/gmock.h"
-#include "server/http/http_server.h"
+#include "server/base/http/http_server.h"
 #include "storage/objects/s3_store.h"
 
 namespace trireme {

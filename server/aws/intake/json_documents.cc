@@ -1,0 +1,152 @@
+#include "server/aws/intake/json_documents.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "server/aws/intake/json_array.h"
+#include "storage/base/errors.h"
+#include "storage/text/line_reader.h"
+#include "storage/text/text_place.h"
+#include "storage/text/utf8.h"
+
+namespace trireme {
+namespace {
+
+constexpr size_t kNone = absl::string_view::npos;
+constexpr unsigned char kEscape = 0x1B;  // Begins a terminal's colours.
+
+// How far documents were read.
+struct Reading {
+  size_t end = 0;               // Where it ended.
+  const char* wrong = nullptr;  // Why it ended too early; null: it did not.
+  size_t wrong_at = 0;
+};
+
+absl::Status Malformed(absl::string_view text, const Reading& reading) {
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("the body is not valid JSON: ", reading.wrong,
+                                " at ", PlaceIn(text, reading.wrong_at)));
+}
+
+bool IsBracket(char c) { return c == '{' || c == '['; }
+bool IsLineEnd(char c) { return c == '\n' || c == '\r'; }
+
+size_t SkipSpaces(absl::string_view text, size_t at) {
+  return std::min(text.find_first_not_of(" \t", at), text.size());
+}
+
+// The closing quote of a string that begins at `at`; a string ends in its line.
+size_t EndOfString(absl::string_view text, size_t at) {
+  for (++at; at < text.size(); ++at) {
+    if (text[at] == '"') return at;
+    if (text[at] == '\n') return kNone;
+    if (text[at] == '\\') ++at;
+  }
+  return kNone;
+}
+
+// The object or array that begins at `begin`.
+Reading ReadDocument(absl::string_view text, size_t begin) {
+  std::string open;  // What closes the brackets that are open.
+  for (size_t at = begin; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '"') {
+      const size_t end = EndOfString(text, at);
+      if (end == kNone) return {at, "unterminated string", at};
+      at = end;
+    } else if (IsBracket(c)) {
+      open.push_back(c == '{' ? '}' : ']');
+    } else if (c == '}' || c == ']') {
+      if (open.back() != c) return {at, "mismatched bracket", at};
+      open.pop_back();
+      if (open.empty()) return {at + 1};
+    }
+  }
+  return {text.size(), "unclosed bracket", begin};
+}
+
+// Documents from `begin` on, up to a line end behind one of them.
+Reading ReadDocuments(absl::string_view text, size_t begin,
+                      std::vector<absl::string_view>* documents) {
+  for (;;) {
+    const Reading one = ReadDocument(text, begin);
+    if (one.wrong != nullptr) return one;
+    documents->push_back(text.substr(begin, one.end - begin));
+    begin = SkipSpaces(text, one.end);
+    if (begin == text.size() || IsLineEnd(text[begin])) return {begin};
+    if (!IsBracket(text[begin])) {
+      return {begin, "unexpected text after an object or array", begin};
+    }
+  }
+}
+
+// Whether a line is the beginning of an array that goes on behind it. A log has
+// lines like "[12:00] GET /", and "[12:00] {}".
+bool IsOpenArray(absl::string_view text, size_t begin, size_t line_end) {
+  return text[begin] == '[' && ReadDocument(text, begin).end > line_end;
+}
+
+// Not what was packed or encrypted: that has bytes of all kinds. A text in an
+// old code page is no UTF-8, but has no control characters.
+bool IsText(absl::string_view line) {
+  return IsUtf8(line) || absl::c_none_of(line, [](unsigned char c) {
+           return absl::ascii_iscntrl(c) && !absl::ascii_isspace(c) &&
+                  c != kEscape;
+         });
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<absl::string_view>> SplitJsonDocuments(
+    absl::string_view text) {
+  std::vector<absl::string_view> documents;
+  Reading reading;
+  for (;;) {
+    const size_t begin =
+        std::min(text.find_first_not_of(" \t\r\n", reading.end), text.size());
+    if (begin == text.size()) return documents;
+    reading = IsBracket(text[begin])
+                  ? ReadDocuments(text, begin, &documents)
+                  : Reading{begin, "expected an object or array", begin};
+    if (reading.wrong != nullptr) return Malformed(text, reading);
+  }
+}
+
+absl::StatusOr<std::vector<absl::string_view>> SplitJsonLines(
+    absl::string_view text) {
+  std::vector<absl::string_view> records;
+  LineReader lines(text);
+  size_t taken = 0;  // Up to here the text is in `records`.
+  for (absl::string_view line; lines.Next(&line);) {
+    const absl::string_view content = absl::StripLeadingAsciiWhitespace(line);
+    if (content.empty()) continue;
+    const auto begin = static_cast<size_t>(content.data() - text.data());
+    if (begin < taken) continue;
+    const size_t line_end = begin + content.size();
+    if (content[0] != '{' && !IsOpenArray(text, begin, line_end)) {
+      if (!IsText(line)) {
+        return Malformed(text, {begin, "binary data", begin});
+      }
+      records.push_back(line);
+      continue;
+    }
+    const size_t records_before = records.size();
+    const Reading reading = ReadDocuments(text, begin, &records);
+    if (reading.wrong != nullptr) return Malformed(text, reading);
+    // Lines that an unclosed bracket joins were none.
+    if (content[0] == '[' && !SplitJsonArray(records[records_before]).ok()) {
+      return Malformed(text, {begin, "invalid array", begin});
+    }
+    // Alone in its line it is sent with the blanks around it.
+    const bool is_line =
+        reading.end <= line_end && records.size() == records_before + 1;
+    if (is_line) records.back() = line;
+    taken = reading.end;
+  }
+  return records;
+}
+
+}  // namespace trireme

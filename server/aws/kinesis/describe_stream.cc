@@ -1,0 +1,36 @@
+#include "server/aws/kinesis/descriptions.h"
+#include "server/aws/kinesis/operations.h"
+#include "server/aws/kinesis/shapes.h"
+#include "server/streams/admin/stream_operations.h"
+
+namespace trireme {
+namespace {
+
+void WriteDescribeStream(const DescribeStreamResponse& found, KinesisCall& call,
+                         MessageWriter* writer) {
+  writer->Key("StreamDescription").BeginMap();
+  WriteSummary(*found.stream, call.account(), writer);
+  WriteSettings(*found.stream, writer);
+  WriteShards(found.shards, writer);
+  writer->Key("HasMoreShards").Boolean(found.has_more_shards);
+  writer->EndMap();
+}
+
+void RunDescribeStream(KinesisCallPtr call) {
+  const MessageView in = call->input();
+  call->broker().streams().DescribeStream(
+      {call->Stream(), in.Integer("Limit").value_or(0),
+       in.String("ExclusiveStartShardId")},
+      kKinesisCallTimeout, ReplyWith(call, WriteDescribeStream));
+}
+
+}  // namespace
+
+KinesisOperation DescribeStreamOperation() {
+  return {"DescribeStream",
+          OfStream({{"Limit", ListLimitShape()},
+                    {"ExclusiveStartShardId", ResourceNameShape()}}),
+          RunDescribeStream};
+}
+
+}  // namespace trireme

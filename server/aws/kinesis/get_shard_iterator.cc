@@ -1,0 +1,36 @@
+#include "server/aws/kinesis/operations.h"
+#include "server/aws/kinesis/shapes.h"
+#include "server/aws/kinesis/starting_position.h"
+#include "server/streams/reading/read_operations.h"
+
+namespace trireme {
+namespace {
+
+void WriteGetShardIterator(const GetShardIteratorResponse& found,
+                           KinesisCall& /*call*/, MessageWriter* writer) {
+  writer->Key("ShardIterator").String(found.shard_iterator);
+}
+
+void RunGetShardIterator(KinesisCallPtr call) {
+  const MessageView in = call->input();
+  call->broker().reads().GetShardIterator(
+      {call->Stream(), in.String("ShardId"),
+       PositionOf(in.String("ShardIteratorType"),
+                  in.String("StartingSequenceNumber"), in.Time("Timestamp")),
+       in.Boolean("DryRun")},
+      kKinesisCallTimeout, ReplyWith(call, WriteGetShardIterator));
+}
+
+}  // namespace
+
+KinesisOperation GetShardIteratorOperation() {
+  return {"GetShardIterator",
+          OfStream({{"ShardId", ResourceNameShape().Required()},
+                    {"ShardIteratorType", IteratorTypeShape()},
+                    {"StartingSequenceNumber", SequenceNumberShape()},
+                    {"Timestamp", Time()},
+                    {"DryRun", Boolean()}}),
+          RunGetShardIterator};
+}
+
+}  // namespace trireme

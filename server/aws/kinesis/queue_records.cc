@@ -1,0 +1,166 @@
+// ReceiveQueueRecords, AcknowledgeQueueRecords, UpdateQueueRecordsVisibility,
+// the same of dead letters, and RestoreDeadLetterQueueRecords
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/aws/kinesis/operations.h"
+#include "server/aws/kinesis/shapes.h"
+#include "server/base/limits/limits.h"
+#include "server/queues/queue_operations.h"
+#include "storage/base/errors.h"
+
+namespace trireme {
+namespace {
+
+using Kind = v1::DeliveriesCall;
+
+constexpr size_t kReceiptHandleCharactersMax = 1'024;
+
+template <bool kDead>
+void WriteRecords(const std::vector<QueueRecord>& records, KinesisCall& call,
+                  MessageWriter* writer) {
+  if (call.aws().exchange().IsClosed()) {
+    call.broker().queues().GiveBack(call.input().String("QueueARN"), kDead,
+                                    records);
+  }
+  writer->Key("QueueRecords").BeginList();
+  for (const QueueRecord& received : records) {
+    const v1::ReceivedRecord& record = received.record;
+    writer->Reserve(2 * record.data().size());
+    writer->BeginMap();
+    writer->Key("ReceiptHandle").String(received.receipt_handle);
+    writer->Key("RecordId").String(record.sequence_number());
+    if (!record.partition_key().empty())
+      writer->Key("PartitionKey").String(record.partition_key());
+    writer->Key("Data").Bytes(record.data());
+    writer->Key("ApproximateArrivalTimestamp")
+        .Time(absl::FromUnixMillis(record.arrival_ms()));
+    writer->Key("FirstReceiveTimestamp")
+        .Time(absl::FromUnixMillis(record.first_received_ms()));
+    writer->Key("ReceiveCount").Integer(record.delivery().receive());
+    writer->EndMap();
+  }
+  writer->EndList();
+}
+
+template <bool kDead>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a shared signature.
+void Receive(KinesisCallPtr call) {
+  const MessageView in = call->input();
+  ReceiveRequest request;
+  request.arn = call->target().outlet;
+  request.dead = kDead;
+  request.limit = in.Integer("Limit").value_or(0);
+  request.wait = absl::Seconds(
+      in.Integer("WaitTimeSeconds").value_or(kQueueWaitSecondsDefault));
+  if (const auto seconds = in.Integer("VisibilityTimeoutSeconds"))
+    request.visibility_timeout_s = static_cast<uint32_t>(*seconds);
+  call->broker().queues().Receive(request,
+                                  ReplyWith(call, WriteRecords<kDead>));
+}
+
+// What came of each entry.
+auto WriteOutcomes(std::vector<std::string> handles) {
+  return
+      [handles = std::move(handles)](const std::vector<absl::Status>& outcomes,
+                                     KinesisCall&, MessageWriter* writer) {
+        writer->Key("Successful").BeginList();
+        for (size_t i = 0; i < outcomes.size(); ++i) {
+          if (!outcomes[i].ok()) continue;
+          writer->BeginMap();
+          writer->Key("ReceiptHandle").String(handles[i]);
+          writer->EndMap();
+        }
+        writer->EndList();
+        writer->Key("Failed").BeginList();
+        for (size_t i = 0; i < outcomes.size(); ++i) {
+          if (outcomes[i].ok()) continue;
+          writer->BeginMap();
+          writer->Key("ReceiptHandle").String(handles[i]);
+          writer->Key("ErrorCode").String(ErrorNameOf(outcomes[i]));
+          writer->Key("ErrorMessage").String(outcomes[i].message());
+          writer->EndMap();
+        }
+        writer->EndList();
+      };
+}
+
+template <Kind::Kind kKind, bool kDead>
+void Settle(KinesisCallPtr call) {
+  const MessageView in = call->input();
+  DeliveriesRequest request;
+  request.arn = call->target().outlet;
+  request.kind = kKind;
+  request.dead = kDead;
+  std::vector<std::string> handles;
+  for (const MessageView& entry : in.Structures("Entries")) {
+    const absl::string_view handle = entry.String("ReceiptHandle");
+    handles.emplace_back(handle);
+    request.entries.push_back(
+        {handle, static_cast<uint32_t>(
+                     entry.Integer("VisibilityTimeoutSeconds").value_or(0))});
+  }
+  QueueOperations& queues = call->broker().queues();
+  queues.Settle(request, kKinesisCallTimeout,
+                ReplyWith(std::move(call), WriteOutcomes(std::move(handles))));
+}
+
+Shape ReceiveShape() {
+  return Structure(
+      {{"QueueARN", ArnShape().Required()},
+       {"Limit", Integer().Range(1, kQueueBatchMax)},
+       {"WaitTimeSeconds", Integer().Range(1, kQueueWaitSecondsMax)},
+       {"VisibilityTimeoutSeconds", VisibilityTimeoutShape()}});
+}
+
+Shape EntriesShape(std::vector<ShapeMember> members = {}) {
+  members.push_back({"ReceiptHandle", String().Required().Length(
+                                          1, kReceiptHandleCharactersMax)});
+  return Structure({{"QueueARN", ArnShape().Required()},
+                    {"Entries", List(Structure(std::move(members)))
+                                    .Required()
+                                    .Length(1, kQueueBatchMax)}});
+}
+
+Shape VisibilityShape() {
+  return EntriesShape(
+      {{"VisibilityTimeoutSeconds", VisibilityTimeoutShape().Required()}});
+}
+
+}  // namespace
+
+KinesisOperation ReceiveQueueRecordsOperation() {
+  return {"ReceiveQueueRecords", ReceiveShape(), Receive<false>};
+}
+
+KinesisOperation ReceiveDeadLetterQueueRecordsOperation() {
+  return {"ReceiveDeadLetterQueueRecords", ReceiveShape(), Receive<true>};
+}
+
+KinesisOperation AcknowledgeQueueRecordsOperation() {
+  return {"AcknowledgeQueueRecords", EntriesShape(),
+          Settle<Kind::KIND_ACKNOWLEDGE, false>};
+}
+
+KinesisOperation AcknowledgeDeadLetterQueueRecordsOperation() {
+  return {"AcknowledgeDeadLetterQueueRecords", EntriesShape(),
+          Settle<Kind::KIND_ACKNOWLEDGE, true>};
+}
+
+KinesisOperation UpdateQueueRecordsVisibilityOperation() {
+  return {"UpdateQueueRecordsVisibility", VisibilityShape(),
+          Settle<Kind::KIND_SET_VISIBILITY, false>};
+}
+
+KinesisOperation UpdateDeadLetterQueueRecordsVisibilityOperation() {
+  return {"UpdateDeadLetterQueueRecordsVisibility", VisibilityShape(),
+          Settle<Kind::KIND_SET_VISIBILITY, true>};
+}
+
+KinesisOperation RestoreDeadLetterQueueRecordsOperation() {
+  return {"RestoreDeadLetterQueueRecords", EntriesShape(),
+          Settle<Kind::KIND_RESTORE, true>};
+}
+
+}  // namespace trireme

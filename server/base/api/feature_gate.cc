@@ -1,0 +1,72 @@
+#include "server/base/api/feature_gate.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "storage/base/errors.h"
+
+namespace trireme {
+namespace {
+
+uint32_t FormatLevelOf(const NodeReport& report) {
+  return report.reads_encrypted ? std::max(report.format_level, 2u) : 1;
+}
+
+}  // namespace
+
+absl::Status FeatureGate::Check(absl::string_view do_what,
+                                uint32_t level) const {
+  if (HasReached(level)) return absl::OkStatus();
+  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
+  for (const ClusterMember& member : members_->All()) {
+    const auto node =
+        std::find_if(nodes.begin(), nodes.end(), [&](const KnownNode& known) {
+          return known.report.node == member.node;
+        });
+    if (node == nodes.end()) {
+      return MakeError(
+          ErrorReason::kResourceInUse,
+          absl::StrCat("node ", member.node.value(),
+                       " has not reported its version, so it may be unable to ",
+                       do_what, "; make sure that it is running, then retry"));
+    }
+    if (FormatLevelOf(node->report) >= level) continue;
+    return MakeError(
+        ErrorReason::kResourceInUse,
+        absl::StrCat("node ", member.node.value(), " runs version ",
+                     node->report.version, ", which cannot ", do_what,
+                     "; upgrade that node first"));
+  }
+  return absl::OkStatus();
+}
+
+bool FeatureGate::AllUseMasterKey(absl::string_view id) const {
+  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
+  return absl::c_all_of(members_->All(), [&](const ClusterMember& member) {
+    return absl::c_any_of(nodes, [&](const KnownNode& known) {
+      return known.report.node == member.node &&
+             known.report.keys.master_key_id == id;
+    });
+  });
+}
+
+absl::Status FeatureGate::CheckNoOtherMasterKey(absl::string_view id) const {
+  for (const KnownNode& node : replicas_->KnownNodes()) {
+    const std::string& other = node.report.keys.master_key_id;
+    if (node.age > kSilenceMax || other.empty() || other == id) continue;
+    return MakeError(
+        ErrorReason::kResourceInUse,
+        absl::StrCat("cannot rewrap the keys: node ", node.report.node.value(),
+                     " uses master key ", other, ", but node ",
+                     replicas_->self().value(), " uses ",
+                     id.empty() ? "none" : id,
+                     "; put the same key first in `master_keys` on all nodes, "
+                     "and send SIGHUP"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace trireme

@@ -1,0 +1,21 @@
+// How much memory this process may use.
+#ifndef TRIREME_SERVER_BASE_CONFIG_MACHINE_MEMORY_H_
+#define TRIREME_SERVER_BASE_CONFIG_MACHINE_MEMORY_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace trireme {
+
+// The lowest memory limit of this process's cgroup and its ancestors, in cgroup
+// v1 or v2. `root` is the directory that has `proc` and `sys`.
+std::optional<uint64_t> CgroupMemoryLimit(const std::string& root);
+
+// What this process may have of the machine: its memory, or what its container
+// or service is given, if that is less. 0: the system does not say.
+uint64_t MachineMemoryBytes();
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_BASE_CONFIG_MACHINE_MEMORY_H_

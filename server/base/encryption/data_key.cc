@@ -1,0 +1,56 @@
+#include "server/base/encryption/data_key.h"
+
+#include "storage/base/fixed_ints.h"
+
+namespace trireme {
+namespace {
+
+using KeyLength = uint16_t;
+
+static_assert(kSealBytes == sizeof(DataKeyNumber) + AesGcm::kOverheadBytes +
+                                sizeof(KeyLength));
+
+std::string AboutRecordsOf(StreamId stream, DataKeyNumber number) {
+  std::string about;
+  AppendLittle(stream.value(), &about);
+  AppendLittle(number, &about);
+  return about;
+}
+
+}  // namespace
+
+DataKey::DataKey(StreamId stream, DataKeyNumber number,
+                 absl::string_view secret)
+    : number_(number),
+      about_(AboutRecordsOf(stream, number)),
+      cipher_(secret) {}
+
+void DataKey::AppendSealed(const RecordView& record, const Nonce& nonce,
+                           std::string* batch) const {
+  char* const out = AppendSealedRecord(record, batch);
+  StoreLittle(number_, out);
+  char key_length[sizeof(KeyLength)];
+  StoreLittle(static_cast<KeyLength>(record.partition_key.size()), key_length);
+  cipher_.Seal(
+      {{key_length, sizeof(key_length)}, record.partition_key, record.data},
+      about_, nonce, out + sizeof(number_));
+}
+
+std::optional<RecordView> DataKey::Open(const RecordView& sealed,
+                                        std::string* text) const {
+  if (KeyNumberOf(sealed) != number_ ||
+      !cipher_.Open(sealed.data.substr(sizeof(number_)), about_, text)) {
+    return std::nullopt;
+  }
+  ByteCursor cursor(*text);
+  KeyLength key_bytes = 0;
+  RecordView record;
+  if (!cursor.TakeLittle(&key_bytes) ||
+      !cursor.TakeBytes(key_bytes, &record.partition_key)) {
+    return std::nullopt;
+  }
+  record.data = cursor.rest();
+  return record;
+}
+
+}  // namespace trireme

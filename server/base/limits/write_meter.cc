@@ -1,0 +1,51 @@
+#include "server/base/limits/write_meter.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace trireme {
+namespace {
+
+const int64_t kPeriodMs = absl::ToInt64Milliseconds(WriteMeter::kPeriod);
+// A shorter time says too little.
+constexpr int64_t kMeasuredMsMin = 1'000;
+
+}  // namespace
+
+void WriteMeter::OnApplied(const CommittedEntry& /*entry*/,
+                           const ApplyResult& result) {
+  if (result.batches.empty()) return;
+  absl::MutexLock lock(&mu_);
+  if (!first_ms_) first_ms_ = result.stamp_ms;
+  // Groups are not in step: one that is behind counts in the newest period.
+  const int64_t number = result.stamp_ms / kPeriodMs;
+  if (number > now_.number) BeginPeriod(number);
+  for (const AppliedBatch& applied : result.batches) {
+    const ShardBatch& written = applied.written;
+    if (!applied.status.ok() || written.record_count == 0) continue;
+    now_.taken[written.shard] +=
+        written.record_bytes() + written.record_count * kRecordCost;
+  }
+}
+
+void WriteMeter::BeginPeriod(int64_t number) {
+  before_ = std::exchange(now_, Period{number, {}});
+}
+
+absl::flat_hash_map<ShardKey, double> WriteMeter::Loads(int64_t now_ms) const {
+  absl::flat_hash_map<ShardKey, double> loads;
+  absl::MutexLock lock(&mu_);
+  if (!first_ms_) return loads;
+  const int64_t oldest = now_ms / kPeriodMs - 1;
+  const int64_t begin_ms = std::max(*first_ms_, oldest * kPeriodMs);
+  const double seconds =
+      static_cast<double>(std::max(now_ms - begin_ms, kMeasuredMsMin)) / 1000;
+  for (const Period* period : {&before_, &now_}) {
+    if (period->number < oldest) continue;
+    for (const auto& [log, taken] : period->taken)
+      loads[log] += static_cast<double>(taken) / seconds;
+  }
+  return loads;
+}
+
+}  // namespace trireme

@@ -1,0 +1,63 @@
+// ChannelOperations is what clients do with channels
+// (docs/reference/grpc-api.md#channels-service).
+//
+// Owned by the Broker; thread-safe; nothing blocks.
+#ifndef TRIREME_SERVER_DELIVERY_CHANNELS_CHANNEL_OPERATIONS_H_
+#define TRIREME_SERVER_DELIVERY_CHANNELS_CHANNEL_OPERATIONS_H_
+
+#include <string>
+#include <utility>
+
+#include "server/base/api/channel_places.h"
+#include "server/base/api/feature_gate.h"
+#include "server/base/limits/limits_profile.h"
+#include "server/delivery/channels/channel_positions.h"
+#include "server/streams/tables/outlet_operations.h"
+
+namespace trireme {
+
+inline constexpr size_t kChannelsMax = 1'000;
+
+class ChannelOperations : public OutletOperations<Channel> {
+ public:
+  // All pointers must outlive it.
+  ChannelOperations(const ChannelTable* channels, TableOperations* tables,
+                    Router* router, const ShardLogs* logs,
+                    const FeatureGate* gate, Clock* clock, LimitsOptions limits,
+                    ChannelPlaces places)
+      : OutletOperations(channels, router, logs, clock),
+        gate_(gate),
+        limits_(std::move(limits)),
+        places_(std::move(places)),
+        positions_(tables) {}
+
+  void Create(const CreateChannelRequest& request, absl::Duration timeout,
+              Done<FoundChannel> done);
+  void Update(absl::string_view arn, const UpdateChannelRequest& request,
+              absl::Duration timeout, Done<FoundChannel> done);
+  // The meta group's leader then does the work.
+  void Redeliver(absl::string_view arn, absl::Duration timeout,
+                 Done<FoundChannel> done);
+  size_t Count() const { return outlets_->List().size(); }
+  // As this node knows it.
+  ChannelProgress ProgressOf(const Channel& channel) const;
+  // What it cannot be, whatever its stream is.
+  absl::Status Check(const CreateChannelRequest& request) const;
+
+ private:
+  ChannelProgress ProgressOfPositions(const Channel& channel) const;
+  absl::Status Apply(const UpdateChannelRequest& request, const std::string& id,
+                     v1::ChannelRow* row) const;
+  bool IsLimited(StreamId stream) const;
+  absl::Status CheckNewFeatures(const CreateChannelRequest& request) const;
+
+  // Set at construction.
+  const FeatureGate* const gate_;
+  const LimitsOptions limits_;
+  const ChannelPlaces places_;
+  const ChannelPositions positions_;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_DELIVERY_CHANNELS_CHANNEL_OPERATIONS_H_

@@ -1,0 +1,236 @@
+#include "server/delivery/channels/firehose/delivery_stream_operations.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "server/base/api/tags.h"
+#include "server/delivery/channels/channel_operations.h"
+#include "server/delivery/channels/firehose/endpoint_access.h"
+#include "server/delivery/channels/firehose/firehose_checks.h"
+#include "server/delivery/channels/parquet_stage.h"
+#include "storage/base/errors.h"
+#include "storage/base/status_macros.h"
+
+namespace trireme {
+namespace {
+
+constexpr uint32_t kFirehoseLevel = 3;
+constexpr uint32_t kBucketKeyLevel = 4;
+constexpr absl::Duration kActivationPatience = absl::Seconds(5);
+constexpr absl::Duration kActivationPoll = absl::Milliseconds(50);
+
+absl::Status CheckRoomForDeliveryStream(const std::vector<Channel>& channels) {
+  if (channels.size() < kChannelsMax) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kLimitExceeded,
+      absl::StrCat("cannot create the delivery stream: the cluster has reached "
+                   "the limit of ",
+                   kChannelsMax,
+                   " channels and delivery streams; delete one first"));
+}
+
+// For the operations that describe channels.
+void SummarizeDelivery(v1::ChannelRow* row) {
+  const v1::FirehoseDelivery& delivery = row->firehose().delivery();
+  row->set_freshness_s(delivery.interval_s());
+  row->set_format(static_cast<uint32_t>(RecordFormat::kByteArray));
+  row->set_transformer(delivery.function().program());
+  row->set_parquet(delivery.has_conversion());
+  row->mutable_destination()->set_bucket_arn(delivery.bucket().arn());
+  row->mutable_destination()->set_packing(delivery.bucket().packing());
+}
+
+absl::Status KeepAccessKey(const v1::FirehoseEndpoint& old,
+                           v1::FirehoseEndpoint* endpoint) {
+  if (old.access_key().empty()) return absl::OkStatus();
+  if (OriginOfUrl(old.url()) != OriginOfUrl(endpoint->url())) {
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        "the Url has another host or port, so the stored AccessKey does not "
+        "apply; give AccessKey again, or an empty one to send none");
+  }
+  endpoint->set_access_key(old.access_key());
+  endpoint->set_access_key_master_key(old.access_key_master_key());
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Channel> DeliveryStreamOperations::Find(
+    absl::string_view name) const {
+  std::optional<Channel> channel = outlets_->FindNamed(name);
+  if (channel && channel->row.has_firehose()) return *std::move(channel);
+  // Terraform and other clients know this wording.
+  return MakeError(ErrorReason::kResourceNotFound,
+                   absl::StrCat("Firehose ", name, " under account ",
+                                router_->account().id, " not found."));
+}
+
+std::vector<Channel> DeliveryStreamOperations::All() const {
+  std::vector<Channel> channels = outlets_->List();
+  std::erase_if(channels,
+                [](const Channel& one) { return !one.row.has_firehose(); });
+  absl::c_sort(channels, [](const Channel& left, const Channel& right) {
+    return left.row.name() < right.row.name();
+  });
+  return channels;
+}
+
+absl::Status DeliveryStreamOperations::SetDestination(
+    DeliveryStreamDestination destination, v1::ChannelRow* row) const {
+  v1::FirehoseRow& given = destination.firehose;
+  v1::FirehoseRow& stored = *row->mutable_firehose();
+  if (given.delivery().has_endpoint()) {
+    v1::FirehoseEndpoint* const endpoint =
+        given.mutable_delivery()->mutable_endpoint();
+    if (destination.access_key) {
+      SetAccessKey(*destination.access_key, parts_.keys->master_keys(),
+                   row->name(), endpoint);
+    } else {
+      RETURN_IF_ERROR(KeepAccessKey(stored.delivery().endpoint(), endpoint));
+    }
+  }
+  if (given.delivery().has_conversion()) {
+    const absl::Status usable =
+        EncoderOfTable(given.delivery().conversion(), parts_.tables).status();
+    if (!usable.ok()) {
+      return MakeError(
+          ErrorReason::kInvalidArgument,
+          absl::StrCat("cannot convert records with SchemaConfiguration: ",
+                       usable.message()));
+    }
+  }
+  if (!given.delivery().bucket().kms_key_arn().empty() ||
+      !given.source_backup().bucket().kms_key_arn().empty())
+    RETURN_IF_ERROR(
+        parts_.gate->Check("pass a KMS key to S3", kBucketKeyLevel));
+  given.set_version(stored.version() + 1);
+  if (stored.version() > 0)
+    given.set_updated_ms(absl::ToUnixMillis(clock_->WallNow()));
+  given.set_is_backup_started(stored.is_backup_started() &&
+                              given.has_source_backup());
+  if (stored.has_direct_put())
+    *given.mutable_direct_put() = stored.direct_put();
+  stored = std::move(given);
+  SummarizeDelivery(row);
+  return CheckDeliveryStream(*row, parts_.places);
+}
+
+absl::StatusOr<Channel> DeliveryStreamOperations::NewChannel(
+    CreateDeliveryStreamRequest& request) const {
+  RETURN_IF_ERROR(parts_.gate->Check("run delivery streams", kFirehoseLevel));
+  RETURN_IF_ERROR(CheckTagTexts(request.tags));
+  Channel channel{NewOutletId(), {}};
+  channel.row.set_name(request.name);
+  channel.row.set_role_arn(request.role_arn);
+  channel.row.set_created_ms(absl::ToUnixMillis(clock_->WallNow()));
+  channel.row.mutable_tags()->insert(request.tags.begin(), request.tags.end());
+  if (request.direct_put) {
+    // Nobody can guess this name and create the stream first.
+    request.direct_put->set_stream_name(
+        absl::StrCat("firehose.", request.name, ".", NewOutletId()));
+    *channel.row.mutable_firehose()->mutable_direct_put() = *request.direct_put;
+  }
+  RETURN_IF_ERROR(SetDestination(std::move(request.destination), &channel.row));
+  return channel;
+}
+
+void DeliveryStreamOperations::Create(CreateDeliveryStreamRequest request,
+                                      absl::Duration timeout,
+                                      StatusDone done) const {
+  absl::StatusOr<Channel> channel = NewChannel(request);
+  if (!channel.ok()) return done(channel.status());
+  auto added = [this, id = channel->id,
+                done = std::move(done)](const absl::Status& status) mutable {
+    if (!status.ok()) return done(status);
+    AwaitActive(id, clock_->MonotonicNow() + kActivationPatience,
+                std::move(done));
+  };
+  if (request.direct_put) {
+    return outlets_->Add(*std::move(channel), CheckRoomForDeliveryStream,
+                         timeout, std::move(added));
+  }
+  Add(
+      *std::move(channel), request.stream, /*only_new_records=*/true,
+      [](const Stream&, const std::vector<Channel>& channels) {
+        return CheckRoomForDeliveryStream(channels);
+      },
+      timeout,
+      [added = std::move(added)](const absl::StatusOr<Found>& found) mutable {
+        added(found.status());
+      });
+}
+
+// Firehose's clients have no waiter, and scripts put records right away.
+void DeliveryStreamOperations::AwaitActive(const std::string& id,
+                                           absl::Duration deadline,
+                                           StatusDone done) const {
+  const std::optional<Channel> channel = outlets_->Find(id);
+  if ((channel && channel->status() != OutletStatus::kCreating) ||
+      clock_->MonotonicNow() >= deadline)
+    return done(absl::OkStatus());
+  parts_.timers->After(kActivationPoll,
+                       [this, id, deadline, done = std::move(done)]() mutable {
+                         AwaitActive(id, deadline, std::move(done));
+                       });
+}
+
+void DeliveryStreamOperations::Update(const Channel& channel,
+                                      DeliveryStreamDestination destination,
+                                      absl::Duration timeout,
+                                      StatusDone done) const {
+  const auto change = [this, version = channel.row.firehose().version(),
+                       destination =
+                           std::move(destination)](v1::ChannelRow* row) {
+    if (row->firehose().version() != version) {
+      return absl::AbortedError(
+          "another UpdateDestination came first; describe the delivery stream "
+          "and retry with its VersionId");
+    }
+    return SetDestination(destination, row);
+  };
+  Change(ArnOf(channel), change, timeout,
+         [done = std::move(done)](const absl::StatusOr<Found>& found) mutable {
+           done(found.status());
+         });
+}
+
+void DeliveryStreamOperations::Delete(const Channel& channel,
+                                      absl::Duration timeout,
+                                      StatusDone done) const {
+  OutletOperations::Delete(ArnOf(channel), timeout, std::move(done));
+}
+
+void DeliveryStreamOperations::Rewrap(uint64_t count, absl::Duration timeout,
+                                      Done<uint64_t> done) const {
+  const MasterKeys keys = parts_.keys->master_keys();
+  const std::vector<Channel> channels = All();
+  const auto due = absl::c_find_if(channels, [&](const Channel& channel) {
+    const v1::FirehoseEndpoint& endpoint = channel.firehose()->endpoint();
+    return !endpoint.access_key().empty() &&
+           endpoint.access_key_master_key() != keys.current_id();
+  });
+  if (due == channels.end()) return done(count);
+  const auto rewrap = [keys](v1::ChannelRow* row) -> absl::Status {
+    v1::FirehoseDelivery& delivery =
+        *row->mutable_firehose()->mutable_delivery();
+    if (!delivery.has_endpoint()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const std::string key,
+                     AccessKeyOf(delivery.endpoint(), keys, row->name()));
+    SetAccessKey(key, keys, row->name(), delivery.mutable_endpoint());
+    return absl::OkStatus();
+  };
+  const absl::Duration deadline = clock_->MonotonicNow() + timeout;
+  outlets_->Update(
+      due->id, rewrap, timeout,
+      [this, count, deadline,
+       done = std::move(done)](const absl::Status& status) mutable {
+        if (!status.ok()) return done(status);
+        Rewrap(count + 1, deadline - clock_->MonotonicNow(), std::move(done));
+      });
+}
+
+std::string DeliveryStreamOperations::ArnOf(const Channel& channel) const {
+  return OutletArn(kChannelKind, router_->account(), channel.id);
+}
+
+}  // namespace trireme

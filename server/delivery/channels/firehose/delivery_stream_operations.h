@@ -1,0 +1,90 @@
+// DeliveryStreamOperations creates and changes the channels that are Firehose
+// delivery streams (docs/guides/firehose.md).
+//
+// Owned by the Broker; thread-safe; nothing blocks.
+#ifndef TRIREME_SERVER_DELIVERY_CHANNELS_FIREHOSE_DELIVERY_STREAM_OPERATIONS_H_
+#define TRIREME_SERVER_DELIVERY_CHANNELS_FIREHOSE_DELIVERY_STREAM_OPERATIONS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/base/api/channel_places.h"
+#include "server/base/api/feature_gate.h"
+#include "server/base/api/timers.h"
+#include "server/base/encryption/data_keys.h"
+#include "server/streams/tables/outlet_operations.h"
+
+namespace trireme {
+
+struct DeliveryStreamDestination {
+  // Only `settings`, `delivery` and `source_backup` are set.
+  v1::FirehoseRow firehose;
+  // Of an HTTP endpoint. Without it, an update keeps the stored key.
+  std::optional<std::string> access_key;
+};
+
+struct CreateDeliveryStreamRequest {
+  std::string name;
+  DeliveryStreamDestination destination;
+  Tags tags;
+  // Either of these is the source.
+  std::optional<v1::DirectPutSource> direct_put;
+  StreamAddress stream;
+  std::string role_arn;
+};
+
+class DeliveryStreamOperations : private OutletOperations<Channel> {
+ public:
+  // All pointers must outlive the operations.
+  struct Parts {
+    const ChannelTable* channels;
+    TableOperations* tables;
+    Router* router;
+    const ShardLogs* logs;
+    const FeatureGate* gate;
+    const DataKeys* keys;
+    Timers* timers;
+    Clock* clock;
+    ChannelPlaces places;
+  };
+
+  explicit DeliveryStreamOperations(Parts parts)
+      : OutletOperations(parts.channels, parts.router, parts.logs, parts.clock),
+        parts_(std::move(parts)) {}
+
+  // As this node knows them. Errors: kResourceNotFound.
+  absl::StatusOr<Channel> Find(absl::string_view name) const;
+  std::vector<Channel> All() const;  // By name.
+
+  // Create and Update must follow a read barrier. Create waits a few seconds
+  // for the status ACTIVE.
+  void Create(CreateDeliveryStreamRequest request, absl::Duration timeout,
+              StatusDone done) const;
+  // Errors: Aborted if `channel` is no longer the newest version.
+  void Update(const Channel& channel, DeliveryStreamDestination destination,
+              absl::Duration timeout, StatusDone done) const;
+  void Delete(const Channel& channel, absl::Duration timeout,
+              StatusDone done) const;
+  // Wraps the access keys of HTTP endpoints with the current master key. It
+  // adds their number to `count`, and must follow a read barrier.
+  void Rewrap(uint64_t count, absl::Duration timeout,
+              Done<uint64_t> done) const;
+
+ private:
+  absl::Status SetDestination(DeliveryStreamDestination destination,
+                              v1::ChannelRow* row) const;
+  absl::StatusOr<Channel> NewChannel(
+      CreateDeliveryStreamRequest& request) const;
+  void AwaitActive(const std::string& id, absl::Duration deadline,
+                   StatusDone done) const;
+  std::string ArnOf(const Channel& channel) const;
+
+  const Parts parts_;  // Set at construction.
+};
+
+}  // namespace trireme
+
+#endif

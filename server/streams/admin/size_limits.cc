@@ -1,0 +1,231 @@
+#include "server/streams/admin/size_limits.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "server/base/api/await.h"
+#include "storage/base/errors.h"
+#include "storage/base/logging.h"
+#include "storage/shards/retention.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kSizeRoundPeriod = absl::Seconds(1);
+// For what the estimate misses: expiry, and puts to other cells.
+constexpr absl::Duration kSizeMeasurementLife = absl::Seconds(5);
+// Then records may have expired, so only what can be measured counts.
+constexpr absl::Duration kStaleSizeLife = absl::Minutes(1);
+constexpr absl::Duration kSizeCallTimeout = absl::Seconds(4);
+// Trimmed records take seconds to leave the disk. With less free space than
+// this, a stream may not run further ahead of that than its limit and a margin.
+constexpr uint64_t kLowDiskFreeBytes = uint64_t{1} << 30;
+constexpr uint64_t kTrimmedMarginBytes = 64u << 20;
+
+}  // namespace
+
+void SizeLimits::Start() {
+  parts_.timers->After(kSizeRoundPeriod, [this] {
+    parts_.pool->Schedule([this] {
+      RunRound();
+      Start();
+    });
+  });
+}
+
+std::optional<absl::Status> SizeLimits::CheckPut(const Stream& stream) const {
+  const std::optional<Estimate> estimate = EstimateOf(stream.id);
+  if (!estimate.has_value()) return std::nullopt;
+  if (stream.rejects_when_full && estimate->bytes >= stream.size_limit_bytes) {
+    return MakeError(
+        ErrorReason::kLimitExceeded,
+        absl::StrCat("stream '", stream.name, "' is full: it has ",
+                     estimate->bytes, " bytes, and its size limit is ",
+                     stream.size_limit_bytes,
+                     "; wait for records to expire, trim the stream, or raise "
+                     "the limit"));
+  }
+  if (!CrowdsDisk(stream, *estimate)) return absl::OkStatus();
+  return WithRetryAfter(
+      MakeError(
+          ErrorReason::kProvisionedThroughputExceeded,
+          absl::StrCat(
+              "stream '", stream.name, "' takes ", estimate->disk_bytes,
+              " bytes of a disk that is nearly full, and its size limit is ",
+              stream.size_limit_bytes,
+              "; retry when the space of its oldest records has been freed")),
+      kSizeRoundPeriod);
+}
+
+void SizeLimits::MeasureFirst(StreamPtr stream,
+                              absl::AnyInvocable<void()> done) {
+  parts_.pool->Schedule(
+      [this, stream = std::move(stream), done = std::move(done)]() mutable {
+        if (!EstimateOf(stream->id).has_value()) Measure({stream});
+        done();
+      });
+}
+
+std::optional<uint64_t> SizeLimits::SizeOf(StreamId stream) const {
+  const std::optional<Estimate> estimate = EstimateOf(stream);
+  if (!estimate.has_value() || !estimate->is_known) return std::nullopt;
+  return estimate->bytes;
+}
+
+void SizeLimits::RunRound() {
+  StreamUsageMeter::Streams due;
+  for (StreamPtr& stream :
+       parts_.catalog->List("", parts_.catalog->stream_count())) {
+    if (stream->size_limit_bytes != 0 && IsDue(*stream))
+      due.push_back(std::move(stream));
+  }
+  {
+    absl::MutexLock lock(&mu_);
+    absl::erase_if(measured_, [this](const auto& entry) {
+      const StreamPtr stream = parts_.catalog->Find(entry.first);
+      return stream == nullptr || stream->size_limit_bytes == 0;
+    });
+  }
+  if (due.empty()) return;
+  disk_is_low_ = std::ranges::any_of(
+      parts_.replicas->KnownNodes(), [](const KnownNode& node) {
+        // 0 means that the node has not looked yet.
+        return node.age <= kSilenceMax && node.report.disk_free_bytes != 0 &&
+               node.report.disk_free_bytes < kLowDiskFreeBytes;
+      });
+  Measure(due);
+  if (parts_.replicas->LeaderOf(kMetaGroup) != parts_.replicas->self()) return;
+  for (const StreamPtr& stream : due) {
+    if (!stream->drops_oldest() || stream->status == StreamStatus::kCreating ||
+        stream->status == StreamStatus::kDeleting ||
+        SizeOf(stream->id).value_or(0) <= stream->size_limit_bytes)
+      continue;
+    const absl::Status trimmed = DropOldest(*stream);
+    if (trimmed.ok()) continue;
+    // The others would wait for the same group, one after another.
+    return LogWarning(
+        absl::StrCat("cannot trim stream '", stream->name,
+                     "' to its size limit, will retry: ", trimmed.message()));
+  }
+}
+
+std::optional<SizeLimits::Estimate> SizeLimits::EstimateOf(
+    StreamId stream) const {
+  Estimate estimate;
+  {
+    absl::MutexLock lock(&mu_);
+    const auto found = measured_.find(stream);
+    if (found == measured_.end()) return std::nullopt;
+    estimate = found->second;
+  }
+  if (parts_.written == nullptr) return estimate;
+  const uint64_t written = parts_.written->TotalBytesOf(stream);
+  const uint64_t added = written - std::min(written, estimate.written);
+  estimate.bytes += added;
+  estimate.disk_bytes += added;
+  estimate.written = written;
+  return estimate;
+}
+
+bool SizeLimits::IsDue(const Stream& stream) const {
+  const std::optional<Estimate> estimate = EstimateOf(stream.id);
+  return !estimate.has_value() || estimate->bytes >= stream.size_limit_bytes ||
+         CrowdsDisk(stream, *estimate) ||
+         parts_.clock->MonotonicNow() - estimate->measured >=
+             kSizeMeasurementLife;
+}
+
+void SizeLimits::Measure(const StreamUsageMeter::Streams& streams) {
+  // Before the measurement, so that a concurrent put counts at least once.
+  std::vector<Estimate> estimates;
+  for (const StreamPtr& stream : streams) {
+    Estimate first;
+    if (parts_.written != nullptr)
+      first.written = parts_.written->TotalBytesOf(stream->id);
+    estimates.push_back(EstimateOf(stream->id).value_or(first));
+  }
+  const absl::Duration now = parts_.clock->MonotonicNow();
+  const std::vector<StreamUsage> usages =
+      parts_.usage->MeasureUntil(streams, now + kSizeCallTimeout);
+  absl::MutexLock lock(&mu_);
+  for (size_t i = 0; i < streams.size(); ++i) {
+    Estimate& estimate = estimates[i];
+    estimate.measured = now;
+    estimate.is_known = usages[i].size_bytes.has_value();
+    if (estimate.is_known) estimate.last_known = now;
+    if (estimate.is_known || now - estimate.last_known > kStaleSizeLife) {
+      estimate.bytes = usages[i].size_bytes_min;
+      estimate.disk_bytes = usages[i].disk_bytes.value_or(0);
+    }
+    measured_[streams[i]->id] = estimate;
+  }
+}
+
+bool SizeLimits::CrowdsDisk(const Stream& stream,
+                            const Estimate& estimate) const {
+  return disk_is_low_ && estimate.disk_bytes >
+                             2 * stream.size_limit_bytes + kTrimmedMarginBytes;
+}
+
+std::optional<uint64_t> SizeLimits::SizeFrom(const Stream& stream,
+                                             int64_t time_ms) const {
+  const auto trimmed = std::make_shared<Stream>();
+  trimmed->id = stream.id;
+  trimmed->created = stream.created;
+  trimmed->retention = stream.retention;
+  trimmed->trimmed_until_ms = time_ms;
+  return parts_.usage
+      ->MeasureUntil({trimmed}, parts_.clock->MonotonicNow() + kSizeCallTimeout)
+      .front()
+      .size_bytes;
+}
+
+// A bisection. It never returns a time that leaves too little, so the newest
+// records stay even if they alone exceed the limit.
+std::optional<int64_t> SizeLimits::FindCut(const Stream& stream) const {
+  const absl::Time now = parts_.clock->WallNow();
+  // No trim can reach what a wrong clock has stamped in the future, and the
+  // other records must not pay for that.
+  const std::optional<uint64_t> ahead =
+      SizeFrom(stream, absl::ToUnixMillis(now) + kExpirySlackMs);
+  if (!ahead.has_value() ||
+      SizeOf(stream.id).value_or(0) <= *ahead + stream.size_limit_bytes)
+    return std::nullopt;
+  const uint64_t bytes_min = *ahead + stream.size_limit_bytes / 10 * 9;
+  const uint64_t bytes_max = *ahead + stream.size_limit_bytes / 20 * 19;
+  std::optional<int64_t> cut_ms;
+  int64_t low_ms = stream.TrimHorizonMs(now);
+  for (int64_t high_ms = absl::ToUnixMillis(now); high_ms - low_ms > 1;) {
+    const int64_t middle_ms = low_ms + (high_ms - low_ms) / 2;
+    const std::optional<uint64_t> bytes = SizeFrom(stream, middle_ms);
+    if (!bytes.has_value()) break;
+    if (*bytes < bytes_min) {
+      high_ms = middle_ms;
+      continue;
+    }
+    cut_ms = low_ms = middle_ms;
+    if (*bytes <= bytes_max) break;
+  }
+  return cut_ms;
+}
+
+absl::Status SizeLimits::DropOldest(const Stream& stream) {
+  const std::optional<int64_t> cut_ms = FindCut(stream);
+  if (!cut_ms.has_value()) return absl::OkStatus();
+  const std::string id = StreamIdToString(stream.id);
+  return Await<absl::Status>([&](auto done) {
+    parts_.retention->Trim(
+        {{.id = id}, absl::FromUnixMillis(*cut_ms), stream.size_limit_bytes},
+        kSizeCallTimeout,
+        [done = std::move(done)](
+            const absl::StatusOr<absl::Time>& before) mutable {
+          done(before.status());
+        });
+  });
+}
+
+}  // namespace trireme

@@ -1,0 +1,74 @@
+// ConsumerGroupDescription tells of a consumer group who has which shard and
+// how far behind it is: from the lease table, and from the shards' logs.
+//
+// Owned by ConsumerGroupOperations; thread-safe.
+#ifndef TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_DESCRIPTION_H_
+#define TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_DESCRIPTION_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "replication/replicas.h"
+#include "server/base/api/consumer_group_api.h"
+#include "server/base/api/router.h"
+#include "server/base/api/shard_iterator.h"
+#include "server/base/api/work_pool.h"
+#include "server/streams/reading/shard_reader.h"
+#include "storage/base/clock.h"
+#include "storage/consumer_groups/lease_table.h"
+
+namespace trireme {
+
+class ConsumerGroupDescription {
+ public:
+  // All pointers must outlive this.
+  ConsumerGroupDescription(const LeaseTable* leases, Router* router,
+                           Replicas* replicas, const ShardReader* reader,
+                           const TokenSigner* signer, WorkPool* pool,
+                           Clock* clock)
+      : leases_(leases),
+        router_(router),
+        replicas_(replicas),
+        reader_(reader),
+        signer_(signer),
+        pool_(pool),
+        clock_(clock) {}
+
+  void Describe(const DescribeGroupRequest& request, absl::Duration timeout,
+                Done<DescribeGroupResponse> done);
+
+ private:
+  struct Call;
+
+  // Fills in all but how far shards are behind. False: there is no such group.
+  bool ReadGroup(Call* call) const;
+  void FillPage(Call* call) const;
+  void AwaitShards(std::shared_ptr<Call> call);
+  absl::Status ReadLags(Call* call) const;
+
+  // Set at construction.
+  const LeaseTable* const leases_;
+  Router* const router_;
+  Replicas* const replicas_;
+  const ShardReader* const reader_;
+  const TokenSigner* const signer_;
+  WorkPool* const pool_;
+  Clock* const clock_;
+};
+
+// The group of that name; null when the stream has none.
+const std::pair<const ConsumerGroupId, ConsumerGroup>* FindGroup(
+    const ConsumerGroups& groups, StreamId stream, absl::string_view name);
+ConsumerGroupSummary SummaryOf(const ConsumerGroup& group);
+absl::Status ConsumerGroupNotFound(absl::string_view name,
+                                   absl::string_view stream,
+                                   const Account& account);
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_DESCRIPTION_H_

@@ -1,0 +1,316 @@
+#include "server/streams/reading/log_answers.h"
+
+#include <algorithm>
+#include <atomic>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "server/streams/reading/stream_usage.h"
+#include "storage/base/errors.h"
+#include "storage/base/hash_key.h"
+#include "storage/base/status_macros.h"
+#include "storage/shards/producer_row.h"
+#include "trireme/internal/node_calls.pb.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kFreshTimeout = absl::Seconds(5);
+// However much is asked for.
+constexpr uint64_t kBytesMax = 16u << 20;
+constexpr absl::Duration kWaitMax = absl::Seconds(10);
+constexpr absl::Duration kLagPause = absl::Milliseconds(20);
+constexpr size_t kSamplesMax = 300;  // Of a log.
+
+ShardKey KeyOf(const v1::LogName& name) {
+  return {StreamId(name.stream()), ShardIndex(name.log())};
+}
+
+void ToMessage(const ShardState& state, v1::LogState* message) {
+  message->set_exists(state.exists);
+  message->set_next(state.next);
+  message->set_last_arrival_ms(state.last_arrival_ms);
+  if (state.end.has_value()) message->set_end(*state.end);
+}
+
+}  // namespace
+
+// One question on its way. Who waits for records is woken by the tails, or by
+// time.
+class LogAnswers::Call : public TailWaiter,
+                         public std::enable_shared_from_this<Call> {
+ public:
+  Call(const LogAnswersParts& parts, v1::NodeCall question, Replied done)
+      : parts_(parts),
+        question_(std::move(question)),
+        group_(question_.group()),
+        done_(std::move(done)) {}
+
+  void Begin() {
+    // A node that has just joined learns of its groups a moment after the
+    // others do, so the asker must try again.
+    if (!parts_.replicas->HasGroup(group_)) {
+      return End(absl::UnavailableError(absl::StrCat(
+          "node ", parts_.replicas->self().value(),
+          " has no replica of replication group ", group_.value())));
+    }
+    if (question_.has_read() &&
+        (question_.logs_size() != 1 || question_.read().wait_ms() < 0)) {
+      return End(
+          absl::InvalidArgumentError("a read request must name exactly one log "
+                                     "and have a nonnegative wait time"));
+    }
+    waits_until_ =
+        parts_.clock->MonotonicNow() +
+        std::min(absl::Milliseconds(question_.read().wait_ms()), kWaitMax);
+    // The asker's subscribers would be told that they have caught up.
+    if (question_.has_read() && !question_.fresh() &&
+        parts_.replicas->IsStale(group_))
+      return End(
+          absl::UnavailableError("the node's replica is not up to date"));
+    if (!question_.fresh()) return ReadSoon();
+    parts_.replicas->ReadBarrier(
+        {group_, kFreshTimeout,
+         [self = shared_from_this()](const absl::Status& fresh) {
+           if (!fresh.ok()) return self->End(Unavailable(fresh));
+           self->ReadSoon();
+         }});
+  }
+
+  // The first answer counts.
+  void End(absl::StatusOr<v1::NodeReply> answer) {
+    if (!ended_.exchange(true)) done_(std::move(answer));
+  }
+
+  // It holds nothing of the node's once who runs it is done.
+  void Stop() {
+    End(absl::UnavailableError("the node is shutting down"));
+    if (waits_) Leave();
+  }
+
+  // TailWaiter
+  void OnTail() override { WakeOnce(); }
+
+ private:
+  // The asker may find another node that can.
+  static absl::Status Unavailable(const absl::Status& why) {
+    return absl::UnavailableError(why.message());
+  }
+
+  void ReadSoon() {
+    WorkPool::Job job = [self = shared_from_this()] { self->Read(); };
+    if (!parts_.pool->TrySchedule(job))
+      End(absl::UnavailableError(
+          "too many reads are waiting for the node's disk"));
+  }
+
+  void Read() {
+    v1::NodeReply answer;
+    // Before the records: what has come since is asked for next.
+    for (const v1::LogName& log : question_.logs()) {
+      ToMessage(parts_.state->GetShardState(group_, KeyOf(log)),
+                answer.add_states());
+    }
+    const absl::Status added = AddMore(&answer);
+    if (absl::IsDataLoss(added)) return End(Unavailable(added));
+    if (!added.ok()) return End(added);
+    // The records up to the log's end may have expired, and waking up for them
+    // would never end.
+    if (MustWait(answer))
+      return Wait(std::max(question_.read().from(), answer.states(0).next()));
+    AddClaims(&answer);
+    End(std::move(answer));
+  }
+
+  absl::Status AddMore(v1::NodeReply* answer) {
+    switch (question_.more_case()) {
+      case v1::NodeCall::kRead:
+        return AddBlocks(answer);
+      case v1::NodeCall::kFirstSinceMs: {
+        ASSIGN_OR_RETURN(
+            const Counter found,
+            parts_.state->shard_log().FindTime(group_, KeyOf(question_.logs(0)),
+                                               question_.first_since_ms()));
+        answer->set_found(found);
+        return absl::OkStatus();
+      }
+      case v1::NodeCall::kProducers: {
+        ASSIGN_OR_RETURN(
+            const std::vector<ProducerRow> rows,
+            parts_.state->ProducersOf(group_, KeyOf(question_.logs(0))));
+        for (const ProducerRow& row : rows)
+          answer->add_producers(EncodeProducerRow(row));
+        return absl::OkStatus();
+      }
+      case v1::NodeCall::kLoads:
+        for (const auto& [log, load] : parts_.written->Loads(
+                 absl::ToUnixMillis(parts_.clock->WallNow()))) {
+          v1::LogLoad& added = *answer->add_loads();
+          added.mutable_log()->set_stream(log.stream.value());
+          added.mutable_log()->set_log(log.shard.value());
+          added.set_load(load);
+        }
+        return absl::OkStatus();
+      case v1::NodeCall::kWritten:
+        for (const auto& [stream, rate] : parts_.streams->rates()) {
+          v1::WrittenStream& added = *answer->add_written();
+          added.set_stream(stream.value());
+          added.set_bytes_per_second(rate.bytes);
+          added.set_records_per_second(rate.records);
+        }
+        return absl::OkStatus();
+      case v1::NodeCall::kMeasure:
+        AddMeasured(answer);
+        return absl::OkStatus();
+      case v1::NodeCall::kUsage:
+        AnswerUsageCall(*parts_.state, parts_.streams, *parts_.clock, question_,
+                        answer);
+        return absl::OkStatus();
+      case v1::NodeCall::kQueueCall:  // Answered elsewhere.
+      case v1::NodeCall::MORE_NOT_SET:
+        return absl::OkStatus();
+    }
+    return absl::OkStatus();
+  }
+
+  void AddMeasured(v1::NodeReply* answer) {
+    const int64_t now_ms = absl::ToUnixMillis(parts_.clock->WallNow());
+    std::vector<StreamId> streams;
+    for (const uint32_t stream : question_.measure().streams())
+      streams.emplace_back(stream);
+    parts_.loads->Look(streams, now_ms);
+    for (const StreamId id : streams) {
+      v1::MeasuredStream& measured = *answer->add_measured();
+      measured.set_stream(id.value());
+      measured.set_seen_ms(
+          absl::ToInt64Milliseconds(parts_.loads->SeenFor(id, now_ms)));
+      const auto stream = parts_.state->catalog().Find(id);
+      if (stream == nullptr) continue;
+      for (const uint32_t position : stream->open)
+        AddMeasured(id, stream->shards[position], now_ms, &measured);
+    }
+  }
+
+  void AddMeasured(StreamId stream, const Shard& shard, int64_t now_ms,
+                   v1::MeasuredStream* measured) const {
+    const ShardIndex log = shard.NewestExtent().log;
+    const ShardLoad load = parts_.loads->LoadOf({stream, log}, now_ms);
+    if (load.records_per_second == 0) return;
+    v1::MeasuredLog& added = *measured->add_logs();
+    added.set_log(log.value());
+    added.set_bytes_per_second(load.bytes_per_second);
+    added.set_records_per_second(load.records_per_second);
+    const size_t step = load.samples.size() / kSamplesMax + 1;
+    for (size_t i = 0; i < load.samples.size(); i += step)
+      added.add_samples(HashKeyToBytes(load.samples[i]));
+  }
+
+  absl::Status AddBlocks(v1::NodeReply* answer) {
+    const v1::ReadLog& read = question_.read();
+    const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
+      v1::LogBlock& added = *answer->add_blocks();
+      added.set_first(block.id.first);
+      added.set_record_count(block.record_count);
+      added.set_arrival_ms(block.arrival_ms);
+      added.set_batch(std::string(block.batch));
+      added.set_link(block.link);
+      return true;
+    };
+    for (bool is_whole = false; !is_whole;) {
+      answer->clear_blocks();
+      ASSIGN_OR_RETURN(
+          is_whole,
+          parts_.state->shard_log().TryRead(
+              group_, KeyOf(question_.logs(0)), read.from(),
+              std::min(read.bytes_max(), kBytesMax), read.horizon_ms(), take));
+    }
+    return absl::OkStatus();
+  }
+
+  void AddClaims(v1::NodeReply* answer) const {
+    if (!question_.has_shard()) return;
+    const ShardKey shard{StreamId(question_.logs(0).stream()),
+                         ShardIndex(question_.shard())};
+    for (const auto& [consumer, subscription] :
+         parts_.claims->GrantedOf(shard)) {
+      v1::GrantedClaim& claim = *answer->add_claims();
+      claim.set_consumer(consumer);
+      claim.set_subscription(subscription);
+    }
+  }
+
+  bool MustWait(const v1::NodeReply& answer) const {
+    return question_.has_read() && answer.blocks_size() == 0 &&
+           answer.states(0).exists() && !answer.states(0).has_end() &&
+           parts_.clock->MonotonicNow() < waits_until_;
+  }
+
+  void Wait(Counter from) {
+    // Commits are heard of at once while somebody waits for them.
+    if (!following_.has_value()) following_.emplace(parts_.replicas, group_);
+    const ShardKey log = KeyOf(question_.logs(0));
+    waits_ = true;
+    const bool is_registered =
+        parts_.tails->Wait(log, from, shared_from_this());
+    if (ended_) return Leave();  // Stopped meanwhile.
+    // Something may have come before.
+    const ShardState state = parts_.state->GetShardState(group_, log);
+    if (state.next > from || state.end.has_value() || !state.exists)
+      return WakeOnce();
+    const absl::Duration left = waits_until_ - parts_.clock->MonotonicNow();
+    // After a hand-over the tail may be ahead of this replica. It then wakes
+    // nobody when the replica catches up.
+    parts_.timers->After(is_registered ? left : std::min(left, kLagPause),
+                         [self = shared_from_this()] { self->WakeOnce(); });
+  }
+
+  void WakeOnce() {
+    if (!waits_.exchange(false)) return;
+    Leave();
+    ReadSoon();
+  }
+  void Leave() {
+    waits_ = false;
+    parts_.tails->StopWaiting(KeyOf(question_.logs(0)), this);
+  }
+
+  const LogAnswersParts parts_;
+  const v1::NodeCall question_;
+  const GroupId group_;
+  Replied done_;
+  std::atomic<bool> ended_ = false;
+  absl::Duration waits_until_;  // Monotonic.
+  std::optional<Following> following_;
+  std::atomic<bool> waits_ = false;
+};
+
+void LogAnswers::Serve(v1::NodeCall message, Replied done) {
+  const auto call =
+      std::make_shared<Call>(parts_, std::move(message), std::move(done));
+  {
+    absl::MutexLock lock(&mu_);
+    if (calls_.size() >= prune_at_) {
+      std::erase_if(calls_, [](const auto& one) { return one.expired(); });
+      prune_at_ = std::max<size_t>(64, 2 * calls_.size());
+    }
+    if (!stopped_) calls_.push_back(call);
+    if (stopped_) return call->Stop();
+  }
+  call->Begin();
+}
+
+void LogAnswers::Stop() {
+  std::vector<std::weak_ptr<Call>> calls;
+  {
+    absl::MutexLock lock(&mu_);
+    stopped_ = true;
+    calls.swap(calls_);
+  }
+  for (const std::weak_ptr<Call>& weak : calls) {
+    if (const auto call = weak.lock()) call->Stop();
+  }
+}
+
+}  // namespace trireme

@@ -1,0 +1,69 @@
+// StreamUsageMeter reports the size and the write rate of streams, summed over
+// all cells. It measures this node's own cell, and makes one call to each other
+// cell for all the streams together.
+//
+// Owned by the Broker; thread-safe. It has no state.
+#ifndef TRIREME_SERVER_STREAMS_READING_STREAM_USAGE_H_
+#define TRIREME_SERVER_STREAMS_READING_STREAM_USAGE_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/time/time.h"
+#include "replication/replicas.h"
+#include "server/base/api/work_pool.h"
+#include "server/base/limits/written_streams.h"
+#include "server/streams/reading/remote_logs.h"
+#include "storage/base/clock.h"
+#include "storage/state/state_machine.h"
+#include "trireme/internal/node_calls.pb.h"
+
+namespace trireme {
+
+// A value is absent unless every cell has reported its part.
+struct StreamUsage {
+  std::optional<uint64_t> size_bytes;  // Of one replica.
+  std::optional<uint64_t> disk_bytes;  // The same. See StreamSizes.
+  std::optional<WrittenStreams::Rate> write_rate;
+  uint64_t size_bytes_min = 0;  // The sum of the parts that were reported.
+};
+
+// All must outlive the meter.
+struct StreamUsageParts {
+  const StateMachine* state = nullptr;
+  const WrittenStreams* written = nullptr;  // Null: rates are not measured.
+  const Clock* clock = nullptr;
+  const Replicas* replicas = nullptr;
+  RemoteLogs* remote = nullptr;  // Null: all groups are here.
+  WorkPool* pool = nullptr;      // Waits for the disk and for other cells.
+};
+
+class StreamUsageMeter {
+ public:
+  using Streams = std::vector<std::shared_ptr<const Stream>>;
+  // One entry for each stream, in order.
+  using Measured = absl::AnyInvocable<void(std::vector<StreamUsage>)>;
+
+  explicit StreamUsageMeter(const StreamUsageParts& parts) : parts_(parts) {}
+
+  // Uses only a part of `timeout`, so that the caller can still respond.
+  void Measure(Streams streams, absl::Duration timeout, Measured done) const;
+  // Blocks, until that monotonic time at most.
+  std::vector<StreamUsage> MeasureUntil(const Streams& streams,
+                                        absl::Duration deadline) const;
+
+ private:
+  const StreamUsageParts parts_;  // Set at construction.
+};
+
+// Responds to another node's usage call. Blocks on the disk.
+void AnswerUsageCall(const StateMachine& state, const WrittenStreams* written,
+                     const Clock& clock, const v1::NodeCall& call,
+                     v1::NodeReply* reply);
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_STREAMS_READING_STREAM_USAGE_H_

@@ -1,0 +1,274 @@
+#include "server/streams/tables/data_key_operations.h"
+
+#include <openssl/rand.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "storage/base/check.h"
+#include "storage/base/errors.h"
+#include "storage/base/logging.h"
+#include "storage/base/status_macros.h"
+#include "storage/shards/retention.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kRenewTimeout = absl::Seconds(5);
+constexpr absl::Duration kRemoveTimeout = absl::Seconds(10);
+constexpr absl::Duration kRenewPause = absl::Minutes(1);
+// From the creation of the next key. No stream keeps records for more than 365
+// days, also if it is restored with a longer retention period. The other days
+// cover the puts of nodes that have not replicated the next key yet.
+constexpr absl::Duration kOutlivedAfter =
+    absl::Hours(kRetentionHoursMax + 7 * 24);
+constexpr size_t kChangesMax = 100;  // Of one command.
+
+std::string RandomKey() {
+  std::string key(AesGcm::kKeyBytes, '\0');
+  CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(key.data()),
+                   static_cast<int>(key.size())) == 1,
+        "no random numbers are to be had");
+  return key;
+}
+
+struct RowName {
+  StreamId stream;
+  DataKeyNumber number = 0;
+};
+RowName ParseRowName(const std::string& name) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(name, '/');
+  uint32_t stream = 0;
+  RowName row;
+  if (absl::SimpleAtoi(parts.first, &stream) &&
+      absl::SimpleAtoi(parts.second, &row.number)) {
+    row.stream = StreamId(stream);
+  }
+  return row;
+}
+
+// The lowest name after the rows of the stream.
+std::string RowsAfter(StreamId stream) {
+  return DataKeyRowPrefix(StreamId(stream.value() + 1));
+}
+
+bool IsCreatedBefore(const FoundItem& row, absl::Time time) {
+  v1::DataKeyRow key;
+  return key.ParseFromString(*row.item.bytes) &&
+         key.created_ms() < absl::ToUnixMillis(time);
+}
+
+ItemRange AllOf(TableNumber table) {
+  return {.table = table, .items_max = SIZE_MAX, .bytes_max = UINT64_MAX};
+}
+
+TableWrite PutKey(TableNumber table, const std::string& name,
+                  ItemVersion version, const v1::DataKeyRow& row) {
+  return {table, name, version, WriteAction::kPut, row.SerializeAsString()};
+}
+
+}  // namespace
+
+absl::StatusOr<DataKeyPtr> DataKeyOperations::KeyFor(StreamId stream) {
+  ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
+  if (!current.is_due) return current.key;
+  {
+    absl::MutexLock lock(&mu_);
+    if (renewing_.contains(stream) ||
+        tables_->clock()->MonotonicNow() < paused_until_)
+      return current.key;
+  }
+  Renew(stream, [stream](const absl::Status& made) {
+    if (made.ok()) return;
+    LogWarning(absl::StrCat("cannot rotate the data key of stream number ",
+                            stream.value(), " yet: ", made.message()));
+  });
+  return current.key;
+}
+
+// The table is created only after the gate has opened.
+absl::Status DataKeyOperations::CheckEncryptionWorks() const {
+  if (tables_->Find(kDataKeyTable).has_value()) return absl::OkStatus();
+  return gate_->Check("read encrypted records");
+}
+
+void DataKeyOperations::Renew(StreamId stream, StatusDone done) {
+  {
+    absl::MutexLock lock(&mu_);
+    std::vector<StatusDone>& callers = renewing_[stream];
+    callers.push_back(std::move(done));
+    if (callers.size() > 1) return;
+  }
+  Ensure(stream, kRenewTimeout, [this, stream](const absl::Status& status) {
+    OnRenewed(stream, status);
+  });
+}
+
+void DataKeyOperations::OnRenewed(StreamId stream, const absl::Status& status) {
+  std::vector<StatusDone> callers;
+  {
+    absl::MutexLock lock(&mu_);
+    callers = std::move(renewing_.extract(stream).mapped());
+    if (!status.ok())
+      paused_until_ = tables_->clock()->MonotonicNow() + kRenewPause;
+  }
+  for (StatusDone& done : callers) done(status);
+}
+
+void DataKeyOperations::Ensure(StreamId stream, absl::Duration timeout,
+                               StatusDone done) {
+  absl::Status may = CheckEncryptionWorks();
+  if (!may.ok()) return done(std::move(may));
+  const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
+  tables_->ChangeOwn(
+      kDataKeyTable,
+      [this, stream](const FoundTable& table) {
+        return PlanKey(table, stream);
+      },
+      timeout,
+      [this, deadline, done = std::move(done)](absl::Status made) mutable {
+        if (!made.ok()) return done(std::move(made));
+        // The next put on this node must find the key.
+        tables_->Refresh(deadline - tables_->clock()->MonotonicNow(),
+                         std::move(done));
+      });
+}
+
+absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanKey(
+    const FoundTable& table, StreamId stream) const {
+  // Read first: if another node adds a key after this, the write conflicts.
+  const FoundItems newest = tables_->List({.table = table.number,
+                                           .from = DataKeyRowPrefix(stream),
+                                           .to = RowsAfter(stream),
+                                           .backwards = true,
+                                           .items_max = 1});
+  ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
+  if (!current.is_due) return std::vector<TableWrite>();
+  const DataKeyNumber number =
+      newest.items.empty() ? 1 : ParseRowName(newest.items[0].key).number + 1;
+  const std::string name = DataKeyRowName(stream, number);
+  const MasterKeys master_keys = keys_->master_keys();
+  v1::DataKeyRow row;
+  row.set_master_key(master_keys.current_id());
+  row.set_secret(master_keys.Wrap(RandomKey(), name));
+  row.set_created_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
+  if (row.master_key().empty()) {
+    LogWarning(
+        absl::StrCat("the data key of stream number ", stream.value(),
+                     " is stored unencrypted next to its records; set "
+                     "`master_keys` in the configuration to protect it"));
+  }
+  return std::vector{PutKey(table.number, name, 0, row)};
+}
+
+void DataKeyOperations::RemoveOutlived() {
+  const std::optional<FoundTable> table = tables_->Find(kDataKeyTable);
+  if (!table.has_value() || Outlived(*table).empty()) return;
+  tables_->ChangeOwn(
+      kDataKeyTable,
+      [this](const FoundTable& fresh) { return Outlived(fresh); },
+      kRemoveTimeout,
+      [](const absl::Status& removed) {
+        if (removed.ok()) return;
+        LogWarning(absl::StrCat("cannot remove unused data keys yet: ",
+                                removed.message()));
+      });
+}
+
+// A stream's newest key stays, so that its number is never used again.
+std::vector<TableWrite> DataKeyOperations::Outlived(
+    const FoundTable& table) const {
+  const absl::Time limit = tables_->clock()->WallNow() - kOutlivedAfter;
+  std::vector<TableWrite> removals;
+  ItemRange range = {.table = table.number, .items_max = 2};
+  while (removals.size() < kChangesMax) {
+    const std::vector<FoundItem> rows = tables_->List(range).items;
+    if (rows.empty()) break;
+    const StreamId stream = ParseRowName(rows[0].key).stream;
+    const bool is_replaced = rows.size() == 2 &&
+                             ParseRowName(rows[1].key).stream == stream &&
+                             IsCreatedBefore(rows[1], limit);
+    if (!is_replaced && catalog_->Find(stream) != nullptr) {
+      range.from = RowsAfter(stream);
+      continue;
+    }
+    removals.push_back({table.number, rows[0].key, rows[0].item.version,
+                        WriteAction::kRemove, ""});
+    range.from = rows[0].key + '\0';
+  }
+  return removals;
+}
+
+struct DataKeyOperations::Rewrapping {
+  TableNumber table = 0;
+  absl::Duration deadline;
+  uint64_t rewrapped = 0;
+  Done<uint64_t> done;
+};
+
+void DataKeyOperations::Rewrap(absl::Duration timeout, Done<uint64_t> done) {
+  auto work = std::make_shared<Rewrapping>();
+  work->deadline = tables_->clock()->MonotonicNow() + timeout;
+  work->done = std::move(done);
+  BeginRewrap(work, std::min(2 * kSilenceMax, timeout / 2));
+}
+
+void DataKeyOperations::BeginRewrap(const std::shared_ptr<Rewrapping>& work,
+                                    absl::Duration patience) {
+  constexpr absl::Duration kPause = absl::Milliseconds(100);
+  absl::Status agreed = gate_->CheckNoOtherMasterKey(current_master_key());
+  if (!agreed.ok()) {
+    if (patience < kPause) return work->done(std::move(agreed));
+    timers_->After(kPause, [this, work, left = patience - kPause] {
+      BeginRewrap(work, left);
+    });
+    return;
+  }
+  tables_->OpenOwn(kDataKeyTable,
+                   work->deadline - tables_->clock()->MonotonicNow(),
+                   [this, work](const absl::StatusOr<FoundTable>& table) {
+                     if (!table.ok()) return work->done(table.status());
+                     work->table = table->number;
+                     RewrapSome(work);
+                   });
+}
+
+void DataKeyOperations::RewrapSome(const std::shared_ptr<Rewrapping>& work) {
+  const MasterKeys master_keys = keys_->master_keys();
+  std::vector<TableWrite> writes;
+  for (const FoundItem& found : tables_->List(AllOf(work->table)).items) {
+    v1::DataKeyRow row;
+    if (!row.ParseFromString(*found.item.bytes) ||
+        row.master_key() == master_keys.current_id()) {
+      continue;
+    }
+    const absl::StatusOr<std::string> secret =
+        master_keys.Unwrap(row.secret(), row.master_key(), found.key);
+    if (!secret.ok()) return work->done(secret.status());
+    row.set_secret(master_keys.Wrap(*secret, found.key));
+    row.set_master_key(master_keys.current_id());
+    writes.push_back(PutKey(work->table, found.key, found.item.version, row));
+    if (writes.size() == kChangesMax) break;
+  }
+  if (writes.empty()) return work->done(work->rewrapped);
+  const auto left = [this, work] {
+    return work->deadline - tables_->clock()->MonotonicNow();
+  };
+  tables_->Write(
+      writes, left(),
+      [this, work, left, count = writes.size()](
+          const absl::StatusOr<std::vector<WriteConflict>>& conflicts) {
+        if (!conflicts.ok()) return work->done(conflicts.status());
+        if (conflicts->empty()) work->rewrapped += count;
+        tables_->Refresh(left(), [this, work](absl::Status status) {
+          if (!status.ok()) return work->done(std::move(status));
+          RewrapSome(work);
+        });
+      });
+}
+
+}  // namespace trireme

@@ -1,0 +1,58 @@
+#include "server/streams/writing/put_stamps.h"
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/errors.h"
+#include "storage/base/shard_id.h"
+
+namespace trireme {
+namespace {
+
+// 0: none.
+uint64_t PredecessorOf(const PutEntry& entry, uint64_t oldest_number,
+                       const BatchRoute& route) {
+  if (IsInWrongShard(entry, route.shard)) return Predecessor::kNever;
+  if (entry.after_number == 0 || entry.after_number < oldest_number) return 0;
+  // The last number of a batch stands for the whole batch only in the shard
+  // that it was made for.
+  const bool is_rerouted = entry.shard.has_value() &&
+                           (!route.names_shards || entry.shard != route.shard);
+  return is_rerouted ? Predecessor::kNever : entry.after_number;
+}
+
+}  // namespace
+
+std::shared_ptr<const ProducerStamp> StampOf(const PutProducer& producer,
+                                             std::span<const PutEntry> records,
+                                             std::span<const uint32_t> batch,
+                                             const BatchRoute& route) {
+  auto stamp = std::make_shared<ProducerStamp>();
+  stamp->producer = std::string(producer.id);
+  stamp->epoch = producer.epoch;
+  stamp->oldest_number = producer.oldest_number;
+  stamp->numbers.reserve(batch.size());
+  uint64_t previous = 0;
+  for (uint32_t i = 0; i < batch.size(); ++i) {
+    const PutEntry& entry = records[batch[i]];
+    stamp->numbers.push_back(entry.number);
+    if (!route.enforces_order) continue;
+    const uint64_t number = PredecessorOf(entry, producer.oldest_number, route);
+    if (number == 0 || number == previous) continue;
+    stamp->predecessors.push_back({i, number});
+    previous = number;
+  }
+  return stamp;
+}
+
+absl::Status WrongShard(const PutEntry& entry, const Stream& stream) {
+  return MakeError(
+      ErrorReason::kWrongShard,
+      absl::StrCat("the record is meant for ",
+                   ShardIdToString(entry.only_shard.value_or(ShardIndex())),
+                   ", but another open shard of stream '", stream.name,
+                   "' has its hash key; nothing was written, so list the "
+                   "shards again"));
+}
+
+}  // namespace trireme

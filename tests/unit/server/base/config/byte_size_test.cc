@@ -1,0 +1,112 @@
+#include "storage/text/byte_size.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include "gtest/gtest.h"
+#include "server/base/config/machine_memory.h"
+#include "tests/unit/storage/state/state_fixture.h"
+
+namespace trireme {
+namespace {
+
+TEST(ByteSizeTest, UnitsWithAnIAndThoseAloneArePowersOf1024) {
+  EXPECT_EQ(ParseByteSize("512MiB"), 512u << 20);
+  EXPECT_EQ(ParseByteSize("2GiB"), 2ull << 30);
+  EXPECT_EQ(ParseByteSize("2G"), 2ull << 30);
+  EXPECT_EQ(ParseByteSize("64k"), 64u << 10);
+  EXPECT_EQ(ParseByteSize("3tib"), 3ull << 40);
+  EXPECT_EQ(ParseByteSize("1.5 GiB"), 3ull << 29);
+}
+
+TEST(ByteSizeTest, UnitsWithAPlainBArePowersOf1000) {
+  EXPECT_EQ(ParseByteSize("2GB"), 2'000'000'000u);
+  EXPECT_EQ(ParseByteSize("0.5 mb"), 500'000u);
+}
+
+TEST(ByteSizeTest, PlainNumbersAreBytesToTheLast) {
+  EXPECT_EQ(ParseByteSize("0"), 0u);
+  EXPECT_EQ(ParseByteSize("1073741824"), 1u << 30);
+  EXPECT_EQ(ParseByteSize("9007199254740993"), 9007199254740993u);
+  EXPECT_EQ(ParseByteSize("100 B"), 100u);
+}
+
+TEST(ByteSizeTest, WhatIsNoAmountIsNone) {
+  for (const char* text :
+       {"", "GiB", "-1", "+1", "2GiBs", "2 apples", "2EiB", "1.2.3G", ".5G",
+        "1.", "1e3", "0x10", "nan", "2,5G", "50%", "20000000TiB", " 1G"}) {
+    EXPECT_EQ(ParseByteSize(text), std::nullopt) << text;
+  }
+}
+
+TEST(ByteSizeTest, PartsAreOfTheWhole) {
+  EXPECT_EQ(ParseByteSizeOrPart("50%", 4000), 2000u);
+  EXPECT_EQ(ParseByteSizeOrPart("12.5 %", 4000), 500u);
+  EXPECT_EQ(ParseByteSizeOrPart("100%", 4000), 4000u);
+  EXPECT_EQ(ParseByteSizeOrPart("1KiB", 4000), 1024u);
+  EXPECT_EQ(ParseByteSizeOrPart("101%", 4000), std::nullopt);
+  EXPECT_EQ(ParseByteSizeOrPart("%", 4000), std::nullopt);
+}
+
+TEST(ByteSizeTest, TheTextIsReadAsWhatItWasMadeOf) {
+  EXPECT_EQ(ByteSizeText(384u << 20), "384MiB");
+  EXPECT_EQ(ByteSizeText(1u << 30), "1GiB");
+  EXPECT_EQ(ByteSizeText(0), "0");
+  for (const uint64_t bytes : {uint64_t{1}, uint64_t{1'000'000'007},
+                               uint64_t{5} << 50, uint64_t{1536} << 20}) {
+    EXPECT_EQ(ParseByteSize(ByteSizeText(bytes)), bytes);
+  }
+}
+
+TEST(ByteSizeTest, TheMachineHasMemory) {
+  EXPECT_GT(MachineMemoryBytes(), 64u << 20);
+}
+
+class CgroupMemoryTest : public ::testing::Test {
+ protected:
+  void Write(const std::string& name, const std::string& text) const {
+    const std::filesystem::path path = root_.path() + name;
+    std::filesystem::create_directories(path.parent_path());
+    std::ofstream(path) << text << "\n";
+  }
+  std::optional<uint64_t> Limit() const {
+    return CgroupMemoryLimit(root_.path());
+  }
+
+  const TemporaryDirectory root_;
+};
+
+TEST_F(CgroupMemoryTest, AContainerWithItsOwnNamespaceHasItsLimitAtTheTop) {
+  Write("/proc/self/cgroup", "0::/");
+  Write("/sys/fs/cgroup/memory.max", "max");
+  EXPECT_EQ(Limit(), std::nullopt);
+  Write("/sys/fs/cgroup/memory.max", "2000");
+  EXPECT_EQ(Limit(), 2000u);
+}
+
+TEST_F(CgroupMemoryTest, TheLowestLimitOnTheWayToTheRootCounts) {
+  Write("/proc/self/cgroup", "0::/pod/container:1");
+  Write("/sys/fs/cgroup/other/memory.max", "1000");
+  Write("/sys/fs/cgroup/pod/container:1/memory.max", "3000");
+  Write("/sys/fs/cgroup/pod/memory.max", "4000");
+  EXPECT_EQ(Limit(), 3000u);
+  Write("/sys/fs/cgroup/pod/memory.max", "2000");
+  EXPECT_EQ(Limit(), 2000u);
+}
+
+TEST_F(CgroupMemoryTest, Version1UsesThePathOfTheMemoryController) {
+  Write("/proc/self/cgroup", "5:hugetlb,memory:/service\n4:cpu:/other\n0::/");
+  Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
+  Write("/sys/fs/cgroup/memory/other/memory.limit_in_bytes", "1000");
+  Write("/sys/fs/cgroup/memory/service/memory.limit_in_bytes", "2000");
+  EXPECT_EQ(Limit(), 2000u);
+}
+
+TEST_F(CgroupMemoryTest, AVersion1ContainerSeesOnlyItsOwnCgroup) {
+  Write("/proc/self/cgroup", "4:memory:/docker/abc");
+  Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "2000");
+  EXPECT_EQ(Limit(), 2000u);
+}
+
+}  // namespace
+}  // namespace trireme
