@@ -11,9 +11,9 @@
 #include "absl/time/clock.h"
 #include "google/rpc/error_details.pb.h"
 #include "server/access/key_token.h"
-#include "server/grpc/call_access.h"
-#include "server/grpc/call_id.h"
-#include "server/grpc/record_messages.h"
+#include "server/grpc/calls/call_access.h"
+#include "server/grpc/calls/call_id.h"
+#include "server/grpc/messages/record_messages.h"
 #include "storage/text/printable_ascii.h"
 
 namespace trireme {

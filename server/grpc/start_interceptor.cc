@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "proto/call_metadata.h"
-#include "server/grpc/grpc_status.h"
+#include "server/grpc/messages/grpc_status.h"
 
 namespace trireme {
 namespace {

@@ -10,7 +10,7 @@
 #include "nlohmann/json.hpp"
 #include "server/aws/protocol/identity/basic_credentials.h"
 #include "server/aws/protocol/identity/canonical_request.h"
-#include "server/grpc/call_id.h"
+#include "server/grpc/calls/call_id.h"
 
 namespace trireme {
 namespace {

@@ -53,7 +53,7 @@ SECTIONS = {
     "cluster": "Cluster service",
     "aggregated_record": "Aggregated records",
 }
-# As OperationOf in server/grpc/call_access.cc. Other services have "trireme".
+# As OperationOf in server/grpc/calls/call_access.cc. Other services have "trireme".
 ACTION_PREFIXES = {
     **dict.fromkeys(("Records", "Streams", "Queues", "Channels"), "kinesis"),
     "Schemas": "glue",

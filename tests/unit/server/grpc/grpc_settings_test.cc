@@ -4,7 +4,7 @@
 
 #include "gmock/gmock.h"
 #include "google/rpc/error_details.pb.h"
-#include "server/grpc/grpc_status.h"
+#include "server/grpc/messages/grpc_status.h"
 #include "tests/unit/server/grpc/grpc_server_fixture.h"
 #include "tests/unit/server/grpc/raw_call.h"
 
