@@ -102,10 +102,11 @@ target_link_libraries(trireme_sample_records
 
 # The code of the command line that runs for each record.
 trireme_sources(sources cli/bench/bench_readers cli/bench/bench_tally
-  cli/bench/bench_writers cli/format cli/json_text cli/lambda/handler_response
-  cli/lambda/lambda_event cli/lambda/lambda_function cli/latency cli/put_input
-  cli/put_tally cli/record_format cli/shard_program cli/standard_output
-  cli/user_records)
+  cli/bench/bench_writers cli/consumers/shard_program
+  cli/lambda/handler_response cli/lambda/lambda_event cli/lambda/lambda_function
+  cli/output/format cli/output/json_text cli/output/latency
+  cli/output/record_format cli/output/standard_output cli/records/put_input
+  cli/records/put_tally cli/records/user_records)
 add_library(trireme_cli_path OBJECT ${sources})
 trireme_sources(main cli/main)
 # The rest of the command line, all but main: tests run its commands in their

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client/cancellation.h"
-#include "client/cli/console.h"
+#include "client/cli/output/console.h"
 
 namespace trireme::cli {
 

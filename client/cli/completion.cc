@@ -10,7 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
-#include "client/cli/exit_code.h"
+#include "client/cli/output/exit_code.h"
 #include "storage/text/help_formatter.h"
 
 namespace trireme::cli {

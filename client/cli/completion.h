@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/types/span.h"
-#include "client/cli/session.h"
+#include "client/cli/session/session.h"
 
 namespace trireme::cli {
 

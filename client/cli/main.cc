@@ -13,8 +13,8 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "client/cli/app.h"
-#include "client/cli/exit_code.h"
-#include "client/cli/standard_output.h"
+#include "client/cli/output/exit_code.h"
+#include "client/cli/output/standard_output.h"
 
 namespace trireme::cli {
 namespace {

@@ -189,11 +189,19 @@ const std::pair<const std::string, size_t>* RowOf(const std::string& path) {
   return found == rows.rend() ? nullptr : &*found;
 }
 
+std::string LayeredTreeOf(const std::string& path) {
+  for (const char* top :
+       {"proto/common/", "storage/", "server/", "client/cli/"}) {
+    if (StartsWith(path, top)) return top;
+  }
+  return "";
+}
+
 TEST(TidyTest, AFolderIncludesOnlyThoseAboveItInTheArchitecture) {
   const std::regex include("^#include \"([^\"]+)\"");
   for (const SourceFile& file : Sources()) {
-    const std::string top = file.path.substr(0, file.path.find('/') + 1);
-    if (top != "server/" && top != "storage/") continue;
+    const std::string top = LayeredTreeOf(file.path);
+    if (top.empty()) continue;
     const auto* const own = RowOf(file.path);
     ASSERT_NE(own, nullptr) << "the architecture lacks " << file.path;
     for (const std::string& line : file.lines) {

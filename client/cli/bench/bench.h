@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "client/cli/latency.h"
-#include "client/cli/session.h"
+#include "client/cli/output/latency.h"
+#include "client/cli/session/session.h"
 
 namespace trireme::cli {
 

@@ -5,9 +5,9 @@
 #include "client/cli/bench/bench.h"
 #include "client/cli/bench/bench_writers.h"
 #include "client/cli/bench/sample_records.h"
-#include "client/cli/commands.h"
-#include "client/cli/exit_code.h"
-#include "client/cli/format.h"
+#include "client/cli/output/exit_code.h"
+#include "client/cli/output/format.h"
+#include "client/cli/session/commands.h"
 
 namespace trireme::cli {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/cli/bench/bench.h"
-#include "client/cli/format.h"
-#include "client/cli/table.h"
+#include "client/cli/output/format.h"
+#include "client/cli/output/table.h"
 
 namespace trireme::cli {
 namespace {

@@ -11,9 +11,9 @@
 #include "client/cli/bench/bench_readers.h"
 #include "client/cli/bench/bench_tally.h"
 #include "client/cli/bench/bench_writers.h"
-#include "client/cli/format.h"
-#include "client/cli/progress.h"
-#include "client/cli/stream_remover.h"
+#include "client/cli/output/format.h"
+#include "client/cli/output/progress.h"
+#include "client/cli/streams/stream_remover.h"
 #include "client/status_macros.h"
 
 namespace trireme::cli {

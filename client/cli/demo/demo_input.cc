@@ -8,8 +8,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "client/cli/line_source.h"
-#include "client/cli/open_file.h"
+#include "client/cli/session/line_source.h"
+#include "client/cli/session/open_file.h"
 #include "client/status_macros.h"
 #include "storage/text/line_reader.h"
 

@@ -14,7 +14,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "client/cli/demo/demo_check.h"
-#include "client/cli/latency.h"
+#include "client/cli/output/latency.h"
 #include "client/client_class.h"
 #include "client/subscriber.h"
 

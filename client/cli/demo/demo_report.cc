@@ -3,10 +3,10 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
-#include "client/cli/cluster_health.h"
+#include "client/cli/cluster/cluster_health.h"
 #include "client/cli/demo/demo.h"
-#include "client/cli/format.h"
-#include "client/cli/table.h"
+#include "client/cli/output/format.h"
+#include "client/cli/output/table.h"
 
 namespace trireme::cli {
 namespace {

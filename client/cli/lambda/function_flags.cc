@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
-#include "client/cli/commands.h"
-#include "client/cli/text_option.h"
+#include "client/cli/session/commands.h"
+#include "client/cli/session/text_option.h"
 #include "client/internal/batch/event_filter.h"
 #include "client/status_macros.h"
 

@@ -7,7 +7,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "client/cli/lambda/event_source_mapping.h"
-#include "client/cli/session.h"
+#include "client/cli/session/session.h"
 #include "client/consumer.h"
 #include "storage/processes/function_pool.h"
 #include "storage/processes/polled_server.h"

@@ -15,8 +15,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "client/cli/app.h"
-#include "client/cli/exit_code.h"
-#include "client/cli/format.h"
+#include "client/cli/output/exit_code.h"
+#include "client/cli/output/format.h"
 #include "tests/unit/client/fake_trireme.h"
 
 namespace trireme::cli {

@@ -8,9 +8,9 @@
 #include "client/cli/app.h"
 #include "client/cli/bench/bench_tally.h"
 #include "client/cli/bench/sample_records.h"
-#include "client/cli/exit_code.h"
-#include "client/cli/format.h"
-#include "client/cli/latency.h"
+#include "client/cli/output/exit_code.h"
+#include "client/cli/output/format.h"
+#include "client/cli/output/latency.h"
 #include "client/internal/format/compression.h"
 #include "tests/unit/client/fake_trireme.h"
 

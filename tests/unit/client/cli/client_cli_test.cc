@@ -10,10 +10,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "client/cli/exit_code.h"
-#include "client/cli/format.h"
-#include "client/cli/progress.h"
-#include "client/cli/table.h"
+#include "client/cli/output/exit_code.h"
+#include "client/cli/output/format.h"
+#include "client/cli/output/progress.h"
+#include "client/cli/output/table.h"
 #include "tests/unit/client/cli/cli_fixture.h"
 #include "tests/unit/client/fake_trireme.h"
 

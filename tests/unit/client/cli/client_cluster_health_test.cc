@@ -1,6 +1,6 @@
 // What "trireme cluster status" makes of an answer.
 #include "absl/time/clock.h"
-#include "client/cli/cluster_health.h"
+#include "client/cli/cluster/cluster_health.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

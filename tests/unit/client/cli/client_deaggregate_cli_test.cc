@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
-#include "client/cli/exit_code.h"
-#include "client/cli/format.h"
+#include "client/cli/output/exit_code.h"
+#include "client/cli/output/format.h"
 #include "client/internal/format/aggregation.h"
 #include "client/internal/format/compression.h"
 #include "tests/unit/client/cli/cli_fixture.h"

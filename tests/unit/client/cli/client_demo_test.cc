@@ -10,9 +10,9 @@
 #include "client/cli/app.h"
 #include "client/cli/demo/demo_check.h"
 #include "client/cli/demo/demo_input.h"
-#include "client/cli/exit_code.h"
-#include "client/cli/format.h"
-#include "client/cli/latency.h"
+#include "client/cli/output/exit_code.h"
+#include "client/cli/output/format.h"
+#include "client/cli/output/latency.h"
 #include "tests/unit/client/fake_trireme.h"
 
 namespace trireme::cli {

@@ -3,7 +3,7 @@
 
 #include <sstream>
 
-#include "client/cli/group_text.h"
+#include "client/cli/consumers/group_text.h"
 #include "tests/unit/client/cli/cli_fixture.h"
 
 namespace trireme::cli {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "client/cli/json_text.h"
+#include "client/cli/output/json_text.h"
 
 namespace trireme::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "client/cli/exit_code.h"
-#include "client/cli/format.h"
+#include "client/cli/output/exit_code.h"
+#include "client/cli/output/format.h"
 #include "tests/unit/client/cli/cli_fixture.h"
 #include "tests/unit/client/fake_trireme.h"
 

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "client/cli/format.h"
-#include "client/cli/shard_program.h"
+#include "client/cli/consumers/shard_program.h"
+#include "client/cli/output/format.h"
 #include "tests/unit/client/batch_fixture.h"
 
 namespace trireme::cli {

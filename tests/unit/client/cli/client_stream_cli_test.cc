@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "client/cli/hints.h"
+#include "client/cli/output/hints.h"
 #include "client/error.h"
 #include "tests/unit/client/cli/cli_fixture.h"
 

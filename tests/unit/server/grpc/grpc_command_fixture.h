@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/cli/app.h"
-#include "client/cli/exit_code.h"
+#include "client/cli/output/exit_code.h"
 #include "tests/unit/server/grpc/grpc_server_fixture.h"
 
 namespace trireme {

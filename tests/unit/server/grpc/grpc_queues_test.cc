@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "client/cli/format.h"
+#include "client/cli/output/format.h"
 #include "client/client.h"
 #include "gmock/gmock.h"
 #include "server/queues/kept_queues.h"

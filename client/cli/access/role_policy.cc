@@ -1,0 +1,127 @@
+#include "client/cli/access/role_policy.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "client/cli/output/format.h"
+
+namespace trireme::cli {
+namespace {
+
+constexpr char kStreamArn[] = "arn:aws:kinesis:*:*:stream/";
+constexpr char kQueueArn[] = "arn:aws:kinesis:*:*:queue/";
+constexpr char kSchemaArn[] = "arn:aws:glue:*:*:schema/";
+constexpr char kTableArn[] = "arn:aws:dynamodb:*:*:table/";
+
+Json Allow(Json actions, Json resources) {
+  return {{"Effect", "Allow"},
+          {"Action", std::move(actions)},
+          {"Resource", std::move(resources)}};
+}
+
+// What all clients ask, whatever they do: where leaders are, where their
+// metrics go, and what the schemas of records are.
+Json AllowAsking() {
+  return Allow({"trireme:GetClusterStatus", "cloudwatch:PutMetricData",
+                "glue:GetSchemaVersion", "glue:GetSchemaByDefinition",
+                "trireme:GetSchemaVersion"},
+               "*");
+}
+
+Json AllowProducing(const std::string& stream) {
+  return Allow({"kinesis:PutRecord", "kinesis:PutRecords", "kinesis:ListShards",
+                "kinesis:DescribeStream", "kinesis:DescribeStreamSummary",
+                "trireme:GetStreamMetrics"},
+               kStreamArn + stream);
+}
+
+Json AllowConsuming(const std::string& stream) {
+  return Allow(
+      {"kinesis:GetRecords", "kinesis:GetShardIterator",
+       "kinesis:SubscribeToShard", "kinesis:ListShards",
+       "kinesis:DescribeStream", "kinesis:DescribeStreamSummary",
+       "kinesis:RegisterStreamConsumer", "kinesis:DescribeStreamConsumer",
+       "kinesis:ListStreamConsumers", "trireme:JoinConsumerGroup",
+       "trireme:Heartbeat", "trireme:Checkpoint", "trireme:ReleaseLeases",
+       "trireme:LeaveConsumerGroup", "trireme:ListConsumerGroups",
+       "trireme:DescribeConsumerGroup", "trireme:GetStreamMetrics"},
+      {kStreamArn + stream, kStreamArn + stream + "/*"});
+}
+
+Json AllowReceiving(const std::string& queue) {
+  // In an ARN, a pattern for names would match the IDs of other queues, too.
+  const bool is_pattern =
+      queue != "*" && queue.find_first_of("*?") != std::string::npos;
+  Json statement =
+      Allow({"kinesis:*QueueRecords", "kinesis:*QueueRecordsVisibility",
+             "kinesis:DescribeQueue"},
+            kQueueArn + (is_pattern ? "*" : queue));
+  if (is_pattern)
+    statement["Condition"]["StringLike"]["trireme:ResourceName"] = queue;
+  return statement;
+}
+
+// The tables that the KCL creates by default. A table's indexes go with it.
+Json AllowKclTables(const std::string& application) {
+  const std::string leases = kTableArn + application;
+  return Allow("dynamodb:*", {leases, leases + "-WorkerMetricStats",
+                              leases + "-CoordinatorState"});
+}
+
+Json AllowRegisteringSchemas(const std::string& registry) {
+  const std::string resource =
+      registry.empty() ? "*" : kSchemaArn + registry + "/*";
+  return Allow({"glue:CreateSchema", "glue:RegisterSchemaVersion",
+                "glue:PutSchemaVersionMetadata", "trireme:CreateSchema",
+                "trireme:RegisterSchemaVersion"},
+               resource);
+}
+
+Json AllowViewing() {
+  return Allow({"kinesis:List*", "kinesis:Describe*",
+                "kinesis:GetResourcePolicy", "glue:List*", "glue:Get*",
+                "glue:Query*", "trireme:List*", "trireme:Describe*",
+                "trireme:Get*", "firehose:List*", "firehose:Describe*"},
+               "*");
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> PolicyOfRoles(
+    const std::vector<std::string>& roles) {
+  Json statements = Json::array();
+  for (const std::string& role : roles) {
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(role, absl::MaxSplits(':', 1));
+    const auto& [name, of] = parts;
+    if (name == "admin" && of.empty()) {
+      statements.push_back(Allow("*", "*"));
+    } else if (name == "view" && of.empty()) {
+      statements.push_back(AllowViewing());
+    } else if (name == "produce" && !of.empty()) {
+      statements.push_back(AllowProducing(of));
+    } else if (name == "consume" && !of.empty()) {
+      statements.push_back(AllowConsuming(of));
+    } else if (name == "receive" && !of.empty()) {
+      statements.push_back(AllowReceiving(of));
+    } else if (name == "schemas") {
+      statements.push_back(AllowRegisteringSchemas(of));
+    } else if (name == "kcl" && !of.empty()) {
+      statements.push_back(AllowKclTables(of));
+    } else {
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", role,
+                       "' is not a built-in policy; --role accepts admin, "
+                       "view, schemas[:REGISTRY], produce:STREAM, "
+                       "consume:STREAM, receive:QUEUE and kcl:APPLICATION"));
+    }
+  }
+  if (statements.empty()) {
+    return absl::InvalidArgumentError("at least one --role is required");
+  }
+  statements.push_back(AllowAsking());
+  return Dump({{"Version", "2012-10-17"}, {"Statement", statements}}, true);
+}
+
+}  // namespace trireme::cli

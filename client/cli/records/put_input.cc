@@ -1,0 +1,404 @@
+#include "client/cli/records/put_input.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+
+#include "absl/random/random.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "client/cli/output/format.h"
+#include "client/cli/output/json_text.h"
+#include "client/internal/format/utf8.h"
+#include "client/status_macros.h"
+
+namespace trireme::cli {
+namespace {
+
+constexpr char kConvertToUtf8[] =
+    "convert the file, for example with `iconv -f WINDOWS-1252 -t UTF-8`, or "
+    "save it from Excel as \"CSV UTF-8\"";
+
+// The first characters of a line, as a key. What is no character, in a line
+// that is not UTF-8, becomes U+FFFD: the key says where lines go, the line
+// itself is written as it is.
+std::string KeyOfWhole(absl::string_view line) {
+  constexpr absl::string_view kReplacement = "\xEF\xBF\xBD";
+  std::string key;
+  size_t copied = 0;
+  size_t at = 0;
+  for (size_t i = 0; i < kKeyCharactersMax && at < line.size(); ++i) {
+    const size_t bytes = client::Utf8CharacterBytes(line, at);
+    if (bytes == 0) {
+      absl::StrAppend(&key, line.substr(copied, at - copied), kReplacement);
+      copied = at + 1;
+    }
+    at += std::max<size_t>(1, bytes);
+  }
+  absl::StrAppend(&key, line.substr(copied, at - copied));
+  return key;
+}
+
+// The key of --random-key, --key or --no-key.
+std::string KeyOfOptions(const PutOptions& options) {
+  return options.random_key ? RandomKey() : options.key;
+}
+
+// `origin` names the place of the key in the input, such as "field 2".
+absl::StatusOr<std::string> CheckedKey(absl::string_view key,
+                                       absl::string_view origin) {
+  if (key.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        origin, " is empty, and a partition key needs at least 1 character"));
+  }
+  if (client::IsUtf8(key)) return std::string(key);
+  return absl::InvalidArgumentError(
+      absl::StrCat("the partition key is not UTF-8: ", origin, " is '",
+                   absl::CHexEscape(key), "'; ", kConvertToUtf8));
+}
+
+absl::StatusOr<std::string> KeyOfField(absl::string_view line, int field) {
+  const std::vector<absl::string_view> fields =
+      absl::StrSplit(line, absl::ByAnyChar(" \t\r\f\v"), absl::SkipEmpty());
+  if (fields.size() < static_cast<size_t>(field)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--key-field is ", field, ", but the line has ",
+                     Counted(fields.size(), "field")));
+  }
+  return CheckedKey(fields[field - 1], absl::StrCat("field ", field));
+}
+
+absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
+                                      absl::string_view path) {
+  CLIENT_ASSIGN_OR_RETURN(const std::string key, JsonScalarAt(line, path));
+  return CheckedKey(key, absl::StrCat("field '", path, "'"));
+}
+
+// Whether the line begins an indented JSON document or array.
+// Lines of logs often begin with a bracket too, but not with these sequences.
+bool BeginsJsonDocument(absl::string_view line) {
+  absl::string_view rest = absl::StripLeadingAsciiWhitespace(line);
+  const auto take = [&rest](absl::string_view bracket) {
+    const bool has = absl::ConsumePrefix(&rest, bracket);
+    rest = absl::StripLeadingAsciiWhitespace(rest);
+    return has;
+  };
+  const bool is_array = take("[");
+  if (!take("{"))
+    return is_array && (rest.empty() || IsJsonText(absl::StrCat(line, " 0]")));
+  return rest.empty() ||
+         (rest.front() == '"' && (is_array || !IsJsonText(line)));
+}
+
+InputRecord UnreadableInput(InputPosition position,
+                            const absl::Status& status) {
+  return {position, absl::InvalidArgumentError(
+                        absl::StrCat("the input ", status.message(),
+                                     "; the rest of it was not read"))};
+}
+
+}  // namespace
+
+std::string RandomKey() {
+  thread_local absl::BitGen random;
+  return absl::StrFormat("%016x", absl::Uniform<uint64_t>(random));
+}
+
+bool LineInput::NextLine(absl::string_view* line) {
+  while (lines_.Next(line)) {
+    const bool is_blank = lines_.dropped_bytes() == 0 &&
+                          absl::StripLeadingAsciiWhitespace(*line).empty();
+    if (!is_blank && !std::exchange(has_seen_text_, true) &&
+        lines_.dropped_bytes() == 0 && BeginsJsonDocument(*line)) {
+      tally_.Warn(
+          "the input looks like indented JSON or a JSON array, but each line "
+          "becomes a record; use --json FILE to write each value or element as "
+          "a record");
+    }
+    if (!is_blank || !options_.key_json) return true;
+    ++blank_lines_;
+  }
+  tally_.LeaveOut(blank_lines_ + lines_.blank_lines_at_end(), "blank line",
+                  /*at_end=*/blank_lines_ == 0);
+  return false;
+}
+
+std::optional<InputRecord> LineInput::Next() {
+  if (ended_) return std::nullopt;
+  absl::string_view line;
+  if (!NextLine(&line)) {
+    ended_ = true;
+    if (lines_.status().ok()) return std::nullopt;
+    return UnreadableInput({lines_.number()}, lines_.status());
+  }
+  if (lines_.dropped_bytes() > 0) {
+    return InputRecord{
+        {lines_.number()},
+        absl::InvalidArgumentError(
+            absl::StrCat("the line is ", lines_.dropped_bytes() + line.size(),
+                         " bytes; the limit is ", kRecordBytesMax,
+                         " (to split a JSON array into records, use --json)"))};
+  }
+  absl::StatusOr<std::string> key = KeyOf(line);
+  if (!key.ok()) return InputRecord{{lines_.number()}, key.status()};
+  return InputRecord{{lines_.number()},
+                     client::ProducerRecord{*std::move(key), std::string(line),
+                                            options_.hash_key}};
+}
+
+absl::StatusOr<std::string> LineInput::KeyOf(absl::string_view line) {
+  if (!options_.key.empty() || options_.no_key || options_.random_key) {
+    return KeyOfOptions(options_);
+  }
+  if (options_.key_json) return KeyOfJson(line, *options_.key_json);
+  if (options_.key_field == 0) return line.empty() ? "-" : KeyOfWhole(line);
+  MaybeWarnOfJson(line);
+  return KeyOfField(line, options_.key_field);
+}
+
+void LineInput::MaybeWarnOfJson(absl::string_view line) {
+  if (warned_of_json_) return;
+  const absl::string_view text = absl::StripLeadingAsciiWhitespace(line);
+  const bool is_container =
+      absl::StartsWith(text, "{") || absl::StartsWith(text, "[");
+  if (!is_container || !IsJsonText(text)) return;
+  warned_of_json_ = true;
+  tally_.Warn(absl::StrCat(
+      "line ", lines_.number(),
+      " is JSON, but --key-field splits lines at white space; use --key-json "
+      "PATH to take the partition key from a JSON field"));
+}
+
+std::optional<InputRecord> JsonInput::Next() {
+  std::string value;
+  if (ended_) return std::nullopt;
+  if (!values_.Next(&value)) {
+    ended_ = true;
+    if (values_.status().ok()) return std::nullopt;
+    return UnreadableInput({values_.line()}, values_.status());
+  }
+  absl::StatusOr<std::string> key = options_.key_json
+                                        ? KeyOfJson(value, *options_.key_json)
+                                        : KeyOfOptions(options_);
+  if (!options_.key_json && !IsJsonText(value))
+    key = absl::InvalidArgumentError("the value is not valid JSON in UTF-8");
+  if (!key.ok()) return InputRecord{{values_.line()}, key.status()};
+  return InputRecord{{values_.line()},
+                     client::ProducerRecord{*std::move(key), std::move(value),
+                                            options_.hash_key}};
+}
+
+CsvInput::CsvInput(LineReader::Source source, const PutOptions& options,
+                   PutTally& tally)
+    : options_(options),
+      tally_(tally),
+      rows_(std::move(source), options.delimiter, kRecordBytesMax) {}
+
+absl::Status CsvInput::ReadHeader() {
+  if (!rows_.Next(&row_)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cannot read the CSV header: the input ",
+        rows_.status().ok() ? "is empty" : rows_.status().message()));
+  }
+  if (!row_.status.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot read the CSV header: ", row_.status.message()));
+  }
+  columns_ = row_.fields;
+  if (const std::optional<char> other = rows_.other_delimiter()) {
+    const std::string text =
+        *other == '\t' ? "tab" : std::string{'\'', *other, '\''};
+    tally_.Warn(absl::StrCat("reading the columns '",
+                             absl::StrJoin(columns_, "', '"),
+                             "'; if that is wrong, use --delimiter ", text));
+  }
+  if (std::ranges::all_of(columns_, &std::string::empty)) {
+    tally_.Warn(
+        "the first row is empty, so the columns have no names and the next row "
+        "becomes a record; if that is the header, delete the empty row");
+  }
+  named_columns_ = columns_.size();
+  while (named_columns_ > 1 && columns_[named_columns_ - 1].empty())
+    --named_columns_;
+  quoted_breaks_ =
+      row_.last_line - row_.first_line + (rows_.had_separator_line() ? 1 : 0);
+  if (options_.key_column) {
+    CLIENT_RETURN_IF_ERROR(FindKeyColumn(*options_.key_column));
+  }
+  return options_.as_json ? CheckJsonColumns() : absl::OkStatus();
+}
+
+absl::Status CsvInput::FindKeyColumn(const std::string& name) {
+  const bool is_exact = std::ranges::count(columns_, name) > 0;
+  const auto matches = [&](absl::string_view column) {
+    return is_exact ? column == name
+                    : absl::StripAsciiWhitespace(column) ==
+                          absl::StripAsciiWhitespace(name);
+  };
+  const auto found = std::ranges::find_if(columns_, matches);
+  if (found == columns_.end()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the CSV header has no column '", name, "'; its columns are '",
+        absl::StrJoin(columns_, "', '"), "'",
+        columns_.size() == 1 ? " (is --delimiter needed?)" : ""));
+  }
+  if (std::count_if(found, columns_.end(), matches) > 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the CSV header has more than one column '", name,
+                     "', so --key-column is ambiguous; rename one of them"));
+  }
+  key_column_ = static_cast<size_t>(found - columns_.begin());
+  return absl::OkStatus();
+}
+
+absl::Status CsvInput::CheckJsonColumns() const {
+  std::set<absl::string_view> seen;
+  for (const std::string& name : std::span(columns_).first(named_columns_)) {
+    if (!client::IsUtf8(name)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "--as-json needs UTF-8, but the CSV header has the column '",
+          absl::CHexEscape(name), "'; ", kConvertToUtf8));
+    }
+    if (!seen.insert(name).second) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the CSV header has more than one column '", name,
+          "', and --as-json needs unique names; rename one of them"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::optional<InputRecord> CsvInput::Next() {
+  if (!next_ && !ended_) next_ = ReadPastEmptyRows();
+  if (next_ && !empty_rows_.empty()) return TakeEmptyRow();
+  return std::exchange(next_, std::nullopt);
+}
+
+std::optional<InputRecord> CsvInput::ReadPastEmptyRows() {
+  while (rows_.Next(&row_)) {
+    const bool has_only_delimiters = row_.fields.size() == row_.text.size() + 1;
+    if (has_only_delimiters) {
+      HoldEmptyRow();
+      continue;
+    }
+    if (!fields_max_) NoteFirstRow();
+    InputRecord next{PositionOfRow(), RecordOf(row_)};
+    quoted_breaks_ += row_.last_line - row_.first_line;
+    // A stray quote joins several lines, and none of them is written.
+    if (!next.record.ok() && row_.last_line > row_.first_line) {
+      next.record = absl::InvalidArgumentError(
+          absl::StrCat(next.record.status().message(),
+                       " (the row ends on line ", row_.last_line, ")"));
+    }
+    return next;
+  }
+  ended_ = true;
+  if (!rows_.status().ok()) {
+    return UnreadableInput(PositionOfRow(), rows_.status());
+  }
+  uint64_t skipped = 0;
+  for (const EmptyRows& rows : empty_rows_) skipped += rows.count;
+  tally_.LeaveOut(skipped, "empty row");
+  return std::nullopt;
+}
+
+void CsvInput::HoldEmptyRow() {
+  if (!empty_rows_.empty()) {
+    EmptyRows& last = empty_rows_.back();
+    if (last.row.text == row_.text &&
+        last.position.line + last.count == row_.first_line) {
+      ++last.count;
+      return;
+    }
+  }
+  empty_rows_.push_back({row_, PositionOfRow(), 1});
+}
+
+InputRecord CsvInput::TakeEmptyRow() {
+  EmptyRows& rows = empty_rows_.front();
+  InputRecord taken{rows.position, RecordOf(rows.row)};
+  ++rows.position.line;
+  ++rows.position.row;
+  if (--rows.count == 0) empty_rows_.pop_front();
+  return taken;
+}
+
+InputPosition CsvInput::PositionOfRow() const {
+  return {row_.first_line, row_.first_line - quoted_breaks_};
+}
+
+absl::StatusOr<client::ProducerRecord> CsvInput::RecordOf(
+    const CsvRow& row) const {
+  CLIENT_RETURN_IF_ERROR(row.status);
+  CLIENT_RETURN_IF_ERROR(CheckFieldCount(row));
+  if (options_.as_json && !client::IsUtf8(row.text)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--as-json needs UTF-8, but the row is not; ", kConvertToUtf8));
+  }
+  std::string key = KeyOfOptions(options_);
+  if (key_column_) {
+    CLIENT_ASSIGN_OR_RETURN(
+        key, CheckedKey(row.fields[*key_column_],
+                        absl::StrCat("column '", *options_.key_column, "'")));
+  }
+  return client::ProducerRecord{std::move(key),
+                                options_.as_json ? RowAsJson(row) : row.text,
+                                options_.hash_key};
+}
+
+// In a later row, one field too many more likely comes from a stray delimiter,
+// which has shifted the values.
+void CsvInput::NoteFirstRow() {
+  fields_max_ = columns_.size();
+  if (row_.fields.size() <= columns_.size() ||
+      !std::ranges::all_of(
+          std::span(row_.fields).subspan(columns_.size()),
+          [](const std::string& field) { return field.empty(); }))
+    return;
+  fields_max_ = row_.fields.size();
+  tally_.Warn(absl::StrCat(
+      "line ", row_.first_line, " has ", Counted(row_.fields.size(), "field"),
+      ", but the header has ", columns_.size(),
+      "; ignoring the empty fields at the end of each row"));
+}
+
+// Empty fields after the named columns do not count.
+absl::Status CsvInput::CheckFieldCount(const CsvRow& row) const {
+  size_t count = row.fields.size();
+  while (count > named_columns_ && row.fields[count - 1].empty()) --count;
+  if (count < named_columns_ || count > columns_.size() ||
+      row.fields.size() > fields_max_.value_or(columns_.size()) ||
+      key_column_.value_or(0) >= row.fields.size()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the row has ", Counted(row.fields.size(), "field"),
+                     ", but the header has ", columns_.size()));
+  }
+  // The JSON name of an unnamed column is "", which can occur only once.
+  if (options_.as_json && count > named_columns_ &&
+      std::ranges::count(std::span(columns_).first(count), "") > 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("field ", count,
+                     " has a value, but --as-json needs a "
+                     "name for it in the header"));
+  }
+  return absl::OkStatus();
+}
+
+// Values stay strings: CSV has no types, and a guess would damage "007".
+std::string CsvInput::RowAsJson(const CsvRow& row) const {
+  std::string object = "{";
+  for (size_t i = 0; i < row.fields.size(); ++i) {
+    if (i >= named_columns_ && row.fields[i].empty()) continue;
+    absl::StrAppend(&object, i == 0 ? "" : ",", Dump(Json(columns_[i]), false),
+                    ":", Dump(Json(row.fields[i]), false));
+  }
+  return object + "}";
+}
+
+}  // namespace trireme::cli

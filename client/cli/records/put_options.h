@@ -1,0 +1,51 @@
+// The command line of `trireme put`.
+#ifndef TRIREME_CLIENT_CLI_RECORDS_PUT_OPTIONS_H_
+#define TRIREME_CLIENT_CLI_RECORDS_PUT_OPTIONS_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+namespace trireme::cli {
+
+inline constexpr size_t kKeyCharactersMax = 256;
+// No stream accepts a larger record.
+inline constexpr size_t kRecordBytesMax = 10 << 20;
+
+struct PutOptions {
+  enum class Input {
+    kStandardInput,  // No option names the input.
+    kData,
+    kLines,
+    kCsv,
+    kJson,
+  };
+
+  std::string stream;
+  Input input = Input::kStandardInput;
+  std::string data;
+  std::optional<std::string> data_file;
+  std::string file =
+      "-";  // Of --lines, --csv or --json; "-" is standard input.
+
+  std::string key;
+  int key_field = 0;
+  std::optional<std::string> key_json;
+  std::optional<std::string> key_column;
+  bool random_key = false;
+  bool no_key = false;
+  std::string hash_key;
+
+  std::optional<char> delimiter;  // Empty: detected in the header.
+  bool as_json = false;
+
+  std::string delivery;  // A key of kDeliveries, or empty.
+  bool dry_run = false;
+  bool aggregate = false;
+  bool compress = false;
+  bool unordered = false;
+};
+
+}  // namespace trireme::cli
+
+#endif  // TRIREME_CLIENT_CLI_RECORDS_PUT_OPTIONS_H_

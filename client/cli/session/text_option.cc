@@ -1,0 +1,30 @@
+#include "client/cli/session/text_option.h"
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "client/cli/session/open_file.h"
+#include "client/status_macros.h"
+#include "storage/text/text_decoder.h"
+
+namespace trireme::cli {
+
+absl::StatusOr<std::string> ReadTextOption(const std::string& value) {
+  absl::string_view path = value;
+  if (!absl::ConsumePrefix(&path, "file://")) return value;
+  // Far more than any policy, schema or mapping may have.
+  constexpr size_t kFileBytesMax = 4 << 20;
+  CLIENT_ASSIGN_OR_RETURN(const std::string bytes,
+                          ReadFile(std::string(path), kFileBytesMax));
+  if (bytes.empty())
+    return absl::InvalidArgumentError(
+        absl::StrCat("file ", path, " is empty or cannot be read"));
+  TextDecoder decoder;
+  std::string decoded(decoder.Decode(bytes));
+  const absl::Status status = decoder.Finish();
+  if (status.ok()) return decoded;
+  return absl::InvalidArgumentError(
+      absl::StrCat("file ", path, " ", status.message()));
+}
+
+}  // namespace trireme::cli
