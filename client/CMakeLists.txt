@@ -90,6 +90,9 @@ foreach(header ${moved_headers})
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/client/${name}.h
        CONTENT "#include \"client/internal/${header}.h\"\n")
 endforeach()
+# Release 0.3 installed this one.
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/storage/text/utf8.h
+     CONTENT "#include \"proto/common/text/utf8.h\"\n")
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()
@@ -116,7 +119,7 @@ add_library(trireme_cli STATIC ${sources} $<TARGET_OBJECTS:trireme_cli_path>)
 foreach(target trireme_cli_path trireme_cli)
   target_link_libraries(${target}
     PUBLIC trireme_client trireme_processes trireme_sample_records
-           trireme_cluster_problems
+           trireme_cluster_problems trireme_crypto
            PkgConfig::CLI11 nlohmann_json::nlohmann_json absl::str_format
     PRIVATE trireme_warnings trireme_backup trireme_text OpenSSL::Crypto)
 endforeach()
@@ -127,6 +130,6 @@ target_compile_definitions(trireme_cli
 add_executable(trireme ${main})
 target_link_libraries(trireme PRIVATE trireme_cli trireme_warnings)
 trireme_link_first(trireme trireme_client trireme_cli_path trireme_text
-                   trireme_processes trireme_sample_records)
+                   trireme_processes trireme_http trireme_sample_records)
 
 add_subdirectory(examples)

@@ -77,6 +77,7 @@ trireme_protos(trireme_api_proto GRPC FILES
 target_include_directories(trireme_api_proto SYSTEM PUBLIC
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/trireme>)
 trireme_hot_protos(v1/aggregated_record.pb.cc v1/records.pb.cc)
+add_subdirectory(common)
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()

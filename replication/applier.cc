@@ -7,8 +7,8 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "replication/crew.h"
-#include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 

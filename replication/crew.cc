@@ -9,7 +9,7 @@
 #include <cstring>
 #include <utility>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/clock.h"
 
 namespace trireme {

@@ -1,6 +1,6 @@
 #include "replication/fair_room.h"
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 

@@ -4,7 +4,7 @@
 add_library(trireme_server_libraries INTERFACE)
 target_link_libraries(trireme_server_libraries INTERFACE
   trireme_api_proto trireme_backup trireme_command_proto trireme_grpc_transport
-  trireme_cluster_problems
+  trireme_cluster_problems trireme_crypto
   trireme_objects trireme_processes trireme_record_formats trireme_text
   absl::random_random gRPC::grpc++_reflection nlohmann_json::nlohmann_json
   spdlog::spdlog yaml-cpp Boost::headers OpenSSL::Crypto OpenSSL::SSL
@@ -47,7 +47,7 @@ trireme_server_unit(delivery_path
   delivery/*_stage* delivery/staged_objects delivery/column_inference
   delivery/exact_* delivery/hive_value delivery/json_tree delivery/row_encoding
   cluster/inspection/protobuf_decoder cluster/inspection/record_*)
-trireme_server_unit(http base/http/*)
+trireme_server_unit(http_server base/http/*)
 trireme_server_unit(aws_path
   aws/protocol/* aws/intake/* aws/endpoint/aws_server
   aws/endpoint/request_identity aws/endpoint/service_names
@@ -93,5 +93,5 @@ target_link_libraries(triremed PRIVATE trireme_warnings trireme_server
                       absl::failure_signal_handler absl::symbolize)
 trireme_link_first(triremed trireme_formats trireme_storage trireme_raft
   trireme_replication trireme_grpc_transport trireme_record_formats trireme_text
-  trireme_data_path trireme_delivery_path trireme_http trireme_aws_path
-  trireme_grpc_path)
+  trireme_data_path trireme_delivery_path trireme_http trireme_http_server
+  trireme_aws_path trireme_grpc_path)

@@ -1,5 +1,3 @@
-add_subdirectory(text)
-add_subdirectory(processes)
 add_subdirectory(objects)
 add_subdirectory(backup)
 

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 namespace {

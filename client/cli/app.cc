@@ -15,7 +15,7 @@
 #include "client/cli/session/commands.h"
 #include "client/cli/session/session.h"
 #include "client/cli/usage_errors.h"
-#include "storage/text/help_formatter.h"
+#include "proto/common/text/help_formatter.h"
 
 namespace trireme::cli {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "client/cli/output/exit_code.h"
-#include "storage/text/help_formatter.h"
+#include "proto/common/text/help_formatter.h"
 
 namespace trireme::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "storage/text/closest_word.h"
-#include "storage/text/help_formatter.h"
+#include "proto/common/text/closest_word.h"
+#include "proto/common/text/help_formatter.h"
 
 namespace trireme::cli {
 namespace {

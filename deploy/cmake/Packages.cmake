@@ -73,11 +73,12 @@ install(TARGETS trireme_client trireme_api_proto EXPORT TriremeClient
 set(client_headers ${CMAKE_INSTALL_INCLUDEDIR}/trireme)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/client
                   ${PROJECT_BINARY_DIR}/generated/client
+                  ${PROJECT_BINARY_DIR}/generated/storage
         DESTINATION ${client_headers}
         COMPONENT client FILES_MATCHING PATTERN "*.h"
         PATTERN cli EXCLUDE PATTERN examples EXCLUDE)
-install(FILES ${PROJECT_SOURCE_DIR}/storage/text/utf8.h
-        DESTINATION ${client_headers}/storage/text COMPONENT client)
+install(FILES ${PROJECT_SOURCE_DIR}/proto/common/text/utf8.h
+        DESTINATION ${client_headers}/proto/common/text COMPONENT client)
 get_target_property(api_sources trireme_api_proto SOURCES)
 foreach(source ${api_sources})
   string(REPLACE .cc .h header ${source})

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "replication/raft/raft.h"
-#include "storage/base/check.h"
 
 namespace trireme::raft {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "proto/common/check.h"
 #include "replication/raft/raft.h"
-#include "storage/base/check.h"
 
 namespace trireme::raft {
 

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "proto/common/check.h"
 #include "replication/raft/raft.h"
-#include "storage/base/check.h"
 
 namespace trireme::raft {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/fixed_ints.h"
 
 namespace trireme::raft {

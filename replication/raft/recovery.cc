@@ -46,8 +46,8 @@
 // completes would let an old word, still on its way, commit beyond it.
 #include <utility>
 
+#include "proto/common/check.h"
 #include "replication/raft/raft.h"
-#include "storage/base/check.h"
 
 namespace trireme::raft {
 

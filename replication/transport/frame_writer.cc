@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <utility>
 
+#include "proto/common/check.h"
 #include "replication/transport/frame_reader.h"
 #include "replication/transport/wire.h"
-#include "storage/base/check.h"
 #include "storage/base/fixed_ints.h"
 
 namespace trireme {

@@ -18,7 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/logging.h"
 #include "storage/base/named_thread.h"
 

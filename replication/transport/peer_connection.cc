@@ -12,11 +12,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "grpcpp/create_channel.h"
+#include "proto/common/check.h"
 #include "replication/identity_message.h"
 #include "replication/transport/grpc_codes.h"
 #include "replication/transport/peer_link.h"
 #include "replication/transport/wire.h"
-#include "storage/base/check.h"
 #include "storage/base/logging.h"
 #include "storage/base/named_thread.h"
 

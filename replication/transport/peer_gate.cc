@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/printable_ascii.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/printable_ascii.h"
 
 namespace trireme {
 namespace {

@@ -20,7 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/clock.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"

@@ -1,6 +1,6 @@
 #include "replication/transport/report_wire.h"
 
-#include "storage/text/utf8.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme {
 namespace {

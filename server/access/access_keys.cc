@@ -7,8 +7,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "storage/text/line_reader.h"
-#include "storage/text/text_decoder.h"
+#include "proto/common/text/line_reader.h"
+#include "proto/common/text/text_decoder.h"
 
 namespace trireme {
 namespace {

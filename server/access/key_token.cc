@@ -8,7 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "server/base/api/sha256.h"
+#include "proto/common/crypto/sha256.h"
 
 namespace trireme {
 namespace {

@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "nlohmann/json.hpp"
+#include "proto/common/text/closest_word.h"
 #include "server/access/policy_json.h"
 #include "server/access/policy_values.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/closest_word.h"
 
 namespace trireme {
 namespace {

@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
+#include "proto/common/text/address_range.h"
+#include "proto/common/text/closest_word.h"
 #include "server/access/policy_values.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/address_range.h"
-#include "storage/text/closest_word.h"
 
 namespace trireme {
 

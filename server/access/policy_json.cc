@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "nlohmann/json.hpp"
-#include "storage/text/text_place.h"
+#include "proto/common/text/text_place.h"
 
 namespace trireme {
 namespace {

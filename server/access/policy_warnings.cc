@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "nlohmann/json.hpp"
+#include "proto/common/text/closest_word.h"
 #include "server/access/api_operations.h"
-#include "storage/text/closest_word.h"
 
 namespace trireme {
 namespace {

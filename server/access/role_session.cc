@@ -11,8 +11,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "server/base/api/sha256.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
+#include "proto/common/crypto/sha256.h"
 #include "storage/base/errors.h"
 #include "trireme/internal/access_rows.pb.h"
 

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/crypto/sha256.h"
 #include "server/base/api/await.h"
-#include "server/base/api/sha256.h"
 #include "server/base/encryption/data_keys.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/quantity.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

@@ -1,7 +1,7 @@
 #include "server/cluster/status_message.h"
 
 #include "proto/cluster_problems.h"
-#include "storage/text/utf8.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -16,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "proto/common/text/quantity.h"
 #include "server/daemon/certificate_watch.h"
 #include "server/daemon/daemon_options.h"
 #include "server/daemon/dev_cluster.h"
@@ -35,7 +36,6 @@
 #include "storage/base/monotonic_event.h"
 #include "storage/base/named_thread.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

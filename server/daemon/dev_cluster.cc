@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "proto/common/check.h"
 #include "replication/formation.h"
-#include "storage/base/check.h"
 #include "storage/base/file_system.h"
 #include "storage/base/status_macros.h"
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "proto/common/text/quantity.h"
 #include "server/aws/dynamodb/item_expiry.h"
 #include "server/aws/dynamodb/kcl_tables.h"
 #include "server/cluster/inspection/inspection.h"
@@ -22,7 +23,6 @@
 #include "storage/base/logging.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/quantity.h"
 #include "storage/base/logging.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

@@ -10,6 +10,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "proto/common/text/quantity.h"
 #include "server/base/encryption/data_keys.h"
 #include "server/daemon/restore_backup.h"
 #include "server/daemon/secret_sources.h"
@@ -19,7 +20,6 @@
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
 #include "storage/state/state_machine.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

@@ -10,11 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "google/rpc/error_details.pb.h"
+#include "proto/common/text/printable_ascii.h"
 #include "server/access/key_token.h"
 #include "server/grpc/calls/call_access.h"
 #include "server/grpc/calls/call_id.h"
 #include "server/grpc/messages/record_messages.h"
-#include "storage/text/printable_ascii.h"
 
 namespace trireme {
 namespace {

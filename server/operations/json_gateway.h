@@ -7,7 +7,7 @@
 
 #include <memory>
 
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/grpc/json_calls.h"
 
 namespace trireme {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/utf8.h"
 #include "storage/base/errors.h"
 #include "storage/base/machine.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

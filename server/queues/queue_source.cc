@@ -4,7 +4,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/sequence_number.h"
 
 namespace trireme {

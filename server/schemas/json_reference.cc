@@ -12,7 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "storage/text/percent_decoding.h"
+#include "proto/common/text/percent_decoding.h"
 
 namespace trireme {
 namespace {

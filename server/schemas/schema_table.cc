@@ -8,7 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "server/base/api/sha256.h"
+#include "proto/common/crypto/sha256.h"
 #include "server/schemas/schema_format.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

@@ -7,7 +7,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/record.h"
 #include "storage/base/status_macros.h"

@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 

@@ -7,7 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/fixed_ints.h"
 

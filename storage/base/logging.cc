@@ -2,8 +2,8 @@
 
 #include <string>
 
+#include "proto/common/text/control_characters.h"
 #include "spdlog/spdlog.h"
-#include "storage/text/control_characters.h"
 
 namespace trireme {
 namespace {

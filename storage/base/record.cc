@@ -2,7 +2,7 @@
 
 #include <limits>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/fixed_ints.h"
 
 namespace trireme {

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "proto/common/text/utf8.h"
 #include "storage/base/errors.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -4,7 +4,7 @@
 #include <numeric>
 #include <utility>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/shards/retention.h"
 
 namespace trireme {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/quantity.h"
 #include "storage/base/errors.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

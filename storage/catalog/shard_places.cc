@@ -4,7 +4,7 @@
 #include <numeric>
 #include <utility>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "storage/text/line_reader.h"
+#include "proto/common/text/line_reader.h"
 
 namespace trireme {
 namespace {

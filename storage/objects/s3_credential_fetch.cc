@@ -11,9 +11,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/processes/child_process.h"
 #include "storage/objects/curl_connection.h"
 #include "storage/objects/xml_text.h"
-#include "storage/processes/child_process.h"
 
 namespace trireme {
 namespace {

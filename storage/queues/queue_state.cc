@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 namespace {

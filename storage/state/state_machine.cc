@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/errors.h"
 #include "storage/base/fixed_ints.h"

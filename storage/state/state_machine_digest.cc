@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/status_macros.h"
 #include "storage/state/digest_reader.h"
 #include "storage/state/state_machine.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/catalog_tables.h"

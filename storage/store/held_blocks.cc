@@ -5,7 +5,7 @@
 #include <array>
 #include <utility>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/store/slices.h"
 
 namespace trireme {

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/ids.h"
 

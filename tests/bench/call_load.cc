@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/blocking_counter.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/samples.h"
 #include "tests/bench/tally.h"
 #include "trireme/v1/records.grpc.pb.h"

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/free_ports.h"
 
 namespace trireme::bench {

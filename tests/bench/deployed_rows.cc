@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/http_load.h"
 #include "tests/bench/producer_load.h"
 #include "tests/bench/rows.h"

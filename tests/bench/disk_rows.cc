@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/subscriber.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/echo.h"
 #include "tests/bench/floors.h"
 #include "tests/bench/producer_load.h"

@@ -28,7 +28,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/file_system.h"
 #include "tests/bench/serve.h"
 #include "trireme/v1/records.grpc.pb.h"

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/load.h"
 #include "tests/bench/report.h"
 

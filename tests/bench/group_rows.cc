@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/rows.h"
 
 namespace trireme::bench {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme::bench {
 namespace {

@@ -2,7 +2,7 @@
 #include <boost/asio/detached.hpp>
 #include <memory>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/http1_client.h"
 #include "tests/bench/http_load.h"
 #include "tests/bench/tally.h"

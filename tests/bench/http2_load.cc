@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/http1_client.h"
 #include "tests/bench/http_load.h"
 #include "tests/bench/tally.h"

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/http_load.h"
 #include "tests/bench/rows.h"
 #include "tests/bench/samples.h"
-#include "tests/unit/storage/text/pack.h"
+#include "tests/unit/proto/common/text/pack.h"
 
 namespace trireme::bench {
 namespace {

@@ -3,8 +3,8 @@
 #include <boost/asio/detached.hpp>
 #include <memory>
 
+#include "proto/common/check.h"
 #include "server/aws/protocol/event_stream.h"
-#include "storage/base/check.h"
 #include "tests/bench/http1_client.h"
 #include "tests/bench/http_load.h"
 #include "tests/bench/kinesis_servers.h"

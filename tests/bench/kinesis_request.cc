@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
+#include "proto/common/check.h"
+#include "proto/common/crypto/sha256.h"
 #include "server/aws/protocol/message_writer.h"
-#include "server/base/api/sha256.h"
-#include "storage/base/check.h"
 #include "tests/bench/load.h"
 #include "tests/bench/samples.h"
 

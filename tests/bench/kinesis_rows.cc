@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/call_load.h"
 #include "tests/bench/http_load.h"
 #include "tests/bench/kinesis_servers.h"

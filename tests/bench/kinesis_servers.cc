@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "proto/common/check.h"
 #include "server/aws/protocol/message_writer.h"
-#include "storage/base/check.h"
 #include "tests/bench/http_load.h"
 #include "tests/free_ports.h"
 

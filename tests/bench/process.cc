@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme::bench {
 namespace {

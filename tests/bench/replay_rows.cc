@@ -12,7 +12,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "client/subscriber.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/bench/rows.h"
 
 namespace trireme::bench {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/record.h"
 #include "storage/shards/retention.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/synchronization/mutex.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme::bench {
 

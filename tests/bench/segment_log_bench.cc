@@ -14,7 +14,7 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/crc32c.h"
 #include "storage/log/segment_log.h"
 

@@ -11,10 +11,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/check.h"
+#include "proto/common/crypto/sha256.h"
 #include "server/aws/protocol/identity/canonical_request.h"
 #include "server/aws/protocol/identity/sigv4.h"
-#include "server/base/api/sha256.h"
-#include "storage/base/check.h"
 
 namespace trireme {
 namespace {

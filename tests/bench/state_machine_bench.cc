@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/record.h"
 #include "storage/base/sequence_number.h"

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 namespace {

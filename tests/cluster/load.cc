@@ -11,7 +11,7 @@
 #include "client/internal/rpc/endpoints.h"
 #include "client/producer.h"
 #include "client/shard_reader.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/status_macros.h"
 #include "tests/sanitizers/slowdown.h"
 

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/status_macros.h"
 #include "tests/cluster/cluster_process.h"
 

@@ -8,7 +8,7 @@
 #include "client/internal/format/aggregation.h"
 #include "client/internal/format/compression.h"
 #include "client/unpack.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/input_message.h"

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "proto/common/check.h"
 #include "storage/backup/backup_index.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 
 namespace trireme::backup_fuzz {

@@ -12,8 +12,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "storage/base/check.h"
-#include "storage/text/csv_reader.h"
+#include "proto/common/check.h"
+#include "proto/common/text/csv_reader.h"
 #include "tests/fuzz/fuzz_targets.h"
 
 namespace trireme::csv_fuzz {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/aws/dynamodb/expressions/attribute_json.h"
 #include "server/aws/dynamodb/expressions/condition.h"
 #include "server/aws/dynamodb/expressions/document.h"
@@ -15,7 +16,6 @@
 #include "server/aws/dynamodb/expressions/json_fields.h"
 #include "server/aws/dynamodb/expressions/update.h"
 #include "server/aws/protocol/message_reader.h"
-#include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"

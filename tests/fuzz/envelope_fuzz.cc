@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "proto/common/check.h"
 #include "replication/transport/frame_reader.h"
 #include "replication/transport/frame_writer.h"
 #include "replication/transport/wire.h"
-#include "storage/base/check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/record.h"

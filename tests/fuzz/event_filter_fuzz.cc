@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
 #include "client/internal/batch/event_filter.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

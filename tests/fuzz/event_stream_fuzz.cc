@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <string>
 
+#include "proto/common/check.h"
 #include "server/aws/protocol/crc32.h"
 #include "server/aws/protocol/event_stream.h"
-#include "storage/base/check.h"
 #include "storage/base/fixed_ints.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "proto/common/check.h"
 #include "replication/transport/frame_reader.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

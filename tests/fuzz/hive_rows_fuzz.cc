@@ -11,10 +11,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "proto/common/check.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/parquet/column_list.h"
 #include "server/delivery/parquet/row_encoding.h"
-#include "storage/base/check.h"
-#include "storage/text/utf8.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

@@ -10,14 +10,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/aws/intake/intake_body.h"
 #include "server/aws/intake/json_array.h"
 #include "server/aws/intake/json_documents.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
+#include "tests/unit/proto/common/text/pack.h"
 #include "tests/unit/server/aws/kinesis/fake_exchange.h"
-#include "tests/unit/storage/text/pack.h"
 
 namespace trireme::intake_fuzz {
 namespace {

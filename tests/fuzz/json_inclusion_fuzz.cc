@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "nlohmann/json.hpp"
+#include "proto/common/check.h"
 #include "server/schemas/json_schema.h"
 #include "server/schemas/json_schema_inclusion.h"
 #include "server/schemas/json_schema_validator.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

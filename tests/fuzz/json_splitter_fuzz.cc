@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "nlohmann/json.hpp"
-#include "storage/base/check.h"
-#include "storage/text/json_splitter.h"
+#include "proto/common/check.h"
+#include "proto/common/text/json_splitter.h"
 #include "tests/fuzz/fuzz_targets.h"
 
 namespace trireme::json_splitter_fuzz {

@@ -11,12 +11,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/aws/kinesis/kinesis_api.h"
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/protocol/aws_endpoint.h"
 #include "server/aws/protocol/message_reader.h"
 #include "server/aws/protocol/message_writer.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/unit/server/aws/kinesis/fake_exchange.h"

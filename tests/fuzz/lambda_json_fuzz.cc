@@ -11,7 +11,7 @@
 #include "client/cli/lambda/event_source_mapping.h"
 #include "client/cli/lambda/handler_response.h"
 #include "client/cli/lambda/lambda_event.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

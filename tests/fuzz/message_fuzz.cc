@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <string>
 
+#include "proto/common/check.h"
 #include "server/aws/protocol/base64.h"
 #include "server/aws/protocol/message_reader.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 
 namespace trireme::message_fuzz {

@@ -7,10 +7,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/access/key_token.h"
 #include "server/access/policy.h"
 #include "server/access/policy_warnings.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "proto/common/check.h"
 #include "server/delivery/channels/avro_decoder.h"
 #include "server/delivery/channels/error_line.h"
 #include "server/delivery/channels/record_line.h"
@@ -13,7 +14,6 @@
 #include "server/delivery/parquet/column_list.h"
 #include "server/delivery/parquet/row_encoding.h"
 #include "server/delivery/parquet/schema_columns.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 
 namespace trireme::record_line_fuzz {

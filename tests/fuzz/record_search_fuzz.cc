@@ -6,11 +6,11 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
+#include "proto/common/text/utf8.h"
 #include "server/cluster/inspection/protobuf_decoder.h"
 #include "server/cluster/inspection/record_decoder.h"
 #include "server/cluster/inspection/record_filter.h"
-#include "storage/base/check.h"
-#include "storage/text/utf8.h"
 #include "tests/fuzz/fuzz_targets.h"
 
 namespace trireme::record_search_fuzz {

@@ -11,6 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "google/rpc/error_details.pb.h"
+#include "proto/common/check.h"
 #include "server/base/api/signed_token.h"
 #include "server/grpc/messages/grpc_status.h"
 #include "server/grpc/messages/record_messages.h"
@@ -22,7 +23,6 @@
 #include "server/streams/consumers/subscribe_operations.h"
 #include "server/streams/reading/read_operations.h"
 #include "server/streams/writing/put_operations.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/input_message.h"

@@ -8,10 +8,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
-#include "storage/processes/request_reader.h"
-#include "storage/processes/runtime_api.h"
-#include "storage/text/utf8.h"
+#include "proto/common/check.h"
+#include "proto/common/http/request_reader.h"
+#include "proto/common/processes/runtime_api.h"
+#include "proto/common/text/utf8.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

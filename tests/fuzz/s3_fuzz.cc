@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/objects/aws_profile.h"
 #include "storage/objects/curl_connection.h"
 #include "storage/objects/s3_answer.h"

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 
+#include "proto/common/check.h"
 #include "server/schemas/schema_format.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/strings/str_format.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/crc32c.h"
 #include "storage/log/segment_log.h"
 #include "tests/fuzz/fuzz_targets.h"

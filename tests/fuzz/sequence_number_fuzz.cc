@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
 #include "tests/fuzz/fuzz_targets.h"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/record.h"

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "storage/base/check.h"
-#include "storage/text/line_reader.h"
-#include "storage/text/text_decoder.h"
+#include "proto/common/check.h"
+#include "proto/common/text/line_reader.h"
+#include "proto/common/text/text_decoder.h"
 #include "tests/fuzz/fuzz_targets.h"
 
 namespace trireme::text_fuzz {

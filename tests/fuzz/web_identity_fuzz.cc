@@ -6,12 +6,12 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/access/role_session.h"
 #include "server/aws/protocol/query_protocol.h"
 #include "server/aws/sts/identity_token.h"
 #include "server/aws/sts/key_set.h"
 #include "server/aws/sts/web_identity_login.h"
-#include "storage/base/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

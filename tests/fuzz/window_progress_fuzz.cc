@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "client/internal/batch/window_progress.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"
 

@@ -26,7 +26,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace {
 

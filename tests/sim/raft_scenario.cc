@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "tests/sim/raft_message_text.h"
 
 namespace trireme::sim {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "replication/transport/wire.h"
-#include "storage/base/check.h"
 
 namespace trireme::sim {
 namespace {

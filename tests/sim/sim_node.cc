@@ -7,8 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "replication/restore.h"
-#include "storage/base/check.h"
 
 namespace trireme::sim {
 

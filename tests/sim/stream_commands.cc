@@ -1,6 +1,6 @@
 #include "tests/sim/stream_commands.h"
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/hash_key.h"
 
 namespace trireme::sim {

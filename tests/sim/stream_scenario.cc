@@ -4,7 +4,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/errors.h"
 #include "tests/sim/stream_commands.h"
 

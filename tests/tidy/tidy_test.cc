@@ -51,60 +51,61 @@ bool StartsWith(const std::string& text, const std::string& prefix) {
 
 // What files below a prefix must not include; the longest prefix counts.
 const std::map<std::string, std::vector<std::string>>& Forbidden() {
-  static const auto* const rules = new std::map<std::string,
-                                                std::vector<std::string>>{
-      {"storage/",
-       {"replication/", "server/", "client/", "tests/", "grpc", "rocksdb/",
-        "trireme/v1/records", "trireme/v1/streams", "trireme/v1/cluster",
-        "trireme/internal/replication", "boost/", "nghttp2/"}},
-      {"storage/text/",
-       {"storage/", "replication/", "server/", "client/", "tests/", "trireme/",
-        "google/protobuf", "grpc", "rocksdb/", "boost/", "nghttp2/"}},
-      {"storage/objects/",
-       {"storage/", "replication/", "server/", "client/", "tests/", "trireme/",
-        "google/protobuf", "grpc", "rocksdb/", "boost/", "nghttp2/"}},
-      // It reads the formats, but opens no store and no log.
-      {"storage/backup/",
-       {"storage/store/", "storage/log/", "storage/state/state_",
-        "replication/", "server/", "client/", "tests/", "grpc", "rocksdb/",
-        "boost/", "nghttp2/"}},
-      {"storage/processes/",
-       {"storage/", "replication/", "server/", "client/", "tests/", "trireme/",
-        "google/protobuf", "grpc", "rocksdb/", "boost/", "nghttp2/"}},
-      {"storage/store/",
-       {"replication/", "server/", "client/", "tests/", "grpc", "boost/",
-        "nghttp2/"}},
-      {"replication/raft/",
-       {"replication/group", "replication/transport", "server/", "client/",
-        "tests/", "grpc", "rocksdb/", "google/protobuf", "trireme/",
-        "storage/store", "storage/base/clock", "thread", "mutex",
-        "absl/synchronization", "chrono", "boost/", "nghttp2/"}},
-      {"replication/",
-       {"replication/transport/", "server/", "client/", "tests/", "rocksdb/",
-        "storage/store", "trireme/v1/records", "trireme/v1/streams",
-        "trireme/v1/cluster", "grpc", "boost/", "nghttp2/"}},
-      {"replication/transport/",
-       {"server/", "client/", "tests/", "rocksdb/", "storage/store", "boost/",
-        "nghttp2/"}},
-      {"server/",
-       {"client/", "tests/", "rocksdb/", "grpc", "boost/", "nghttp2/"}},
+  static const auto* const rules =
+      new std::map<std::string, std::vector<std::string>>{
+          {"storage/",
+           {"replication/", "server/", "client/", "tests/", "grpc", "rocksdb/",
+            "trireme/v1/records", "trireme/v1/streams", "trireme/v1/cluster",
+            "trireme/internal/replication", "boost/", "nghttp2/"}},
+          {"proto/",
+           {"storage/", "replication/", "server/", "client/", "tests/", "grpc",
+            "rocksdb/", "boost/", "nghttp2/"}},
+          {"proto/common/http/",
+           {"storage/", "replication/", "server/", "client/", "tests/", "grpc",
+            "rocksdb/", "nghttp2/"}},
+          {"storage/objects/",
+           {"storage/", "replication/", "server/", "client/", "tests/",
+            "trireme/", "google/protobuf", "grpc", "rocksdb/", "boost/",
+            "nghttp2/"}},
+          // It reads the formats, but opens no store and no log.
+          {"storage/backup/",
+           {"storage/store/", "storage/log/", "storage/state/state_",
+            "replication/", "server/", "client/", "tests/", "grpc", "rocksdb/",
+            "boost/", "nghttp2/"}},
+          {"storage/store/",
+           {"replication/", "server/", "client/", "tests/", "grpc", "boost/",
+            "nghttp2/"}},
+          {"replication/raft/",
+           {"replication/group", "replication/transport", "server/", "client/",
+            "tests/", "grpc", "rocksdb/", "google/protobuf", "trireme/",
+            "storage/store", "storage/base/clock", "thread", "mutex",
+            "absl/synchronization", "chrono", "boost/", "nghttp2/"}},
+          {"replication/",
+           {"replication/transport/", "server/", "client/", "tests/",
+            "rocksdb/", "storage/store", "trireme/v1/records",
+            "trireme/v1/streams", "trireme/v1/cluster", "grpc", "boost/",
+            "nghttp2/"}},
+          {"replication/transport/",
+           {"server/", "client/", "tests/", "rocksdb/", "storage/store",
+            "boost/", "nghttp2/"}},
+          {"server/",
+           {"client/", "tests/", "rocksdb/", "grpc", "boost/", "nghttp2/"}},
 
-      {"server/grpc/", {"client/", "tests/", "rocksdb/", "boost/", "nghttp2/"}},
-      {"server/base/http/", {"client/", "tests/", "rocksdb/", "grpc"}},
-      {"server/daemon/", {"client/", "tests/", "rocksdb/", "grpc"}},
-      {"client/",
-       {"server/", "replication/", "storage/", "tests/", "trireme/internal/",
-        "boost/", "nghttp2/"}},
-  };
+          {"server/grpc/",
+           {"client/", "tests/", "rocksdb/", "boost/", "nghttp2/"}},
+          {"server/base/http/", {"client/", "tests/", "rocksdb/", "grpc"}},
+          {"server/daemon/", {"client/", "tests/", "rocksdb/", "grpc"}},
+          {"client/",
+           {"server/", "replication/", "storage/", "tests/",
+            "trireme/internal/", "boost/", "nghttp2/"}},
+      };
   return *rules;
 }
 
 // What the server and the command line share; it knows neither.
 bool IsForEverybody(const std::string& path) {
-  return StartsWith(path, "storage/text/") ||
-         StartsWith(path, "storage/objects/") ||
-         StartsWith(path, "storage/backup/") ||
-         StartsWith(path, "storage/processes/");
+  return StartsWith(path, "storage/objects/") ||
+         StartsWith(path, "storage/backup/");
 }
 
 // The headers of the target trireme_record_formats.
@@ -138,10 +139,7 @@ TEST(TidyTest, FoldersIncludeOnlyWhatTheyMay) {
         if (forbidden == "grpc" && StartsWith(match[1], "replication/")) {
           continue;
         }
-        if (IsForEverybody(match[1])) continue;
-        // Beast parses the requests of Lambda's runtime API.
-        if (file.path == "storage/processes/request_reader.cc" &&
-            forbidden == "boost/")
+        if (IsForEverybody(match[1]) && !StartsWith(file.path, "proto/"))
           continue;
         if ((StartsWith(file.path, "server/delivery/channels/") ||
              StartsWith(file.path, "server/cluster/inspection/")) &&
@@ -241,7 +239,7 @@ TEST(TidyTest, FilesAndLinesStayReadable) {
 TEST(TidyTest, FunctionsOfTheProductStayShort) {
   constexpr size_t kLinesMax = 70;
   for (const SourceFile& file : Sources()) {
-    if (StartsWith(file.path, "tests/") || StartsWith(file.path, "proto/"))
+    if (StartsWith(file.path, "tests/") || file.path.ends_with(".proto"))
       continue;
     size_t first = 0;
     bool is_open = false;

@@ -21,8 +21,9 @@ trireme_unit_test(front_end_test
   storage/backup/backup_index_test server/aws/* server/grpc/*
   server/base/http/* server/operations/*
   LIBRARIES trireme_http_clients trireme_cli trireme_free_ports)
-trireme_unit_test(storage_test storage/*
-  LIBRARIES trireme_backup trireme_fault_disk trireme_processes trireme_text)
+trireme_unit_test(storage_test proto/* storage/*
+  LIBRARIES trireme_backup trireme_crypto trireme_fault_disk trireme_processes
+            trireme_text)
 trireme_unit_test(replication_test replication/*
   LIBRARIES trireme_grpc_transport trireme_cluster_sim trireme_replication_proto
             trireme_free_ports OpenSSL::SSL)

@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "client/cli/access/certificates.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
 #include "client/status_macros.h"
+#include "proto/common/crypto/certificates.h"
 #include "storage/objects/private_file.h"
 
 namespace trireme::cli {

@@ -18,7 +18,7 @@
 #include "client/cli/session/conclude.h"
 #include "client/cli/session/contexts.h"
 #include "client/cli/session/line_source.h"
-#include "storage/text/line_reader.h"
+#include "proto/common/text/line_reader.h"
 
 namespace trireme::cli {
 namespace {

@@ -11,9 +11,9 @@
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
 #include "client/status_macros.h"
+#include "proto/common/text/time_text.h"
 #include "storage/backup/restore_point.h"
 #include "storage/backup/run_choice.h"
-#include "storage/text/time_text.h"
 
 namespace trireme::cli {
 namespace {

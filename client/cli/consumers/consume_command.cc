@@ -23,8 +23,8 @@
 #include "client/cli/output/worker_errors.h"
 #include "client/cli/session/commands.h"
 #include "client/consumer.h"
-#include "storage/processes/child_process.h"
-#include "storage/text/control_characters.h"
+#include "proto/common/processes/child_process.h"
+#include "proto/common/text/control_characters.h"
 
 namespace trireme::cli {
 namespace {

@@ -23,7 +23,7 @@
 #include "client/cancellation.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/record_processor.h"
-#include "storage/processes/child_process.h"
+#include "proto/common/processes/child_process.h"
 
 namespace trireme::cli {
 

@@ -11,7 +11,7 @@
 #include "client/cli/session/line_source.h"
 #include "client/cli/session/open_file.h"
 #include "client/status_macros.h"
-#include "storage/text/line_reader.h"
+#include "proto/common/text/line_reader.h"
 
 namespace trireme::cli {
 namespace {

@@ -16,9 +16,9 @@
 #include "client/client_class.h"
 #include "client/internal/batch/event_filter.h"
 #include "client/status_macros.h"
-#include "storage/text/closest_word.h"
-#include "storage/text/time_text.h"
-#include "storage/text/utf8.h"
+#include "proto/common/text/closest_word.h"
+#include "proto/common/text/time_text.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 namespace {

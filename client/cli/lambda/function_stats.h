@@ -18,7 +18,7 @@
 #include "absl/time/time.h"
 #include "client/consumer.h"
 #include "client/failure_destination.h"
-#include "storage/processes/function_pool.h"
+#include "proto/common/processes/function_pool.h"
 
 namespace trireme::cli {
 

@@ -9,8 +9,8 @@
 #include "client/cli/lambda/event_source_mapping.h"
 #include "client/cli/session/session.h"
 #include "client/consumer.h"
-#include "storage/processes/function_pool.h"
-#include "storage/processes/polled_server.h"
+#include "proto/common/http/polled_server.h"
+#include "proto/common/processes/function_pool.h"
 
 namespace trireme::cli {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/status_macros.h"
-#include "storage/text/utf8.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 namespace {

@@ -12,8 +12,8 @@
 #include "client/error.h"
 #include "client/hash_key.h"
 #include "client/status_macros.h"
+#include "proto/common/processes/runtime_api.h"
 #include "storage/objects/object_store.h"
-#include "storage/processes/runtime_api.h"
 
 namespace trireme::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "client/internal/batch/tumbling_window.h"
-#include "storage/processes/function_pool.h"
-#include "storage/text/utf8.h"
+#include "proto/common/processes/function_pool.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 namespace {

@@ -16,7 +16,7 @@
 #include "client/cancellation.h"
 #include "client/cli/lambda/function_stats.h"
 #include "client/cli/lambda/lambda_event.h"
-#include "storage/processes/function_pool.h"
+#include "proto/common/processes/function_pool.h"
 
 namespace trireme::cli {
 

@@ -12,8 +12,8 @@
 #include "absl/time/clock.h"
 #include "client/client_class.h"
 #include "client/internal/format/utf8.h"
-#include "storage/text/control_characters.h"
-#include "storage/text/time_text.h"
+#include "proto/common/text/control_characters.h"
+#include "proto/common/text/time_text.h"
 
 namespace trireme::cli {
 namespace {

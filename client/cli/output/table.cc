@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "client/internal/format/utf8.h"
-#include "storage/text/control_characters.h"
+#include "proto/common/text/control_characters.h"
 
 namespace trireme::cli {
 namespace {

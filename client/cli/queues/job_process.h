@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "storage/processes/child_process.h"
+#include "proto/common/processes/child_process.h"
 
 namespace trireme::cli {
 

@@ -16,9 +16,9 @@
 #include "client/cli/records/put_options.h"
 #include "client/cli/records/put_tally.h"
 #include "client/producer_record.h"
-#include "storage/text/csv_reader.h"
-#include "storage/text/json_splitter.h"
-#include "storage/text/line_reader.h"
+#include "proto/common/text/csv_reader.h"
+#include "proto/common/text/json_splitter.h"
+#include "proto/common/text/line_reader.h"
 
 namespace trireme::cli {
 

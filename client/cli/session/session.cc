@@ -13,7 +13,7 @@
 #include "client/cli/output/hints.h"
 #include "client/error.h"
 #include "client/status_macros.h"
-#include "storage/text/control_characters.h"
+#include "proto/common/text/control_characters.h"
 
 namespace trireme::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/strings/strip.h"
 #include "client/cli/session/open_file.h"
 #include "client/status_macros.h"
-#include "storage/text/text_decoder.h"
+#include "proto/common/text/text_decoder.h"
 
 namespace trireme::cli {
 

@@ -12,8 +12,8 @@
 #include "client/cli/streams/retention_option.h"
 #include "client/cli/streams/stream_change.h"
 #include "client/cli/streams/stream_rows.h"
-#include "storage/text/byte_size.h"
-#include "storage/text/time_text.h"
+#include "proto/common/text/byte_size.h"
+#include "proto/common/text/time_text.h"
 
 namespace trireme::cli {
 namespace {

@@ -14,8 +14,8 @@
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
 #include "client/status_macros.h"
-#include "storage/text/address_range.h"
-#include "storage/text/utf8.h"
+#include "proto/common/text/address_range.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::client {
 namespace {

@@ -2,7 +2,7 @@
 #ifndef TRIREME_CLIENT_INTERNAL_FORMAT_UTF8_H_
 #define TRIREME_CLIENT_INTERNAL_FORMAT_UTF8_H_
 
-#include "storage/text/utf8.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::client {
 

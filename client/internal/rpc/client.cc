@@ -10,7 +10,7 @@
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/client_calls.h"
 #include "client/status_macros.h"
-#include "storage/text/printable_ascii.h"
+#include "proto/common/text/printable_ascii.h"
 
 namespace trireme::client {
 namespace {

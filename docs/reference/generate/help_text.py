@@ -1,4 +1,4 @@
-"""Reads a program's commands from its --help (storage/text/help_formatter.h)."""
+"""Reads the commands from a --help (proto/common/text/help_formatter.h)."""
 
 import dataclasses
 import pathlib

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "proto/common/crypto/sha256.h"
 #include "server/aws/dynamodb/expressions/json_fields.h"
-#include "server/base/api/sha256.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"

@@ -8,7 +8,7 @@
 #include <atomic>
 
 #include "absl/status/status.h"
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/broker/served_broker.h"
 #include "server/cluster/probes.h"
 

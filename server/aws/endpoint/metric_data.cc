@@ -6,9 +6,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "proto/common/text/utf8.h"
 #include "server/aws/protocol/query_protocol.h"
 #include "storage/base/validation.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -9,9 +9,9 @@
 #include <memory>
 #include <string>
 
+#include "proto/common/http/http_exchange.h"
 #include "server/access/caller.h"
 #include "server/aws/protocol/aws_error.h"
-#include "server/base/http/http_exchange.h"
 #include "server/base/metrics/client_metrics.h"
 
 namespace trireme {

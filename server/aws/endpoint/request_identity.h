@@ -9,12 +9,12 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/access/access.h"
 #include "server/access/caller.h"
 #include "server/access/role_session.h"
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/protocol/identity/sigv4.h"
-#include "server/base/http/http_exchange.h"
 #include "server/broker/served_broker.h"
 
 namespace trireme {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 
 namespace trireme {
 

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/text/utf8.h"
 #include "server/aws/firehose/stream_encryption_settings.h"
 #include "server/delivery/channels/channel_operations.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

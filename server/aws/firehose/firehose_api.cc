@@ -5,10 +5,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/api/router.h"
 #include "server/delivery/channels/firehose/delivery_stream_operations.h"
 #include "server/streams/tables/table_operations.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -5,10 +5,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/functional/function_ref.h"
+#include "proto/common/check.h"
 #include "server/aws/glue/catalog_request.h"
 #include "server/aws/glue/glue_operations.h"
 #include "server/schemas/data_catalog_changes.h"
-#include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 

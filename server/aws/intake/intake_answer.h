@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "proto/common/http/http_exchange.h"
 #include "server/aws/protocol/aws_error.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

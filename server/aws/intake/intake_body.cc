@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/packed_format.h"
+#include "proto/common/text/text_place.h"
 #include "server/aws/intake/json_array.h"
 #include "server/aws/intake/json_documents.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/packed_format.h"
-#include "storage/text/text_place.h"
 
 namespace trireme {
 namespace {

@@ -10,10 +10,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/http/http_exchange.h"
+#include "proto/common/text/text_decoder.h"
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/protocol/request_content.h"
-#include "server/base/http/http_exchange.h"
-#include "storage/text/text_decoder.h"
 
 namespace trireme {
 

@@ -8,13 +8,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "proto/common/text/utf8.h"
 #include "server/aws/protocol/identity/canonical_request.h"
 #include "server/aws/protocol/message_reader.h"
 #include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

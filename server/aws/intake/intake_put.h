@@ -17,9 +17,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/aws/intake/intake_body.h"
 #include "server/aws/intake/intake_keys.h"
-#include "server/base/http/http_exchange.h"
 #include "server/broker/broker.h"
 
 namespace trireme {

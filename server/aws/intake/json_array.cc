@@ -1,10 +1,10 @@
 #include "server/aws/intake/json_array.h"
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/text_place.h"
 #include "rapidjson/memorystream.h"
 #include "rapidjson/reader.h"
 #include "storage/base/errors.h"
-#include "storage/text/text_place.h"
 
 namespace trireme {
 namespace {

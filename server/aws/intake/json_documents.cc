@@ -6,11 +6,11 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/line_reader.h"
+#include "proto/common/text/text_place.h"
+#include "proto/common/text/utf8.h"
 #include "server/aws/intake/json_array.h"
 #include "storage/base/errors.h"
-#include "storage/text/line_reader.h"
-#include "storage/text/text_place.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -10,9 +10,9 @@
 #include <functional>
 #include <memory>
 
+#include "proto/common/http/http_exchange.h"
 #include "server/access/caller.h"
 #include "server/aws/protocol/aws_error.h"
-#include "server/base/http/http_exchange.h"
 #include "server/broker/served_broker.h"
 
 namespace trireme {

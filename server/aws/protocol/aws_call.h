@@ -14,10 +14,10 @@
 
 #include "absl/strings/string_view.h"
 #include "nlohmann/json.hpp"
+#include "proto/common/http/http_exchange.h"
 #include "server/access/caller.h"
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/protocol/message_format.h"
-#include "server/base/http/http_exchange.h"
 #include "server/base/metrics/call_metrics.h"
 
 namespace trireme {

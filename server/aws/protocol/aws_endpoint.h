@@ -10,9 +10,9 @@
 #include <optional>
 #include <vector>
 
+#include "proto/common/http/http_exchange.h"
 #include "server/aws/protocol/aws_call.h"
 #include "server/aws/protocol/aws_error.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "proto/common/text/utf8.h"
 #include "server/aws/protocol/message_writer.h"
 #include "server/base/api/error_map.h"
 #include "storage/base/errors.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 

@@ -9,8 +9,8 @@
 #include <variant>
 
 #include "absl/status/status.h"
+#include "proto/common/check.h"
 #include "server/aws/protocol/message_format.h"
-#include "storage/base/check.h"
 
 namespace trireme {
 

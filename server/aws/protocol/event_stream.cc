@@ -5,8 +5,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/aws/protocol/crc32.h"
-#include "storage/base/check.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/status_macros.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "nlohmann/json.hpp"
-#include "storage/text/utf8.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme {
 

@@ -3,7 +3,7 @@
 #include <cbor.h>
 #include <openssl/evp.h>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 namespace {

@@ -4,7 +4,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "storage/text/utf8.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme {
 

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/protocol/identity/canonical_request.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

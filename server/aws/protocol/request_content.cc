@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "proto/common/http/http_limits.h"
 #include "server/base/http/content_encoding.h"
-#include "server/base/http/http_limits.h"
 
 namespace trireme {
 namespace {

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "proto/common/http/http_exchange.h"
 #include "server/aws/protocol/aws_error.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

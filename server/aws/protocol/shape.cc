@@ -8,8 +8,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "proto/common/text/utf8.h"
 #include "server/aws/protocol/base64.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

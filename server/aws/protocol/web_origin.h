@@ -3,7 +3,7 @@
 #define TRIREME_SERVER_AWS_PROTOCOL_WEB_ORIGIN_H_
 
 #include "absl/strings/string_view.h"
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 
 namespace trireme {
 

@@ -15,12 +15,12 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/synchronization/mutex.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/access/caller.h"
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/sts/token_issuers.h"
 #include "server/aws/sts/web_identity_login.h"
 #include "server/base/api/work_pool.h"
-#include "server/base/http/http_exchange.h"
 #include "server/broker/served_broker.h"
 
 namespace trireme {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/base/limits/limits.h"
-#include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 

@@ -1,8 +1,8 @@
 #include "server/base/api/record_encoding.h"
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/base/encryption/data_keys.h"
-#include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
 #include "storage/base/sequence_number.h"

@@ -5,10 +5,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -11,6 +11,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/byte_size.h"
+#include "proto/common/text/line_reader.h"
+#include "proto/common/text/text_decoder.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/config/address.h"
 #include "server/base/config/config_reader.h"
 #include "server/base/config/endpoint_url.h"
@@ -18,10 +22,6 @@
 #include "server/base/limits/memory_shares.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
-#include "storage/text/byte_size.h"
-#include "storage/text/line_reader.h"
-#include "storage/text/text_decoder.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

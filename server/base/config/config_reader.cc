@@ -7,9 +7,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "proto/common/text/byte_size.h"
+#include "proto/common/text/closest_word.h"
 #include "server/base/config/address.h"
-#include "storage/text/byte_size.h"
-#include "storage/text/closest_word.h"
 
 namespace trireme {
 namespace {

@@ -5,11 +5,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "proto/common/text/help_formatter.h"
+#include "proto/common/text/time_text.h"
 #include "server/base/api/resource_names.h"
 #include "server/base/config/endpoint_url.h"
 #include "server/base/config/user_path.h"
-#include "storage/text/help_formatter.h"
-#include "storage/text/time_text.h"
 
 namespace trireme {
 namespace {

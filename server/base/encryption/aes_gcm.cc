@@ -6,7 +6,7 @@
 #include <cstring>
 #include <utility>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 namespace {

@@ -3,9 +3,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/quantity.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/line_reader.h"
+#include "proto/common/text/text_decoder.h"
 #include "storage/base/errors.h"
-#include "storage/text/line_reader.h"
-#include "storage/text/text_decoder.h"
 
 namespace trireme {
 namespace {

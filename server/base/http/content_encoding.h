@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 
 namespace trireme {
 

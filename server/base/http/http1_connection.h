@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 
+#include "proto/common/http/http1_parser.h"
 #include "server/base/http/http1_head.h"
 #include "server/base/http/http1_input.h"
-#include "server/base/http/http1_parser.h"
 #include "server/base/http/http_answer.h"
 #include "server/base/http/http_connection.h"
 #include "server/base/http/http_context.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/base/http/http1_head.h"
 #include "server/base/http/http2_callbacks.h"
-#include "storage/base/check.h"
 
 namespace trireme {
 namespace {

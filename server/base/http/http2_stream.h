@@ -6,10 +6,10 @@
 #include <memory>
 #include <utility>
 
+#include "proto/common/http/body_budget.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/base/http/asio.h"
-#include "server/base/http/body_budget.h"
 #include "server/base/http/http_answer.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

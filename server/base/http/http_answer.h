@@ -12,7 +12,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/cord.h"
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/base/http/http_loop.h"
 
 namespace trireme {

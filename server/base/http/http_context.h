@@ -9,10 +9,10 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "proto/common/http/body_budget.h"
+#include "proto/common/http/http_exchange.h"
+#include "proto/common/http/http_limits.h"
 #include "server/base/http/asio.h"
-#include "server/base/http/body_budget.h"
-#include "server/base/http/http_exchange.h"
-#include "server/base/http/http_limits.h"
 
 namespace trireme {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "proto/common/check.h"
 #include "server/base/http/http_context.h"
 #include "server/base/http/http_listener.h"
 #include "server/base/http/http_loop.h"
 #include "server/base/http/tls_context.h"
-#include "storage/base/check.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {

@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "proto/common/http/http_exchange.h"
+#include "proto/common/http/http_limits.h"
 #include "server/base/config/tls_files.h"
-#include "server/base/http/http_exchange.h"
-#include "server/base/http/http_limits.h"
 
 namespace trireme {
 

@@ -15,8 +15,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/cord.h"
 #include "absl/time/time.h"
+#include "proto/common/http/http_limits.h"
 #include "server/base/http/asio.h"
-#include "server/base/http/http_limits.h"
 
 namespace trireme {
 

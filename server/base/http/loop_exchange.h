@@ -9,9 +9,9 @@
 #include <memory>
 #include <utility>
 
-#include "server/base/http/body_budget.h"
+#include "proto/common/http/body_budget.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/base/http/http_answer.h"
-#include "server/base/http/http_exchange.h"
 #include "server/base/http/http_loop.h"
 
 namespace trireme {

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
+#include "proto/common/check.h"
 #include "server/base/http/asio.h"
-#include "storage/base/check.h"
 
 namespace trireme {
 

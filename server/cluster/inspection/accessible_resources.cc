@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "proto/common/text/quantity.h"
 #include "server/cluster/inspection/stream_metrics.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 

@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "proto/common/text/utf8.h"
 #include "server/cluster/inspection/record_decoder.h"
 #include "server/cluster/inspection/record_merge.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

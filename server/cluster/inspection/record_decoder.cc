@@ -9,13 +9,13 @@
 #include "client/internal/format/aggregation.h"
 #include "client/internal/format/compression.h"
 #include "client/unpack.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/api/decompression.h"
 #include "server/cluster/inspection/protobuf_decoder.h"
 #include "server/delivery/channels/avro_decoder.h"
 #include "server/schemas/avro_schema.h"
 #include "server/schemas/definition_json.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

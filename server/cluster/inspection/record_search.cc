@@ -6,13 +6,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/util/time_util.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/api/router.h"
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -13,13 +13,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "google/protobuf/util/time_util.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/channels/error_line.h"
 #include "server/delivery/channels/line_splitter.h"
 #include "server/delivery/channels/object_names.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -12,8 +12,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/parquet/json_tree.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

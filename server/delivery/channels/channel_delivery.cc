@@ -9,11 +9,11 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/encryption/data_keys.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

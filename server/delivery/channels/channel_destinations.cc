@@ -5,11 +5,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "proto/common/text/percent_decoding.h"
 #include "server/delivery/channels/firehose/firehose_keys.h"
 #include "server/delivery/channels/object_key.h"
 #include "server/delivery/channels/object_names.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/percent_decoding.h"
 
 namespace trireme {
 namespace {

@@ -2,6 +2,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/quantity.h"
 #include "server/base/api/tags.h"
 #include "server/delivery/channels/channel_delivery.h"
 #include "server/delivery/channels/firehose/firehose_checks.h"
@@ -14,7 +15,6 @@
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/api/await.h"
 #include "server/delivery/channels/channel_positions.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

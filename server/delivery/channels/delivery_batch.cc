@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/quantity.h"
 #include "server/delivery/channels/firehose/endpoint_stage.h"
 #include "server/delivery/channels/firehose/firehose_keys.h"
 #include "server/delivery/channels/firehose/function_stage.h"
@@ -16,7 +17,6 @@
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 #include "storage/objects/s3_answer.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 

@@ -2,11 +2,11 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/processes/child_process.h"
 #include "server/delivery/channels/piped_object.h"
 #include "server/delivery/parquet/duckdb_command.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
-#include "storage/processes/child_process.h"
 
 namespace trireme {
 

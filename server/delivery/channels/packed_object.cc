@@ -8,7 +8,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {

@@ -14,10 +14,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "proto/common/processes/child_process.h"
+#include "proto/common/processes/output_lines.h"
 #include "server/delivery/channels/delivery_tools.h"
 #include "storage/objects/object_store.h"
-#include "storage/processes/child_process.h"
-#include "storage/processes/output_lines.h"
 
 namespace trireme {
 

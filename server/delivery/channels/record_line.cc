@@ -10,12 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "proto/common/text/utf8.h"
 #include "rapidjson/error/en.h"
 #include "rapidjson/reader.h"
 #include "server/delivery/channels/avro_decoder.h"
 #include "server/delivery/parquet/json_tree.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/channels/error_line.h"
 #include "server/delivery/channels/firehose/firehose_keys.h"
 #include "server/delivery/channels/line_splitter.h"
@@ -15,7 +16,6 @@
 #include "server/delivery/channels/piped_object.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -11,10 +11,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "proto/common/processes/child_process.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/parquet/column_list.h"
 #include "server/delivery/parquet/row_encoding.h"
-#include "storage/processes/child_process.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

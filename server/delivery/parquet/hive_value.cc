@@ -17,8 +17,8 @@
 #include "absl/strings/strip.h"
 #include "absl/time/civil_time.h"
 #include "absl/time/time.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/parquet/exact_number.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "proto/common/text/utf8.h"
 #include "rapidjson/error/en.h"
 #include "rapidjson/reader.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -8,11 +8,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/parquet/column_list.h"
 #include "server/delivery/parquet/exact_value.h"
 #include "server/delivery/parquet/hive_value.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

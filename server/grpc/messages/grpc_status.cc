@@ -11,9 +11,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "google/rpc/error_details.pb.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/api/error_map.h"
 #include "storage/base/validation.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "google/protobuf/repeated_field.h"
+#include "proto/common/text/quantity.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/api/error_map.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/quantity.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -11,16 +11,16 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
+#include "proto/common/text/quantity.h"
 #include "server/base/api/type_names.h"
 #include "server/base/limits/limits.h"
 #include "server/grpc/messages/record_batches.h"
 #include "server/grpc/messages/stream_messages.h"
-#include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

@@ -8,13 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/address_range.h"
+#include "proto/common/text/closest_word.h"
 #include "server/access/authorizer.h"
 #include "server/broker/schema_access.h"
 #include "server/schemas/data_catalog.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/address_range.h"
-#include "storage/text/closest_word.h"
 
 namespace trireme {
 namespace {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/api/shard_limit.h"
 #include "server/base/api/tags.h"
 #include "server/base/limits/limits.h"
@@ -15,7 +16,6 @@
 #include "storage/base/validation.h"
 #include "storage/catalog/shard_metrics.h"
 #include "storage/catalog/tag_rows.h"
-#include "storage/text/utf8.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/quantity.h"
 #include "server/access/resource_policy.h"
 #include "server/base/api/page_size.h"
 #include "server/base/api/tags.h"
@@ -14,7 +15,6 @@
 #include "storage/base/validation.h"
 #include "storage/catalog/account_settings.h"
 #include "storage/catalog/tag_rows.h"
-#include "storage/text/quantity.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {

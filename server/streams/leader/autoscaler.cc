@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "proto/common/text/quantity.h"
 #include "server/base/api/shard_limit.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/logging.h"
-#include "storage/text/quantity.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/quantity.h"
 #include "storage/shards/retention.h"
-#include "storage/text/quantity.h"
 
 namespace trireme {
 namespace {

@@ -11,12 +11,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
+#include "proto/common/text/quantity.h"
 #include "server/base/limits/limits.h"
-#include "storage/base/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "storage/text/quantity.h"
 #include "trireme/internal/access_rows.pb.h"
 
 namespace trireme {

@@ -6,12 +6,12 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/utf8.h"
 #include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/producer_stamp.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -1,4 +1,4 @@
-// Every header that release 0.2 installed must stay includable at its path.
+// Every header that a release has installed must stay includable at its path.
 #include "client/access_key.h"
 #include "client/aggregation.h"
 #include "client/backoff.h"
@@ -53,3 +53,4 @@
 #include "client/user_record.h"
 #include "client/utf8.h"
 #include "client/value_test.h"
+#include "storage/text/utf8.h"

@@ -1,7 +1,7 @@
 #include "tests/sim/node/ledger.h"
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme::sim {
 

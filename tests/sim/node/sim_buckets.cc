@@ -9,11 +9,11 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "nlohmann/json.hpp"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
+#include "proto/common/processes/function_pool.h"
 #include "storage/base/monotonic_event.h"
 #include "storage/objects/curl_connection.h"
 #include "storage/objects/object_store.h"
-#include "storage/processes/function_pool.h"
 
 namespace trireme::sim {
 namespace {

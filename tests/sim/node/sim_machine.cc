@@ -5,7 +5,7 @@
 #include <boost/context/protected_fixedsize_stack.hpp>
 #include <utility>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme::sim {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/clock.h"
 
 namespace trireme::sim {

@@ -9,9 +9,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
-#include "storage/base/check.h"
 
 namespace trireme::sim {
 

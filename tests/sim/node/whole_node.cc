@@ -7,8 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 #include "server/access/audit_log.h"
-#include "storage/base/check.h"
 #include "storage/base/status_macros.h"
 #include "tests/sim/node/sim_stages.h"
 

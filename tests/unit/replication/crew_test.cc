@@ -12,7 +12,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "gtest/gtest.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 #include "storage/base/clock.h"
 
 namespace trireme {

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "absl/strings/match.h"
+#include "proto/common/text/utf8.h"
 #include "server/aws/dynamodb/expressions/document.h"
-#include "storage/text/utf8.h"
 
 namespace trireme::dynamodb {
 namespace {

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
+#include "proto/common/http/http_exchange.h"
 #include "server/access/access_keys.h"
 #include "server/aws/protocol/aws_error.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

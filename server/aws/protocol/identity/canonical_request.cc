@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "storage/text/percent_decoding.h"
+#include "proto/common/text/percent_decoding.h"
 
 namespace trireme {
 namespace {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/aws/protocol/aws_error.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

@@ -12,7 +12,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
-#include "server/base/api/sha256.h"
+#include "proto/common/crypto/sha256.h"
 
 namespace trireme {
 

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/protocol/identity/presented_signature.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

@@ -18,12 +18,12 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "proto/common/crypto/sha256.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/access/access_keys.h"
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/protocol/identity/presented_signature.h"
 #include "server/aws/protocol/identity/signing_keys.h"
-#include "server/base/api/sha256.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/processes/function_pool.h"
 #include "server/delivery/channels/firehose/endpoint_access.h"
 #include "server/delivery/channels/firehose/firehose_keys.h"
 #include "server/delivery/channels/object_key.h"
@@ -14,7 +15,6 @@
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/objects/curl_connection.h"
-#include "storage/processes/function_pool.h"
 
 namespace trireme {
 namespace {

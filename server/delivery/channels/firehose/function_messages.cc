@@ -5,11 +5,11 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/channels/held_record.h"
 #include "server/delivery/parquet/json_tree.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/shard_id.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

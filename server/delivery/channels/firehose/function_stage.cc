@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/processes/function_pool.h"
 #include "server/base/api/request_id.h"
 #include "server/base/api/resource_names.h"
 #include "server/delivery/channels/background_job.h"
@@ -16,7 +17,6 @@
 #include "server/delivery/channels/firehose/handler_processes.h"
 #include "server/delivery/channels/held_record.h"
 #include "storage/base/status_macros.h"
-#include "storage/processes/function_pool.h"
 
 namespace trireme {
 namespace {

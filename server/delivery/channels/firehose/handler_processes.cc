@@ -5,10 +5,10 @@
 #include <system_error>
 #include <utility>
 
+#include "proto/common/processes/function_pool.h"
 #include "server/delivery/channels/object_programs.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "storage/processes/function_pool.h"
 
 namespace trireme {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "tests/unit/client/cli/cli_fixture.h"
-#include "tests/unit/storage/processes/test_runtime.h"
+#include "tests/unit/proto/common/processes/test_runtime.h"
 
 namespace trireme::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "client/cli/access/certificates.h"
+#include "proto/common/crypto/certificates.h"
 #include "tests/unit/client/cli/cli_fixture.h"
 #include "trireme/v1/cluster.grpc.pb.h"
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "server/base/api/sha256.h"
+#include "proto/common/crypto/sha256.h"
 
 namespace trireme {
 namespace {

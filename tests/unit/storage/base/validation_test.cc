@@ -3,8 +3,8 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "proto/common/text/utf8.h"
 #include "storage/base/errors.h"
-#include "storage/text/utf8.h"
 
 namespace trireme {
 namespace {

@@ -15,7 +15,7 @@
 #include "client/cli/lambda/lambda_destinations.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "tests/unit/storage/processes/test_runtime.h"
+#include "tests/unit/proto/common/processes/test_runtime.h"
 
 namespace trireme::cli {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/match.h"
 #include "gtest/gtest.h"
+#include "tests/unit/proto/common/text/pack.h"
 #include "tests/unit/server/aws/kinesis/fake_exchange.h"
-#include "tests/unit/storage/text/pack.h"
 
 namespace trireme {
 namespace {

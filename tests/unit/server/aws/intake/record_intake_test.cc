@@ -4,8 +4,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/aws/intake/intake_body.h"
+#include "tests/unit/proto/common/text/pack.h"
 #include "tests/unit/server/aws/kinesis/kinesis_fixture.h"
-#include "tests/unit/storage/text/pack.h"
 
 namespace trireme {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 
 namespace trireme {
 

@@ -5,8 +5,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "server/aws/protocol/event_stream.h"
+#include "tests/unit/proto/common/text/pack.h"
 #include "tests/unit/server/aws/kinesis/kinesis_fixture.h"
-#include "tests/unit/storage/text/pack.h"
 
 namespace trireme {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/text/byte_size.h"
+#include "proto/common/text/byte_size.h"
 
 #include <filesystem>
 #include <fstream>

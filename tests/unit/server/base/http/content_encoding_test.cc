@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "tests/unit/storage/text/pack.h"
+#include "tests/unit/proto/common/text/pack.h"
 
 namespace trireme {
 namespace {

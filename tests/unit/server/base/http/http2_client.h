@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 #include "tests/unit/server/base/http/http_wire.h"
 
 namespace trireme {

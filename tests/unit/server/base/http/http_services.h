@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "server/base/http/http_exchange.h"
+#include "proto/common/http/http_exchange.h"
 
 namespace trireme {
 

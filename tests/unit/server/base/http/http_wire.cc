@@ -12,7 +12,7 @@
 #include <cerrno>
 
 #include "gtest/gtest.h"
-#include "storage/base/check.h"
+#include "proto/common/check.h"
 
 namespace trireme {
 namespace {

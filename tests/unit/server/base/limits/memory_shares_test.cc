@@ -1,8 +1,8 @@
 #include "server/base/limits/memory_shares.h"
 
 #include "gtest/gtest.h"
+#include "proto/common/http/http_limits.h"
 #include "replication/group_loop.h"
-#include "server/base/http/http_limits.h"
 #include "server/base/limits/limits.h"
 #include "server/broker/broker.h"
 #include "storage/state/state_machine.h"

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "proto/common/http/http_exchange.h"
 #include "server/access/access_keys.h"
-#include "server/base/http/http_exchange.h"
 
 namespace trireme {
 

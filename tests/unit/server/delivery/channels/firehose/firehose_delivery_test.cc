@@ -11,8 +11,8 @@
 #include "client/internal/format/compression.h"
 #include "gmock/gmock.h"
 #include "nlohmann/json.hpp"
+#include "proto/common/processes/function_pool.h"
 #include "storage/objects/curl_connection.h"
-#include "storage/processes/function_pool.h"
 #include "tests/unit/server/delivery/channels/delivery_fixture.h"
 
 namespace trireme {
