@@ -8,12 +8,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "proto/common/crypto/sha256.h"
 #include "proto/common/text/quantity.h"
 #include "storage/backup/restored_index.h"
 #include "storage/backup/run_choice.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
-#include "storage/objects/sha256_sum.h"
 #include "storage/state/state_machine.h"
 
 namespace trireme {

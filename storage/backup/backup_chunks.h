@@ -11,9 +11,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/crypto/sha256.h"
 #include "storage/backup/backup_index.h"
 #include "storage/objects/object_store.h"
-#include "storage/objects/sha256_sum.h"
 
 namespace trireme {
 

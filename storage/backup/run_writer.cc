@@ -9,10 +9,10 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/crypto/sha256.h"
 #include "storage/backup/backup_leftovers.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
-#include "storage/objects/sha256_sum.h"
 #include "storage/state/group_install.h"
 #include "storage/tables/system_tables.h"
 #include "trireme/internal/queue_rows.pb.h"
@@ -80,9 +80,7 @@ class RunWriter {
       : store_(store), source_(source), index_(std::move(index)) {
     run_.name = BackupRun::NewName(now);
     run_.is_salvaged = source.salvages != nullptr;
-    Sha256Sum basis;
-    basis.Add(absl::StrCat(index_.Text(), run_.is_salvaged));
-    basis_ = basis.Finish();
+    basis_ = ToHex(Sha256(absl::StrCat(index_.Text(), run_.is_salvaged)));
   }
 
   absl::StatusOr<AddedRun> Write() {

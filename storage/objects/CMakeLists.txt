@@ -16,11 +16,10 @@ add_library(trireme_objects STATIC
   s3_signature.cc
   s3_store.cc
   s3_upload.cc
-  sha256_sum.cc
   xml_text.cc
 )
 target_link_libraries(trireme_objects
-  PUBLIC absl::function_ref absl::status absl::statusor absl::strings
+  PUBLIC trireme_crypto absl::function_ref absl::status absl::statusor absl::strings
          absl::synchronization absl::time
   PRIVATE trireme_warnings trireme_processes trireme_text absl::random_random
           nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::CURL

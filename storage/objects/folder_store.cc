@@ -11,8 +11,8 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/crypto/sha256.h"
 #include "storage/objects/private_file.h"
-#include "storage/objects/sha256_sum.h"
 
 namespace trireme {
 namespace {
@@ -142,9 +142,7 @@ absl::StatusOr<SmallObject> FolderStore::Get(const std::string& name) {
       name, [&](TakeBytes take) { return Read(name, take); }, &object.bytes);
   if (absl::IsNotFound(read)) return SmallObject();
   if (!read.ok()) return read;
-  Sha256Sum sum;
-  sum.Add(object.bytes);
-  object.version = sum.Finish();
+  object.version = ToHex(Sha256(object.bytes));
   return object;
 }
 

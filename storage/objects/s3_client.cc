@@ -10,8 +10,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "proto/common/crypto/sha256.h"
 #include "storage/objects/s3_signature.h"
-#include "storage/objects/sha256_sum.h"
 #include "storage/objects/xml_text.h"
 
 namespace trireme {
@@ -49,9 +49,7 @@ absl::StatusOr<std::vector<std::string>> HeadersOf(const S3Request& request) {
   headers.emplace_back(method == "POST" && !request.body.empty()
                            ? "content-type: application/xml"
                            : "content-type: application/octet-stream");
-  Sha256Sum sum;
-  sum.Add(request.body);
-  headers.push_back("x-amz-content-sha256: " + sum.Finish());
+  headers.push_back("x-amz-content-sha256: " + ToHex(Sha256(request.body)));
   if (method == "PUT") {
     // Buckets with Object Lock require a checksum. Unlike x-amz-checksum-*,
     // every S3-compatible service accepts this one.

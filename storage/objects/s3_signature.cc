@@ -1,32 +1,18 @@
 #include "storage/objects/s3_signature.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <openssl/sha.h>
-
 #include <map>
 #include <string>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "storage/objects/sha256_sum.h"
+#include "proto/common/crypto/sha256.h"
 
 namespace trireme {
 namespace {
 
 using TextPair = std::pair<absl::string_view, absl::string_view>;
-
-// If OpenSSL fails, S3 rejects the signature.
-std::string KeyedHash(absl::string_view key, absl::string_view message) {
-  std::string hash(SHA256_DIGEST_LENGTH, '\0');
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-       reinterpret_cast<const unsigned char*>(message.data()), message.size(),
-       reinterpret_cast<unsigned char*>(hash.data()), nullptr);
-  return hash;
-}
 
 }  // namespace
 
@@ -50,8 +36,7 @@ void SignForS3(absl::string_view region, absl::string_view key_id,
   const std::string names = absl::StrJoin(
       headers, ";",
       [](std::string* out, const auto& one) { *out += one.first; });
-  Sha256Sum canonical;
-  canonical.Add(
+  const Sha256Digest canonical = Sha256(
       absl::StrCat(request->method, "\n/", place.second, "\n", target.second,
                    "\n", absl::StrJoin(headers, "\n", absl::PairFormatter(":")),
                    "\n\n", names, "\n", headers.at("x-amz-content-sha256")));
@@ -60,14 +45,13 @@ void SignForS3(absl::string_view region, absl::string_view key_id,
       absl::StrCat(time.substr(0, 8), "/", region, "/s3/aws4_request");
   std::string key = absl::StrCat("AWS4", secret);
   for (const absl::string_view part : absl::StrSplit(scope, '/'))
-    key = KeyedHash(key, part);
-  const std::string signature =
-      KeyedHash(key, absl::StrCat("AWS4-HMAC-SHA256\n", time, "\n", scope, "\n",
-                                  canonical.Finish()));
-  request->headers.push_back(
-      absl::StrCat("authorization: AWS4-HMAC-SHA256 Credential=", key_id, "/",
-                   scope, ", SignedHeaders=", names,
-                   ", Signature=", absl::BytesToHexString(signature)));
+    key = std::string(AsBytes(HmacSha256(key, part)));
+  const Sha256Digest signature =
+      HmacSha256(key, absl::StrCat("AWS4-HMAC-SHA256\n", time, "\n", scope,
+                                   "\n", ToHex(canonical)));
+  request->headers.push_back(absl::StrCat(
+      "authorization: AWS4-HMAC-SHA256 Credential=", key_id, "/", scope,
+      ", SignedHeaders=", names, ", Signature=", ToHex(signature)));
 }
 
 }  // namespace trireme

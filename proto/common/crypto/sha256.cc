@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <initializer_list>
-#include <memory>
 
 #include "absl/strings/escaping.h"
 #include "proto/common/check.h"
@@ -22,26 +21,29 @@ const EVP_MD* Algorithm() {
   return algorithm;
 }
 
-struct FreeContext {
-  void operator()(EVP_MD_CTX* context) const { EVP_MD_CTX_free(context); }
-};
-
 // The digest of the parts, one after another.
 Sha256Digest Digest(std::initializer_list<absl::string_view> parts) {
-  thread_local const std::unique_ptr<EVP_MD_CTX, FreeContext> context(
-      EVP_MD_CTX_new());
-  CHECK(EVP_DigestInit_ex2(context.get(), Algorithm(), nullptr) == 1);
-  for (const absl::string_view part : parts) {
-    CHECK(EVP_DigestUpdate(context.get(), part.data(), part.size()) == 1);
-  }
-  Sha256Digest digest;
-  unsigned int digest_bytes = 0;
-  CHECK(EVP_DigestFinal_ex(context.get(), digest.data(), &digest_bytes) == 1);
-  CHECK(digest_bytes == digest.size());
-  return digest;
+  thread_local Sha256Sum sum;
+  for (const absl::string_view part : parts) sum.Add(part);
+  return sum.TakeDigest();
 }
 
 }  // namespace
+
+Sha256Sum::Sha256Sum() : context_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+  CHECK(EVP_DigestInit_ex2(context_.get(), Algorithm(), nullptr) == 1);
+}
+
+void Sha256Sum::Add(absl::string_view bytes) {
+  CHECK(EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size()) == 1);
+}
+
+Sha256Digest Sha256Sum::TakeDigest() {
+  Sha256Digest digest;
+  CHECK(EVP_DigestFinal_ex(context_.get(), digest.data(), nullptr) == 1);
+  CHECK(EVP_DigestInit_ex2(context_.get(), Algorithm(), nullptr) == 1);
+  return digest;
+}
 
 Sha256Digest Sha256(absl::string_view bytes) { return Digest({bytes}); }
 

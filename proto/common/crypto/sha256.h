@@ -1,9 +1,12 @@
-// SHA-256 and HMAC-SHA256, as AWS's signatures use them.
+// SHA-256 and HMAC-SHA256.
 #ifndef TRIREME_PROTO_COMMON_CRYPTO_SHA256_H_
 #define TRIREME_PROTO_COMMON_CRYPTO_SHA256_H_
 
+#include <openssl/types.h>
+
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -21,6 +24,20 @@ inline absl::string_view AsBytes(const Sha256Digest& digest) {
 
 // 64 digits, lower case.
 std::string ToHex(const Sha256Digest& digest);
+
+// For bytes that come in pieces.
+class Sha256Sum {
+ public:
+  Sha256Sum();
+
+  void Add(absl::string_view bytes);
+  // Each of these two starts a new sum.
+  Sha256Digest TakeDigest();
+  std::string Finish() { return ToHex(TakeDigest()); }
+
+ private:
+  const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context_;
+};
 
 }  // namespace trireme
 

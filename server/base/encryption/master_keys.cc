@@ -1,13 +1,11 @@
 #include "server/base/encryption/master_keys.h"
 
-#include <openssl/sha.h>
-
-#include <array>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/crypto/sha256.h"
 #include "proto/common/text/line_reader.h"
 #include "proto/common/text/text_decoder.h"
 #include "storage/base/errors.h"
@@ -19,11 +17,7 @@ namespace {
 constexpr size_t kIdBytes = 8;
 
 std::string MasterKeyId(absl::string_view key) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest = {};
-  SHA256(reinterpret_cast<const unsigned char*>(key.data()), key.size(),
-         digest.data());
-  return absl::BytesToHexString(
-      {reinterpret_cast<const char*>(digest.data()), kIdBytes});
+  return absl::BytesToHexString(AsBytes(Sha256(key)).substr(0, kIdBytes));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/crypto/sha256.h"
 #include "server/base/encryption/data_keys.h"
 #include "server/delivery/channels/firehose/endpoint_access.h"
 #include "server/delivery/channels/firehose/endpoint_outage.h"
@@ -15,7 +16,6 @@
 #include "server/delivery/parquet/json_tree.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
-#include "storage/objects/sha256_sum.h"
 
 namespace trireme {
 namespace {
