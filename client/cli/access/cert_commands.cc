@@ -50,7 +50,7 @@ absl::StatusOr<std::string> ReadAll(const std::string& path) {
 }
 
 int Write(Session& session, const CertOptions& options, const std::string& name,
-          const absl::StatusOr<Credential>& made, const std::string& told) {
+          const absl::StatusOr<CertifiedKey>& made, const std::string& told) {
   if (!made.ok()) return session.Fail(made.status());
   const std::string certificate = PathIn(options, name, ".crt");
   const std::string key = PathIn(options, name, ".key");

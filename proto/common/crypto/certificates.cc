@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
-namespace trireme::cli {
+namespace trireme {
 namespace {
 
 constexpr long kX509Version3 = 2;
@@ -51,7 +51,7 @@ std::string TakeText(BIO* bio) {
   return std::string(bytes, static_cast<size_t>(size));
 }
 
-absl::StatusOr<Credential> ToPem(X509* certificate, EVP_PKEY* key) {
+absl::StatusOr<CertifiedKey> ToPem(X509* certificate, EVP_PKEY* key) {
   const BioPtr certificate_pem(BIO_new(BIO_s_mem()));
   const BioPtr key_pem(BIO_new(BIO_s_mem()));
   if (PEM_write_bio_X509(certificate_pem.get(), certificate) != 1 ||
@@ -59,7 +59,7 @@ absl::StatusOr<Credential> ToPem(X509* certificate, EVP_PKEY* key) {
                                nullptr) != 1) {
     return OpenSslFailed();
   }
-  return Credential{TakeText(certificate_pem.get()), TakeText(key_pem.get())};
+  return CertifiedKey{TakeText(certificate_pem.get()), TakeText(key_pem.get())};
 }
 
 struct ExtensionText {
@@ -132,28 +132,47 @@ absl::StatusOr<std::string> AlternativeNames(
   return names;
 }
 
-}  // namespace
-
-absl::StatusOr<Credential> MakeAuthority(const std::string& name,
-                                         absl::Duration life) {
+// Without an issuer, the certificate is signed with its own new key.
+absl::StatusOr<CertifiedKey> Issue(const std::string& name, absl::Duration life,
+                                   const std::vector<ExtensionText>& extensions,
+                                   X509* issuer = nullptr,
+                                   EVP_PKEY* issuer_key = nullptr) {
   const KeyPtr key(EVP_EC_gen("P-256"));
   const X509Ptr made(X509_new());
+  if (issuer == nullptr) {
+    issuer = made.get();
+    issuer_key = key.get();
+  }
   if (key == nullptr || made == nullptr ||
       !Describe(made.get(), key.get(), name, life) ||
-      X509_set_issuer_name(made.get(), X509_get_subject_name(made.get())) !=
-          1 ||
-      !Extend(made.get(), made.get(),
-              {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
-               {NID_key_usage, "critical,keyCertSign,cRLSign"},
-               {NID_subject_key_identifier, "hash"}}) ||
-      X509_sign(made.get(), key.get(), EVP_sha256()) <= 0) {
+      X509_set_issuer_name(made.get(), X509_get_subject_name(issuer)) != 1 ||
+      !Extend(made.get(), issuer, extensions) ||
+      X509_sign(made.get(), issuer_key, EVP_sha256()) <= 0) {
     return OpenSslFailed();
   }
   return ToPem(made.get(), key.get());
 }
 
-absl::StatusOr<Credential> MakeCertificate(
-    const Credential& authority, const std::string& name,
+}  // namespace
+
+absl::StatusOr<CertifiedKey> MakeAuthority(const std::string& name,
+                                           absl::Duration life) {
+  return Issue(name, life,
+               {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
+                {NID_key_usage, "critical,keyCertSign,cRLSign"},
+                {NID_subject_key_identifier, "hash"}});
+}
+
+absl::StatusOr<CertifiedKey> MakeSelfSigned(const std::string& name,
+                                            const std::string& names,
+                                            absl::Duration life) {
+  return Issue(name, life,
+               {{NID_basic_constraints, "critical,CA:TRUE"},
+                {NID_subject_alt_name, names}});
+}
+
+absl::StatusOr<CertifiedKey> MakeCertificate(
+    const CertifiedKey& authority, const std::string& name,
     const std::vector<std::string>& addresses, absl::Duration life) {
   const X509Ptr issuer(PEM_read_bio_X509(ReadFrom(authority.certificate).get(),
                                          nullptr, nullptr, nullptr));
@@ -175,17 +194,7 @@ absl::StatusOr<Credential> MakeCertificate(
       {NID_subject_key_identifier, "hash"},
       {NID_authority_key_identifier, "keyid"}};
   if (!names->empty()) extensions.push_back({NID_subject_alt_name, *names});
-  const KeyPtr key(EVP_EC_gen("P-256"));
-  const X509Ptr made(X509_new());
-  if (key == nullptr || made == nullptr ||
-      !Describe(made.get(), key.get(), name, life) ||
-      X509_set_issuer_name(made.get(), X509_get_subject_name(issuer.get())) !=
-          1 ||
-      !Extend(made.get(), issuer.get(), extensions) ||
-      X509_sign(made.get(), issuer_key.get(), EVP_sha256()) <= 0) {
-    return OpenSslFailed();
-  }
-  return ToPem(made.get(), key.get());
+  return Issue(name, life, extensions, issuer.get(), issuer_key.get());
 }
 
 bool NamesAddresses(const std::string& certificate) {
@@ -195,4 +204,4 @@ bool NamesAddresses(const std::string& certificate) {
          X509_get_ext_by_NID(read.get(), NID_subject_alt_name, -1) >= 0;
 }
 
-}  // namespace trireme::cli
+}  // namespace trireme

@@ -9,27 +9,32 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
-namespace trireme::cli {
+namespace trireme {
 
-struct Credential {
+struct CertifiedKey {
   std::string certificate;
   std::string key;
 };
 
-absl::StatusOr<Credential> MakeAuthority(const std::string& name,
-                                         absl::Duration life);
+absl::StatusOr<CertifiedKey> MakeAuthority(const std::string& name,
+                                           absl::Duration life);
 
 // `addresses`: host names and IP addresses where a node is reached; a client's
 // has none, and is good for nothing but calls of the user `name`.
 // InvalidArgument for an authority that cannot be read, or an address that is
 // none.
-absl::StatusOr<Credential> MakeCertificate(
-    const Credential& authority, const std::string& name,
+absl::StatusOr<CertifiedKey> MakeCertificate(
+    const CertifiedKey& authority, const std::string& name,
     const std::vector<std::string>& addresses, absl::Duration life);
+
+// It is its own authority. `names` is OpenSSL's form, such as "DNS:localhost".
+absl::StatusOr<CertifiedKey> MakeSelfSigned(const std::string& name,
+                                            const std::string& names,
+                                            absl::Duration life);
 
 // Whether it is a node's: it names addresses.
 bool NamesAddresses(const std::string& certificate);
 
-}  // namespace trireme::cli
+}  // namespace trireme
 
 #endif  // TRIREME_PROTO_COMMON_CRYPTO_CERTIFICATES_H_

@@ -58,7 +58,7 @@ class TlsCliTest : public CliTest {
   }
   std::string node() const { return absl::StrCat("127.0.0.1:", port_); }
 
-  Credential authority_;
+  CertifiedKey authority_;
   std::string ca_;
   v1::Cluster::Service service_;
   std::unique_ptr<grpc::Server> server_;
