@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 namespace {
@@ -114,7 +115,7 @@ class ScalarFinder : public nlohmann::json::json_sax_t {
 
 bool IsJsonText(absl::string_view text) {
   // The parser would skip a byte-order mark, and stop at a zero byte.
-  return !absl::StartsWith(text, "\xEF") && !absl::StrContains(text, '\0') &&
+  return !ConsumeByteOrderMark(&text) && !absl::StrContains(text, '\0') &&
          nlohmann::json::accept(text.begin(), text.end());
 }
 

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme {
 namespace {
@@ -33,7 +34,7 @@ void AppendUtf8(char32_t character, std::string* text) {
 }  // namespace
 
 TextDecoder::Encoding TextDecoder::TakeMark(absl::string_view* text) {
-  if (absl::ConsumePrefix(text, "\xEF\xBB\xBF")) return Encoding::kUtf8;
+  if (ConsumeByteOrderMark(text)) return Encoding::kUtf8;
   if (absl::ConsumePrefix(text, "\xFF\xFE")) return Encoding::kUtf16Le;
   if (absl::ConsumePrefix(text, "\xFE\xFF")) return Encoding::kUtf16Be;
   // Without a mark: a text in UTF-8 has no zeros, and one in UTF-16 nearly

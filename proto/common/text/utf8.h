@@ -10,8 +10,14 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 
 namespace trireme {
+
+// Removes it, and returns whether the text began with one.
+inline bool ConsumeByteOrderMark(absl::string_view* text) {
+  return absl::ConsumePrefix(text, "\xEF\xBB\xBF");
+}
 
 inline bool ContinuesUtf8Character(char byte) {
   return (static_cast<unsigned char>(byte) & 0xC0) == 0x80;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/utf8.h"
 #include "re2/re2.h"
 #include "server/delivery/parquet/exact_number.h"
 
@@ -77,7 +78,7 @@ absl::StatusOr<bool> RecordFilter::Matches(absl::string_view partition_key,
   // JSON may have the text in escapes, as in "M\u00fcller".
   if (!has_text && !absl::StrContains(data, '\\')) return false;
   if (has_text && field_.empty()) return true;
-  absl::ConsumePrefix(&data, "\xEF\xBB\xBF");
+  ConsumeByteOrderMark(&data);
   if (absl::Status parsed = Parse(data); !parsed.ok()) {
     if (field_.empty() || !LooksLikeJson(data)) return false;
     return parsed;

@@ -8,7 +8,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "proto/common/text/utf8.h"
 #include "rapidjson/error/en.h"
@@ -20,7 +19,6 @@
 namespace trireme {
 namespace {
 
-constexpr absl::string_view kByteOrderMark = "\xEF\xBB\xBF";
 constexpr absl::string_view kGzipMagic = "\x1F\x8B";
 constexpr size_t kEventsMax = 100'000;
 constexpr absl::string_view kNotUtf8 =
@@ -109,7 +107,7 @@ absl::Status RecordLines::SplitEvents(absl::string_view json) {
   constexpr unsigned kFlags =
       rapidjson::kParseInsituFlag | rapidjson::kParseIterativeFlag |
       rapidjson::kParseNumbersAsStringsFlag | rapidjson::kParseStopWhenDoneFlag;
-  absl::ConsumePrefix(&json, kByteOrderMark);
+  ConsumeByteOrderMark(&json);
   if (!IsUtf8(json)) return NotOfFormat("JSON", json, kNotUtf8);
   parsed_.assign(json.data(), json.size());
   rapidjson::InsituStringStream in(parsed_.data());

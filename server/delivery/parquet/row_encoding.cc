@@ -293,7 +293,7 @@ absl::Status RowEncoder::Parse(absl::string_view record) {
                ? absl::OkStatus()
                : absl::DataLossError("the record is not a JSON object");
   }
-  absl::ConsumePrefix(&record, "\xEF\xBB\xBF");  // A byte order mark.
+  ConsumeByteOrderMark(&record);
   const absl::Status parsed = tree_.ParseSequence(record);
   if (!parsed.ok()) return absl::DataLossError(parsed.message());
   if (tree_.root().size == 1)

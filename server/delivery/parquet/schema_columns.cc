@@ -10,7 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
+#include "proto/common/text/utf8.h"
 #include "server/delivery/parquet/column_list.h"
 #include "server/delivery/parquet/json_tree.h"
 #include "server/schemas/avro_schema.h"
@@ -192,7 +192,7 @@ class SchemaWalk {
 }  // namespace
 
 absl::StatusOr<Column> ColumnsOfSchema(absl::string_view definition) {
-  absl::ConsumePrefix(&definition, "\xEF\xBB\xBF");  // A byte order mark.
+  ConsumeByteOrderMark(&definition);
   if (!absl::StartsWith(absl::StripLeadingAsciiWhitespace(definition), "{"))
     return ParseColumnList(definition);
   ASSIGN_OR_RETURN(const nlohmann::json json, ParseDefinitionJson(definition));
