@@ -2,6 +2,7 @@
 // the same however the bytes are split, and their bodies stay within the limit.
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,7 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
-#include "proto/common/http/request_reader.h"
+#include "proto/common/http/http1_parser.h"
 #include "proto/common/processes/runtime_api.h"
 #include "proto/common/text/utf8.h"
 #include "tests/fuzz/fuzz_targets.h"
@@ -22,21 +23,30 @@ constexpr size_t kBodyBytesMax = 200;
 
 // The requests before the first that is rejected.
 std::vector<std::string> Requests(const std::string& bytes, size_t step) {
-  RequestReader reader(kBodyBytesMax);
+  const HttpLimits limits{.requires_host = false,
+                          .body_bytes_max = kBodyBytesMax};
+  const auto budget = std::make_shared<BodyBudget>(limits.body_bytes_total_max);
+  std::optional<Http1Parser> parser(std::in_place, limits, budget);
   std::vector<std::string> requests;
+  std::string input;
   for (size_t at = 0; at < bytes.size(); at += step) {
-    reader.Append(absl::string_view(bytes).substr(at, step));
-    while (const std::optional<PolledRequest> request = reader.Take()) {
-      CHECK(request->body.size() <= kBodyBytesMax);
-      if (request->rejection != 0) return requests;
-      const RuntimeRoute route = RouteOf(request->method, request->target);
-      const std::string error = ParseReportedError(request->body).text;
+    input += bytes.substr(at, step);
+    while (!input.empty()) {
+      const size_t used = parser->Parse(input);
+      input.erase(0, used);
+      CHECK(parser->request().body.size() <= kBodyBytesMax);
+      if (parser->refusal() != 0) return requests;
+      if (used == 0) break;
+      if (!parser->done()) continue;
+      const HttpRequest request = parser->TakeRequest();
+      parser.emplace(limits, budget);
+      const RuntimeRoute route = RouteOf(request.method, request.target);
+      const std::string error = ParseReportedError(request.body).text;
       CHECK(!error.empty() && IsUtf8(error));
       CHECK(std::none_of(error.begin(), error.end(), absl::ascii_iscntrl));
       requests.push_back(absl::StrCat(static_cast<int>(route.kind), " ",
-                                      route.request_id, " ", request->body));
+                                      route.request_id, " ", request.body));
     }
-    reader.TakeExpectation();
   }
   return requests;
 }

@@ -271,11 +271,11 @@ class FunctionWorker {
   void ServeMetrics(const client::Consumer& consumer) {
     const std::optional<PolledServer::Call> call = metrics_->Poll(kWorkerTick);
     if (!call.has_value()) return;
-    const PolledRequest& request = call->request;
-    if (request.rejection != 0 || request.method != "GET" ||
+    const HttpRequest& request = call->request;
+    if (call->rejection != 0 || request.method != "GET" ||
         request.target.substr(0, request.target.find('?')) != "/metrics") {
       metrics_->Respond(call->connection,
-                        request.rejection != 0 ? request.rejection : 404,
+                        call->rejection != 0 ? call->rejection : 404,
                         "Content-Type: text/plain\r\n", "use GET /metrics\n");
       return;
     }

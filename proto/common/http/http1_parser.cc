@@ -85,7 +85,8 @@ void Http1Parser::on_header_impl(error_code& error) {
       std::count_if(request_.headers.begin(), request_.headers.end(),
                     [](const HttpHeader& h) { return h.name == "host"; });
   // RFC 9112 §3.2; and §6.1 of what HTTP/1.0 does not know.
-  if (hosts > 1 || (hosts == 0 && !is_http_1_0())) return Refuse(400, error);
+  if (hosts > 1 || (hosts == 0 && !is_http_1_0() && limits_.requires_host))
+    return Refuse(400, error);
   if (is_http_1_0() && chunked()) return Refuse(400, error);
 }
 

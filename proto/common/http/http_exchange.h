@@ -1,6 +1,6 @@
 // HttpExchange is one request and its answer, whatever the version of HTTP that
-// carries it: what services see of a connection. The connections are
-// http1_connection.* and http2_connection.*.
+// carries it: what services see of a connection. The connections are in
+// server/base/http/.
 #ifndef TRIREME_PROTO_COMMON_HTTP_HTTP_EXCHANGE_H_
 #define TRIREME_PROTO_COMMON_HTTP_HTTP_EXCHANGE_H_
 

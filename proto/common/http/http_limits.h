@@ -19,6 +19,7 @@ struct HttpLimits {
   int descriptors_max = INT_MAX;
   uint64_t header_bytes_max = 64u << 10;  // Of a request: names and values.
   uint64_t headers_max = 100;
+  bool requires_host = true;                   // In HTTP/1.1.
   uint64_t body_bytes_max = kBodyBytesMax;     // Of a request.
   uint64_t body_bytes_total_max = 512u << 20;  // Of all requests in memory.
   // On one HTTP/2 connection.

@@ -10,32 +10,15 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/beast/http/status.hpp>
 #include <cerrno>
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/http/http1_parser.h"
 
 namespace trireme {
 namespace {
-
-absl::string_view ReasonPhrase(int status) {
-  switch (status) {
-    case 200:
-      return "OK";
-    case 202:
-      return "Accepted";
-    case 403:
-      return "Forbidden";
-    case 404:
-      return "Not Found";
-    case 413:
-      return "Content Too Large";
-    case 431:
-      return "Request Header Fields Too Large";
-    default:
-      return "Bad Request";
-  }
-}
 
 bool IsTransient(int error) { return error == EAGAIN || error == EINTR; }
 
@@ -47,8 +30,8 @@ void EnableSocketOption(int socket, int level, int option) {
 }  // namespace
 
 struct PolledServer::Connection {
-  Connection(int accepted, size_t body_bytes_max)
-      : socket(accepted), reader(body_bytes_max) {}
+  Connection(int accepted, const HttpLimits& server_limits)
+      : socket(accepted), limits(server_limits) {}
   ~Connection() { close(socket); }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -61,10 +44,34 @@ struct PolledServer::Connection {
   void Receive() {
     std::array<char, 64U << 10> buffer;
     const ssize_t got = recv(socket, buffer.data(), buffer.size(), 0);
-    if (got > 0) reader.Append({buffer.data(), static_cast<size_t>(got)});
+    if (got > 0) input.append(buffer.data(), static_cast<size_t>(got));
     // The limit applies to a client that sends without awaiting responses.
     broken |= got == 0 || (got < 0 && !IsTransient(errno)) ||
-              reader.buffered_bytes() > 4 * RequestReader::kHeadBytesMax;
+              input.size() > 4 * limits.header_bytes_max;
+  }
+
+  // Returns the next request, once it is complete or rejected.
+  std::optional<Call> Parse(uint64_t id) {
+    if (input.empty()) return std::nullopt;
+    if (parser == nullptr)
+      parser = std::make_unique<Http1Parser>(limits, budget);
+    const bool had_head = parser->head_done();
+    absl::string_view rest = input;
+    while (!rest.empty() && !parser->done() && parser->refusal() == 0) {
+      const size_t used = parser->Parse(rest);
+      if (used == 0) break;
+      rest.remove_prefix(used);
+    }
+    input.erase(0, input.size() - rest.size());
+    if (!parser->done() && parser->refusal() == 0) {
+      if (!had_head && parser->head_done() && parser->expects_continue())
+        Send("HTTP/1.1 100 Continue\r\n\r\n", "");
+      return std::nullopt;
+    }
+    const std::unique_ptr<Http1Parser> ended = std::move(parser);
+    awaits_response = true;
+    keep_alive = ended->refusal() == 0 && ended->keep_alive();
+    return Call{id, ended->TakeRequest(), ended->refusal()};
   }
 
   // Returns the number of bytes that the socket took.
@@ -96,7 +103,12 @@ struct PolledServer::Connection {
   }
 
   const int socket;
-  RequestReader reader;
+  const HttpLimits& limits;
+  // The limit on one body is enough for so few connections.
+  const std::shared_ptr<BodyBudget> budget =
+      std::make_shared<BodyBudget>(UINT64_MAX);
+  std::string input;
+  std::unique_ptr<Http1Parser> parser;  // Of a request that is incomplete.
   std::string output;
   size_t sent = 0;  // Of `output`.
   bool awaits_response = false;
@@ -138,7 +150,10 @@ absl::StatusOr<std::unique_ptr<PolledServer>> PolledServer::Listen(
 }
 
 PolledServer::PolledServer(Options options, int listener)
-    : options_(std::move(options)), listener_(listener) {}
+    : options_(std::move(options)),
+      limits_{.requires_host = false,
+              .body_bytes_max = options_.body_bytes_max},
+      listener_(listener) {}
 
 PolledServer::~PolledServer() { close(listener_); }
 
@@ -171,14 +186,7 @@ std::optional<PolledServer::Call> PolledServer::TakeCall() {
                 [](const auto& entry) { return entry.second->finished(); });
   for (const auto& [id, connection] : connections_) {
     if (connection->awaits_response || connection->sending()) continue;
-    if (std::optional<PolledRequest> request = connection->reader.Take()) {
-      connection->awaits_response = true;
-      connection->keep_alive = request->keep_alive;
-      return Call{id, *std::move(request)};
-    }
-    if (connection->reader.TakeExpectation()) {
-      connection->Send("HTTP/1.1 100 Continue\r\n\r\n", "");
-    }
+    if (std::optional<Call> call = connection->Parse(id)) return call;
   }
   return std::nullopt;
 }
@@ -191,8 +199,7 @@ void PolledServer::Accept() {
     if (errno == EMFILE || errno == ENFILE) poll(nullptr, 0, 10);
     return;
   }
-  auto connection =
-      std::make_unique<Connection>(socket, options_.body_bytes_max);
+  auto connection = std::make_unique<Connection>(socket, limits_);
   if (options_.admits && !options_.admits(socket)) return;
   if (connections_.size() == kConnectionsMax) {
     const auto idle = std::find_if(
@@ -212,8 +219,10 @@ void PolledServer::Respond(uint64_t connection, int status,
   if (found == connections_.end()) return;
   Connection& to = *found->second;
   to.awaits_response = false;
-  to.Send(absl::StrCat("HTTP/1.1 ", status, " ", ReasonPhrase(status), "\r\n",
-                       headers, to.keep_alive ? "" : "Connection: close\r\n",
+  const std::string reason(boost::beast::http::obsolete_reason(
+      boost::beast::http::int_to_status(status)));
+  to.Send(absl::StrCat("HTTP/1.1 ", status, " ", reason, "\r\n", headers,
+                       to.keep_alive ? "" : "Connection: close\r\n",
                        "Content-Length: ", body.size(), "\r\n\r\n"),
           body);
   if (to.finished()) connections_.erase(found);

@@ -18,7 +18,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "proto/common/http/request_reader.h"
+#include "proto/common/http/http_exchange.h"
+#include "proto/common/http/http_limits.h"
 
 namespace trireme {
 
@@ -36,7 +37,10 @@ class PolledServer {
   };
   struct Call {
     uint64_t connection = 0;
-    PolledRequest request;
+    HttpRequest request;
+    // Not 0: the request is malformed or too large, and this is the status to
+    // reject it with. The method and the target are set if they were read.
+    int rejection = 0;
   };
 
   // Errors: Unavailable, which names the address.
@@ -67,6 +71,7 @@ class PolledServer {
 
   // Set at construction.
   const Options options_;
+  const HttpLimits limits_;
   const int listener_;
 
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;  // By age.

@@ -194,14 +194,14 @@ bool FunctionProcess::Serve(absl::Duration timeout) {
   using Kind = RuntimeRoute::Kind;
   std::optional<PolledServer::Call> call = server_->Poll(timeout);
   if (!call.has_value()) return false;
-  const PolledRequest& request = call->request;
+  const HttpRequest& request = call->request;
   const RuntimeRoute route = RouteOf(request.method, request.target);
   const bool is_current =
       !request_id_.empty() && route.request_id == request_id_;
   if (is_current) {
     OnResult(*std::move(call), route.kind == Kind::kError);
-  } else if (request.rejection != 0) {
-    Reject(call->connection, request.rejection, "InvalidRequest",
+  } else if (call->rejection != 0) {
+    Reject(call->connection, call->rejection, "InvalidRequest",
            "the request is malformed or too large");
   } else if (route.kind == Kind::kUnknown) {
     Reject(call->connection, 404, "NotFound",
@@ -223,14 +223,14 @@ bool FunctionProcess::Serve(absl::Duration timeout) {
 
 void FunctionProcess::OnResult(PolledServer::Call call, bool is_error) {
   using Outcome = Invocation::Outcome;
-  PolledRequest& request = call.request;
-  if (request.rejection != 0) {
-    const bool too_large = request.rejection == 413;
+  HttpRequest& request = call.request;
+  if (call.rejection != 0) {
+    const bool too_large = call.rejection == 413;
     const std::string error =
         too_large ? absl::StrCat("the handler's response exceeds the limit of ",
                                  kFunctionPayloadBytesMax, " bytes")
                   : "the handler's response is not valid HTTP";
-    Reject(call.connection, request.rejection,
+    Reject(call.connection, call.rejection,
            too_large ? "RequestEntityTooLarge" : "InvalidRequest", error);
     // The request ID stays, so the process is not used again.
     result_ = Finish(too_large && !is_error ? Outcome::kResponseTooLarge

@@ -39,11 +39,9 @@ class PolledServerTest : public ::testing::Test {
     EXPECT_EQ(send(client, bytes.data(), bytes.size(), 0), bytes.size());
     return client;
   }
-  PolledRequest NextRequest() {
+  PolledServer::Call NextCall() {
     for (int i = 0; i < 200; ++i) {
-      if (auto call = server_->Poll(absl::Milliseconds(100))) {
-        return call->request;
-      }
+      if (auto call = server_->Poll(absl::Milliseconds(100))) return *call;
     }
     ADD_FAILURE() << "no request arrived";
     return {};
@@ -57,7 +55,7 @@ class PolledServerTest : public ::testing::Test {
 
 TEST_F(PolledServerTest, ThePeersUserIsKnownUntilItClosesItsSocket) {
   Connect("GET /a HTTP/1.1\r\n\r\n");
-  EXPECT_EQ(NextRequest().target, "/a");
+  EXPECT_EQ(NextCall().request.target, "/a");
   for (const auto& user : users_) EXPECT_EQ(user, geteuid());
   close(Connect(""));
   clients_.pop_back();
@@ -76,27 +74,35 @@ TEST_F(PolledServerTest, AConnectionThatIsNotAdmittedIsClosed) {
 TEST_F(PolledServerTest, SilentConnectionsDoNotKeepOthersOut) {
   for (size_t i = 0; i < 2 * PolledServer::kConnectionsMax; ++i) Connect("GE");
   Connect("GET /late HTTP/1.1\r\n\r\n");
-  EXPECT_EQ(NextRequest().target, "/late");
+  EXPECT_EQ(NextCall().request.target, "/late");
 }
 
-TEST(RequestReaderTest, MalformedAndLargeRequestsAreRejected) {
+TEST_F(PolledServerTest, AClientThatExpectsToContinueIsAskedForItsBody) {
+  const int client = Connect(
+      "POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
+  EXPECT_FALSE(server_->Poll(absl::Seconds(20)).has_value());
+  std::string response(25, '\0');
+  ASSERT_EQ(recv(client, response.data(), response.size(), MSG_WAITALL), 25);
+  EXPECT_EQ(response, "HTTP/1.1 100 Continue\r\n\r\n");
+  ASSERT_EQ(send(client, "ab", 2, 0), 2);
+  EXPECT_EQ(NextCall().request.body, "ab");
+}
+
+TEST_F(PolledServerTest, MalformedAndLargeRequestsAreRejected) {
   const std::string chunked =
       "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
-  const std::string filler(RequestReader::kHeadBytesMax + 1, '0');
+  const std::string filler(HttpLimits().header_bytes_max + 1, '0');
   const std::vector<std::pair<std::string, int>> cases = {
       {"POST / HTTP/1.1\r\nContent-Length: 10\r\n\r\n0123456789", 0},
       {"POST / HTTP/1.1\r\nContent-Length: 11\r\n\r\n", 413},
       {chunked + "6\r\n012345\r\n5\r\n01234\r\n", 413},
       {chunked + filler, 431},
       {"GET / HTTP/1.1\r\nA: " + filler, 431},
-      {"POST / HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n", 400},
+      {"POST / HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n", 501},
       {"\x16\x03\x01 hello\r\n\r\n", 400}};
   for (const auto& [bytes, rejection] : cases) {
-    RequestReader reader(10);
-    reader.Append(bytes);
-    EXPECT_EQ(reader.Take().value_or(PolledRequest{.rejection = -1}).rejection,
-              rejection)
-        << bytes.substr(0, 70);
+    Connect(bytes);
+    EXPECT_EQ(NextCall().rejection, rejection) << bytes.substr(0, 70);
   }
 }
 

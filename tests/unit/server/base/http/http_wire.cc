@@ -2,9 +2,6 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
-#include <openssl/evp.h>
-#include <openssl/pem.h>
-#include <openssl/x509.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -13,45 +10,19 @@
 
 #include "gtest/gtest.h"
 #include "proto/common/check.h"
+#include "proto/common/crypto/certificates.h"
 
 namespace trireme {
 namespace {
 
 constexpr int kPatienceS = 20;
 
-// Takes what was written to it.
-std::string TextOf(BIO* bio) {
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(bio, &text);
-  std::string taken(text, static_cast<size_t>(size));
-  BIO_free(bio);
-  return taken;
-}
-
 }  // namespace
 
 TlsContents MakeCertificate() {
-  EVP_PKEY* const key = EVP_EC_gen("P-256");
-  X509* const certificate = X509_new();
-  X509_set_version(certificate, X509_VERSION_3);
-  ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1);
-  X509_gmtime_adj(X509_getm_notBefore(certificate), -3600);
-  X509_gmtime_adj(X509_getm_notAfter(certificate), 3600);
-  X509_set_pubkey(certificate, key);
-  X509_NAME* const name = X509_get_subject_name(certificate);
-  X509_NAME_add_entry_by_txt(
-      name, "CN", MBSTRING_ASC,
-      reinterpret_cast<const unsigned char*>("localhost"), -1, -1, 0);
-  X509_set_issuer_name(certificate, name);
-  CHECK(X509_sign(certificate, key, EVP_sha256()) > 0);
-  BIO* const certificate_text = BIO_new(BIO_s_mem());
-  PEM_write_bio_X509(certificate_text, certificate);
-  BIO* const key_text = BIO_new(BIO_s_mem());
-  PEM_write_bio_PrivateKey(key_text, key, nullptr, nullptr, 0, nullptr,
-                           nullptr);
-  X509_free(certificate);
-  EVP_PKEY_free(key);
-  return {.certificate = TextOf(certificate_text), .key = TextOf(key_text)};
+  const CertifiedKey made =
+      MakeSelfSigned("localhost", "DNS:localhost", absl::Hours(1)).value();
+  return {.certificate = made.certificate, .key = made.key};
 }
 
 HttpWire::HttpWire(int port, int receive_buffer) {
