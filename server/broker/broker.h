@@ -80,7 +80,6 @@ class Upgrade;
 class UserRemoval;
 class WorkPool;
 class WriteMeter;
-class WrittenStreams;
 
 struct BrokerOptions {
   std::string cluster = "trireme";
@@ -140,8 +139,6 @@ struct BrokerParts {
   RemoteLogs* remote_logs = nullptr;
   WorkPool* far_pool = nullptr;           // Waits for other cells.
   const NodeCalls* node_calls = nullptr;  // Null: there are no peers.
-  // Null: write rates are not measured.
-  const WrittenStreams* write_rates = nullptr;
   // These two are required.
   const StreamHistory* history = nullptr;
   StreamLoads* loads = nullptr;

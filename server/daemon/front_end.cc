@@ -113,7 +113,6 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
   observers_.Add(&claims_);
   observers_.Add(&meter_);
   observers_.Add(&written_);
-  observers_.Add(&history_.written());
 }
 
 FrontEnd::~FrontEnd() { Stop(absl::ZeroDuration()); }
@@ -301,18 +300,17 @@ void FrontEnd::Serve(Node* node) {
   BrokerOptions broker = options_.broker;
   broker.cluster_id = node->cluster_id();
   broker_ = std::make_unique<Broker>(
-      broker,
-      BrokerParts{&node->loop(), &node->state(),     &tails_,
-                  &claims_,      &read_pool_,        &timers_,
-                  clock,         verifier_.get(),    &access_,
-                  audit_,        &data_keys_,        backups_.get(),
-                  &written_,     &node->transport(), remote_logs_.get(),
-                  &far_pool_,    node_calls_.get(),  &history_.written(),
-                  &history_,     loads_.get(),       &inspect_pool_,
-                  &admin_pool_,  &schema_pool_});
-  log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
-      &node->state(), &node->loop(), &tails_, &claims_, &written_, &meter_,
-      &history_.written(), &read_pool_, &timers_, clock});
+      broker, BrokerParts{&node->loop(), &node->state(),     &tails_,
+                          &claims_,      &read_pool_,        &timers_,
+                          clock,         verifier_.get(),    &access_,
+                          audit_,        &data_keys_,        backups_.get(),
+                          &written_,     &node->transport(), remote_logs_.get(),
+                          &far_pool_,    node_calls_.get(),  &history_,
+                          loads_.get(),  &inspect_pool_,     &admin_pool_,
+                          &schema_pool_});
+  log_answers_ = std::make_unique<LogAnswers>(
+      LogAnswersParts{&node->state(), &node->loop(), &tails_, &claims_,
+                      &written_, &meter_, &read_pool_, &timers_, clock});
   node_call_receiver_ = std::make_unique<NodeCallReceiver>(
       log_answers_.get(), &broker_->kept_queues());
   node->transport().AnswerBy(node_call_receiver_.get());
@@ -328,7 +326,7 @@ void FrontEnd::Serve(Node* node) {
     cell_former_.emplace(&broker_->group_growth(), &node->loop(), &timers_);
     cell_former_->Start();
   }
-  history_.written().CountFrom(absl::ToUnixMillis(clock->WallNow()));
+  written_.CountFrom(absl::ToUnixMillis(clock->WallNow()));
   WatchAccess(/*known=*/nullptr);
   WatchMasterKeys();
   RunEverySecond(0);
@@ -353,7 +351,7 @@ void FrontEnd::Serve(Node* node) {
 
 void FrontEnd::OnCaughtUp() {
   // The cluster's clock is known now, in case this node's own is ahead.
-  history_.written().CountFrom(absl::ToUnixMillis(broker_->clock()->WallNow()));
+  written_.CountFrom(absl::ToUnixMillis(broker_->clock()->WallNow()));
   data_keys_.EndCatchUp();
   access_.SetCurrent(true);
   if (options_.access.closed) CloseCluster();

@@ -180,7 +180,7 @@ class FrontEnd {
   ShardClaims claims_;
   LoadMeter meter_;  // Of streams that the console shows, or others ask for.
   WriteMeter written_;
-  StreamHistory history_;
+  StreamHistory history_{&written_};
   AppliedFanout observers_;
   std::unique_ptr<NodeCalls> node_calls_;
   std::unique_ptr<RemoteLogs> remote_logs_;

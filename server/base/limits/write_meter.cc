@@ -19,17 +19,18 @@ void WriteMeter::OnApplied(const CommittedEntry& /*entry*/,
   if (!first_ms_) first_ms_ = result.stamp_ms;
   // Groups are not in step: one that is behind counts in the newest period.
   const int64_t number = result.stamp_ms / kPeriodMs;
-  if (number > now_.number) BeginPeriod(number);
+  if (number > now_.number) before_ = std::exchange(now_, Period{number, {}});
   for (const AppliedBatch& applied : result.batches) {
     const ShardBatch& written = applied.written;
     if (!applied.status.ok() || written.record_count == 0) continue;
     now_.taken[written.shard] +=
         written.record_bytes() + written.record_count * kRecordCost;
+    if (result.stamp_ms < first_stamp_ms_) continue;
+    Written& stream = written_[written.shard.stream];
+    stream.bytes += written.record_bytes();
+    stream.total_bytes += written.record_bytes();
+    stream.records += written.record_count;
   }
-}
-
-void WriteMeter::BeginPeriod(int64_t number) {
-  before_ = std::exchange(now_, Period{number, {}});
 }
 
 absl::flat_hash_map<ShardKey, double> WriteMeter::Loads(int64_t now_ms) const {
@@ -46,6 +47,41 @@ absl::flat_hash_map<ShardKey, double> WriteMeter::Loads(int64_t now_ms) const {
       loads[log] += static_cast<double>(taken) / seconds;
   }
   return loads;
+}
+
+void WriteMeter::Measure(absl::Duration now) {
+  absl::MutexLock lock(&mu_);
+  rates_.clear();
+  const std::optional<absl::Duration> before = std::exchange(measured_, now);
+  if (!before.has_value()) return written_.clear();
+  has_rates_ = true;
+  const double seconds = absl::ToDoubleSeconds(now - *before);
+  for (auto& [stream, written] : written_) {
+    rates_[stream] = {static_cast<double>(written.bytes) / seconds,
+                      static_cast<double>(written.records) / seconds};
+    if (written.records > 0) written.last = now;
+    written.bytes = 0;
+    written.records = 0;
+  }
+  absl::erase_if(written_, [now](const auto& one) {
+    return now - one.second.last >= kKept;
+  });
+}
+
+WriteMeter::Rates WriteMeter::rates() const {
+  absl::MutexLock lock(&mu_);
+  return rates_;
+}
+
+bool WriteMeter::has_rates() const {
+  absl::MutexLock lock(&mu_);
+  return has_rates_;
+}
+
+uint64_t WriteMeter::TotalBytesOf(StreamId stream) const {
+  absl::MutexLock lock(&mu_);
+  const auto found = written_.find(stream);
+  return found == written_.end() ? 0 : found->second.total_bytes;
 }
 
 }  // namespace trireme

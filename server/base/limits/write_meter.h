@@ -1,12 +1,14 @@
-// WriteMeter counts what each log of this node's groups takes, whoever leads
-// them, so that their load can be evened out.
+// WriteMeter counts what is written to this node's groups, whoever leads them:
+// by log, to balance their load, and by stream, for rates and size limits.
 //
 // Owned by a FrontEnd, told by the applier. Thread-safe; nothing survives a
 // crash.
 #ifndef TRIREME_SERVER_BASE_LIMITS_WRITE_METER_H_
 #define TRIREME_SERVER_BASE_LIMITS_WRITE_METER_H_
 
+#include <atomic>
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "absl/base/thread_annotations.h"
@@ -30,6 +32,31 @@ class WriteMeter : public AppliedObserver {
   // milliseconds, by the stamps of entries.
   absl::flat_hash_map<ShardKey, double> Loads(int64_t now_ms) const;
 
+  // A stream to which nothing is written for so long is told of no more.
+  static constexpr absl::Duration kKept = absl::Hours(1);
+
+  struct Rate {  // A second.
+    double bytes = 0;
+    double records = 0;
+  };
+  using Rates = absl::flat_hash_map<StreamId, Rate>;
+  using RatesByCell = std::map<uint32_t, Rates>;  // The first cell is 1.
+
+  // Since the last time; none the first time, when a node has applied anew what
+  // it had before it started. `now` never goes back.
+  void Measure(absl::Duration now);
+  // As measured last.
+  Rates rates() const;
+  // False until a first period has been measured.
+  bool has_rates() const;
+
+  // It grows with each put, and begins at 0 again after kKept without one.
+  uint64_t TotalBytesOf(StreamId stream) const;
+
+  // Streams do not count entries with an earlier stamp, in Unix milliseconds. A
+  // starting node applies old entries, which would look like a burst of writes.
+  void CountFrom(int64_t stamp_ms) { first_stamp_ms_ = stamp_ms; }
+
   // AppliedObserver
   void OnApplied(const CommittedEntry& entry,
                  const ApplyResult& result) override;
@@ -41,12 +68,23 @@ class WriteMeter : public AppliedObserver {
     absl::flat_hash_map<ShardKey, uint64_t> taken;
   };
 
-  void BeginPeriod(int64_t number) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  struct Written {
+    uint64_t bytes = 0;
+    uint64_t records = 0;
+    uint64_t total_bytes = 0;
+    absl::Duration last;  // When there was something.
+  };
+
+  std::atomic<int64_t> first_stamp_ms_ = 0;
 
   mutable absl::Mutex mu_;
   std::optional<int64_t> first_ms_ ABSL_GUARDED_BY(mu_);
   Period now_ ABSL_GUARDED_BY(mu_);
   Period before_ ABSL_GUARDED_BY(mu_);
+  absl::flat_hash_map<StreamId, Written> written_ ABSL_GUARDED_BY(mu_);
+  std::optional<absl::Duration> measured_ ABSL_GUARDED_BY(mu_);  // When.
+  Rates rates_ ABSL_GUARDED_BY(mu_);
+  bool has_rates_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace trireme

@@ -54,7 +54,7 @@ uint32_t CellOf(const ClusterStatus& cluster) {
   return 1;
 }
 
-void Add(const WrittenStreams::Rate& rate, WrittenStreams::Rate* sum) {
+void Add(const WriteMeter::Rate& rate, WriteMeter::Rate* sum) {
   sum->bytes += rate.bytes;
   sum->records += rate.records;
 }
@@ -78,7 +78,7 @@ void AddHighestLags(const std::vector<ReaderLag>& lags,
 
 void StreamHistory::Measure(const ClusterStatus& cluster,
                             std::vector<ReaderLag> lags, absl::Duration now,
-                            WrittenStreams::RatesByCell written) {
+                            WriteMeter::RatesByCell written) {
   std::map<History::Series, double> values;
   for (const ReaderLag& lag : lags) {
     if (lag.millis_behind.has_value())
@@ -95,12 +95,12 @@ void StreamHistory::Measure(const ClusterStatus& cluster,
     }
   }
   AddHighestLags(lags, &values);
-  written_.Measure(now);
-  written[CellOf(cluster)] = written_.rates();
-  WrittenStreams::Rates streams;
-  std::map<uint32_t, WrittenStreams::Rate> cells;
+  written_->Measure(now);
+  written[CellOf(cluster)] = written_->rates();
+  WriteMeter::Rates streams;
+  std::map<uint32_t, WriteMeter::Rate> cells;
   for (const auto& [cell, rates] : written) {
-    WrittenStreams::Rate& sum = cells[cell];
+    WriteMeter::Rate& sum = cells[cell];
     for (const auto& [stream, rate] : rates) {
       Add(rate, &sum);
       Add(rate, &streams[stream]);

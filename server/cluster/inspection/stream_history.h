@@ -15,7 +15,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "server/base/limits/written_streams.h"
+#include "server/base/limits/write_meter.h"
 #include "server/base/metrics/history.h"
 #include "server/cluster/cluster_status.h"
 #include "server/cluster/inspection/reader_lag.h"
@@ -34,12 +34,12 @@ class StreamHistory {
     const ReaderLag* Find(const History::Series& reader) const;
   };
 
-  WrittenStreams& written() { return written_; }
+  explicit StreamHistory(WriteMeter* written) : written_(written) {}
 
   // Once every History::kPeriod; `now` never goes back. `written`: in other
   // cells than this node's.
   void Measure(const ClusterStatus& cluster, std::vector<ReaderLag> lags,
-               absl::Duration now, WrittenStreams::RatesByCell written = {});
+               absl::Duration now, WriteMeter::RatesByCell written = {});
   // If the measurement hangs, all lags become unknown.
   void ForgetOldLags(absl::Duration now);
 
@@ -60,7 +60,7 @@ class StreamHistory {
   void AddShardLags(const std::vector<ReaderLag>& lags)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  WrittenStreams written_;
+  WriteMeter* const written_;  // Set at construction.
 
   mutable absl::Mutex mu_;
   History history_ ABSL_GUARDED_BY(mu_);
@@ -71,7 +71,7 @@ class StreamHistory {
   absl::Duration lags_expire_at_ ABSL_GUARDED_BY(mu_) =
       absl::InfiniteDuration();
   // As measured last, of those that have answered.
-  std::map<uint32_t, WrittenStreams::Rate> cells_ ABSL_GUARDED_BY(mu_);
+  std::map<uint32_t, WriteMeter::Rate> cells_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace trireme

@@ -28,7 +28,7 @@ class SizeLimits {
   struct Parts {
     const Catalog* catalog = nullptr;
     const StreamUsageMeter* usage = nullptr;
-    const WrittenStreams* written = nullptr;  // Null: only measurements count.
+    const WriteMeter* written = nullptr;  // Null: only measurements count.
     RetentionOperations* retention = nullptr;
     Replicas* replicas = nullptr;
     WorkPool* pool = nullptr;  // Waits for the disk and for other cells.
@@ -54,7 +54,7 @@ class SizeLimits {
   struct Estimate {
     uint64_t bytes = 0;
     uint64_t disk_bytes = 0;
-    uint64_t written = 0;   // WrittenStreams::TotalBytesOf, at the measurement.
+    uint64_t written = 0;   // WriteMeter::TotalBytesOf, at the measurement.
     bool is_known = false;  // Otherwise the last measurement was incomplete.
     // Both are monotonic.
     absl::Duration measured;

@@ -154,7 +154,7 @@ class LogAnswers::Call : public TailWaiter,
         }
         return absl::OkStatus();
       case v1::NodeCall::kWritten:
-        for (const auto& [stream, rate] : parts_.streams->rates()) {
+        for (const auto& [stream, rate] : parts_.written->rates()) {
           v1::WrittenStream& added = *answer->add_written();
           added.set_stream(stream.value());
           added.set_bytes_per_second(rate.bytes);
@@ -165,7 +165,7 @@ class LogAnswers::Call : public TailWaiter,
         AddMeasured(answer);
         return absl::OkStatus();
       case v1::NodeCall::kUsage:
-        AnswerUsageCall(*parts_.state, parts_.streams, *parts_.clock, question_,
+        AnswerUsageCall(*parts_.state, parts_.written, *parts_.clock, question_,
                         answer);
         return absl::OkStatus();
       case v1::NodeCall::kQueueCall:  // Answered elsewhere.

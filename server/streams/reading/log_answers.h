@@ -16,7 +16,6 @@
 #include "server/base/api/work_pool.h"
 #include "server/base/limits/load_meter.h"
 #include "server/base/limits/write_meter.h"
-#include "server/base/limits/written_streams.h"
 #include "server/base/peers/node_call_receiver.h"
 #include "server/streams/reading/shard_claims.h"
 #include "server/streams/reading/shard_tail.h"
@@ -33,7 +32,6 @@ struct LogAnswersParts {
   const ShardClaims* claims = nullptr;
   const WriteMeter* written = nullptr;
   LoadMeter* loads = nullptr;
-  const WrittenStreams* streams = nullptr;
   WorkPool* pool = nullptr;  // Reads the disk.
   Timers* timers = nullptr;
   Clock* clock = nullptr;

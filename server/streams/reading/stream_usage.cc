@@ -11,7 +11,7 @@ namespace {
 
 constexpr absl::Duration kUsageTimeMax = absl::Seconds(2);
 
-void AddUsageOfGroups(const StateMachine& state, const WrittenStreams* written,
+void AddUsageOfGroups(const StateMachine& state, const WriteMeter* written,
                       const Clock& clock, const std::set<GroupId>& groups,
                       const v1::UsageCall& call, v1::NodeReply* reply) {
   StreamSizes::Streams streams;
@@ -23,7 +23,7 @@ void AddUsageOfGroups(const StateMachine& state, const WrittenStreams* written,
   const absl::StatusOr<StreamSizes::Bytes> sizes = state.stream_sizes().Measure(
       streams, groups, [&] { return clock.MonotonicNow() < deadline; });
   const bool has_rates = written != nullptr && written->has_rates();
-  WrittenStreams::Rates rates;
+  WriteMeter::Rates rates;
   if (has_rates) rates = written->rates();
   for (const v1::UsageCall::Stream& one : call.streams()) {
     const StreamId stream(one.stream());
@@ -107,7 +107,7 @@ std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
 
   std::vector<StreamUsage> sums(
       streams.size(),
-      StreamUsage{uint64_t{0}, uint64_t{0}, WrittenStreams::Rate()});
+      StreamUsage{uint64_t{0}, uint64_t{0}, WriteMeter::Rate()});
   v1::NodeReply own;
   usage.set_time_limit_ms(absl::ToInt64Milliseconds(left() / 2));
   AddUsageOfGroups(*parts_.state, parts_.written, clock,
@@ -128,7 +128,7 @@ std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
   return sums;
 }
 
-void AnswerUsageCall(const StateMachine& state, const WrittenStreams* written,
+void AnswerUsageCall(const StateMachine& state, const WriteMeter* written,
                      const Clock& clock, const v1::NodeCall& call,
                      v1::NodeReply* reply) {
   const std::set<GroupId> groups =

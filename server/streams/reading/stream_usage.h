@@ -15,7 +15,7 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/work_pool.h"
-#include "server/base/limits/written_streams.h"
+#include "server/base/limits/write_meter.h"
 #include "server/streams/reading/remote_logs.h"
 #include "storage/base/clock.h"
 #include "storage/state/state_machine.h"
@@ -27,14 +27,14 @@ namespace trireme {
 struct StreamUsage {
   std::optional<uint64_t> size_bytes;  // Of one replica.
   std::optional<uint64_t> disk_bytes;  // The same. See StreamSizes.
-  std::optional<WrittenStreams::Rate> write_rate;
+  std::optional<WriteMeter::Rate> write_rate;
   uint64_t size_bytes_min = 0;  // The sum of the parts that were reported.
 };
 
 // All must outlive the meter.
 struct StreamUsageParts {
   const StateMachine* state = nullptr;
-  const WrittenStreams* written = nullptr;  // Null: rates are not measured.
+  const WriteMeter* written = nullptr;  // Null: rates are not measured.
   const Clock* clock = nullptr;
   const Replicas* replicas = nullptr;
   RemoteLogs* remote = nullptr;  // Null: all groups are here.
@@ -60,7 +60,7 @@ class StreamUsageMeter {
 };
 
 // Responds to another node's usage call. Blocks on the disk.
-void AnswerUsageCall(const StateMachine& state, const WrittenStreams* written,
+void AnswerUsageCall(const StateMachine& state, const WriteMeter* written,
                      const Clock& clock, const v1::NodeCall& call,
                      v1::NodeReply* reply);
 

@@ -10,10 +10,10 @@ constexpr absl::Duration kTimeout = absl::Seconds(2);
 
 }  // namespace
 
-WrittenStreams::RatesByCell AskWhatIsWritten(const Catalog& catalog,
-                                             const Replicas& replicas,
-                                             RemoteLogs* remote) {
-  WrittenStreams::RatesByCell rates;
+WriteMeter::RatesByCell AskWhatIsWritten(const Catalog& catalog,
+                                         const Replicas& replicas,
+                                         RemoteLogs* remote) {
+  WriteMeter::RatesByCell rates;
   const Cells cells = catalog.cells();
   for (const GroupId group : GroupsOfOtherCells(cells, replicas)) {
     v1::NodeCall question;
@@ -22,7 +22,7 @@ WrittenStreams::RatesByCell AskWhatIsWritten(const Catalog& catalog,
     const absl::StatusOr<v1::NodeReply> answer =
         remote->Ask(question, kTimeout);
     if (!answer.ok()) continue;
-    WrittenStreams::Rates& cell =
+    WriteMeter::Rates& cell =
         rates[static_cast<uint32_t>(cells.CellOf(group)) + 1];
     for (const v1::WrittenStream& written : answer->written()) {
       cell[StreamId(written.stream())] = {written.bytes_per_second(),

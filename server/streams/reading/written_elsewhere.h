@@ -3,7 +3,7 @@
 #define TRIREME_SERVER_STREAMS_READING_WRITTEN_ELSEWHERE_H_
 
 #include "replication/replicas.h"
-#include "server/base/limits/written_streams.h"
+#include "server/base/limits/write_meter.h"
 #include "server/streams/reading/remote_logs.h"
 #include "storage/catalog/catalog.h"
 
@@ -11,9 +11,9 @@ namespace trireme {
 
 // As a node of each cell has measured it last; nothing of a cell that does not
 // answer in time. Blocks.
-WrittenStreams::RatesByCell AskWhatIsWritten(const Catalog& catalog,
-                                             const Replicas& replicas,
-                                             RemoteLogs* remote);
+WriteMeter::RatesByCell AskWhatIsWritten(const Catalog& catalog,
+                                         const Replicas& replicas,
+                                         RemoteLogs* remote);
 
 }  // namespace trireme
 

@@ -23,7 +23,6 @@
 #include "server/base/encryption/data_keys.h"
 #include "server/base/limits/limits_profile.h"
 #include "server/base/limits/write_meter.h"
-#include "server/base/limits/written_streams.h"
 #include "server/broker/broker.h"
 #include "server/cluster/inspection/stream_history.h"
 #include "server/cluster/upgrade.h"
@@ -249,11 +248,10 @@ class TestNode {
               &replica.state().catalog()),
         access(AccessOptions()),
         audit(*AuditLog::Open(replica.path() + ".audit")),
-        broker(options, {&replicas,  &replica.state(), &tails,     &claims,
-                         &read_pool, &timers,          &clock,     nullptr,
-                         &access,    audit.get(),      &data_keys, nullptr,
-                         &written,   nullptr,          nullptr,    nullptr,
-                         nullptr,    &write_rates,     &history,   &loads}) {
+        broker(options, {&replicas, &replica.state(), &tails, &claims,
+                         &read_pool, &timers, &clock, nullptr, &access,
+                         audit.get(), &data_keys, nullptr, &written, nullptr,
+                         nullptr, nullptr, nullptr, &history, &loads}) {
     for (const ClusterMember& member : options.members) {
       KnownNode& node = replicas.known.emplace_back();
       node.report.node = member.node;
@@ -265,7 +263,6 @@ class TestNode {
     observers.Add(&tails);
     observers.Add(&claims);
     observers.Add(&written);
-    observers.Add(&write_rates);
     observers.Add(&meter);
     observers.Add(&lifecycle);
     replicas.LimitPuts(PutLimitsOf(options.limits, &replica.state().catalog()));
@@ -409,12 +406,11 @@ class TestNode {
   ShardTails tails;
   ShardClaims claims;
   WriteMeter written;
-  WrittenStreams write_rates;
   InstantReplicas replicas;
   StreamLifecycle lifecycle;
   LoadMeter meter;
   StreamLoads loads;
-  StreamHistory history;
+  StreamHistory history{&written};
   Access access;
   const std::unique_ptr<AuditLog> audit;
   Broker broker;

@@ -75,7 +75,8 @@ class OperationsServerTest : public GrpcServerTest {
   StreamLoads loads_;
   LogWriter::Metrics log_;
   ClientMetrics clients_;
-  StreamHistory history_;
+  WriteMeter written_;
+  StreamHistory history_{&written_};
   std::unique_ptr<OperationsServer> operations_;
 };
 

@@ -98,7 +98,7 @@ TEST_F(ReaderLagTest, AnApplicationThatHasStoppedBecomesAProblem) {
 }
 
 TEST_F(ReaderLagTest, TheNewestLagIsKeptBeyondTheHistorysLimitButNotForLong) {
-  WrittenStreams::RatesByCell written;
+  WriteMeter::RatesByCell written;
   for (uint32_t i = 0; i < History::kSeriesMax; ++i)
     written[2][StreamId(100 + i)] = {1, 1};
   const ClusterStatus cluster = node_.broker.DescribeCluster();

@@ -13,7 +13,6 @@ using nlohmann::json;
 class StreamHistoryTest : public testing::Test {
  protected:
   StreamHistoryTest() {
-    node_.observers.Add(&history_.written());
     stream_ = node_.CreateActive("s", 1);
     node_.clock.Advance(absl::Hours(1));
   }
@@ -29,7 +28,7 @@ class StreamHistoryTest : public testing::Test {
   }
 
   TestNode node_;
-  StreamHistory history_;
+  StreamHistory history_{&node_.written};
   StreamPtr stream_;
 };
 
@@ -49,7 +48,7 @@ TEST_F(StreamHistoryTest, TellsWhatWasWritten) {
 
 TEST_F(StreamHistoryTest, EntriesFromBeforeTheStartAreNoWrites) {
   Measure();
-  history_.written().CountFrom(absl::ToUnixMillis(node_.clock.WallNow()) + 1);
+  node_.written.CountFrom(absl::ToUnixMillis(node_.clock.WallNow()) + 1);
   for (int i = 0; i < 50; ++i) ASSERT_OK(node_.Put("s", "k", "replayed"));
   node_.Advance(absl::Milliseconds(1));
   for (int i = 0; i < 20; ++i) ASSERT_OK(node_.Put("s", "k", "new"));
@@ -68,7 +67,7 @@ TEST_F(StreamHistoryTest, WhatIsWrittenInOtherCellsIsAdded) {
   const json all = json::parse(history_.DescribeAll(node_.broker.catalog()));
   EXPECT_EQ(all["cells"]["1"]["records_per_second"], 2.0);
   EXPECT_EQ(all["cells"]["3"]["bytes_per_second"], 500.0);
-  EXPECT_EQ(history_.written().rates()[stream_->id].records, 2);
+  EXPECT_EQ(node_.written.rates()[stream_->id].records, 2);
 }
 
 TEST_F(StreamHistoryTest, ReadersComeByAnyNode) {
