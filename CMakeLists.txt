@@ -1,5 +1,5 @@
-# Trireme. The folders are layers: each may include only those above it, and
-# server and client not each other (tests/tidy checks it).
+# Trireme. The folders are layers (docs/internals/architecture.md). The server and
+# the client never include each other; they share proto/common.
 cmake_minimum_required(VERSION 3.25)
 project(trireme VERSION 0.3.0 LANGUAGES C CXX)
 

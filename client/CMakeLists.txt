@@ -1,63 +1,8 @@
-# Aggregated and compressed records, which the daemon's channels also read.
-add_library(trireme_record_formats STATIC
-  internal/format/aggregation.cc
-  internal/format/compression.cc
-  internal/format/error.cc
-  internal/format/hash_key.cc
-  internal/format/unpack.cc
-)
-target_link_libraries(trireme_record_formats
-  PUBLIC absl::cord absl::flat_hash_map absl::int128 absl::statusor
-         absl::strings absl::time trireme_api_proto
-  PRIVATE trireme_warnings OpenSSL::Crypto PkgConfig::ZSTD)
-
 # The client library: sees proto/ only, as any client outside would.
-add_library(trireme_client STATIC
-  internal/batch/batch_lane.cc
-  internal/batch/batch_options.cc
-  internal/batch/batch_processor.cc
-  internal/batch/event_filter.cc
-  internal/batch/event_pattern.cc
-  internal/batch/failure_destination.cc
-  internal/batch/shard_batches.cc
-  internal/batch/value_test.cc
-  internal/batch/window_progress.cc
-  internal/consumer/consumer.cc
-  internal/consumer/record_opener.cc
-  internal/consumer/record_source.cc
-  internal/consumer/shard_consumer.cc
-  internal/consumer/shard_consumer_stalls.cc
-  internal/consumer/shard_reader.cc
-  internal/consumer/subscriber.cc
-  internal/consumer/unpack_queue_record.cc
-  internal/producer/container.cc
-  internal/producer/open_containers.cc
-  internal/producer/outcomes.cc
-  internal/producer/pack.cc
-  internal/producer/pack_order.cc
-  internal/producer/producer.cc
-  internal/producer/producer_lane.cc
-  internal/producer/producer_lane_answers.cc
-  internal/producer/regroup.cc
-  internal/producer/request_records.cc
-  internal/producer/strand.cc
-  internal/rpc/access_key.cc
-  internal/rpc/cancellation.cc
-  internal/rpc/client.cc
-  internal/rpc/client_access.cc
-  internal/rpc/client_channels.cc
-  internal/rpc/client_consumer_groups.cc
-  internal/rpc/client_consumers.cc
-  internal/rpc/client_queues.cc
-  internal/rpc/client_schemas.cc
-  internal/rpc/client_settings.cc
-  internal/rpc/endpoints.cc
-  internal/rpc/shard_map.cc
-  internal/rpc/tls.cc
-  internal/rpc/topology.cc
-)
+trireme_sources(sources internal/*)
+add_library(trireme_client STATIC ${sources})
 # One archive has it all, so that programs link as before.
-target_sources(trireme_client PRIVATE $<TARGET_OBJECTS:trireme_record_formats>)
+target_sources(trireme_client PRIVATE $<TARGET_OBJECTS:trireme_records>)
 target_link_libraries(trireme_client
   PUBLIC absl::span absl::status absl::statusor absl::strings absl::time
          absl::cord absl::synchronization absl::any_invocable

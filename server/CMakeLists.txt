@@ -5,7 +5,7 @@ add_library(trireme_server_libraries INTERFACE)
 target_link_libraries(trireme_server_libraries INTERFACE
   trireme_api_proto trireme_backup trireme_command_proto trireme_grpc_transport
   trireme_cluster_problems trireme_crypto
-  trireme_objects trireme_processes trireme_record_formats trireme_text
+  trireme_objects trireme_processes trireme_records trireme_text
   absl::random_random gRPC::grpc++_reflection nlohmann_json::nlohmann_json
   spdlog::spdlog yaml-cpp Boost::headers OpenSSL::Crypto OpenSSL::SSL
   PkgConfig::CJOSE PkgConfig::CLI11 PkgConfig::CURL PkgConfig::ISAL PkgConfig::LIBCBOR
@@ -92,6 +92,6 @@ add_executable(triremed ${main})
 target_link_libraries(triremed PRIVATE trireme_warnings trireme_server
                       absl::failure_signal_handler absl::symbolize)
 trireme_link_first(triremed trireme_formats trireme_storage trireme_raft
-  trireme_replication trireme_grpc_transport trireme_record_formats trireme_text
+  trireme_replication trireme_grpc_transport trireme_records trireme_text
   trireme_data_path trireme_delivery_path trireme_http trireme_http_server
   trireme_aws_path trireme_grpc_path)

@@ -77,8 +77,11 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/client
         DESTINATION ${client_headers}
         COMPONENT client FILES_MATCHING PATTERN "*.h"
         PATTERN cli EXCLUDE PATTERN examples EXCLUDE)
-install(FILES ${PROJECT_SOURCE_DIR}/proto/common/text/utf8.h
-        DESTINATION ${client_headers}/proto/common/text COMPONENT client)
+foreach(header records/aggregated_record records/compressed_record text/utf8)
+  cmake_path(GET header PARENT_PATH folder)
+  install(FILES ${PROJECT_SOURCE_DIR}/proto/common/${header}.h
+          DESTINATION ${client_headers}/proto/common/${folder} COMPONENT client)
+endforeach()
 get_target_property(api_sources trireme_api_proto SOURCES)
 foreach(source ${api_sources})
   string(REPLACE .cc .h header ${source})

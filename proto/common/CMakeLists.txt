@@ -7,6 +7,8 @@ function(trireme_common directory)
     absl::time ${ARGN} PRIVATE trireme_warnings)
 endfunction()
 
+trireme_common(records absl::function_ref absl::int128 trireme_api_proto
+  OpenSSL::Crypto PkgConfig::ZSTD)
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()

@@ -108,12 +108,6 @@ bool IsForEverybody(const std::string& path) {
          StartsWith(path, "storage/backup/");
 }
 
-// The headers of the target trireme_record_formats.
-bool IsRecordFormat(const std::string& path) {
-  return StartsWith(path, "client/internal/format/") ||
-         path == "client/unpack.h" || path == "client/user_record.h";
-}
-
 const std::vector<std::string>* RulesFor(const std::string& path) {
   const std::vector<std::string>* rules = nullptr;
   size_t longest = 0;
@@ -140,10 +134,6 @@ TEST(TidyTest, FoldersIncludeOnlyWhatTheyMay) {
           continue;
         }
         if (IsForEverybody(match[1]) && !StartsWith(file.path, "proto/"))
-          continue;
-        if ((StartsWith(file.path, "server/delivery/channels/") ||
-             StartsWith(file.path, "server/cluster/inspection/")) &&
-            IsRecordFormat(match[1]))
           continue;
         EXPECT_FALSE(StartsWith(match[1], forbidden))
             << file.path << " must not include " << match[1];

@@ -4,14 +4,10 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace trireme::client {
 namespace {
-
-constexpr absl::string_view kMagic = "\xF3\x89\x9A\xC2";
-constexpr size_t kPartitionKeyBytesMax = 4 * 256;  // Characters of UTF-8.
 
 uint64_t VarintBytes(uint64_t value) {
   uint64_t bytes = 1;
@@ -33,66 +29,11 @@ void BeginField(int field, WireType type, uint64_t value, std::string& to) {
   to.push_back(static_cast<char>(value));
 }
 
-// The record's message; none if it is not one of ours.
-std::optional<v1::AggregatedRecord> Parse(absl::string_view data) {
-  if (data.size() <= kAggregateOverheadBytes ||
-      !absl::StartsWith(data, kMagic)) {
-    return std::nullopt;
-  }
-  const absl::string_view digest = data.substr(data.size() - sizeof(Md5Digest));
-  data.remove_prefix(kMagic.size());
-  data.remove_suffix(digest.size());
-  const std::optional<Md5Digest> md5 = Md5(data);
-  if (!md5.has_value() ||
-      absl::string_view(md5->data(), md5->size()) != digest) {
-    return std::nullopt;
-  }
-  v1::AggregatedRecord message;
-  if (!message.ParseFromArray(data.data(), static_cast<int>(data.size()))) {
-    return std::nullopt;
-  }
-  return message;
-}
-
-// What all keys of the members come to; none when they cannot be.
-std::optional<uint64_t> KeyBytes(const v1::AggregatedRecord& message) {
-  const auto& keys = message.partition_key_table();
-  const auto& hash_keys = message.explicit_hash_key_table();
-  for (const std::string& key : keys) {
-    if (key.size() > kPartitionKeyBytesMax) return std::nullopt;
-  }
-  for (const std::string& key : hash_keys) {
-    if (!ParseHashKey(key).has_value()) return std::nullopt;
-  }
-  uint64_t bytes = 0;
-  for (const auto& member : message.records()) {
-    const uint64_t key = member.partition_key_index();
-    if (key >= static_cast<uint64_t>(keys.size())) return std::nullopt;
-    bytes += keys[static_cast<int>(key)].size();
-    if (!member.has_explicit_hash_key_index()) continue;
-    const uint64_t hash_key = member.explicit_hash_key_index();
-    if (hash_key >= static_cast<uint64_t>(hash_keys.size())) {
-      return std::nullopt;
-    }
-    bytes += hash_keys[static_cast<int>(hash_key)].size();
-  }
-  return bytes;
-}
-
-bool IsSound(const v1::AggregatedRecord& message) {
-  if (message.records_size() > kAggregateRecordsMax) return false;
-  const auto bytes = KeyBytes(message);
-  return bytes.has_value() && *bytes <= kAggregateKeyBytesMax;
-}
-
 // Other libraries use the key of the first member, which may be the same.
 bool IsAggregatedByShard(const v1::Record& record,
-                         const v1::AggregatedRecord& message) {
-  return record.partition_key() == kAggregatePartitionKey &&
-         !message.records().empty() &&
-         message.partition_key_table(
-             static_cast<int>(message.records(0).partition_key_index())) !=
-             kAggregatePartitionKey;
+                         const std::vector<AggregateMember>& members) {
+  return record.partition_key() == kAggregatePartitionKey && !members.empty() &&
+         members.front().partition_key != kAggregatePartitionKey;
 }
 
 absl::Time TimeOf(const v1::Record& record) {
@@ -182,12 +123,12 @@ HashKey Aggregate::FirstHashKey() const {
 }
 
 std::string Aggregate::Encode() const {
-  std::string encoded(kMagic);
+  std::string encoded(kAggregateMagic);
   encoded.reserve(bytes());
   AppendMessage(encoded);
   // Whoever aggregates has hashed keys before.
   const Md5Digest digest =
-      Md5(absl::string_view(encoded).substr(kMagic.size())).value();
+      Md5(absl::string_view(encoded).substr(kAggregateMagic.size())).value();
   encoded.append(digest.data(), digest.size());
   return encoded;
 }
@@ -204,21 +145,11 @@ std::vector<ProducerRecord> Aggregate::TakeRecords() {
   taken.AppendMessage(bytes);
   v1::AggregatedRecord message;
   if (!message.ParseFromString(bytes)) std::abort();  // They are our own.
-  for (auto& member : *message.mutable_records()) {
-    ProducerRecord& record = records.emplace_back();
-    record.partition_key = message.partition_key_table(
-        static_cast<int>(member.partition_key_index()));
-    if (member.has_explicit_hash_key_index()) {
-      record.explicit_hash_key = message.explicit_hash_key_table(
-          static_cast<int>(member.explicit_hash_key_index()));
-    }
-    record.data = std::move(*member.mutable_data());
+  for (AggregateMember& member : TakeMembers(message)) {
+    records.push_back({std::move(member.partition_key), std::move(member.data),
+                       std::move(member.explicit_hash_key)});
   }
   return records;
-}
-
-bool MayBeAggregated(absl::string_view data) {
-  return absl::StartsWith(data, kMagic);
 }
 
 UserRecord AsItIs(const v1::Record& record) {
@@ -232,24 +163,20 @@ UserRecord AsItIs(const v1::Record& record) {
 
 uint64_t Deaggregate(const v1::Record& record, const HashKeyRange* range,
                      std::vector<UserRecord>* to) {
-  std::optional<v1::AggregatedRecord> message = Parse(record.data());
-  if (!message.has_value() || !IsSound(*message)) {
+  auto members = ReadAggregate(record.data());
+  if (!members.has_value()) {
     to->push_back(AsItIs(record));
     return 0;
   }
-  if (!IsAggregatedByShard(record, *message)) range = nullptr;
+  if (!IsAggregatedByShard(record, *members)) range = nullptr;
   uint64_t resent = 0;
   uint64_t next = 0;
-  for (auto& member : *message->mutable_records()) {
+  for (AggregateMember& member : *members) {
     UserRecord user;
     user.position = {record.sequence_number(), next++};
     user.aggregated = true;
-    user.partition_key = message->partition_key_table(
-        static_cast<int>(member.partition_key_index()));
-    if (member.has_explicit_hash_key_index()) {
-      user.explicit_hash_key = message->explicit_hash_key_table(
-          static_cast<int>(member.explicit_hash_key_index()));
-    }
+    user.partition_key = std::move(member.partition_key);
+    user.explicit_hash_key = std::move(member.explicit_hash_key);
     if (range != nullptr) {
       const auto key = HashKeyOf(user.partition_key, user.explicit_hash_key);
       if (key.has_value() && !range->Contains(*key)) {
@@ -258,7 +185,7 @@ uint64_t Deaggregate(const v1::Record& record, const HashKeyRange* range,
       }
     }
     user.approximate_arrival_timestamp = TimeOf(record);
-    user.data = std::move(*member.mutable_data());
+    user.data = std::move(member.data);
     to->push_back(std::move(user));
   }
   return resent;

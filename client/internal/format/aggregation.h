@@ -14,16 +14,20 @@
 #include "client/hash_key.h"
 #include "client/producer_record.h"
 #include "client/user_record.h"
+#include "proto/common/records/aggregated_record.h"
 #include "trireme/v1/aggregated_record.pb.h"
 #include "trireme/v1/records.pb.h"
 
 namespace trireme::client {
 
+using trireme::kAggregateKeyBytesMax;
+using trireme::kAggregateOverheadBytes;
+using trireme::kAggregateRecordsMax;
+using trireme::MayBeAggregated;
+
 // The partition key of every aggregate; its explicit hash key is the hash key
 // of its first user record.
 inline constexpr char kAggregatePartitionKey[] = "a";
-// The magic and the MD5.
-inline constexpr uint64_t kAggregateOverheadBytes = 20;
 
 // User records of one shard, in order. No thread's in particular.
 //
@@ -91,20 +95,12 @@ class Aggregate {
 // The record as one user record.
 UserRecord AsItIs(const v1::Record& record);
 
-// Bounds on what a record says it holds; one that says more is no aggregate.
-inline constexpr int kAggregateRecordsMax = 1 << 20;
-inline constexpr uint64_t kAggregateKeyBytesMax = 64 << 20;  // All keys.
-
 // The sub-sequence number in the checkpoint of an aggregate that was processed
 // whole. With 0, the checkpoint would cover only its first user record.
 inline constexpr uint64_t kWholeRecord = kAggregateRecordsMax;
 
-// Whether the data begins as an aggregate does.
-bool MayBeAggregated(absl::string_view data);
-
 // Appends the user records in `record`, or the record as it is when it is no
-// aggregate: the magic is not there, the MD5 is wrong, the message is malformed
-// or a key's index is outside its table.
+// aggregate (see ReadAggregate).
 //
 // The KPL and Producer aggregate by shard and use kAggregatePartitionKey. If
 // such an aggregate meets a reshard, they put the members again whose hash keys

@@ -10,15 +10,16 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/records/compressed_record.h"
 
 struct ZSTD_CCtx_s;
 
 namespace trireme::client {
 
-// What a record's data may come to when it is decompressed, and at most so many
-// times what it was: a small record must not fill a reader's memory.
-inline constexpr uint64_t kDecompressedBytesMax = 64 << 20;
-inline constexpr uint64_t kCompressionRatioMax = 1000;
+using trireme::HasProducerMark;
+using trireme::kCompressionRatioMax;
+using trireme::kDecompressedBytesMax;
+using trireme::MayBeCompressed;
 
 // The reason of the error (client/error.h).
 inline constexpr char kDecompressedTooLarge[] = "DecompressedTooLarge";
@@ -42,12 +43,6 @@ class Compressor {
   const int level_;
   ZSTD_CCtx_s* const context_;
 };
-
-// Begins as a zstd frame does.
-bool MayBeCompressed(absl::string_view data);
-// Tells a frame of a Compressor from one that the user made. Releases up to 0.3
-// did not write the mark.
-bool HasProducerMark(absl::string_view data);
 
 // Data that is not one whole zstd frame is returned as it is. Errors:
 // ResourceExhausted (DecompressedTooLarge).

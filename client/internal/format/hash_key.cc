@@ -1,30 +1,12 @@
 #include "client/hash_key.h"
 
-#include <openssl/md5.h>
-
 #include <algorithm>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/numbers.h"
+#include "proto/common/records/aggregated_record.h"
 
 namespace trireme::client {
 
-// OpenSSL's newer calls allocate for each digest, which takes longer than to
-// hash a key.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-std::optional<Md5Digest> Md5(absl::string_view bytes) {
-  MD5_CTX context;
-  Md5Digest digest;
-  auto* const out = reinterpret_cast<unsigned char*>(digest.data());
-  if (MD5_Init(&context) != 1 ||
-      MD5_Update(&context, bytes.data(), bytes.size()) != 1 ||
-      MD5_Final(out, &context) != 1) {
-    return std::nullopt;
-  }
-  return digest;
-}
-#pragma GCC diagnostic pop
+std::optional<Md5Digest> Md5(absl::string_view bytes) { return Md5Sum(bytes); }
 
 std::optional<HashKey> HashKeyOf(absl::string_view partition_key,
                                  absl::string_view explicit_hash_key) {
@@ -39,15 +21,7 @@ std::optional<HashKey> HashKeyOf(absl::string_view partition_key,
 }
 
 std::optional<HashKey> ParseHashKey(absl::string_view text) {
-  // SimpleAtoi takes signs and spaces too, which the service does not.
-  const bool has_zeros = text.size() > 1 && text.front() == '0';
-  HashKey key = 0;
-  if (has_zeros ||
-      !std::all_of(text.begin(), text.end(), absl::ascii_isdigit) ||
-      !absl::SimpleAtoi(text, &key)) {
-    return std::nullopt;
-  }
-  return key;
+  return ParseDecimalHashKey(text);
 }
 
 std::string HashKeyText(HashKey key) {

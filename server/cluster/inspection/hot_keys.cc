@@ -35,7 +35,7 @@ class KeyTally {
     const auto aggregate = UnpackAggregate(record.stored);
     if (!aggregate.has_value())
       return Add(shard, record.stored.partition_key, record.stored.data);
-    for (const client::UserRecord& member : aggregate->members) {
+    for (const AggregateMember& member : aggregate->members) {
       if (total_.records >= records_max) break;
       Add(shard, member.partition_key, member.data);
     }

@@ -6,9 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "client/internal/format/aggregation.h"
-#include "client/internal/format/compression.h"
-#include "client/unpack.h"
+#include "proto/common/records/compressed_record.h"
 #include "proto/common/text/utf8.h"
 #include "server/base/api/decompression.h"
 #include "server/cluster/inspection/protobuf_decoder.h"
@@ -41,8 +39,8 @@ absl::StatusOr<std::string> DecompressLayer(CompressedFormat format,
 }  // namespace
 
 std::optional<UnpackedAggregate> UnpackAggregate(const EncodedRecord& stored) {
-  UnpackedAggregate aggregate{{}, client::MayBeCompressed(stored.data)};
-  if (!aggregate.is_compressed && !client::MayBeAggregated(stored.data))
+  UnpackedAggregate aggregate{{}, MayBeCompressed(stored.data)};
+  if (!aggregate.is_compressed && !MayBeAggregated(stored.data))
     return std::nullopt;
   // Decode reports a frame that exceeds the limit.
   if (aggregate.is_compressed &&
@@ -52,12 +50,10 @@ std::optional<UnpackedAggregate> UnpackAggregate(const EncodedRecord& stored) {
                   RecordDecoder::kDecodedBytesMax)
            .ok())
     return std::nullopt;
-  v1::Record message;
-  message.set_data(std::string(stored.data));
-  if (!client::Unpack(std::move(message), /*range=*/nullptr, &aggregate.members)
-           .ok() ||
-      aggregate.members.empty() || !aggregate.members.front().aggregated)
-    return std::nullopt;
+  const auto plain = DecompressRecord(std::string(stored.data));
+  auto members = plain.ok() ? ReadAggregate(*plain) : std::nullopt;
+  if (!members.has_value() || members->empty()) return std::nullopt;
+  aggregate.members = *std::move(members);
   return aggregate;
 }
 
@@ -83,7 +79,7 @@ absl::Status RecordDecoder::DecodeLayers(absl::string_view data,
                                          DecodedData* decoded) {
   for (int layer = 0; layer < kCompressionLayersMax; ++layer) {
     const bool is_gzip = absl::StartsWith(data, "\x1F\x8B");
-    if (!is_gzip && !client::MayBeCompressed(data)) break;
+    if (!is_gzip && !MayBeCompressed(data)) break;
     const absl::string_view name = is_gzip ? "gzip" : "zstd";
     ASSIGN_OR_RETURN(std::string plain,
                      DecompressLayer(is_gzip ? CompressedFormat::kGzip

@@ -17,7 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "client/user_record.h"
+#include "proto/common/records/aggregated_record.h"
 #include "server/base/api/record_encoding.h"
 #include "server/schemas/glue_header.h"
 #include "server/schemas/schema_table.h"
@@ -25,7 +25,7 @@
 namespace trireme {
 
 struct UnpackedAggregate {
-  std::vector<client::UserRecord> members;
+  std::vector<AggregateMember> members;
   bool is_compressed = false;
 };
 // Nothing if the record is not a valid aggregated record.

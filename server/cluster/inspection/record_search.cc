@@ -176,7 +176,7 @@ std::optional<uint32_t> RecordSearch::Scan(const MergedRecord& record,
       std::max(record.members_done, MembersBeforeStart(record, count));
   while (done < count) {
     const uint32_t index = request_->newest_first() ? count - 1 - done : done;
-    const client::UserRecord& member = aggregate->members[index];
+    const AggregateMember& member = aggregate->members[index];
     Consider({&record, member.partition_key, member.data, &*aggregate, index});
     if (++done < count && (IsFull() || is_late())) return done;
   }

@@ -7,7 +7,7 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "client/internal/format/compression.h"
+#include "proto/common/records/compressed_record.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -112,15 +112,14 @@ absl::Status BatchMemory::Reserve(BatchNeeds needs) {
 }
 
 uint64_t BatchMemory::decompressed_bytes_max() const {
-  return std::min(std::bit_floor(capacity() / 8),
-                  client::kDecompressedBytesMax);
+  return std::min(std::bit_floor(capacity() / 8), kDecompressedBytesMax);
 }
 
 absl::Status BatchMemory::TooLarge() const {
   const uint64_t limit = decompressed_bytes_max();
   return absl::ResourceExhaustedError(absl::StrCat(
       "the decompressed record exceeds the limit of ", limit, " bytes",
-      limit < client::kDecompressedBytesMax
+      limit < kDecompressedBytesMax
           ? "; raise `memory` in the nodes' configuration"
           : ""));
 }

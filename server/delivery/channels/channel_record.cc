@@ -1,18 +1,16 @@
 #include "server/delivery/channels/channel_record.h"
 
 #include <string>
-#include <utility>
-#include <vector>
 
-#include "absl/strings/match.h"
-#include "client/internal/format/compression.h"
-#include "client/unpack.h"
+#include "proto/common/records/aggregated_record.h"
+#include "proto/common/records/compressed_record.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
 
-constexpr absl::string_view kKplMagic = "\xF3\x89\x9A\xC2";
+// The equivalent in record bytes of the memory that one member takes.
+constexpr uint64_t kMemberBytes = 38;
 
 // Whether a zstd frame that the user made is delivered as it is.
 bool KeepsPlainFrames(const Channel& channel) {
@@ -33,37 +31,37 @@ absl::Status UnpackForChannel(const EncodedRecord& stored,
                        .arrival_ms = stored.arrival_ms,
                        .data = stored.data};
   // Records that were put into a delivery stream come from no Producer.
-  if (channel.is_direct_put() || (!client::MayBeCompressed(stored.data) &&
-                                  !absl::StartsWith(stored.data, kKplMagic)))
+  if (channel.is_direct_put() ||
+      (!MayBeCompressed(stored.data) && !MayBeAggregated(stored.data)))
     return take(record, "");
   absl::Status unpacked;
-  if (client::MayBeCompressed(stored.data)) {
+  if (MayBeCompressed(stored.data)) {
     const absl::Status fits = memory->FitZstdFrame(stored.data);
     if (IsWaitingForMemory(fits)) return fits;
     if (absl::IsResourceExhausted(fits)) unpacked = fits;
   }
-  v1::Record message;
-  message.set_partition_key(std::string(stored.partition_key));
-  message.set_data(std::string(stored.data));
-  std::vector<client::UserRecord> members;
+  absl::StatusOr<std::string> plain =
+      unpacked.ok() ? DecompressRecord(std::string(stored.data)) : unpacked;
   // Members that belong to another shard are delivered too. If their producer
   // puts them again, they are delivered twice.
-  if (unpacked.ok())
-    unpacked = client::Unpack(std::move(message), /*range=*/nullptr, &members);
-  const bool is_plain = members.size() == 1 && !members[0].aggregated;
+  const auto members = plain.ok() ? ReadAggregate(*plain) : std::nullopt;
   // Older Producers did not mark their frames, but an aggregate shows itself.
-  if (KeepsPlainFrames(channel) && !client::HasProducerMark(stored.data) &&
-      (is_plain || !unpacked.ok()))
+  if (KeepsPlainFrames(channel) && !HasProducerMark(stored.data) &&
+      !members.has_value())
     return take(record, "");
-  if (!unpacked.ok()) return take(record, unpacked.message());
+  if (!plain.ok()) return take(record, plain.status().message());
+  if (!members.has_value()) {
+    record.data = *plain;
+    return take(record, "");
+  }
+  std::string().swap(*plain);  // The members have their own copies.
   // Many tiny members take far more memory than their bytes.
-  RETURN_IF_ERROR(
-      memory->FitRecord(members.size() * sizeof(client::UserRecord) / 4));
-  for (const client::UserRecord& member : members) {
+  RETURN_IF_ERROR(memory->FitRecord(members->size() * kMemberBytes));
+  uint64_t index = 0;
+  for (const AggregateMember& member : *members) {
     record.partition_key = member.partition_key;
     record.data = member.data;
-    if (member.aggregated)
-      record.sub_sequence_number = member.position.sub_sequence_number;
+    record.sub_sequence_number = index++;
     RETURN_IF_ERROR(take(record, ""));
   }
   return absl::OkStatus();
