@@ -24,12 +24,15 @@
 
 #include <grpcpp/security/credentials.h>
 
+#include <atomic>  // IWYU pragma: export
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>  // IWYU pragma: export
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"  // IWYU pragma: export
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -37,7 +40,7 @@
 #include "absl/time/time.h"
 #include "client/access_key.h"
 #include "client/cancellation.h"
-#include "client/internal/rpc/topology.h"
+#include "client/hash_key.h"
 #include "client/tls.h"
 #include "trireme/v1/access.pb.h"
 #include "trireme/v1/channels.pb.h"
@@ -58,6 +61,7 @@ namespace trireme::client {
 
 class Endpoints;
 struct Endpoint;
+class Topology;
 
 struct ClientOptions {
   // HOST:PORT, or https://HOST:PORT for all of them.
@@ -360,7 +364,7 @@ class Client {
 
   Cancellation& cancellation() { return cancellation_; }
   Endpoints& endpoints() { return *endpoints_; }
-  Topology& topology() { return topology_; }
+  Topology& topology() { return *topology_; }
   const ClientOptions& options() const { return options_; }
 
  private:
@@ -419,7 +423,7 @@ class Client {
 
   // Each has a lock of its own.
   Cancellation cancellation_;
-  Topology topology_;
+  const std::unique_ptr<Topology> topology_;
 };
 
 // Shorthands.

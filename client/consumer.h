@@ -17,26 +17,67 @@
 #ifndef TRIREME_CLIENT_CONSUMER_H_
 #define TRIREME_CLIENT_CONSUMER_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "client/cancellation.h"
 #include "client/client_class.h"
-#include "client/internal/consumer/shard_consumer.h"
+#include "client/hash_key.h"
 #include "client/record_processor.h"
 
 namespace trireme::client {
+
+enum class ReadMode {
+  kPush,  // SubscribeToShard: a record comes when it is committed.
+  kPoll,  // GetRecords.
+};
+enum class CheckpointMode {
+  // What Process returned OK for is checkpointed every checkpoint_interval, for
+  // all shards together, and at the end. Not of processors that do it
+  // themselves, such as those of batches.
+  kAutomatic,
+  kExplicit,  // By the processors alone; the end of a shard is all the same.
+};
+
+struct ReadingOptions {
+  ReadMode mode = ReadMode::kPush;
+  // When nothing is there. More than 0, as the other interval.
+  absl::Duration poll_interval = absl::Seconds(1);
+  // What Process is given at most, 1..10,000; one aggregated record may exceed
+  // it.
+  int records_max = 10'000;
+  // What is held of a shard that is read faster than processed; as much again
+  // is being processed.
+  size_t buffer_bytes_max = 4u << 20;
+  CheckpointMode checkpoint = CheckpointMode::kAutomatic;
+  absl::Duration checkpoint_interval = absl::Seconds(1);
+  // Aggregated and compressed records are given as their producer put them.
+  bool unpack = true;
+  // Without `unpack`: compressed records are decompressed all the same, and
+  // aggregated ones stay whole.
+  bool decompress = false;
+  // With kPush: subscribe as this registered consumer (enhanced fan-out).
+  std::string consumer_arn;
+  // A processor is stalled while Process or OnShardEnd does not return OK, and
+  // the checkpoint does not advance. After this long, on_error gets
+  // kProcessorStalled (error.h), and again whenever the time has doubled.
+  absl::Duration stall_warning = absl::Minutes(1);
+  // After this long, the lease is released. The worker then hands its other
+  // shards over too, if there are other workers, and takes no new ones until a
+  // lease duration after the processor has returned.
+  absl::Duration stall_timeout = absl::InfiniteDuration();
+  // Only what a Producer compressed is decompressed. Other zstd frames stay as
+  // they are, and so do single records of a Producer up to release 0.3.
+  bool keeps_other_frames = false;
+};
 
 struct ConsumerOptions {
   std::string stream_name;
@@ -60,6 +101,21 @@ struct ConsumerOptions {
   // to standard error.
   std::function<void(absl::string_view shard_id, const absl::Status& status)>
       on_error;
+};
+
+struct ShardProgress {
+  std::string shard_id;
+  uint64_t records = 0;         // User records that Process returned OK for,
+  uint64_t bytes = 0;           // and their keys and data.
+  uint64_t process_errors = 0;  // Calls of Process, or OnShardEnd, that failed.
+  // The last page's MillisBehindLatest; or, if that is more, how old the first
+  // record of those in hand is.
+  absl::Duration behind_latest = absl::InfiniteDuration();
+  std::optional<RecordPosition> processed;  // The last record that is.
+  uint64_t skips = 0;                       // Reports of kRecordsSkipped.
+  // User records that were left out, because their producer has put them again
+  // into the right shard.
+  uint64_t resent_records = 0;
 };
 
 struct ConsumerMetrics {
@@ -88,7 +144,7 @@ class Consumer {
   // and leaves the group. Waits for that.
   void Stop();
   // Asks for it and returns at once.
-  void RequestStop() { stop_.Cancel(); }
+  void RequestStop();
   // Waits for the end: OK after a stop, else the error that repeating does not
   // cure: ResourceNotFoundException when the stream or the group is deleted,
   // WorkerReplacedException when another one has this one's id,
@@ -100,57 +156,8 @@ class Consumer {
   ConsumerMetrics metrics() const;
 
  private:
-  using ShardPtr = std::shared_ptr<ShardConsumer>;
-
-  // The heartbeats' thread.
-  void Run();
-  absl::StatusOr<v1::JoinConsumerGroupResponse> Join();
-  absl::Status Validate() const;
-  absl::Status Serve(const v1::JoinConsumerGroupResponse& joined);
-  void CheckStalls(absl::Duration lease);
-  v1::HeartbeatRequest MakeHeartbeat(const v1::WorkerHandle& worker);
-  void Apply(const v1::JoinConsumerGroupResponse& joined,
-             const v1::HeartbeatResponse& response, absl::Duration sent);
-  void LoseAll();
-  bool EndAll();
-  void Drop(const ShardPtr& shard);
-  void Hurry();
-  void PauseUntilDue(absl::Duration interval);
-  void Report(absl::string_view shard_id, const absl::Status& status) const;
-
-  // The checkpoints' thread.
-  void KeepCheckpoints();
-  void CheckpointAll();
-
-  std::vector<ShardPtr> Shards() const;
-  bool IsOver() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return over_; }
-
-  // Set at construction.
-  Client& client_;
-  const ConsumerOptions options_;
-  const RecordProcessorFactory factory_;
-  const std::shared_ptr<const ShardContext> context_;
-
-  mutable absl::Mutex mu_;
-  std::map<std::string, ShardPtr> shards_ ABSL_GUARDED_BY(mu_);  // By id.
-  ConsumerMetrics past_
-      ABSL_GUARDED_BY(mu_);  // With what ended shards counted.
-  // Heartbeats are frequent until then: something is about to change.
-  absl::Duration hurry_until_ ABSL_GUARDED_BY(mu_);  // By LeaseNow.
-  bool hurries_ ABSL_GUARDED_BY(mu_) = false;  // Since the last heartbeat.
-  bool over_ ABSL_GUARDED_BY(mu_) = false;
-  absl::Status result_ ABSL_GUARDED_BY(mu_);
-
-  // The heartbeats' thread's.
-  bool has_joined_ = false;
-  // It takes no new lease until then, by LeaseNow.
-  absl::Duration declines_until_ = -absl::InfiniteDuration();
-
-  Cancellation stop_;  // Has a lock of its own.
-  std::optional<Cancellation::Hook> on_stop_;
-  std::optional<Cancellation::Hook> on_cancel_;
-  std::thread checkpoints_;
-  std::thread heartbeats_;
+  class Core;
+  Core* const core_;  // Owned. Callbacks may use it while it is being deleted.
 };
 
 }  // namespace trireme::client

@@ -7,7 +7,7 @@
 // is put that several requests are under way all the time, each node that leads
 // groups gets lanes of its own. Calls move with the leader once everything sent
 // to the old one is answered. Which group a record belongs to is learned when
-// none is under way (client/internal/rpc/topology.h); when it is due, Put waits
+// none is under way; when it is due, Put waits
 // for that moment, and all others who call it too: a second at most, or, with
 // aggregation, after a reshard until what is under way is answered. As long as
 // nobody tells, the lanes go to any node.
@@ -23,7 +23,7 @@
 // nobody knows if the record was written: see Delivery.
 //
 // Bounded by unanswered_bytes_max and unanswered_records_max, and by
-// NumberWindow::kSize records of the stream from the oldest unanswered one on:
+// a window of the stream's records that begins at the oldest unanswered one:
 // Put waits, TryPut refuses. Put and Flush from any thread. Callbacks run on
 // the lanes' threads and must not call Put, Flush or Close.
 //
@@ -31,33 +31,20 @@
 #ifndef TRIREME_CLIENT_PRODUCER_H_
 #define TRIREME_CLIENT_PRODUCER_H_
 
-#include <atomic>
-#include <cstddef>
-#include <cstdint>
 #include <future>
 #include <memory>
-#include <optional>
-#include <thread>
-#include <vector>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "client/cancellation.h"
 #include "client/client_class.h"
-#include "client/internal/producer/producer_shared.h"
-#include "client/internal/rpc/shard_map.h"
+#include "client/hash_key.h"
 #include "client/producer_metrics.h"
 #include "client/producer_options.h"
 #include "client/producer_record.h"
 
 namespace trireme::client {
-
-class ProducerLane;
-struct UserPut;
 
 class Producer {
  public:
@@ -96,84 +83,8 @@ class Producer {
   void Close();
 
  private:
-  using Lanes = std::vector<std::unique_ptr<ProducerLane>>;
-  using Group = std::optional<uint32_t>;  // None: not known.
-  // What lanes had done at some moment.
-  struct Sent {
-    absl::Time at;
-    absl::Duration request_time;  // Of all requests.
-  };
-  enum class Wait { kYes, kNo };
-  struct Route {
-    const ShardMap::Shard* shard;  // Null: not known.
-    ProducerLane* lane;
-  };
-
-  void Watch();
-  void LeaveSilentNodes();
-  void Abort();
-  absl::Status Check(const ProducerRecord& record) const;
-  // Its bytes are acquired.
-  absl::Status Enqueue(ProducerRecord& record, PutCallback& done,
-                       ByteBudget::Half half, absl::Time now, Wait wait);
-  uint64_t TakeNumber(Wait wait);
-  // Shards can be learned when no record is under way, before one comes in:
-  // when they are to be, all callers of Put wait for that.
-  bool LearningIsDue(absl::Time now);
-  // Learns them, or waits for another caller who does, until `deadline`. False:
-  // records are under way.
-  bool LearnShards(absl::Time deadline);
-  // Until when to wait for that; in the past: not now.
-  absl::Time QuietUntil(absl::Time now);
-  void AwaitQuiet(absl::Time deadline);
-  // Shares the groups of `shards_` out among lanes.
-  void ChooseHomes() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Several requests a lane have been under way at a time since the last call.
-  bool IsBusy() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // Holds while the record's bytes are acquired: no shards are learned then.
-  Route RouteOf(const ProducerRecord& record);
-  std::vector<ProducerLane*> AllLanes();
-  void SealAll();
-  // What idle lanes hold, when somebody waits.
-  void SealAwaited();
-  size_t LaneCount() const {  // Of a home.
-    return static_cast<size_t>(shared_.options.lanes);
-  }
-  bool NotLearning() const ABSL_SHARED_LOCKS_REQUIRED(mu_) {
-    return !learning_;
-  }
-
-  // Set at construction.
-  const absl::Status options_status_;  // What is wrong with them.
-  Client& client_;
-
-  ProducerShared shared_;
-  Cancellation stop_watch_;                  // Has a lock of its own.
-  std::atomic<uint64_t> times_learned_ = 0;  // Changed under mu_.
-  // What the topology said last, so that not each record asks: when learning
-  // is due, in Unix nanoseconds, and its changes() then. Changed under mu_.
-  std::atomic<int64_t> due_at_ns_ = 0;
-  std::atomic<uint64_t> due_as_of_ = 0;
-
-  mutable absl::Mutex mu_;
-  // By the group to whose leader they go, the home of all that take them.
-  absl::flat_hash_map<Group, Lanes> lanes_ ABSL_GUARDED_BY(mu_);
-  absl::flat_hash_map<uint32_t, uint32_t> homes_ ABSL_GUARDED_BY(mu_);
-  Sent sent_ ABSL_GUARDED_BY(mu_) = {absl::InfinitePast(), {}};
-  std::shared_ptr<const ShardMap> shards_ ABSL_GUARDED_BY(mu_);
-  bool learning_ ABSL_GUARDED_BY(mu_) = false;
-  // What the lanes say in shared_.shards_changed was taken note of.
-  bool change_seen_ ABSL_GUARDED_BY(mu_) = false;
-  // When callers of Put may wait again, and until when they do now.
-  absl::Time quiet_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
-  absl::Time quiet_until_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
-
-  // Owned by the caller of Close.
-  bool closed_ = false;
-
-  // Breaks calls that no longer answer, asks who leads.
-  std::thread watch_;
-  std::optional<Cancellation::Hook> on_cancel_;  // Uses the lanes.
+  class Core;
+  Core* const core_;  // Owned. Callbacks may use it while it is being deleted.
 };
 
 }  // namespace trireme::client

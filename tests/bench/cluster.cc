@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "client/internal/rpc/topology.h"
 #include "proto/common/check.h"
 #include "tests/free_ports.h"
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <iostream>
+#include <map>
+#include <thread>
 #include <utility>
 
 #include "absl/random/random.h"
@@ -11,6 +13,7 @@
 #include "absl/time/clock.h"
 #include "client/error.h"
 #include "client/internal/consumer/lease_clock.h"
+#include "client/internal/consumer/shard_consumer.h"
 #include "client/internal/rpc/backoff.h"
 
 namespace trireme::client {
@@ -56,8 +59,92 @@ void Count(const ShardProgress& progress, ConsumerMetrics* metrics) {
 
 }  // namespace
 
+class Consumer::Core {
+ public:
+  Core(Client& client, ConsumerOptions options, RecordProcessorFactory factory);
+  ~Core();
+
+  void Start();
+  void RequestStop() { stop_.Cancel(); }
+  absl::Status Wait();
+  ConsumerMetrics metrics() const;
+
+ private:
+  using ShardPtr = std::shared_ptr<ShardConsumer>;
+
+  // The heartbeats' thread.
+  void Run();
+  absl::StatusOr<v1::JoinConsumerGroupResponse> Join();
+  absl::Status Validate() const;
+  absl::Status Serve(const v1::JoinConsumerGroupResponse& joined);
+  void CheckStalls(absl::Duration lease);
+  v1::HeartbeatRequest MakeHeartbeat(const v1::WorkerHandle& worker);
+  void Apply(const v1::JoinConsumerGroupResponse& joined,
+             const v1::HeartbeatResponse& response, absl::Duration sent);
+  void LoseAll();
+  bool EndAll();
+  void Drop(const ShardPtr& shard);
+  void Hurry();
+  void PauseUntilDue(absl::Duration interval);
+  void Report(absl::string_view shard_id, const absl::Status& status) const;
+
+  // The checkpoints' thread.
+  void KeepCheckpoints();
+  void CheckpointAll();
+
+  std::vector<ShardPtr> Shards() const;
+  bool IsOver() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return over_; }
+
+  // Set at construction.
+  Client& client_;
+  const ConsumerOptions options_;
+  const RecordProcessorFactory factory_;
+  const std::shared_ptr<const ShardContext> context_;
+
+  mutable absl::Mutex mu_;
+  std::map<std::string, ShardPtr> shards_ ABSL_GUARDED_BY(mu_);  // By id.
+  ConsumerMetrics past_
+      ABSL_GUARDED_BY(mu_);  // With what ended shards counted.
+  // Heartbeats are frequent until then: something is about to change.
+  absl::Duration hurry_until_ ABSL_GUARDED_BY(mu_);  // By LeaseNow.
+  bool hurries_ ABSL_GUARDED_BY(mu_) = false;  // Since the last heartbeat.
+  bool over_ ABSL_GUARDED_BY(mu_) = false;
+  absl::Status result_ ABSL_GUARDED_BY(mu_);
+
+  // The heartbeats' thread's.
+  bool has_joined_ = false;
+  // It takes no new lease until then, by LeaseNow.
+  absl::Duration declines_until_ = -absl::InfiniteDuration();
+
+  Cancellation stop_;  // Has a lock of its own.
+  std::optional<Cancellation::Hook> on_stop_;
+  std::optional<Cancellation::Hook> on_cancel_;
+  std::thread checkpoints_;
+  std::thread heartbeats_;
+};
+
 Consumer::Consumer(Client& client, ConsumerOptions options,
                    RecordProcessorFactory factory)
+    : core_(new Core(client, std::move(options), std::move(factory))) {
+  core_->Start();  // Its callbacks may use this object.
+}
+
+Consumer::~Consumer() {
+  Stop();
+  delete core_;
+}
+
+void Consumer::Stop() {
+  RequestStop();
+  (void)Wait();
+}
+
+void Consumer::RequestStop() { core_->RequestStop(); }
+absl::Status Consumer::Wait() { return core_->Wait(); }
+ConsumerMetrics Consumer::metrics() const { return core_->metrics(); }
+
+Consumer::Core::Core(Client& client, ConsumerOptions options,
+                     RecordProcessorFactory factory)
     : client_(client),
       options_(WithWorkerId(std::move(options))),
       factory_(std::move(factory)),
@@ -71,28 +158,25 @@ Consumer::Consumer(Client& client, ConsumerOptions options,
       on_cancel_(std::in_place, client.cancellation(),
                  [this] { stop_.Cancel(); }) {
   past_.worker_id = options_.worker_id;
+}
+
+void Consumer::Core::Start() {
   checkpoints_ = std::thread([this] { KeepCheckpoints(); });
   heartbeats_ = std::thread([this] { Run(); });
 }
 
-Consumer::~Consumer() {
-  Stop();
+Consumer::Core::~Core() {
   heartbeats_.join();
   checkpoints_.join();
 }
 
-void Consumer::Stop() {
-  stop_.Cancel();
-  (void)Wait();
-}
-
-absl::Status Consumer::Wait() {
+absl::Status Consumer::Core::Wait() {
   absl::MutexLock lock(&mu_);
-  mu_.Await(absl::Condition(this, &Consumer::IsOver));
+  mu_.Await(absl::Condition(this, &Consumer::Core::IsOver));
   return result_;
 }
 
-ConsumerMetrics Consumer::metrics() const {
+ConsumerMetrics Consumer::Core::metrics() const {
   ConsumerMetrics metrics;
   std::vector<ShardPtr> shards;
   {
@@ -110,7 +194,7 @@ ConsumerMetrics Consumer::metrics() const {
 
 // --- heartbeats ---
 
-void Consumer::Run() {
+void Consumer::Core::Run() {
   absl::Status result = Validate();
   while (result.ok() && !stop_.cancelled()) {
     const auto joined = Join();
@@ -139,7 +223,7 @@ void Consumer::Run() {
   result_ = result;
 }
 
-absl::Status Consumer::Validate() const {
+absl::Status Consumer::Core::Validate() const {
   const ReadingOptions& reading = options_.reading;
   const auto refuse = [](absl::string_view what) {
     return MakeError(absl::StatusCode::kInvalidArgument,
@@ -162,7 +246,7 @@ absl::Status Consumer::Validate() const {
   return absl::OkStatus();
 }
 
-absl::StatusOr<v1::JoinConsumerGroupResponse> Consumer::Join() {
+absl::StatusOr<v1::JoinConsumerGroupResponse> Consumer::Core::Join() {
   v1::JoinConsumerGroupRequest request;
   request.set_stream_name(options_.stream_name);
   request.set_group_name(options_.group_name);
@@ -189,7 +273,8 @@ absl::StatusOr<v1::JoinConsumerGroupResponse> Consumer::Join() {
 }
 
 // OK when it was stopped and has left; else why the worker is one no more.
-absl::Status Consumer::Serve(const v1::JoinConsumerGroupResponse& joined) {
+absl::Status Consumer::Core::Serve(
+    const v1::JoinConsumerGroupResponse& joined) {
   const absl::Duration lease = LeaseDurationOf(joined);
   const absl::Duration interval = lease / kHeartbeatsPerLease;
   // A long lease must not delay the checks for stalls.
@@ -224,14 +309,15 @@ absl::Status Consumer::Serve(const v1::JoinConsumerGroupResponse& joined) {
 }
 
 // The cluster would otherwise give a released lease straight back.
-void Consumer::CheckStalls(absl::Duration lease) {
+void Consumer::Core::CheckStalls(absl::Duration lease) {
   for (const ShardPtr& shard : Shards()) {
     shard->CheckStall();
     if (shard->has_timed_out()) declines_until_ = LeaseNow() + lease;
   }
 }
 
-v1::HeartbeatRequest Consumer::MakeHeartbeat(const v1::WorkerHandle& worker) {
+v1::HeartbeatRequest Consumer::Core::MakeHeartbeat(
+    const v1::WorkerHandle& worker) {
   v1::HeartbeatRequest request;
   *request.mutable_worker() = worker;
   request.set_draining(stop_.cancelled() || LeaseNow() < declines_until_);
@@ -246,9 +332,9 @@ v1::HeartbeatRequest Consumer::MakeHeartbeat(const v1::WorkerHandle& worker) {
   return request;
 }
 
-void Consumer::Apply(const v1::JoinConsumerGroupResponse& joined,
-                     const v1::HeartbeatResponse& response,
-                     absl::Duration sent) {
+void Consumer::Core::Apply(const v1::JoinConsumerGroupResponse& joined,
+                           const v1::HeartbeatResponse& response,
+                           absl::Duration sent) {
   const absl::Duration held_until = sent + LeaseDurationOf(joined);
   const absl::Duration hand_off_by =
       sent + absl::Milliseconds(joined.settings().hand_off_timeout_ms());
@@ -282,7 +368,7 @@ void Consumer::Apply(const v1::JoinConsumerGroupResponse& joined,
 }
 
 // The lease is not the worker's any more; it is forgotten once it has ended.
-void Consumer::Drop(const ShardPtr& shard) {
+void Consumer::Core::Drop(const ShardPtr& shard) {
   const bool lost = shard->Lose();
   const bool ended = shard->ended();
   const ShardProgress progress = shard->progress();
@@ -293,12 +379,12 @@ void Consumer::Drop(const ShardPtr& shard) {
   shards_.erase(shard->shard_id());
 }
 
-void Consumer::LoseAll() {
+void Consumer::Core::LoseAll() {
   for (const ShardPtr& shard : Shards()) Drop(shard);
 }
 
 // True when all have ended.
-bool Consumer::EndAll() {
+bool Consumer::Core::EndAll() {
   bool all = true;
   for (const ShardPtr& shard : Shards()) {
     shard->End();
@@ -307,25 +393,25 @@ bool Consumer::EndAll() {
   return all;
 }
 
-void Consumer::Hurry() {
+void Consumer::Core::Hurry() {
   absl::MutexLock lock(&mu_);
   hurries_ = true;
   hurry_until_ = LeaseNow() + kHurryFor;
 }
 
 // Not more often than every kHurryInterval, whatever happens.
-void Consumer::PauseUntilDue(absl::Duration interval) {
+void Consumer::Core::PauseUntilDue(absl::Duration interval) {
   const absl::Duration least = std::min(interval, kHurryInterval);
   absl::MutexLock lock(&mu_);
-  mu_.AwaitWithTimeout(absl::Condition(this, &Consumer::IsOver), least);
+  mu_.AwaitWithTimeout(absl::Condition(this, &Consumer::Core::IsOver), least);
   if (LeaseNow() >= hurry_until_) {
     mu_.AwaitWithTimeout(absl::Condition(&hurries_), interval - least);
   }
   hurries_ = false;
 }
 
-void Consumer::Report(absl::string_view shard_id,
-                      const absl::Status& status) const {
+void Consumer::Core::Report(absl::string_view shard_id,
+                            const absl::Status& status) const {
   if (options_.on_error) return options_.on_error(shard_id, status);
   const std::string reason = Reason(status);
   if (reason != kRecordsSkipped && reason != kProcessorStalled) return;
@@ -334,7 +420,7 @@ void Consumer::Report(absl::string_view shard_id,
                             "': ", status.message(), "\n");
 }
 
-std::vector<Consumer::ShardPtr> Consumer::Shards() const {
+std::vector<Consumer::Core::ShardPtr> Consumer::Core::Shards() const {
   absl::MutexLock lock(&mu_);
   std::vector<ShardPtr> shards;
   for (const auto& [id, shard] : shards_) shards.push_back(shard);
@@ -343,12 +429,12 @@ std::vector<Consumer::ShardPtr> Consumer::Shards() const {
 
 // --- checkpoints ---
 
-void Consumer::KeepCheckpoints() {
+void Consumer::Core::KeepCheckpoints() {
   if (options_.reading.checkpoint == CheckpointMode::kExplicit) return;
   while (stop_.WaitFor(options_.reading.checkpoint_interval)) CheckpointAll();
 }
 
-void Consumer::CheckpointAll() {
+void Consumer::Core::CheckpointAll() {
   struct Due {
     ShardPtr shard;
     RecordPosition position;

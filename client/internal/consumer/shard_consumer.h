@@ -19,6 +19,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "client/client_class.h"
+#include "client/consumer.h"
 #include "client/hash_key.h"
 #include "client/internal/consumer/record_opener.h"
 #include "client/internal/consumer/record_source.h"
@@ -26,65 +27,6 @@
 #include "client/record_processor.h"
 
 namespace trireme::client {
-
-enum class ReadMode {
-  kPush,  // SubscribeToShard: a record comes when it is committed.
-  kPoll,  // GetRecords.
-};
-enum class CheckpointMode {
-  // What Process returned OK for is checkpointed every checkpoint_interval, for
-  // all shards together, and at the end. Not of processors that do it
-  // themselves, such as those of batches.
-  kAutomatic,
-  kExplicit,  // By the processors alone; the end of a shard is all the same.
-};
-
-struct ReadingOptions {
-  ReadMode mode = ReadMode::kPush;
-  // When nothing is there. More than 0, as the other interval.
-  absl::Duration poll_interval = absl::Seconds(1);
-  // What Process is given at most, 1..10,000; one aggregated record may exceed
-  // it.
-  int records_max = 10'000;
-  // What is held of a shard that is read faster than processed; as much again
-  // is being processed.
-  size_t buffer_bytes_max = 4u << 20;
-  CheckpointMode checkpoint = CheckpointMode::kAutomatic;
-  absl::Duration checkpoint_interval = absl::Seconds(1);
-  // Aggregated and compressed records are given as their producer put them.
-  bool unpack = true;
-  // Without `unpack`: compressed records are decompressed all the same, and
-  // aggregated ones stay whole.
-  bool decompress = false;
-  // With kPush: subscribe as this registered consumer (enhanced fan-out).
-  std::string consumer_arn;
-  // A processor is stalled while Process or OnShardEnd does not return OK, and
-  // the checkpoint does not advance. After this long, on_error gets
-  // kProcessorStalled (error.h), and again whenever the time has doubled.
-  absl::Duration stall_warning = absl::Minutes(1);
-  // After this long, the lease is released. The worker then hands its other
-  // shards over too, if there are other workers, and takes no new ones until a
-  // lease duration after the processor has returned.
-  absl::Duration stall_timeout = absl::InfiniteDuration();
-  // Only what a Producer compressed is decompressed. Other zstd frames stay as
-  // they are, and so do single records of a Producer up to release 0.3.
-  bool keeps_other_frames = false;
-};
-
-struct ShardProgress {
-  std::string shard_id;
-  uint64_t records = 0;         // User records that Process returned OK for,
-  uint64_t bytes = 0;           // and their keys and data.
-  uint64_t process_errors = 0;  // Calls of Process, or OnShardEnd, that failed.
-  // The last page's MillisBehindLatest; or, if that is more, how old the first
-  // record of those in hand is.
-  absl::Duration behind_latest = absl::InfiniteDuration();
-  std::optional<RecordPosition> processed;  // The last record that is.
-  uint64_t skips = 0;                       // Reports of kRecordsSkipped.
-  // User records that were left out, because their producer has put them again
-  // into the right shard.
-  uint64_t resent_records = 0;
-};
 
 // What all shards of a worker have in common; outlives them.
 struct ShardContext {

@@ -13,6 +13,7 @@
 #include "client/error.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/endpoints.h"
+#include "client/internal/rpc/topology.h"
 #include "client/status_macros.h"
 
 namespace trireme::client {

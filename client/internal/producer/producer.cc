@@ -17,7 +17,8 @@
 #include "client/internal/format/compression.h"
 #include "client/internal/format/utf8.h"
 #include "client/internal/producer/container.h"
-#include "client/internal/producer/producer_lane.h"
+#include "client/internal/producer/producer_core.h"
+#include "client/internal/rpc/topology.h"
 #include "client/status_macros.h"
 
 namespace trireme::client {
@@ -202,7 +203,7 @@ UserPut MakePut(ProducerRecord& moved, PutCallback& done, ByteBudget::Half half,
 
 }  // namespace
 
-Producer::Producer(Client& client, ProducerOptions options)
+Producer::Core::Core(Client& client, ProducerOptions options)
     : options_status_(CheckOptions(options)),
       client_(client),
       shared_(Completed(std::move(options))) {
@@ -210,20 +211,20 @@ Producer::Producer(Client& client, ProducerOptions options)
   on_cancel_.emplace(client.cancellation(), [this] { Abort(); });
 }
 
-Producer::~Producer() {
+Producer::Core::~Core() {
   on_cancel_.reset();
   Abort();
   stop_watch_.Cancel();
   watch_.join();
 }
 
-void Producer::Abort() {
+void Producer::Core::Abort() {
   shared_.budget.Close();
   shared_.numbers.Close();
   for (ProducerLane* const lane : AllLanes()) lane->Abort();
 }
 
-void Producer::Watch() {
+void Producer::Core::Watch() {
   while (stop_watch_.WaitFor(kWatchInterval)) {
     LeaveSilentNodes();
     if (shared_.budget.count() > 0) {
@@ -233,7 +234,7 @@ void Producer::Watch() {
 }
 
 // A node that waits for a leader or for disk space still answers a probe.
-void Producer::LeaveSilentNodes() {
+void Producer::Core::LeaveSilentNodes() {
   const absl::Time now = absl::Now();
   absl::flat_hash_set<const Endpoint*> slow;
   for (ProducerLane* const lane : AllLanes()) slow.insert(lane->Watch(now));
@@ -246,12 +247,12 @@ void Producer::LeaveSilentNodes() {
   }
 }
 
-absl::Status Producer::Check(const ProducerRecord& record) const {
+absl::Status Producer::Core::Check(const ProducerRecord& record) const {
   CLIENT_RETURN_IF_ERROR(options_status_);
   return CheckRecord(record, shared_.options.keys_optional);
 }
 
-absl::Status Producer::Put(ProducerRecord record, PutCallback done) {
+absl::Status Producer::Core::Put(ProducerRecord&& record, PutCallback&& done) {
   CLIENT_RETURN_IF_ERROR(Check(record));
   absl::Time now = absl::Now();
   if (LearningIsDue(now)) {
@@ -270,7 +271,8 @@ absl::Status Producer::Put(ProducerRecord record, PutCallback done) {
   return Enqueue(record, done, *half, now, Wait::kYes);
 }
 
-absl::Status Producer::TryPut(ProducerRecord&& record, PutCallback&& done) {
+absl::Status Producer::Core::TryPut(ProducerRecord&& record,
+                                    PutCallback&& done) {
   CLIENT_RETURN_IF_ERROR(Check(record));
   const absl::Time now = absl::Now();
   if (LearningIsDue(now) && !LearnShards(absl::InfiniteFuture()) &&
@@ -283,7 +285,7 @@ absl::Status Producer::TryPut(ProducerRecord&& record, PutCallback&& done) {
   return Enqueue(record, done, *half, absl::Now(), Wait::kNo);
 }
 
-absl::Status Producer::WaitForRoom(absl::Time deadline) {
+absl::Status Producer::Core::WaitForRoom(absl::Time deadline) {
   CLIENT_RETURN_IF_ERROR(options_status_);
   AwaitQuiet(deadline);
   const Waiting waiting(shared_);
@@ -297,9 +299,9 @@ absl::Status Producer::WaitForRoom(absl::Time deadline) {
                    "the producer's buffer is still full at the deadline");
 }
 
-absl::Status Producer::Enqueue(ProducerRecord& record, PutCallback& done,
-                               ByteBudget::Half half, absl::Time now,
-                               Wait wait) {
+absl::Status Producer::Core::Enqueue(ProducerRecord& record, PutCallback& done,
+                                     ByteBudget::Half half, absl::Time now,
+                                     Wait wait) {
   const auto [shard, lane] = RouteOf(record);
   // Before an outcome can be counted.
   ++shared_.records_received;
@@ -330,12 +332,12 @@ absl::Status Producer::Enqueue(ProducerRecord& record, PutCallback& done,
   return absl::OkStatus();
 }
 
-void Producer::SealAwaited() {
+void Producer::Core::SealAwaited() {
   if (!shared_.options.aggregation.has_value()) return;
   for (ProducerLane* const lane : AllLanes()) lane->SealIfAwaited();
 }
 
-uint64_t Producer::TakeNumber(Wait wait) {
+uint64_t Producer::Core::TakeNumber(Wait wait) {
   const uint64_t number = shared_.numbers.TryTake();
   if (number != 0 || wait == Wait::kNo) return number;
   const Waiting waiting(shared_);
@@ -343,7 +345,7 @@ uint64_t Producer::TakeNumber(Wait wait) {
   return shared_.numbers.Take();
 }
 
-bool Producer::LearningIsDue(absl::Time now) {
+bool Producer::Core::LearningIsDue(absl::Time now) {
   if (shared_.shards_changed) return true;
   const Topology& topology = client_.topology();
   const uint64_t changes = topology.changes();
@@ -358,7 +360,7 @@ bool Producer::LearningIsDue(absl::Time now) {
   return now >= due_at;
 }
 
-absl::Time Producer::QuietUntil(absl::Time now) {
+absl::Time Producer::Core::QuietUntil(absl::Time now) {
   const bool changed = shared_.shards_changed;
   absl::MutexLock lock(&mu_);
   if (now >= quiet_at_ || (changed && !change_seen_)) {
@@ -374,7 +376,7 @@ absl::Time Producer::QuietUntil(absl::Time now) {
   return quiet_until_;
 }
 
-void Producer::AwaitQuiet(absl::Time deadline) {
+void Producer::Core::AwaitQuiet(absl::Time deadline) {
   const uint64_t learned = times_learned_;
   absl::Time now = absl::Now();
   if (!LearningIsDue(now) || LearnShards(deadline)) return;
@@ -389,12 +391,12 @@ void Producer::AwaitQuiet(absl::Time deadline) {
   }
 }
 
-bool Producer::LearnShards(absl::Time deadline) {
+bool Producer::Core::LearnShards(absl::Time deadline) {
   if (shared_.budget.count() > 0) return false;
   {
     absl::MutexLock lock(&mu_);
     if (learning_) {
-      mu_.AwaitWithDeadline(absl::Condition(this, &Producer::NotLearning),
+      mu_.AwaitWithDeadline(absl::Condition(this, &Producer::Core::NotLearning),
                             deadline);
       return true;
     }
@@ -421,7 +423,7 @@ bool Producer::LearnShards(absl::Time deadline) {
   return true;
 }
 
-void Producer::ChooseHomes() {
+void Producer::Core::ChooseHomes() {
   const bool is_busy = IsBusy();
   homes_.clear();
   if (shards_ == nullptr || shards_->groups().empty()) return;
@@ -437,7 +439,7 @@ void Producer::ChooseHomes() {
   }
 }
 
-bool Producer::IsBusy() {
+bool Producer::Core::IsBusy() {
   absl::flat_hash_set<uint32_t> homes;
   for (const auto& [group, home] : homes_) homes.insert(home);
   const size_t lanes = std::max<size_t>(homes.size(), 1) * LaneCount();
@@ -447,7 +449,7 @@ bool Producer::IsBusy() {
          kBusyRequests * static_cast<int64_t>(lanes) * (now.at - before.at);
 }
 
-Producer::Route Producer::RouteOf(const ProducerRecord& record) {
+Producer::Core::Route Producer::Core::RouteOf(const ProducerRecord& record) {
   const std::optional<HashKey> key =
       HashKeyOf(record.partition_key, record.explicit_hash_key);
   const ShardMap::Shard* shard = nullptr;
@@ -463,7 +465,8 @@ Producer::Route Producer::RouteOf(const ProducerRecord& record) {
   Group home;
   {
     absl::ReaderMutexLock lock(&mu_);
-    if (learning_) mu_.Await(absl::Condition(this, &Producer::NotLearning));
+    if (learning_)
+      mu_.Await(absl::Condition(this, &Producer::Core::NotLearning));
     if (shards_ != nullptr && key.has_value()) shard = shards_->ShardOf(*key);
     if (shard != nullptr) home = homes_.at(shard->group);
     const auto known = lanes_.find(home);
@@ -477,12 +480,12 @@ Producer::Route Producer::RouteOf(const ProducerRecord& record) {
   return among(lanes);
 }
 
-void Producer::SealAll() {
+void Producer::Core::SealAll() {
   if (!shared_.options.aggregation.has_value()) return;
   for (ProducerLane* const lane : AllLanes()) lane->Seal();
 }
 
-ProducerMetrics Producer::metrics() const {
+ProducerMetrics Producer::Core::metrics() const {
   ProducerMetrics metrics = shared_.counters.Sum();
   metrics.user_records_received = shared_.records_received;
   metrics.user_records_pending = metrics.user_records_received -
@@ -492,13 +495,35 @@ ProducerMetrics Producer::metrics() const {
   return metrics;
 }
 
-std::vector<ProducerLane*> Producer::AllLanes() {
+std::vector<ProducerLane*> Producer::Core::AllLanes() {
   absl::MutexLock lock(&mu_);
   std::vector<ProducerLane*> all;
   for (const auto& [group, lanes] : lanes_) {
     for (const auto& lane : lanes) all.push_back(lane.get());
   }
   return all;
+}
+
+void Producer::Core::Flush() {
+  const Waiting waiting(shared_);
+  SealAll();
+  shared_.budget.Flush();
+}
+
+void Producer::Core::Close() {
+  if (closed_) return;
+  closed_ = true;
+  shared_.budget.Close();
+  Flush();
+  for (ProducerLane* const lane : AllLanes()) lane->Close();
+}
+
+Producer::Producer(Client& client, ProducerOptions options)
+    : core_(new Core(client, std::move(options))) {}
+Producer::~Producer() { delete core_; }
+
+absl::Status Producer::Put(ProducerRecord record, PutCallback done) {
+  return core_->Put(std::move(record), std::move(done));
 }
 
 std::future<absl::StatusOr<PutOutcome>> Producer::Put(ProducerRecord record) {
@@ -512,18 +537,16 @@ std::future<absl::StatusOr<PutOutcome>> Producer::Put(ProducerRecord record) {
   return future;
 }
 
-void Producer::Flush() {
-  const Waiting waiting(shared_);
-  SealAll();
-  shared_.budget.Flush();
+absl::Status Producer::TryPut(ProducerRecord&& record, PutCallback&& done) {
+  return core_->TryPut(std::move(record), std::move(done));
 }
 
-void Producer::Close() {
-  if (closed_) return;
-  closed_ = true;
-  shared_.budget.Close();
-  Flush();
-  for (ProducerLane* const lane : AllLanes()) lane->Close();
+absl::Status Producer::WaitForRoom(absl::Time deadline) {
+  return core_->WaitForRoom(deadline);
 }
+
+ProducerMetrics Producer::metrics() const { return core_->metrics(); }
+void Producer::Flush() { core_->Flush(); }
+void Producer::Close() { core_->Close(); }
 
 }  // namespace trireme::client

@@ -6,6 +6,7 @@
 #include "absl/hash/hash.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
+#include "client/internal/rpc/topology.h"
 
 namespace trireme::client {
 namespace {

@@ -8,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "client/error.h"
 #include "client/internal/producer/producer_lane.h"
+#include "client/internal/rpc/topology.h"
 
 namespace trireme::client {
 namespace {

@@ -9,6 +9,7 @@
 #include "client/error.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/client_calls.h"
+#include "client/internal/rpc/topology.h"
 #include "client/status_macros.h"
 #include "proto/common/text/printable_ascii.h"
 
@@ -100,7 +101,7 @@ absl::StatusOr<std::unique_ptr<Client>> Client::Create(ClientOptions options) {
 Client::Client(ClientOptions options, std::unique_ptr<Endpoints> endpoints)
     : options_(std::move(options)),
       endpoints_(std::move(endpoints)),
-      topology_({
+      topology_(std::make_unique<Topology>(Topology::Source{
           .list_shards =
               [this](absl::string_view stream, absl::Time deadline) {
                 v1::ListShardsRequest request;
@@ -116,7 +117,7 @@ Client::Client(ClientOptions options, std::unique_ptr<Endpoints> endpoints)
                     GetClusterStatus(request, Repeat::kOnceEach, deadline);
                 if (status.ok()) endpoints_->Learn(*status, deadline);
               },
-      }) {}
+      })) {}
 
 Client::~Client() = default;
 
@@ -417,15 +418,15 @@ absl::Status Client::Put(absl::string_view name, absl::string_view stream,
   const absl::Time deadline = now + options_.timeout;
   std::optional<uint32_t> group;
   // A stream may be named by its ARN. A single put is not worth two questions.
-  if (!stream.empty() && !topology_.Add(stream, now)) {
-    const auto shards = topology_.ShardsOf(stream, now, deadline);
+  if (!stream.empty() && !topology_->Add(stream, now)) {
+    const auto shards = topology_->ShardsOf(stream, now, deadline);
     if (shards != nullptr) {
       group = shards->GroupOf(partition_key, explicit_hash_key);
     }
   }
   const absl::Status status =
       CallUntil(deadline, name, OfWrites(), attempt, group);
-  if (absl::IsNotFound(status)) topology_.Forget(stream);
+  if (absl::IsNotFound(status)) topology_->Forget(stream);
   return status;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "client/internal/rpc/client_calls.h"
+#include "client/internal/rpc/topology.h"
 #include "client/status_macros.h"
 
 namespace trireme::client {
@@ -94,7 +95,7 @@ absl::Status Client::CallQueue(
       [&](const Endpoint& endpoint, grpc::ClientContext* context) {
         return (StubOf<Stub>(endpoint).*method)(context, request, response);
       },
-      topology_.GroupOfQueue(request.queue(), now, deadline));
+      topology_->GroupOfQueue(request.queue(), now, deadline));
 }
 
 absl::StatusOr<std::vector<v1::QueueRecord>> Client::ReceiveQueueRecords(
@@ -107,7 +108,7 @@ absl::StatusOr<std::vector<v1::QueueRecord>> Client::ReceiveQueueRecords(
                     ? &v1::Queues::Stub::ReceiveQueueRecords
                     : &v1::Queues::Stub::ReceiveDeadLetterQueueRecords,
                 request, &response));
-  topology_.NoteQueue(request.queue(), response.replication_group());
+  topology_->NoteQueue(request.queue(), response.replication_group());
   return std::vector<v1::QueueRecord>(response.records().begin(),
                                       response.records().end());
 }

@@ -213,6 +213,19 @@ TEST_F(ConsumerTest, AGroupThatWasDeletedIsNotMadeAgain) {
   EXPECT_EQ(consumer.metrics().leases_lost, 1u);
 }
 
+TEST_F(ConsumerTest, AnErrorAtTheStartMayRequestTheStop) {
+  ConsumerOptions options = Options();
+  options.reading.records_max = 0;
+  const auto stopping = [&options](Consumer* self) {
+    options.on_error = [self](absl::string_view, const absl::Status&) {
+      self->RequestStop();
+    };
+    return options;
+  };
+  Consumer consumer(*client_, stopping(&consumer), NoteAll());
+  EXPECT_EQ(Reason(consumer.Wait()), "InvalidArgumentException");
+}
+
 TEST_F(ConsumerTest, WhatRepeatingDoesNotCureEndsIt) {
   const auto end_of = [this](const ConsumerOptions& options) {
     std::vector<std::string> told;

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "client/internal/rpc/topology.h"
 #include "client/producer.h"
 #include "client/subscriber.h"
 #include "tests/unit/client/fake_trireme.h"

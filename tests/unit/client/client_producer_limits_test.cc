@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
+#include "client/internal/producer/producer_counters.h"
 #include "client/internal/rpc/backoff.h"
 #include "client/producer.h"
 #include "tests/unit/client/fake_client_test.h"
