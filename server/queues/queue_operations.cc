@@ -36,12 +36,8 @@ absl::Status FromMessage(const v1::QueueError& error) {
 // So that a name is not taken anew by whoever did not hear that it is his.
 absl::Status CheckRoom(const std::vector<Queue>& queues, const Stream& stream,
                        uint32_t readers_max) {
-  const auto on_stream = std::count_if(
-      queues.begin(), queues.end(), [&stream](const Queue& queue) {
-        return queue.row.stream_id() == stream.id.value();
-      });
   const size_t readers =
-      static_cast<size_t>(on_stream) + stream.consumers.by_name.size();
+      CountQueues(queues, stream) + stream.consumers.by_name.size();
   if (readers < readers_max) return absl::OkStatus();
   return MakeError(
       ErrorReason::kLimitExceeded,

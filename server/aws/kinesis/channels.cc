@@ -231,10 +231,8 @@ void CreateChannel(KinesisCallPtr call) {
         std::string(errors->String("ErrorOutputPrefix")));
   }
   ChannelOperations& channels = call->broker().channels();
-  refused = channels.Check(request);
-  if (refused.ok())
-    refused = AuthorizeDestinations(call->broker().authorizer(),
-                                    call->aws().caller(), request);
+  refused = channels.Admit(request, call->broker().authorizer(),
+                           call->aws().caller());
   if (!refused.ok()) return call->Fail(refused);
   channels.Create(request, kKinesisCallTimeout,
                   ReplyWith(std::move(call), WriteChannel));

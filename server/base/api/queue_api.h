@@ -2,6 +2,7 @@
 #ifndef TRIREME_SERVER_BASE_API_QUEUE_API_H_
 #define TRIREME_SERVER_BASE_API_QUEUE_API_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -36,6 +37,14 @@ struct Queue {
   }
 };
 using FoundQueue = FoundOutlet<Queue>;
+
+// A stream's queues and registered consumers share one limit.
+inline uint32_t CountQueues(const std::vector<Queue>& all,
+                            const Stream& stream) {
+  return static_cast<uint32_t>(
+      std::ranges::count(all, stream.id.value(),
+                         [](const Queue& one) { return one.row.stream_id(); }));
+}
 
 struct CreateQueueRequest {
   absl::string_view name;

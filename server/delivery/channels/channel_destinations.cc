@@ -104,16 +104,6 @@ absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
   return absl::OkStatus();
 }
 
-absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
-                                   const CreateChannelRequest& request) {
-  if (authorizer.IsOpenToAll()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto stream,
-                   ResolveStreamName(request.stream, authorizer.account()));
-  Channel channel{NewOutletId(), request.settings};
-  channel.row.set_name(std::string(request.name));
-  return AuthorizeDestinations(authorizer, caller, channel, stream);
-}
-
 absl::Status AuthorizeRedirection(Authorizer& authorizer, const Caller& caller,
                                   const Channel& channel,
                                   const std::string& stream_name) {

@@ -31,8 +31,6 @@ absl::StatusOr<std::vector<Destination>> DestinationsOf(
 absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
                                    const Channel& channel,
                                    absl::string_view stream_name);
-absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
-                                   const CreateChannelRequest& request);
 // Whoever gives a channel another key template chooses where the stream's
 // records go, and so needs the permissions to create such a channel.
 absl::Status AuthorizeRedirection(Authorizer& authorizer, const Caller& caller,

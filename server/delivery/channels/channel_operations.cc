@@ -5,6 +5,7 @@
 #include "proto/common/text/quantity.h"
 #include "server/base/api/tags.h"
 #include "server/delivery/channels/channel_delivery.h"
+#include "server/delivery/channels/channel_destinations.h"
 #include "server/delivery/channels/firehose/firehose_checks.h"
 #include "server/delivery/channels/object_key.h"
 #include "server/delivery/channels/object_programs.h"
@@ -125,6 +126,18 @@ absl::Status ChannelOperations::Check(
 bool ChannelOperations::IsLimited(StreamId stream) const {
   const StreamPtr found = router_->catalog().Find(stream);
   return found != nullptr && limits_.LimitsStream(found->name);
+}
+
+absl::Status ChannelOperations::Admit(const CreateChannelRequest& request,
+                                      Authorizer& authorizer,
+                                      const Caller& caller) const {
+  RETURN_IF_ERROR(Check(request));
+  if (authorizer.IsOpenToAll()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto stream,
+                   ResolveStreamName(request.stream, authorizer.account()));
+  Channel channel{NewOutletId(), request.settings};
+  channel.row.set_name(std::string(request.name));
+  return AuthorizeDestinations(authorizer, caller, channel, stream);
 }
 
 absl::Status ChannelOperations::CheckNewFeatures(

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "server/access/authorizer.h"
 #include "server/base/api/channel_places.h"
 #include "server/base/api/feature_gate.h"
 #include "server/base/limits/limits_profile.h"
@@ -43,6 +44,10 @@ class ChannelOperations : public OutletOperations<Channel> {
   ChannelProgress ProgressOf(const Channel& channel) const;
   // What it cannot be, whatever its stream is.
   absl::Status Check(const CreateChannelRequest& request) const;
+  // Validates the request, and authorizes its destinations. Call it before
+  // Create.
+  absl::Status Admit(const CreateChannelRequest& request,
+                     Authorizer& authorizer, const Caller& caller) const;
 
  private:
   ChannelProgress ProgressOfPositions(const Channel& channel) const;

@@ -157,10 +157,8 @@ void OnCreateChannel(
   }
   if (request.has_schema()) create.schema = request.schema().definition();
   ChannelOperations& channels = call->broker().channels();
-  absl::Status allowed = channels.Check(create);
-  if (allowed.ok())
-    allowed = AuthorizeDestinations(call->broker().authorizer(), call->caller(),
-                                    create);
+  const absl::Status allowed =
+      channels.Admit(create, call->broker().authorizer(), call->caller());
   if (!allowed.ok()) return call->Reply(allowed);
   channels.Create(create, timeout,
                   ReplyWithChannel<v1::CreateChannelResponse>(std::move(call)));

@@ -126,10 +126,10 @@ void ConsumerOperations::RegisterNow(const RegisterConsumerRequest& request,
         absl::Status checked = CheckTagTexts(tags);
         checked.Update(CheckRoomFor(**found, name));
         if (!checked.ok()) return done(std::move(checked));
-        const v1::Command command =
-            RegistrationOf(**found, name, tags,
-                           ConsumersMax() - std::min(CountQueues(**found),
-                                                     ConsumersMax() - 1));
+        const v1::Command command = RegistrationOf(
+            **found, name, tags,
+            ConsumersMax() - std::min(CountQueues(queues_->List(), **found),
+                                      ConsumersMax() - 1));
         replicas_->Propose(ProposalOfCommand(
             kMetaGroup, command.SerializeAsString(),
             deadline - clock_->MonotonicNow(),
@@ -150,7 +150,7 @@ absl::Status ConsumerOperations::CheckRoomFor(const Stream& stream,
   }
   const size_t count = stream.consumers.by_name.size();
   const uint32_t max = ConsumersMax();
-  const uint32_t queues = CountQueues(stream);
+  const uint32_t queues = CountQueues(queues_->List(), stream);
   if (count + queues < max) return absl::OkStatus();
   return MakeError(
       ErrorReason::kLimitExceeded,
@@ -159,13 +159,6 @@ absl::Status ConsumerOperations::CheckRoomFor(const Stream& stream,
                    queues == 0 ? "" : " and " + Quantity(queues, "queue"),
                    "; the limit is ", max,
                    ". Deregister one that is not needed."));
-}
-
-uint32_t ConsumerOperations::CountQueues(const Stream& stream) const {
-  return static_cast<uint32_t>(
-      std::ranges::count_if(queues_->List(), [&stream](const Queue& queue) {
-        return queue.row.stream_id() == stream.id.value();
-      }));
 }
 
 uint32_t ConsumerOperations::ConsumersMax() const {

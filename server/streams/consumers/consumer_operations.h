@@ -92,7 +92,6 @@ class ConsumerOperations {
               Plan plan, StatusDone done);
   absl::Status CheckRoomFor(const Stream& stream, absl::string_view name) const;
   uint32_t ConsumersMax() const;  // Of a stream, including its queues.
-  uint32_t CountQueues(const Stream& stream) const;
   absl::StatusOr<ListConsumersResponse> ListFrom(const Stream& stream,
                                                  const std::string& after,
                                                  size_t limit) const;
