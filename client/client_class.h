@@ -382,12 +382,14 @@ class Client {
 
   // To any node, within the timeout of a call.
   absl::Status Call(absl::string_view name, Repeat repeat, Attempt attempt);
-  // The same with a method of one of gRPC's stubs (client_calls.h).
+  // The same with a method of one of gRPC's stubs, which its request is named
+  // after.
   template <typename Stub, typename Request, typename Response>
-  absl::Status Call(absl::string_view name, Repeat repeat,
-                    grpc::Status (Stub::*method)(grpc::ClientContext*,
-                                                 const Request&, Response*),
-                    const Request& request, Response* response);
+  absl::StatusOr<Response> Call(
+      Repeat repeat,
+      grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&,
+                                   Response*),
+      const Request& request);
   // About a queue's records: to whoever keeps it, if that is known.
   template <typename Stub, typename Request, typename Response>
   absl::Status CallQueue(absl::string_view name, Repeat repeat,

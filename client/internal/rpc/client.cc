@@ -220,9 +220,8 @@ absl::Status Client::CreateStream(absl::string_view name, int shard_count) {
 }
 
 absl::Status Client::CreateStream(const v1::CreateStreamRequest& request) {
-  v1::CreateStreamResponse response;
-  return Call("CreateStream", Repeat::kWhenNotDone,
-              &v1::Streams::Stub::CreateStream, request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::Streams::Stub::CreateStream, request)
+      .status();
 }
 
 absl::Status Client::DeleteStream(absl::string_view name,
@@ -230,21 +229,18 @@ absl::Status Client::DeleteStream(absl::string_view name,
   v1::DeleteStreamRequest request;
   request.set_stream_name(std::string(name));
   request.set_enforce_consumer_deletion(enforce_consumer_deletion);
-  v1::DeleteStreamResponse response;
-  return Call("DeleteStream", Repeat::kWhenNotDone,
-              &v1::Streams::Stub::DeleteStream, request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::Streams::Stub::DeleteStream, request)
+      .status();
 }
 
 absl::Status Client::SplitShard(const v1::SplitShardRequest& request) {
-  v1::SplitShardResponse response;
-  return Call("SplitShard", Repeat::kWhenNotDone,
-              &v1::Streams::Stub::SplitShard, request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::Streams::Stub::SplitShard, request)
+      .status();
 }
 
 absl::Status Client::MergeShards(const v1::MergeShardsRequest& request) {
-  v1::MergeShardsResponse response;
-  return Call("MergeShards", Repeat::kWhenNotDone,
-              &v1::Streams::Stub::MergeShards, request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::Streams::Stub::MergeShards, request)
+      .status();
 }
 
 absl::StatusOr<v1::UpdateShardCountResponse> Client::UpdateShardCount(
@@ -252,11 +248,8 @@ absl::StatusOr<v1::UpdateShardCountResponse> Client::UpdateShardCount(
   v1::UpdateShardCountRequest request;
   request.set_stream_name(std::string(name));
   request.set_target_shard_count(target_shard_count);
-  v1::UpdateShardCountResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("UpdateShardCount", Repeat::kWhenNotDone,
-                              &v1::Streams::Stub::UpdateShardCount, request,
-                              &response));
-  return response;
+  return Call(Repeat::kWhenNotDone, &v1::Streams::Stub::UpdateShardCount,
+              request);
 }
 
 absl::Status Client::IncreaseRetentionPeriod(absl::string_view name,
@@ -264,10 +257,9 @@ absl::Status Client::IncreaseRetentionPeriod(absl::string_view name,
   v1::IncreaseStreamRetentionPeriodRequest request;
   request.set_stream_name(std::string(name));
   request.set_retention_period_hours(hours);
-  v1::IncreaseStreamRetentionPeriodResponse response;
-  return Call("IncreaseStreamRetentionPeriod", Repeat::kWhenNotDone,
-              &v1::Streams::Stub::IncreaseStreamRetentionPeriod, request,
-              &response);
+  return Call(Repeat::kWhenNotDone,
+              &v1::Streams::Stub::IncreaseStreamRetentionPeriod, request)
+      .status();
 }
 
 absl::Status Client::DecreaseRetentionPeriod(absl::string_view name,
@@ -275,10 +267,9 @@ absl::Status Client::DecreaseRetentionPeriod(absl::string_view name,
   v1::DecreaseStreamRetentionPeriodRequest request;
   request.set_stream_name(std::string(name));
   request.set_retention_period_hours(hours);
-  v1::DecreaseStreamRetentionPeriodResponse response;
-  return Call("DecreaseStreamRetentionPeriod", Repeat::kWhenNotDone,
-              &v1::Streams::Stub::DecreaseStreamRetentionPeriod, request,
-              &response);
+  return Call(Repeat::kWhenNotDone,
+              &v1::Streams::Stub::DecreaseStreamRetentionPeriod, request)
+      .status();
 }
 
 // What follows may be done twice.
@@ -289,10 +280,9 @@ absl::StatusOr<v1::StreamDescription> Client::DescribeStream(
   request.set_stream_name(std::string(name));
   v1::StreamDescription whole;
   for (;;) {
-    v1::DescribeStreamResponse response;
-    CLIENT_RETURN_IF_ERROR(Call("DescribeStream", Repeat::kFreely,
-                                &v1::Streams::Stub::DescribeStream, request,
-                                &response));
+    CLIENT_ASSIGN_OR_RETURN(
+        auto response,
+        Call(Repeat::kFreely, &v1::Streams::Stub::DescribeStream, request));
     // Merging appends the shards and takes the rest from the newest page.
     whole.MergeFrom(response.stream_description());
     const v1::StreamDescription& page = response.stream_description();
@@ -312,10 +302,9 @@ absl::StatusOr<v1::StreamDescriptionSummary> Client::DescribeStreamSummary(
 
 absl::StatusOr<v1::StreamDescriptionSummary> Client::DescribeStreamSummary(
     const v1::DescribeStreamSummaryRequest& request) {
-  v1::DescribeStreamSummaryResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("DescribeStreamSummary", Repeat::kFreely,
-                              &v1::Streams::Stub::DescribeStreamSummary,
-                              request, &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response, Call(Repeat::kFreely,
+                          &v1::Streams::Stub::DescribeStreamSummary, request));
   return std::move(*response.mutable_stream_description_summary());
 }
 
@@ -327,10 +316,9 @@ absl::StatusOr<std::vector<v1::StreamSummary>> Client::ListStreams(
     v1::ListStreamsRequest request) {
   std::vector<v1::StreamSummary> all;
   for (;;) {
-    v1::ListStreamsResponse response;
-    CLIENT_RETURN_IF_ERROR(Call("ListStreams", Repeat::kFreely,
-                                &v1::Streams::Stub::ListStreams, request,
-                                &response));
+    CLIENT_ASSIGN_OR_RETURN(
+        auto response,
+        Call(Repeat::kFreely, &v1::Streams::Stub::ListStreams, request));
     all.insert(all.end(), response.stream_summaries().begin(),
                response.stream_summaries().end());
     if (!response.has_more_streams() || response.stream_names().empty()) break;

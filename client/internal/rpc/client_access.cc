@@ -19,43 +19,32 @@ absl::StatusOr<bool> Client::PutUser(absl::string_view name,
 
 absl::StatusOr<v1::PutUserResponse> Client::PutUser(
     const v1::PutUserRequest& request) {
-  v1::PutUserResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("PutUser", Repeat::kWhenNotDone,
-                              &v1::Access::Stub::PutUser, request, &response));
-  return response;
+  return Call(Repeat::kWhenNotDone, &v1::Access::Stub::PutUser, request);
 }
 
 absl::StatusOr<v1::PutRoleResponse> Client::PutRole(
     const v1::PutRoleRequest& request) {
-  v1::PutRoleResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("PutRole", Repeat::kFreely,
-                              &v1::Access::Stub::PutRole, request, &response));
-  return response;
+  return Call(Repeat::kFreely, &v1::Access::Stub::PutRole, request);
 }
 
 absl::Status Client::DeleteUser(absl::string_view name) {
   v1::DeleteUserRequest request;
   request.set_user_name(std::string(name));
-  v1::DeleteUserResponse response;
-  return Call("DeleteUser", Repeat::kWhenNotDone, &v1::Access::Stub::DeleteUser,
-              request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::Access::Stub::DeleteUser, request)
+      .status();
 }
 
 absl::StatusOr<v1::ListUsersResponse> Client::ListUsers() {
-  v1::ListUsersResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("ListUsers", Repeat::kFreely,
-                              &v1::Access::Stub::ListUsers,
-                              v1::ListUsersRequest(), &response));
-  return response;
+  return Call(Repeat::kFreely, &v1::Access::Stub::ListUsers,
+              v1::ListUsersRequest());
 }
 
 absl::StatusOr<AccessKey> Client::CreateAccessKey(absl::string_view user_name) {
   v1::CreateAccessKeyRequest request;
   request.set_user_name(std::string(user_name));
-  v1::CreateAccessKeyResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("CreateAccessKey", Repeat::kWhenNotDone,
-                              &v1::Access::Stub::CreateAccessKey, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kWhenNotDone, &v1::Access::Stub::CreateAccessKey, request));
   return AccessKey{response.access_key_id(), response.secret_access_key()};
 }
 
@@ -63,42 +52,33 @@ absl::Status Client::UpdateAccessKey(absl::string_view key_id, bool disabled) {
   v1::UpdateAccessKeyRequest request;
   request.set_access_key_id(std::string(key_id));
   request.set_disabled(disabled);
-  v1::UpdateAccessKeyResponse response;
-  return Call("UpdateAccessKey", Repeat::kWhenNotDone,
-              &v1::Access::Stub::UpdateAccessKey, request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::Access::Stub::UpdateAccessKey, request)
+      .status();
 }
 
 absl::Status Client::DeleteAccessKey(absl::string_view key_id) {
   v1::DeleteAccessKeyRequest request;
   request.set_access_key_id(std::string(key_id));
-  v1::DeleteAccessKeyResponse response;
-  return Call("DeleteAccessKey", Repeat::kWhenNotDone,
-              &v1::Access::Stub::DeleteAccessKey, request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::Access::Stub::DeleteAccessKey, request)
+      .status();
 }
 
 absl::Status Client::UpdateAccessMode(v1::AccessMode mode) {
   v1::UpdateAccessModeRequest request;
   request.set_mode(mode);
-  v1::UpdateAccessModeResponse response;
-  return Call("UpdateAccessMode", Repeat::kWhenNotDone,
-              &v1::Access::Stub::UpdateAccessMode, request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::Access::Stub::UpdateAccessMode,
+              request)
+      .status();
 }
 
 absl::StatusOr<v1::GetCallerIdentityResponse> Client::GetCallerIdentity() {
-  v1::GetCallerIdentityResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("GetCallerIdentity", Repeat::kFreely,
-                              &v1::Access::Stub::GetCallerIdentity,
-                              v1::GetCallerIdentityRequest(), &response));
-  return response;
+  return Call(Repeat::kFreely, &v1::Access::Stub::GetCallerIdentity,
+              v1::GetCallerIdentityRequest());
 }
 
 absl::StatusOr<v1::SimulateAccessResponse> Client::SimulateAccess(
     const v1::SimulateAccessRequest& request) {
-  v1::SimulateAccessResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("SimulateAccess", Repeat::kFreely,
-                              &v1::Access::Stub::SimulateAccess, request,
-                              &response));
-  return response;
+  return Call(Repeat::kFreely, &v1::Access::Stub::SimulateAccess, request);
 }
 
 absl::Status Client::ReplaceNode(uint32_t node_id,
@@ -106,45 +86,37 @@ absl::Status Client::ReplaceNode(uint32_t node_id,
   v1::ReplaceNodeRequest request;
   request.set_node_id(node_id);
   request.set_peer_address(std::string(peer_address));
-  v1::ReplaceNodeResponse response;
-  return Call("ReplaceNode", Repeat::kFreely, &v1::Cluster::Stub::ReplaceNode,
-              request, &response);
+  return Call(Repeat::kFreely, &v1::Cluster::Stub::ReplaceNode, request)
+      .status();
 }
 
 absl::Status Client::DrainNode(uint32_t node_id, bool undo) {
   v1::DrainNodeRequest request;
   request.set_node_id(node_id);
   request.set_undo(undo);
-  v1::DrainNodeResponse response;
-  return Call("DrainNode", Repeat::kFreely, &v1::Cluster::Stub::DrainNode,
-              request, &response);
+  return Call(Repeat::kFreely, &v1::Cluster::Stub::DrainNode, request).status();
 }
 
 absl::StatusOr<v1::BalanceGroupsResponse> Client::BalanceGroups(
     const v1::BalanceGroupsRequest& request) {
-  v1::BalanceGroupsResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("BalanceGroups", Repeat::kWhenNotDone,
-                              &v1::Cluster::Stub::BalanceGroups, request,
-                              &response));
-  return response;
+  return Call(Repeat::kWhenNotDone, &v1::Cluster::Stub::BalanceGroups, request);
 }
 
 absl::StatusOr<uint32_t> Client::AddGroups(uint32_t count) {
   v1::AddGroupsRequest request;
   request.set_count(count);
-  v1::AddGroupsResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("AddGroups", Repeat::kWhenNotDone,
-                              &v1::Cluster::Stub::AddGroups, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kWhenNotDone, &v1::Cluster::Stub::AddGroups, request));
   return response.group_count();
 }
 
 absl::StatusOr<uint32_t> Client::AddCell(uint32_t groups) {
   v1::AddCellRequest request;
   request.set_group_count(groups);
-  v1::AddCellResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("AddCell", Repeat::kWhenNotDone,
-                              &v1::Cluster::Stub::AddCell, request, &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kWhenNotDone, &v1::Cluster::Stub::AddCell, request));
   return response.group_count();
 }
 
@@ -152,43 +124,35 @@ absl::Status Client::DrainCell(uint32_t cell, bool undo) {
   v1::DrainCellRequest request;
   request.set_cell(cell);
   request.set_undo(undo);
-  v1::DrainCellResponse response;
-  return Call("DrainCell", Repeat::kFreely, &v1::Cluster::Stub::DrainCell,
-              request, &response);
+  return Call(Repeat::kFreely, &v1::Cluster::Stub::DrainCell, request).status();
 }
 
 absl::Status Client::RemoveCell(uint32_t cell) {
   v1::RemoveCellRequest request;
   request.set_cell(cell);
-  v1::RemoveCellResponse response;
-  return Call("RemoveCell", Repeat::kFreely, &v1::Cluster::Stub::RemoveCell,
-              request, &response);
+  return Call(Repeat::kFreely, &v1::Cluster::Stub::RemoveCell, request)
+      .status();
 }
 
 absl::StatusOr<uint32_t> Client::HandOverCell(uint32_t cell) {
   v1::RemoveCellRequest request;
   request.set_cell(cell);
   request.set_move_data(true);
-  v1::RemoveCellResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("RemoveCell", Repeat::kFreely,
-                              &v1::Cluster::Stub::RemoveCell, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kFreely, &v1::Cluster::Stub::RemoveCell, request));
   return response.groups_left();
 }
 
 absl::Status Client::FinalizeUpgrade() {
-  v1::FinalizeUpgradeResponse response;
-  return Call("FinalizeUpgrade", Repeat::kFreely,
-              &v1::Cluster::Stub::FinalizeUpgrade, v1::FinalizeUpgradeRequest(),
-              &response);
+  return Call(Repeat::kFreely, &v1::Cluster::Stub::FinalizeUpgrade,
+              v1::FinalizeUpgradeRequest())
+      .status();
 }
 
 absl::StatusOr<v1::RewrapDataKeysResponse> Client::RewrapDataKeys() {
-  v1::RewrapDataKeysResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("RewrapDataKeys", Repeat::kFreely,
-                              &v1::Cluster::Stub::RewrapDataKeys,
-                              v1::RewrapDataKeysRequest(), &response));
-  return response;
+  return Call(Repeat::kFreely, &v1::Cluster::Stub::RewrapDataKeys,
+              v1::RewrapDataKeysRequest());
 }
 
 absl::StatusOr<v1::GroupPosition> Client::BackupGroup(
@@ -223,9 +187,8 @@ absl::StatusOr<v1::GroupPosition> Client::BackupGroup(
 absl::Status Client::RecordBackup(absl::string_view run_name) {
   v1::RecordBackupRequest request;
   request.set_run_name(std::string(run_name));
-  v1::RecordBackupResponse response;
-  return Call("RecordBackup", Repeat::kFreely, &v1::Cluster::Stub::RecordBackup,
-              request, &response);
+  return Call(Repeat::kFreely, &v1::Cluster::Stub::RecordBackup, request)
+      .status();
 }
 
 absl::StatusOr<v1::RestoredStream> Client::RestoreStream(

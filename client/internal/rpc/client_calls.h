@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "client/client_class.h"
 #include "client/internal/rpc/endpoints.h"
 
@@ -33,16 +34,19 @@ Stub& StubOf(const Endpoint& endpoint) {
 }
 
 template <typename Stub, typename Request, typename Response>
-absl::Status Client::Call(absl::string_view name, Repeat repeat,
-                          grpc::Status (Stub::*method)(grpc::ClientContext*,
-                                                       const Request&,
-                                                       Response*),
-                          const Request& request, Response* response) {
-  return Call(name, repeat,
-              [&](const Endpoint& endpoint, grpc::ClientContext* context) {
-                return (StubOf<Stub>(endpoint).*method)(context, request,
-                                                        response);
-              });
+absl::StatusOr<Response> Client::Call(
+    Repeat repeat,
+    grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&,
+                                 Response*),
+    const Request& request) {
+  Response response;
+  const absl::Status status = Call(
+      absl::StripSuffix(Request::descriptor()->name(), "Request"), repeat,
+      [&](const Endpoint& endpoint, grpc::ClientContext* context) {
+        return (StubOf<Stub>(endpoint).*method)(context, request, &response);
+      });
+  if (!status.ok()) return status;
+  return response;
 }
 
 }  // namespace trireme::client

@@ -9,10 +9,9 @@ namespace trireme::client {
 
 absl::StatusOr<v1::Channel> Client::CreateChannel(
     const v1::CreateChannelRequest& request) {
-  v1::CreateChannelResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("CreateChannel", Repeat::kWhenNotDone,
-                              &v1::Channels::Stub::CreateChannel, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kWhenNotDone, &v1::Channels::Stub::CreateChannel, request));
   return std::move(*response.mutable_channel());
 }
 
@@ -26,10 +25,9 @@ absl::StatusOr<v1::Channel> Client::UpdateChannel(absl::string_view channel,
 
 absl::StatusOr<v1::Channel> Client::UpdateChannel(
     const v1::UpdateChannelRequest& request) {
-  v1::UpdateChannelResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("UpdateChannel", Repeat::kFreely,
-                              &v1::Channels::Stub::UpdateChannel, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kFreely, &v1::Channels::Stub::UpdateChannel, request));
   return std::move(*response.mutable_channel());
 }
 
@@ -37,28 +35,25 @@ absl::StatusOr<v1::Channel> Client::RedeliverChannel(
     absl::string_view channel) {
   v1::RedeliverChannelRequest request;
   request.set_channel(std::string(channel));
-  v1::RedeliverChannelResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("RedeliverChannel", Repeat::kFreely,
-                              &v1::Channels::Stub::RedeliverChannel, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kFreely, &v1::Channels::Stub::RedeliverChannel, request));
   return std::move(*response.mutable_channel());
 }
 
 absl::Status Client::DeleteChannel(absl::string_view channel) {
   v1::DeleteChannelRequest request;
   request.set_channel(std::string(channel));
-  v1::DeleteChannelResponse response;
-  return Call("DeleteChannel", Repeat::kFreely,
-              &v1::Channels::Stub::DeleteChannel, request, &response);
+  return Call(Repeat::kFreely, &v1::Channels::Stub::DeleteChannel, request)
+      .status();
 }
 
 absl::StatusOr<v1::Channel> Client::DescribeChannel(absl::string_view channel) {
   v1::DescribeChannelRequest request;
   request.set_channel(std::string(channel));
-  v1::DescribeChannelResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("DescribeChannel", Repeat::kFreely,
-                              &v1::Channels::Stub::DescribeChannel, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kFreely, &v1::Channels::Stub::DescribeChannel, request));
   return std::move(*response.mutable_channel());
 }
 
@@ -68,10 +63,9 @@ absl::StatusOr<std::vector<v1::Channel>> Client::ListChannels(
   request.set_stream_name(std::string(stream_name));
   std::vector<v1::Channel> channels;
   do {
-    v1::ListChannelsResponse page;
-    CLIENT_RETURN_IF_ERROR(Call("ListChannels", Repeat::kFreely,
-                                &v1::Channels::Stub::ListChannels, request,
-                                &page));
+    CLIENT_ASSIGN_OR_RETURN(
+        auto page,
+        Call(Repeat::kFreely, &v1::Channels::Stub::ListChannels, request));
     channels.insert(channels.end(), page.channels().begin(),
                     page.channels().end());
     request.set_next_token(page.next_token());

@@ -12,11 +12,8 @@ namespace trireme::client {
 
 absl::StatusOr<v1::JoinConsumerGroupResponse> Client::JoinConsumerGroup(
     const v1::JoinConsumerGroupRequest& request) {
-  v1::JoinConsumerGroupResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("JoinConsumerGroup", Repeat::kFreely,
-                              &v1::ConsumerGroups::Stub::JoinConsumerGroup,
-                              request, &response));
-  return response;
+  return Call(Repeat::kFreely, &v1::ConsumerGroups::Stub::JoinConsumerGroup,
+              request);
 }
 
 absl::StatusOr<v1::HeartbeatResponse> Client::Heartbeat(
@@ -32,45 +29,37 @@ absl::StatusOr<v1::HeartbeatResponse> Client::Heartbeat(
 
 absl::StatusOr<v1::CheckpointResponse> Client::Checkpoint(
     const v1::CheckpointRequest& request) {
-  v1::CheckpointResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("Checkpoint", Repeat::kFreely,
-                              &v1::ConsumerGroups::Stub::Checkpoint, request,
-                              &response));
-  return response;
+  return Call(Repeat::kFreely, &v1::ConsumerGroups::Stub::Checkpoint, request);
 }
 
 absl::StatusOr<v1::ReleaseLeasesResponse> Client::ReleaseLeases(
     const v1::ReleaseLeasesRequest& request) {
-  v1::ReleaseLeasesResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("ReleaseLeases", Repeat::kOnceEach,
-                              &v1::ConsumerGroups::Stub::ReleaseLeases, request,
-                              &response));
-  return response;
+  return Call(Repeat::kOnceEach, &v1::ConsumerGroups::Stub::ReleaseLeases,
+              request);
 }
 
 absl::Status Client::LeaveConsumerGroup(const v1::WorkerHandle& worker) {
   v1::LeaveConsumerGroupRequest request;
   *request.mutable_worker() = worker;
-  v1::LeaveConsumerGroupResponse response;
-  return Call("LeaveConsumerGroup", Repeat::kFreely,
-              &v1::ConsumerGroups::Stub::LeaveConsumerGroup, request,
-              &response);
+  return Call(Repeat::kFreely, &v1::ConsumerGroups::Stub::LeaveConsumerGroup,
+              request)
+      .status();
 }
 
 absl::Status Client::AssignLeases(const v1::AssignLeasesRequest& request) {
-  v1::AssignLeasesResponse response;
-  return Call("AssignLeases", Repeat::kWhenNotDone,
-              &v1::ConsumerGroups::Stub::AssignLeases, request, &response);
+  return Call(Repeat::kWhenNotDone, &v1::ConsumerGroups::Stub::AssignLeases,
+              request)
+      .status();
 }
 
 absl::StatusOr<std::vector<v1::ConsumerGroupSummary>>
 Client::ListConsumerGroups(absl::string_view stream) {
   v1::ListConsumerGroupsRequest request;
   request.set_stream_name(std::string(stream));
-  v1::ListConsumerGroupsResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("ListConsumerGroups", Repeat::kFreely,
-                              &v1::ConsumerGroups::Stub::ListConsumerGroups,
-                              request, &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kFreely, &v1::ConsumerGroups::Stub::ListConsumerGroups,
+           request));
   return std::vector<v1::ConsumerGroupSummary>(response.groups().begin(),
                                                response.groups().end());
 }
@@ -82,10 +71,10 @@ absl::StatusOr<v1::DescribeConsumerGroupResponse> Client::DescribeConsumerGroup(
   request.set_group_name(std::string(group));
   v1::DescribeConsumerGroupResponse all;
   for (;;) {
-    v1::DescribeConsumerGroupResponse page;
-    CLIENT_RETURN_IF_ERROR(
-        Call("DescribeConsumerGroup", Repeat::kFreely,
-             &v1::ConsumerGroups::Stub::DescribeConsumerGroup, request, &page));
+    CLIENT_ASSIGN_OR_RETURN(
+        auto page,
+        Call(Repeat::kFreely, &v1::ConsumerGroups::Stub::DescribeConsumerGroup,
+             request));
     request.set_next_token(page.next_token());
     page.clear_next_token();
     if (all.group_name().empty()) {
@@ -104,26 +93,22 @@ absl::Status Client::ResetConsumerGroup(absl::string_view stream,
   request.set_stream_name(std::string(stream));
   request.set_group_name(std::string(group));
   *request.mutable_starting_position() = from;
-  v1::ResetConsumerGroupResponse response;
-  return Call("ResetConsumerGroup", Repeat::kWhenNotDone,
-              &v1::ConsumerGroups::Stub::ResetConsumerGroup, request,
-              &response);
+  return Call(Repeat::kWhenNotDone,
+              &v1::ConsumerGroups::Stub::ResetConsumerGroup, request)
+      .status();
 }
 
 absl::StatusOr<v1::ResetConsumerGroupShardResponse>
 Client::ResetConsumerGroupShard(
     const v1::ResetConsumerGroupShardRequest& request) {
-  constexpr char kName[] = "ResetConsumerGroupShard";
-  v1::ResetConsumerGroupShardResponse response;
-  const absl::Status status = Call(
-      kName, Repeat::kWhenNotDone,
-      &v1::ConsumerGroups::Stub::ResetConsumerGroupShard, request, &response);
-  if (absl::IsUnimplemented(status)) {
-    return MakeError(status.code(), "", kName,
+  auto response =
+      Call(Repeat::kWhenNotDone,
+           &v1::ConsumerGroups::Stub::ResetConsumerGroupShard, request);
+  if (absl::IsUnimplemented(response.status())) {
+    return MakeError(response.status().code(), "", "ResetConsumerGroupShard",
                      "the node runs an older release, which cannot reset one "
                      "shard; upgrade all nodes first");
   }
-  CLIENT_RETURN_IF_ERROR(status);
   return response;
 }
 
@@ -132,10 +117,9 @@ absl::Status Client::DeleteConsumerGroup(absl::string_view stream,
   v1::DeleteConsumerGroupRequest request;
   request.set_stream_name(std::string(stream));
   request.set_group_name(std::string(group));
-  v1::DeleteConsumerGroupResponse response;
-  return Call("DeleteConsumerGroup", Repeat::kWhenNotDone,
-              &v1::ConsumerGroups::Stub::DeleteConsumerGroup, request,
-              &response);
+  return Call(Repeat::kWhenNotDone,
+              &v1::ConsumerGroups::Stub::DeleteConsumerGroup, request)
+      .status();
 }
 
 }  // namespace trireme::client

@@ -29,10 +29,9 @@ absl::StatusOr<v1::Consumer> Client::RegisterStreamConsumer(
   request.set_stream_name(std::string(stream));
   request.set_consumer_name(std::string(name));
   request.mutable_tags()->insert(tags.begin(), tags.end());
-  v1::RegisterStreamConsumerResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("RegisterStreamConsumer", Repeat::kWhenNotDone,
-                              &v1::Streams::Stub::RegisterStreamConsumer,
-                              request, &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response, Call(Repeat::kWhenNotDone,
+                          &v1::Streams::Stub::RegisterStreamConsumer, request));
   return std::move(*response.mutable_consumer());
 }
 
@@ -40,19 +39,18 @@ absl::Status Client::DeregisterStreamConsumer(absl::string_view stream,
                                               absl::string_view consumer) {
   const auto request =
       Naming<v1::DeregisterStreamConsumerRequest>(stream, consumer);
-  v1::DeregisterStreamConsumerResponse response;
-  return Call("DeregisterStreamConsumer", Repeat::kWhenNotDone,
-              &v1::Streams::Stub::DeregisterStreamConsumer, request, &response);
+  return Call(Repeat::kWhenNotDone,
+              &v1::Streams::Stub::DeregisterStreamConsumer, request)
+      .status();
 }
 
 absl::StatusOr<v1::ConsumerDescription> Client::DescribeStreamConsumer(
     absl::string_view stream, absl::string_view consumer) {
   const auto request =
       Naming<v1::DescribeStreamConsumerRequest>(stream, consumer);
-  v1::DescribeStreamConsumerResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("DescribeStreamConsumer", Repeat::kFreely,
-                              &v1::Streams::Stub::DescribeStreamConsumer,
-                              request, &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response, Call(Repeat::kFreely,
+                          &v1::Streams::Stub::DescribeStreamConsumer, request));
   return std::move(*response.mutable_consumer_description());
 }
 
@@ -62,10 +60,9 @@ absl::StatusOr<std::vector<v1::Consumer>> Client::ListStreamConsumers(
   request.set_stream_name(std::string(stream));
   std::vector<v1::Consumer> all;
   for (;;) {
-    v1::ListStreamConsumersResponse response;
-    CLIENT_RETURN_IF_ERROR(Call("ListStreamConsumers", Repeat::kFreely,
-                                &v1::Streams::Stub::ListStreamConsumers,
-                                request, &response));
+    CLIENT_ASSIGN_OR_RETURN(
+        auto response, Call(Repeat::kFreely,
+                            &v1::Streams::Stub::ListStreamConsumers, request));
     all.insert(all.end(), response.consumers().begin(),
                response.consumers().end());
     if (response.next_token().empty()) return all;

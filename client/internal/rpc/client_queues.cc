@@ -18,37 +18,33 @@ std::vector<v1::FailedReceipt> FailedIn(
 
 absl::StatusOr<v1::Queue> Client::CreateQueue(
     const v1::CreateQueueRequest& request) {
-  v1::CreateQueueResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("CreateQueue", Repeat::kWhenNotDone,
-                              &v1::Queues::Stub::CreateQueue, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kWhenNotDone, &v1::Queues::Stub::CreateQueue, request));
   return std::move(*response.mutable_queue());
 }
 
 absl::StatusOr<v1::Queue> Client::UpdateQueue(
     const v1::UpdateQueueRequest& request) {
-  v1::UpdateQueueResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("UpdateQueue", Repeat::kFreely,
-                              &v1::Queues::Stub::UpdateQueue, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kFreely, &v1::Queues::Stub::UpdateQueue, request));
   return std::move(*response.mutable_queue());
 }
 
 absl::Status Client::DeleteQueue(absl::string_view queue) {
   v1::DeleteQueueRequest request;
   request.set_queue(std::string(queue));
-  v1::DeleteQueueResponse response;
-  return Call("DeleteQueue", Repeat::kFreely, &v1::Queues::Stub::DeleteQueue,
-              request, &response);
+  return Call(Repeat::kFreely, &v1::Queues::Stub::DeleteQueue, request)
+      .status();
 }
 
 absl::StatusOr<v1::Queue> Client::DescribeQueue(absl::string_view queue) {
   v1::DescribeQueueRequest request;
   request.set_queue(std::string(queue));
-  v1::DescribeQueueResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("DescribeQueue", Repeat::kFreely,
-                              &v1::Queues::Stub::DescribeQueue, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kFreely, &v1::Queues::Stub::DescribeQueue, request));
   return std::move(*response.mutable_queue());
 }
 
@@ -57,10 +53,9 @@ absl::StatusOr<v1::DescribeQueueResponse> Client::DescribeQueueWithBacklog(
   v1::DescribeQueueRequest request;
   request.set_queue(std::string(queue));
   request.set_include_backlog(true);
-  v1::DescribeQueueResponse response;
-  CLIENT_RETURN_IF_ERROR(Call("DescribeQueue", Repeat::kFreely,
-                              &v1::Queues::Stub::DescribeQueue, request,
-                              &response));
+  CLIENT_ASSIGN_OR_RETURN(
+      auto response,
+      Call(Repeat::kFreely, &v1::Queues::Stub::DescribeQueue, request));
   if (!response.has_backlog() && response.backlog_error().empty())
     response.set_backlog_error(
         "the node runs an older release, which does not report the backlog");
@@ -73,9 +68,9 @@ absl::StatusOr<std::vector<v1::Queue>> Client::ListQueues(
   request.set_stream_name(std::string(stream_name));
   std::vector<v1::Queue> queues;
   do {
-    v1::ListQueuesResponse page;
-    CLIENT_RETURN_IF_ERROR(Call("ListQueues", Repeat::kFreely,
-                                &v1::Queues::Stub::ListQueues, request, &page));
+    CLIENT_ASSIGN_OR_RETURN(
+        auto page,
+        Call(Repeat::kFreely, &v1::Queues::Stub::ListQueues, request));
     queues.insert(queues.end(), page.queues().begin(), page.queues().end());
     request.set_next_token(page.next_token());
   } while (!request.next_token().empty());
