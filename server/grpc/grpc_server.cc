@@ -14,17 +14,9 @@
 #include "replication/transport/grpc_listener.h"
 #include "server/base/limits/limits.h"
 #include "server/grpc/callback_waker.h"
-#include "server/grpc/cluster/cluster_service.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/json_calls.h"
-#include "server/grpc/records/records_service.h"
-#include "server/grpc/services/access_service.h"
-#include "server/grpc/services/channels_service.h"
-#include "server/grpc/services/inspection_service.h"
-#include "server/grpc/services/queues_service.h"
-#include "server/grpc/services/schemas_service.h"
 #include "server/grpc/start_interceptor.h"
-#include "server/grpc/streams/consumer_groups_service.h"
-#include "server/grpc/streams/streams_service.h"
 #include "server/grpc/tls_credentials.h"
 #include "server/streams/reading/subscriptions.h"
 #include "storage/base/status_macros.h"
@@ -70,29 +62,21 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
 
   std::unique_ptr<GrpcServer> server(new GrpcServer());
   server->listener_ = std::move(listener);
-  server->services_.push_back(
-      std::make_unique<RecordsService>(&server->served_));
-  server->services_.push_back(
-      std::make_unique<StreamsService>(&server->served_));
-  server->services_.push_back(
-      std::make_unique<ConsumerGroupsService>(&server->served_));
-  server->services_.push_back(
-      std::make_unique<ClusterService>(&server->served_));
-  server->services_.push_back(
-      std::make_unique<AccessService>(&server->served_));
-  server->services_.push_back(
-      std::make_unique<SchemasService>(&server->served_));
-  server->services_.push_back(
-      std::make_unique<QueuesService>(&server->served_));
-  server->services_.push_back(
-      std::make_unique<ChannelsService>(&server->served_));
-  server->services_.push_back(
-      std::make_unique<InspectionService>(&server->served_));
+  auto& services = server->services_;
+  services.push_back(std::make_unique<RecordsService>(&server->served_));
+  services.push_back(std::make_unique<StreamsService>(&server->served_));
+  services.push_back(std::make_unique<ConsumerGroupsService>(&server->served_));
+  services.push_back(std::make_unique<ClusterService>(&server->served_));
+  services.push_back(std::make_unique<AccessService>(&server->served_));
+  services.push_back(std::make_unique<SchemasService>(&server->served_));
+  services.push_back(std::make_unique<QueuesService>(&server->served_));
+  services.push_back(std::make_unique<ChannelsService>(&server->served_));
+  services.push_back(std::make_unique<InspectionService>(&server->served_));
 
   grpc::ServerBuilder builder;
   server->credentials_ = credentials;
   server->listener_->AddTo(&builder, credentials);
-  for (const auto& service : server->services_) {
+  for (const auto& service : services) {
     builder.RegisterService(service.get());
   }
   builder.SetMaxReceiveMessageSize(kReceiveBytesMax);

@@ -1,8 +1,7 @@
-#include "server/grpc/cluster/cluster_service.h"
-
 #include <utility>
 
 #include "server/base/config/address.h"
+#include "server/broker/served_broker.h"
 #include "server/cluster/balance_operations.h"
 #include "server/cluster/cluster_status.h"
 #include "server/cluster/group_growth.h"
@@ -11,6 +10,7 @@
 #include "server/cluster/status_message.h"
 #include "server/cluster/upgrade.h"
 #include "server/delivery/channels/firehose/delivery_stream_operations.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/cluster/backup_call.h"
 #include "server/grpc/cluster/restore_call.h"
 #include "server/grpc/cluster/verify_call.h"
@@ -18,6 +18,7 @@
 #include "server/streams/tables/data_key_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
+#include "trireme/v1/cluster.pb.h"
 
 namespace trireme {
 namespace {

@@ -1,7 +1,7 @@
-#include "server/grpc/records/records_service.h"
-
 #include <utility>
 
+#include "server/broker/served_broker.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/calls/unary_call.h"
 #include "server/grpc/messages/grpc_status.h"
 #include "server/grpc/messages/record_messages.h"

@@ -1,5 +1,3 @@
-#include "server/grpc/services/access_service.h"
-
 #include <algorithm>
 #include <map>
 #include <string>
@@ -11,11 +9,13 @@
 #include "absl/strings/str_join.h"
 #include "server/access/access_facts.h"
 #include "server/access/policy_warnings.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/stream_messages.h"
 #include "server/grpc/services/access_simulation.h"
 #include "server/streams/admin/user_removal.h"
 #include "server/streams/tables/access_operations.h"
 #include "storage/base/validation.h"
+#include "trireme/v1/access.pb.h"
 
 namespace trireme {
 namespace {

@@ -1,5 +1,3 @@
-#include "server/grpc/services/channels_service.h"
-
 #include <functional>
 #include <optional>
 #include <string>
@@ -9,10 +7,12 @@
 #include "server/delivery/channels/channel_destinations.h"
 #include "server/delivery/channels/channel_operations.h"
 #include "server/delivery/channels/object_key.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/outlet_calls.h"
 #include "server/grpc/messages/stream_messages.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
+#include "trireme/v1/channels.pb.h"
 
 namespace trireme {
 namespace {

@@ -1,12 +1,12 @@
-#include "server/grpc/services/inspection_service.h"
-
 #include <string>
 #include <utility>
 
 #include "server/broker/schema_access.h"
 #include "server/cluster/inspection/inspection.h"
 #include "server/delivery/channels/channel_operations.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/outlet_calls.h"
+#include "trireme/v1/inspection.pb.h"
 
 namespace trireme {
 namespace {

@@ -1,5 +1,3 @@
-#include "server/grpc/services/queues_service.h"
-
 #include <algorithm>
 #include <string>
 #include <type_traits>
@@ -7,11 +5,13 @@
 #include <vector>
 
 #include "server/base/limits/limits.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/outlet_calls.h"
 #include "server/grpc/messages/stream_messages.h"
 #include "server/queues/queue_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/validation.h"
+#include "trireme/v1/queues.pb.h"
 
 namespace trireme {
 namespace {

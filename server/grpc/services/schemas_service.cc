@@ -1,12 +1,12 @@
-#include "server/grpc/services/schemas_service.h"
-
 #include <string>
 #include <utility>
 
 #include "server/base/api/request_id.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/stream_messages.h"
 #include "server/schemas/schema_registry.h"
 #include "storage/base/status_macros.h"
+#include "trireme/v1/schemas.pb.h"
 
 namespace trireme {
 namespace {

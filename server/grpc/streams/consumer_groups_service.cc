@@ -1,16 +1,17 @@
-#include "server/grpc/streams/consumer_groups_service.h"
-
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "server/base/api/error_map.h"
+#include "server/broker/served_broker.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/stream_messages.h"
 #include "server/streams/consumers/consumer_group_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/shard_id.h"
+#include "trireme/v1/consumer_groups.pb.h"
 
 namespace trireme {
 namespace {

@@ -6,15 +6,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
+#include "server/broker/served_broker.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/record_messages.h"
 #include "server/grpc/messages/stream_messages.h"
-#include "server/grpc/streams/streams_service.h"
 #include "server/streams/admin/account_operations.h"
 #include "server/streams/admin/capacity_operations.h"
 #include "server/streams/admin/resource_operations.h"
 #include "server/streams/admin/retention_operations.h"
 #include "server/streams/admin/settings_operations.h"
 #include "storage/base/validation.h"
+#include "trireme/v1/streams.pb.h"
 
 namespace trireme {
 namespace {

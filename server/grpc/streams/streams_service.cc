@@ -1,5 +1,3 @@
-#include "server/grpc/streams/streams_service.h"
-
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,6 +7,8 @@
 #include "server/access/authorizer.h"
 #include "server/base/api/shard_lineage.h"
 #include "server/base/api/type_names.h"
+#include "server/broker/served_broker.h"
+#include "server/grpc/calls/api_services.h"
 #include "server/grpc/messages/record_messages.h"
 #include "server/grpc/messages/stream_messages.h"
 #include "server/grpc/streams/consumer_calls.h"
@@ -22,6 +22,7 @@
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
+#include "trireme/v1/streams.pb.h"
 
 namespace trireme {
 namespace {
