@@ -7,18 +7,15 @@
 #include <unistd.h>
 
 #include <array>
-#include <cerrno>
 #include <csignal>
-#include <cstring>
-#include <fstream>
 #include <optional>
-#include <sstream>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "proto/common/text/whole_file.h"
 #include "server/daemon/file_modes.h"
 #include "storage/base/status_macros.h"
 
@@ -32,14 +29,7 @@ constexpr absl::Duration kCommandPeriod = absl::Milliseconds(100);
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path,
                                            const char* what) {
   WarnIfOthersCanRead(path);
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return absl::NotFoundError(absl::StrCat("cannot read ", what, " ", path,
-                                            ": ", std::strerror(errno)));
-  }
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
+  return ReadWholeFile(what, path);
 }
 
 // Runs in a group of its own, which ends with this object.

@@ -3,14 +3,13 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/whole_file.h"
 #include "storage/objects/aws_profile.h"
 #include "storage/objects/curl_connection.h"
 
@@ -22,7 +21,8 @@ constexpr size_t kRegionBytesMax = 63;
 
 absl::StatusOr<std::string> ReadProfileFile(const std::string& path) {
   if (access(path.c_str(), F_OK) != 0) return "";
-  return ReadSettingsFile(path, kProfileFileBytesMax);
+  return ReadWholeFile("", path, kProfileFileBytesMax,
+                       absl::StatusCode::kFailedPrecondition);
 }
 
 }  // namespace
@@ -140,30 +140,6 @@ std::string AwsHostOf(absl::string_view service, absl::string_view region) {
     if (absl::StartsWith(region, prefix)) domain = other;
   }
   return absl::StrCat(service, ".", region, ".", domain);
-}
-
-absl::StatusOr<std::string> ReadSettingsFile(const std::string& path,
-                                             size_t bytes_max) {
-  const auto fail = [&path](absl::string_view reason) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("cannot read ", path, ": ", reason));
-  };
-  std::FILE* const file = std::fopen(path.c_str(), "rbe");
-  if (file == nullptr) return fail(std::strerror(errno));
-  std::string text;
-  char buffer[4096];
-  size_t size = sizeof(buffer);
-  while (size == sizeof(buffer) && text.size() <= bytes_max) {
-    size = std::fread(buffer, 1, sizeof(buffer), file);
-    text.append(buffer, size);
-  }
-  const int error = std::ferror(file) != 0 ? errno : 0;
-  std::fclose(file);
-  if (error != 0) return fail(std::strerror(error));
-  if (text.size() > bytes_max) {
-    return fail(absl::StrCat("it has more than ", bytes_max, " bytes"));
-  }
-  return text;
 }
 
 }  // namespace trireme

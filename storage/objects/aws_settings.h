@@ -61,10 +61,6 @@ bool IsValidAwsRegion(absl::string_view region);
 // Such as "s3.eu-west-1.amazonaws.com".
 std::string AwsHostOf(absl::string_view service, absl::string_view region);
 
-// Errors: FailedPrecondition, which names the file.
-absl::StatusOr<std::string> ReadSettingsFile(const std::string& path,
-                                             size_t bytes_max);
-
 }  // namespace trireme
 
 #endif  // TRIREME_STORAGE_OBJECTS_AWS_SETTINGS_H_

@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "proto/common/processes/child_process.h"
+#include "proto/common/text/whole_file.h"
 #include "storage/objects/curl_connection.h"
 #include "storage/objects/xml_text.h"
 
@@ -125,7 +126,8 @@ absl::StatusOr<S3Key> RunCredentialProcess(std::vector<std::string> command,
 absl::StatusOr<std::string> ReadSourceToken(const S3CredentialSource& source) {
   absl::StatusOr<std::string> token = source.token;
   if (!source.token_path.empty()) {
-    token = ReadSettingsFile(source.token_path, kCredentialBytesMax);
+    token = ReadWholeFile("", source.token_path, kCredentialBytesMax,
+                          absl::StatusCode::kFailedPrecondition);
     if (!token.ok()) return token;
   }
   absl::StripAsciiWhitespace(&*token);

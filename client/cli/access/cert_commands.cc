@@ -1,8 +1,6 @@
 // trireme cert ca | node | client
 #include <filesystem>
-#include <fstream>
 #include <memory>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -12,6 +10,7 @@
 #include "client/cli/session/conclude.h"
 #include "client/status_macros.h"
 #include "proto/common/crypto/certificates.h"
+#include "proto/common/text/whole_file.h"
 #include "storage/objects/private_file.h"
 
 namespace trireme::cli {
@@ -39,10 +38,7 @@ std::string PathIn(const CertOptions& options, const std::string& name,
 }
 
 absl::StatusOr<std::string> ReadAll(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
-  if (file) return text.str();
+  if (auto text = ReadWholeFile("", path); text.ok()) return text;
   return absl::NotFoundError(
       absl::StrCat("cannot read ", path,
                    "; create a certificate authority with `trireme cert ca`, "

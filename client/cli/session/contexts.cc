@@ -2,12 +2,12 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "client/cli/output/format.h"
+#include "client/status_macros.h"
+#include "proto/common/text/whole_file.h"
 #include "storage/objects/private_file.h"
 
 namespace trireme::cli {
@@ -60,12 +60,12 @@ std::string Contexts::DefaultPath() {
 absl::StatusOr<Contexts> Contexts::Load(const std::string& path) {
   std::error_code ignored;
   if (!std::filesystem::exists(path, ignored)) return Contexts();
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
+  CLIENT_ASSIGN_OR_RETURN(
+      const std::string text,
+      ReadWholeFile("", path, SIZE_MAX, absl::StatusCode::kInvalidArgument));
   Contexts contexts;
   try {
-    const Json json = Json::parse(text.str());
+    const Json json = Json::parse(text);
     contexts.selected = json.value("selected", "");
     for (const auto& [name, context] : json.at("contexts").items()) {
       contexts.all[name] = FromJson(context);

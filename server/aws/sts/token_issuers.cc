@@ -3,10 +3,10 @@
 #include <curl/curl.h>
 
 #include <array>
-#include <fstream>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/whole_file.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 
@@ -19,15 +19,6 @@ constexpr absl::Duration kDownloadPeriod = absl::Minutes(1);
 // A bad signature may come from a new key. Anyone can send one, so this limits
 // the load on the issuer.
 constexpr absl::Duration kDownloadPause = absl::Seconds(5);
-
-absl::StatusOr<std::string> ReadKeyFile(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return absl::NotFoundError("cannot read the file");
-  std::string text(KeySet::kBytesMax + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<size_t>(file.gcount()));
-  return text;
-}
 
 size_t AppendDownloaded(char* bytes, size_t /*one*/, size_t count, void* to) {
   auto* const text = static_cast<std::string*>(to);
@@ -61,9 +52,11 @@ absl::StatusOr<std::string> DownloadKeys(const IssuerConfig& issuer) {
 }
 
 absl::StatusOr<KeySet> LoadKeys(const IssuerConfig& issuer) {
-  ASSIGN_OR_RETURN(const std::string json, issuer.jwks_file.empty()
-                                               ? DownloadKeys(issuer)
-                                               : ReadKeyFile(issuer.jwks_file));
+  ASSIGN_OR_RETURN(
+      const std::string json,
+      issuer.jwks_file.empty()
+          ? DownloadKeys(issuer)
+          : ReadWholeFile("the file", issuer.jwks_file, KeySet::kBytesMax));
   return KeySet::Parse(json);
 }
 

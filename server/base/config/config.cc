@@ -1,11 +1,7 @@
 #include "server/base/config/config.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <set>
-#include <sstream>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -15,6 +11,7 @@
 #include "proto/common/text/line_reader.h"
 #include "proto/common/text/text_decoder.h"
 #include "proto/common/text/utf8.h"
+#include "proto/common/text/whole_file.h"
 #include "server/base/config/address.h"
 #include "server/base/config/config_reader.h"
 #include "server/base/config/endpoint_url.h"
@@ -406,15 +403,9 @@ absl::StatusOr<NodeConfig> ParseNodeConfig(const std::string& text,
 
 absl::StatusOr<NodeConfig> LoadNodeConfig(const std::string& path,
                                           bool insecure) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return absl::NotFoundError(
-        absl::StrCat("cannot read the configuration file ", path, ": ",
-                     std::strerror(errno)));
-  }
-  std::ostringstream text;
-  text << file.rdbuf();
-  return ParseNodeConfig(text.str(), path, insecure);
+  ASSIGN_OR_RETURN(const std::string text,
+                   ReadWholeFile("the configuration file", path));
+  return ParseNodeConfig(text, path, insecure);
 }
 
 absl::Status CheckExposure(absl::string_view key, absl::string_view address,

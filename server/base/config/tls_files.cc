@@ -1,12 +1,8 @@
 #include "server/base/config/tls_files.h"
 
-#include <cerrno>
-#include <cstring>
-#include <fstream>
-#include <sstream>
-
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/whole_file.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -14,15 +10,8 @@ namespace {
 
 absl::StatusOr<std::string> ReadPem(const std::string& path,
                                     absl::string_view purpose) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return absl::NotFoundError(absl::StrCat("cannot read the TLS ", purpose,
-                                            " ", path, ": ",
-                                            std::strerror(errno)));
-  }
-  std::ostringstream contents;
-  contents << file.rdbuf();
-  std::string pem = contents.str();
+  ASSIGN_OR_RETURN(std::string pem,
+                   ReadWholeFile(absl::StrCat("the TLS ", purpose), path));
   if (!absl::StrContains(pem, "-----BEGIN ")) {
     return absl::InvalidArgumentError(
         absl::StrCat("the TLS ", purpose, " ", path, " is not a PEM file"));
