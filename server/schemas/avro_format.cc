@@ -1,5 +1,3 @@
-#include "server/schemas/avro_format.h"
-
 #include <algorithm>
 #include <map>
 #include <set>
@@ -10,6 +8,7 @@
 #include "server/schemas/avro_logical_types.h"
 #include "server/schemas/avro_schema.h"
 #include "server/schemas/definition_json.h"
+#include "server/schemas/schema_formats.h"
 #include "server/schemas/step_budget.h"
 #include "storage/base/status_macros.h"
 

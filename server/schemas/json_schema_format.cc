@@ -1,8 +1,7 @@
-#include "server/schemas/json_schema_format.h"
-
 #include "server/schemas/definition_json.h"
 #include "server/schemas/json_schema.h"
 #include "server/schemas/json_schema_inclusion.h"
+#include "server/schemas/schema_formats.h"
 
 namespace trireme {
 namespace {

@@ -1,9 +1,8 @@
-#include "server/schemas/protobuf_format.h"
-
 #include <string>
 
 #include "server/schemas/protobuf_comparison.h"
 #include "server/schemas/protobuf_file.h"
+#include "server/schemas/schema_formats.h"
 
 namespace trireme {
 namespace {

@@ -1,9 +1,7 @@
 #include "server/schemas/schema_format.h"
 
 #include "absl/strings/str_cat.h"
-#include "server/schemas/avro_format.h"
-#include "server/schemas/json_schema_format.h"
-#include "server/schemas/protobuf_format.h"
+#include "server/schemas/schema_formats.h"
 #include "storage/base/errors.h"
 
 namespace trireme {

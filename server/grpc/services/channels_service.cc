@@ -151,10 +151,8 @@ void OnCreateChannel(
   create.settings = RowOf(request.settings());
   create.tags = Tags(request.tags().begin(), request.tags().end());
   if (request.from_trim_horizon()) create.start = absl::UnixEpoch();
-  if (request.has_from_timestamp()) {
-    create.start = absl::FromUnixSeconds(request.from_timestamp().seconds()) +
-                   absl::Nanoseconds(request.from_timestamp().nanos());
-  }
+  if (request.has_from_timestamp())
+    create.start = TimeOf(request.from_timestamp());
   if (request.has_schema()) create.schema = request.schema().definition();
   ChannelOperations& channels = call->broker().channels();
   const absl::Status allowed =

@@ -18,11 +18,6 @@ namespace {
 
 constexpr absl::Duration kBacklogTimeout = absl::Seconds(5);
 
-absl::Time TimeOf(const google::protobuf::Timestamp& message) {
-  return absl::FromUnixSeconds(message.seconds()) +
-         absl::Nanoseconds(message.nanos());
-}
-
 void ToMessage(const FoundQueue& found, const Account& account,
                v1::Queue* message) {
   const v1::QueueRow& row = found.outlet.row;
