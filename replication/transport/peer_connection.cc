@@ -372,8 +372,11 @@ void PeerConnection::OnFailure(const std::string& why) {
     return;
   told_ = why;
   tell_at_ = now + kFailurePeriod;
-  LogWarning(absl::StrCat("cannot connect to node ", peer_.value(), " at ",
-                          address_, ": ", why));
+  // A node that only asks who is there does not know the ID.
+  LogWarning(peer_ == NodeId()
+                 ? failure_
+                 : absl::StrCat("cannot connect to node ", peer_.value(),
+                                " at ", address_, ": ", why));
 }
 
 void PeerConnection::OnBroken() {
