@@ -274,8 +274,8 @@ class Story:
             f"scp certs/minio.key {store.host}:.minio/certs/private.key"
         )
         store.run(
-            f"sudo systemd-run --uid=$USER -E MINIO_ROOT_USER=backups -E MINIO_UPDATE=off"
-            f" -E MINIO_ROOT_PASSWORD={S3_SECRET} minio server ~/objects"
+            "sudo systemd-run --uid=$USER -E MINIO_ROOT_USER=backups -E"
+            f" MINIO_ROOT_PASSWORD={S3_SECRET} -E MINIO_UPDATE=off minio server ~/objects"
         )
         for machine in (desk, node):
             trusted = "sudo tee -a /etc/ssl/certs/ca-certificates.crt"

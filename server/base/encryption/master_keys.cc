@@ -1,6 +1,5 @@
 #include "server/base/encryption/master_keys.h"
 
-
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
