@@ -274,8 +274,9 @@ class Story:
             f"scp certs/minio.key {store.host}:.minio/certs/private.key"
         )
         store.run(
-            "sudo systemd-run --uid=$USER -E MINIO_ROOT_USER=backups -E"
-            f" MINIO_ROOT_PASSWORD={S3_SECRET} -E MINIO_UPDATE=off minio server ~/objects"
+            "sudo systemd-run --uid=$USER -E MINIO_ROOT_USER=backups"
+            f" -E MINIO_ROOT_PASSWORD={S3_SECRET} -E MINIO_UPDATE=off"
+            " minio server ~/objects"
         )
         for machine in (desk, node):
             trusted = "sudo tee -a /etc/ssl/certs/ca-certificates.crt"
