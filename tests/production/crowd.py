@@ -75,8 +75,10 @@ class Crowd:
         (programs / "hang").write_text("#!/bin/sh\nexec sleep 1000\n")
         (programs / "hang").chmod(0o755)
         cluster.settings |= {"channels": "s3", "transformers": str(programs)}
+        # Sanitizer builds need their options and their instrumented libraries.
+        kept = "PATH", "SAN_OPTIONS"
         variables = {
-            "PATH": os.environ["PATH"],
+            **{name: text for name, text in os.environ.items() if name.endswith(kept)},
             "HOME": str(cluster.directory),
             "AWS_CA_BUNDLE": str(cluster.authority),
             "AWS_ENDPOINT_URL": self.s3.url,
