@@ -27,6 +27,7 @@
 #include "client/error.h"
 #include "client/internal/format/utf8.h"
 #include "client/producer.h"
+#include "proto/common/text/whole_file.h"
 
 namespace trireme::cli {
 namespace {
@@ -46,7 +47,7 @@ int PutOne(Session& session, const PutOptions& options) {
   request.set_partition_key(options.random_key ? RandomKey() : options.key);
   request.set_data(options.data);
   if (options.data_file.has_value()) {
-    const auto data = ReadFile(*options.data_file, kRecordBytesMax);
+    const auto data = ReadWholeFile("", *options.data_file, kRecordBytesMax);
     if (!data.ok())
       return session.FailUsage(std::string(data.status().message()));
     request.set_data(*data);

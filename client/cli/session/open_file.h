@@ -9,7 +9,6 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 
 namespace trireme::cli {
@@ -25,21 +24,6 @@ inline absl::Status OpenFile(const std::string& path, std::ifstream& file) {
   if (why == 0) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("cannot read ", path, ": ", std::strerror(why)));
-}
-
-// All bytes of a file, which may be a pipe. Errors: InvalidArgument.
-inline absl::StatusOr<std::string> ReadFile(const std::string& path,
-                                            size_t bytes_max) {
-  std::ifstream file;
-  if (absl::Status opened = OpenFile(path, file); !opened.ok()) return opened;
-  std::string bytes(bytes_max + 1, '\0');
-  file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  bytes.resize(static_cast<size_t>(file.gcount()));
-  if (file.bad())
-    return absl::InvalidArgumentError(absl::StrCat("cannot read ", path));
-  if (bytes.size() <= bytes_max) return bytes;
-  return absl::InvalidArgumentError(absl::StrCat(
-      "file ", path, " is larger than the limit of ", bytes_max, " bytes"));
 }
 
 }  // namespace trireme::cli

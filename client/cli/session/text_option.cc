@@ -3,9 +3,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "client/cli/session/open_file.h"
 #include "client/status_macros.h"
 #include "proto/common/text/text_decoder.h"
+#include "proto/common/text/whole_file.h"
 
 namespace trireme::cli {
 
@@ -15,7 +15,8 @@ absl::StatusOr<std::string> ReadTextOption(const std::string& value) {
   // Far more than any policy, schema or mapping may have.
   constexpr size_t kFileBytesMax = 4 << 20;
   CLIENT_ASSIGN_OR_RETURN(const std::string bytes,
-                          ReadFile(std::string(path), kFileBytesMax));
+                          ReadWholeFile("", std::string(path), kFileBytesMax,
+                                        absl::StatusCode::kInvalidArgument));
   if (bytes.empty())
     return absl::InvalidArgumentError(
         absl::StrCat("file ", path, " is empty or cannot be read"));

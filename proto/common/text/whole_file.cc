@@ -30,7 +30,8 @@ absl::StatusOr<std::string> ReadWholeFile(absl::string_view what,
   std::fclose(file);
   if (error != 0) return fail(std::strerror(error));
   if (text.size() > bytes_max) {
-    return fail(absl::StrCat("it has more than ", bytes_max, " bytes"));
+    return fail(
+        absl::StrCat("it is larger than the limit of ", bytes_max, " bytes"));
   }
   return text;
 }

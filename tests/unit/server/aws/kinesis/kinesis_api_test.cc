@@ -367,7 +367,7 @@ TEST_F(KinesisTest, AClosedShardEndsWithItsChildren) {
   EXPECT_FALSE(read.contains("NextShardIterator"));
   ASSERT_EQ(read["ChildShards"].size(), 2u);
   EXPECT_EQ(read["ChildShards"][0]["ParentShards"], json({kFirstShard}));
-  // Its iterator can still be had (docs/reference/grpc-api.md#getrecords, 15).
+  // Its iterator can still be had (docs/reference/grpc-api.md#getrecords).
   EXPECT_FALSE(Iterator("s", kFirstShard, "LATEST").empty());
 }
 
