@@ -13,7 +13,7 @@ target_link_libraries(trireme_formats
          absl::synchronization absl::cord absl::function_ref absl::core_headers
          trireme_command_proto
   PRIVATE trireme_warnings PkgConfig::ISAL PkgConfig::ZSTD OpenSSL::Crypto
-          spdlog::spdlog)
+          absl::str_format spdlog::spdlog)
 
 # The node's write-ahead log, and the state that committed entries build.
 trireme_sources(sources log/* shards/* state/* store/*)

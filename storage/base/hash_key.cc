@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "proto/common/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/fixed_ints.h"
@@ -67,21 +68,7 @@ absl::StatusOr<HashKey> ParseExplicitHashKey(absl::string_view text) {
   return key;
 }
 
-std::string HashKeyToString(HashKey key) {
-  constexpr uint64_t kChunk = 10'000'000'000'000'000'000u;  // 10^19
-  const auto low = absl::Uint128Low64(key % kChunk);
-  const HashKey rest = key / kChunk;
-  if (rest == 0) return absl::StrCat(low);
-  const std::string low_digits = absl::StrCat(low);
-  const auto middle = absl::Uint128Low64(rest % kChunk);
-  const auto high = absl::Uint128Low64(rest / kChunk);
-  std::string text = high == 0 ? "" : absl::StrCat(high);
-  const std::string middle_digits = absl::StrCat(middle);
-  if (high != 0) text.append(19 - middle_digits.size(), '0');
-  text += middle_digits;
-  text.append(19 - low_digits.size(), '0');
-  return text + low_digits;
-}
+std::string HashKeyToString(HashKey key) { return absl::StrFormat("%d", key); }
 
 std::string HashKeyToBytes(HashKey key) {
   std::string bytes;

@@ -1,7 +1,6 @@
 #include "client/hash_key.h"
 
-#include <algorithm>
-
+#include "absl/strings/str_format.h"
 #include "proto/common/records/aggregated_record.h"
 
 namespace trireme::client {
@@ -24,15 +23,7 @@ std::optional<HashKey> ParseHashKey(absl::string_view text) {
   return ParseDecimalHashKey(text);
 }
 
-std::string HashKeyText(HashKey key) {
-  std::string digits;
-  do {
-    digits += static_cast<char>('0' + static_cast<int>(key % 10));
-    key /= 10;
-  } while (key != 0);
-  std::reverse(digits.begin(), digits.end());
-  return digits;
-}
+std::string HashKeyText(HashKey key) { return absl::StrFormat("%d", key); }
 
 std::optional<HashKeyRange> ParseHashKeyRange(const v1::HashKeyRange& range) {
   const auto first = ParseHashKey(range.starting_hash_key());
