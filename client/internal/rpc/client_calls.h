@@ -40,7 +40,7 @@ absl::StatusOr<Response> Client::Call(
                                  Response*),
     const Request& request) {
   Response response;
-  const absl::Status status = Call(
+  absl::Status status = Call(
       absl::StripSuffix(Request::descriptor()->name(), "Request"), repeat,
       [&](const Endpoint& endpoint, grpc::ClientContext* context) {
         return (StubOf<Stub>(endpoint).*method)(context, request, &response);

@@ -14,7 +14,7 @@ namespace {
 
 using Md5Digest = std::array<char, 16>;
 
-constexpr size_t kPartitionKeyBytesMax = 4 * 256;  // Characters of UTF-8.
+constexpr size_t kPartitionKeyBytesMax = 1024;  // 256 characters of UTF-8.
 
 // The record's message; none if it is not one of ours.
 std::optional<v1::AggregatedRecord> Parse(absl::string_view data) {
