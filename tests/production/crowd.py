@@ -22,6 +22,8 @@ RECORD_BYTES = 1000
 RECORDS_PER_PUT = 500
 SCHEMA_VERSIONS = 30
 SCHEMA_CHECKS = 4
+# Sanitizer builds need their options and their instrumented libraries.
+INHERITED = "PATH", "LD_LIBRARY_PATH", "ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS"
 
 
 def children_of(pid):
@@ -75,10 +77,8 @@ class Crowd:
         (programs / "hang").write_text("#!/bin/sh\nexec sleep 1000\n")
         (programs / "hang").chmod(0o755)
         cluster.settings |= {"channels": "s3", "transformers": str(programs)}
-        # Sanitizer builds need their options and their instrumented libraries.
-        kept = "PATH", "SAN_OPTIONS"
         variables = {
-            **{name: text for name, text in os.environ.items() if name.endswith(kept)},
+            **{name: os.environ[name] for name in INHERITED if name in os.environ},
             "HOME": str(cluster.directory),
             "AWS_CA_BUNDLE": str(cluster.authority),
             "AWS_ENDPOINT_URL": self.s3.url,

@@ -12,7 +12,6 @@
 #include "server/aws/kinesis/operations.h"
 #include "server/aws/kinesis/outlet_shapes.h"
 #include "server/aws/kinesis/shapes.h"
-#include "server/delivery/channels/channel_destinations.h"
 #include "server/delivery/channels/channel_operations.h"
 #include "server/delivery/channels/characters.h"
 #include "server/delivery/channels/object_key.h"
