@@ -1,39 +1,39 @@
-# Trireme in a container: triremed and the trireme command line.
+# The image of Trireme: the release archive on Debian.
 #
 #   docker build -f deploy/Dockerfile -t trireme .
-#
-# If pip needs a private CA to reach PyPI, add --build-arg CA_BUNDLE=FILE, where
-# FILE is a PEM file in the build context. Only the first stage has it.
-#
-# Both stages start from the same Debian, so that what was linked is there.
-ARG DEBIAN=debian:bookworm-slim
+ARG DEBIAN=debian:trixie-slim
+# Begin: only in a checkout, where the archive has to be built first.
+ARG MICROMAMBA=mambaorg/micromamba:2
+
+FROM ${MICROMAMBA} AS micromamba
 
 FROM ${DEBIAN} AS build
-WORKDIR /src
-RUN dpkg-query -W -f '${Package}\n' >/base-packages
-COPY deploy/packages.sh deploy/packages.sh
-RUN deploy/packages.sh ca-certificates python3-pip
-COPY deploy/fetch_duckdb deploy/fetch_duckdb
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+RUN apt-get update -qq \
+ && apt-get install -y -qq --no-install-recommends ca-certificates python3-pip
+# A PEM file in the build context, if downloads need a private CA. COPY needs a
+# source even without one.
 ARG CA_BUNDLE
-# COPY needs a source even without a bundle. That copy is not used.
-COPY ${CA_BUNDLE:-deploy/fetch_duckdb} /ca-bundle
-RUN deploy/fetch_duckdb build/image/usr/local/lib/trireme ${CA_BUNDLE:+/ca-bundle}
-# Only what is compiled: a change elsewhere compiles nothing.
-COPY CMakeLists.txt CMakePresets.json ./
-COPY deploy/cmake deploy/cmake
-COPY proto proto
-COPY storage storage
-COPY replication replication
-COPY client client
-COPY server server
-RUN cmake --preset image && cmake --build build-image --target triremed trireme
-COPY deploy/image_files deploy/image_files
-RUN deploy/image_files build/image /base-packages \
-    build-image/bin/triremed build-image/bin/trireme
+COPY ${CA_BUNDLE:-LICENSE} /ca-bundle
+ENV PIP_CERT=/etc/ssl/certs/ca-certificates.crt \
+    MAMBA_SSL_VERIFY=/etc/ssl/certs/ca-certificates.crt
+RUN [ -z "$CA_BUNDLE" ] || cat /ca-bundle >>"$PIP_CERT"
+WORKDIR /src
+COPY deploy/pinned deploy/pinned
+RUN deploy/pinned/install
+COPY . .
+RUN --mount=type=cache,id=trireme,target=/root/.cache/ccache deploy/release archive \
+ && mkdir /release \
+ && tar -C /release --strip-components=1 -xf build-pinned/release/*.tar.gz
+# End
 
 FROM ${DEBIAN}
-COPY --from=build /src/build/image/ /
-RUN useradd --system --no-log-init --uid 7420 --home-dir /var/lib/trireme trireme \
+COPY --from=build /release/lib/trireme /usr/local/lib/trireme
+COPY --from=build /release/bin /usr/local/bin
+COPY --from=build /release/share/doc/trireme-server /usr/local/share/doc/trireme-server
+COPY --from=build /release/deploy/ca-certificates.crt /etc/ssl/certs/
+RUN groupadd --gid 7420 trireme \
+ && useradd --no-log-init --uid 7420 --gid 7420 --home-dir /var/lib/trireme trireme \
  && install -d -o trireme -g trireme /var/lib/trireme
 USER trireme
 VOLUME /var/lib/trireme

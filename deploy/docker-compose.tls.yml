@@ -1,16 +1,15 @@
 # Adds TLS on every port, and authentication, to docker-compose.yml:
 #
 #   export COMPOSE_FILE=deploy/docker-compose.yml:deploy/docker-compose.tls.yml
-#   docker-compose up --build -d
-#   docker-compose exec -T zone-a cat /etc/trireme/secrets/ca.crt > ca.crt
+#   docker compose up --wait
+#   docker compose exec -T zone-a cat /etc/trireme/secrets/ca.crt > ca.crt
 #   trireme context save compose --endpoint https://127.0.0.1:7420 --tls-ca ca.crt
-#   docker-compose exec -T zone-a cat /etc/trireme/secrets/access-keys |
+#   docker compose exec -T zone-a cat /etc/trireme/secrets/access-keys |
 #       tr ' ' '\n' | trireme login
 #   trireme cluster status
 #
 # AWS clients use the same key at https://127.0.0.1:4567, with ca.crt as
 # AWS_CA_BUNDLE. The first start creates the secrets and keeps them in a volume.
-version: "3.9"
 
 x-node: &node
   depends_on:
@@ -28,6 +27,7 @@ x-node: &node
 services:
   secrets:
     image: trireme
+    pull_policy: never
     # In this folder of the image its user may write.
     volumes: ["secrets:/var/lib/trireme"]
     working_dir: /var/lib/trireme
@@ -60,6 +60,7 @@ services:
   # Makes Prometheus a user of its own, who may read metrics and nothing else.
   prometheus-key:
     image: trireme
+    pull_policy: never
     profiles: [monitoring]
     depends_on:
       zone-a: {condition: service_healthy}

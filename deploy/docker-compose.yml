@@ -1,8 +1,8 @@
 # Three zones on one machine, each with its own volume:
 #
-#   docker-compose -f deploy/docker-compose.yml up --build -d
+#   docker compose -f deploy/docker-compose.yml up --wait
 #   trireme cluster status                       # from the host
-#   docker-compose -f deploy/docker-compose.yml exec zone-a trireme demo \
+#   docker compose -f deploy/docker-compose.yml exec zone-a trireme demo \
 #       --input /etc
 #
 # Every node accepts every request. Zones a, b and c serve gRPC on ports 7420,
@@ -10,14 +10,11 @@
 # http://localhost:7480. `--profile monitoring` adds Prometheus on port 9090 and
 # Grafana on 3000. If you stop one node with `docker kill`, the other two keep
 # serving, and it catches up after a restart. docker-compose.tls.yml adds TLS
-# and authentication.
-version: "3.9"
+# and authentication, and docker-compose.node.yml runs one node per machine.
 
 x-node: &node
   image: trireme
-  build:
-    context: ..
-    dockerfile: deploy/Dockerfile
+  pull_policy: never  # zone-a builds it for all.
   restart: unless-stopped
   # SIGTERM hands leaderships over first; see docs/operate/production.md.
   stop_grace_period: 15s
@@ -33,6 +30,9 @@ x-node: &node
 services:
   zone-a:
     <<: *node
+    build:
+      context: ..
+      dockerfile: deploy/Dockerfile
     hostname: zone-a
     ports: ["127.0.0.1:7420:7420", "127.0.0.1:4567:4567",
             "127.0.0.1:7480:7480"]

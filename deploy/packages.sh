@@ -7,7 +7,7 @@ set -euo pipefail
 packages=(
   g++ cmake ninja-build pkg-config ccache
   libabsl-dev libspdlog-dev libssl-dev libisal-dev librocksdb-dev
-  libzstd-dev zlib1g-dev libcurl4-openssl-dev libpugixml-dev libcjose-dev libjansson-dev
+  libzstd-dev zlib1g-dev libcurl4-openssl-dev libpugixml-dev
   libprotobuf-dev libprotoc-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
   libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libsqlite3-dev
   libboost-dev libnghttp2-dev libcbor-dev rapidjson-dev libre2-dev
@@ -15,6 +15,12 @@ packages=(
   e2fsprogs iproute2 mount openssl python3
   "$@"
 )
+
+if ! command -v apt-get >/dev/null; then
+  echo "This needs Debian's apt-get. To build without it, use ./quickstart" \
+    "(docs/start/install.md)." >&2
+  exit 1
+fi
 
 missing=()
 for package in "${packages[@]}"; do

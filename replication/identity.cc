@@ -119,7 +119,8 @@ absl::StatusOr<Identity> LoadIdentity(FileSystem* file_system,
 absl::Status SaveIdentity(FileSystem* file_system, const std::string& directory,
                           const Identity& identity) {
   std::string text;
-  google::protobuf::TextFormat::PrintToString(EncodeIdentity(identity), &text);
+  (void)google::protobuf::TextFormat::PrintToString(EncodeIdentity(identity),
+                                                    &text);
   const std::string path = absl::StrCat(directory, "/", kNewFileName);
   ASSIGN_OR_RETURN(const std::vector<std::string> names,
                    file_system->ListDirectory(directory));

@@ -8,7 +8,7 @@ target_link_libraries(trireme_server_libraries INTERFACE
   trireme_objects trireme_processes trireme_records trireme_text
   absl::random_random gRPC::grpc++_reflection nlohmann_json::nlohmann_json
   spdlog::spdlog yaml-cpp Boost::headers OpenSSL::Crypto OpenSSL::SSL
-  PkgConfig::CJOSE PkgConfig::CLI11 PkgConfig::CURL PkgConfig::ISAL PkgConfig::LIBCBOR
+  PkgConfig::CLI11 PkgConfig::CURL PkgConfig::ISAL PkgConfig::LIBCBOR
   PkgConfig::NGHTTP2 PkgConfig::RE2 PkgConfig::ZSTD Threads::Threads ZLIB::ZLIB)
 target_compile_definitions(trireme_server_libraries INTERFACE
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)

@@ -20,4 +20,4 @@ trireme_sources(sources log/* shards/* state/* store/*)
 add_library(trireme_storage STATIC ${sources})
 target_link_libraries(trireme_storage
   PUBLIC trireme_formats
-  PRIVATE trireme_warnings ${TRIREME_ROCKSDB} spdlog::spdlog)
+  PRIVATE trireme_warnings RocksDB::rocksdb-shared spdlog::spdlog)

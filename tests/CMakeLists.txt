@@ -51,7 +51,6 @@ add_library(package_outside OBJECT EXCLUDE_FROM_ALL package/outside/main.cc)
 target_link_libraries(package_outside PRIVATE trireme_client)
 if(TRIREME_ALL_TESTS)
   add_subdirectory(compat)
-  add_subdirectory(docker)
   add_subdirectory(kubernetes)
   add_test(NAME monitoring_alerts COMMAND /usr/bin/python3 -B
     ${CMAKE_CURRENT_SOURCE_DIR}/monitoring/alerts_test.py)

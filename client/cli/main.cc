@@ -1,4 +1,5 @@
 // The program `trireme`.
+#include <grpcpp/version_info.h>
 #include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
@@ -15,6 +16,10 @@
 #include "client/cli/app.h"
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/standard_output.h"
+
+#if GRPC_CPP_VERSION_MINOR >= 65
+#include "absl/log/initialize.h"
+#endif
 
 namespace trireme::cli {
 namespace {
@@ -72,6 +77,9 @@ class SignalThread {
 
 int Main(int argc, char** argv) {
   StandardOutput output;
+#if GRPC_CPP_VERSION_MINOR >= 65
+  absl::InitializeLog();  // Until then, gRPC prints more than its errors.
+#endif
   // Debian's Abseil would look for cycles at each lock
   // (docs/guides/producing.md).
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);

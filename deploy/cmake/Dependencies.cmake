@@ -1,5 +1,6 @@
-# Every dependency of Trireme, with the reason and the licence. All are Debian
-# packages; deploy/packages.sh installs them by the names given here.
+# Every dependency of Trireme, with the reason and the licence.
+# deploy/packages.sh installs Debian's packages by the names given here, and
+# deploy/pinned/packages.txt has the versions of the pinned build.
 find_package(PkgConfig QUIET)
 if(NOT PKG_CONFIG_FOUND)
   message(FATAL_ERROR
@@ -29,11 +30,15 @@ endfunction()
 find_package(Threads REQUIRED)
 # Status, containers, time, strings (Apache-2.0).
 trireme_find(absl "" libabsl-dev CONFIG)
-# MD5 of partition keys, AWS signatures, TLS (Apache-2.0).
+# MD5 of partition keys, AWS signatures, OpenID Connect tokens, TLS (Apache-2.0).
 trireme_find(OpenSSL 3.0 libssl-dev)
 # Wire contracts and RPC (BSD-3-Clause, Apache-2.0). The server reads .proto
 # files, too, which are people's schemas: the headers for that are libprotoc-dev's.
-trireme_find(Protobuf 3.21 "libprotobuf-dev libprotoc-dev protobuf-compiler")
+# Only a current Protobuf's own package knows that it needs Abseil.
+find_package(Protobuf CONFIG QUIET)
+if(NOT Protobuf_FOUND)
+  trireme_find(Protobuf 3.21 "libprotobuf-dev libprotoc-dev protobuf-compiler")
+endif()
 trireme_find(gRPC 1.51 "libgrpc++-dev protobuf-compiler-grpc" CONFIG)
 # Compression of records, in the log, in RocksDB and by clients, and of HTTP
 # bodies (BSD-3-Clause or GPL-2.0).
@@ -54,8 +59,6 @@ trireme_find(RocksDB "" librocksdb-dev CONFIG)
 if(RocksDB_VERSION VERSION_LESS 7.8)
   message(FATAL_ERROR "RocksDB is ${RocksDB_VERSION}; 7.8 or newer is needed.")
 endif()
-set(TRIREME_ROCKSDB RocksDB::rocksdb-shared CACHE STRING
-    "RocksDB::rocksdb links into triremed what it uses, as the image has it")
 # Bodies of HTTP that are gzip or deflate, as agents send them; gRPC needs it too
 # (Zlib).
 trireme_find(ZLIB 1.2 zlib1g-dev)
@@ -64,14 +67,11 @@ trireme_find(ZLIB 1.2 zlib1g-dev)
 trireme_find_pkg(CURL libcurl 7.88 libcurl4-openssl-dev)
 # The XML responses of S3 and STS (MIT).
 trireme_find_pkg(PUGIXML pugixml 1.12 libpugixml-dev)
-# OpenID Connect tokens and their signatures. It returns their headers as values
-# of Jansson (both MIT).
-trireme_find_pkg(CJOSE cjose 0.6.2 "libcjose-dev libjansson-dev")
 # Configuration files (MIT).
 trireme_find(yaml-cpp 0.7 libyaml-cpp-dev CONFIG)
 # The Kinesis endpoint: sockets and TLS (Asio), HTTP/1.1 (Beast), which also
 # parses Lambda's runtime API; headers only (BSL-1.0).
-trireme_find(Boost 1.74 libboost-dev)
+trireme_find(Boost 1.74 libboost-dev CONFIG)
 # HTTP/2 of the Kinesis endpoint (MIT).
 trireme_find_pkg(NGHTTP2 libnghttp2 1.52 libnghttp2-dev)
 # CBOR of the Kinesis endpoint: nlohmann-json cannot write tagged times, and its
@@ -94,7 +94,7 @@ if(BUILD_TESTING)
   # Unit tests (BSD-3-Clause).
   trireme_find(GTest 1.12 "libgtest-dev libgmock-dev" CONFIG)
   # The threads of simulated nodes, as coroutines (BSL-1.0).
-  trireme_find(Boost 1.74 libboost-context-dev COMPONENTS context)
+  trireme_find(Boost 1.74 libboost-context-dev CONFIG COMPONENTS context)
   # Micro benchmarks in tests/bench (Apache-2.0).
   trireme_find(benchmark 1.7 libbenchmark-dev CONFIG)
   # Python 3 (PSF-2.0) runs tests/production. tests/tidy/lint installs Ruff and

@@ -1,6 +1,7 @@
 # What `cmake --install` puts where, and the Debian packages that `cpack` makes
 # of it: trireme-server, trireme, trireme-protos and libtrireme-client-dev.
-include(CMakePackageConfigHelpers)
+# The pinned build has no client library, because its users link with their
+# system's gRPC.
 
 set(DEBIAN ${PROJECT_SOURCE_DIR}/deploy/debian)
 
@@ -59,47 +60,35 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/client/examples/python
         DESTINATION ${DOC}/trireme-protos/examples COMPONENT protos
         USE_SOURCE_PERMISSIONS PATTERN gen EXCLUDE PATTERN __pycache__ EXCLUDE)
 
-set(components server command protos client)
-set(packages trireme-server trireme trireme-protos libtrireme-client-dev)
+# Each program gets its own copy of the libraries, so that the two packages can
+# be upgraded separately.
+function(trireme_bundle component program package)
+  install(CODE "execute_process(COMMAND /usr/bin/python3 -B
+    [[${PROJECT_SOURCE_DIR}/deploy/pinned/bundle.py]] [[${PROJECT_BINARY_DIR}]]
+    \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}\" ${program} ${package}
+    ${PROJECT_VERSION} COMMAND_ERROR_IS_FATAL ANY)" COMPONENT ${component})
+endfunction()
+
+set(components server command protos)
+set(packages trireme-server trireme trireme-protos)
+if(TRIREME_PINNED)
+  trireme_bundle(server triremed trireme-server)
+  trireme_bundle(command trireme trireme)
+  file(STRINGS ${TRIREME_PINNED}/pinned.txt glibc REGEX "^sysroot")
+  string(REGEX REPLACE ".*=(.*)" ", libc6 (>= \\1)" glibc ${glibc})
+else()
+  include(ClientPackage)
+  list(APPEND components client)
+  list(APPEND packages libtrireme-client-dev)
+  set(CPACK_DEBIAN_SERVER_PACKAGE_SHLIBDEPS ON)
+  set(CPACK_DEBIAN_COMMAND_PACKAGE_SHLIBDEPS ON)
+endif()
 foreach(component package IN ZIP_LISTS components packages)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${DOC}/${package}
           RENAME copyright COMPONENT ${component})
   string(TOUPPER ${component} component)
   set(CPACK_DEBIAN_${component}_PACKAGE_NAME ${package})
 endforeach()
-
-install(TARGETS trireme_client trireme_api_proto EXPORT TriremeClient
-        ARCHIVE COMPONENT client)
-set(client_headers ${CMAKE_INSTALL_INCLUDEDIR}/trireme)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/client
-                  ${PROJECT_BINARY_DIR}/generated/client
-                  ${PROJECT_BINARY_DIR}/generated/storage
-        DESTINATION ${client_headers}
-        COMPONENT client FILES_MATCHING PATTERN "*.h"
-        PATTERN cli EXCLUDE PATTERN examples EXCLUDE)
-foreach(header records/aggregated_record records/compressed_record text/utf8)
-  cmake_path(GET header PARENT_PATH folder)
-  install(FILES ${PROJECT_SOURCE_DIR}/proto/common/${header}.h
-          DESTINATION ${client_headers}/proto/common/${folder} COMPONENT client)
-endforeach()
-get_target_property(api_sources trireme_api_proto SOURCES)
-foreach(source ${api_sources})
-  string(REPLACE .cc .h header ${source})
-  cmake_path(RELATIVE_PATH header BASE_DIRECTORY
-             ${PROJECT_BINARY_DIR}/generated OUTPUT_VARIABLE path)
-  cmake_path(GET path PARENT_PATH folder)
-  install(FILES ${header} DESTINATION ${client_headers}/${folder}
-          COMPONENT client)
-endforeach()
-set(client_package ${CMAKE_INSTALL_LIBDIR}/cmake/TriremeClient)
-install(EXPORT TriremeClient NAMESPACE Trireme:: DESTINATION ${client_package}
-        FILE TriremeClientTargets.cmake COMPONENT client)
-write_basic_package_version_file(
-  ${PROJECT_BINARY_DIR}/TriremeClientConfigVersion.cmake
-  COMPATIBILITY SameMajorVersion)
-install(FILES ${PROJECT_SOURCE_DIR}/deploy/cmake/TriremeClientConfig.cmake
-              ${PROJECT_BINARY_DIR}/TriremeClientConfigVersion.cmake
-        DESTINATION ${client_package} COMPONENT client)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "The Trireme project")
@@ -112,15 +101,14 @@ set(CPACK_COMPONENTS_ALL ${components})
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/FinishPackages.cmake)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_SERVER_DESCRIPTION "The server triremed, as a systemd service.")
-set(CPACK_DEBIAN_SERVER_PACKAGE_SHLIBDEPS ON)
 # Both programs verify the certificate of S3. libcurl only recommends the CAs.
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "ca-certificates, passwd, tzdata")
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS
+    "ca-certificates, libstdc++6, passwd, tzdata${glibc}")
 set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS trireme)
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
     ${DEBIAN}/postinst ${DEBIAN}/prerm ${DEBIAN}/conffiles)
 set(CPACK_DEBIAN_COMMAND_DESCRIPTION "The command-line client trireme.")
-set(CPACK_DEBIAN_COMMAND_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_COMMAND_PACKAGE_DEPENDS ca-certificates)
+set(CPACK_DEBIAN_COMMAND_PACKAGE_DEPENDS "ca-certificates${glibc}")
 set(CPACK_DEBIAN_PROTOS_DESCRIPTION "The .proto files of the gRPC API.")
 # It has the protos of google/protobuf, which ours import.
 set(CPACK_DEBIAN_PROTOS_PACKAGE_RECOMMENDS libprotobuf-dev)

@@ -2,6 +2,7 @@
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
@@ -32,8 +33,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 # gold is part of binutils, and links four times as fast as the default linker.
-# That one makes the smaller programs that the image needs.
-if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+if(PROJECT_IS_TOP_LEVEL)
   include(CheckLinkerFlag)
   check_linker_flag(CXX -fuse-ld=gold HAS_GOLD)
   if(HAS_GOLD)
@@ -41,13 +41,14 @@ if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION)
   endif()
 endif()
 
-option(TRIREME_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
-# Each version of GCC sees other variables as maybe not initialized.
-set(gcc_guesses)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND
-   CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-  set(gcc_guesses -Wno-error=maybe-uninitialized)
+# Warnings are errors only with the compiler that CI uses. Every new compiler has
+# new warnings, which must not stop a user's build.
+set(is_compiler_of_ci OFF)
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND
+   CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.")
+  set(is_compiler_of_ci ON)
 endif()
+option(TRIREME_WERROR "Treat warnings as errors" ${is_compiler_of_ci})
 
 # Applied to our own targets only: generated and foreign code is not ours.
 add_library(trireme_warnings INTERFACE)
@@ -57,7 +58,8 @@ target_compile_options(trireme_warnings INTERFACE -Wall -Wextra
   # Headers that do not fit are read anew, which only takes longer.
   -Wno-error=invalid-pch
   $<$<BOOL:${TRIREME_WERROR}>:-Werror>
-  ${gcc_guesses}
+  # Current libraries deprecate calls that have no successor in Debian's.
+  $<$<NOT:$<BOOL:${TRIREME_WERROR}>>:-Wno-deprecated-declarations>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
 
 set(TRIREME_SANITIZE "" CACHE STRING "address,undefined or thread")

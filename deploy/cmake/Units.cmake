@@ -42,8 +42,7 @@ endfunction()
 
 # For code that does no work for each record. It is quicker to build. GCC's
 # guesses about uninitialized variables need more optimization.
-set(TRIREME_COLD_LEVEL -Og CACHE STRING "The optimization of seldom called code")
-set(cold ${TRIREME_COLD_LEVEL} $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+set(cold -Og $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 set(TRIREME_COLD_OPTIONS "$<$<CONFIG:Release>:${cold}>")
 function(trireme_seldom_called)
   foreach(target ${ARGN})

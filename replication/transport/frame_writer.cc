@@ -67,11 +67,11 @@ void FrameWriter::Append(const Path& path,
     bytes += FieldBytes(path.inner, bytes_of(i));
   }
   BeginField(path.outer, bytes, &fields_);
-  outer.AppendToString(&fields_);
+  (void)outer.AppendToString(&fields_);
   for (int i = 0; i < parts.size(); ++i) {
     const absl::string_view records = records_of(i);
     BeginField(path.inner, bytes_of(i), &fields_);
-    parts[i].AppendToString(&fields_);
+    (void)parts[i].AppendToString(&fields_);
     BeginField(path.records, records.size(), &fields_);
     if (!records.empty()) gaps_.push_back({fields_.size(), records});
   }
@@ -91,7 +91,7 @@ void FrameWriter::Begin(Envelope envelope) {
   gaps_.clear();
   SetAside messages(*wire_.mutable_messages());
   SetAside proposals(*wire_.mutable_proposals());
-  wire_.AppendToString(&fields_);
+  (void)wire_.AppendToString(&fields_);
   for (int i = 0; i < messages.size(); ++i) {
     const auto& entries = envelope_.messages[i].second.entries;
     Append(kToEntries, messages[i], *messages[i].mutable_entries(), [&](int j) {

@@ -1,6 +1,7 @@
 #include "server/grpc/grpc_log.h"
 
 #include <grpc/support/log.h>
+#include <grpcpp/version_info.h>
 
 #include <string>
 
@@ -10,6 +11,14 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "storage/base/logging.h"
+
+#if GRPC_CPP_VERSION_MINOR >= 65
+#include "absl/log/globals.h"
+#include "absl/log/initialize.h"
+#include "absl/log/log_sink.h"
+#include "absl/log/log_sink_registry.h"
+#include "absl/strings/match.h"
+#endif
 
 namespace trireme {
 namespace {
@@ -30,14 +39,32 @@ bool IsNew(const std::string& text) {
   return true;
 }
 
-void Tell(gpr_log_func_args* args) {
-  if (args->severity != GPR_LOG_SEVERITY_ERROR) return;
-  const std::string text = args->message;
+void Tell(const std::string& text) {
   if (IsNew(text)) LogWarning(absl::StrCat("gRPC: ", text));
 }
 
 }  // namespace
 
-void TakeGrpcLog() { gpr_set_log_function(Tell); }
+#if GRPC_CPP_VERSION_MINOR >= 65
+void TakeGrpcLog() {
+  struct Sink : absl::LogSink {
+    void Send(const absl::LogEntry& entry) override {
+      // Protobuf logs what is wrong with users' data, which we report to them.
+      if (entry.log_severity() == absl::LogSeverity::kError &&
+          !absl::StrContains(entry.source_filename(), "google/protobuf/"))
+        Tell(std::string(entry.text_message()));
+    }
+  };
+  absl::InitializeLog();
+  absl::SetStderrThreshold(absl::LogSeverityAtLeast::kFatal);
+  absl::AddLogSink(new Sink());
+}
+#else
+void TakeGrpcLog() {
+  gpr_set_log_function([](gpr_log_func_args* args) {
+    if (args->severity == GPR_LOG_SEVERITY_ERROR) Tell(args->message);
+  });
+}
+#endif
 
 }  // namespace trireme

@@ -34,6 +34,8 @@ constexpr int kCallsPerConnectionMax = 4096;
 void AddKeepalive(grpc::ServerBuilder* builder) {
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 20'000);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000);
+  // Current versions of gRPC use this one instead.
+  builder->AddChannelArgument("grpc.http2.ping_timeout_ms", 10'000);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   // Clients may ask too, but not so often that it costs.
   builder->AddChannelArgument(
@@ -58,7 +60,7 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
   grpc::EnableDefaultHealthCheckService(true);
   grpc::reflection::InitProtoReflectionServerBuilderPlugin();
   // Reflection describes what is linked; gRPC's own health service is not.
-  grpc::health::v1::HealthCheckRequest::descriptor();
+  (void)grpc::health::v1::HealthCheckRequest::descriptor();
 
   std::unique_ptr<GrpcServer> server(new GrpcServer());
   server->listener_ = std::move(listener);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "google/rpc/error_details.pb.h"
+#include "proto/common/protobuf_versions.h"
 #include "proto/common/text/printable_ascii.h"
 #include "server/access/key_token.h"
 #include "server/grpc/calls/call_access.h"
@@ -71,7 +72,7 @@ struct PendingCall {
     }
     const MessagePtr message = MessageOf(answer);
     google::protobuf::util::JsonPrintOptions options;
-    options.always_print_primitive_fields = true;
+    PrintDefaultValues(options);
     options.preserve_proto_field_names = true;
     std::string json;
     if (ParseMessage(response, message.get()).ok() &&

@@ -15,7 +15,6 @@ namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::EnumDescriptor;
-using google::protobuf::FileDescriptor;
 using google::protobuf::OneofDescriptor;
 using ProtoField = google::protobuf::FieldDescriptor;
 
@@ -164,7 +163,7 @@ class ProtobufComparison {
             })) {}
 
   std::string Check() {
-    const std::string& package = writer_.descriptor().package();
+    const std::string package(writer_.descriptor().package());
     if (package != reader_.descriptor().package()) {
       return absl::StrCat("the writer's package is \"", package,
                           "\", but the reader's is \"",
@@ -261,14 +260,14 @@ class ProtobufComparison {
 
   // An unresolved name may be written with or without the file's own package.
   bool NamesSameType(const std::string& one, const std::string& other) const {
-    const std::string prefix = reader_.descriptor().package() + ".";
+    const std::string prefix =
+        absl::StrCat(reader_.descriptor().package(), ".");
     return absl::StripPrefix(one, prefix) == absl::StripPrefix(other, prefix);
   }
 
   std::string CheckEnum(const ProtoField& read, const ProtoField& written) {
     // A proto2 reader treats an unknown value as a missing field.
-    const bool is_closed =
-        read.file()->syntax() != FileDescriptor::SYNTAX_PROTO3;
+    const bool is_closed = !reader_.is_proto3();
     if (written.enum_type() == nullptr) {
       return is_closed ? " may hold a number that the reader's enum lacks" : "";
     }

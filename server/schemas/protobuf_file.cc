@@ -15,10 +15,10 @@
 #include "google/protobuf/io/zero_copy_stream_impl_lite.h"
 #include "google/protobuf/source_context.pb.h"
 #include "google/protobuf/struct.pb.h"
-#include "google/protobuf/stubs/logging.h"
 #include "google/protobuf/timestamp.pb.h"
 #include "google/protobuf/type.pb.h"
 #include "google/protobuf/wrappers.pb.h"
+#include "proto/common/protobuf_versions.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -38,7 +38,8 @@ constexpr int kDottedNamePartsMax = 100;
 // Keeps the first error of the tokenizer and the parser.
 class FirstSyntaxError : public pb::io::ErrorCollector {
  public:
-  void AddError(int line, int column, const std::string& message) override {
+  void TRIREME_RECORD_ERROR(int line, int column,
+                            ProtobufText message) override {
     if (!text_.empty()) return;
     text_ =
         absl::StrCat("line ", line + 1, ", column ", column + 1, ": ", message);
@@ -51,9 +52,10 @@ class FirstSyntaxError : public pb::io::ErrorCollector {
 
 class FirstBuildError : public pb::DescriptorPool::ErrorCollector {
  public:
-  void AddError(const std::string& /*file*/, const std::string& element,
-                const pb::Message* /*descriptor*/, ErrorLocation /*location*/,
-                const std::string& message) override {
+  void TRIREME_RECORD_ERROR(ProtobufText /*file*/, ProtobufText element,
+                            const pb::Message* /*descriptor*/,
+                            ErrorLocation /*location*/,
+                            ProtobufText message) override {
     if (text_.empty()) text_ = absl::StrCat(element, ": ", message);
   }
   const std::string& text() const { return text_; }
@@ -139,6 +141,50 @@ absl::Status CheckBuildCost(absl::string_view definition,
                       kDottedNamePartsMax);
 }
 
+// Current versions of Protobuf reject some definitions that 3.21 accepts, and
+// that a cluster may have stored. `Scope` is a file or a message.
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+template <typename Scope, typename Messages>
+void AllowConflictingJsonNames(Scope& scope, Messages& messages) {
+  for (auto& type : *scope.mutable_enum_type())
+    type.mutable_options()->set_deprecated_legacy_json_field_conflicts(true);
+  for (auto& message : messages) {
+    message.mutable_options()->set_deprecated_legacy_json_field_conflicts(true);
+    AllowConflictingJsonNames(message, *message.mutable_nested_type());
+  }
+}
+
+void AllowOlderDefinitions(pb::FileDescriptorProto& file) {
+  AllowConflictingJsonNames(file, *file.mutable_message_type());
+  // That option no longer exists.
+  auto& options = *file.mutable_options()->mutable_uninterpreted_option();
+  options.erase(std::remove_if(options.begin(), options.end(),
+                               [](const pb::UninterpretedOption& option) {
+                                 return option.name(0).name_part() ==
+                                        "php_generic_services";
+                               }),
+                options.end());
+}
+#else
+void AllowOlderDefinitions(pb::FileDescriptorProto& /*file*/) {}
+#endif
+
+// Current versions of Protobuf leave this check to protoc.
+absl::Status CheckFieldNumbers(const std::vector<const pb::Descriptor*>& all) {
+  constexpr int kFirst = pb::FieldDescriptor::kFirstReservedNumber;
+  constexpr int kLast = pb::FieldDescriptor::kLastReservedNumber;
+  for (const pb::Descriptor* const message : all) {
+    for (int i = 0; i < message->field_count(); ++i) {
+      const pb::FieldDescriptor& field = *message->field(i);
+      if (field.number() < kFirst || field.number() > kLast) continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat(field.full_name(), ": the field numbers ", kFirst,
+                       " to ", kLast, " are reserved"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 const pb::FileDescriptor* FindWellKnownFile(const std::string& name) {
   for (const pb::Descriptor* const type :
        {pb::Any::descriptor(), pb::Api::descriptor(),
@@ -160,7 +206,7 @@ absl::StatusOr<pb::FileDescriptorProto> ParseProtobufSyntax(
     return absl::InvalidArgumentError(absl::StrCat(
         "it is nested more than ", kBracesDepthMax, " levels deep"));
   }
-  const pb::LogSilencer quiet;  // The parser warns if `syntax` is missing.
+  const ProtobufLogSilencer quiet;  // The parser warns if `syntax` is missing.
   FirstSyntaxError error;
   pb::io::ArrayInputStream input(definition.data(),
                                  static_cast<int>(definition.size()));
@@ -170,6 +216,10 @@ absl::StatusOr<pb::FileDescriptorProto> ParseProtobufSyntax(
   pb::FileDescriptorProto file;
   if (!parser.Parse(&tokenizer, &file) || !error.text().empty())
     return absl::InvalidArgumentError(error.text());
+  // Only current versions of Protobuf parse them, and all nodes must agree.
+  if (file.syntax() == "editions")
+    return absl::InvalidArgumentError(
+        "editions are not supported; use the syntax proto2 or proto3");
   if (file.message_type().empty())
     return absl::InvalidArgumentError("it defines no message");
   file.clear_source_code_info();
@@ -181,8 +231,10 @@ absl::StatusOr<std::unique_ptr<ProtobufFile>> ProtobufFile::Build(
   ASSIGN_OR_RETURN(pb::FileDescriptorProto parsed,
                    ParseProtobufSyntax(definition));
   RETURN_IF_ERROR(CheckBuildCost(definition, parsed));
+  AllowOlderDefinitions(parsed);
   parsed.set_name("<definition>");
   auto built = std::make_unique<ProtobufFile>();
+  built->is_proto3_ = parsed.syntax() == "proto3";
   for (const std::string& name : parsed.dependency()) {
     if (const pb::FileDescriptor* const known = FindWellKnownFile(name)) {
       built->Import(*known);
@@ -192,12 +244,13 @@ absl::StatusOr<std::unique_ptr<ProtobufFile>> ProtobufFile::Build(
   }
   if (!built->unresolved_imports_.empty())
     built->pool_.AllowUnknownDependencies();
-  const pb::LogSilencer quiet;
+  const ProtobufLogSilencer quiet;
   FirstBuildError error;
   built->file_ = built->pool_.BuildFileCollectingErrors(parsed, &error);
   if (built->file_ == nullptr) return absl::InvalidArgumentError(error.text());
   for (int i = 0; i < built->file_->message_type_count(); ++i)
     built->AddMessage(*built->file_->message_type(i));
+  RETURN_IF_ERROR(CheckFieldNumbers(built->messages_));
   RETURN_IF_ERROR(built->CheckUnresolvedTypes());
   return built;
 }
@@ -246,8 +299,10 @@ absl::Status ProtobufFile::CheckUnresolvedTypes() const {
 }
 
 std::string TypeNameOf(const pb::FieldDescriptor& field) {
-  if (field.message_type() != nullptr) return field.message_type()->full_name();
-  return field.enum_type() == nullptr ? "" : field.enum_type()->full_name();
+  if (field.message_type() != nullptr)
+    return std::string(field.message_type()->full_name());
+  if (field.enum_type() == nullptr) return "";
+  return std::string(field.enum_type()->full_name());
 }
 
 }  // namespace trireme

@@ -30,6 +30,7 @@ class ProtobufFile {
       absl::string_view definition);
 
   const google::protobuf::FileDescriptor& descriptor() const { return *file_; }
+  bool is_proto3() const { return is_proto3_; }
   // All messages of the file, including nested ones and map entries.
   const std::vector<const google::protobuf::Descriptor*>& messages() const {
     return messages_;
@@ -47,6 +48,7 @@ class ProtobufFile {
 
   google::protobuf::DescriptorPool pool_;
   const google::protobuf::FileDescriptor* file_ = nullptr;
+  bool is_proto3_ = false;
   std::vector<const google::protobuf::Descriptor*> messages_;
   std::set<std::string> unresolved_imports_;
 };

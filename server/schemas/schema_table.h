@@ -81,7 +81,7 @@ class SchemaTable {
     for (const FoundItem& item : ListItems(prefix, after, count)) {
       FoundRow<Row>& row =
           found.emplace_back(FoundRow<Row>{item.key, item.item.version, {}});
-      row.row.ParseFromString(*item.item.bytes);
+      (void)row.row.ParseFromString(*item.item.bytes);
     }
     return found;
   }

@@ -36,7 +36,7 @@ absl::Status MalformedPayload(absl::string_view what) {
 // With many shards an entry has a stamp for nearly every record, and each would
 // be four allocations of its own.
 v1::EntryStamps& NewStamps(google::protobuf::Arena& arena) {
-  return *google::protobuf::Arena::CreateMessage<v1::EntryStamps>(&arena);
+  return *v1::EntryStamps::default_instance().New(&arena);
 }
 
 // Two batches of one shard would get the same counters.
@@ -208,7 +208,7 @@ std::string EncodeRecordsPayload(int64_t stamp_ms,
                version, static_cast<uint32_t>(batches.size()), stamp_ms, &out);
   if (is_stamped) {
     AppendLittle(stamp_bytes, &out);
-    stamps.AppendToString(&out);
+    CHECK(stamps.AppendToString(&out));
   }
   for (const JoinedBatch& batch : batches) AppendBatch(batch, &out);
   return out;

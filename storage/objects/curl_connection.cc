@@ -10,6 +10,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "storage/objects/curl_authorities.h"
 
 namespace trireme {
 namespace {
@@ -75,9 +76,7 @@ void SetRequestOptions(CURL* curl, const CurlRequest& request) {
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
                      static_cast<curl_off_t>(request.body.size()));
   }
-  if (!request.authorities.empty()) {
-    curl_easy_setopt(curl, CURLOPT_CAINFO, request.authorities.c_str());
-  }
+  TrustAuthorities(curl, request.authorities);
   if (request.bypasses_proxy) curl_easy_setopt(curl, CURLOPT_PROXY, "");
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);

@@ -4,6 +4,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "storage/store/block_index.h"
 #include "storage/store/block_sizes.h"
 #include "storage/store/keys.h"
+#include "storage/store/options_files.h"
 #include "storage/store/store_log.h"
 
 namespace trireme {
@@ -53,6 +55,8 @@ rocksdb::ColumnFamilyOptions CommonOptions(uint64_t write_buffer_bytes,
   // One being filled, one being flushed; a third would only hide a disk that
   // is too slow until memory is gone.
   options.max_write_buffer_number = 2;
+  // Its default depends on the version, and a change would move files around.
+  options.level_compaction_dynamic_level_bytes = false;
   options.table_factory = tables;
   options.compression = rocksdb::kNoCompression;
   options.compression_opts.level = kZstdLevel;
@@ -101,6 +105,7 @@ TableFactoryRef MakeTableFactory(const StoreOptions& options) {
   // An open partition has a file for each flush. With first keys in the index
   // a reader touches only the blocks it returns, not one in each file.
   table.index_type = rocksdb::BlockBasedTableOptions::kBinarySearchWithFirstKey;
+  // The newest that RocksDB 7.8 reads, so that every build opens every store.
   table.format_version = 5;
   table.checksum = rocksdb::kXXH3;
   return std::shared_ptr<rocksdb::TableFactory>(
@@ -126,8 +131,8 @@ rocksdb::Status SetFlushCompression(rocksdb::DB& db,
   if (!options.disable_auto_compactions ||
       compresses == (options.compression == rocksdb::kZSTD))
     return rocksdb::Status::OK();
-  const rocksdb::Status status = db.SetOptions(
-      family, {{"compression", compresses ? "kZSTD" : "kNoCompression"}});
+  const rocksdb::Status status = IgnoreRefusedOptions(db.SetOptions(
+      family, {{"compression", compresses ? "kZSTD" : "kNoCompression"}}));
   return status.IsColumnFamilyDropped() ? rocksdb::Status::OK() : status;
 }
 
@@ -139,9 +144,9 @@ rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io) {
   // (docs/internals/replication.md#when-the-disk-fails).
   options.max_bgerror_resume_count = 0;
   options.create_if_missing = true;
-  // They are not kept in files (store_files.cc), which newer versions of
-  // RocksDB take for an error unless told.
-  options.fail_if_options_file_error = false;
+#if ROCKSDB_MAJOR < 10
+  options.fail_if_options_file_error = false;  // See options_files.h.
+#endif
   // Applied positions and the data below them reach the disk in one step.
   options.atomic_flush = true;
   // Whoever closes in order calls Flush() first; a destructor must not block.
@@ -164,6 +169,22 @@ rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io) {
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
   return options;
+}
+
+rocksdb::Status OpenRocksDb(
+    const rocksdb::DBOptions& options, const std::string& directory,
+    const std::vector<rocksdb::ColumnFamilyDescriptor>& families,
+    std::vector<rocksdb::ColumnFamilyHandle*>* handles,
+    std::unique_ptr<rocksdb::DB>* db) {
+#if ROCKSDB_MAJOR < 10
+  rocksdb::DB* opened = nullptr;
+  rocksdb::Status status =
+      rocksdb::DB::Open(options, directory, families, handles, &opened);
+  db->reset(opened);
+  return status;
+#else
+  return rocksdb::DB::Open(options, directory, families, handles, db);
+#endif
 }
 
 }  // namespace trireme

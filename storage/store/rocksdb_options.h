@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "storage/store/dead_block_filters.h"
 #include "storage/store/store.h"
@@ -27,6 +28,12 @@ rocksdb::Status SetFlushCompression(rocksdb::DB& db,
                                     rocksdb::ColumnFamilyHandle* family,
                                     bool compresses);
 rocksdb::DBOptions DatabaseOptions(rocksdb::Env* env, bool direct_io);
+// DB::Open, whose signature depends on the version.
+rocksdb::Status OpenRocksDb(
+    const rocksdb::DBOptions& options, const std::string& directory,
+    const std::vector<rocksdb::ColumnFamilyDescriptor>& families,
+    std::vector<rocksdb::ColumnFamilyHandle*>* handles,
+    std::unique_ptr<rocksdb::DB>* db);
 
 }  // namespace trireme
 

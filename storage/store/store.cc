@@ -16,6 +16,7 @@
 #include "proto/common/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/store/options_files.h"
 #include "storage/store/rocksdb_options.h"
 #include "storage/store/rocksdb_status.h"
 #include "storage/store/slices.h"
@@ -237,7 +238,8 @@ absl::Status Store::OpenDatabase(const StoreOptions& options) {
   files_ =
       std::make_shared<StoreFiles>(directory_, options.folder_limit,
                                    options.stop_opening, options.file_system);
-  std::shared_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files_);
+  std::shared_ptr<rocksdb::Env> env =
+      rocksdb::NewCompositeEnv(WithoutOptionsFiles(files_));
   rocksdb::DBOptions db_options =
       DatabaseOptions(env.get(), options.file_system == nullptr &&
                                      CanWriteDirectly(directory_));
@@ -258,11 +260,9 @@ absl::Status Store::OpenDatabase(const StoreOptions& options) {
                             table_factory_, filters_));
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* db = nullptr;
-  if (status.ok()) {
-    status =
-        rocksdb::DB::Open(db_options, directory_, descriptors, &handles, &db);
-  }
+  std::unique_ptr<rocksdb::DB> db;
+  if (status.ok())
+    status = OpenRocksDb(db_options, directory_, descriptors, &handles, &db);
   if (status.IsCorruption() || status.IsPathNotFound() || status.IsNotFound() ||
       status.IsInvalidArgument())
     return Damaged(directory_, status.ToString());
@@ -272,8 +272,10 @@ absl::Status Store::OpenDatabase(const StoreOptions& options) {
   }
   // Families that readers hold keep the database, and it what it lives on.
   db_ = std::shared_ptr<rocksdb::DB>(
-      db, [env = std::move(env)](rocksdb::DB* closed) { delete closed; });
-  writer_ = std::make_unique<StoreWriter>(db, write_buffer_bytes_, compresses_);
+      db.release(),
+      [env = std::move(env)](rocksdb::DB* closed) { delete closed; });
+  writer_ = std::make_unique<StoreWriter>(db_.get(), write_buffer_bytes_,
+                                          compresses_);
   absl::MutexLock lock(&families_mu_);
   for (size_t i = 0; i < names.size(); ++i) {
     auto family = std::make_shared<const Family>(db_, handles[i], names[i]);
@@ -321,7 +323,7 @@ absl::StatusOr<Store::FamilyRef> Store::CreateFamily(const std::string& name) {
       FamilyOptions(name, write_buffer_bytes_, compresses_, table_factory_,
                     filters_),
       name, &handle);
-  RETURN_IF_ERROR(ToStatus(status));
+  RETURN_IF_ERROR(ToStatus(IgnoreRefusedOptions(status)));
   auto family = std::make_shared<const Family>(db_, handle, name);
   families_[name] = {family};
   return family;
@@ -346,7 +348,8 @@ absl::Status Store::DropFamily(const FamilyRef& family) {
   RETURN_IF_ERROR(Complete(*family));
   absl::MutexLock lock(&families_mu_);
   AwaitFlush();  // One that waits for space may get it from us.
-  RETURN_IF_ERROR(ToStatus(db_->DropColumnFamily(family->handle_)));
+  RETURN_IF_ERROR(
+      ToStatus(IgnoreRefusedOptions(db_->DropColumnFamily(family->handle_))));
   families_.erase(family->name());
   return absl::OkStatus();
 }

@@ -16,13 +16,6 @@
 namespace trireme {
 namespace {
 
-// Whenever a family is made or dropped RocksDB would write the options of all
-// families anew, and read them back: with hundreds of partitions most of what
-// that costs. It goes on without; ours are in the program.
-bool IsOptions(absl::string_view path) {
-  return absl::StrContains(path, "/OPTIONS-");
-}
-
 bool IsTable(absl::string_view path) { return absl::EndsWith(path, ".sst"); }
 
 // RocksDB has a code for ENOSPC only; all others show in its words.
@@ -244,9 +237,6 @@ rocksdb::IOStatus StoreFiles::NewWritableFile(
     const std::string& path, const rocksdb::FileOptions& options,
     std::unique_ptr<rocksdb::FSWritableFile>* file,
     rocksdb::IODebugContext* debug) {
-  if (IsOptions(path)) {
-    return rocksdb::IOStatus::NotSupported("options are not kept in files");
-  }
   std::unique_ptr<rocksdb::FSWritableFile> made;
   rocksdb::IOStatus status = WriteWithSpace(
       !IsTable(path) || lends_reserve_,

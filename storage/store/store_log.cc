@@ -18,7 +18,7 @@ void StoreLog::Logv(rocksdb::InfoLogLevel level, const char* format,
   if (level < GetInfoLogLevel()) return;
   std::array<char, 500> text;
   std::vsnprintf(text.data(), text.size(), format, arguments);
-  // As it is meant to be: store_files.cc.
+  // As it is meant to be: options_files.h.
   if (absl::StrContains(text.data(), "persist options")) return;
   const bool is_error = level >= rocksdb::InfoLogLevel::ERROR_LEVEL;
   Log(is_error ? LogLevel::kError : LogLevel::kWarning,

@@ -1,6 +1,9 @@
 // Store's operations on the single files of a time partition
 // (docs/internals/decisions/0022-reclaiming-space.md).
 #include <rocksdb/cache.h>
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>
+#endif
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/table.h>

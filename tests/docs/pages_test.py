@@ -124,6 +124,14 @@ class PagesTest(unittest.TestCase):
         ]
         self.assertEqual([one for one in pages if f"({one})" not in contents], [])
 
+    def test_the_library_versions_are_the_pinned_ones(self):
+        pins = (SOURCE / "deploy/pinned/packages.txt").read_text().lower()
+        page = (SOURCE / "docs/operate/threat-model.md").read_text().lower()
+        rows = re.findall(r"^\| (\w+) \| ([\d.]+) \|", page, re.M)
+        self.assertGreater(len(rows), 5)
+        for name, version in rows:
+            self.assertRegex(pins, rf"{name}={re.escape(version)}[=\n]")
+
     def test_every_aws_example_names_the_endpoint(self):
         calls = [
             (page.name, words)

@@ -118,10 +118,10 @@ class Story:
         assert self.stored() == self.records, "the stream has other records"
 
     def build(self):
-        commands = self.production.code("cpack")
+        commands = self.production.code("deploy/release")
         subprocess.run(["bash", "-ec", commands], cwd=TOP, check=True)
         self.packages = [
-            max((TOP / "build").glob(f"{name}_*.deb"), key=os.path.getmtime)
+            next((TOP / "build-pinned/release").glob(f"{name}_*.deb"))
             for name in ("trireme", "trireme-server")
         ]
         machines.make_image(IMAGE, self.packages)

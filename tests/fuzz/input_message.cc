@@ -1,7 +1,11 @@
 #include "tests/fuzz/input_message.h"
 
 #include "google/protobuf/descriptor.h"
-#include "google/protobuf/stubs/logging.h"
+#include "proto/common/protobuf_versions.h"
+
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+#include "absl/log/globals.h"
+#endif
 
 namespace trireme {
 namespace {
@@ -89,8 +93,12 @@ void SetFields(Input& input, Message* message) {
 
 void TakeMessage(Input& input, Message* message) {
   // Text that is not UTF-8 is a fuzzer's daily bread.
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
+#else
   static auto* const former = google::protobuf::SetLogHandler(nullptr);
   static_cast<void>(former);
+#endif
   SetFields(input, message);
 }
 

@@ -165,7 +165,8 @@ class Node {
       } else if (field->type() ==
                      google::protobuf::FieldDescriptor::TYPE_STRING &&
                  input.Mostly(4)) {
-        reflection.SetString(message, field, Known(input, field->name()));
+        reflection.SetString(message, field,
+                             Known(input, std::string(field->name())));
       }
     }
   }

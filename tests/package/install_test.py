@@ -11,12 +11,17 @@ import tempfile
 
 EXPECTED = """
 bin/trireme bin/triremed include/trireme/v1/records.proto
-include/trireme/client/client.h share/bash-completion/completions/trireme
+share/bash-completion/completions/trireme
 share/doc/trireme/copyright share/doc/trireme-server/copyright
 share/doc/trireme-server/examples/node.yaml share/man/man1/trireme.1.gz
 share/doc/trireme/docs/operate/production.md
 share/man/man1/trireme-stream.1.gz share/man/man1/triremed.1.gz
 """.split()
+# The pinned build brings its libraries, and has no C++ client library.
+if pathlib.Path(sys.argv[1], "libraries/pinned.txt").exists():
+    EXPECTED += ["lib/trireme/triremed/libcrypto.so.3", "share/doc/trireme/sbom.cdx.json"]
+else:
+    EXPECTED.append("include/trireme/client/client.h")
 
 with tempfile.TemporaryDirectory() as root:
     # DESTDIR catches what would be written outside the prefix.
@@ -30,6 +35,7 @@ with tempfile.TemporaryDirectory() as root:
     prefix = pathlib.Path(root, "prefix")
     missing = [path for path in EXPECTED if not (prefix / path).is_file()]
     assert not missing, missing
+    subprocess.run([prefix / "bin/triremed", "--version"], check=True)
     protos = list(prefix.glob("include/trireme/v1/*.proto"))
     subprocess.run(
         ["protoc", f"-I{prefix}/include", "-o", os.devnull, *protos], check=True

@@ -25,8 +25,10 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "proto/common/check.h"
+#include "proto/common/protobuf_versions.h"
 
 namespace {
 
@@ -48,8 +50,9 @@ class Call
     grpc::GenericStub stub(channel);
     stub.PrepareBidiStreamingCall(
         &context_,
-        "/" + method_->service()->full_name() + "/" + method_->name(), {},
-        this);
+        absl::StrCat("/", method_->service()->full_name(), "/",
+                     method_->name()),
+        {}, this);
     std::future<grpc::Status> status = status_.get_future();
     AddHold();
     StartRead(&response_);
@@ -93,7 +96,7 @@ class Call
       const auto response = New(method_->output_type());
       CHECK(Serialization::Deserialize(&response_, response.get()).ok());
       protobuf::util::JsonPrintOptions options;
-      options.always_print_primitive_fields = true;
+      trireme::PrintDefaultValues(options);
       options.preserve_proto_field_names = true;
       CHECK(
           protobuf::util::MessageToJsonString(*response, &json, options).ok());

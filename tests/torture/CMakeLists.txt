@@ -4,7 +4,9 @@ add_library(fault_shim MODULE fault_shim.cc)
 target_link_libraries(fault_shim PRIVATE trireme_warnings ${CMAKE_DL_LIBS})
 # Python preloads it too, and has no sanitizer's runtime.
 target_compile_options(fault_shim PRIVATE -fno-sanitize=all)
-target_link_options(fault_shim PRIVATE -fno-sanitize=all)
+# Other programs may have loaded an older C++ library than the compiler's.
+target_link_options(fault_shim PRIVATE -fno-sanitize=all -static-libstdc++
+                    -static-libgcc LINKER:--exclude-libs,ALL)
 set_target_properties(fault_shim PROPERTIES
   LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 

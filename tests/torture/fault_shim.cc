@@ -145,7 +145,9 @@ int clock_gettime(clockid_t clock, timespec* time) noexcept {
   return result;
 }
 
-int gettimeofday(timeval* time, void*) noexcept {
+// The type of its second parameter depends on the version of glibc.
+int ShiftedTimeOfDay(timeval* time, void*) noexcept __asm__("gettimeofday");
+int ShiftedTimeOfDay(timeval* time, void*) noexcept {
   const timespec now = Timespec(ShiftedNow(CLOCK_REALTIME));
   *time = {now.tv_sec, now.tv_nsec / 1000};
   return 0;

@@ -1,5 +1,6 @@
 #include "client/cli/demo/demo.h"
 
+#include <filesystem>
 #include <memory>
 #include <utility>
 
@@ -218,6 +219,13 @@ absl::StatusOr<DemoResult> RunDemo(Session& session,
   return Demo(session, *client, options, std::move(input)).Run();
 }
 
+std::string DefaultDemoInput() {
+  constexpr char kPackageLists[] = "/var/lib/dpkg/info";
+  std::error_code error;
+  const bool is_empty = std::filesystem::is_empty(kPackageLists, error);
+  return error || is_empty ? "/proc/[cmz]*info" : kPackageLists;
+}
+
 void AddDemoCommand(CLI::App& app, Session& session) {
   CLI::App* demo = app.add_subcommand(
       "demo", "Stream local files through the cluster and verify every line");
@@ -242,7 +250,7 @@ Examples:
       ->check(InRange(1, 10'000));
   demo->add_option("--input", options->input,
                    "Directory or glob pattern of text files [default: "
-                   "/var/lib/dpkg/info]")
+                   "/var/lib/dpkg/info, or system statistics from /proc]")
       ->type_name("DIRECTORY|GLOB");
   AddDurationOption(*demo, "--paced", options->paced,
                     "Duration of the paced phase [default: 5s]");

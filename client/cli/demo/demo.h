@@ -15,8 +15,11 @@
 
 namespace trireme::cli {
 
+// Text that this system has, and that contains no secrets.
+std::string DefaultDemoInput();
+
 struct DemoOptions {
-  std::string input = "/var/lib/dpkg/info";
+  std::string input = DefaultDemoInput();
   int shards = 4;
   bool keep = false;
   // The phase below saturation that the latency is judged by. 0: none.

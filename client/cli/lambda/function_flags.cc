@@ -1,8 +1,10 @@
 #include "client/cli/lambda/function_flags.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -166,12 +168,12 @@ void AddFunctionFlags(CLI::App& consume, FunctionFlags& flags) {
                     "require this")
           ->excludes("--ack")
           ->excludes("--batch");
-  const size_t before = consume.get_options().size();
+  const std::vector<CLI::Option*> before = consume.get_options();
   AddMappingFlags(consume, flags);
   AddFunctionProcessFlags(consume, flags.worker);
-  const auto options = consume.get_options();
-  for (size_t i = before; i < options.size(); ++i) {
-    options[i]->needs(function);
+  for (CLI::Option* const option : consume.get_options()) {
+    if (std::ranges::find(before, option) == before.end())
+      option->needs(function);
   }
 }
 

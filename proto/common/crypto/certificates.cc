@@ -15,6 +15,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/crypto/openssl_ptr.h"
 
 namespace trireme {
 namespace {
@@ -24,18 +25,10 @@ constexpr long kX509Version3 = 2;
 constexpr absl::Duration kValidBefore = absl::Hours(1);
 constexpr size_t kHostCharactersMax = 253;
 
-template <auto kFree>
-struct FreeWith {
-  template <typename T>
-  void operator()(T* object) const {
-    kFree(object);
-  }
-};
-using KeyPtr = std::unique_ptr<EVP_PKEY, FreeWith<EVP_PKEY_free>>;
-using X509Ptr = std::unique_ptr<X509, FreeWith<X509_free>>;
-using ExtensionPtr =
-    std::unique_ptr<X509_EXTENSION, FreeWith<X509_EXTENSION_free>>;
-using BioPtr = std::unique_ptr<BIO, FreeWith<BIO_free>>;
+using KeyPtr = OpenSslPtr<EVP_PKEY, EVP_PKEY_free>;
+using X509Ptr = OpenSslPtr<X509, X509_free>;
+using ExtensionPtr = OpenSslPtr<X509_EXTENSION, X509_EXTENSION_free>;
+using BioPtr = OpenSslPtr<BIO, BIO_free>;
 
 absl::Status OpenSslFailed() {
   return absl::InternalError("OpenSSL could not create the certificate");

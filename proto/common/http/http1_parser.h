@@ -49,6 +49,13 @@ class Http1Parser : private boost::beast::http::basic_parser<true> {
                         error_code& error) override;
   void on_field_impl(boost::beast::http::field field, string_view name,
                      string_view value, error_code& error) override;
+  // Older versions of Beast pass trailers to on_field_impl, so this overrides
+  // nothing in them.
+  // NOLINTNEXTLINE(modernize-use-override)
+  virtual void on_trailer_field_impl(boost::beast::http::field /*field*/,
+                                     string_view /*name*/,
+                                     string_view /*value*/,
+                                     error_code& /*error*/) {}
   void on_header_impl(error_code& error) override;
   void on_body_init_impl(const boost::optional<std::uint64_t>& content_length,
                          error_code& error) override;

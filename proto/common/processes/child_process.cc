@@ -78,6 +78,17 @@ std::vector<std::string> Environment(const std::vector<std::string>& added,
   return all;
 }
 
+// A library may have left files open to programs. glibc has close_range only
+// since 2.34, and Linux has this flag since 5.11.
+void CloseOtherFilesOnExec() {
+  constexpr long kCloseRange = 436;  // The same on all current architectures.
+  constexpr unsigned kCloseOnExec = 1u << 2;
+  constexpr int kFirst = STDERR_FILENO + 1;
+  if (syscall(kCloseRange, kFirst, ~0u, kCloseOnExec) == 0) return;
+  for (int fd = kFirst, end = getdtablesize(); fd < end; ++fd)
+    fcntl(fd, F_SETFD, FD_CLOEXEC);
+}
+
 // What the new process does before it becomes the program, in our memory: only
 // calls that are safe while other threads of ours are anywhere. Gives the error
 // there was, negated if it is that of `prepare`.
@@ -104,8 +115,7 @@ int BecomeProgram(int input, int output, pid_t parent,
   }
   if (options.errors >= 0 && dup2(options.errors, STDERR_FILENO) < 0)
     return errno;
-  // Whatever a library of ours left open to programs.
-  close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
+  CloseOtherFilesOnExec();
   execve(arguments[0], arguments, environment);
   return errno;
 }

@@ -35,12 +35,18 @@ inline std::vector<const CLI::Option*> VisibleOptions(const CLI::App& command) {
   std::vector<const CLI::App*> owners = command.get_subcommands(
       [](const CLI::App* child) { return child->get_name().empty(); });
   owners.insert(owners.begin(), &command);
+  // Current versions of CLI11 list these among the command's options.
+  std::vector<const CLI::Option*> inherited;
+  if (command.get_parent() != nullptr)
+    inherited = command.get_parent()->get_options();
   std::vector<const CLI::Option*> options;
   for (const CLI::App* owner : owners) {
     for (const CLI::Option* option : owner->get_options()) {
       const bool is_inherited_help =
           owner != &command && option == owner->get_help_ptr();
-      if (!option->get_group().empty() && !is_inherited_help)
+      const bool is_inherited =
+          std::ranges::find(inherited, option) != inherited.end();
+      if (!option->get_group().empty() && !is_inherited_help && !is_inherited)
         options.push_back(option);
     }
   }

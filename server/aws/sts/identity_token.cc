@@ -1,12 +1,9 @@
 #include "server/aws/sts/identity_token.h"
 
-#include <jansson.h>
-
-#include <cstdint>
 #include <optional>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "server/aws/sts/json_claims.h"
@@ -16,24 +13,11 @@ namespace {
 
 constexpr size_t kSubjectBytesMax = 255;
 
-// cjose aborts the process on such a token.
-bool HasMisplacedPadding(absl::string_view token) {
-  return absl::c_any_of(absl::StrSplit(token, '.'), [](absl::string_view part) {
-    return part.substr(0, part.find('=')).size() % 4 == 1;
-  });
-}
-
-// Null unless the payload is a JSON object.
-nlohmann::json ClaimsOf(const cjose_jws_t* jws) {
-  uint8_t* payload = nullptr;
-  size_t size = 0;
-  if (!cjose_jws_get_plaintext(jws, &payload, &size, nullptr)) return {};
-  return ParseJsonObject({reinterpret_cast<const char*>(payload), size});
-}
-
-std::string StringHeader(const json_t* header, const char* name) {
-  const char* const value = json_string_value(json_object_get(header, name));
-  return value == nullptr ? "" : value;
+// Null unless the part is a JSON object in base64url.
+nlohmann::json ObjectOfPart(absl::string_view part) {
+  std::string json;
+  if (!absl::WebSafeBase64Unescape(part, &json)) return {};
+  return ParseJsonObject(json);
 }
 
 std::optional<absl::Time> TimeClaim(const nlohmann::json& claims,
@@ -62,24 +46,28 @@ absl::StatusOr<IdentityToken> IdentityToken::Parse(absl::string_view text) {
         "it has ", text.size(), " bytes; the limit is ", kBytesMax));
   // SDKs send the token's file as it is, with its last line end.
   text = absl::StripAsciiWhitespace(text);
+  const std::vector<absl::string_view> parts = absl::StrSplit(text, '.');
   IdentityToken token;
-  if (!HasMisplacedPadding(text))
-    token.jws = {cjose_jws_import(text.data(), text.size(), nullptr),
-                 cjose_jws_release};
-  const nlohmann::json claims = ClaimsOf(token.jws.get());
-  if (claims.is_null())
+  nlohmann::json header;
+  nlohmann::json claims;
+  if (parts.size() == 3 &&
+      absl::WebSafeBase64Unescape(parts[2], &token.signature)) {
+    header = ObjectOfPart(parts[0]);
+    claims = ObjectOfPart(parts[1]);
+  }
+  if (header.is_null() || claims.is_null())
     return absl::InvalidArgumentError(
         "it is not a JSON Web Token with the algorithm RS256 or ES256");
-  const json_t* const header = cjose_jws_get_protected(token.jws.get());
-  token.algorithm = StringHeader(header, "alg");
+  token.signed_text = std::string(text.substr(0, text.rfind('.')));
+  token.algorithm = StringClaim(header, "alg");
   if (token.algorithm != "RS256" && token.algorithm != "ES256")
     return absl::InvalidArgumentError(
         absl::StrCat("its algorithm is '", token.algorithm.substr(0, 16),
                      "'; it must be RS256 or ES256"));
-  if (json_object_get(header, "crit") != nullptr)
+  if (header.contains("crit"))
     return absl::InvalidArgumentError(
         "it requires extensions (crit), which are not supported");
-  token.key_id = StringHeader(header, "kid");
+  token.key_id = StringClaim(header, "kid");
   token.issuer = StringClaim(claims, "iss");
   token.subject = StringClaim(claims, "sub");
   token.audiences = AudiencesOf(claims);

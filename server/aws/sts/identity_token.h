@@ -2,9 +2,6 @@
 #ifndef TRIREME_SERVER_AWS_STS_IDENTITY_TOKEN_H_
 #define TRIREME_SERVER_AWS_STS_IDENTITY_TOKEN_H_
 
-#include <cjose/jws.h>
-
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -28,8 +25,8 @@ struct IdentityToken {
   std::vector<std::string> audiences;
   absl::Time expires;
   absl::Time not_before = absl::InfinitePast();
-  // Verifying changes it, so one thread at a time may do that.
-  std::shared_ptr<cjose_jws_t> jws;
+  std::string signed_text;  // The encoded header and claims.
+  std::string signature;
 };
 
 }  // namespace trireme

@@ -2,7 +2,7 @@
 #ifndef TRIREME_SERVER_AWS_STS_KEY_SET_H_
 #define TRIREME_SERVER_AWS_STS_KEY_SET_H_
 
-#include <cjose/jwk.h>
+#include <openssl/types.h>
 
 #include <memory>
 #include <string>
@@ -31,7 +31,7 @@ class KeySet {
   struct Key {
     std::string id;
     std::string algorithm;
-    std::shared_ptr<cjose_jwk_t> key;
+    std::shared_ptr<EVP_PKEY> key;
   };
 
   std::vector<Key> keys_;

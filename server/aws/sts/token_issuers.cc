@@ -9,6 +9,7 @@
 #include "proto/common/text/whole_file.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/objects/curl_authorities.h"
 
 namespace trireme {
 namespace {
@@ -36,8 +37,7 @@ absl::StatusOr<std::string> DownloadKeys(const IssuerConfig& issuer) {
   std::array<char, CURL_ERROR_SIZE> error = {};
   curl_easy_setopt(curl, CURLOPT_URL, issuer.jwks_url.c_str());
   curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "https");
-  if (!issuer.ca.empty())
-    curl_easy_setopt(curl, CURLOPT_CAINFO, issuer.ca.c_str());
+  TrustAuthorities(curl, issuer.ca);
   curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS,
                    absl::ToInt64Milliseconds(kDownloadTimeout));
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);

@@ -4,13 +4,18 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "google/protobuf/any.pb.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/io/zero_copy_stream_impl_lite.h"
-#include "google/protobuf/stubs/logging.h"
+#include "google/protobuf/struct.pb.h"
 #include "google/protobuf/util/json_util.h"
 #include "google/protobuf/util/type_resolver_util.h"
 #include "google/protobuf/wire_format_lite.h"
+#include "proto/common/protobuf_versions.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -22,12 +27,19 @@ constexpr char kTypeUrlPrefix[] = "type.googleapis.com";
 // An entry of a repeated or unknown field, with the allocator's overhead.
 constexpr size_t kParsedFieldBytes = 16;
 constexpr size_t kParsedStringBytes = 48;
-constexpr int kPrintedBlockBytes = 256;
+// The printer goes on when its output is full, so its input is limited too.
+constexpr size_t kPrintedBytesMax = 16 * ProtobufDecoder::kMemoryBytesMax;
+constexpr char kAnyName[] = "google.protobuf.Any";
 
 absl::Status TooLargeToDecode(absl::string_view form) {
   return absl::InvalidArgumentError(absl::StrCat(
       "the Protobuf message exceeds the limit of ",
       ProtobufDecoder::kMemoryBytesMax, " bytes for decoding ", form));
+}
+
+absl::Status NotValidAs(const protobuf::Descriptor& type) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("the record is not a valid ", type.full_name()));
 }
 
 // Collects JSON up to the limit.
@@ -47,29 +59,34 @@ class BoundedJson : public protobuf::io::CopyingOutputStream {
   std::string text_;
 };
 
-// Protobuf ignores errors of its output, so the input ends instead.
-class InputUntilFull : public protobuf::io::CopyingInputStream {
- public:
-  InputUntilFull(absl::string_view bytes, const BoundedJson* output)
-      : rest_(bytes), output_(output) {}
-
-  int Read(void* to, int size) override {
-    if (output_->is_full()) return -1;
-    const size_t count =
-        rest_.copy(static_cast<char*>(to), static_cast<size_t>(size));
-    rest_.remove_prefix(count);
-    return static_cast<int>(count);
+// The longest name that JSON can have for a byte of a message of `file`.
+size_t LongestNameIn(const ProtobufFile& file) {
+  size_t longest = 0;
+  const auto add_values = [&longest](const protobuf::EnumDescriptor& type) {
+    for (int i = 0; i < type.value_count(); ++i)
+      longest = std::max(longest, type.value(i)->name().size());
+  };
+  const auto add_scope = [&](const auto& scope) {
+    for (int i = 0; i < scope.enum_type_count(); ++i)
+      add_values(*scope.enum_type(i));
+    for (int i = 0; i < scope.extension_count(); ++i)
+      longest = std::max(longest, scope.extension(i)->full_name().size());
+  };
+  add_scope(file.descriptor());
+  for (const protobuf::Descriptor* const message : file.messages()) {
+    add_scope(*message);
+    for (int i = 0; i < message->field_count(); ++i)
+      longest = std::max(longest, message->field(i)->name().size());
   }
-
- private:
-  absl::string_view rest_;
-  const BoundedJson* const output_;
-};
+  return longest;
+}
 
 }  // namespace
 
 ProtobufDecoder::ProtobufDecoder(std::unique_ptr<ProtobufFile> file)
-    : file_(std::move(file)), types_(file_->messages()) {
+    : file_(std::move(file)),
+      types_(file_->messages()),
+      longest_name_(LongestNameIn(*file_)) {
   std::sort(types_.begin(), types_.end(), [](const auto* a, const auto* b) {
     return a->full_name() < b->full_name();
   });
@@ -83,6 +100,8 @@ ProtobufDecoder::ProtobufDecoder(std::unique_ptr<ProtobufFile> file)
 bool ProtobufDecoder::Measure(const protobuf::Descriptor* type,
                               protobuf::io::CodedInputStream* in,
                               size_t* bytes) {
+  if (type != nullptr && type->full_name() == kAnyName)
+    return MeasureAny(in, bytes);
   if (type != nullptr) {
     const auto [size, is_new] = sizes_.try_emplace(type);
     if (is_new) size->second = factory_.GetPrototype(type)->SpaceUsedLong();
@@ -119,13 +138,56 @@ bool ProtobufDecoder::Measure(const protobuf::Descriptor* type,
   return is_valid && *bytes <= kMemoryBytesMax;
 }
 
+// The parser leaves the value as bytes. The printer parses it without a limit
+// on the depth, and aborts the process if it is a Value without a kind.
+// NOLINTNEXTLINE(misc-no-recursion)
+bool ProtobufDecoder::MeasureAny(protobuf::io::CodedInputStream* in,
+                                 size_t* bytes) {
+  std::string encoded;
+  protobuf::Any any;
+  if (in->RecursionBudget() <= 0 ||
+      !in->ReadString(&encoded, in->BytesUntilLimit()) ||
+      !any.ParseFromString(encoded))
+    return false;
+  *bytes += sizeof(any) + encoded.size();
+  const std::string name = any.type_url().substr(any.type_url().rfind('/') + 1);
+  protobuf::io::CodedInputStream inner(
+      reinterpret_cast<const uint8_t*>(any.value().data()),
+      static_cast<int>(any.value().size()));
+  inner.SetRecursionLimit(in->RecursionBudget() - 1);
+  if (*bytes > kMemoryBytesMax ||
+      !Measure(file_->descriptor().pool()->FindMessageTypeByName(name), &inner,
+               bytes))
+    return false;
+  protobuf::Value value;
+  return name != "google.protobuf.Value" ||
+         (value.ParseFromString(any.value()) &&
+          value.kind_case() != protobuf::Value::KIND_NOT_SET);
+}
+
+absl::Status ProtobufDecoder::CheckSize(const protobuf::Descriptor& type,
+                                        absl::string_view body) {
+  protobuf::io::CodedInputStream in(
+      reinterpret_cast<const uint8_t*>(body.data()),
+      static_cast<int>(body.size()));
+  size_t parsed_bytes = 0;
+  const bool is_valid = Measure(&type, &in, &parsed_bytes);
+  if (parsed_bytes > kMemoryBytesMax) return TooLargeToDecode("in memory");
+  return is_valid ? absl::OkStatus() : NotValidAs(type);
+}
+
 absl::StatusOr<std::string> ProtobufDecoder::Print(
-    const protobuf::Message& message) const {
-  const std::string& name = message.GetDescriptor()->full_name();
+    const protobuf::Message& message) {
+  const absl::string_view name = message.GetDescriptor()->full_name();
   const std::string bytes = message.SerializeAsString();
+  // Parsing may have merged an Any from several parts.
+  if (file_->descriptor().pool()->FindMessageTypeByName(kAnyName) != nullptr)
+    RETURN_IF_ERROR(CheckSize(*message.GetDescriptor(), bytes));
+  if (bytes.size() * longest_name_ > kPrintedBytesMax)
+    return TooLargeToDecode("as JSON");
   BoundedJson json;
-  InputUntilFull rest(bytes, &json);
-  protobuf::io::CopyingInputStreamAdaptor in(&rest, kPrintedBlockBytes);
+  protobuf::io::ArrayInputStream in(bytes.data(),
+                                    static_cast<int>(bytes.size()));
   protobuf::io::CopyingOutputStreamAdaptor out(&json);
   protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
@@ -137,8 +199,7 @@ absl::StatusOr<std::string> ProtobufDecoder::Print(
   out.Flush();
   if (json.is_full()) return TooLargeToDecode("as JSON");
   if (is_printed) return json.Take();
-  return absl::InvalidArgumentError(
-      absl::StrCat("the record is not a valid ", name));
+  return NotValidAs(*message.GetDescriptor());
 }
 
 absl::StatusOr<std::string> ProtobufDecoder::ToJson(absl::string_view payload) {
@@ -157,18 +218,20 @@ absl::StatusOr<std::string> ProtobufDecoder::ToJson(absl::string_view payload) {
   }
   const absl::string_view body =
       payload.substr(static_cast<size_t>(in.CurrentPosition()));
-  size_t parsed_bytes = 0;
-  const bool is_measured = Measure(types_[index], &in, &parsed_bytes);
-  if (parsed_bytes > kMemoryBytesMax) return TooLargeToDecode("in memory");
+  // The printer knows those types by name, and aborts if a field is missing.
+  if (absl::c_any_of(types_, [](const protobuf::Descriptor* type) {
+        return absl::StartsWith(type->full_name(), "google.protobuf.");
+      })) {
+    return absl::InvalidArgumentError(
+        "the schema defines a message in the reserved package google.protobuf");
+  }
   // Protobuf would log a line for each record that has invalid UTF-8.
-  const protobuf::LogSilencer silence;
+  const ProtobufLogSilencer silence;
+  RETURN_IF_ERROR(CheckSize(*types_[index], body));
   const std::unique_ptr<protobuf::Message> message(
       factory_.GetPrototype(types_[index])->New());
-  if (!is_measured ||
-      !message->ParseFromArray(body.data(), static_cast<int>(body.size()))) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the record is not a valid ", types_[index]->full_name()));
-  }
+  if (!message->ParseFromArray(body.data(), static_cast<int>(body.size())))
+    return NotValidAs(*types_[index]);
   return Print(*message);
 }
 

@@ -37,12 +37,15 @@ class ProtobufDecoder {
   // of a group. False if they are malformed, or once `bytes` exceeds the limit.
   bool Measure(const google::protobuf::Descriptor* type,
                google::protobuf::io::CodedInputStream* in, size_t* bytes);
-  absl::StatusOr<std::string> Print(
-      const google::protobuf::Message& message) const;
+  bool MeasureAny(google::protobuf::io::CodedInputStream* in, size_t* bytes);
+  absl::Status CheckSize(const google::protobuf::Descriptor& type,
+                         absl::string_view body);
+  absl::StatusOr<std::string> Print(const google::protobuf::Message& message);
 
   const std::unique_ptr<ProtobufFile> file_;
   // By full name, which is how Glue numbers them.
   std::vector<const google::protobuf::Descriptor*> types_;
+  const size_t longest_name_;
   google::protobuf::DynamicMessageFactory factory_;
   // The size of an empty message.
   absl::flat_hash_map<const google::protobuf::Descriptor*, size_t> sizes_;

@@ -28,7 +28,7 @@ std::string KeyOf(const Channel& channel, ShardIndex shard) {
 
 v1::ChannelPositionRow RowOf(const std::optional<StoredItem>& item) {
   v1::ChannelPositionRow row;
-  if (item.has_value()) row.ParseFromString(*item->bytes);
+  if (item.has_value()) (void)row.ParseFromString(*item->bytes);
   return row;
 }
 

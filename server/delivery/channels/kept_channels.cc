@@ -65,7 +65,7 @@ void KeptChannels::UpdateRunners() {
     Channel channel{row.key.substr(kChannelKind.resource.size()), {}};
     auto known = before.find(channel.id);
     if (known == before.end() || known->second.version != row.item.version) {
-      channel.row.ParseFromString(*row.item.bytes);
+      (void)channel.row.ParseFromString(*row.item.bytes);
       const StreamId stream(channel.row.stream_id());
       // A restored channel has its old ID, but another stream.
       if (known == before.end() || known->second.stream != stream) {

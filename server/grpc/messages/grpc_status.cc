@@ -38,7 +38,7 @@ void AddRetry(absl::Duration after, google::rpc::Status* status) {
   retry.mutable_retry_delay()->set_seconds(millis / 1000);
   retry.mutable_retry_delay()->set_nanos(
       static_cast<int32_t>(millis % 1000 * 1'000'000));
-  status->add_details()->PackFrom(retry);
+  (void)status->add_details()->PackFrom(retry);
 }
 
 void AddViolations(const std::vector<FieldViolation>& violations,
@@ -50,7 +50,7 @@ void AddViolations(const std::vector<FieldViolation>& violations,
     added.set_field(CutToFit(ProtoFieldPath(violation.member), each_max));
     added.set_description(CutToFit(violation.constraint, each_max));
   }
-  status->add_details()->PackFrom(bad_request);
+  (void)status->add_details()->PackFrom(bad_request);
 }
 
 std::string SnakeCase(absl::string_view camel) {
@@ -88,12 +88,12 @@ grpc::Status ToGrpcStatus(const absl::Status& status, const RequestId& id) {
   google::rpc::ErrorInfo info;
   info.set_reason(error.reason);
   info.set_domain(kErrorDomain);
-  details.add_details()->PackFrom(info);
+  (void)details.add_details()->PackFrom(info);
   if (error.retry_after.has_value()) AddRetry(*error.retry_after, &details);
   if (!error.violations.empty()) AddViolations(error.violations, &details);
   google::rpc::RequestInfo request;
   request.set_request_id(std::string(id.text()));
-  details.add_details()->PackFrom(request);
+  (void)details.add_details()->PackFrom(request);
   // absl's canonical codes are gRPC's.
   return grpc::Status(static_cast<grpc::StatusCode>(error.code), error.message,
                       details.SerializeAsString());

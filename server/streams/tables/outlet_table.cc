@@ -52,7 +52,7 @@ std::vector<Outlet> ListOf(const TableOperations& tables, TableNumber table) {
   for (const FoundItem& item : ItemsOf(tables, table, prefix).items) {
     Outlet& outlet = outlets.emplace_back();
     outlet.id = std::string(absl::StripPrefix(item.key, prefix));
-    outlet.row.ParseFromString(*item.item.bytes);
+    (void)outlet.row.ParseFromString(*item.item.bytes);
   }
   return outlets;
 }
@@ -120,7 +120,7 @@ void OutletTable<Outlet>::Add(Outlet outlet, Check check,
     const std::optional<StoredItem> next =
         tables->Get(table.number, kNextNumberKey);
     Row counted;
-    if (next) counted.ParseFromString(*next->bytes);
+    if (next) (void)counted.ParseFromString(*next->bytes);
     Outlet added = outlet;
     added.row.set_number(counted.number());
     counted.set_number(counted.number() + 1);
@@ -147,7 +147,7 @@ void OutletTable<Outlet>::Update(const std::string& id, Change change,
                             OutletArn(Outlet::kKind, tables->account(), id));
     }
     Outlet outlet{id, {}};
-    outlet.row.ParseFromString(*item->bytes);
+    (void)outlet.row.ParseFromString(*item->bytes);
     RETURN_IF_ERROR(change(&outlet.row));
     return std::vector<TableWrite>{WriteOf(outlet, item->version)};
   };

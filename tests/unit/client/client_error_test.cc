@@ -26,7 +26,7 @@ TEST(ErrorTest, TheCallKeepsItsIdWhenItsOutcomeIsUnknown) {
   google::rpc::RequestInfo request;
   request.set_request_id("id-1");
   google::rpc::Status details;
-  details.add_details()->PackFrom(request);
+  (void)details.add_details()->PackFrom(request);
   const absl::Status status =
       FromGrpc(grpc::Status(grpc::StatusCode::INTERNAL, "x",
                             details.SerializeAsString()),

@@ -3,6 +3,7 @@
 
 #include "tests/unit/client/fake_answers.h"
 #include "tests/unit/client/fake_trireme.h"
+#include "tests/unit/client/one_line.h"
 
 namespace trireme::testing {
 namespace {
@@ -145,7 +146,7 @@ class FakeTrireme::GroupsService : public v1::ConsumerGroups::Service {
                             v1::ResetConsumerGroupResponse*) override {
     absl::MutexLock lock(&fake_.mu_);
     if (Status s = fake_.Enter("ResetConsumerGroup"); !s.ok()) return s;
-    fake_.request_ = in->ShortDebugString();
+    fake_.request_ = OneLineOf(*in);
     return CheckUnused(in->stream_name(), in->group_name());
   }
 
@@ -155,7 +156,7 @@ class FakeTrireme::GroupsService : public v1::ConsumerGroups::Service {
       v1::ResetConsumerGroupShardResponse* out) override {
     absl::MutexLock lock(&fake_.mu_);
     if (Status s = fake_.Enter("ResetConsumerGroupShard"); !s.ok()) return s;
-    fake_.request_ = in->ShortDebugString();
+    fake_.request_ = OneLineOf(*in);
     out->set_shard_id(in->shard_id().empty() ? "shardId-000000000000"
                                              : in->shard_id());
     out->mutable_checkpoint()->set_kind(v1::ShardPosition::TRIM_HORIZON);

@@ -6,6 +6,7 @@
 #include "absl/strings/str_split.h"
 #include "tests/unit/client/fake_answers.h"
 #include "tests/unit/client/fake_trireme.h"
+#include "tests/unit/client/one_line.h"
 
 namespace trireme::testing {
 namespace {
@@ -40,7 +41,7 @@ class FakeTrireme::StreamsService : public v1::Streams::Service {
     description.add_enhanced_monitoring();
     description.set_encryption_type(v1::NONE);
     stream.tags.insert(in->tags().begin(), in->tags().end());
-    fake_.request_ = in->ShortDebugString();
+    fake_.request_ = OneLineOf(*in);
     const double count = in->shard_count();
     for (int i = 0; i < in->shard_count(); ++i) {
       fake_.AddShard(stream, i / count, (i + 1) / count);
@@ -388,8 +389,8 @@ class FakeTrireme::StreamsService : public v1::Streams::Service {
                         "InvalidArgumentException", "name and token");
     }
     if (in->next_token().empty()) {
-      fake_.shard_filter_ = in->shard_filter().ShortDebugString();
-      fake_.request_ = in->ShortDebugString();
+      fake_.shard_filter_ = OneLineOf(in->shard_filter());
+      fake_.request_ = OneLineOf(*in);
     }
     std::string name = in->stream_name();
     size_t first = 0;
@@ -421,7 +422,7 @@ class FakeTrireme::StreamsService : public v1::Streams::Service {
     const std::string name = NameIn(request);
     Stream* const stream = fake_.Find(name);
     if (stream == nullptr) return NotFound("Stream " + name);
-    fake_.request_ = request.ShortDebugString();
+    fake_.request_ = OneLineOf(request);
     answer(*stream);
     return Status::OK;
   }
@@ -457,7 +458,7 @@ class FakeTrireme::StreamsService : public v1::Streams::Service {
   Status Reshard(const char* call, const Request& request) {
     return WithStream(call, request, [&](Stream&) {
       fake_.mu_.AssertHeld();
-      fake_.reshards_.push_back(request.ShortDebugString());
+      fake_.reshards_.push_back(OneLineOf(request));
     });
   }
   template <typename Request>
@@ -522,7 +523,7 @@ class FakeTrireme::ClusterService : public v1::Cluster::Service {
     std::vector<v1::VerifyGroupsResponse> news;
     {
       absl::MutexLock lock(&fake_.mu_);
-      fake_.request_ = request->ShortDebugString();
+      fake_.request_ = OneLineOf(*request);
       news = fake_.verification_;
       if (Status s = fake_.Enter("VerifyGroups"); !s.ok()) return s;
     }

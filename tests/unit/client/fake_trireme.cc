@@ -36,12 +36,12 @@ Status TypedError(StatusCode code, const std::string& reason,
   google::rpc::ErrorInfo info;
   info.set_reason(reason);
   info.set_domain("trireme.dev");
-  details.add_details()->PackFrom(info);
+  (void)details.add_details()->PackFrom(info);
   if (retry_delay > absl::ZeroDuration()) {
     google::rpc::RetryInfo retry;
     retry.mutable_retry_delay()->set_nanos(
         static_cast<int>(absl::ToInt64Nanoseconds(retry_delay)));
-    details.add_details()->PackFrom(retry);
+    (void)details.add_details()->PackFrom(retry);
   }
   return Status(code, message, details.SerializeAsString());
 }

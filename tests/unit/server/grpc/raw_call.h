@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/synchronization/notification.h"
 #include "google/rpc/error_details.pb.h"
@@ -50,14 +51,14 @@ inline grpc::Status SendBytes(const std::shared_ptr<grpc::Channel>& channel,
 
 inline google::rpc::Status DetailsIn(const grpc::Status& status) {
   google::rpc::Status details;
-  details.ParseFromString(status.error_details());
+  (void)details.ParseFromString(status.error_details());
   return details;
 }
 
 inline std::string ReasonIn(const grpc::Status& status) {
   const google::rpc::Status details = DetailsIn(status);
   google::rpc::ErrorInfo info;
-  if (details.details_size() > 0) details.details(0).UnpackTo(&info);
+  if (details.details_size() > 0) (void)details.details(0).UnpackTo(&info);
   return info.reason();
 }
 
@@ -109,7 +110,7 @@ inline std::vector<const google::protobuf::MethodDescriptor*> AllMethods(
 
 // As an HTTP/2 path.
 inline std::string PathOf(const google::protobuf::MethodDescriptor& method) {
-  return "/" + method.service()->full_name() + "/" + method.name();
+  return absl::StrCat("/", method.service()->full_name(), "/", method.name());
 }
 
 }  // namespace trireme

@@ -66,6 +66,18 @@ TEST_F(ProtobufRulesTest, FilesThatProtocRejectsAreInvalid) {
   }
 }
 
+TEST_F(ProtobufRulesTest, ValidityDoesNotDependOnTheVersionOfProtobuf) {
+  for (const std::string& stored :
+       {Proto3(R"(int32 a = 1 [json_name = "b"]; int32 b = 2;)"),
+        Proto3(R"(message Line { int32 a = 1 [json_name = "[a]"]; })"),
+        Proto3("", "option php_generic_services = true;"),
+        Proto2("", "enum State { STATE_PAID = 0; PAID = 1; }")}) {
+    EXPECT_EQ(Invalidity(stored), "") << stored;
+  }
+  EXPECT_THAT(Invalidity(R"(edition = "2023"; message Order {})"),
+              HasSubstr("not a valid .proto file"));
+}
+
 TEST_F(ProtobufRulesTest, AScalarMayChangeOnlyWithoutLoss) {
   const auto field = [](const char* type) {
     return Proto3(absl::StrCat(type, " a = 1;"));

@@ -16,6 +16,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage/shards/rewrite_policy.h"
+#include "storage/store/rocksdb_options.h"
 #include "tests/unit/storage/sample_bytes.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/state/test_time.h"
@@ -105,11 +106,8 @@ class ReclaimerTest : public ::testing::Test {
                                       : rocksdb::ColumnFamilyOptions());
     }
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
-    rocksdb::DB* opened = nullptr;
-    ASSERT_TRUE(
-        rocksdb::DB::Open({}, replica_.path(), families, &handles, &opened)
-            .ok());
-    std::unique_ptr<rocksdb::DB> db(opened);
+    std::unique_ptr<rocksdb::DB> db;
+    ASSERT_TRUE(OpenRocksDb({}, replica_.path(), families, &handles, &db).ok());
     const std::string time_row = absl::StrCat(Key(KeyKind::kTime).view(), "t");
     for (rocksdb::ColumnFamilyHandle* const family : handles) {
       uint64_t bytes = 0;

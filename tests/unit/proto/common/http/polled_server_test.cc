@@ -96,7 +96,6 @@ TEST_F(PolledServerTest, MalformedAndLargeRequestsAreRejected) {
       {"POST / HTTP/1.1\r\nContent-Length: 10\r\n\r\n0123456789", 0},
       {"POST / HTTP/1.1\r\nContent-Length: 11\r\n\r\n", 413},
       {chunked + "6\r\n012345\r\n5\r\n01234\r\n", 413},
-      {chunked + filler, 431},
       {"GET / HTTP/1.1\r\nA: " + filler, 431},
       {"POST / HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n", 501},
       {"\x16\x03\x01 hello\r\n\r\n", 400}};
@@ -104,6 +103,10 @@ TEST_F(PolledServerTest, MalformedAndLargeRequestsAreRejected) {
     Connect(bytes);
     EXPECT_EQ(NextCall().rejection, rejection) << bytes.substr(0, 70);
   }
+  // Current versions of Beast have a lower limit of their own for this line.
+  Connect(chunked + filler);
+  const int rejection = NextCall().rejection;
+  EXPECT_TRUE(rejection == 431 || rejection == 400) << rejection;
 }
 
 }  // namespace

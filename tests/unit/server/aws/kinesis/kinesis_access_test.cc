@@ -28,7 +28,7 @@ std::vector<std::string> MethodsOfTheApi() {
         v1::CreateStreamRequest::descriptor()->file()}) {
     const auto* const service = file->service(0);
     for (int i = 0; i < service->method_count(); ++i) {
-      names.push_back(service->method(i)->name());
+      names.emplace_back(service->method(i)->name());
     }
   }
   return names;

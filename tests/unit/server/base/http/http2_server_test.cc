@@ -225,7 +225,10 @@ TEST_F(Http2ServerTest, CutsOffWhoBeginsAndDoesNotGoOn) {
   Http2Client client(&wire);
   const int32_t stream =
       client.Request("POST", "/", "", {{"content-length", "5"}});
-  EXPECT_NE(client.Await(stream).error, NGHTTP2_NO_ERROR);
+  // Current versions of nghttp2 end the connection instead of the stream.
+  const Http2Answer& answer = client.Await(stream);
+  EXPECT_NE(answer.closed ? answer.error : client.goaway().value_or(0),
+            NGHTTP2_NO_ERROR);
 }
 
 TEST_F(Http2ServerTest, EndsAnIdleConnectionInGoodOrder) {

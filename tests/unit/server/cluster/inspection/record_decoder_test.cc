@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "client/internal/format/compression.h"
 #include "gmock/gmock.h"
+#include "google/protobuf/any.pb.h"
+#include "google/protobuf/wrappers.pb.h"
 #include "server/schemas/schema_registry.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
@@ -107,6 +109,43 @@ TEST_F(RecordDecoderTest, AProtobufMessageThatExpandsTooMuchIsReported) {
   EXPECT_EQ(decode_repeated("12020801", 10'000).error, "");
   EXPECT_THAT(decode_repeated("12020801", 50'000).error,
               HasSubstr("limit of 16777216 bytes for decoding as JSON"));
+}
+
+TEST_F(RecordDecoderTest, TheValueOfAnAnyHasTheLimitsOfAMessage) {
+  Register("PROTOBUF", R"(import "google/protobuf/any.proto";
+      import "google/protobuf/struct.proto";
+      message A { optional google.protobuf.Any any = 1; optional int32 n = 2; })");
+  const auto any = [](const std::string& type, const std::string& value) {
+    google::protobuf::Any packed;
+    if (!type.empty()) packed.set_type_url("type.googleapis.com/" + type);
+    packed.set_value(value);
+    return packed.SerializeAsString();
+  };
+  const auto field = [](const std::string& bytes) {
+    google::protobuf::BytesValue first;
+    first.set_value(bytes);
+    return first.SerializeAsString();
+  };
+  const auto decode = [this](const std::string& message) {
+    return Decode(Glue("00") + message);
+  };
+  EXPECT_EQ(decode(field(any("A", "\x10\x07"))).bytes,
+            R"({"any":{"@type":"type.googleapis.com/A","n":7}})");
+
+  std::string nested;
+  for (int i = 0; i < 2'000; ++i) nested = any("google.protobuf.Any", nested);
+  const std::string groups(500'000, '\x1b');
+  for (const std::string& message :
+       {field(nested), field(any("A", groups)),
+        field(any("google.protobuf.Value", "")),
+        field(any("google.protobuf.Value", "")) + field(any("", "\x78\x01"))}) {
+    EXPECT_THAT(decode(message).error, HasSubstr("not a valid A"));
+  }
+}
+
+TEST_F(RecordDecoderTest, ASchemaThatRedefinesAWellKnownTypeIsNotUsed) {
+  Register("PROTOBUF", "package google.protobuf; message Timestamp {}");
+  EXPECT_THAT(Decode(Glue("00")).error, HasSubstr("reserved package"));
 }
 
 TEST_F(RecordDecoderTest, ASchemaThatIsUnknownOrForbiddenIsNotUsed) {
