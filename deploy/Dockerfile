@@ -22,7 +22,7 @@ WORKDIR /src
 COPY deploy/pinned deploy/pinned
 RUN deploy/pinned/install
 COPY . .
-RUN --mount=type=cache,id=trireme,target=/root/.cache/ccache deploy/release archive \
+RUN deploy/release archive \
  && mkdir /release \
  && tar -C /release --strip-components=1 -xf build-pinned/release/*.tar.gz
 # End

@@ -15,6 +15,7 @@ prepare_preset() {
 }
 
 # configure_preset [CMAKE_ARGUMENT...] prints nothing unless it fails.
+# shellcheck disable=SC2120  # The arguments are optional.
 configure_preset() {
   local output
   output=$("$cmake" --preset "$preset" "$@" 2>&1) && return

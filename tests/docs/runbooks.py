@@ -8,7 +8,6 @@ between the procedures, and all of them must be readable after each one.
 
 import base64
 import json
-import os
 import pathlib
 import re
 import shlex

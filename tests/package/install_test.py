@@ -19,7 +19,10 @@ share/man/man1/trireme-stream.1.gz share/man/man1/triremed.1.gz
 """.split()
 # The pinned build brings its libraries, and has no C++ client library.
 if pathlib.Path(sys.argv[1], "libraries/pinned.txt").exists():
-    EXPECTED += ["lib/trireme/triremed/libcrypto.so.3", "share/doc/trireme/sbom.cdx.json"]
+    EXPECTED += [
+        "lib/trireme/triremed/libcrypto.so.3",
+        "share/doc/trireme/sbom.cdx.json",
+    ]
 else:
     EXPECTED.append("include/trireme/client/client.h")
 
