@@ -114,7 +114,8 @@ TEST_F(RecordDecoderTest, AProtobufMessageThatExpandsTooMuchIsReported) {
 TEST_F(RecordDecoderTest, TheValueOfAnAnyHasTheLimitsOfAMessage) {
   Register("PROTOBUF", R"(import "google/protobuf/any.proto";
       import "google/protobuf/struct.proto";
-      message A { optional google.protobuf.Any any = 1; optional int32 n = 2; })");
+      message A { optional google.protobuf.Any any = 1;
+                  optional int32 n = 2; })");
   const auto any = [](const std::string& type, const std::string& value) {
     google::protobuf::Any packed;
     if (!type.empty()) packed.set_type_url("type.googleapis.com/" + type);
