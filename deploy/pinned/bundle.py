@@ -20,6 +20,9 @@ DEPLOY = pathlib.Path(__file__).resolve().parents[1]
 GLIBC = re.compile(r"lib(c|dl|m|pthread|resolv|rt|util)\.so\.\d")
 # Compiled into the programs, or shipped as data.
 NOT_LOADED = "ca-certificates cli11 libboost-headers nlohmann_json rapidjson".split()
+CONDA_PURL = (
+    "pkg:conda/{name}@{version}?build={build}&channel=conda-forge&subdir={subdir}"
+)
 GCC_RUNTIME = ("libgcc", "libstdcxx")
 # OpenSSL and Kerberos load settings and modules from their prefix. Any user might
 # be able to create the build's directory on another machine, but not this one.
@@ -123,8 +126,7 @@ def bill_of_materials(packages: list[Package], version: str) -> dict[str, object
     """Returns a CycloneDX document."""
     components = []
     for package in packages:
-        purl = "pkg:conda/{name}@{version}?build={build}&channel=conda-forge"
-        purl = f"{purl}&subdir={{subdir}}".format_map(package)
+        purl = CONDA_PURL.format_map(package)
         components.append(
             component(package["name"], package["version"], purl, package["license"])
             | {"hashes": [{"alg": "SHA-256", "content": package["sha256"]}]}
