@@ -141,33 +141,128 @@ absl::Status CheckBuildCost(absl::string_view definition,
                       kDottedNamePartsMax);
 }
 
-// Current versions of Protobuf reject some definitions that 3.21 accepts, and
-// that a cluster may have stored. `Scope` is a file or a message.
-#if GOOGLE_PROTOBUF_VERSION >= 4022000
-template <typename Scope, typename Messages>
-void AllowConflictingJsonNames(Scope& scope, Messages& messages) {
-  for (auto& type : *scope.mutable_enum_type())
-    type.mutable_options()->set_deprecated_legacy_json_field_conflicts(true);
-  for (auto& message : messages) {
-    message.mutable_options()->set_deprecated_legacy_json_field_conflicts(true);
-    AllowConflictingJsonNames(message, *message.mutable_nested_type());
+// Serializers that print a descriptor write a map as a message with this
+// option. Current parsers reject that, so they see it under an alias.
+constexpr char kMapEntryOption[] = "map_entry";
+constexpr char kMapEntryAlias[] = "mAp_eNtRy";  // Of equal length.
+
+bool IsOption(const pb::UninterpretedOption& option, absl::string_view name) {
+  return !option.name(0).is_extension() && option.name(0).name_part() == name;
+}
+
+std::string HideMapEntries(absl::string_view definition) {
+  std::string text(definition);
+  if (!absl::StrContains(definition, kMapEntryOption)) return text;
+  FirstSyntaxError reported_by_the_parser;
+  // With blocks of one byte, the tokenizer is one byte past each token.
+  pb::io::ArrayInputStream input(definition.data(),
+                                 static_cast<int>(definition.size()), 1);
+  pb::io::Tokenizer tokenizer(&input, &reported_by_the_parser);
+  std::string before_previous;
+  while (tokenizer.Next()) {
+    if (tokenizer.current().text == kMapEntryOption &&
+        tokenizer.previous().text == "option" &&
+        (before_previous == "{" || before_previous == "}" ||
+         before_previous == ";")) {
+      const auto end = static_cast<size_t>(input.ByteCount());
+      text.replace(definition.substr(0, end).rfind(kMapEntryOption),
+                   sizeof(kMapEntryAlias) - 1, kMapEntryAlias);
+    }
+    before_previous = tokenizer.previous().text;
+  }
+  return text;
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): kBracesDepthMax limits the depth.
+void RestoreMapEntries(pb::RepeatedPtrField<pb::DescriptorProto>& messages) {
+  for (pb::DescriptorProto& message : messages) {
+    RestoreMapEntries(*message.mutable_nested_type());
+    if (!message.has_options()) continue;
+    for (auto& option :
+         *message.mutable_options()->mutable_uninterpreted_option()) {
+      if (IsOption(option, kMapEntryAlias))
+        option.mutable_name(0)->set_name_part(kMapEntryOption);
+    }
   }
 }
 
-void AllowOlderDefinitions(pb::FileDescriptorProto& file) {
-  AllowConflictingJsonNames(file, *file.mutable_message_type());
-  // That option no longer exists.
-  auto& options = *file.mutable_options()->mutable_uninterpreted_option();
-  options.erase(std::remove_if(options.begin(), options.end(),
-                               [](const pb::UninterpretedOption& option) {
-                                 return option.name(0).name_part() ==
-                                        "php_generic_services";
-                               }),
-                options.end());
+// Current builders validate an entry only if the option is already interpreted
+// and a field uses the entry. One with other fields would crash the decoder, so
+// it becomes an ordinary message.
+void InterpretMapEntry(pb::DescriptorProto& message) {
+  const auto is_plain = [&message](int index) {
+    const pb::FieldDescriptorProto& field = message.field(index);
+    return field.number() == index + 1 && !field.has_oneof_index() &&
+           field.label() == pb::FieldDescriptorProto::LABEL_OPTIONAL;
+  };
+  if (message.field_size() != 2 || !is_plain(0) || !is_plain(1)) return;
+  for (const auto& option : message.options().uninterpreted_option()) {
+    if (IsOption(option, kMapEntryOption) &&
+        option.identifier_value() == "true")
+      message.mutable_options()->set_map_entry(true);
+  }
 }
-#else
-void AllowOlderDefinitions(pb::FileDescriptorProto& /*file*/) {}
+
+// Whether only some versions of Protobuf accept `element`, which has no effect
+// on the encoding of a record.
+bool IsDispensable(const pb::Message& element) {
+  static constexpr absl::string_view kOptions[] = {
+      "debug_redact",
+      "declaration",
+      "deprecated_legacy_json_field_conflicts",
+      "edition_defaults",
+      "feature_support",
+      kMapEntryOption,
+      "php_generic_services",
+      "retention",
+      "targets",
+      "unverified_lazy",
+      "verification"};
+  if (const auto* const option =
+          dynamic_cast<const pb::UninterpretedOption*>(&element)) {
+    return absl::c_any_of(kOptions, [option](absl::string_view name) {
+      return IsOption(*option, name);
+    });
+  }
+  const auto* const range =
+      dynamic_cast<const pb::DescriptorProto::ReservedRange*>(&element);
+  return range != nullptr && range->start() >= range->end();
+}
+
+// Makes a file valid for all versions of Protobuf if it is valid for one. Nodes
+// of either build must read the definitions that the other has stored.
+// NOLINTNEXTLINE(misc-no-recursion): kBracesDepthMax limits the depth.
+void MakePortable(pb::Message& element) {
+  auto* const message = dynamic_cast<pb::DescriptorProto*>(&element);
+  if (message != nullptr) InterpretMapEntry(*message);
+  const pb::Reflection& reflection = *element.GetReflection();
+  std::vector<const pb::FieldDescriptor*> fields;
+  reflection.ListFields(element, &fields);
+  for (const pb::FieldDescriptor* const field : fields) {
+    if (field->message_type() == nullptr) continue;
+    if (!field->is_repeated()) {
+      MakePortable(*reflection.MutableMessage(&element, field));
+      continue;
+    }
+    int kept = 0;
+    for (int i = 0; i < reflection.FieldSize(element, field); ++i) {
+      pb::Message& part =
+          *reflection.MutableRepeatedMessage(&element, field, i);
+      if (IsDispensable(part)) continue;
+      MakePortable(part);
+      reflection.SwapElements(&element, field, kept++, i);
+    }
+    while (reflection.FieldSize(element, field) > kept)
+      reflection.RemoveLast(&element, field);
+  }
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  if (message != nullptr)
+    message->mutable_options()->set_deprecated_legacy_json_field_conflicts(
+        true);
+  if (auto* const type = dynamic_cast<pb::EnumDescriptorProto*>(&element))
+    type->mutable_options()->set_deprecated_legacy_json_field_conflicts(true);
 #endif
+}
 
 // Current versions of Protobuf leave this check to protoc.
 absl::Status CheckFieldNumbers(const std::vector<const pb::Descriptor*>& all) {
@@ -208,8 +303,8 @@ absl::StatusOr<pb::FileDescriptorProto> ParseProtobufSyntax(
   }
   const ProtobufLogSilencer quiet;  // The parser warns if `syntax` is missing.
   FirstSyntaxError error;
-  pb::io::ArrayInputStream input(definition.data(),
-                                 static_cast<int>(definition.size()));
+  const std::string text = HideMapEntries(definition);
+  pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
   pb::io::Tokenizer tokenizer(&input, &error);
   pb::compiler::Parser parser;
   parser.RecordErrorsTo(&error);
@@ -223,6 +318,7 @@ absl::StatusOr<pb::FileDescriptorProto> ParseProtobufSyntax(
   if (file.message_type().empty())
     return absl::InvalidArgumentError("it defines no message");
   file.clear_source_code_info();
+  RestoreMapEntries(*file.mutable_message_type());
   return file;
 }
 
@@ -231,7 +327,7 @@ absl::StatusOr<std::unique_ptr<ProtobufFile>> ProtobufFile::Build(
   ASSIGN_OR_RETURN(pb::FileDescriptorProto parsed,
                    ParseProtobufSyntax(definition));
   RETURN_IF_ERROR(CheckBuildCost(definition, parsed));
-  AllowOlderDefinitions(parsed);
+  MakePortable(parsed);
   parsed.set_name("<definition>");
   auto built = std::make_unique<ProtobufFile>();
   built->is_proto3_ = parsed.syntax() == "proto3";

@@ -86,7 +86,10 @@ size_t LongestNameIn(const ProtobufFile& file) {
 ProtobufDecoder::ProtobufDecoder(std::unique_ptr<ProtobufFile> file)
     : file_(std::move(file)),
       types_(file_->messages()),
-      longest_name_(LongestNameIn(*file_)) {
+      longest_name_(LongestNameIn(*file_)),
+      has_reserved_name_(absl::c_any_of(types_, [](const auto* type) {
+        return absl::StartsWith(type->full_name(), "google.protobuf.");
+      })) {
   std::sort(types_.begin(), types_.end(), [](const auto* a, const auto* b) {
     return a->full_name() < b->full_name();
   });
@@ -219,9 +222,7 @@ absl::StatusOr<std::string> ProtobufDecoder::ToJson(absl::string_view payload) {
   const absl::string_view body =
       payload.substr(static_cast<size_t>(in.CurrentPosition()));
   // The printer knows those types by name, and aborts if a field is missing.
-  if (absl::c_any_of(types_, [](const protobuf::Descriptor* type) {
-        return absl::StartsWith(type->full_name(), "google.protobuf.");
-      })) {
+  if (has_reserved_name_) {
     return absl::InvalidArgumentError(
         "the schema defines a message in the reserved package google.protobuf");
   }

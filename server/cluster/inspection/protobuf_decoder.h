@@ -46,6 +46,7 @@ class ProtobufDecoder {
   // By full name, which is how Glue numbers them.
   std::vector<const google::protobuf::Descriptor*> types_;
   const size_t longest_name_;
+  const bool has_reserved_name_;
   google::protobuf::DynamicMessageFactory factory_;
   // The size of an empty message.
   absl::flat_hash_map<const google::protobuf::Descriptor*, size_t> sizes_;

@@ -71,11 +71,27 @@ TEST_F(ProtobufRulesTest, ValidityDoesNotDependOnTheVersionOfProtobuf) {
        {Proto3(R"(int32 a = 1 [json_name = "b"]; int32 b = 2;)"),
         Proto3(R"(message Line { int32 a = 1 [json_name = "[a]"]; })"),
         Proto3("", "option php_generic_services = true;"),
+        Proto3("string card = 1 [debug_redact = true, deprecated = true];"),
+        Proto3("enum State { PAID = 0 [debug_redact = true]; }"),
+        Proto3("reserved 5 to 2;"),
         Proto2("", "enum State { STATE_PAID = 0; PAID = 1; }")}) {
     EXPECT_EQ(Invalidity(stored), "") << stored;
   }
   EXPECT_THAT(Invalidity(R"(edition = "2023"; message Order {})"),
               HasSubstr("not a valid .proto file"));
+}
+
+TEST_F(ProtobufRulesTest, AMapMayBeWrittenAsItsEntryMessage) {
+  const std::string entries = Proto3(R"(
+      repeated TagsEntry tags = 1;
+      message TagsEntry {
+        option /* generated */ map_entry = true;
+        string key = 1;
+        int32 value = 2;
+      })");
+  ExpectEquivalent(entries, Proto3("map<string, int32> tags = 1;"));
+  EXPECT_THAT(Upgrade(entries, Proto3("map<int32, int32> tags = 1;")),
+              HasSubstr("cannot be read as map<int32, int32>"));
 }
 
 TEST_F(ProtobufRulesTest, AScalarMayChangeOnlyWithoutLoss) {

@@ -144,6 +144,23 @@ TEST_F(RecordDecoderTest, TheValueOfAnAnyHasTheLimitsOfAMessage) {
   }
 }
 
+TEST_F(RecordDecoderTest, OnlyAKeyAndAValueMakeAMapEntry) {
+  Register("PROTOBUF", R"(syntax = "proto3";
+      message A {
+        B b = 1; C c = 2; repeated DEntry d = 3;
+        message DEntry {
+          option map_entry = true; string key = 1; int32 value = 2;
+        }
+      }
+      message B { option map_entry = true; }
+      message C {
+        option map_entry = true;
+        repeated string key = 1; repeated int32 value = 2;
+      })");
+  EXPECT_EQ(Decode(Glue("000a0012030a01611a050a01611001")).bytes,
+            R"({"b":{},"c":{"key":["a"]},"d":{"a":1}})");
+}
+
 TEST_F(RecordDecoderTest, ASchemaThatRedefinesAWellKnownTypeIsNotUsed) {
   Register("PROTOBUF", "package google.protobuf; message Timestamp {}");
   EXPECT_THAT(Decode(Glue("00")).error, HasSubstr("reserved package"));
