@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "server/streams/tables/stored_row.h"
 #include "server/streams/tables/table_operations.h"
 #include "trireme/internal/schema_rows.pb.h"
 
@@ -81,7 +82,7 @@ class SchemaTable {
     for (const FoundItem& item : ListItems(prefix, after, count)) {
       FoundRow<Row>& row =
           found.emplace_back(FoundRow<Row>{item.key, item.item.version, {}});
-      (void)row.row.ParseFromString(*item.item.bytes);
+      ParseStoredRow(*item.item.bytes, &row.row).IgnoreError();
     }
     return found;
   }

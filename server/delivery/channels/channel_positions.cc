@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "server/base/api/await.h"
 #include "server/streams/tables/outlet_table.h"
+#include "server/streams/tables/stored_row.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -28,7 +29,7 @@ std::string KeyOf(const Channel& channel, ShardIndex shard) {
 
 v1::ChannelPositionRow RowOf(const std::optional<StoredItem>& item) {
   v1::ChannelPositionRow row;
-  if (item.has_value()) (void)row.ParseFromString(*item->bytes);
+  if (item.has_value()) ParseStoredRow(*item->bytes, &row).IgnoreError();
   return row;
 }
 

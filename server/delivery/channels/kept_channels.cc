@@ -3,6 +3,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/hash/hash.h"
 #include "absl/time/time.h"
+#include "server/streams/tables/stored_row.h"
 
 namespace trireme {
 namespace {
@@ -65,7 +66,7 @@ void KeptChannels::UpdateRunners() {
     Channel channel{row.key.substr(kChannelKind.resource.size()), {}};
     auto known = before.find(channel.id);
     if (known == before.end() || known->second.version != row.item.version) {
-      (void)channel.row.ParseFromString(*row.item.bytes);
+      ParseStoredRow(*row.item.bytes, &channel.row).IgnoreError();
       const StreamId stream(channel.row.stream_id());
       // A restored channel has its old ID, but another stream.
       if (known == before.end() || known->second.stream != stream) {

@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "server/streams/tables/stored_row.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -52,7 +53,7 @@ std::vector<Outlet> ListOf(const TableOperations& tables, TableNumber table) {
   for (const FoundItem& item : ItemsOf(tables, table, prefix).items) {
     Outlet& outlet = outlets.emplace_back();
     outlet.id = std::string(absl::StripPrefix(item.key, prefix));
-    (void)outlet.row.ParseFromString(*item.item.bytes);
+    ParseStoredRow(*item.item.bytes, &outlet.row).IgnoreError();
   }
   return outlets;
 }
@@ -120,7 +121,7 @@ void OutletTable<Outlet>::Add(Outlet outlet, Check check,
     const std::optional<StoredItem> next =
         tables->Get(table.number, kNextNumberKey);
     Row counted;
-    if (next) (void)counted.ParseFromString(*next->bytes);
+    if (next) RETURN_IF_ERROR(ParseStoredRow(*next->bytes, &counted));
     Outlet added = outlet;
     added.row.set_number(counted.number());
     counted.set_number(counted.number() + 1);
@@ -147,7 +148,7 @@ void OutletTable<Outlet>::Update(const std::string& id, Change change,
                             OutletArn(Outlet::kKind, tables->account(), id));
     }
     Outlet outlet{id, {}};
-    (void)outlet.row.ParseFromString(*item->bytes);
+    RETURN_IF_ERROR(ParseStoredRow(*item->bytes, &outlet.row));
     RETURN_IF_ERROR(change(&outlet.row));
     return std::vector<TableWrite>{WriteOf(outlet, item->version)};
   };

@@ -1,6 +1,7 @@
 // Creating, naming and serving queues, through the Broker.
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "server/base/api/await.h"
 #include "server/queues/kept_queues.h"
@@ -47,6 +48,25 @@ TEST_F(OutletTest, AQueueWhoseNameWasRemovedByTheLastReleaseStillHasIt) {
   ASSERT_TRUE(table_.FindNamed("q").has_value());
   EXPECT_EQ(table_.FindNamed("q")->id, queue.id);
   EXPECT_EQ(ReasonOf(Create().status()), ErrorReason::kResourceInUse);
+}
+
+TEST_F(OutletTest, ACorruptRowIsReportedInsteadOfOverwritten) {
+  const Queue queue = Create()->outlet;
+  const std::string key = absl::StrCat(kQueueKind.resource, queue.id);
+  node_.broker.tables().ChangeOwn(
+      kQueueKind.table,
+      [&](const FoundTable&) {
+        return std::vector<TableWrite>{
+            {0, key, std::nullopt, WriteAction::kPut, "\xff"}};
+      },
+      TestNode::kTimeout, [](const absl::Status& put) { EXPECT_OK(put); });
+  node_.Settle();
+  absl::Status updated;
+  table_.Update(
+      queue.id, [](auto* /*row*/) { return absl::OkStatus(); },
+      TestNode::kTimeout, [&](absl::Status status) { updated = status; });
+  node_.Settle();
+  EXPECT_EQ(updated.code(), absl::StatusCode::kDataLoss);
 }
 
 TEST_F(OutletTest, ANewQueueStartsAfterTheRecordsThatWereThereAtItsCreation) {
