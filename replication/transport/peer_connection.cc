@@ -64,7 +64,8 @@ std::shared_ptr<grpc::Channel> MakeChannel(
   // that came back is tried at once.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 5000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 3000);
-  // Current versions of gRPC use this one instead.
+  // Current versions of gRPC use this one instead. It also limits pings that
+  // wait behind data, so it would not suit the slow link of a client.
   arguments.SetInt("grpc.http2.ping_timeout_ms", 3000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);

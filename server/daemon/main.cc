@@ -47,6 +47,14 @@ void SkipDeadlockDetection() {
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }
 
+// After one burst has filled its memory quota, current gRPC rejects all calls
+// and connections for many seconds. These values cannot be reached, so it only
+// cancels calls while the quota is exceeded. No other thread exists yet.
+void KeepServingAfterBursts() {
+  setenv("GRPC_EXPERIMENTAL_MEMORY_PRESSURE_THRESHOLD", "2", /*replace=*/0);
+  setenv("GRPC_EXPERIMENTAL_TARGET_MEMORY_PRESSURE", "2", /*replace=*/0);
+}
+
 void PrintStackTraceOnCrash(const char* program) {
   absl::InitializeSymbolizer(program);
   absl::InstallFailureSignalHandler({});
@@ -139,6 +147,7 @@ int Main(int argc, char** argv) {
   }
   KeepFreedMemory();
   SkipDeadlockDetection();
+  KeepServingAfterBursts();
   TakeGrpcLog();
   // A salvage may be interrupted at any point, and resumes.
   if (flags.salvage.empty() && !flags.check_config) BlockSignals();

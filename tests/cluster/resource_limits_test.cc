@@ -1,6 +1,7 @@
 // Nodes that may take little of their machine (`disk`, `memory`): they stay
 // below it however much they are given, and go on with more.
 #include <fcntl.h>
+#include <grpcpp/grpcpp.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,9 +9,12 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include "client/error.h"
 #include "tests/cluster/cluster_test.h"
+#include "trireme/v1/records.grpc.pb.h"
 
 namespace trireme {
 namespace {
@@ -127,6 +131,39 @@ TEST_F(MemoryLimitTest, RecordsOfAllSizesAndTheirReadersStayBelowTheLimit) {
     EXPECT_GT(peak, 0u);
     EXPECT_LE(peak, kMemoryBytes);
   }
+}
+
+TEST_F(MemoryLimitTest, ANodeServesAgainRightAfterABurstOfHugeRequests) {
+  constexpr int kCallers = 48;
+  // Each call has a new connection, and is not retried.
+  const auto put = [this](const v1::PutRecordRequest& request) {
+    grpc::ChannelArguments arguments;
+    arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+    arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+    arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+    const auto records = v1::Records::NewStub(grpc::CreateCustomChannel(
+        cluster_.address(0), grpc::InsecureChannelCredentials(), arguments));
+    grpc::ClientContext context;
+    v1::PutRecordResponse response;
+    return records->PutRecord(&context, request, &response);
+  };
+  v1::PutRecordRequest small;
+  small.set_stream_name(options_.stream);
+  small.set_partition_key("key");
+  ASSERT_TRUE(Await([&] { return put(small).ok(); }));
+  v1::PutRecordRequest huge = small;
+  huge.mutable_data()->assign(15 * kMiB, 'x');
+  std::vector<std::jthread> callers(kCallers);
+  for (std::jthread& caller : callers)
+    caller = std::jthread([&] { EXPECT_FALSE(put(huge).ok()); });
+  callers.clear();
+
+  const grpc::Status after = put(small);
+  EXPECT_TRUE(after.ok()) << after.error_message();
+  const uint64_t peak = cluster_.PeakMemoryBytes(0);
+  std::printf("  the node took %llu MiB at most\n",
+              static_cast<unsigned long long>(peak / kMiB));
+  EXPECT_LE(peak, kMemoryBytes);
 }
 
 }  // namespace

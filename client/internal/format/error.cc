@@ -3,6 +3,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "google/rpc/error_details.pb.h"
 
 namespace trireme::client {
@@ -42,9 +43,14 @@ void AddDetails(const std::string& serialized, absl::Status& to) {
 
 absl::Status FromGrpc(const grpc::Status& status, absl::string_view call) {
   if (status.ok()) return absl::OkStatus();
+  const std::string original = status.error_message();
+  // gRPC means the call's HTTP/2 stream, but users would think of theirs.
+  absl::string_view text = original;
+  const bool is_cut_off = absl::ConsumePrefix(&text, "Stream removed");
   // gRPC's codes and Abseil's are the same canonical ones.
-  absl::Status result(static_cast<absl::StatusCode>(status.error_code()),
-                      status.error_message());
+  absl::Status result(
+      static_cast<absl::StatusCode>(status.error_code()),
+      absl::StrCat(is_cut_off ? "the call was cut off" : "", text));
   result.SetPayload(kCallUrl, absl::Cord(call));
   AddDetails(status.error_details(), result);
   return result;

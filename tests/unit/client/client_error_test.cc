@@ -36,6 +36,13 @@ TEST(ErrorTest, TheCallKeepsItsIdWhenItsOutcomeIsUnknown) {
   EXPECT_EQ(RequestId(absl::InternalError("of no call")), "");
 }
 
+TEST(ErrorTest, ABrokenConnectionDoesNotReadAsADeletedStream) {
+  const grpc::Status broken(grpc::StatusCode::UNAVAILABLE,
+                            "Stream removed (Socket closed)");
+  EXPECT_EQ(FromGrpc(broken, "C").message(),
+            "the call was cut off (Socket closed)");
+}
+
 TEST(ErrorTest, BrokenDetailsAreNoReason) {
   const absl::Status status = FromGrpc(
       grpc::Status(grpc::StatusCode::NOT_FOUND, "x", "\xff\xff garbage"), "C");
