@@ -24,8 +24,9 @@ const char* SystemBundle() {
 }  // namespace
 
 void TrustAuthorities(CURL* curl, const std::string& bundle) {
+  static const char* const system_bundle = SystemBundle();
   curl_easy_setopt(curl, CURLOPT_CAINFO,
-                   bundle.empty() ? SystemBundle() : bundle.c_str());
+                   bundle.empty() ? system_bundle : bundle.c_str());
 }
 
 }  // namespace trireme

@@ -199,6 +199,15 @@ class Demo {
   DemoResult result_;
 };
 
+// The default is text that contains no secrets.
+std::string InputOf(const DemoOptions& options) {
+  if (!options.input.empty()) return options.input;
+  constexpr char kPackageLists[] = "/var/lib/dpkg/info";
+  std::error_code error;
+  const bool is_empty = std::filesystem::is_empty(kPackageLists, error);
+  return error || is_empty ? "/proc/[cmz]*info" : kPackageLists;
+}
+
 int RunAndPrint(Session& session, const DemoOptions& options) {
   const auto result = RunDemo(session, options);
   if (!result.ok()) return session.Fail(result.status());
@@ -214,16 +223,9 @@ int RunAndPrint(Session& session, const DemoOptions& options) {
 
 absl::StatusOr<DemoResult> RunDemo(Session& session,
                                    const DemoOptions& options) {
-  CLIENT_ASSIGN_OR_RETURN(DemoInput input, ReadDemoInput(options.input));
+  CLIENT_ASSIGN_OR_RETURN(DemoInput input, ReadDemoInput(InputOf(options)));
   CLIENT_ASSIGN_OR_RETURN(client::Client * client, session.client());
   return Demo(session, *client, options, std::move(input)).Run();
-}
-
-std::string DefaultDemoInput() {
-  constexpr char kPackageLists[] = "/var/lib/dpkg/info";
-  std::error_code error;
-  const bool is_empty = std::filesystem::is_empty(kPackageLists, error);
-  return error || is_empty ? "/proc/[cmz]*info" : kPackageLists;
 }
 
 void AddDemoCommand(CLI::App& app, Session& session) {

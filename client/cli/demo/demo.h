@@ -15,11 +15,8 @@
 
 namespace trireme::cli {
 
-// Text that this system has, and that contains no secrets.
-std::string DefaultDemoInput();
-
 struct DemoOptions {
-  std::string input = DefaultDemoInput();
+  std::string input;  // Empty: text that this system has.
   int shards = 4;
   bool keep = false;
   // The phase below saturation that the latency is judged by. 0: none.
