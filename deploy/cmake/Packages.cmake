@@ -25,6 +25,21 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${DOC}/trireme
         COMPONENT command PATTERN generate EXCLUDE)
 install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
         DESTINATION ${DOC}/trireme COMPONENT command)
+# The files that the manual links to.
+foreach(path client/client_class.h client/examples deploy/config
+        deploy/docker-compose.node.yml deploy/docker-compose.tls.yml
+        deploy/kubernetes deploy/monitoring deploy/pinned/packages.txt
+        deploy/proxies tests/compat/README.md tests/package/outside)
+  cmake_path(GET path PARENT_PATH parent)
+  set(source ${PROJECT_SOURCE_DIR}/${path})
+  set(place DESTINATION ${DOC}/trireme/${parent} COMPONENT command)
+  if(IS_DIRECTORY ${source})
+    install(DIRECTORY ${source} ${place} USE_SOURCE_PERMISSIONS
+            PATTERN gen EXCLUDE PATTERN __pycache__ EXCLUDE)
+  else()
+    install(FILES ${source} ${place})
+  endif()
+endforeach()
 
 # The programs produce their man pages and completion scripts. That happens at
 # installation, so that it works whichever targets were built.

@@ -5,6 +5,7 @@ Usage: install_test.py BUILD_DIRECTORY
 
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -38,6 +39,13 @@ with tempfile.TemporaryDirectory() as root:
     prefix = pathlib.Path(root, "prefix")
     missing = [path for path in EXPECTED if not (prefix / path).is_file()]
     assert not missing, missing
+    dead_links = [
+        f"{page.name}: {link}"
+        for page in prefix.glob("share/doc/trireme/docs/**/*.md")
+        for link in re.findall(r"\]\((\.\./[^\s)#]+)", page.read_text())
+        if not (page.parent / link).exists()
+    ]
+    assert not dead_links, dead_links
     subprocess.run([prefix / "bin/triremed", "--version"], check=True)
     protos = list(prefix.glob("include/trireme/v1/*.proto"))
     subprocess.run(
