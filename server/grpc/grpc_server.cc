@@ -4,6 +4,7 @@
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/resource_quota.h>
+#include <grpcpp/version_info.h>
 
 #include <utility>
 
@@ -34,8 +35,6 @@ constexpr int kCallsPerConnectionMax = 4096;
 void AddKeepalive(grpc::ServerBuilder* builder) {
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 20'000);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000);
-  // Current versions of gRPC use this one instead.
-  builder->AddChannelArgument("grpc.http2.ping_timeout_ms", 10'000);
   builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   // Clients may ask too, but not so often that it costs.
   builder->AddChannelArgument(
@@ -102,7 +101,9 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
   arguments.SetMaxReceiveMessageSize(-1);
   const auto itself = server->server_->InProcessChannel(arguments);
   server->json_calls_ = std::make_unique<JsonCalls>(itself);
-  server->waker_ = std::make_unique<CallbackWaker>(itself);
+  // Current versions run callbacks on a thread pool that needs no waking.
+  if constexpr (GRPC_CPP_VERSION_MINOR < 83)
+    server->waker_ = std::make_unique<CallbackWaker>(itself);
   server->SetHealth(false);
   server->listener_->Start();
   return server;

@@ -42,6 +42,7 @@ const std::vector<NamedRow>& AllRows() {
       {"disk", MeasureDisk},
       {"history", MeasureHistory},
       {"tls", MeasureTls},
+      {"links", MeasureLinks},
       {"zones", MeasureZones},
       {"signed", MeasureSigned},
       {"fair", MeasureFairness},

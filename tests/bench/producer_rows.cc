@@ -205,9 +205,11 @@ Row MeasureBulk(const Scale& scale) {
 }
 
 // Nodes on several machines have TLS between them.
-Row MeasureTls(const Scale& scale) {
-  Cluster with(scale.places, Cluster::Shape::kThreeWithTls);
-  Cluster without(scale.places, Cluster::Shape::kThreeProcesses);
+namespace {
+
+// Runs the same loads against two clusters that differ in `feature`.
+Row CompareClusters(const Scale& scale, const std::string& feature,
+                    Cluster& with, Cluster& without) {
   std::vector<Variant> loads = {{.title = "64 in flight"},
                                 {.title = "one at a time"},
                                 {.title = "1 KiB in bulk"},
@@ -219,22 +221,42 @@ Row MeasureTls(const Scale& scale) {
   for (const Variant& load : loads) {
     for (Cluster* const cluster : {&with, &without}) {
       Variant& variant = variants.emplace_back(load);
-      if (cluster == &with) variant.title += ", TLS";
+      if (cluster == &with) variant.title += ", " + feature;
       variant.cluster = cluster;
       variant.options.stream_name = cluster->MakeStream(kProducerShards);
     }
   }
   MeasureInTurns(scale, variants);
-  Row row{.name = "tls",
-          .title = "Producer, 64 in flight, TLS between nodes",
+  Row row{.title = "Producer, 64 in flight, " + feature + " between nodes",
           .figure = Median(variants[0].rate),
           .unit = "/s",
           .floor = Median(variants[1].rate),
-          .floor_title = "without TLS",
-          .target = ">= 80 % of that without",
+          .floor_title = "without " + feature,
           .details = {}};
-  row.reached = row.figure / row.floor / kShareOfBareMin;
   AddDetails(variants, row);
+  return row;
+}
+
+}  // namespace
+
+Row MeasureTls(const Scale& scale) {
+  Cluster with(scale.places, Cluster::Shape::kThreeWithTls);
+  Cluster without(scale.places, Cluster::Shape::kThreeProcesses);
+  Row row = CompareClusters(scale, "TLS", with, without);
+  row.name = "tls";
+  row.target = ">= 80 % of that without";
+  row.reached = row.figure / row.floor / kShareOfBareMin;
+  return row;
+}
+
+Row MeasureLinks(const Scale& scale) {
+  Cluster with(scale.places, Cluster::Shape::kThreeWithTls);
+  Cluster without(scale.places, Cluster::Shape::kThreeWithTls,
+                  {.lines = "peer_links: false\n"});
+  Row row = CompareClusters(scale, "links", with, without);
+  row.name = "links";
+  row.target = "more than over gRPC";
+  row.reached = row.figure / row.floor;
   return row;
 }
 

@@ -39,6 +39,7 @@ Row MeasureFew(const Scale& scale);
 Row MeasureGrowth(const Scale& scale);
 Row MeasureBulk(const Scale& scale);
 Row MeasureTls(const Scale& scale);
+Row MeasureLinks(const Scale& scale);
 
 // deployed_rows.cc
 Row MeasureZones(const Scale& scale);

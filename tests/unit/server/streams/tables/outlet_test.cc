@@ -64,7 +64,8 @@ TEST_F(OutletTest, ACorruptRowIsReportedInsteadOfOverwritten) {
   absl::Status updated;
   table_.Update(
       queue.id, [](auto* /*row*/) { return absl::OkStatus(); },
-      TestNode::kTimeout, [&](absl::Status status) { updated = status; });
+      TestNode::kTimeout,
+      [&](const absl::Status& status) { updated = status; });
   node_.Settle();
   EXPECT_EQ(updated.code(), absl::StatusCode::kDataLoss);
 }
