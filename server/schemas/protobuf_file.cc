@@ -229,8 +229,8 @@ bool IsDispensable(const pb::Message& element) {
   return range != nullptr && range->start() >= range->end();
 }
 
-// Makes a file valid for all versions of Protobuf if it is valid for one. Nodes
-// of either build must read the definitions that the other has stored.
+// Removes what the versions of Protobuf disagree on, where that is possible, so
+// that nodes of either build read the definitions that the other has stored.
 // NOLINTNEXTLINE(misc-no-recursion): kBracesDepthMax limits the depth.
 void MakePortable(pb::Message& element) {
   auto* const message = dynamic_cast<pb::DescriptorProto*>(&element);

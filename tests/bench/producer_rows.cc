@@ -204,7 +204,6 @@ Row MeasureBulk(const Scale& scale) {
   return row;
 }
 
-// Nodes on several machines have TLS between them.
 namespace {
 
 // Runs the same loads against two clusters that differ in `feature`.
@@ -239,6 +238,7 @@ Row CompareClusters(const Scale& scale, const std::string& feature,
 
 }  // namespace
 
+// Nodes on several machines have TLS between them.
 Row MeasureTls(const Scale& scale) {
   Cluster with(scale.places, Cluster::Shape::kThreeWithTls);
   Cluster without(scale.places, Cluster::Shape::kThreeProcesses);
