@@ -67,6 +67,7 @@ set_tests_properties(compat_crowded PROPERTIES
   LABELS compat TIMEOUT 590 SKIP_RETURN_CODE 77 COST 60 ENVIRONMENT
   "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production"
   ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${compat_build}/python/duckdb_cli)
+set_tests_properties(compat_parquet compat_crowded PROPERTIES PROCESSORS 2)
 
 add_test(NAME compat_proxies
   COMMAND ${here}/isolated ${python} -B ${here}/proxies_test.py -v)

@@ -42,6 +42,8 @@ class Request(http.server.BaseHTTPRequestHandler):
         self.key = urllib.parse.unquote(self.raw_path).removeprefix(f"/{BUCKET}/")
         with self.server.lock:
             status, body, headers = self.server.respond(self)
+        if self.operation() == "complete":
+            time.sleep(self.server.completion_seconds)
         body = body.encode() if isinstance(body, str) else body
         self.send_response(status)
         for name, value in {**headers, "content-length": len(body)}.items():
@@ -93,6 +95,8 @@ class MockS3(http.server.ThreadingHTTPServer):
         self.uploads = {}
         self.keys = {}  # The secret and the session token of each valid id.
         self.identity_token = ""  # The only one that STS accepts.
+        # The delay between storing an object of several parts and responding.
+        self.completion_seconds = 0
         # Responses that replace the next calls of an operation.
         self.faults = collections.defaultdict(list)
         threading.Thread(target=self.serve_forever, daemon=True).start()

@@ -107,7 +107,8 @@ void MemoryBudget::EvictStalled() {
                     std::min(wanted, capacity_ / 2));
   std::vector<Share*> stalled = holders_;
   std::erase_if(stalled, [&](const Share* holder) {
-    return now - holder->progressed_at_ < patience || holder->must_yield_;
+    return now - holder->progressed_at_ < patience || holder->is_spared_ ||
+           holder->must_yield_;
   });
   std::ranges::stable_sort(stalled, {}, &Share::progressed_at_);
   const auto protect =

@@ -75,6 +75,10 @@ class BatchMemory {
   // The batch only waits for its destination from here on, so it gives back all
   // but its buffers.
   void Trim();
+  // A cancelled request may still store its object, whose records would then be
+  // delivered twice. So a batch does not have to yield while it commits its
+  // objects, until a request fails.
+  void Spare(bool is_spared) { share_->Spare(is_spared); }
 
  private:
   uint64_t used() const;

@@ -38,6 +38,11 @@ absl::Status ChannelMemory::Run(
   tools.stops = [&memory, stops = std::move(tools.stops)] {
     return stops() || memory.must_yield();
   };
+  tools.report = [&memory,
+                  report = std::move(tools.report)](absl::string_view problem) {
+    memory.Spare(false);
+    report(problem);
+  };
   absl::Status ended = batch(tools);
   const absl::MutexLock lock(&mu_);
   needs_ = memory.needs();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/cord.h"
 #include "server/delivery/channels/packed_object.h"
 #include "storage/base/status_macros.h"
@@ -148,6 +149,8 @@ absl::Status StagedObjects::Commit() {
   for (const auto& [type, writer] : error_writers_)
     RETURN_IF_ERROR(writer->Finish());
   tools_.memory->Trim();
+  tools_.memory->Spare(true);
+  const absl::Cleanup end = [this] { tools_.memory->Spare(false); };
   for (const std::unique_ptr<Object>& object : errors_)
     RETURN_IF_ERROR(object->Commit());
   absl::Status committed = CommitRecords();

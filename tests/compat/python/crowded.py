@@ -53,6 +53,8 @@ class CrowdedTest(ProductionTest):
 
     def test_all_work_together_stays_within_the_limit(self):
         self.new_stream("probe")
+        # Longer than a node tolerates a stalled batch. No record may be repeated.
+        self.crowd.s3.completion_seconds = 5
         self.crowd.add_idle_channels(2 * THREADS_MAX)
         self.crowd.prepare(backlog_bytes=10_000_000)
         self.assertLess(max(map(crowd.thread_count, self.crowd.pids)), THREADS_MAX)
@@ -71,7 +73,11 @@ class CrowdedTest(ProductionTest):
                     self.parquet_ids(name), list(range(len(self.crowd.records)))
                 )
             else:
-                self.assertTrue(b"".join(self.crowd.objects(name)) == lines, name)
+                objects = self.crowd.objects(name)
+                counts = [data.count(b"\n") for data in objects]
+                self.assertTrue(
+                    b"".join(objects) == lines, f"{name} has {counts} records"
+                )
 
 
 if __name__ == "__main__":

@@ -142,13 +142,13 @@ class ParquetTest(ProductionTest):
     def wait_for_more(self, count):
         self.count += count
 
-        def is_done():
+        def finished():
             channel = self.describe()
-            return (
-                channel["DeliveredRecords"] + channel["RejectedRecords"] >= self.count
-            )
+            return channel["DeliveredRecords"] + channel["RejectedRecords"]
 
-        wait_for("the delivery", is_done)
+        # The time limit applies to each batch, because some take much CPU.
+        while (before := finished()) < self.count:
+            wait_for("the next batch", lambda: finished() > before)
 
     def rejected(self):
         return {

@@ -94,6 +94,20 @@ TEST_F(MemoryBudgetTest, OnlyTheStalledHoldersThatKeepOthersOutMustYield) {
   EXPECT_FALSE(stalled.must_yield() || working.must_yield());
 }
 
+TEST_F(MemoryBudgetTest, ASparedHolderStaysUnlessItIsKnownToHang) {
+  Share slow(&budget_, {.bytes = 50, .protection = absl::Seconds(3)});
+  Share hanging(&budget_, {50});
+  slow.Spare(true);
+  hanging.Spare(true);
+  const Share waiting(&budget_, {100});
+  PassSeconds(30);
+  EXPECT_FALSE(slow.must_yield());
+  EXPECT_TRUE(hanging.must_yield());
+  slow.Spare(false);
+  PassSeconds(1);
+  EXPECT_TRUE(slow.must_yield());
+}
+
 TEST_F(MemoryBudgetTest, APatientRequestEvictsLateAndLetsOthersGoFirst) {
   std::optional<Share> holder(std::in_place, &budget_,
                               MemoryBudget::Request{100});
