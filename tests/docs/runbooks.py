@@ -23,6 +23,7 @@ from processes import wait_for
 MANUAL = TOP / "docs/operate"
 IMAGE = TOP / "build/runbooks"
 TOOLS = TOP / "build/runbook-tools"
+PREFIX = "/opt/trireme"
 S3_SECRET = "only-for-this-test"
 S3_VARIABLES = (
     "TRIREME_S3_ACCESS_KEY_ID=backups\n"
@@ -117,7 +118,8 @@ class Story:
         assert self.stored() == self.records, "the stream has other records"
 
     def build(self):
-        commands = self.production.code("deploy/release")
+        both = {"release packages": "release archive packages"}
+        commands = self.production.code("deploy/release", replace=both)
         subprocess.run(["bash", "-ec", commands], cwd=TOP, check=True)
         self.packages = [
             next((TOP / "build-pinned/release").glob(f"{name}_*.deb"))
@@ -136,12 +138,30 @@ class Story:
         """Steps 4 to 6 of the set-up."""
         self.production.run(node, "apt update")
         self.production.run(node, "table inet", replace=addresses)
-        self.production.run(node, "cd ~/trireme-setup")
+        example = {}
+        if node.name == "node-7":
+            self.install_archive(node)
+            packaged = "/usr/share/doc/trireme-server/examples"
+            example = {packaged: f"{PREFIX}/deploy/config"}
+        else:
+            self.production.run(node, "cd ~/trireme-setup")
         if not self.records and node.name == "node-1":
             self.use_development_cluster(node)
-        self.production.run(node, "rm -rf /var/lib/trireme/dev", "-m 0750 /etc/trireme")
+        self.production.run(node, "rm -rf /var/lib/trireme/dev")
+        self.production.run(node, "-m 0750 /etc/trireme", replace=example)
         set_first_block(node, yaml)
         self.production.run(node, "iterator_secret:", "--check-config")
+
+    def install_archive(self, node):
+        (archive,) = (TOP / "build-pinned/release").glob("*.tar.gz")
+        shutil.copy(archive, node.home)
+        node.run("cd")
+        for block in code_blocks((TOP / "docs/start/install.md").read_text()):
+            if re.search("--strip-components|useradd", block.code):
+                node.run(block.code)
+        node.run(f"sudo ln -s {PREFIX}/bin/* /usr/local/bin/; cd ~/trireme-setup")
+        owners = node.run(f"find {PREFIX} -printf '%u\\n' | sort -u")
+        assert owners == "root\n", f"others than root can change the programs: {owners}"
 
     def use_development_cluster(self, node):
         node.run("trireme cluster status --wait; trireme stream create orders --wait")
