@@ -155,6 +155,11 @@ class Client {
   // The stream is UPDATING, then ACTIVE.
   absl::Status StartStreamEncryption(absl::string_view name,
                                      absl::string_view key_id);
+  // The same, and it also chooses whether the server compresses the records
+  // before it encrypts them.
+  absl::Status StartStreamEncryption(absl::string_view name,
+                                     absl::string_view key_id,
+                                     std::optional<bool> compress);
   absl::Status StopStreamEncryption(absl::string_view name,
                                     absl::string_view key_id);
   // With all its shards, however many pages that takes.

@@ -31,6 +31,7 @@ add_library(trireme_replication STATIC
   cluster_clock.cc
   crew.cc
   disk_policy.cc
+  entry_packer.cc
   formation.cc
   fair_room.cc
   forwarding.cc
@@ -52,6 +53,7 @@ add_library(trireme_replication STATIC
   read_barriers.cc
   repair_turn.cc
   shard_rates.cc
+  workers.cc
   transport/frame_writer.cc
   transport/local_transport.cc
   transport/report_wire.cc

@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <utility>
 
 #include "proto/common/check.h"
@@ -25,6 +26,16 @@ thread_local Crew* own_crew = nullptr;
 thread_local absl::Duration turn_began;
 
 absl::Duration Now() { return SystemClock::Get()->MonotonicNow(); }
+
+// The CPU time of this thread since its previous call.
+int64_t TakeCpuNanoseconds() {
+  thread_local int64_t taken = 0;
+  timespec used = {};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  const int64_t now =
+      absl::ToInt64Nanoseconds(absl::DurationFromTimespec(used));
+  return now - std::exchange(taken, now);
+}
 
 void Watch(int events, int operation, int descriptor, uint32_t what,
            uint64_t name) {
@@ -56,9 +67,11 @@ Crew::~Crew() {
   ::close(events_);
 }
 
-Crew::Stage Crew::AddStage(absl::AnyInvocable<void()> work) {
+Crew::Stage Crew::AddStage(absl::string_view name,
+                           absl::AnyInvocable<void()> work) {
   absl::MutexLock lock(&mu_);
   stages_.push_back(std::make_unique<Turns>());
+  stages_.back()->name = std::string(name);
   stages_.back()->work = std::move(work);
   return stages_.size() - 1;
 }
@@ -134,6 +147,7 @@ void Crew::Run() {
     if (turns != nullptr) {
       turn_began = Now();
       turns->work();
+      turns->cpu_ns += TakeCpuNanoseconds();
       continue;
     }
     {
@@ -175,7 +189,21 @@ void Crew::AwaitEvent() {
     if (name == kBell) rung_ = false;
     if (name == kTimer) stages_[timed_]->called = true;
   }
-  if (name >= kFirstConnection) Hear(name);
+  if (name < kFirstConnection) return;
+  Hear(name);
+  receive_cpu_ns_ += TakeCpuNanoseconds();
+}
+
+std::map<std::string, Crew::Usage> Crew::UsageByStage() const {
+  absl::MutexLock lock(&mu_);
+  std::map<std::string, Usage> usage = {
+      {"receive",
+       {absl::Nanoseconds(receive_cpu_ns_.load()), listening_.size()}}};
+  for (const auto& turns : stages_) {
+    usage[turns->name].cpu += absl::Nanoseconds(turns->cpu_ns.load());
+    ++usage[turns->name].threads;
+  }
+  return usage;
 }
 
 uint64_t Crew::Listen(int connection, Reader read) {

@@ -9,6 +9,7 @@
 #ifndef TRIREME_REPLICATION_CREW_H_
 #define TRIREME_REPLICATION_CREW_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -36,7 +37,8 @@ class Crew final : public Stages {
   Crew& operator=(const Crew&) = delete;
 
   // Stages
-  Stage AddStage(absl::AnyInvocable<void()> work) override;
+  Stage AddStage(absl::string_view name,
+                 absl::AnyInvocable<void()> work) override;
   void Start(size_t threads) override;
   void Stop() override;
   void Call(Stage stage) override;
@@ -53,9 +55,18 @@ class Crew final : public Stages {
   // Before the connection is closed.
   void Forget(uint64_t listening);
 
+  struct Usage {
+    absl::Duration cpu;
+    size_t threads = 0;  // That can work at it at the same time.
+  };
+  // By the stages' names. The connections count as "receive".
+  std::map<std::string, Usage> UsageByStage() const;
+
  private:
   struct Turns {
+    std::string name;
     absl::AnyInvocable<void()> work;
+    std::atomic<int64_t> cpu_ns = 0;
     bool called = false;
     bool running = false;
   };
@@ -80,8 +91,9 @@ class Crew final : public Stages {
   const int bell_;    // Wakes one of them.
   const int timer_;
   std::vector<std::unique_ptr<Thread>> threads_;
+  std::atomic<int64_t> receive_cpu_ns_ = 0;
 
-  absl::Mutex mu_;
+  mutable absl::Mutex mu_;
   std::vector<std::unique_ptr<Turns>> stages_ ABSL_GUARDED_BY(mu_);
   Stage timed_ ABSL_GUARDED_BY(mu_) = 0;
   size_t sleeping_ ABSL_GUARDED_BY(mu_) = 0;

@@ -61,6 +61,7 @@ GroupLoop::GroupLoop(const GroupLoopOptions& options, Clock* clock,
       forwarding_(options.seed),
       leading_elsewhere_(kGroupCountMax),
       shard_rates_(options.put_limits),
+      packer_(options.packing, [this] { inbox_.Wake(); }),
       next_read_(options.seed),
       write_ended_(started_),
       next_tick_(started_ + options.tick),
@@ -251,6 +252,7 @@ void GroupLoop::GatherIfBusy(absl::Duration now) {
   if (now >= gathering_ends_) gathering_ends_ = absl::InfiniteDuration();
   if (gathers)
     gathering_ends_ = std::min(gathering_ends_, now + options_.gather_wait);
+  is_busy_ = gathers;
   inbox_.SetGathering(gathers);
 }
 
@@ -423,16 +425,14 @@ void GroupLoop::Advance(Group& group) {
 // write has no room for waits on, where the streams take turns; but whatever
 // else it holds, it takes an entry of every group.
 void GroupLoop::ProposeWaiting(RaftGroup& group) {
-  if (!group.has_waiting()) return;
+  if (!group.ProposePacked() || !group.has_waiting()) return;
   const uint64_t room = options_.batch_bytes_max -
                         std::min(options_.batch_bytes_max, next_batch_bytes_);
   const bool is_entry = group.waiting_bytes() >= options_.entry_bytes_max / 2;
-  if (writing_ && !(is_entry && room > 0)) return;
-  if (!compressor_ && options_.may_compress && options_.may_compress())
-    compressor_.emplace(options_.compressed_batch_bytes_min);
-  absl::Status status = group.ProposeWaiting(
-      StampFor(group.id()), options_.entry_bytes_max,
-      std::max<uint64_t>(room, 1), compressor_ ? &*compressor_ : nullptr);
+  if ((writing_ || group.is_packing()) && !(is_entry && room > 0)) return;
+  absl::Status status =
+      group.ProposeWaiting(StampFor(group.id()), options_.entry_bytes_max,
+                           std::max<uint64_t>(room, 1), &packer_);
   if (!status.ok()) Fail(std::move(status));
 }
 

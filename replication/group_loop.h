@@ -33,6 +33,7 @@
 #include "replication/cell_handover.h"
 #include "replication/cluster_clock.h"
 #include "replication/disk_policy.h"
+#include "replication/entry_packer.h"
 #include "replication/forwarding.h"
 #include "replication/freshness.h"
 #include "replication/inbox.h"
@@ -47,6 +48,7 @@
 #include "replication/replicas.h"
 #include "replication/shard_rates.h"
 #include "replication/transport.h"
+#include "replication/workers.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/account_settings.h"
 #include "storage/catalog/cells.h"
@@ -113,10 +115,10 @@ struct GroupLoopOptions {
   uint64_t disk_free_bytes_min = 256u << 20;
   // How fast shards take records. None: as fast as they come.
   std::optional<PutLimits> put_limits;
-  // Whether all nodes can read compressed entries. It is asked until it says
-  // yes. Empty: entries are never compressed.
-  std::function<bool()> may_compress;
-  size_t compressed_batch_bytes_min = kCompressedBatchBytesMin;
+  PackingOptions packing;
+  // While the node is busy, they call back the independent proposals. They must
+  // stop before the loop is destroyed. Null: the loop and the applier do.
+  Workers* responders = nullptr;
   // Rejects a command that would stop every replica once it was committed.
   absl::Status (*check_command)(absl::string_view) = nullptr;
 };
@@ -244,6 +246,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   void Fail(absl::Status status);
 
   // group_loop_routing.cc: proposals and reads, here or at a leader elsewhere.
+  ProposalDone TakeCallback(Proposal& proposal) const;
   absl::Status AdmitTo(PendingProposal* pending);
   void Route(PendingProposal proposal);
   ForwardTarget TargetOf(const RaftGroup& group) const;
@@ -313,6 +316,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   std::vector<std::atomic<bool>> has_group_;    // By group.
   std::vector<std::atomic<uint32_t>> leaders_;  // By group.
   std::atomic<uint64_t> placement_version_ = 0;
+  std::atomic<bool> is_busy_ = false;  // Many proposals are in flight.
   const std::shared_ptr<std::atomic<uint32_t>[]> followings_;  // By group.
 
   // Owned by RunOnce.
@@ -336,8 +340,8 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
     absl::Duration until;
   };
   std::map<GroupId, Deposed> deposed_;
-  std::optional<ShardRates> shard_rates_;      // None: no limits.
-  std::optional<BatchCompressor> compressor_;  // None: not allowed yet.
+  std::optional<ShardRates> shard_rates_;  // None: no limits.
+  EntryPacker packer_;
   RateLedger rate_ledger_;
   uint64_t next_read_;  // Numbers read contexts and questions alike.
   absl::flat_hash_map<uint64_t, ReadOrigin> reads_;  // By the core's context.

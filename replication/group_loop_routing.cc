@@ -7,10 +7,24 @@
 
 namespace trireme {
 
+// Completing a call can take longer than applying its records.
+ProposalDone GroupLoop::TakeCallback(Proposal& proposal) const {
+  if (!proposal.is_independent || options_.responders == nullptr || !is_busy_)
+    return std::move(proposal.done);
+  return [responders = options_.responders,
+          done = std::move(proposal.done)](ProposalOutcome outcome) mutable {
+    // Failures must arrive even when the stages have stopped.
+    if (!outcome.status.ok()) return done(std::move(outcome));
+    responders->Submit(
+        [done = std::move(done), outcome = std::move(outcome)](
+            size_t /*worker*/) mutable { done(std::move(outcome)); });
+  };
+}
+
 void GroupLoop::Propose(Proposal proposal) {
   PendingProposal pending{proposal.group, std::move(proposal.body),
                           clock_->MonotonicNow() + proposal.timeout,
-                          std::move(proposal.done)};
+                          TakeCallback(proposal)};
   absl::Status refusal;
   if (pending.group.value() >= group_count_) {
     refusal =

@@ -50,6 +50,14 @@ void Inbox::PushProposal(PendingProposal proposal) {
   on_arrival_();
 }
 
+void Inbox::Wake() {
+  {
+    absl::MutexLock lock(&mu_);
+    if (stopping_ || std::exchange(woken_, true)) return;
+  }
+  on_arrival_();
+}
+
 void Inbox::SetGathering(bool gathers) {
   {
     absl::MutexLock lock(&mu_);

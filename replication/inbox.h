@@ -113,6 +113,8 @@ class Inbox {
   // The same, but while the inbox gathers, it does not wake the reader until
   // kGatheredBytesMax have arrived this way.
   void PushProposal(PendingProposal proposal);
+  // Wakes the reader without an event.
+  void Wake();
   // While it is on, the reader must call TakeAll without being woken. Turning
   // it off wakes the reader for what has gathered.
   void SetGathering(bool gathers);

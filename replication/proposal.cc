@@ -1,9 +1,14 @@
 #include "replication/proposal.h"
 
+#include <algorithm>
+
+#include "storage/base/record.h"
+
 namespace trireme {
 
 PutBatch PutBatch::Front(uint32_t records, size_t bytes) const {
   PutBatch front{shard, records, batch.substr(0, bytes)};
+  front.unbundled_bytes = UnbundledBytes(front.batch);
   if (stamp != nullptr) {
     auto shorter = std::make_shared<ProducerStamp>(*stamp);
     shorter->numbers.resize(records);
@@ -16,7 +21,7 @@ PutBatch PutBatch::Front(uint32_t records, size_t bytes) const {
 }
 
 size_t PutBatch::bytes() const {
-  size_t sum = batch.size();
+  size_t sum = std::max(batch.size(), unbundled_bytes);
   if (stamp != nullptr) {
     sum += stamp->producer.size() + stamp->numbers.size() * sizeof(uint64_t) +
            stamp->predecessors.size() * sizeof(Predecessor);

@@ -25,10 +25,11 @@ struct PutBatch {
   uint32_t record_count = 0;  // 1..kEntryPositionsMax.
   std::string batch;
   std::shared_ptr<const ProducerStamp> stamp = nullptr;  // Null: none.
+  size_t unbundled_bytes = 0;  // UnbundledBytes, if the batch has bundles.
 
   // Its first records alone, in so many bytes.
   PutBatch Front(uint32_t records, size_t bytes) const;
-  // About what it takes in an entry.
+  // About what it takes in an entry, without compression.
   size_t bytes() const;
 };
 
@@ -89,6 +90,8 @@ struct Proposal {
   std::shared_ptr<const ProposalBody> body;
   absl::Duration timeout = absl::Seconds(10);
   ProposalDone done;
+  // `done` may be called after that of a later proposal, or at the same time.
+  bool is_independent = false;
 };
 
 // `command` is a serialized trireme.v1.Command.

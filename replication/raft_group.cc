@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/crc32c.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -51,95 +50,66 @@ void RaftGroup::Enqueue(PendingProposal proposal) {
 
 absl::Status RaftGroup::ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
                                        uint64_t bytes_max,
-                                       BatchCompressor* compressor) {
+                                       EntryPacker* packer) {
   const uint64_t waiting_before = waiting_.bytes();
   while (!waiting_.empty() && core_.role() == raft::Role::kLeader &&
-         core_.uncommitted_bytes() < uncommitted_bytes_max_ &&
-         waiting_before - waiting_.bytes() < bytes_max) {
+         !core_.is_transferring() &&
+         core_.uncommitted_bytes() + packing_.size() * entry_bytes_max <
+             uncommitted_bytes_max_ &&
+         waiting_before - waiting_.bytes() < bytes_max &&
+         packing_.size() < packer->width()) {
     RETURN_IF_ERROR(RaiseStamp(now_ms));
     std::vector<PendingProposal> proposals =
         waiting_.TakeEntry(entry_bytes_max);
-    Packed packed = Pack(proposals, compressor);
-    const uint32_t crc = Crc32c(packed.payload);
-    const absl::StatusOr<LogIndex> index =
-        core_.Propose(MakePayload(std::move(packed.payload)), crc);
-    if (!index.ok()) {
-      // Refused while leadership is being handed over: they stay and are
-      // moved, or tried again, by a later turn.
-      waiting_.PutBack(std::move(proposals));
-      break;
-    }
-    AddWaiters(std::move(proposals), std::move(packed), *index);
+    EntryPacker::Bodies bodies;
+    bodies.reserve(proposals.size());
+    for (const PendingProposal& proposal : proposals)
+      bodies.push_back(proposal.body);
+    packing_.push_back({core_.term(), stamp_ms_, std::move(proposals),
+                        packer->Pack(std::move(bodies), stamp_ms_)});
+    if (!ProposePacked()) break;
   }
   return absl::OkStatus();
 }
 
-RaftGroup::Packed RaftGroup::Pack(const std::vector<PendingProposal>& proposals,
-                                  BatchCompressor* compressor) const {
-  const std::string& command = proposals.front().body->command;
-  if (command.empty()) return PackRecords(proposals, compressor);
-  Packed packed;
-  packed.payload = EncodeCommandPayload(stamp_ms_, command);
-  packed.parts.emplace_back();
-  return packed;
+bool RaftGroup::ProposePacked() {
+  while (!packing_.empty() && packing_.front().packed->is_done) {
+    PackedEntry& packed = *packing_.front().packed;
+    // After an election, the log may have a later stamp than this entry.
+    const absl::StatusOr<LogIndex> index =
+        packing_.front().term == core_.term()
+            ? core_.Propose(MakePayload(std::move(packed.payload)), packed.crc)
+            : absl::AbortedError("the term has changed");
+    if (!index.ok()) {
+      // As during a transfer of leadership. A later turn moves them or tries
+      // again.
+      AbandonPacking();
+      return false;
+    }
+    AddWaiters(std::move(packing_.front()), *index);
+    packing_.pop_front();
+  }
+  return true;
 }
 
-RaftGroup::Packed RaftGroup::PackRecords(
-    const std::vector<PendingProposal>& proposals,
-    BatchCompressor* compressor) const {
-  struct Piece {
-    size_t proposal;
-    size_t put;
-    ShardBatch batch;
-  };
-  std::vector<Piece> pieces;
-  Packed packed;
-  packed.parts.resize(proposals.size());
-  for (size_t i = 0; i < proposals.size(); ++i) {
-    const std::vector<PutBatch>& puts = proposals[i].body->puts;
-    packed.parts[i].resize(puts.size());
-    for (size_t j = 0; j < puts.size(); ++j) {
-      Piece& piece = pieces.emplace_back(
-          Piece{i, j, {puts[j].shard, puts[j].record_count, puts[j].batch}});
-      if (puts[j].stamp != nullptr)
-        piece.batch.stamped.push_back({0, puts[j].stamp});
-    }
-  }
-  // Stable: records of one shard keep the order in which they came.
-  std::stable_sort(pieces.begin(), pieces.end(),
-                   [](const Piece& a, const Piece& b) {
-                     return a.batch.shard < b.batch.shard;
-                   });
-  std::vector<ShardBatch> batches;
-  batches.reserve(pieces.size());
-  ProposalPart at;
-  for (size_t i = 0; i < pieces.size(); ++i) {
-    Piece& piece = pieces[i];
-    if (i > 0 && piece.batch.shard != batches.back().shard) {
-      at = {at.batch + 1, 0};
-    }
-    at.record_count = piece.batch.record_count;
-    packed.parts[piece.proposal][piece.put] = at;
-    at.position += piece.batch.record_count;
-    batches.push_back(std::move(piece.batch));
-  }
-  packed.payload = EncodeRecordsPayload(stamp_ms_, batches, compressor);
-  return packed;
+void RaftGroup::AbandonPacking() {
+  for (; !packing_.empty(); packing_.pop_back())
+    waiting_.PutBack(std::move(packing_.back().proposals));
 }
 
-void RaftGroup::AddWaiters(std::vector<PendingProposal> proposals,
-                           Packed packed, LogIndex index) {
-  EntryWaiters& entry = entry_waiters_[{core_.term(), index}];
-  entry.stamp_ms = stamp_ms_;
-  for (size_t i = 0; i < proposals.size(); ++i) {
-    entry.waiters.push_back({std::move(packed.parts[i]),
-                             std::move(proposals[i].done),
-                             proposals[i].deadline});
+void RaftGroup::AddWaiters(Packing packing, LogIndex index) {
+  EntryWaiters& entry = entry_waiters_[{packing.term, index}];
+  entry.stamp_ms = packing.stamp_ms;
+  for (size_t i = 0; i < packing.proposals.size(); ++i) {
+    entry.waiters.push_back({std::move(packing.packed->parts[i]),
+                             std::move(packing.proposals[i].done),
+                             packing.proposals[i].deadline});
   }
 }
 
 size_t RaftGroup::CountProposals(size_t enough) const {
   size_t count = waiting_.size();
+  for (const Packing& packing : packing_) count += packing.proposals.size();
   for (const auto& [place, entry] : entry_waiters_) {
     if (count >= enough) break;
     count += entry.waiters.size();
@@ -166,6 +136,7 @@ absl::Status RaftGroup::RaiseStamp(int64_t now_ms) {
 }
 
 std::vector<PendingProposal> RaftGroup::TakeWaiting() {
+  AbandonPacking();
   return waiting_.TakeAll();
 }
 

@@ -8,7 +8,9 @@
 #define TRIREME_REPLICATION_RAFT_GROUP_H_
 
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -17,10 +19,10 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "replication/applier.h"
+#include "replication/entry_packer.h"
 #include "replication/inbox.h"
 #include "replication/proposal_queue.h"
 #include "replication/raft/raft.h"
-#include "storage/base/batch_compression.h"
 #include "storage/base/ids.h"
 #include "storage/log/segment_log.h"
 #include "storage/state/replicated_state.h"
@@ -47,12 +49,15 @@ class RaftGroup {
   size_t CountProposals(size_t enough) const;
   // Packs what waits into entries of up to `entry_bytes_max` and proposes
   // them, as far as the core takes them, until `bytes_max` are reached. Both
-  // limits count bytes before compression. `compressor` may be null. An error
-  // comes from the disk and is final.
+  // limits count bytes before compression. An error comes from the disk and is
+  // final.
   absl::Status ProposeWaiting(int64_t now_ms, uint64_t entry_bytes_max,
-                              uint64_t bytes_max,
-                              BatchCompressor* compressor = nullptr);
-  // Everything not yet packed, when this replica does not lead any more.
+                              uint64_t bytes_max, EntryPacker* packer);
+  // Proposes the entries that workers have packed since, in order. False: the
+  // core has refused one, and their proposals are waiting again.
+  bool ProposePacked();
+  bool is_packing() const { return !packing_.empty(); }
+  // Everything not yet proposed, when this replica does not lead any more.
   std::vector<PendingProposal> TakeWaiting();
 
   // Committed entries not handed out yet, with their proposers, up to about
@@ -92,18 +97,16 @@ class RaftGroup {
     int64_t stamp_ms = 0;
     std::vector<EntryWaiter> waiters;
   };
-  // Proposals packed into one payload.
-  struct Packed {
-    std::string payload;
-    std::vector<std::vector<ProposalPart>> parts;  // One a proposal.
+  // An entry that has its place in the order, but is not in the log yet.
+  struct Packing {
+    Term term = 0;
+    int64_t stamp_ms = 0;
+    std::vector<PendingProposal> proposals;
+    std::shared_ptr<PackedEntry> packed;
   };
 
-  Packed Pack(const std::vector<PendingProposal>& proposals,
-              BatchCompressor* compressor) const;
-  Packed PackRecords(const std::vector<PendingProposal>& proposals,
-                     BatchCompressor* compressor) const;
-  void AddWaiters(std::vector<PendingProposal> proposals, Packed packed,
-                  LogIndex index);
+  void AbandonPacking();
+  void AddWaiters(Packing packing, LogIndex index);
   EntryWaiters TakeWaitersUpTo(const raft::Entry& entry);
   absl::StatusOr<Payload> PayloadOf(const raft::Entry& entry) const;
   uint64_t BytesOf(LogIndex index) const;
@@ -122,6 +125,7 @@ class RaftGroup {
   Term stamp_term_ = 0;  // The term in which the log's last stamp was read.
   LogIndex handed_;      // Last entry given to the applier.
   ProposalQueue waiting_;
+  std::deque<Packing> packing_;
   // By term first: a leader that was deposed and elected again may have
   // proposed several entries for one index. Which of them was committed shows
   // when one of its last term is, or of a later one.

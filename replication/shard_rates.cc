@@ -64,7 +64,7 @@ ShardRates::Taken ShardRates::TakeFrom(const PutBatch& put,
     shard.limited = limits_.hold_for(put.shard.stream);
   Taken taken{put.record_count, put.batch.size(), absl::ZeroDuration()};
   if (!shard.limited.value_or(true)) return taken;
-  uint64_t bytes = ContentBytes(put.batch, put.record_count);
+  uint64_t bytes = ContentBytes(put.batch);
   if (WaitFor(shard, put.record_count, bytes, now) > absl::ZeroDuration()) {
     taken = {};
     bytes = 0;
@@ -75,7 +75,7 @@ ShardRates::Taken ShardRates::TakeFrom(const PutBatch& put,
       if (taken.wait > absl::ZeroDuration()) break;
       ++taken.records;
       bytes += ContentBytes(record);
-      taken.batch_bytes += EncodedRecordBytes(record);
+      taken.batch_bytes = put.batch.size() - reader.rest().size();
     }
   }
   shard.records.Take(limits_.records, taken.records, now);

@@ -7,6 +7,7 @@
 #include <cstddef>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 
 namespace trireme {
@@ -19,8 +20,10 @@ class Stages {
 
   virtual ~Stages() = default;
 
-  // Call it before Start. Stages that are added first have priority.
-  virtual Stage AddStage(absl::AnyInvocable<void()> work) = 0;
+  // Call it before Start. Stages that are added first have priority. Several
+  // may have the same name.
+  virtual Stage AddStage(absl::string_view name,
+                         absl::AnyInvocable<void()> work) = 0;
   virtual void Start(size_t threads) = 0;
   // Running stages finish their turn, and no other turn begins.
   virtual void Stop() = 0;

@@ -221,6 +221,7 @@ class Raft {
   // In force at base_index() <= index <= last_index().
   const Membership& MembershipAt(LogIndex index) const;
   size_t uncommitted_bytes() const;
+  bool is_transferring() const { return transfer_target_ != NodeId(); }
   // The lowest index any live follower still needs from this leader's log;
   // last_index() + 1 when nobody needs anything.
   LogIndex lowest_needed_index() const;

@@ -35,6 +35,8 @@ constexpr absl::Duration kTellAfter = absl::Seconds(2);
 constexpr absl::Duration kFailurePeriod = absl::Minutes(1);
 // Larger envelopes are sent in several messages of about this size.
 constexpr uint64_t kMessageBytes = 4u << 20;
+// Sending this much takes longer than waking the connection's own thread.
+constexpr uint64_t kOwnThreadBytesMin = 64u << 10;
 constexpr absl::string_view kCheckPeerPort =
     "; check that this is the node's peer port";
 
@@ -132,7 +134,12 @@ class PeerConnection::Stream
   // False: it is on its way, and OnWriteDone of the connection is called when
   // the next one may follow.
   bool Write(Envelope envelope) {
-    if (link_ != nullptr) return IsSent(link_->Send(std::move(envelope)));
+    if (link_ != nullptr) {
+      if (SizeOf(envelope) < kOwnThreadBytesMin)
+        return IsSent(link_->Send(std::move(envelope)));
+      link_->Begin(std::move(envelope));
+      return IsSent(LinkSender::Sent::kPart);
+    }
     message_ = EncodeEnvelope(envelope);
     StartWrite(&message_);
     return false;
@@ -188,20 +195,20 @@ class PeerConnection::Stream
     CHECK(::write(stirred_, &one, sizeof(one)) == sizeof(one));
   }
 
-  bool IsSent(LinkSender::Sent sent) {
-    link_is_full_ = sent == LinkSender::Sent::kPart;
-    if (link_is_full_) Stir();
+  bool IsSent(LinkSender::Sent sent, bool stirs = true) {
+    link_has_rest_ = sent == LinkSender::Sent::kPart;
+    if (sent == LinkSender::Sent::kPart && stirs) Stir();
     if (sent == LinkSender::Sent::kBroken) Cancel();
     return sent == LinkSender::Sent::kAll;
   }
 
-  // Sends what the link did not take at once, and ends the stream when the link
-  // breaks; until the stream has ended.
+  // Sends large envelopes and what the link did not take at once, and ends the
+  // stream when the link breaks; until the stream has ended.
   void TendLink() {
     pollfd polled[] = {{stirred_, POLLIN, 0}, {link_->socket(), 0, 0}};
     while (!IsDone()) {
       polled[1].events = POLLRDHUP;
-      if (link_is_full_) polled[1].events |= POLLOUT;
+      if (link_has_rest_) polled[1].events |= POLLOUT;
       if (::poll(polled, 2, /*timeout=*/-1) < 0) continue;
       if (polled[0].revents != 0) {
         uint64_t ignored = 0;
@@ -210,9 +217,9 @@ class PeerConnection::Stream
       if ((polled[1].revents & ~POLLOUT) != 0) {
         Cancel();
         polled[1].fd = -1;  // The stream ends now.
-      } else if (polled[1].revents != 0) {
-        absl::MutexLock lock(&connection_->mu_);
-        if (IsSent(link_->SendRest())) connection_->OnSent(this);
+      } else if (link_has_rest_ && IsSent(link_->SendRest(), /*stirs=*/false)) {
+        // Nobody else uses the link before this.
+        connection_->OnWriteDone(this, /*ok=*/true);
       }
     }
   }
@@ -224,7 +231,7 @@ class PeerConnection::Stream
   v1::ExchangeResponse response_;
   v1::Envelope message_;              // Being written.
   std::unique_ptr<LinkSender> link_;  // Null: none. Set by Open.
-  std::atomic<bool> link_is_full_ = false;
+  std::atomic<bool> link_has_rest_ = false;
   bool timed_out_ = false;  // Set by Open.
 
   absl::Mutex mu_;
@@ -390,10 +397,7 @@ void PeerConnection::OnBroken() {
 
 void PeerConnection::OnWriteDone(Stream* stream, bool ok) {
   absl::MutexLock lock(&mu_);
-  if (ok) OnSent(stream);
-}
-
-void PeerConnection::OnSent(Stream* stream) {
+  if (!ok) return;
   writing_ = false;
   MaybeWrite(stream);
 }

@@ -63,8 +63,6 @@ class PeerConnection {
   void OnBroken();
   void OnWriteDone(Stream* stream, bool ok);
 
-  // The stream may take the next message.
-  void OnSent(Stream* stream) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void MaybeWrite(Stream* stream) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Envelope TakeQueued() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   static void Merge(Envelope from, Envelope* into);

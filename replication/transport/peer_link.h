@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
@@ -55,6 +56,8 @@ class LinkSender {
   // is sent, before the next message.
   enum class Sent { kAll, kPart, kBroken };
   Sent Send(Envelope envelope);
+  // Leaves all of it to SendRest.
+  void Begin(Envelope envelope) { frame_.Begin(std::move(envelope)); }
   Sent SendRest();
 
   int socket() const { return socket_; }

@@ -203,6 +203,7 @@ absl::StatusOr<ForwardedProposal> DecodeProposal(v1::ForwardedProposal& wire) {
   auto body = std::make_shared<ProposalBody>();
   body->command = std::move(*wire.mutable_command());
   uint64_t records = 0;
+  body->puts.reserve(static_cast<size_t>(wire.puts_size()));
   for (v1::PutBatch& put : *wire.mutable_puts()) {
     body->puts.push_back({{StreamId(put.stream()), ShardIndex(put.shard())},
                           put.record_count(),
@@ -212,6 +213,7 @@ absl::StatusOr<ForwardedProposal> DecodeProposal(v1::ForwardedProposal& wire) {
           DecodeStamp(put.mutable_stamp()));
     }
     RETURN_IF_ERROR(CheckPut(body->puts.back()));
+    body->puts.back().unbundled_bytes = UnbundledBytes(body->puts.back().batch);
     records += put.record_count();
   }
   if (records > kEntryPositionsMax) {

@@ -97,6 +97,7 @@ struct Broker::Operations : BrokerCore {
   RetentionOperations retention;
   SizeLimits size_limits;
   ReusedNumbers reused_numbers;
+  DictionaryTrainer trainer;
   PutOperations puts;
   ReadOperations reads;
   ReshardOperations reshards;

@@ -108,6 +108,10 @@ struct BrokerOptions {
   // Of deliveries and searches, which wait for their share.
   uint64_t background_bytes_max = uint64_t{2} << 30;
 
+  // Whether it compresses the records of encrypted streams that ask for it.
+  bool compresses = true;
+  size_t dictionary_window_bytes = 1u << 20;  // See DictionaryTrainer.
+
   // No other node takes calls.
   bool is_alone = false;
 

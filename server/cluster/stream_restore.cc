@@ -155,6 +155,8 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
     RETURN_IF_ERROR(gate_->Check("restore this stream's retention settings",
                                  kRetentionFormatLevel));
   }
+  if (kept_->compresses_encrypted.has_value())
+    RETURN_IF_ERROR(keys_->CheckCompressionWorks());
   v1::Command command;
   v1::RestoreStreamCommand& restore = *command.mutable_restore_stream();
   restore.set_name(request.name);
@@ -367,32 +369,35 @@ absl::Status StreamRestore::Send(ShardFeed* feed) {
 }
 
 absl::Status StreamRestore::EnsureKey() {
-  while (key_ == nullptr) {
+  while (!encryptor_.has_value()) {
     RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
       keys_->Ensure(id_, kRestoreStepTimeout, std::move(done));
     }));
-    ASSIGN_OR_RETURN(key_, keys_->KeyFor(id_));
+    ASSIGN_OR_RETURN(DataKeyPtr key, keys_->KeyFor(id_));
+    if (key != nullptr)
+      encryptor_.emplace(Encryption{std::move(key), keys_->FormFor(*kept_)});
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> StreamRestore::Renew(absl::string_view batch) {
   std::string renewed;
-  std::string text;
-  Nonce nonce = Nonce::Random();
+  RecordDecryptor decryptor(&kept_keys_, kept_->id);
   RecordBatchReader records(batch);
   for (RecordView record; records.Next(&record);) {
     // A record stays encrypted, even if its stream no longer is.
     if (!record.is_sealed && !IsEncrypted(*kept_)) {
+      if (encryptor_.has_value()) encryptor_->Finish(&renewed);
       AppendRecord(record, &renewed);
       continue;
     }
     if (record.is_sealed) {
-      ASSIGN_OR_RETURN(record, kept_keys_.Open(kept_->id, record, &text));
+      ASSIGN_OR_RETURN(record, decryptor.Open(record));
     }
     RETURN_IF_ERROR(EnsureKey());
-    key_->AppendSealed(record, nonce.Next(), &renewed);
+    encryptor_->Add(record, &renewed);
   }
+  if (encryptor_.has_value()) encryptor_->Finish(&renewed);
   RETURN_IF_ERROR(records.status());
   return renewed;
 }

@@ -20,6 +20,7 @@
 #include "replication/replicas.h"
 #include "server/base/api/feature_gate.h"
 #include "server/base/encryption/data_keys.h"
+#include "server/base/encryption/record_encryption.h"
 #include "server/cluster/reader_restore.h"
 #include "server/cluster/restored_layout.h"
 #include "server/streams/tables/data_key_operations.h"
@@ -119,7 +120,7 @@ class StreamRestore {
   std::optional<RestoredLayout> layout_;
   absl::Duration retention_;
   int64_t horizon_ms_ = 0;  // What arrived before has expired.
-  DataKeyPtr key_;          // Null until a record needs it.
+  std::optional<RecordEncryptor> encryptor_;  // Once a record needs it.
   RestoredStream restored_;
 };
 

@@ -66,6 +66,13 @@ void LimitMemory(const MemoryShares& shares, NodeOptions* options) {
   options->loop.log_bytes_kept = shares.log_kept;
 }
 
+void SetThreads(const ThreadCounts& threads, FrontEndOptions* options) {
+  options->read_threads = static_cast<int>(threads.read);
+  options->wake_threads = static_cast<int>(threads.wake);
+  if (options->kinesis.has_value())
+    options->kinesis->threads = static_cast<int>(threads.http);
+}
+
 void LimitDisk(uint64_t bytes, NodeOptions* options) {
   options->disk_bytes_max = bytes;
   // On a small one the log is not to leave the records too little.
@@ -110,6 +117,8 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
   options.broker.read_from = config.read;
   options.broker.limits = config.limits;
   options.broker.channels = config.channels;
+  options.broker.compresses = config.compresses;
+  SetThreads(config.threads, &options);
   options.grpc.address = config.listen;
   options.grpc.tls = config.tls;
   options.broker.lets_strangers_in = config.LetsStrangersIn();
@@ -135,6 +144,7 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
   options.grpc.address = flags.listen;
   ASSIGN_OR_RETURN(options.access.file_keys, LoadAccessKeys(flags.access_keys));
   ASSIGN_OR_RETURN(options.kinesis, KinesisFor(flags));
+  SetThreads(ThreadCounts::For(AvailableCores(), /*memory=*/0), &options);
   // Another cluster of this machine may have the usual port.
   options.operations_must_listen = !flags.operations_listen.empty();
   if (flags.operations_listen != "none") {
@@ -167,6 +177,7 @@ NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity) {
     options.nodes.push_back(founder);
   if (identity.cell > 0) options.cell = CellOf(identity);
   options.limits = config.limits;
+  options.worker_count = config.threads.workers;
   if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
   if (config.disk > 0) LimitDisk(config.disk, &options);
   options.state.compresses = config.compresses;

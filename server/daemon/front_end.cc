@@ -27,9 +27,6 @@
 namespace trireme {
 namespace {
 
-// Waking a subscriber costs microseconds; two threads keep a slow one from
-// delaying the rest.
-constexpr int kWakeThreads = 2;
 constexpr size_t kJobsMax = 100'000;
 constexpr int kInspectThreads = 2;
 constexpr size_t kInspectionsMax = 64;  // That wait for a thread.
@@ -94,7 +91,7 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       audit_(audit),
       access_(options.access),
       data_keys_(options.master_keys),
-      wake_pool_("wake", kWakeThreads, kJobsMax),
+      wake_pool_("wake", options.wake_threads, kJobsMax),
       read_pool_("read", options.read_threads, kJobsMax),
       far_pool_("far", options.read_threads, kJobsMax),
       inspect_pool_("inspect", kInspectThreads, kInspectionsMax),
@@ -340,6 +337,7 @@ void FrontEnd::Serve(Node* node) {
   MetricSources sources{broker_.get(), &node->log_metrics(), &data_keys_,
                         &server_->calls()};
   sources.history = &history_;
+  sources.crew = &node->crew();
   sources.loads = loads_.get();
   if (kinesis_ != nullptr) {
     sources.aws = &kinesis_->calls();

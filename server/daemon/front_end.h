@@ -63,6 +63,9 @@ struct FrontEndOptions {
   MasterKeys master_keys;
   uint64_t tail_bytes_max = 64u << 20;
   int read_threads = 4;
+  // Waking a subscriber costs microseconds; two threads keep a slow one from
+  // delaying the rest.
+  int wake_threads = 2;
 };
 
 // Does what the meta group's leader has to do: drives the streams' states,

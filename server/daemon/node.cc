@@ -34,8 +34,8 @@ constexpr absl::Duration kExpiryBarrierTimeout = absl::Seconds(2);
 // log's files can be recycled.
 constexpr absl::Duration kFlushPeriod = absl::Minutes(1);
 
-// Three stages, and what two peers send.
-constexpr size_t kCrewThreads = 5;
+// Four stages, and what two peers send. Each worker adds one.
+constexpr size_t kCrewThreads = 6;
 
 std::string StorePath(const NodeOptions& options) {
   return options.data_directory + "/store";
@@ -161,22 +161,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
     RETURN_IF_ERROR(MarkStarted(options.data_directory, *node->state_,
                                 &identity, node->log_.get(), &replay));
   }
-  GroupLoopOptions loop_options = options.loop;
-  loop_options.self = identity.node;
-  loop_options.nodes = options.nodes;
-  loop_options.cell = options.cell;
-  loop_options.incarnation = identity.incarnation;
   node->incarnation_ = identity.incarnation;
-  loop_options.group_count = identity.group_count;
-  loop_options.added_groups = node->state_->catalog().account().added_groups;
-  loop_options.seed = node->machine_.RandomBits();
-  loop_options.recovering = identity.rejoined;
-  loop_options.log_own_leaderships_only = options.log_own_leaderships_only;
-  loop_options.put_limits =
-      PutLimitsOf(options.limits, &node->state_->catalog());
-  loop_options.check_command = StateMachine::CheckCommand;
-  if (options.state.compresses)
-    loop_options.may_compress = CompressionGate(&node->state_->catalog());
   const auto on_fatal = [node = node.get()](const absl::Status& why) {
     node->OnFatal(why);
   };
@@ -189,16 +174,37 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       node->state_.get(), transport, node->machine_.clock(),
       options.catch_up_bytes_per_second, on_fatal);
   node->loop_ = std::make_unique<GroupLoop>(
-      loop_options, node->machine_.clock(), node->log_.get(), replay,
-      node->state_.get(), node->applier_.get(), node->writer_.get(),
+      node->LoopOptionsFor(identity), node->machine_.clock(), node->log_.get(),
+      replay, node->state_.get(), node->applier_.get(), node->writer_.get(),
       node->catch_up_.get(), transport, on_fatal);
   node->DescribeDisk();
   node->FormCrew();
   return node;
 }
 
+GroupLoopOptions Node::LoopOptionsFor(const Identity& identity) {
+  GroupLoopOptions loop_options = options_.loop;
+  loop_options.self = identity.node;
+  loop_options.nodes = options_.nodes;
+  loop_options.cell = options_.cell;
+  loop_options.incarnation = identity.incarnation;
+  loop_options.group_count = identity.group_count;
+  loop_options.added_groups = state_->catalog().account().added_groups;
+  loop_options.seed = machine_.RandomBits();
+  loop_options.recovering = identity.rejoined;
+  loop_options.log_own_leaderships_only = options_.log_own_leaderships_only;
+  loop_options.put_limits = PutLimitsOf(options_.limits, &state_->catalog());
+  loop_options.check_command = StateMachine::CheckCommand;
+  if (options_.state.compresses)
+    loop_options.packing.may_compress = CompressionGate(&state_->catalog());
+  loop_options.packing.workers = &packers_;
+  loop_options.responders = &responders_;
+  return loop_options;
+}
+
 void Node::OnApplied(const CommittedEntry& entry, const ApplyResult& result) {
   if (observer_ != nullptr) observer_->OnApplied(entry, result);
+  if (state_->BlocksAreDue()) stages_.Call(store_stage_);
   if (result.command != nullptr && ChangesCells(*result.command))
     TakePartInAddedGroups();
 }
@@ -227,23 +233,24 @@ void Node::TakePartInAddedGroups() {
 }
 
 void Node::FormCrew() {
-  loop_stage_ = stages_.AddStage([this] {
+  loop_stage_ = stages_.AddStage("loop", [this] {
     const absl::Duration due = loop_->next_turn();
     loop_->RunOnce();
     if (loop_->next_turn() != due)
       stages_.CallAt(loop_stage_, loop_->next_turn());
   });
-  const Crew::Stage writer = stages_.AddStage([this] {
+  const Crew::Stage writer = stages_.AddStage("log", [this] {
     writer_->RunOnce();
     if (writer_->HasWork() || !log_->NextSegmentIsDue()) return;
     Crew::Share();
     // An error is met again, and reported, by the write that needs the file.
     log_->PrepareNextSegment().IgnoreError();
   });
-  const Crew::Stage applier = stages_.AddStage([this] {
-    applier_->RunOnce();
-    if (applier_->HasWork() || !state_->BlocksAreDue()) return;
-    Crew::Share();
+  const Crew::Stage applier =
+      stages_.AddStage("apply", [this] { applier_->RunOnce(); });
+  responders_.AddTo(&stages_, "respond");
+  packers_.AddTo(&stages_, "pack");
+  store_stage_ = stages_.AddStage("store", [this] {
     if (const absl::Status status = state_->WriteBlocks(); !status.ok())
       OnFatal(status);
   });
@@ -255,7 +262,7 @@ void Node::FormCrew() {
 void Node::Start() {
   const std::string suffix = absl::StrCat("-", self_.value());
   stages_.CallAt(loop_stage_, loop_->next_turn());
-  stages_.Start(kCrewThreads);
+  stages_.Start(kCrewThreads + packers_.count() + responders_.count());
   threads_.push_back(machine_.StartThread("catch-up" + suffix, [this] {
     while (catch_up_->WaitForWork()) catch_up_->RunOnce();
   }));

@@ -54,6 +54,8 @@ struct NodeOptions {
   GroupLoopOptions loop;
   StateMachineOptions state;
   SegmentLogOptions log;
+  // Of each kind: those that pack entries, and those that complete puts.
+  size_t worker_count = 2;
   // Runs the replication stages and outlives the node. Null: a Crew does.
   Stages* stages = nullptr;
 };
@@ -95,6 +97,7 @@ class Node : private AppliedObserver {
  private:
   Node(const NodeOptions& options, const Identity& identity,
        Transport* transport);
+  GroupLoopOptions LoopOptionsFor(const Identity& identity);
 
   // AppliedObserver: for `observer_`, and of the groups that there are.
   void OnApplied(const CommittedEntry& entry,
@@ -159,6 +162,8 @@ class Node : private AppliedObserver {
   std::unique_ptr<LogWriter> writer_;
   std::unique_ptr<CatchUp> catch_up_;
   std::unique_ptr<GroupLoop> loop_;
+  Workers packers_{options_.worker_count, /*backlog_min=*/1};
+  Workers responders_{options_.worker_count, /*backlog_min=*/32};
 
   // Upkeep thread only.
   RepairTurn repair_turn_{self_, OwnCell(), machine_.RandomBits()};
@@ -171,6 +176,7 @@ class Node : private AppliedObserver {
   const std::unique_ptr<Crew> crew_;  // Null: see NodeOptions::stages.
   Stages& stages_;
   Crew::Stage loop_stage_ = 0;
+  Crew::Stage store_stage_ = 0;
   std::vector<std::unique_ptr<Thread>> threads_;
 
   std::atomic<bool> stopping_{false};

@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "proto/common/text/quantity.h"
 #include "server/base/encryption/data_keys.h"
+#include "server/base/encryption/record_encryption.h"
 #include "server/daemon/restore_backup.h"
 #include "server/daemon/secret_sources.h"
 #include "storage/base/entry_payload.h"
@@ -57,7 +58,7 @@ class Drill {
   }
 
   absl::Status Read(GroupId group, ShardKey log, uint64_t* count) {
-    std::string text;
+    RecordDecryptor decryptor(&keys_, log.stream);
     for (Counter next = 0; !stops_();) {
       ASSIGN_OR_RETURN(
           const std::vector<Block> blocks,
@@ -68,7 +69,7 @@ class Drill {
         RecordBatchReader records(block.batch);
         for (RecordView record; records.Next(&record); ++*count) {
           if (record.is_sealed)
-            RETURN_IF_ERROR(keys_.Open(log.stream, record, &text).status());
+            RETURN_IF_ERROR(decryptor.Open(record).status());
         }
         RETURN_IF_ERROR(records.status());
       }

@@ -10,6 +10,7 @@
 #include "server/access/authorizer.h"
 #include "server/base/metrics/metric_text.h"
 #include "server/base/metrics/process_metrics.h"
+#include "server/base/metrics/stage_metrics.h"
 #include "server/base/metrics/traffic_metrics.h"
 #include "server/delivery/channels/channel_operations.h"
 #include "server/delivery/channels/kept_channels.h"
@@ -76,6 +77,22 @@ struct Counted {
   Traffic traffic;
 };
 
+void AddCompression(const std::vector<Counted>& streams, MetricText* text) {
+  const auto add = [&](uint64_t Traffic::*bytes) {
+    for (const Counted& stream : streams) {
+      if (stream.traffic.compression_in == 0) continue;
+      text->Add(stream.labels, static_cast<double>(stream.traffic.*bytes));
+    }
+  };
+  text->Begin("trireme_stream_compression_input_bytes_total", Kind::kCounter,
+              "Bytes that this node has compressed before encrypting them. By "
+              "`stream` name.");
+  add(&Traffic::compression_in);
+  text->Begin("trireme_stream_compression_output_bytes_total", Kind::kCounter,
+              "Size of those bytes after the compression. By `stream` name.");
+  add(&Traffic::compression_out);
+}
+
 void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
   broker.ForgetDeletedTraffic();
   const TrafficMetrics::Counts counts = broker.traffic().Read();
@@ -112,6 +129,7 @@ void AddTraffic(Broker& broker, absl::Time now, MetricText* text) {
     text->Add(stream.labels,
               static_cast<double>(stream.traffic.in.reused_numbers));
   }
+  AddCompression(streams, text);
   for (const TrafficFamily& family : kTraffic) {
     text->Begin(absl::StrCat("trireme_stream_", family.name), family.kind,
                 absl::StrCat(family.help, " By `stream` name."));
@@ -510,6 +528,7 @@ std::string RenderMetrics(const MetricSources& sources, absl::Time now) {
   AddQueues(*sources.broker, &text);
   AddChannels(*sources.broker, status, &text);
   if (sources.clients != nullptr) sources.clients->WriteTo(&text);
+  AddStageMetrics(sources.crew, &text);
   AddProcessMetrics(&text);
   return text.Take();
 }

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "replication/crew.h"
 #include "replication/log_writer.h"
 #include "server/aws/sts/token_issuers.h"
 #include "server/base/encryption/data_keys.h"
@@ -28,6 +29,7 @@ struct MetricSources {
   const TokenIssuers* issuers = nullptr;   // The same.
   const StreamHistory* history = nullptr;
   StreamLoads* loads = nullptr;
+  const Crew* crew = nullptr;  // Null: there is none.
 };
 
 std::string RenderMetrics(const MetricSources& sources, absl::Time now);

@@ -70,6 +70,7 @@ absl::StatusOr<std::unique_ptr<OperationsServer>> OperationsServer::Start(
   http.tls = options.tls;
   http.plaintext = !options.tls.has_value();
   http.threads = 1;
+  http.thread_name = "operations";
   http.limits.body_bytes_total_max = options.body_bytes_total_max;
   ASSIGN_OR_RETURN(server->http_, HttpServer::Start(http, server.get()));
   return server;

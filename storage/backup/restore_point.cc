@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "storage/backup/queue_progress.h"
 #include "storage/base/record.h"
@@ -14,11 +15,17 @@
 namespace trireme {
 namespace {
 
-// The records of a block are all encrypted with one key, or none is.
-std::optional<uint32_t> DataKeyOf(const BlockView& block) {
-  RecordView first;
-  if (!RecordBatchReader(block.batch).Next(&first)) return std::nullopt;
-  return KeyNumberOf(first);
+// Nearly always one or none, but a block can join puts that used different
+// keys.
+absl::InlinedVector<uint32_t, 2> DataKeysOf(const BlockView& block) {
+  absl::InlinedVector<uint32_t, 2> keys;
+  RecordBatchReader records(block.batch);
+  for (RecordView record; records.Next(&record);) {
+    const std::optional<uint32_t> key = KeyNumberOf(record);
+    if (key.has_value() && (keys.empty() || keys.back() != *key))
+      keys.push_back(*key);
+  }
+  return keys;
 }
 
 std::string DescribeGap(const LogGap& gap) {
@@ -37,8 +44,8 @@ void LogContents::Add(const BlockView& block) {
   if (block.id.first < next) return;
   next = block.last() + 1;
   record_count += block.record_count;
-  if (const std::optional<uint32_t> key = DataKeyOf(block))
-    newest_ms_by_data_key[*key] = block.arrival_ms;
+  for (const uint32_t key : DataKeysOf(block))
+    newest_ms_by_data_key[key] = block.arrival_ms;
 }
 
 absl::StatusOr<RestorePoint> RestorePoint::Load(const OpenedBackup* backup,
@@ -183,9 +190,9 @@ absl::Status RestorePoint::SendRecords(GroupId group, ChunkStream* chunks) {
         if (skips_expired_ && block.arrival_ms < stream.TrimHorizonMs(now))
           return absl::OkStatus();
         // Readers would wait for that key forever. CheckGroup reports the loss.
-        const std::optional<uint32_t> key = DataKeyOf(block);
-        if (key.has_value() && !HasDataKey(stream.id, *key))
-          return absl::OkStatus();
+        for (const uint32_t key : DataKeysOf(block)) {
+          if (!HasDataKey(stream.id, key)) return absl::OkStatus();
+        }
         chunks->Next().AddBlock(block);
         records_sent_ += block.record_count;
         return chunks->status();

@@ -80,13 +80,13 @@ std::optional<uint32_t> ExpandedBytes(absl::string_view compressed) {
 }
 
 absl::Status ExpandBatch(absl::string_view compressed, std::string* out,
-                         size_t offset) {
+                         size_t offset, const ZSTD_DDict* dictionary) {
   const std::optional<uint32_t> bytes = ExpandedBytes(compressed);
   if (!bytes.has_value()) return CannotExpand("invalid header");
   out->resize(offset + *bytes);
-  const size_t size =
-      ZSTD_decompressDCtx(ThreadDecompressor(), out->data() + offset, *bytes,
-                          compressed.data(), compressed.size());
+  const size_t size = ZSTD_decompress_usingDDict(
+      ThreadDecompressor(), out->data() + offset, *bytes, compressed.data(),
+      compressed.size(), dictionary);
   if (ZSTD_isError(size)) return CannotExpand(ZSTD_getErrorName(size));
   return size == *bytes ? absl::OkStatus() : CannotExpand("wrong size");
 }

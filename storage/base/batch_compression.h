@@ -17,6 +17,7 @@
 #include "storage/base/ids.h"
 
 struct ZSTD_CCtx_s;
+struct ZSTD_DDict_s;
 
 namespace trireme {
 
@@ -47,7 +48,7 @@ class Compressor {
 class BatchCompressor {
  public:
   // After a batch that did not compress, this many of the same stream are not
-  // tried, so that random and encrypted data cost almost nothing.
+  // tried, so that random data costs almost nothing.
   static constexpr int kSkippedBatches = 31;
 
   explicit BatchCompressor(size_t bytes_min = kCompressedBatchBytesMin)
@@ -77,7 +78,8 @@ std::optional<uint32_t> ExpandedBytes(absl::string_view compressed);
 // Writes the batch to `out`, from `offset` to its new end. Errors: DataLoss.
 // Thread-safe.
 absl::Status ExpandBatch(absl::string_view compressed, std::string* out,
-                         size_t offset = 0);
+                         size_t offset = 0,
+                         const ZSTD_DDict_s* dictionary = nullptr);
 
 }  // namespace trireme
 

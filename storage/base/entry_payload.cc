@@ -2,6 +2,7 @@
 
 #include <google/protobuf/arena.h>
 
+#include <algorithm>
 #include <functional>
 #include <limits>
 
@@ -9,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
 #include "storage/base/fixed_ints.h"
-#include "storage/base/record.h"
 #include "storage/base/status_macros.h"
 #include "trireme/internal/command.pb.h"
 
@@ -75,7 +75,8 @@ absl::StatusOr<ShardBatch> TakeBatch(ByteCursor* cursor, uint8_t version) {
       return MalformedPayload("a compressed batch has an invalid header");
   }
   if (batch.record_count == 0 || batch.record_count > kEntryPositionsMax ||
-      batch.record_count > batch.record_bytes() / kRecordHeaderBytes)
+      batch.record_count >
+          std::max(bytes, batch.expanded_bytes) / kRecordHeaderBytes)
     return MalformedPayload("invalid record count");
   batch.shard = {StreamId(stream), ShardIndex(shard)};
   return batch;
@@ -152,7 +153,10 @@ bool MaybeCompress(BatchCompressor* compressor, JoinedBatch* batch) {
   if (compressor == nullptr || !compressor->Takes(batch->bytes)) return false;
   std::vector<absl::string_view> pieces;
   pieces.reserve(batch->pieces.size());
-  for (const ShardBatch& piece : batch->pieces) pieces.push_back(piece.batch);
+  for (const ShardBatch& piece : batch->pieces) {
+    if (BeginsSealed(piece.batch)) return false;
+    pieces.push_back(piece.batch);
+  }
   batch->compressed = compressor->Compress(batch->shard().stream, pieces);
   if (batch->compressed.empty()) return false;
   batch->bytes = batch->compressed.size();

@@ -28,6 +28,7 @@
 #include "storage/base/batch_compression.h"
 #include "storage/base/ids.h"
 #include "storage/base/producer_stamp.h"
+#include "storage/base/record.h"
 
 namespace trireme {
 
@@ -49,7 +50,7 @@ struct ShardBatch {
   bool is_compressed() const { return expanded_bytes > 0; }
   // The size of the encoded records, without compression.
   size_t record_bytes() const {
-    return is_compressed() ? expanded_bytes : batch.size();
+    return is_compressed() ? expanded_bytes : UnbundledBytes(batch);
   }
   // The encoded records. They are in `buffer` if the batch is compressed.
   // Errors: DataLoss.

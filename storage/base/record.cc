@@ -1,8 +1,10 @@
 #include "storage/base/record.h"
 
 #include <limits>
+#include <utility>
 
 #include "proto/common/check.h"
+#include "storage/base/batch_compression.h"
 #include "storage/base/fixed_ints.h"
 
 namespace trireme {
@@ -10,6 +12,8 @@ namespace {
 
 // Later versions may know more; what we do not know we must not serve.
 constexpr uint16_t kSealedFlag = 1;
+constexpr uint16_t kSameBundleFlag = 2;
+constexpr uint16_t kNewBundleFlag = 3;
 
 void AppendHeader(size_t key_bytes, uint16_t flags, size_t data_bytes,
                   std::string* batch) {
@@ -25,12 +29,27 @@ void AppendHeader(size_t key_bytes, uint16_t flags, size_t data_bytes,
 
 }  // namespace
 
-size_t ContentBytes(absl::string_view batch, uint32_t record_count) {
-  RecordView first;
-  RecordBatchReader(batch).Next(&first);
-  const size_t overhead =
-      kRecordHeaderBytes + (first.is_sealed ? kSealBytes : 0);
-  return batch.size() - std::min(batch.size(), overhead * record_count);
+size_t ContentBytes(absl::string_view batch) {
+  size_t bytes = 0;
+  RecordBatchReader reader(batch);
+  for (RecordView record; reader.Next(&record);) bytes += ContentBytes(record);
+  return bytes;
+}
+
+bool BeginsSealed(absl::string_view batch) {
+  return batch.size() >= kRecordHeaderBytes &&
+         LoadLittle<uint16_t>(batch.data() + 2) != 0;
+}
+
+size_t UnbundledBytes(absl::string_view batch) {
+  if (!BeginsSealed(batch)) return batch.size();
+  size_t bytes = 0;
+  RecordBatchReader reader(batch);
+  for (RecordView record; reader.Next(&record);) {
+    bytes += kRecordHeaderBytes + ContentBytes(record) +
+             (record.is_sealed ? kSealBytes : 0);
+  }
+  return std::max(bytes, batch.size());
 }
 
 std::optional<uint32_t> KeyNumberOf(const RecordView& sealed) {
@@ -41,6 +60,7 @@ std::optional<uint32_t> KeyNumberOf(const RecordView& sealed) {
 }
 
 void AppendRecord(const RecordView& record, std::string* batch) {
+  CHECK(!record.member.has_value(), "a record needs its bundle");
   AppendHeader(record.partition_key.size(), record.is_sealed ? kSealedFlag : 0,
                record.data.size(), batch);
   batch->append(record.partition_key.data(), record.partition_key.size());
@@ -55,23 +75,53 @@ char* AppendSealedRecord(const RecordView& record, std::string* batch) {
   return batch->data() + batch->size() - bytes;
 }
 
+void RecordBatchWriter::Append(const RecordView& record) {
+  if (!record.member.has_value()) {
+    bundle_ = nullptr;
+    return AppendRecord(record, batch_);
+  }
+  const bool is_new =
+      std::exchange(bundle_, record.data.data()) != record.data.data();
+  AppendHeader(record.member->position,
+               is_new ? kNewBundleFlag : kSameBundleFlag,
+               record.member->content_bytes, batch_);
+  if (!is_new) return;
+  AppendLittle(static_cast<uint32_t>(record.data.size()), batch_);
+  batch_->append(record.data.data(), record.data.size());
+}
+
 bool RecordBatchReader::Next(RecordView* record) {
   if (rest_.empty()) return false;
+  if (Take(record)) return true;
+  status_ = absl::DataLossError("malformed record in a batch");
+  rest_ = {};
+  return false;
+}
+
+bool RecordBatchReader::Take(RecordView* record) {
   ByteCursor cursor(rest_);
-  uint16_t key_bytes = 0;
+  uint16_t key_bytes_or_position = 0;
   uint16_t flags = 0;
-  uint32_t data_bytes = 0;
-  const bool whole = cursor.TakeLittle(&key_bytes) &&
-                     cursor.TakeLittle(&flags) && flags <= kSealedFlag &&
-                     cursor.TakeLittle(&data_bytes) &&
-                     cursor.TakeBytes(key_bytes, &record->partition_key) &&
-                     cursor.TakeBytes(data_bytes, &record->data);
-  if (!whole) {
-    status_ = absl::DataLossError("malformed record in a batch");
-    rest_ = {};
+  uint32_t bytes = 0;
+  if (!cursor.TakeLittle(&key_bytes_or_position) ||
+      !cursor.TakeLittle(&flags) || flags > kNewBundleFlag ||
+      !cursor.TakeLittle(&bytes))
     return false;
+  *record = {{}, {}, flags != 0};
+  if (flags <= kSealedFlag) {
+    bundle_ = {};
+    if (!cursor.TakeBytes(key_bytes_or_position, &record->partition_key) ||
+        !cursor.TakeBytes(bytes, &record->data))
+      return false;
+  } else {
+    uint32_t size = 0;
+    if (flags == kNewBundleFlag &&
+        !(cursor.TakeLittle(&size) && cursor.TakeBytes(size, &bundle_)))
+      return false;
+    if (bundle_.empty() || bytes > kExpandedBatchBytesMax) return false;
+    record->data = bundle_;
+    record->member = BundleMember{key_bytes_or_position, bytes};
   }
-  record->is_sealed = flags == kSealedFlag;
   rest_ = cursor.rest();
   return true;
 }

@@ -4,8 +4,12 @@
 //
 //   batch  = record*
 //   record = key_bytes u16 | flags u16 | data_bytes u32 | key | data
-// Of a sealed record (flag 1) the data is a cipher, and the key is in it; who
-// puts and who reads have the keys (server/base/encryption), nobody in between.
+//          | position u16 | flags u16 | content_bytes u32 | [size u32 | bundle]
+// The data of a sealed record (flag 1) is a ciphertext that includes its key.
+// The second form (flags 2 and 3) is a sealed record in a bundle, which is one
+// ciphertext of several records. With flag 3 the bundle follows, and with flag
+// 2 it is that of the previous record. Only puts and reads have the keys
+// (server/base/encryption).
 // Integers are little-endian. A batch does not know its shard, its sequence
 // numbers or its arrival time: the entry or block around it does.
 #ifndef TRIREME_STORAGE_BASE_RECORD_H_
@@ -22,41 +26,70 @@
 
 namespace trireme {
 
+struct BundleMember {
+  uint16_t position = 0;       // Among the records in the bundle.
+  uint32_t content_bytes = 0;  // Of the record's key and data.
+};
+
 // One record inside somebody else's bytes.
 struct RecordView {
   // 1..256 characters, at most 1,024 bytes. Empty: none was given.
   absl::string_view partition_key;
   absl::string_view data;  // 0..10 MiB.
   bool is_sealed = false;
+  // With this, the record is sealed and `data` is its whole bundle.
+  std::optional<BundleMember> member = std::nullopt;
 };
 
 inline constexpr size_t kRecordHeaderBytes = 8;
 // What sealing adds to the bytes of key and data.
 inline constexpr size_t kSealBytes = 34;
 
-// Bytes the record takes in a batch.
+// Bytes the record takes in a batch, unless it is in a bundle.
 inline size_t EncodedRecordBytes(const RecordView& record) {
   return kRecordHeaderBytes + record.partition_key.size() + record.data.size();
 }
 
 // Key and data as they were put: what limits count.
 inline size_t ContentBytes(const RecordView& record) {
+  if (record.member.has_value()) return record.member->content_bytes;
   const size_t bytes = record.partition_key.size() + record.data.size();
   return record.is_sealed ? bytes - std::min(bytes, kSealBytes) : bytes;
 }
 
-// The same of a whole batch, whose records are all sealed, or none is.
-size_t ContentBytes(absl::string_view batch, uint32_t record_count);
+// The same of a whole batch.
+size_t ContentBytes(absl::string_view batch);
+
+// Whether the first record is sealed.
+bool BeginsSealed(absl::string_view batch);
+// The size of a batch that begins sealed if each record were sealed by itself,
+// which does not depend on how well bundles compress. It is at least the real
+// size, because a bundle can hold records that are not listed.
+size_t UnbundledBytes(absl::string_view batch);
 
 // The number of the data key that opens a sealed record; nothing: it is
 // corrupt.
 std::optional<uint32_t> KeyNumberOf(const RecordView& sealed);
 
-// Appends one record to `batch`. CHECKs that the key fits its length field.
+// Appends a record that is in no bundle. CHECKs that the key fits its length
+// field.
 void AppendRecord(const RecordView& record, std::string* batch);
 // Appends room for the record in sealed form. What is returned is to be filled,
 // with kSealBytes more than the record's key and data have.
 char* AppendSealedRecord(const RecordView& record, std::string* batch);
+
+// Appends records of any form to a batch, and a bundle only once for the
+// neighbors that share it. The records' bytes must outlive the writer.
+class RecordBatchWriter {
+ public:
+  explicit RecordBatchWriter(std::string* batch) : batch_(batch) {}
+
+  void Append(const RecordView& record);
+
+ private:
+  std::string* const batch_;
+  const char* bundle_ = nullptr;  // Of the previous record.
+};
 
 // Reads a batch from front to back. The bytes must outlive the reader.
 class RecordBatchReader {
@@ -67,9 +100,14 @@ class RecordBatchReader {
   bool Next(RecordView* record);
   // DataLoss when the batch ends in the middle of a record.
   const absl::Status& status() const { return status_; }
+  // The bytes after the records that have been read.
+  absl::string_view rest() const { return rest_; }
 
  private:
+  bool Take(RecordView* record);
+
   absl::string_view rest_;
+  absl::string_view bundle_;  // Of the previous record, if it has one.
   absl::Status status_;
 };
 

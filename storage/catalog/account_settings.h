@@ -88,6 +88,8 @@ inline constexpr uint32_t kCompressionFormatLevel = 3;
 // This one has trimming, size limits, retention periods of any length, links
 // between blocks, and the removal of dropped logs' rows.
 inline constexpr uint32_t kRetentionFormatLevel = 4;
+// It also has bundles of encrypted records, and their compression.
+inline constexpr uint32_t kBundleFormatLevel = 4;
 
 struct AccountSettings {
   uint32_t format_level = 1;  // That all nodes read, for good.

@@ -140,6 +140,9 @@ struct Stream {
   std::string policy;  // JSON, as it was given; empty: none.
   ShardMetrics shard_metrics;
   std::string kms_key_id;  // As it was given; empty: not encrypted.
+  // Whether records are compressed before they are encrypted. Nothing means no,
+  // but that nobody has chosen it.
+  std::optional<bool> compresses_encrypted;
   StreamMode mode = StreamMode::kProvisioned;
   RecordDistribution distribution = RecordDistribution::kUserPartitionKey;
   std::optional<WarmThroughput> warm;  // Nothing: none was asked for.

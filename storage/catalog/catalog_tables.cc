@@ -234,6 +234,8 @@ absl::StatusOr<std::shared_ptr<const Stream>> Decode(absl::string_view bytes) {
   stream->policy = row.policy();
   stream->shard_metrics = ShardMetrics::FromBits(row.shard_metrics());
   stream->kms_key_id = row.kms_key_id();
+  if (row.has_compresses_encrypted())
+    stream->compresses_encrypted = row.compresses_encrypted();
   if (row.mode() > 1 || row.distribution() > 1)
     return absl::DataLossError(
         "unknown capacity mode or record distribution strategy");
@@ -281,6 +283,8 @@ std::string EncodeStream(const Stream& stream) {
   row.set_policy(stream.policy);
   row.set_shard_metrics(stream.shard_metrics.bits());
   row.set_kms_key_id(stream.kms_key_id);
+  if (stream.compresses_encrypted.has_value())
+    row.set_compresses_encrypted(*stream.compresses_encrypted);
   row.set_mode(static_cast<uint32_t>(stream.mode));
   row.set_distribution(static_cast<uint32_t>(stream.distribution));
   if (stream.warm) {

@@ -99,6 +99,8 @@ CatalogDecision ChangeEncryption(const CatalogState& state,
                       &(*stream)->daily_changes);
   if (!often.ok()) return Refuse(std::move(often));
   (*stream)->kms_key_id = command.key_id();
+  if (command.has_compresses())
+    (*stream)->compresses_encrypted = command.compresses();
   (*stream)->status = StreamStatus::kUpdating;
   return Put(*std::move(stream));
 }

@@ -54,10 +54,11 @@ std::string KeepWritten(const ShardBatch& batch,
   std::string kept;
   kept.reserve(records->size());
   RecordBatchReader reader(*records);
+  RecordBatchWriter writer(&kept);
   RecordView record;
   for (const RecordFate& fate : fates) {
     CHECK(reader.Next(&record), "a batch holds fewer records than it says");
-    if (fate.status.ok() && !fate.duplicate) AppendRecord(record, &kept);
+    if (fate.status.ok() && !fate.duplicate) writer.Append(record);
   }
   return kept;
 }

@@ -37,8 +37,7 @@ void ShardCursor::Open(std::optional<PartitionView> partition) {
   while (partition_ && !MayHaveBlocks(*partition_))
     partition_ = partitions_->After(group_, partition_->number);
   if (!partition_) return;
-  iterator_ = store_->NewIterator(partition_->family,
-                                  ShardBlocksKey(group_, shard_).PrefixEnd());
+  iterator_ = store_->NewLogIterator(partition_->family, {group_, shard_});
 }
 
 absl::Status ShardCursor::SeekIndex(LogIndex index) {

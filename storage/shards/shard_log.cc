@@ -29,7 +29,7 @@ struct ShardLog::Reading {
     full = bytes > 0 && bytes + stored.batch_bytes > bytes_max;
     if (full) return absl::OkStatus();
     ASSIGN_OR_RETURN(const BlockView block, stored.Expand(&expanded));
-    bytes += block.batch.size();
+    bytes += stored.batch_bytes;
     from = block.last() + 1;
     const absl::StatusOr<bool> goes_on = take(block);
     take_status = goes_on.status();

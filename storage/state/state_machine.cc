@@ -39,6 +39,7 @@ absl::StatusOr<ApplyResult> StateMachine::Apply(const CommittedEntry& entry) {
     ASSIGN_OR_RETURN(result, ApplyPayload(entry, &position));
   }
   PutPosition(entry.group, position);
+  if (entry.group == kMetaGroup) batch_.MarkSelfContained();
   RETURN_IF_ERROR(WriteBatch(entry.group));
   PublishPosition(entry.group, position);
   return result;
@@ -141,7 +142,9 @@ absl::Status StateMachine::PutBatches(
     batch_.PutBlock(*family, {.key = key,
                               .header = {header.begin(), header.end()},
                               .records = batch.batch,
-                              .owner = applied->OwnerOr(entry.payload)});
+                              .owner = applied->OwnerOr(entry.payload),
+                              .is_encrypted = !batch.is_compressed() &&
+                                              BeginsSealed(batch.batch)});
   }
   return absl::OkStatus();
 }

@@ -113,11 +113,11 @@ absl::StatusOr<BlockView> ReadStoredBlock(absl::string_view key,
 }
 
 size_t ExpandedBlockBytes(absl::string_view value) {
-  if (value.size() < kBlockHeaderBytes ||
-      VersionOf(value) != kCompressedBlockVersion)
-    return value.size();
-  return kBlockHeaderBytes +
-         ExpandedBytes(value.substr(kBlockHeaderBytes)).value_or(0);
+  if (value.size() < kBlockHeaderBytes) return value.size();
+  const absl::string_view batch = value.substr(kBlockHeaderBytes);
+  return kBlockHeaderBytes + (VersionOf(value) == kCompressedBlockVersion
+                                  ? ExpandedBytes(batch).value_or(0)
+                                  : UnbundledBytes(batch));
 }
 
 int64_t ArrivalOfBlock(absl::string_view value) {

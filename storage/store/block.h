@@ -81,7 +81,7 @@ absl::StatusOr<BlockView> ReadStoredBlock(absl::string_view key,
                                           absl::string_view value,
                                           std::string* buffer);
 
-// The size of the expanded value, without verifying it.
+// The size of the value without compression and bundles. It verifies nothing.
 size_t ExpandedBlockBytes(absl::string_view value);
 // Its arrival time, without verifying it.
 int64_t ArrivalOfBlock(absl::string_view value);

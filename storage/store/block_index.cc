@@ -6,8 +6,10 @@
 #include <iterator>
 #include <limits>
 #include <utility>
+#include <vector>
 
 #include "storage/store/block.h"
+#include "storage/store/block_rows.h"
 #include "storage/store/keys.h"
 #include "storage/store/slices.h"
 #include "trireme/internal/partition_rows.pb.h"
@@ -60,8 +62,12 @@ class IndexCollector : public rocksdb::TablePropertiesCollector {
                              rocksdb::EntryType /*type*/,
                              rocksdb::SequenceNumber /*sequence*/,
                              uint64_t /*file_size*/) override {
-    if (const std::optional<BlockId> id = DecodeBlockKey(ToView(key)))
-      index_.Append(RangeOfBlock(*id, ToView(key), ToView(value)));
+    if (!DecodeBlockKey(ToView(key))) return rocksdb::Status::OK();
+    SplitRow(ToView(key), ToView(value), &blocks_);
+    for (const auto& [block_key, block] : blocks_) {
+      const absl::string_view view = block_key.view();
+      index_.Append(RangeOfBlock(*DecodeBlockKey(view), view, block));
+    }
     return rocksdb::Status::OK();
   }
 
@@ -77,6 +83,7 @@ class IndexCollector : public rocksdb::TablePropertiesCollector {
 
  private:
   BlockIndex index_;
+  std::vector<RowBlock> blocks_;
 };
 
 class IndexCollectors : public rocksdb::TablePropertiesCollectorFactory {

@@ -10,6 +10,7 @@
 #include "absl/numeric/int128.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/store/block.h"
+#include "storage/store/block_rows.h"
 #include "storage/store/keys.h"
 #include "storage/store/slices.h"
 #include "trireme/internal/partition_rows.pb.h"
@@ -47,8 +48,10 @@ class BlockCounter : public rocksdb::TablePropertiesCollector {
       share_->set_group(block->group.value());
       share_->set_stream(block->shard.stream.value());
     }
-    blocks_.emplace_back(ArrivalOfBlock(ToView(value)),
-                         ExpandedBlockBytes(ToView(value)));
+    SplitRow(ToView(key), ToView(value), &in_row_);
+    for (const RowBlock& one : in_row_)
+      blocks_.emplace_back(ArrivalOfBlock(one.value),
+                           ExpandedBlockBytes(one.value));
     if (unwritten_.empty() || unwritten_.back().first != share_)
       unwritten_.emplace_back(share_, 0);
     unwritten_.back().second += key.size() + value.size();
@@ -107,6 +110,7 @@ class BlockCounter : public rocksdb::TablePropertiesCollector {
 
   v1::BlockSizesRow row_;
   Share* share_ = nullptr;
+  std::vector<RowBlock> in_row_;
   std::vector<std::pair<int64_t, uint64_t>> blocks_;  // Arrivals and sizes.
   uint64_t file_size_ = 0;
   std::vector<std::pair<Share*, uint64_t>> unwritten_;

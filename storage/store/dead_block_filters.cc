@@ -1,10 +1,15 @@
 #include "storage/store/dead_block_filters.h"
 
+#include <algorithm>
 #include <optional>
+#include <span>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "storage/store/block.h"
+#include "storage/store/block_rows.h"
 #include "storage/store/keys.h"
 #include "storage/store/slices.h"
 
@@ -21,28 +26,37 @@ class DeadBlockFilter final : public rocksdb::CompactionFilter {
   // block's key is written only once in a partition.
   Decision FilterV2(int /*level*/, const rocksdb::Slice& key,
                     ValueType /*type*/, const rocksdb::Slice& value,
-                    std::string* /*new_value*/,
+                    std::string* new_value,
                     std::string* skip_until) const override {
-    *skip_until = EndOfDeadRows(ToView(key), ToView(value));
-    return skip_until->empty() ? Decision::kKeep
-                               : Decision::kRemoveAndSkipUntil;
+    const Key times(KeyKind::kTime);
+    if (absl::StartsWith(ToView(key), times.view()))
+      return SkipUntil(times.PrefixEnd(), skip_until);
+    const std::optional<BlockId> id = DecodeBlockKey(ToView(key));
+    if (!id) return Decision::kKeep;
+    const int64_t horizon_ms = horizons_->Of({id->group, id->shard});
+    if (horizon_ms == LogHorizons::kAllIsDead)
+      return SkipUntil(ShardBlocksKey(id->group, id->shard).PrefixEnd(),
+                       skip_until);
+    std::vector<RowBlock> blocks;
+    SplitRow(ToView(key), ToView(value), &blocks);
+    // A corrupt block stays, so that a reader reports it.
+    const auto live = std::ranges::find_if(blocks, [&](const RowBlock& one) {
+      const auto block = StoredBlock::Verify(one.key.view(), one.value);
+      return !block.ok() || block->stored.arrival_ms >= horizon_ms;
+    });
+    if (live == blocks.begin()) return Decision::kKeep;
+    if (live == blocks.end())
+      return SkipUntil(BlockKey(*id).PrefixEnd(), skip_until);
+    new_value->clear();
+    for (const RowBlock& one : std::span(live, blocks.end()))
+      JoinBlock(DecodeBlockKey(one.key.view())->first, {one.value}, new_value);
+    return Decision::kChangeValue;
   }
 
  private:
-  // Empty if the row stays.
-  std::string EndOfDeadRows(absl::string_view key,
-                            absl::string_view value) const {
-    const Key times(KeyKind::kTime);
-    if (absl::StartsWith(key, times.view())) return times.PrefixEnd();
-    const std::optional<BlockId> id = DecodeBlockKey(key);
-    if (!id) return "";
-    const int64_t horizon_ms = horizons_->Of({id->group, id->shard});
-    if (horizon_ms == LogHorizons::kAllIsDead)
-      return ShardBlocksKey(id->group, id->shard).PrefixEnd();
-    // A corrupt block stays, so that a reader reports it.
-    const absl::StatusOr<StoredBlock> block = StoredBlock::Verify(key, value);
-    if (!block.ok() || block->stored.arrival_ms >= horizon_ms) return "";
-    return BlockKey(*id).PrefixEnd();
+  static Decision SkipUntil(std::string end, std::string* skip_until) {
+    *skip_until = std::move(end);
+    return Decision::kRemoveAndSkipUntil;
   }
 
   const LogHorizons* const horizons_;

@@ -29,14 +29,17 @@ class FlushCompression {
     double ratio = 1;  // Bytes in memory for each byte in the file.
   };
 
-  // Called with all bytes that are written. Only copies.
-  void Add(absl::string_view written);
+  // Called with all bytes that are written, and with how many of them belong to
+  // blocks of encrypted records. Only copies.
+  void Add(absl::string_view written, size_t encrypted_bytes = 0);
   // Of what was added since the last call. A small flush is always
   // worthwhile, because trying costs little.
   Estimate TakeEstimate();
 
  private:
   absl::Mutex mu_;
+  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  size_t encrypted_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   size_t position_ ABSL_GUARDED_BY(mu_) = 0;  // In the current period.
   std::string sample_ ABSL_GUARDED_BY(mu_);   // Not complete yet.
   std::vector<std::string> samples_ ABSL_GUARDED_BY(mu_);

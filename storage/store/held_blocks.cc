@@ -1,12 +1,6 @@
 #include "storage/store/held_blocks.h"
 
-#include <rocksdb/write_batch.h>
-
-#include <array>
 #include <utility>
-
-#include "proto/common/check.h"
-#include "storage/store/slices.h"
 
 namespace trireme {
 
@@ -16,21 +10,8 @@ void HeldBlocks::Add(rocksdb::ColumnFamilyHandle* family, Block block) {
 }
 
 void HeldBlocks::MoveTo(HeldBlocks& other) {
+  if (other.blocks_.empty()) return std::swap(*this, other);
   for (auto& [family, block] : blocks_) other.Add(family, std::move(block));
-  Clear();
-}
-
-void HeldBlocks::MoveTo(rocksdb::WriteBatch& batch) {
-  for (const auto& [family, block] : blocks_) {
-    const rocksdb::Slice key = ToSlice(block.key.view());
-    const std::array value = {
-        rocksdb::Slice(block.header.data(), block.header.size()),
-        ToSlice(block.records)};
-    const rocksdb::Status status =
-        batch.Put(family, rocksdb::SliceParts(&key, 1),
-                  rocksdb::SliceParts(value.data(), value.size()));
-    CHECK(status.ok(), status.ToString());
-  }
   Clear();
 }
 

@@ -17,7 +17,6 @@
 
 namespace rocksdb {
 class ColumnFamilyHandle;
-class WriteBatch;
 }  // namespace rocksdb
 
 namespace trireme {
@@ -30,20 +29,26 @@ class HeldBlocks {
     absl::InlinedVector<char, 24> header;
     absl::string_view records;
     Payload owner;
+    bool is_encrypted = false;
 
     size_t bytes() const {
       return key.view().size() + header.size() + records.size();
     }
   };
 
+  struct Placed {
+    rocksdb::ColumnFamilyHandle* family;
+    Block block;
+  };
+
   void Add(rocksdb::ColumnFamilyHandle* family, Block block);
-  // Both leave nothing here.
+  // Leaves nothing here.
   void MoveTo(HeldBlocks& other);
-  void MoveTo(rocksdb::WriteBatch& batch);
   void Clear();
 
   size_t count() const { return blocks_.size(); }
   size_t bytes() const { return bytes_; }
+  const std::vector<Placed>& blocks() const { return blocks_; }
   bool is_worth_a_write() const {
     return count() >= kWriteBlocksMin || bytes_ >= kWriteBytesMin;
   }
@@ -53,13 +58,8 @@ class HeldBlocks {
  private:
   static constexpr size_t kWriteBlocksMin = 16;
   static constexpr size_t kWriteBytesMin = 16 << 10;
-  static constexpr size_t kBlocksMax = 256;
-  static constexpr size_t kBytesMax = 256 << 10;
-
-  struct Placed {
-    rocksdb::ColumnFamilyHandle* family;
-    Block block;
-  };
+  static constexpr size_t kBlocksMax = 4'096;
+  static constexpr size_t kBytesMax = 2 << 20;
 
   std::vector<Placed> blocks_;
   size_t bytes_ = 0;  // Of keys and values.

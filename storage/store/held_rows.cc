@@ -24,6 +24,12 @@ void HeldRows::Add(Change change) {
   }
 }
 
+void HeldRows::Forget(const Key& key) {
+  const auto row = rows_.extract(key);
+  if (!row.empty() && row.mapped().value.has_value())
+    bytes_ -= row.mapped().value->size();
+}
+
 std::vector<HeldRows::Change> HeldRows::TakeAll() {
   std::vector<Change> changes;
   changes.reserve(rows_.size());

@@ -33,6 +33,8 @@ class HeldRows {
 
   // A row that was new here and goes again leaves nothing.
   void Add(Change change);
+  // For a row whose later change is written without this.
+  void Forget(const Key& key);
   // To write more at once would hold up an entry for long.
   bool is_full() const { return rows_.size() > kRowsMax || bytes_ > kBytesMax; }
   // The last change of each row, in the order of keys.

@@ -105,6 +105,10 @@ TableFactoryRef MakeTableFactory(const StoreOptions& options) {
   // An open partition has a file for each flush. With first keys in the index
   // a reader touches only the blocks it returns, not one in each file.
   table.index_type = rocksdb::BlockBasedTableOptions::kBinarySearchWithFirstKey;
+  // A salvage resumes after the index key of a corrupt block. A shortened one
+  // could lie among the blocks of the next joined row.
+  table.index_shortening =
+      rocksdb::BlockBasedTableOptions::IndexShorteningMode::kNoShortening;
   // The newest that RocksDB 7.8 reads, so that every build opens every store.
   table.format_version = 5;
   table.checksum = rocksdb::kXXH3;

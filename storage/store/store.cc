@@ -93,7 +93,7 @@ absl::Status CheckNothingIsOrphaned(const std::string& directory) {
 
 }  // namespace
 
-// --- Family, Batch, Snapshot, Iterator, Hurry ---
+// --- Family, Batch, Snapshot, Hurry ---
 
 Store::Family::Family(std::shared_ptr<rocksdb::DB> db,
                       rocksdb::ColumnFamilyHandle* handle, std::string name)
@@ -141,7 +141,10 @@ void Store::Batch::Delete(const Family& family, absl::string_view key) {
   CHECK(status.ok(), status.ToString());
 }
 
+void Store::Batch::MarkSelfContained() { changes_->is_self_contained = true; }
+
 void Store::Batch::Clear() {
+  changes_->is_self_contained = false;
   changes_->rows.clear();
   changes_->blocks.Clear();
   changes_->others.Clear();
@@ -155,38 +158,6 @@ Store::Snapshot::Snapshot(std::shared_ptr<rocksdb::DB> db, absl::Status failure)
       failure_(std::move(failure)) {}
 
 Store::Snapshot::~Snapshot() { db_->ReleaseSnapshot(snapshot_); }
-
-// RocksDB keeps a pointer to the bound for the iterator's whole life.
-struct Store::Iterator::Bounds {
-  std::string upper;
-  rocksdb::Slice upper_slice;
-};
-
-Store::Iterator::Iterator(FamilyRef family, std::unique_ptr<Bounds> bounds,
-                          std::unique_ptr<rocksdb::Iterator> iterator)
-    : family_(std::move(family)),
-      bounds_(std::move(bounds)),
-      iterator_(std::move(iterator)) {}
-
-Store::Iterator::~Iterator() = default;
-
-void Store::Iterator::Seek(absl::string_view key) {
-  iterator_->Seek(ToSlice(key));
-}
-void Store::Iterator::SeekForPrev(absl::string_view key) {
-  iterator_->SeekForPrev(ToSlice(key));
-}
-void Store::Iterator::Next() { iterator_->Next(); }
-bool Store::Iterator::Valid() const { return iterator_->Valid(); }
-absl::string_view Store::Iterator::key() const {
-  return ToView(iterator_->key());
-}
-absl::string_view Store::Iterator::value() const {
-  return ToView(iterator_->value());
-}
-absl::Status Store::Iterator::status() const {
-  return ToStatus(iterator_->status());
-}
 
 Store::Hurry::Hurry(Store& store) : files_(*store.files_) {
   files_.BeginHurry();
@@ -361,71 +332,11 @@ absl::Status Store::Write(Batch* batch) {
 }
 
 bool Store::BlocksAreDue() const { return writer_->BlocksAreDue(); }
-absl::Status Store::WriteBlocks() {
-  return ToStatus(writer_->HandOverBlocks());
-}
+absl::Status Store::WriteBlocks() { return ToStatus(writer_->CopyBlocks()); }
 
 absl::Status Store::Complete(const Family& family) const {
   return ToStatus(IsTables(family) ? writer_->HandOverAll()
                                    : writer_->HandOverBlocks());
-}
-
-absl::StatusOr<std::optional<std::string>> Store::Get(
-    const Family& family, absl::string_view key) const {
-  RETURN_IF_ERROR(Complete(family));
-  std::string value;
-  const rocksdb::Status status =
-      db_->Get(rocksdb::ReadOptions(), family.handle_, ToSlice(key), &value);
-  if (status.IsNotFound()) return std::optional<std::string>();
-  RETURN_IF_ERROR(ToStatus(status));
-  return std::optional<std::string>(std::move(value));
-}
-
-std::unique_ptr<Store::Iterator> Store::NewIterator(
-    FamilyRef family, absl::string_view upper_bound,
-    const Snapshot* snapshot) const {
-  return NewIterator(std::move(family), upper_bound, snapshot,
-                     /*fill_cache=*/true);
-}
-
-std::unique_ptr<Store::Iterator> Store::NewScan(
-    FamilyRef family, absl::string_view upper_bound,
-    const Snapshot* snapshot) const {
-  return NewIterator(std::move(family), upper_bound, snapshot,
-                     /*fill_cache=*/false);
-}
-
-std::unique_ptr<Store::Iterator> Store::NewIterator(
-    FamilyRef family, absl::string_view upper_bound, const Snapshot* snapshot,
-    bool fill_cache) const {
-  auto bounds = std::make_unique<Iterator::Bounds>();
-  bounds->upper = std::string(upper_bound);
-  bounds->upper_slice = bounds->upper;
-  rocksdb::ReadOptions options;
-  options.iterate_upper_bound = &bounds->upper_slice;
-  options.fill_cache = fill_cache;
-  if (snapshot != nullptr) options.snapshot = snapshot->snapshot_;
-  const absl::Status failure =
-      snapshot != nullptr ? snapshot->failure_ : Complete(*family);
-  std::unique_ptr<rocksdb::Iterator> iterator(
-      failure.ok() ? db_->NewIterator(options, family->handle_)
-                   : rocksdb::NewErrorIterator(
-                         rocksdb::Status::IOError(failure.ToString())));
-  return std::unique_ptr<Iterator>(
-      new Iterator(std::move(family), std::move(bounds), std::move(iterator)));
-}
-
-std::unique_ptr<Store::Iterator> Store::NewUnflushedScan(
-    FamilyRef family) const {
-  rocksdb::ReadOptions options;
-  options.read_tier = rocksdb::kMemtableTier;
-  const absl::Status failure = Complete(*family);
-  std::unique_ptr<rocksdb::Iterator> iterator(
-      failure.ok() ? db_->NewIterator(options, family->handle_)
-                   : rocksdb::NewErrorIterator(
-                         rocksdb::Status::IOError(failure.ToString())));
-  return std::unique_ptr<Iterator>(
-      new Iterator(std::move(family), /*bounds=*/nullptr, std::move(iterator)));
 }
 
 std::unique_ptr<Store::Snapshot> Store::NewSnapshot() const {

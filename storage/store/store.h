@@ -36,7 +36,6 @@
 namespace rocksdb {
 class ColumnFamilyHandle;
 class DB;
-class Iterator;
 class Snapshot;
 class Env;
 class FileSystem;
@@ -45,6 +44,7 @@ class TableFactory;
 
 namespace trireme {
 
+class BlockIterator;
 class DeadBlockFilters;
 class FolderLimit;
 class LogHorizons;
@@ -110,9 +110,13 @@ class Store {
              absl::string_view value);
     // Of a key that has no row by now, which is cheaper to delete soon.
     void PutNew(const Family& family, absl::string_view key, std::string value);
-    // Not of the tables. The batch does nothing else to its key.
+    // Not of the tables. It comes after all blocks that its log has there.
     void PutBlock(const Family& family, HeldBlocks::Block block);
+    // In a partition, it deletes all blocks of the row that has this key.
     void Delete(const Family& family, absl::string_view key);
+    // Says that it has only rows of the tables, and that no other rows or
+    // blocks belong to them. It may then be written ahead of earlier batches.
+    void MarkSelfContained();
     void Clear();
     // Of keys and values, since it was cleared.
     size_t bytes() const { return bytes_; }
@@ -156,11 +160,11 @@ class Store {
     friend class Store;
     struct Bounds;
     Iterator(FamilyRef family, std::unique_ptr<Bounds> bounds,
-             std::unique_ptr<rocksdb::Iterator> iterator);
+             std::unique_ptr<BlockIterator> iterator);
 
     const FamilyRef family_;  // Keeps the files of a dropped family.
     const std::unique_ptr<Bounds> bounds_;
-    const std::unique_ptr<rocksdb::Iterator> iterator_;
+    const std::unique_ptr<BlockIterator> iterator_;
   };
 
   // Flushes leave the disk to the segment log as far as they can (FlushPace),
@@ -219,7 +223,7 @@ class Store {
   // The batch is to be cleared before it is written again.
   absl::Status Write(Batch* batch);
   // Write leaves the copying of blocks to the next reader, or to a later Write.
-  // Who has a moment in which nobody waits does it for them when it is due.
+  // Another thread can do it for them when it is due.
   bool BlocksAreDue() const;
   absl::Status WriteBlocks();
   absl::StatusOr<std::optional<std::string>> Get(const Family& family,
@@ -228,6 +232,10 @@ class Store {
   std::unique_ptr<Iterator> NewIterator(
       FamilyRef family, absl::string_view upper_bound,
       const Snapshot* snapshot = nullptr) const;
+  // The same for the blocks of one log, which is cheaper for writers. It must
+  // not be moved to the key of another log.
+  std::unique_ptr<Iterator> NewLogIterator(FamilyRef family,
+                                           const LogPlace& log) const;
   // The same for who reads much, and once: the cache is left to others.
   std::unique_ptr<Iterator> NewScan(FamilyRef family,
                                     absl::string_view upper_bound,
@@ -271,7 +279,9 @@ class Store {
   std::unique_ptr<Iterator> NewIterator(FamilyRef family,
                                         absl::string_view upper_bound,
                                         const Snapshot* snapshot,
-                                        bool fill_cache) const;
+                                        bool fill_cache,
+                                        const absl::Status& completed) const;
+  absl::Status Complete(const Family& family, const Snapshot* snapshot) const;
   // Returns when no flush runs, or the one that does waits for space: false.
   bool AwaitFlush() ABSL_EXCLUSIVE_LOCKS_REQUIRED(families_mu_);
   // Afterwards RocksDB has all that was written to the family.

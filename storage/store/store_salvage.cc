@@ -13,8 +13,8 @@
 
 #include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
+#include "storage/store/block_rows.h"
 #include "storage/store/rocksdb_status.h"
-#include "storage/store/slices.h"
 #include "storage/store/store.h"
 
 namespace trireme {
@@ -35,12 +35,12 @@ struct IntactPass {
     while (from.first < kCounterMax) {
       const auto rows = Seek(new_rows, from.first);
       for (; rows->Valid(); rows->Next()) {
-        const auto id = DecodeBlockKey(ToView(rows->key()));
+        const auto id = DecodeBlockKey(rows->key());
         if (!id || id->group != from.group || id->shard != from.shard) break;
         if (id->first > last) return id->first;
         from.first = id->first + 1;
-        const absl::StatusOr<BlockView> block = ReadStoredBlock(
-            ToView(rows->key()), ToView(rows->value()), &expanded);
+        const absl::StatusOr<BlockView> block =
+            ReadStoredBlock(rows->key(), rows->value(), &expanded);
         if (block.ok()) RETURN_IF_ERROR(take(*block));
       }
       if (rows->status().ok()) break;
@@ -63,9 +63,9 @@ struct IntactPass {
     from.first = after;
   }
 
-  std::unique_ptr<rocksdb::Iterator> Seek(NewRows new_rows, Counter to) const {
-    std::unique_ptr<rocksdb::Iterator> rows(new_rows());
-    rows->Seek(ToSlice(BlockKey({from.group, from.shard, to}).view()));
+  std::unique_ptr<BlockIterator> Seek(NewRows new_rows, Counter to) const {
+    auto rows = std::make_unique<BlockIterator>(new_rows());
+    rows->Seek(BlockKey({from.group, from.shard, to}).view());
     return rows;
   }
 };

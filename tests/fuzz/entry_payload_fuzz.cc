@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "proto/common/check.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/entry_payload.h"
@@ -30,23 +31,32 @@ uint64_t ReadRecords(absl::string_view batch) {
   RecordBatchReader reader(batch);
   RecordView record;
   uint64_t records = 0;
-  uint64_t bytes = 0;
+  std::string again;
+  RecordBatchWriter writer(&again);
   for (; reader.Next(&record); ++records) {
     CHECK(IsWithin(record.partition_key, batch));
     CHECK(IsWithin(record.data, batch));
-    bytes += EncodedRecordBytes(record);
+    writer.Append(record);
   }
-  CHECK(bytes <= batch.size());
-  CHECK(!reader.status().ok() || bytes == batch.size());
+  CHECK(absl::StartsWith(batch, again));
+  CHECK(!reader.status().ok() || again == batch);
   return records;
 }
 
 std::string MakeBatch(Input& input, uint32_t* count) {
   std::string batch;
+  RecordBatchWriter writer(&batch);
   *count = static_cast<uint32_t>(1 + input.Below(3));
   for (uint32_t i = 0; i < *count; ++i) {
     const std::string key = input.Bytes(input.Byte() % 8);
-    AppendRecord({key, input.Bytes(input.Byte() % 8)}, &batch);
+    if (input.Mostly(4)) {
+      writer.Append({key, input.Bytes(input.Byte() % 8)});
+    } else {
+      writer.Append({{},
+                     "bundle",
+                     true,
+                     BundleMember{static_cast<uint16_t>(input.Byte()), 9}});
+    }
   }
   return batch;
 }
@@ -117,7 +127,7 @@ void RunPayload(const std::string& payload) {
     std::string expanded;
     const absl::StatusOr<absl::string_view> records = batch.Records(&expanded);
     if (records.ok()) {
-      CHECK(records->size() == batch.record_bytes());
+      CHECK(!batch.is_compressed() || records->size() == batch.record_bytes());
       ReadRecords(*records);
     }
     for (const StampedRecords& stamped : batch.stamped) {

@@ -1,14 +1,19 @@
 """Every kind of reader gets back the records that the cluster has compressed."""
 
+import json
+import random
 import unittest
 
 from backup_case import BackupTestCase
-from production import SHARDS, large_events
+from processes import wait_for
+from production import KEY_ALIAS, SHARDS, encoded, large_events
+
+# It compresses only with a dictionary.
+SHARED_TEXT = random.Random(1).randbytes(400).hex()
 
 
 class CompressionTest(BackupTestCase):
     def new_plain_stream(self, name):
-        """Encrypted streams are not compressed."""
         self.root.text("stream create", name, "--shards", SHARDS, "--wait")
         return name
 
@@ -50,6 +55,60 @@ class CompressionTest(BackupTestCase):
         self.back_up()
         self.root.text("backup restore", self.place, stream, "--as", "copy")
         self.assertCountEqual(self.stored("copy"), lines)
+
+    def put_similar(self, stream, lines, count, client):
+        """Adds the new records to `lines`, and returns how well they compressed."""
+        counters = "compression_input_bytes", "compression_output_bytes"
+        before = [self.total(counter, stream) for counter in counters]
+        records = []
+        for _ in range(count):
+            lines.append(json.dumps({"order": len(lines), "text": SHARED_TEXT}))
+            key = str(len(lines))
+            records.append({"PartitionKey": key, "Data": encoded(lines[-1])})
+        put = client.aws("kinesis:PutRecords", StreamName=stream, Records=records)
+        self.assertEqual(put["FailedRecordCount"], 0)
+        given, made = (self.total(counter, stream) for counter in counters)
+        return (made - before[1]) / (given - before[0])
+
+    def test_a_dictionary_survives_a_lost_disk_and_a_backup(self):
+        stream = self.new_stream("payments")
+        first, second, _ = self.cluster.nodes
+        user = self.user(roles=[f"produce:{stream}", f"consume:{stream}"])
+        lines = []
+        self.assertGreater(self.put_similar(stream, lines, 1, user), 0.5)
+        self.back_up()
+        for _ in range(6):
+            self.put_similar(stream, lines, 500, user.through(first))
+        wait_for("a dictionary", lambda: self.put_similar(stream, lines, 1, user) < 0.1)
+        self.assertEqual(self.on_disk([SHARED_TEXT[:32]]), set())
+
+        self.root.text("shard split", stream, 0, "--wait")
+        self.move_shard(stream, 8)
+        second.kill()
+        second.wipe()
+        second.start()
+        self.cluster.wait_until_healthy()
+        self.assertLess(self.put_similar(stream, lines, 200, user.through(second)), 0.1)
+        for node in self.cluster.nodes:
+            self.assertCountEqual(self.stored(stream, user.through(node)), lines)
+        self.back_up()
+        drill = self.drill()
+        self.assertEqual(drill.returncode, 0, drill.stdout)
+        self.delete(stream)
+        self.root.text("backup restore", self.place, stream)
+        self.assertCountEqual(self.stored(stream), lines)
+
+    def test_an_encrypted_stream_can_be_left_uncompressed(self):
+        stream = self.new_stream("secrets")
+        start = "stream start-stream-encryption", stream, "--key-id", KEY_ALIAS
+        self.assertTrue(self.summary(stream)["compresses_before_encryption"])
+        self.root.text(*start, "--compression", "none", "--wait")
+        for node in self.cluster.nodes:
+            described = self.root.through(node).cli("stream describe", stream)
+            self.assertEqual(described["StreamDescription"]["Compression"], "none")
+        lines = self.put(stream, large_events(100))
+        self.assertEqual(self.total("compression_input_bytes", stream), 0)
+        self.assertCountEqual(self.stored(stream), lines)
 
     def test_compression_can_be_turned_off_and_on_again(self):
         stream = self.new_plain_stream("clicks")

@@ -9,7 +9,7 @@ from backup_case import BackupTestCase
 from clients import CallError
 from deployment import allow
 from processes import wait_for
-from production import SHARDS, arn, covers, decoded, encoded, events
+from production import KEY_ALIAS, SHARDS, arn, covers, decoded, encoded, events
 from sample_readers import stopped_group
 
 MIB = 2**20
@@ -134,6 +134,9 @@ class RetentionTest(BackupTestCase):
     @covers("Streams/UpdateStreamRetention")
     def test_a_full_stream_rejects_puts_and_the_aws_api_keeps_its_rules(self):
         stream = self.new_stream("full")
+        # So that the bytes on disk can be compared with the limit.
+        uncompressed = "--key-id", KEY_ALIAS, "--compression", "none", "--wait"
+        self.root.text("stream start-stream-encryption", stream, *uncompressed)
         self.manager(stream).rpc(
             "Streams/UpdateStreamRetention",
             stream_name=stream,

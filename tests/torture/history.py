@@ -23,7 +23,9 @@ def data_of(record_id):
     if number % 100 == 0 and "TORTURE_LARGE_RECORDS" in os.environ:
         dice = random.Random(number)
         note = dice.randbytes(dice.randrange(500_000)).hex()
-    return json.dumps({"id": record_id, "note": note}, separators=(",", ":")).encode()
+    # The text that all records share makes the nodes train a dictionary.
+    record = {"id": record_id, "agent": "Mozilla/5.0 (X11; Linux x86_64)", "note": note}
+    return json.dumps(record, separators=(",", ":")).encode()
 
 
 def is_poison(record_id):

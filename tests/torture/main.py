@@ -183,6 +183,10 @@ def main():
         trial.stop_workload()
     for machine in trial.cluster.nodes:
         machine.kill()  # This checks its log.
+    trial.counts["dictionaries"] = sum(
+        path.read_bytes().count(b"storing a dictionary")
+        for path in trial.directory.glob("*.log")
+    )
     for pattern in CRASH_FILES:
         for path in trial.directory.glob(pattern):
             trial.report(f"a process has left the file {path.name}")

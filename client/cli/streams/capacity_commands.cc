@@ -45,7 +45,11 @@ Json SummaryJson(const v1::StreamDescriptionSummary& summary) {
       {"OpenShardCount", summary.open_shard_count()},
       {"MaxRecordSizeInKiB", summary.max_record_size_in_kib()},
       {"EncryptionType", v1::EncryptionType_Name(summary.encryption_type())}};
-  if (!summary.key_id().empty()) json["KeyId"] = summary.key_id();
+  if (!summary.key_id().empty()) {
+    json["KeyId"] = summary.key_id();
+    json["Compression"] =
+        summary.compresses_before_encryption() ? "zstd" : "none";
+  }
   AddRetentionJson(summary.retention(), json);
   if (summary.has_size_bytes()) json["SizeBytes"] = summary.size_bytes();
   if (summary.has_disk_bytes()) json["DiskBytes"] = summary.disk_bytes();

@@ -2,6 +2,7 @@
 // enable-enhanced-monitoring | disable-enhanced-monitoring |
 // start-stream-encryption | stop-stream-encryption | describe-limits
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct SettingsOptions {
   std::string stream;
   std::vector<std::string> tags;  // KEY=VALUE, or KEY.
   int kib = 0;
+  std::string compression;  // Empty: not given.
   std::vector<std::string> metrics;
   std::string key_id;
   bool wait = false;
@@ -105,9 +107,11 @@ int DisableMonitoring(Session& session, client::Client& client,
 
 int StartEncryption(Session& session, client::Client& client,
                     const SettingsOptions& options) {
+  std::optional<bool> compress;
+  if (!options.compression.empty()) compress = options.compression == "zstd";
   return ConcludeChange(
       session, client, options.stream, options.wait,
-      client.StartStreamEncryption(options.stream, options.key_id),
+      client.StartStreamEncryption(options.stream, options.key_id, compress),
       {{"EncryptionType", "KMS"}, {"KeyId", options.key_id}},
       options.wait ? "encryption is enabled for new records"
                    : "encryption is being enabled for new records");
@@ -230,6 +234,11 @@ void AddSettingsCommands(CLI::App& app, Session& session) {
                   options, StartEncryption);
   start->alias("enable-encryption");
   start->add_option("--key-id", options->key_id, kKey)->required();
+  start
+      ->add_option("--compression", options->compression,
+                   "Compress new records before encrypting them. Default: zstd "
+                   "when a stream is first encrypted, and otherwise unchanged")
+      ->check(CLI::IsMember({"zstd", "none"}));
   start->add_flag("--wait", options->wait, kWait);
   CLI::App* const stop = AddOfStream(
       stream, session, "stop-stream-encryption",

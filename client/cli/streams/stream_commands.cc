@@ -213,7 +213,11 @@ Json DescriptionJson(const v1::StreamDescription& stream) {
   }
   json["StreamModeDetails"] = ModeJson(stream.stream_mode_details());
   json["EncryptionType"] = v1::EncryptionType_Name(stream.encryption_type());
-  if (!stream.key_id().empty()) json["KeyId"] = stream.key_id();
+  if (!stream.key_id().empty()) {
+    json["KeyId"] = stream.key_id();
+    json["Compression"] =
+        stream.compresses_before_encryption() ? "zstd" : "none";
+  }
   return json;
 }
 

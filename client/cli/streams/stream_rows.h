@@ -60,6 +60,8 @@ void AddStreamRows(Table& table, const Message& stream) {
     table.AddRow({"trimmed before", FormatTime(retention.trimmed_before())});
   if (stream.encryption_type() == v1::KMS) {
     table.AddRow({"encryption key", stream.key_id()});
+    table.AddRow({"compression",
+                  stream.compresses_before_encryption() ? "zstd" : "none"});
   }
   for (const v1::EnhancedMetrics& metrics : stream.enhanced_monitoring()) {
     if (metrics.shard_level_metrics().empty()) continue;

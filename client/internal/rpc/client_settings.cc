@@ -156,7 +156,14 @@ Client::DisableEnhancedMonitoring(
 
 absl::Status Client::StartStreamEncryption(absl::string_view name,
                                            absl::string_view key_id) {
+  return StartStreamEncryption(name, key_id, std::nullopt);
+}
+
+absl::Status Client::StartStreamEncryption(absl::string_view name,
+                                           absl::string_view key_id,
+                                           std::optional<bool> compress) {
   v1::StartStreamEncryptionRequest request;
+  if (compress.has_value()) request.set_compress(*compress);
   request.set_stream_name(std::string(name));
   request.set_encryption_type(v1::KMS);
   request.set_key_id(std::string(key_id));

@@ -71,7 +71,7 @@ SECTIONS = {
         "trireme_client_metric_*": "namespace metric unit dimension_NAME",
         "trireme_client_metrics_*": "",
     },
-    "The process": {"process_*": ""},
+    "The process": {"trireme_stage_*": "stage", "process_*": ""},
 }
 
 NOTES = {

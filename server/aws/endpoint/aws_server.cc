@@ -47,6 +47,7 @@ absl::StatusOr<std::unique_ptr<AwsServer>> AwsServer::Start(
   HttpServerOptions http;
   http.address = options.address;
   http.tls = options.tls;
+  http.threads = options.threads;
   http.plaintext = options.plaintext;
   http.limits.descriptors_max = options.descriptors_max;
   http.limits.body_bytes_total_max = options.body_bytes_total_max;

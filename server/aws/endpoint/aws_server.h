@@ -37,6 +37,7 @@ struct AwsServerOptions {
   bool plaintext = true;                   // Beside TLS, on the same port.
   int descriptors_max = INT_MAX;           // See HttpLimits.
   uint64_t body_bytes_total_max = HttpLimits().body_bytes_total_max;
+  int threads = 2;
   std::vector<IssuerConfig> issuers;
   StartGate* gate = nullptr;  // Null: no call is held.
 };

@@ -30,12 +30,13 @@ void RunPutRecords(KinesisCallPtr call) {
   const MessageView in = call->input();
   PutRecordsRequest request;
   request.stream = call->Stream();
-  const std::vector<MessageView> records = in.Structures("Records");
-  request.records.reserve(records.size());
-  for (const MessageView& record : records) {
-    request.records.push_back({record.Bytes("Data"),
-                               record.String("PartitionKey"),
-                               record.String("ExplicitHashKey")});
+  request.records = std::move(call->aws().scanned_records().entries);
+  if (request.records.empty()) {
+    for (const MessageView& record : in.Structures("Records")) {
+      request.records.push_back({record.Bytes("Data"),
+                                 record.String("PartitionKey"),
+                                 record.String("ExplicitHashKey")});
+    }
   }
   request.dry_run = in.Boolean("DryRun");
   call->broker().puts().PutRecords(request, kKinesisCallTimeout,

@@ -14,8 +14,11 @@ std::optional<AwsError> AwsCall::ReadMessage() {
   const bool is_unknown =
       content.error().has_value() && content.error()->http_status == 415;
   if (content.error().has_value() && !is_unknown) return content.error();
-  std::optional<nlohmann::json> message =
-      trireme::ReadMessage(format_, content.text());
+  std::optional<nlohmann::json> message;
+  if (format_ == MessageFormat::kJson && operation_ == "PutRecords")
+    message = ScanPutRecords(content.text(), &scanned_records_);
+  if (!message.has_value())
+    message = trireme::ReadMessage(format_, content.text());
   if (!message.has_value()) {
     return content.error().value_or(AwsError{400, "SerializationException"});
   }

@@ -18,6 +18,7 @@
 #include "server/access/caller.h"
 #include "server/aws/protocol/aws_error.h"
 #include "server/aws/protocol/message_format.h"
+#include "server/aws/protocol/put_records_scanner.h"
 #include "server/base/metrics/call_metrics.h"
 
 namespace trireme {
@@ -43,6 +44,8 @@ class AwsCall {
   // Serve.
   std::optional<AwsError> ReadMessage();
   nlohmann::json& message() { return message_; }
+  // Those of a PutRecords, unless they are in message() (ScanPutRecords).
+  ScannedRecords& scanned_records() { return scanned_records_; }
   const Caller& caller() const { return caller_; }
   // Before the call is given to its service.
   void set_caller(Caller caller) { caller_ = std::move(caller); }
@@ -69,6 +72,7 @@ class AwsCall {
   // Owned by who answers the call.
   std::vector<HttpHeader> headers_;  // Of every answer: request ids.
   nlohmann::json message_;
+  ScannedRecords scanned_records_;
   Caller caller_;
   CallTimer timer_;
 };

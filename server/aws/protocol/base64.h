@@ -3,6 +3,7 @@
 #ifndef TRIREME_SERVER_AWS_PROTOCOL_BASE64_H_
 #define TRIREME_SERVER_AWS_PROTOCOL_BASE64_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -16,6 +17,11 @@ namespace trireme {
 // wrong, in the words of a SerializationException; nothing when all is well.
 std::optional<std::string> DecodeBase64(absl::string_view text,
                                         std::vector<uint8_t>* bytes);
+// The same into `out`, which must have room for `text.size()` bytes. Returns
+// how many it has decoded, or nothing if the text is invalid.
+std::optional<size_t> TryDecodeBase64(absl::string_view text, char* out);
+
+void AppendBase64(absl::string_view bytes, std::string* out);
 
 }  // namespace trireme
 

@@ -1,9 +1,12 @@
 #include "server/aws/protocol/message_writer.h"
 
 #include <cbor.h>
-#include <openssl/evp.h>
+
+#include <algorithm>
+#include <cstring>
 
 #include "proto/common/check.h"
+#include "server/aws/protocol/base64.h"
 
 namespace trireme {
 namespace {
@@ -14,16 +17,41 @@ constexpr uint64_t kTimeTag = 1;
 
 }  // namespace
 
+bool NeedsJsonEscapes(absl::string_view text) {
+  constexpr uint64_t kOnes = 0x0101010101010101;
+  // A high bit is set in the result if any byte is below the limit.
+  const auto below = [](uint64_t word, uint8_t limit) {
+    return (word - kOnes * limit) & ~word & kOnes * 0x80;
+  };
+  for (uint64_t word = 0; text.size() >= sizeof(word);
+       text.remove_prefix(sizeof(word))) {
+    std::memcpy(&word, text.data(), sizeof(word));
+    if ((below(word, ' ') | below(word ^ kOnes * '"', 1) |
+         below(word ^ kOnes * '\\', 1)) != 0)
+      return true;
+  }
+  return std::any_of(text.begin(), text.end(), [](unsigned char c) {
+    return c < ' ' || c == '"' || c == '\\';
+  });
+}
+
+// RapidJSON would write one character at a time.
+void MessageWriter::Json::Text(absl::string_view text, std::string* out) {
+  if (NeedsJsonEscapes(text)) {
+    String(text.data(), static_cast<rapidjson::SizeType>(text.size()));
+    return;
+  }
+  Prefix(rapidjson::kStringType);
+  out->push_back('"');
+  out->append(text.data(), text.size());
+  out->push_back('"');
+}
+
 void MessageWriter::Json::Base64(absl::string_view bytes, std::string* out) {
   Prefix(rapidjson::kStringType);
   out->push_back('"');
-  const size_t begin = out->size();
-  const size_t encoded = (bytes.size() + 2) / 3 * 4;
-  out->resize(begin + encoded + 1);  // OpenSSL ends it with a zero.
-  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out->data() + begin),
-                  reinterpret_cast<const unsigned char*>(bytes.data()),
-                  static_cast<int>(bytes.size()));
-  out->back() = '"';
+  AppendBase64(bytes, out);
+  out->push_back('"');
 }
 
 MessageWriter::MessageWriter(MessageFormat format, size_t expected_bytes)
@@ -81,7 +109,7 @@ void MessageWriter::EndList() {
 
 MessageWriter& MessageWriter::Key(absl::string_view key) {
   if (format_ == MessageFormat::kJson) {
-    json_.Key(key.data(), static_cast<rapidjson::SizeType>(key.size()));
+    json_.Text(key, &out_);
   } else {
     Text(key);
   }
@@ -90,7 +118,7 @@ MessageWriter& MessageWriter::Key(absl::string_view key) {
 
 void MessageWriter::String(absl::string_view value) {
   if (format_ == MessageFormat::kJson) {
-    json_.String(value.data(), static_cast<rapidjson::SizeType>(value.size()));
+    json_.Text(value, &out_);
   } else {
     Text(value);
   }

@@ -19,6 +19,9 @@
 
 namespace trireme {
 
+// Whether the text has a control character, a quote or a backslash.
+bool NeedsJsonEscapes(absl::string_view text);
+
 class MessageWriter {
  public:
   // `expected_bytes` is room to begin with.
@@ -60,6 +63,8 @@ class MessageWriter {
   class Json : public rapidjson::Writer<Output> {
    public:
     using rapidjson::Writer<Output>::Writer;
+    // A key or a string. Both append to `out`, which is the writer's output.
+    void Text(absl::string_view text, std::string* out);
     void Base64(absl::string_view bytes, std::string* out);
   };
 

@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
-#include "server/base/encryption/data_keys.h"
+#include "server/base/encryption/record_encryption.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
 #include "storage/base/sequence_number.h"
@@ -148,14 +148,14 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
   RecordView record;
   for (RecordBatchReader reader(batch); reader.Next(&record);) ++records;
   std::string out;
-  out.reserve(batch.size() + records * kOverheadBytes);
+  out.reserve(UnbundledBytes(batch) + records * kOverheadBytes);
 
   const std::string arrival = ArrivalField(origin.arrival_ms);
   SequenceNumber number{origin.shard_created_s, origin.shard, origin.first,
                         static_cast<uint64_t>(origin.arrival_ms / 1000)};
   std::string number_text;
   RecordBatchReader reader(batch);
-  std::string opened;
+  RecordDecryptor decryptor(keys, origin.stream);
   while (reader.Next(&record)) {
     number_text.clear();
     number.AppendTo(&number_text);
@@ -163,8 +163,7 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
       if (keys == nullptr)
         return absl::DataLossError(
             "cannot decrypt a record: no data keys are available");
-      const absl::StatusOr<RecordView> plain =
-          keys->Open(origin.stream, record, &opened);
+      const absl::StatusOr<RecordView> plain = decryptor.Open(record);
       if (!plain.ok()) return NameRecord(plain.status(), number_text);
       record = *plain;
     }

@@ -28,7 +28,7 @@ struct BatchOrigin {
 };
 
 // `keys` open encrypted records; null: there are none. Errors: those of
-// DataKeys::Open, and DataLoss when the batch is malformed.
+// RecordDecryptor::Open, and DataLoss when the batch is malformed.
 absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
                                           absl::string_view batch,
                                           const DataKeys* keys = nullptr);

@@ -29,6 +29,7 @@ struct EncryptionRequest {
   StreamAddress stream;
   bool is_kms = true;  // Else it names the other type, NONE.
   absl::string_view key_id;
+  std::optional<bool> compresses = std::nullopt;  // Only to start.
 };
 
 struct UpdateStreamModeRequest {

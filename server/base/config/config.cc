@@ -95,6 +95,19 @@ void ReadTableQuota(ConfigSection* section, TableQuota* quota) {
   dynamodb->RefuseOthers();
 }
 
+ThreadCounts ReadThreads(ConfigSection* section, uint64_t memory) {
+  ThreadCounts counts = ThreadCounts::For(AvailableCores(), memory);
+  std::optional<ConfigSection> threads = section->SectionAt("threads");
+  if (!threads.has_value()) return counts;
+  constexpr uint32_t kMax = ThreadCounts::kMax;
+  counts.http = threads->NumberOr("http", 1, kMax, counts.http);
+  counts.read = threads->NumberOr("read", 2, kMax, counts.read);
+  counts.wake = threads->NumberOr("wake", 1, kMax, counts.wake);
+  counts.workers = threads->NumberOr("workers", 1, kMax, counts.workers);
+  threads->RefuseOthers();
+  return counts;
+}
+
 void ReadIssuers(ConfigSection* section, std::vector<IssuerConfig>* issuers) {
   if (!section->Has("oidc_issuers")) return;
   std::set<std::string> names;
@@ -310,6 +323,7 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
       "memory", kMemoryBytesMin,
       ConfigSection::Whole{MachineMemoryBytes(), "the available memory"});
   config.disk = section->ByteSizeOrZero("disk", kDiskBytesMin);
+  config.threads = ReadThreads(section, config.memory);
   config.read = section->Choice("read", {"leader", "nearest"}) == "nearest"
                     ? ReadFrom::kNearest
                     : ReadFrom::kLeader;

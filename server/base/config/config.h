@@ -16,6 +16,7 @@
 #include "server/base/api/read_from.h"
 #include "server/base/api/resource_names.h"
 #include "server/base/config/issuer_config.h"
+#include "server/base/config/thread_counts.h"
 #include "server/base/config/tls_files.h"
 #include "server/base/limits/limits_profile.h"
 #include "storage/base/ids.h"
@@ -73,6 +74,7 @@ struct NodeConfig {
   ChannelPlaces channels;
   uint64_t memory = 0;  // Bytes; 0: each bound is as it is by itself.
   uint64_t disk = 0;    // Bytes of data_dir; 0: all there is.
+  ThreadCounts threads = ThreadCounts::For(/*cores=*/1, /*memory=*/0);
   Account account;
   std::string iterator_secret;  // The same on every node; may be empty.
   std::string log_level = "info";

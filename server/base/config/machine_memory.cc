@@ -6,25 +6,27 @@
 #include <fstream>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
 namespace trireme {
 
-std::optional<uint64_t> CgroupMemoryLimit(const std::string& root) {
+namespace {
+
+// The lowest limit that `read` finds in a directory of this process's cgroup or
+// of its ancestors. `read` returns 0 where there is none.
+std::optional<uint64_t> LowestCgroupLimit(
+    const std::string& root, const std::string& controller,
+    absl::FunctionRef<uint64_t(const std::string& directory)> read) {
   std::optional<uint64_t> lowest;
   // A container may see its own cgroup at the top of the mount, whatever its
   // path is, so the search does not stop at directories that are missing.
-  const auto search = [&](const char* mount, std::string path,
-                          const char* file) {
+  const auto search = [&](const std::string& mount, std::string path) {
     while (true) {
-      uint64_t limit = 0;
-      // Without a limit the file has "max", or a number far above any memory.
-      if (std::ifstream(absl::StrCat(root, mount, path, file)) >> limit &&
-          limit > 0) {
+      if (const uint64_t limit = read(absl::StrCat(root, mount, path)))
         lowest = std::min(lowest.value_or(limit), limit);
-      }
       const size_t slash = path.rfind('/');
       if (slash == std::string::npos) return;
       path.resize(slash);
@@ -39,12 +41,41 @@ std::optional<uint64_t> CgroupMemoryLimit(const std::string& root) {
         absl::StrSplit(line, absl::MaxSplits(':', 2));
     if (fields.size() != 3) continue;
     if (fields[1].empty()) v2_path = fields[2];
-    if (absl::StrContains("," + fields[1] + ",", ",memory,"))
+    if (absl::StrContains("," + fields[1] + ",", "," + controller + ","))
       v1_path = fields[2];
   }
-  search("/sys/fs/cgroup", v2_path, "/memory.max");
-  search("/sys/fs/cgroup/memory", v1_path, "/memory.limit_in_bytes");
+  search("/sys/fs/cgroup", v2_path);
+  search("/sys/fs/cgroup/" + controller, v1_path);
   return lowest;
+}
+
+}  // namespace
+
+std::optional<uint64_t> CgroupMemoryLimit(const std::string& root) {
+  return LowestCgroupLimit(root, "memory", [](const std::string& directory) {
+    // Without a limit the file has "max", or a number far above any memory.
+    uint64_t limit = 0;
+    if (!(std::ifstream(directory + "/memory.max") >> limit))
+      std::ifstream(directory + "/memory.limit_in_bytes") >> limit;
+    return limit;
+  });
+}
+
+std::optional<uint32_t> CgroupCoreLimit(const std::string& root) {
+  const std::optional<uint64_t> cores =
+      LowestCgroupLimit(root, "cpu", [](const std::string& directory) {
+        // Without a limit the quota is "max" or -1.
+        int64_t quota = 0;
+        int64_t period = 0;
+        if (!(std::ifstream(directory + "/cpu.max") >> quota >> period)) {
+          std::ifstream(directory + "/cpu.cfs_quota_us") >> quota;
+          std::ifstream(directory + "/cpu.cfs_period_us") >> period;
+        }
+        return static_cast<uint64_t>(
+            quota > 0 && period > 0 ? (quota - 1) / period + 1 : 0);
+      });
+  if (!cores.has_value()) return std::nullopt;
+  return static_cast<uint32_t>(std::min<uint64_t>(*cores, UINT32_MAX));
 }
 
 uint64_t MachineMemoryBytes() {

@@ -20,8 +20,9 @@ std::string AboutRecordsOf(StreamId stream, DataKeyNumber number) {
 }  // namespace
 
 DataKey::DataKey(StreamId stream, DataKeyNumber number,
-                 absl::string_view secret)
+                 absl::string_view secret, DataKeyNumber dictionary_key)
     : number_(number),
+      dictionary_key_(dictionary_key),
       about_(AboutRecordsOf(stream, number)),
       cipher_(secret) {}
 
@@ -51,6 +52,24 @@ std::optional<RecordView> DataKey::Open(const RecordView& sealed,
   }
   record.data = cursor.rest();
   return record;
+}
+
+void DataKey::Seal(Content content,
+                   std::initializer_list<absl::string_view> parts,
+                   const Nonce& nonce, std::string* sealed) const {
+  size_t bytes = sizeof(number_) + AesGcm::kOverheadBytes;
+  for (const absl::string_view part : parts) bytes += part.size();
+  sealed->resize(bytes);
+  StoreLittle(number_, sealed->data());
+  cipher_.Seal(parts, About(content), nonce, sealed->data() + sizeof(number_));
+}
+
+bool DataKey::Open(Content content, absl::string_view sealed,
+                   std::string* text) const {
+  ByteCursor cursor(sealed);
+  DataKeyNumber number = 0;
+  return cursor.TakeLittle(&number) && number == number_ &&
+         cipher_.Open(cursor.rest(), About(content), text);
 }
 
 }  // namespace trireme

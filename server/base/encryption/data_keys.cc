@@ -4,6 +4,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "proto/common/text/quantity.h"
+#include "storage/base/batch_compression.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -18,6 +19,12 @@ absl::Duration AgeOf(const v1::DataKeyRow& row, absl::Time now) {
   return now - absl::FromUnixMillis(row.created_ms());
 }
 
+absl::Duration RestOf(const v1::DataKeyRow& row) {
+  return row.dictionary().empty() ? DataKeys::kRest : DataKeys::kDictionaryRest;
+}
+
+}  // namespace
+
 absl::Status DataKeyIsLost(StreamId stream, DataKeyNumber number) {
   return MakeError(
       ErrorReason::kKmsNotFound,
@@ -25,8 +32,6 @@ absl::Status DataKeyIsLost(StreamId stream, DataKeyNumber number) {
                    " that encrypted it no longer exists; restore the stream "
                    "from an earlier backup, or read from a later position"));
 }
-
-}  // namespace
 
 void DataKeys::Attach(const ItemTableSet* tables, Clock* clock) {
   absl::MutexLock lock(&mu_);
@@ -38,6 +43,7 @@ void DataKeys::ReplaceMasterKeys(MasterKeys keys) {
   absl::MutexLock lock(&mu_);
   master_keys_ = std::move(keys);
   opened_.clear();
+  dictionaries_.clear();
   current_.clear();
 }
 
@@ -143,7 +149,7 @@ std::optional<DataKeys::Row> DataKeys::NewestRow(const ItemTableSet& tables,
       if (newest.has_value() && age >= kUsableFor) return;
       if (age < kLife) *is_due = false;
       newest = std::move(row);
-      if (age >= kRest) return;
+      if (age >= RestOf(newest->row)) return;
     }
   });
   return newest;
@@ -151,11 +157,20 @@ std::optional<DataKeys::Row> DataKeys::NewestRow(const ItemTableSet& tables,
 
 absl::StatusOr<DataKeyPtr> DataKeys::Find(StreamId stream,
                                           DataKeyNumber number) const {
-  const ItemTableSet* tables = nullptr;
   {
     absl::MutexLock lock(&mu_);
     const auto opened = opened_.find({stream, number});
     if (opened != opened_.end()) return opened->second.key;
+  }
+  ASSIGN_OR_RETURN(const Row row, FindRow(stream, number));
+  return Unwrap(stream, row);
+}
+
+absl::StatusOr<DataKeys::Row> DataKeys::FindRow(StreamId stream,
+                                                DataKeyNumber number) const {
+  const ItemTableSet* tables = nullptr;
+  {
+    absl::MutexLock lock(&mu_);
     tables = tables_;
   }
   const std::string name = DataKeyRowName(stream, number);
@@ -175,7 +190,7 @@ absl::StatusOr<DataKeyPtr> DataKeys::Find(StreamId stream,
       if (!found->row.ParseFromString(*item->bytes)) found->row.Clear();
     });
   }
-  if (found.has_value()) return Unwrap(stream, *found);
+  if (found.has_value()) return *std::move(found);
   if (has_later_key) return DataKeyIsLost(stream, number);
   return WithRetryAfter(
       MakeError(ErrorReason::kNodeStarting,
@@ -208,25 +223,40 @@ absl::StatusOr<DataKeyPtr> DataKeys::Unwrap(StreamId stream,
         absl::StrCat("the stored data key ",
                      DataKeyRowName(stream, found.number), " is corrupt"));
   }
-  auto key = std::make_shared<const DataKey>(stream, found.number, secret);
+  auto key = std::make_shared<const DataKey>(stream, found.number, secret,
+                                             found.row.dictionary_key());
   if (opened_.size() >= kOpenedMax) opened_.clear();
   opened_[KeyName(stream, found.number)] = {key, created_ms};
   return key;
 }
 
-absl::StatusOr<RecordView> DataKeys::Open(StreamId stream,
-                                          const RecordView& sealed,
-                                          std::string* text) const {
-  const std::optional<DataKeyNumber> number = KeyNumberOf(sealed);
-  if (!number.has_value()) {
-    return absl::DataLossError(absl::StrCat(
-        "an encrypted record of stream ", stream.ToString(), " is truncated"));
+absl::StatusOr<DictionaryPtr> DataKeys::DictionaryOf(StreamId stream,
+                                                     const DataKey& key) const {
+  const KeyName name(stream, key.dictionary_key());
+  {
+    absl::MutexLock lock(&mu_);
+    const auto opened = dictionaries_.find(name);
+    if (opened != dictionaries_.end()) return opened->second;
   }
-  ASSIGN_OR_RETURN(const DataKeyPtr key, Find(stream, *number));
-  const std::optional<RecordView> record = key->Open(sealed, text);
-  // Its block's checksum is correct, so another key has had this number.
-  if (!record.has_value()) return DataKeyIsLost(stream, *number);
-  return *record;
+  ASSIGN_OR_RETURN(const Row found, FindRow(stream, name.second));
+  if (found.row.dictionary().empty()) return DataKeyIsLost(stream, name.second);
+  ASSIGN_OR_RETURN(const DataKeyPtr owner, Unwrap(stream, found));
+  std::string frame;
+  std::string bytes;
+  if (!owner->Open(DataKey::Content::kDictionary, found.row.dictionary(),
+                   &frame) ||
+      !ExpandBatch(frame, &bytes).ok()) {
+    return absl::DataLossError(
+        absl::StrCat("the dictionary of the stored data key ",
+                     DataKeyRowName(stream, name.second), " is corrupt"));
+  }
+  auto dictionary = std::make_shared<const Dictionary>(
+      std::move(bytes), found.row.dictionary_ratio());
+  absl::MutexLock lock(&mu_);
+  if (dictionaries_.size() >= kOpenedDictionariesMax)
+    dictionaries_.erase(dictionaries_.begin());
+  dictionaries_[name] = dictionary;
+  return dictionary;
 }
 
 }  // namespace trireme

@@ -21,6 +21,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/base/encryption/data_key.h"
+#include "server/base/encryption/dictionary.h"
 #include "server/base/encryption/master_keys.h"
 #include "storage/base/clock.h"
 #include "storage/tables/item_table_set.h"
@@ -31,6 +32,9 @@ namespace trireme {
 
 using DataKeyPtr = std::shared_ptr<const DataKey>;
 
+// The error for a record whose key is gone: kKmsNotFound.
+absl::Status DataKeyIsLost(StreamId stream, DataKeyNumber number);
+
 class DataKeys {
  public:
   // How long a key is put with, before there is to be another one.
@@ -39,7 +43,12 @@ class DataKeys {
   static constexpr absl::Duration kUsableFor = absl::Hours(48);
   // A new key beside an older one waits: meanwhile all nodes hear of it.
   static constexpr absl::Duration kRest = absl::Seconds(10);
+  // One that brings a dictionary waits less, because puts are costly without
+  // it.
+  static constexpr absl::Duration kDictionaryRest = absl::Seconds(2);
   static constexpr size_t kOpenedMax = 10'000;
+  // Each takes about 128 KiB.
+  static constexpr size_t kOpenedDictionariesMax = 128;
 
   explicit DataKeys(MasterKeys master_keys)
       : master_keys_(std::move(master_keys)) {}
@@ -76,11 +85,12 @@ class DataKeys {
   // Whether the stream may have encrypted records.
   bool HasKeys(StreamId stream) const;
 
-  // The record as it was put; views of `text`. Errors: the same, kKmsNotFound
-  // if its key no longer exists, and kNodeStarting if this node has not
-  // replicated its key yet.
-  absl::StatusOr<RecordView> Open(StreamId stream, const RecordView& sealed,
-                                  std::string* text) const;
+  // Errors: those of MasterKeys::Unwrap, kKmsNotFound if the key no longer
+  // exists, and kNodeStarting if this node has not replicated it yet.
+  absl::StatusOr<DataKeyPtr> Find(StreamId stream, DataKeyNumber number) const;
+  // The dictionary for the records of `key`. Errors: the same, and DataLoss.
+  absl::StatusOr<DictionaryPtr> DictionaryOf(StreamId stream,
+                                             const DataKey& key) const;
 
  private:
   using KeyName = std::pair<StreamId, DataKeyNumber>;
@@ -102,7 +112,7 @@ class DataKeys {
   static std::optional<Row> NewestRow(const ItemTableSet& tables,
                                       StreamId stream, absl::Time now,
                                       bool* is_due);
-  absl::StatusOr<DataKeyPtr> Find(StreamId stream, DataKeyNumber number) const;
+  absl::StatusOr<Row> FindRow(StreamId stream, DataKeyNumber number) const;
   absl::StatusOr<DataKeyPtr> Unwrap(StreamId stream, const Row& found) const;
 
   std::atomic<int> catch_ups_ = 0;
@@ -112,6 +122,8 @@ class DataKeys {
   MasterKeys master_keys_ ABSL_GUARDED_BY(mu_);
   size_t closed_count_ ABSL_GUARDED_BY(mu_) = 0;
   mutable absl::flat_hash_map<KeyName, Opened> opened_ ABSL_GUARDED_BY(mu_);
+  mutable absl::flat_hash_map<KeyName, DictionaryPtr> dictionaries_
+      ABSL_GUARDED_BY(mu_);
   mutable absl::flat_hash_map<StreamId, Remembered> current_
       ABSL_GUARDED_BY(mu_);
 };

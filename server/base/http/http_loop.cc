@@ -13,12 +13,12 @@ HttpLoop::HttpLoop(absl::Duration tick)
 
 HttpLoop::~HttpLoop() { CHECK(!thread_.joinable()); }
 
-void HttpLoop::Start() {
+void HttpLoop::Start(const std::string& thread_name) {
   // The tick is what keeps the context running.
   Spawn(TickLoop());
   // The thread's first step waits until its id is known to RunsHere.
   absl::MutexLock lock(&mu_);
-  thread_ = NamedThread("http", [this] {
+  thread_ = NamedThread(thread_name, [this] {
     { absl::MutexLock started(&mu_); }
     context_.run();
   });

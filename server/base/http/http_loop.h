@@ -36,7 +36,7 @@ class HttpLoop {
   explicit HttpLoop(absl::Duration tick);
   ~HttpLoop();
 
-  void Start();
+  void Start(const std::string& thread_name);
   // Ends the thread once all it had to do is done; its listeners must have
   // left. Jobs that have not run never will.
   void Finish() ABSL_LOCKS_EXCLUDED(mu_);

@@ -47,7 +47,7 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
   server->port_ = listener->port();
   server->loops_ = std::move(loops);
   server->listener_ = std::move(listener);
-  for (const auto& loop : server->loops_) loop->Start();
+  for (const auto& loop : server->loops_) loop->Start(options.thread_name);
   server->listener_->Start();
   return server;
 }

@@ -26,6 +26,7 @@ struct HttpServerOptions {
   std::optional<TlsContents> tls;          // None: plaintext only.
   bool plaintext = true;                   // Beside TLS, on the same port.
   int threads = 2;  // Each with its share of the connections.
+  std::string thread_name = "http";
   HttpLimits limits;
 };
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/base/encryption/data_keys.h"
+#include "server/base/encryption/record_encryption.h"
 #include "storage/base/record.h"
 
 namespace trireme {
@@ -88,7 +88,7 @@ void LoadMeter::Add(const ShardBatch& batch, int64_t stamp_ms,
   std::string expanded;
   const absl::StatusOr<absl::string_view> records = batch.Records(&expanded);
   if (!records.ok()) return;  // The batch's readers report the error.
-  std::string opened;
+  RecordDecryptor decryptor(keys_, batch.shard.stream);
   RecordBatchReader reader(*records);
   RecordView record;
   while (reader.Next(&record)) {
@@ -105,7 +105,7 @@ void LoadMeter::Add(const ShardBatch& batch, int64_t stamp_ms,
     if (record.is_sealed) {
       // One that nobody can open here says nothing.
       if (keys_ == nullptr) continue;
-      const auto found = keys_->Open(batch.shard.stream, record, &opened);
+      const auto found = decryptor.Open(record);
       if (!found.ok()) continue;
       record = *found;
     }

@@ -23,12 +23,12 @@ void WriteMeter::OnApplied(const CommittedEntry& /*entry*/,
   for (const AppliedBatch& applied : result.batches) {
     const ShardBatch& written = applied.written;
     if (!applied.status.ok() || written.record_count == 0) continue;
-    now_.taken[written.shard] +=
-        written.record_bytes() + written.record_count * kRecordCost;
+    const size_t bytes = written.record_bytes();
+    now_.taken[written.shard] += bytes + written.record_count * kRecordCost;
     if (result.stamp_ms < first_stamp_ms_) continue;
     Written& stream = written_[written.shard.stream];
-    stream.bytes += written.record_bytes();
-    stream.total_bytes += written.record_bytes();
+    stream.bytes += bytes;
+    stream.total_bytes += bytes;
     stream.records += written.record_count;
   }
 }

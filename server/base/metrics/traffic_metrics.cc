@@ -25,6 +25,14 @@ void TrafficMetrics::AddPut(ShardKey shard, const Flow& flow) {
   counts_.streams[shard.stream].in += flow;
 }
 
+void TrafficMetrics::AddCompression(StreamId stream, uint64_t bytes_in,
+                                    uint64_t bytes_out) {
+  absl::MutexLock lock(&mu_);
+  Traffic& traffic = counts_.streams[stream];
+  traffic.compression_in += bytes_in;
+  traffic.compression_out += bytes_out;
+}
+
 void TrafficMetrics::AddRead(ShardKey shard, absl::string_view consumer,
                              const Flow& flow, absl::Duration behind,
                              absl::Time now) {

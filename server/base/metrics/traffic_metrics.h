@@ -56,6 +56,9 @@ class RecentMost {
 struct Traffic {
   Flow in;
   Flow out;
+  // Of the records that were compressed before their encryption.
+  uint64_t compression_in = 0;
+  uint64_t compression_out = 0;
   RecentMost behind;  // How far readers were behind the newest record.
 };
 
@@ -64,6 +67,7 @@ class TrafficMetrics {
   using ConsumerKey = std::pair<StreamId, std::string>;
 
   void AddPut(ShardKey shard, const Flow& flow);
+  void AddCompression(StreamId stream, uint64_t bytes_in, uint64_t bytes_out);
   // `consumer`: that is registered; empty: anybody.
   void AddRead(ShardKey shard, absl::string_view consumer, const Flow& flow,
                absl::Duration behind, absl::Time now);

@@ -112,6 +112,8 @@ void SetSettings(const Stream& stream, Description* message) {
   }
   message->set_encryption_type(IsEncrypted(stream) ? v1::KMS : v1::NONE);
   message->set_key_id(stream.kms_key_id);
+  message->set_compresses_before_encryption(
+      IsEncrypted(stream) && stream.compresses_encrypted.value_or(false));
   message->set_retention_period_hours(
       static_cast<int32_t>(stream.retention_hours()));
   v1::StreamRetention& retention = *message->mutable_retention();

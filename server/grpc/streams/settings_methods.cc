@@ -85,8 +85,10 @@ void OnStartStreamEncryption(UnaryCallPtr<v1::StartStreamEncryptionRequest,
                                           v1::StartStreamEncryptionResponse>
                                  call,
                              absl::Duration timeout) {
-  const auto request = EncryptionOf(call->request());
+  auto request = EncryptionOf(call->request());
   if (!request.ok()) return call->Reply(request.status());
+  if (call->request().has_compress())
+    request->compresses = call->request().compress();
   call->broker().settings().StartStreamEncryption(*request, timeout,
                                                   Acknowledge(std::move(call)));
 }

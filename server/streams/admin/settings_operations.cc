@@ -253,6 +253,8 @@ void SettingsOperations::StartStreamEncryption(const EncryptionRequest& request,
                                                absl::Duration timeout,
                                                StatusDone done) {
   absl::Status checked = CheckEncryption(request);
+  if (checked.ok() && request.compresses.has_value())
+    checked = keys_->CheckCompressionWorks();
   if (!checked.ok()) return done(std::move(checked));
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(request.stream, router_->account());
@@ -262,14 +264,14 @@ void SettingsOperations::StartStreamEncryption(const EncryptionRequest& request,
   router_->FindFresh(
       *ref, timeout,
       [this, address = request.stream, key_id = std::string(request.key_id),
-       deadline,
+       compresses = request.compresses, deadline,
        done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
         if (!found.ok()) return done(found.status());
         keys_->Ensure((*found)->id, deadline - clock_->MonotonicNow(),
-                      [this, address, key_id, deadline,
+                      [this, address, key_id, compresses, deadline,
                        done = std::move(done)](absl::Status made) mutable {
                         if (!made.ok()) return done(std::move(made));
-                        SetKey(address, key_id,
+                        SetKey(address, key_id, compresses,
                                deadline - clock_->MonotonicNow(),
                                std::move(done));
                       });
@@ -281,20 +283,28 @@ void SettingsOperations::StopStreamEncryption(const EncryptionRequest& request,
                                               StatusDone done) {
   absl::Status checked = CheckEncryption(request);
   if (!checked.ok()) return done(std::move(checked));
-  SetKey(request.stream, "", timeout, std::move(done));
+  SetKey(request.stream, "", std::nullopt, timeout, std::move(done));
 }
 
 void SettingsOperations::SetKey(const StreamAddress& stream,
                                 absl::string_view key_id,
+                                std::optional<bool> compresses,
                                 absl::Duration timeout, StatusDone done) {
   changes_->Apply(
       stream, timeout,
-      [this, key_id = std::string(key_id)](const Stream& found) {
+      [this, key_id = std::string(key_id), compresses](const Stream& found) {
         v1::Command command;
         v1::ChangeEncryptionCommand& change =
             *command.mutable_change_encryption();
         change.set_stream_id(found.id.value());
         change.set_key_id(key_id);
+        if (compresses.has_value()) {
+          change.set_compresses(*compresses);
+        } else if (!found.compresses_encrypted.has_value() &&
+                   keys_->CheckCompressionWorks().ok()) {
+          // A stream that an earlier release has encrypted stays uncompressed.
+          change.set_compresses(!key_id.empty() && !IsEncrypted(found));
+        }
         change.set_times_a_day_max(rates_->DailyMax(
             found, key_id.empty() ? DailyChange::kEncryptionStop
                                   : DailyChange::kEncryptionStart));

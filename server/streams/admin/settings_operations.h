@@ -9,6 +9,7 @@
 #define TRIREME_SERVER_STREAMS_ADMIN_SETTINGS_OPERATIONS_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -74,7 +75,8 @@ class SettingsOperations {
 
   // Empty: none.
   void SetKey(const StreamAddress& stream, absl::string_view key_id,
-              absl::Duration timeout, StatusDone done);
+              std::optional<bool> compresses, absl::Duration timeout,
+              StatusDone done);
 
   // Set at construction.
   Router* const router_;

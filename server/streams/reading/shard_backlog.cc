@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/streams/reading/shard_extents.h"
+#include "storage/base/record.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
 
@@ -53,7 +54,7 @@ absl::StatusOr<std::vector<BlockSpan>> ReadBlockSpans(
     const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
       const Counter first = extent.InShard(block.id.first);
       blocks.push_back({first, first + block.record_count, block.record_count,
-                        block.batch.size(), block.arrival_ms,
+                        UnbundledBytes(block.batch), block.arrival_ms,
                         block.arrival_ms});
       return true;
     };

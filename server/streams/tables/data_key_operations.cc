@@ -3,6 +3,7 @@
 #include <openssl/rand.h>
 
 #include <algorithm>
+#include <cmath>
 #include <string>
 #include <utility>
 
@@ -26,6 +27,9 @@ constexpr absl::Duration kRenewPause = absl::Minutes(1);
 // cover the puts of nodes that have not replicated the next key yet.
 constexpr absl::Duration kOutlivedAfter =
     absl::Hours(kRetentionHoursMax + 7 * 24);
+// From its creation. The last key that takes it over is then used for a while.
+const absl::Duration kDictionaryOutlivedAfter =
+    DataKeyOperations::kDictionaryLife + DataKeys::kUsableFor + kOutlivedAfter;
 constexpr size_t kChangesMax = 100;  // Of one command.
 
 std::string RandomKey() {
@@ -54,6 +58,13 @@ RowName ParseRowName(const std::string& name) {
 // The lowest name after the rows of the stream.
 std::string RowsAfter(StreamId stream) {
   return DataKeyRowPrefix(StreamId(stream.value() + 1));
+}
+
+// Empty if it is corrupt.
+v1::DataKeyRow KeyRowOf(const FoundItem& found) {
+  v1::DataKeyRow row;
+  if (!row.ParseFromString(*found.item.bytes)) row.Clear();
+  return row;
 }
 
 bool IsCreatedBefore(const FoundItem& row, absl::Time time) {
@@ -88,6 +99,30 @@ absl::StatusOr<DataKeyPtr> DataKeyOperations::KeyFor(StreamId stream) {
                             stream.value(), " yet: ", made.message()));
   });
   return current.key;
+}
+
+absl::StatusOr<Encryption> DataKeyOperations::EncryptionFor(
+    const Stream& stream) {
+  Encryption encryption;
+  ASSIGN_OR_RETURN(encryption.key, KeyFor(stream.id));
+  encryption.form = FormFor(stream);
+  encryption.may_be_throttled =
+      rates_->limit_any() && rates_->LimitsStream(stream.name);
+  if (encryption.form == Encryption::Form::kCompressedBundles &&
+      encryption.key != nullptr && encryption.key->dictionary_key() != 0) {
+    // Readers report why it cannot be opened. Puts go on, and train another.
+    encryption.dictionary =
+        keys_->DictionaryOf(stream.id, *encryption.key).value_or(nullptr);
+  }
+  return encryption;
+}
+
+Encryption::Form DataKeyOperations::FormFor(const Stream& stream) const {
+  if (!gate_->HasReached(kBundleFormatLevel))
+    return Encryption::Form::kSingleRecords;
+  return compresses_ && stream.compresses_encrypted.value_or(false)
+             ? Encryption::Form::kCompressedBundles
+             : Encryption::Form::kBundles;
 }
 
 // The table is created only after the gate has opened.
@@ -141,27 +176,110 @@ void DataKeyOperations::Ensure(StreamId stream, absl::Duration timeout,
 absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanKey(
     const FoundTable& table, StreamId stream) const {
   // Read first: if another node adds a key after this, the write conflicts.
-  const FoundItems newest = tables_->List({.table = table.number,
-                                           .from = DataKeyRowPrefix(stream),
-                                           .to = RowsAfter(stream),
-                                           .backwards = true,
-                                           .items_max = 1});
+  const std::vector<FoundItem> newest = NewestRows(table, stream, 1);
   ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
   if (!current.is_due) return std::vector<TableWrite>();
   const DataKeyNumber number =
-      newest.items.empty() ? 1 : ParseRowName(newest.items[0].key).number + 1;
+      newest.empty() ? 1 : ParseRowName(newest[0].key).number + 1;
   const std::string name = DataKeyRowName(stream, number);
-  const MasterKeys master_keys = keys_->master_keys();
-  v1::DataKeyRow row;
-  row.set_master_key(master_keys.current_id());
-  row.set_secret(master_keys.Wrap(RandomKey(), name));
-  row.set_created_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
+  v1::DataKeyRow row = NewRow(name, RandomKey());
+  if (!newest.empty())
+    row.set_dictionary_key(InheritedDictionary(table, newest[0]));
   if (row.master_key().empty()) {
     LogWarning(
         absl::StrCat("the data key of stream number ", stream.value(),
                      " is stored unencrypted next to its records; set "
                      "`master_keys` in the configuration to protect it"));
   }
+  return std::vector{PutKey(table.number, name, 0, row)};
+}
+
+std::vector<FoundItem> DataKeyOperations::NewestRows(const FoundTable& table,
+                                                     StreamId stream,
+                                                     size_t count) const {
+  return tables_
+      ->List({.table = table.number,
+              .from = DataKeyRowPrefix(stream),
+              .to = RowsAfter(stream),
+              .backwards = true,
+              .items_max = count})
+      .items;
+}
+
+DataKeyNumber DataKeyOperations::InheritedDictionary(
+    const FoundTable& table, const FoundItem& newest) const {
+  const DataKeyNumber number = KeyRowOf(newest).dictionary_key();
+  const std::string name =
+      DataKeyRowName(ParseRowName(newest.key).stream, number);
+  const std::vector<FoundItem> owner = tables_
+                                           ->List({.table = table.number,
+                                                   .from = name,
+                                                   .to = name + '\0',
+                                                   .items_max = 1})
+                                           .items;
+  const absl::Time limit = tables_->clock()->WallNow() - kDictionaryLife;
+  return owner.empty() || KeyRowOf(owner[0]).dictionary().empty() ||
+                 IsCreatedBefore(owner[0], limit)
+             ? 0
+             : number;
+}
+
+v1::DataKeyRow DataKeyOperations::NewRow(const std::string& name,
+                                         const std::string& secret) const {
+  const MasterKeys master_keys = keys_->master_keys();
+  v1::DataKeyRow row;
+  row.set_master_key(master_keys.current_id());
+  row.set_secret(master_keys.Wrap(secret, name));
+  row.set_created_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
+  return row;
+}
+
+void DataKeyOperations::AddDictionary(NewDictionary dictionary,
+                                      StatusDone done) {
+  tables_->ChangeOwn(
+      kDataKeyTable,
+      [this, dictionary = std::move(dictionary)](const FoundTable& table) {
+        return PlanDictionary(table, dictionary);
+      },
+      kRenewTimeout, std::move(done));
+}
+
+absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanDictionary(
+    const FoundTable& table, const NewDictionary& dictionary) const {
+  const StreamId stream = dictionary.stream;
+  const std::vector<FoundItem> newest =
+      NewestRows(table, stream, kDailyDictionariesMax + 1);
+  const absl::Time yesterday = tables_->clock()->WallNow() - absl::Hours(24);
+  size_t today = 0;
+  for (const FoundItem& row : newest) {
+    if (!KeyRowOf(row).dictionary().empty() && !IsCreatedBefore(row, yesterday))
+      ++today;
+  }
+  if (newest.empty() ||
+      ParseRowName(newest[0].key).number != dictionary.after ||
+      today >= kDailyDictionariesMax)
+    return std::vector<TableWrite>();
+  size_t bytes = dictionary.frame.size();
+  for (const FoundItem& row : tables_->List(AllOf(table.number)).items)
+    bytes += KeyRowOf(row).dictionary().size();
+  if (bytes > kDictionaryBytesMax) {
+    return MakeError(
+        ErrorReason::kLimitExceeded,
+        absl::StrCat("the dictionaries of all streams would take ", bytes,
+                     " bytes; the limit is ", kDictionaryBytesMax));
+  }
+  const DataKeyNumber number = dictionary.after + 1;
+  const std::string name = DataKeyRowName(stream, number);
+  const std::string secret = RandomKey();
+  v1::DataKeyRow row = NewRow(name, secret);
+  row.set_dictionary_key(number);
+  row.set_dictionary_ratio(static_cast<float>(dictionary.ratio));
+  DataKey(stream, number, secret)
+      .Seal(DataKey::Content::kDictionary, {dictionary.frame}, Nonce::Random(),
+            row.mutable_dictionary());
+  LogInfo(absl::StrCat("storing a dictionary with the data key ", name,
+                       "; it compresses its samples to ",
+                       std::lround(100 * dictionary.ratio), "%"));
   return std::vector{PutKey(table.number, name, 0, row)};
 }
 
@@ -179,20 +297,29 @@ void DataKeyOperations::RemoveOutlived() {
       });
 }
 
-// A stream's newest key stays, so that its number is never used again.
+// A stream's newest key stays, so that its number is never used again. A key
+// stays as long as its dictionary, which later keys may have used.
 std::vector<TableWrite> DataKeyOperations::Outlived(
     const FoundTable& table) const {
-  const absl::Time limit = tables_->clock()->WallNow() - kOutlivedAfter;
+  const absl::Time now = tables_->clock()->WallNow();
   std::vector<TableWrite> removals;
   ItemRange range = {.table = table.number, .items_max = 2};
   while (removals.size() < kChangesMax) {
     const std::vector<FoundItem> rows = tables_->List(range).items;
     if (rows.empty()) break;
     const StreamId stream = ParseRowName(rows[0].key).stream;
-    const bool is_replaced = rows.size() == 2 &&
+    v1::DataKeyRow oldest = KeyRowOf(rows[0]);
+    const bool has_dictionary = !oldest.dictionary().empty();
+    const bool is_replaced = !has_dictionary && rows.size() == 2 &&
                              ParseRowName(rows[1].key).stream == stream &&
-                             IsCreatedBefore(rows[1], limit);
+                             IsCreatedBefore(rows[1], now - kOutlivedAfter);
     if (!is_replaced && catalog_->Find(stream) != nullptr) {
+      if (has_dictionary &&
+          IsCreatedBefore(rows[0], now - kDictionaryOutlivedAfter)) {
+        oldest.clear_dictionary();
+        removals.push_back(
+            PutKey(table.number, rows[0].key, rows[0].item.version, oldest));
+      }
       range.from = RowsAfter(stream);
       continue;
     }

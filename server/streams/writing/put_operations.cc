@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "server/base/api/dry_run.h"
 #include "server/base/api/rate_limits.h"
@@ -65,12 +66,13 @@ bool IsOfShardRate(const absl::Status& status) {
 // at a time: the caller's, then each group's completion for its own records,
 // then the last of those.
 struct PutOperations::Call : std::enable_shared_from_this<Call> {
+  using Batch = absl::InlinedVector<uint32_t, 4>;
   // The batches proposed to one group.
   struct Plan {
     GroupId group;
     std::shared_ptr<ProposalBody> body;
-    std::vector<const Shard*> shards;            // One a batch.
-    std::vector<std::vector<uint32_t>> records;  // Of each batch, in order.
+    std::vector<const Shard*> shards;  // One a batch.
+    std::vector<Batch> records;        // Of each batch, in order.
   };
 
   PutOperations* operations = nullptr;
@@ -93,7 +95,7 @@ struct PutOperations::Call : std::enable_shared_from_this<Call> {
   Done<PutRecordsResponse> done;
 
   StreamPtr stream;
-  DataKeyPtr key;  // Null: the records are not encrypted.
+  Encryption encryption;
   std::vector<Plan> plans;
   std::atomic<size_t> outcomes_due{0};
 
@@ -129,7 +131,12 @@ struct PutOperations::Call : std::enable_shared_from_this<Call> {
   absl::Status CheckFor(const Stream& of) const;
   // `auto_turn`: of the put, if the stream is AUTO.
   absl::Status Route(uint32_t auto_turn);
-  void Encode(const std::vector<uint32_t>& batch, PutBatch* put) const;
+  RecordView ViewOf(uint32_t record) const {
+    return {records[record].partition_key, records[record].data};
+  }
+  // One of these fills the batches of the plans.
+  void Encode() const;
+  void Encrypt() const;
   void AddRecord(
       uint32_t record, const Shard& shard,
       absl::flat_hash_map<const Shard*, std::pair<size_t, size_t>>* places);
@@ -143,6 +150,7 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
                             shards_stream_id == StreamIdToString(stream->id);
   AutoPlacement placement(*stream, auto_turn);
   absl::flat_hash_map<const Shard*, std::pair<size_t, size_t>> places;
+  places.reserve(std::min(unplaced.size(), stream->open.size()));
   for (const uint32_t record : unplaced) {
     const PutEntry& entry = records[record];
     if (is_auto) {
@@ -169,7 +177,8 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
   }
   for (Plan& plan : plans) {
     for (size_t i = 0; i < plan.records.size(); ++i) {
-      Encode(plan.records[i], &plan.body->puts[i]);
+      plan.body->puts[i].record_count =
+          static_cast<uint32_t>(plan.records[i].size());
       if (!producer.has_value()) continue;
       plan.body->puts[i].stamp =
           StampOf(*producer, records, plan.records[i],
@@ -179,25 +188,36 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
   return absl::OkStatus();
 }
 
-void PutOperations::Call::Encode(const std::vector<uint32_t>& batch,
-                                 PutBatch* put) const {
-  const auto view = [this](uint32_t record) {
-    return RecordView{records[record].partition_key, records[record].data};
-  };
-  // Sizes are known now: every batch is allocated once.
-  size_t bytes = 0;
-  for (const uint32_t record : batch) bytes += EncodedRecordBytes(view(record));
-  if (key != nullptr) bytes += batch.size() * kSealBytes;
-  put->batch.reserve(bytes);
-  if (key == nullptr) {
-    for (const uint32_t record : batch) AppendRecord(view(record), &put->batch);
-  } else {
-    Nonce nonce = Nonce::Random();
-    for (const uint32_t record : batch) {
-      key->AppendSealed(view(record), nonce.Next(), &put->batch);
+void PutOperations::Call::Encode() const {
+  for (const Plan& plan : plans) {
+    for (size_t i = 0; i < plan.records.size(); ++i) {
+      std::string& batch = plan.body->puts[i].batch;
+      size_t bytes = 0;
+      for (const uint32_t record : plan.records[i])
+        bytes += EncodedRecordBytes(ViewOf(record));
+      batch.reserve(bytes);
+      for (const uint32_t record : plan.records[i])
+        AppendRecord(ViewOf(record), &batch);
     }
   }
-  put->record_count = static_cast<uint32_t>(batch.size());
+}
+
+void PutOperations::Call::Encrypt() const {
+  RecordEncryptor encryptor(encryption);
+  for (const Plan& plan : plans) {
+    for (size_t i = 0; i < plan.records.size(); ++i) {
+      std::string* const batch = &plan.body->puts[i].batch;
+      for (const uint32_t record : plan.records[i])
+        encryptor.Add(ViewOf(record), batch);
+      encryptor.Finish(batch);
+      plan.body->puts[i].unbundled_bytes = UnbundledBytes(*batch);
+    }
+  }
+  if (encryptor.all().before == 0) return;
+  operations->traffic_->AddCompression(stream->id, encryptor.all().before,
+                                       encryptor.all().after);
+  operations->trainer_->Observe(*stream, encryption, encryptor.small(),
+                                records);
 }
 
 void PutOperations::Call::AddRecord(
@@ -350,15 +370,15 @@ bool PutOperations::BeginChecked(CallPtr call, StreamPtr stream) {
 }
 
 bool PutOperations::ProposeWithKey(CallPtr call) {
-  call->key = nullptr;
+  call->encryption = {};
   if (!IsEncrypted(*call->stream)) return ProposeInTurn(std::move(call));
-  absl::StatusOr<DataKeyPtr> key = keys_->KeyFor(call->stream->id);
-  if (!key.ok()) {
-    call->FailRequest(key.status());
+  absl::StatusOr<Encryption> encryption = keys_->EncryptionFor(*call->stream);
+  if (!encryption.ok()) {
+    call->FailRequest(encryption.status());
     return true;
   }
-  call->key = *std::move(key);
-  if (call->key != nullptr || keys_->PredatesEncryption())
+  call->encryption = *std::move(encryption);
+  if (call->encryption.key != nullptr || keys_->PredatesEncryption())
     return ProposeInTurn(std::move(call));
   keys_->Renew(call->stream->id, [this, call](const absl::Status& made) {
     if (made.ok() && TimeLeft(*call) > absl::ZeroDuration()) {
@@ -434,6 +454,7 @@ void PutOperations::Propose(CallPtr call) {
   if (call->dry_run) return call->Finish(DryRunSucceeded());
   const size_t plans = call->plans.size();
   if (plans == 0) return call->FinishWithResults();
+  call->encryption.key == nullptr ? call->Encode() : call->Encrypt();
   call->outcomes_due.store(plans);
   const absl::Duration left = TimeLeft(*call);
   for (size_t i = 0; i < plans; ++i) {
@@ -446,7 +467,8 @@ void PutOperations::Propose(CallPtr call) {
                           if (call->outcomes_due.fetch_sub(1) == 1) {
                             OnAllOutcomes(std::move(call));
                           }
-                        }});
+                        },
+                        /*is_independent=*/call->sequence == nullptr});
   }
 }
 
@@ -460,7 +482,7 @@ void PutOperations::OnOutcome(const CallPtr& call, size_t plan_at,
     const PutPlace place = outcome.status.ok()
                                ? std::move(outcome.places[batch])
                                : PutPlace{outcome.status, 0, 0};
-    const std::vector<uint32_t>& records = plan.records[batch];
+    const Call::Batch& records = plan.records[batch];
     absl::Status status = place.status;
     if (IsOfShardRate(status)) status = RateRefusal(*call, shard, status);
     Flow flow;

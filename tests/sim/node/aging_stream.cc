@@ -51,10 +51,13 @@ absl::Time AgingStream::Horizon() const {
   return std::max(trimmed_before_, Now() - retention_);
 }
 
-// It does not compress.
+// It does not compress by itself.
 std::string AgingStream::DataOf(uint64_t number, size_t bytes) const {
   std::string data = absl::StrFormat("%s%0*d", marker_, kNumberDigits, number);
-  std::minstd_rand random(static_cast<uint32_t>(number) + 1);
+  constexpr uint64_t kRecordsPerText = 4000;
+  std::minstd_rand random(
+      static_cast<uint32_t>(shares_text_ ? number / kRecordsPerText : number) +
+      1);
   while (data.size() < bytes) data.push_back(static_cast<char>(random() >> 8));
   return data;
 }

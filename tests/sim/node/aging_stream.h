@@ -24,6 +24,8 @@ class AgingStream {
   const std::string& marker() const { return marker_; }
 
   void Encrypt(Scene::Actor& actor);
+  // Its records share a text, which changes now and then. Before the first put.
+  void UseSharedText() { shares_text_ = true; }
   void SetRetention(Scene::Actor& actor, absl::Duration period);
   void LimitSize(Scene::Actor& actor, uint64_t bytes);
   void Trim(Scene::Actor& actor, absl::Duration age);
@@ -55,6 +57,7 @@ class AgingStream {
   StreamLedger* ledger_;
   std::string marker_;
   bool is_encrypted_ = false;
+  bool shares_text_ = false;
   absl::Duration retention_ = absl::Hours(24);
   absl::Time trimmed_before_ = absl::UnixEpoch();
   uint64_t next_number_ = 0;

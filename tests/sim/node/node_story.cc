@@ -30,8 +30,10 @@ WholeClusterOptions ClusterFor(uint64_t seed, bool trace, Random& random) {
   node.node.loop.log_bytes_kept = random.Between(2u << 10, 64u << 10);
   node.node.loop.cached_payload_bytes = random.Between(1u << 10, 16u << 10);
   node.node.loop.apply_bytes_max = random.Between(1u << 10, 16u << 10);
-  // It takes no random number, so the other seeds run as they were recorded.
-  if (seed % 3 == 0) node.node.loop.compressed_batch_bytes_min = 64;
+  // These take no random number, so the other seeds run as they were recorded.
+  if (seed % 3 == 0) node.node.loop.packing.compressed_batch_bytes_min = 64;
+  if (seed % 4 == 0) node.node.loop.packing.worker_bytes_min = 64;
+  if (seed % 5 == 0) node.node.loop.gather_proposals_min = 1;
   node.node.loop.disk_free_bytes_min = 512u << 10;
   node.node.log.segment_bytes = 64u << 10;
   node.node.state.cache_bytes = 256u << 10;

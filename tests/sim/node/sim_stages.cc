@@ -7,8 +7,10 @@
 
 namespace trireme::sim {
 
-Stages::Stage SimStages::AddStage(absl::AnyInvocable<void()> work) {
-  CHECK(stages_.size() <= kApplier, "a stage whose speed is not known");
+Stages::Stage SimStages::AddStage(absl::string_view name,
+                                  absl::AnyInvocable<void()> work) {
+  CHECK((name == "log") == (stages_.size() == kWriter),
+        "the order has changed");
   stages_.push_back({std::move(work)});
   return stages_.size() - 1;
 }
@@ -17,7 +19,8 @@ Micros SimStages::DelayOf(Stage stage) {
   const Micros least = stage == kWriter ? speeds_->sync_min : 1;
   Micros most = stage == kWriter ? speeds_->sync_max : speeds_->apply_max;
   if (stage == kLoop) most = speeds_->loop_max;
-  return static_cast<Micros>(random_->Between(least, most));
+  Random& random = stage <= kApplier ? *random_ : own_random_;
+  return static_cast<Micros>(random.Between(least, most));
 }
 
 void SimStages::Call(Stage stage) {

@@ -22,7 +22,8 @@ class SimStages : public Stages {
   void RunWriter();
 
   // Stages
-  Stage AddStage(absl::AnyInvocable<void()> work) override;
+  Stage AddStage(absl::string_view name,
+                 absl::AnyInvocable<void()> work) override;
   void Start(size_t /*threads*/) override {}
   void Stop() override { has_stopped_ = true; }
   void Call(Stage stage) override;
@@ -42,6 +43,8 @@ class SimStages : public Stages {
   SimMachine* const machine_;
   const SimSpeeds* const speeds_;
   Random* const random_;
+  // For the other stages, so that they shift no numbers of recorded seeds.
+  Random own_random_{1};
   std::vector<Work> stages_;
   uint64_t timers_ = 0;  // Only the newest one counts.
   bool has_stopped_ = false;

@@ -35,6 +35,8 @@ constexpr uint64_t kAmpleDiskBytes = uint64_t{64} << 30;
 // What this workload needs at most, at any age. A leak passes each of these
 // within about a year.
 constexpr uint64_t kMetadataBytesMax = 12u << 10;
+constexpr uint64_t kDictionaryBytesMax = 32u << 10;
+constexpr uint64_t kDictionaryDaysMax = 405;
 constexpr uint64_t kPartitionsMax = 210;
 constexpr uint64_t kTableFilesMax = 240;
 constexpr uint64_t kQuietReadSeeksMax = 15;
@@ -75,6 +77,7 @@ class Years {
     node.front_end.auto_balance = false;
     node.front_end.tail_bytes_max = 64u << 10;
     node.front_end.broker.group_count = 3;
+    node.front_end.broker.dictionary_window_bytes = 16u << 10;
     node.front_end.broker.channels = buckets_.Places();
     return options;
   }
@@ -137,6 +140,9 @@ class Years {
     Create(actor, "capped", 2, kOneYear).LimitSize(actor, 1u << 20);
     Create(actor, "bursty", 2, kOneYear).Encrypt(actor);
     Create(actor, "dormant", 1, kOneYear).Encrypt(actor);
+    AgingStream& similar = Create(actor, "similar", 2, kOneYear);
+    similar.UseSharedText();
+    similar.Encrypt(actor);
     CreateChannelRequest channel{"lake", orders};
     channel.settings.set_format(
         static_cast<uint32_t>(RecordFormat::kByteArray));
@@ -172,6 +178,10 @@ class Years {
     Named("capped").Put(actor, 8, 6000);
     if (Today(3)) Named("clicks").Put(actor, 8, 4000);
     if (Today(30)) Named("bursty").Put(actor, 40, 2000);
+    // A burst brings a dictionary, and the keys of later days take it over.
+    const int bursts = Today(20) ? 5 : 0;
+    for (int i = 0; i < bursts; ++i) Named("similar").Put(actor, 130, 100);
+    if (Today(4)) Named("similar").Put(actor, 2, 100);
     // Pauses of up to 380 days, which is longer than a data key is kept.
     constexpr std::array<uint32_t, 5> kDormantDays = {0, 90, 200, 373, 753};
     for (; dormant_puts_ < kDormantDays.size() &&
@@ -204,8 +214,9 @@ class Years {
       Create(actor, "brief", 4, kOneYear);
     }
     if (!Today(90)) return;
+    const std::array copied = {"bursty", "orders", "similar"};
     const AgingStream copy =
-        Named(Today(2) ? "bursty" : "orders").Copy(actor, "copy");
+        Named(copied[scene_.random().Below(copied.size())]).Copy(actor, "copy");
     DeleteStream(scene_, actor, copy.ledger());
   }
 
@@ -336,7 +347,8 @@ class Years {
 
   void CheckFiles(WholeNode& node) {
     std::vector<std::string> forbidden = {Named("bursty").marker(),
-                                          Named("dormant").marker()};
+                                          Named("dormant").marker(),
+                                          Named("similar").marker()};
     for (const auto& [marker, day] : deleted_) {
       if (IsOverdue(day)) forbidden.push_back(marker);
     }
@@ -389,9 +401,36 @@ class Years {
     return seeks;
   }
 
+  // Returns about what the keys of "similar" take of the metadata.
+  uint64_t CheckDictionaries(WholeNode& node) {
+    constexpr uint64_t kItemOverheadBytes = 26;
+    uint64_t bytes = 0;
+    uint64_t dictionaries = 0;
+    absl::Duration oldest;
+    node.state().tables().Read([&](const ItemTables& tables) {
+      for (const auto& [name, item] :
+           ItemsWithPrefix(tables, kDataKeyTable,
+                           DataKeyRowPrefix(Named("similar").ledger().id()))) {
+        v1::DataKeyRow row;
+        if (!row.ParseFromString(*item.bytes)) Fail("readable", name);
+        bytes += kItemOverheadBytes + name.size() + item.bytes->size();
+        if (row.dictionary().empty()) continue;
+        ++dictionaries;
+        oldest = std::max(oldest, cluster_.latest_wall_time() -
+                                      absl::FromUnixMillis(row.created_ms()));
+      }
+    });
+    if (day_ >= 200 && dictionaries == 0) Fail("trained", "no dictionary");
+    AtMost(node, "days of its oldest dictionary",
+           static_cast<uint64_t>(oldest / kOneDay), kDictionaryDaysMax);
+    AtMost(node, "bytes of keys with dictionaries", bytes, kDictionaryBytesMax);
+    return bytes;
+  }
+
   void CheckState(WholeNode& node) {
     StateMachine& state = node.state();
-    AtMost(node, "bytes of metadata", MetadataBytes(state), kMetadataBytesMax);
+    AtMost(node, "bytes of metadata",
+           MetadataBytes(state) - CheckDictionaries(node), kMetadataBytesMax);
     AtMost(node, "time partitions", state.partition_count(), kPartitionsMax);
     AtMost(node, "seeks for a quiet shard", QuietReadSeeks(state),
            kQuietReadSeeksMax);

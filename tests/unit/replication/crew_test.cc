@@ -44,7 +44,7 @@ class Pair {
 TEST(CrewTest, WhatIsCalledBeforeTheStartIsDoneAfterIt) {
   Crew crew("crew");
   absl::Notification done;
-  const Crew::Stage stage = crew.AddStage([&] { done.Notify(); });
+  const Crew::Stage stage = crew.AddStage("stage", [&] { done.Notify(); });
   crew.Call(stage);
   EXPECT_FALSE(done.HasBeenNotified());
   crew.Start(1);
@@ -60,7 +60,7 @@ TEST(CrewTest, EveryCallIsFollowedByATurnOfOneThread) {
   absl::Mutex mu;
   uint64_t asked = 0;
   uint64_t served = 0;
-  const Crew::Stage stage = crew.AddStage([&] {
+  const Crew::Stage stage = crew.AddStage("stage", [&] {
     EXPECT_EQ(++inside, 1);
     {
       absl::MutexLock lock(&mu);
@@ -96,12 +96,12 @@ TEST(CrewTest, WhoCallsAStageFromAnotherOneDoesItHimself) {
   int by_the_same = 0;
   absl::Notification done;
   Crew::Stage begins = 0;
-  const Crew::Stage follows = crew.AddStage([&] {
+  const Crew::Stage follows = crew.AddStage("stage", [&] {
     if (std::this_thread::get_id() == first) ++by_the_same;
     if (by_the_same == 100) return done.Notify();
     crew.Call(begins);
   });
-  begins = crew.AddStage([&] {
+  begins = crew.AddStage("stage", [&] {
     first = std::this_thread::get_id();
     crew.Call(follows);
   });
@@ -114,15 +114,15 @@ TEST(CrewTest, TwoStagesThatAreCalledAreDoneAtOnce) {
   Crew crew("crew");
   absl::Notification one_is_there;
   absl::Notification other_is_there;
-  const Crew::Stage one = crew.AddStage([&] {
+  const Crew::Stage one = crew.AddStage("stage", [&] {
     one_is_there.Notify();
     other_is_there.WaitForNotification();
   });
-  const Crew::Stage other = crew.AddStage([&] {
+  const Crew::Stage other = crew.AddStage("stage", [&] {
     other_is_there.Notify();
     one_is_there.WaitForNotification();
   });
-  const Crew::Stage begins = crew.AddStage([&] {
+  const Crew::Stage begins = crew.AddStage("stage", [&] {
     crew.Call(one);
     crew.Call(other);
   });
@@ -136,9 +136,9 @@ TEST(CrewTest, TwoStagesThatAreCalledAreDoneAtOnce) {
 TEST(CrewTest, AStageThatGoesOnForLongSharesWhatItHasCalled) {
   Crew crew("crew");
   absl::Notification helped;
-  const Crew::Stage help = crew.AddStage([&] { helped.Notify(); });
+  const Crew::Stage help = crew.AddStage("stage", [&] { helped.Notify(); });
   absl::Notification done;
-  const Crew::Stage takes_long = crew.AddStage([&] {
+  const Crew::Stage takes_long = crew.AddStage("stage", [&] {
     crew.Call(help);
     Crew::Share();
     helped.WaitForNotification();
@@ -153,7 +153,7 @@ TEST(CrewTest, AStageIsCalledWhenItsTimeHasCome) {
   Crew crew("crew");
   absl::Duration came;
   absl::Notification done;
-  const Crew::Stage stage = crew.AddStage([&] {
+  const Crew::Stage stage = crew.AddStage("stage", [&] {
     came = Now();
     done.Notify();
   });

@@ -14,6 +14,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
 #include "tests/sim/fault_disk.h"
+#include "tests/unit/replication/manual_stages.h"
 #include "tests/unit/replication/raft/raft_test_node.h"
 
 namespace trireme {
@@ -139,10 +140,19 @@ class RaftGroupTest : public ::testing::Test {
     }
     Enqueue(std::move(body), deadline);
   }
+  // They pack the entries with 100 bytes or more, when the test runs them.
+  void UseWorkers() {
+    workers_.AddTo(&stages_, "pack");
+    packer_.emplace(PackingOptions{.may_compress = [] { return true; },
+                                   .workers = &workers_,
+                                   .worker_bytes_min = 100},
+                    [] {});
+  }
   // Returns the bytes that left the queue.
   uint64_t Propose(int64_t now_ms = 0, uint64_t bytes_max = kNoLimit) {
     const uint64_t before = group_->waiting_bytes();
-    EXPECT_TRUE(group_->ProposeWaiting(now_ms, kLoadBytes, bytes_max).ok());
+    EXPECT_TRUE(
+        group_->ProposeWaiting(now_ms, kLoadBytes, bytes_max, &*packer_).ok());
     Drain();
     return before - group_->waiting_bytes();
   }
@@ -184,6 +194,9 @@ class RaftGroupTest : public ::testing::Test {
   sim::FaultDisk disk_{&random_};
   std::unique_ptr<SegmentLog> log_;
   std::unique_ptr<RaftGroup> group_;
+  ManualStages stages_;
+  Workers workers_{2, /*backlog_min=*/1};
+  std::optional<EntryPacker> packer_{std::in_place};
   std::vector<ProposalOutcome> outcomes_;
 };
 
@@ -265,7 +278,7 @@ TEST_F(RaftGroupTest, AnEntryHasNoMoreRecordsThanItHasPositions) {
     for (uint32_t j = 0; j < put.record_count; ++j) put.batch += Encoded("");
     Enqueue(std::move(body));
   }
-  ASSERT_TRUE(group_->ProposeWaiting(0, kNoLimit, kNoLimit).ok());
+  ASSERT_TRUE(group_->ProposeWaiting(0, kNoLimit, kNoLimit, &*packer_).ok());
   Drain();
   EXPECT_EQ(TakeCommitted().size(), 2u);
 }
@@ -281,6 +294,48 @@ TEST_F(RaftGroupTest, NothingIsPackedWithoutTheLead) {
   EXPECT_EQ(taken[1].body->puts[0].batch, Encoded("second"));
   EXPECT_FALSE(group_->has_waiting());
   EXPECT_EQ(group_->waiting_bytes(), 0u);
+  EXPECT_TRUE(outcomes_.empty());
+}
+
+TEST_F(RaftGroupTest, ASmallEntryWaitsForTheEarlierOneThatAWorkerPacks) {
+  StartLeading();
+  UseWorkers();
+  const std::string large(200, 'l');
+  EnqueueRecords({{1, large}});
+  Propose(/*now_ms=*/1000);
+  EnqueueRecords({{1, "small"}});
+  Propose(/*now_ms=*/2000);
+  EXPECT_TRUE(TakeCommitted().empty());
+  EXPECT_EQ(group_->CountProposals(10), 2u);
+
+  stages_.RunAll();
+  EXPECT_TRUE(group_->ProposePacked());
+  Drain();
+  const std::vector<ApplyEntry> entries = TakeCommitted();
+  ASSERT_EQ(entries.size(), 2u);
+  EXPECT_EQ(BatchesOf(entries[0]), std::vector<std::string>{"1: " + large});
+  EXPECT_EQ(entries[0].stamp_ms, 1000);
+  EXPECT_EQ(BatchesOf(entries[1]), std::vector<std::string>{"1: small"});
+}
+
+TEST_F(RaftGroupTest, EntriesThatWerePackedInAnEarlierTermWaitAgainInOrder) {
+  StartLeadingThree();
+  UseWorkers();
+  const std::vector<std::string> data = {std::string(900, 'a'),
+                                         std::string(900, 'b'), "c"};
+  EnqueueRecords({{1, data[0]}});
+  EnqueueRecords({{1, data[1]}});
+  Propose();
+  EnqueueRecords({{1, data[2]}});
+  Step(AppendOfNoops(2, 0, 0, {2}, /*commit=*/1));
+  LeadThree();
+  stages_.RunAll();
+  EXPECT_FALSE(group_->ProposePacked());
+
+  std::vector<std::string> waiting;
+  for (const PendingProposal& proposal : group_->TakeWaiting())
+    waiting.push_back(proposal.body->puts[0].batch.substr(kOverhead));
+  EXPECT_EQ(waiting, data);
   EXPECT_TRUE(outcomes_.empty());
 }
 

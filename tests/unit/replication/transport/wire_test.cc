@@ -228,8 +228,8 @@ TEST(WireTest, EveryFieldOfAValueHasOneOnTheWire) {
   // The fields of the body stand beside the others.
   EXPECT_EQ(FieldCount<ForwardedProposal>() - 1 + FieldCount<ProposalBody>(),
             WireFieldCount<v1::ForwardedProposal>());
-  // So does the key's one more.
-  EXPECT_EQ(FieldCount<PutBatch>() - 1 + FieldCount<ShardKey>(),
+  // So do those of the key. The unbundled size follows from the batch.
+  EXPECT_EQ(FieldCount<PutBatch>() - 2 + FieldCount<ShardKey>(),
             WireFieldCount<v1::PutBatch>());
   EXPECT_EQ(FieldCount<RateCharge>() - 1 + FieldCount<Rate>(),
             WireFieldCount<v1::RateCharge>());

@@ -29,6 +29,34 @@ TEST(RecordTest, RecordsComeBackInOrder) {
   EXPECT_TRUE(reader.status().ok());
 }
 
+TEST(RecordTest, ABundleIsWrittenOnceForThoseOfItsRecordsThatAreKept) {
+  const std::string bundle = "ciphertext";
+  std::string batch;
+  RecordBatchWriter writer(&batch);
+  writer.Append({{}, bundle, true, BundleMember{1, 100}});
+  writer.Append({{}, bundle, true, BundleMember{3, 300}});
+  EXPECT_EQ(batch, std::string("\1\0\3\0\x64\0\0\0\x0a\0\0\0ciphertext"
+                               "\3\0\2\0\x2c\1\0\0",
+                               30));
+  EXPECT_EQ(ContentBytes(batch), 400U);
+  EXPECT_EQ(UnbundledBytes(batch), 400 + 2 * (kRecordHeaderBytes + kSealBytes));
+
+  std::string mostly_unlisted;
+  RecordBatchWriter(&mostly_unlisted)
+      .Append({{}, std::string(1'000, 'c'), true, BundleMember{0, 10}});
+  EXPECT_EQ(UnbundledBytes(mostly_unlisted), mostly_unlisted.size());
+
+  RecordBatchReader reader(batch);
+  RecordView record;
+  ASSERT_TRUE(reader.Next(&record));
+  RecordBatchReader without_bundle(reader.rest());
+  ASSERT_TRUE(reader.Next(&record));
+  EXPECT_EQ(record.data, bundle);
+  EXPECT_EQ(record.member->position, 3);
+  EXPECT_FALSE(without_bundle.Next(&record));
+  EXPECT_TRUE(absl::IsDataLoss(without_bundle.status()));
+}
+
 TEST(RecordTest, EveryCutIsNoticed) {
   std::string batch;
   AppendRecord({"key", "data"}, &batch);

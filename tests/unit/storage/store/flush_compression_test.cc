@@ -39,6 +39,13 @@ TEST_F(FlushCompressionTest, ASmallShareOfTextIsWorthCompressing) {
   EXPECT_LT(estimate.ratio, 1.5);
 }
 
+TEST_F(FlushCompressionTest, EncryptedBlocksAreNotCompressedForTheirHeaders) {
+  for (int i = 0; i < 200; ++i) compression_.Add(text_, text_.size());
+  EXPECT_FALSE(compression_.TakeEstimate().is_worthwhile);
+  for (int i = 0; i < 200; ++i) compression_.Add(text_, text_.size() / 2);
+  EXPECT_TRUE(compression_.TakeEstimate().is_worthwhile);
+}
+
 TEST_F(FlushCompressionTest, ASmallFlushIsAlwaysCompressed) {
   compression_.Add(noise_);
   EXPECT_TRUE(compression_.TakeEstimate().is_worthwhile);

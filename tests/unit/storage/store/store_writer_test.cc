@@ -21,18 +21,21 @@ class StoreWriterTest : public ::testing::Test {
   void SetUp() override { Crash(); }
 
   // A store that is closed flushes nothing.
-  void Crash() {
+  void Crash(uint64_t write_buffer_bytes = kWriteBufferBytes) {
     blocks_.reset();
     store_.reset();
     store_ = *Store::Open(directory_.path(),
-                          {.write_buffer_bytes = kWriteBufferBytes});
+                          {.write_buffer_bytes = write_buffer_bytes});
     blocks_ = store_->families().empty() ? *store_->CreateFamily("blocks")
                                          : store_->families().front();
     written_ = Blocks();
   }
+  static Key KeyOf(int index) {
+    return BlockKey({kGroup, {}, MakeCounter(index, 0)});
+  }
   // The block's bytes, which live as long as the store holds them.
   std::weak_ptr<const std::string> Write(size_t bytes) {
-    const Key key = BlockKey({kGroup, {}, MakeCounter(++written_, 0)});
+    const Key key = KeyOf(++written_);
     Store::Batch batch;
     const Payload records = MakePayload(std::string(bytes, 'b'));
     batch.PutBlock(*blocks_, {key, {'h'}, *records, records});
@@ -93,10 +96,13 @@ TEST_F(StoreWriterTest, BlocksWaitUntilTheyAreWorthAWrite) {
 }
 
 TEST_F(StoreWriterTest, BlocksThatNobodyWritesDoNotPileUp) {
+  Crash(64 * kWriteBufferBytes);
   const auto small = Write(1);
-  for (int i = 0; i < 256; ++i) Write(1);
+  for (int i = 0; i < 4'096; ++i) Write(1);
+  EXPECT_FALSE(small.expired());
+  Write(1);
   EXPECT_TRUE(small.expired());
-  EXPECT_TRUE(Write(256 << 10).expired());
+  EXPECT_TRUE(Write(2 << 20).expired());
 }
 
 TEST_F(StoreWriterTest, BlocksAreHeldAgainAfterAFlush) {
@@ -108,12 +114,47 @@ TEST_F(StoreWriterTest, BlocksAreHeldAgainAfterAFlush) {
   EXPECT_EQ(Row(), 1);
 }
 
-TEST_F(StoreWriterTest, ALaterBatchDeletesABlockThatIsHeld) {
+TEST_F(StoreWriterTest, JoinedBlocksAreFoundFromEveryKeyInBothDirections) {
+  // Rows end where they are full, before a large block, and at a direct write.
+  for (int i = 0; i < 300; ++i) {
+    if (i == 250) {
+      Store::Batch batch;
+      batch.Put(*blocks_, KeyOf(++written_).view(), "h");
+      EXPECT_EQ(store_->Write(&batch), absl::OkStatus());
+    } else {
+      Write(i % 100 == 20 ? 5'000 : 500 + i);
+    }
+  }
+  const auto rows = store_->NewLogIterator(blocks_, {kGroup, {}});
+  rows->SeekForPrev(KeyOf(0).view());
+  EXPECT_FALSE(rows->Valid());
+  for (int index = 1; index <= 300; ++index) {
+    const Key between = BlockKey({kGroup, {}, MakeCounter(index, 1)});
+    for (const Key& key : {KeyOf(index), between}) {
+      rows->SeekForPrev(key.view());
+      ASSERT_EQ(rows->key(), KeyOf(index).view()) << index;
+    }
+    rows->Seek(KeyOf(index).view());
+    ASSERT_EQ(rows->key(), KeyOf(index).view()) << index;
+    if (index % 50 != 1 && index % 100 != 21) {
+      EXPECT_EQ(rows->value().size(), 500U + index);
+    }
+    rows->Next();
+    ASSERT_EQ(rows->Valid(), index < 300);
+    rows->Seek(between.view());
+    ASSERT_EQ(rows->Valid() ? rows->key() : "",
+              index < 300 ? KeyOf(index + 1).view() : "");
+  }
+  EXPECT_EQ(Blocks(), 300);
+}
+
+TEST_F(StoreWriterTest, ASelfContainedBatchReplacesARowThatIsHeld) {
   Write(10);
   Store::Batch batch;
-  batch.Delete(*blocks_, BlockKey({kGroup, {}, MakeCounter(1, 0)}).view());
+  batch.Put(*store_->tables(), GroupKey(kGroup).view(), "7");
+  batch.MarkSelfContained();
   EXPECT_EQ(store_->Write(&batch), absl::OkStatus());
-  EXPECT_EQ(Blocks(), 0);
+  EXPECT_EQ(Row(), 7);
 }
 
 TEST_F(StoreWriterTest, AFamilyIsDroppedWhileItsBlocksAreHeld) {
@@ -136,6 +177,26 @@ TEST_F(StoreWriterTest, AReaderBesideAWriterMissesNoBlock) {
     EXPECT_TRUE(store_->Get(*blocks_, key.view())->has_value()) << last;
   }
   writer.join();
+}
+
+TEST_F(StoreWriterTest, ASnapshotBesideAWriterAndACopierHasWholeBatches) {
+  std::atomic<bool> is_done = false;
+  std::thread copier([&] {
+    while (!is_done) EXPECT_EQ(store_->WriteBlocks(), absl::OkStatus());
+  });
+  std::thread writer([&] {
+    for (int i = 0; i < 5'000; ++i) Write(10);
+    is_done = true;
+  });
+  while (!is_done) {
+    const int returned = written_ - 1;
+    EXPECT_GE(Blocks(), returned);
+    const auto snapshot = store_->NewSnapshot();
+    EXPECT_EQ(Blocks(snapshot.get()), Row(snapshot.get()));
+  }
+  writer.join();
+  copier.join();
+  EXPECT_EQ(Blocks(), 5'000);
 }
 
 TEST_F(StoreWriterTest, AFlushThatRocksDbBeginsFindsWholeBatches) {

@@ -30,6 +30,17 @@ TEST(MessageWriterTest, WritesJsonWithBase64AndSeconds) {
             "\"Data\":\"AP8=\",\"When\":1459799926.48,\"List\":[300,\"\"]}");
 }
 
+TEST(MessageWriterTest, ItFindsEachCharacterThatNeedsAnEscapeAtAnyPlace) {
+  for (size_t at = 0; at < 20; ++at) {
+    for (int byte = 0; byte < 256; ++byte) {
+      std::string text(20, 'a');
+      text[at] = static_cast<char>(byte);
+      EXPECT_EQ(NeedsJsonEscapes(text),
+                byte < ' ' || byte == '"' || byte == '\\');
+    }
+  }
+}
+
 TEST(MessageWriterTest, WritesCborWithBytesAndTaggedMilliseconds) {
   // The time is the vector of docs/reference/contract.md#messages; the rest is
   // RFC 8949.

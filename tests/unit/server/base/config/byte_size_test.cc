@@ -84,6 +84,18 @@ TEST_F(CgroupMemoryTest, AContainerWithItsOwnNamespaceHasItsLimitAtTheTop) {
   EXPECT_EQ(Limit(), 2000u);
 }
 
+TEST_F(CgroupMemoryTest, AQuotaOfCpuTimeIsRoundedUpToCores) {
+  Write("/proc/self/cgroup", "0::/pod\n3:cpu,cpuacct:/old");
+  Write("/sys/fs/cgroup/pod/cpu.max", "max 100000");
+  Write("/sys/fs/cgroup/cpu/old/cpu.cfs_quota_us", "-1");
+  Write("/sys/fs/cgroup/cpu/old/cpu.cfs_period_us", "100000");
+  EXPECT_EQ(CgroupCoreLimit(root_.path()), std::nullopt);
+  Write("/sys/fs/cgroup/cpu/old/cpu.cfs_quota_us", "800000");
+  EXPECT_EQ(CgroupCoreLimit(root_.path()), 8U);
+  Write("/sys/fs/cgroup/pod/cpu.max", "250000 100000");
+  EXPECT_EQ(CgroupCoreLimit(root_.path()), 3U);
+}
+
 TEST_F(CgroupMemoryTest, TheLowestLimitOnTheWayToTheRootCounts) {
   Write("/proc/self/cgroup", "0::/pod/container:1");
   Write("/sys/fs/cgroup/other/memory.max", "1000");

@@ -49,6 +49,26 @@ TEST(ConfigTest, FlagsAndSizesMayBeSpelledAsElsewhere) {
   EXPECT_EQ(config->disk, uint64_t{2} << 30);
 }
 
+TEST(ConfigTest, ThreadsFollowTheCoresAndTheMemoryUnlessTheyAreSet) {
+  const auto counts = [](uint32_t cores, uint64_t memory) {
+    const ThreadCounts threads = ThreadCounts::For(cores, memory);
+    return std::vector{threads.http, threads.read, threads.wake,
+                       threads.workers};
+  };
+  EXPECT_THAT(counts(1, 0), testing::ElementsAre(2, 4, 2, 2));
+  EXPECT_THAT(counts(32, 0), testing::ElementsAre(32, 16, 8, 8));
+  EXPECT_THAT(counts(32, 1 << 30), testing::ElementsAre(8, 4, 2, 2));
+
+  const auto config = ParseNodeConfig(
+      absl::StrCat(kGood, "threads: {http: 5, workers: 3}\n"), "a.yaml");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_EQ(config->threads.http, 5U);
+  EXPECT_EQ(config->threads.workers, 3U);
+  EXPECT_GE(config->threads.read, 4U);
+  EXPECT_THAT(ErrorOf(absl::StrCat(kGood, "threads: {http: 0}\n")),
+              HasSubstr("threads.http"));
+}
+
 TEST(ConfigTest, TextThatIsIgnoredOrNotExpandedIsAMistake) {
   const auto mistakes_of = [](absl::string_view before,
                               absl::string_view after) {

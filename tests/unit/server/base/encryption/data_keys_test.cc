@@ -8,12 +8,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "server/streams/admin/retention_operations.h"
-#include "server/streams/admin/settings_operations.h"
 #include "server/streams/reading/shard_reader.h"
 #include "server/streams/tables/data_key_operations.h"
 #include "storage/base/record.h"
-#include "tests/unit/server/broker/broker_fixture.h"
+#include "tests/unit/server/base/encryption/encrypted_stream_fixture.h"
 
 namespace trireme {
 namespace {
@@ -21,8 +19,6 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Not;
-
-constexpr absl::Duration kOneDay = absl::Hours(24);
 
 MasterKeys MasterKeysOf(const std::string& text) {
   const absl::StatusOr<MasterKeys> keys = MasterKeys::Parse(text, "keys");
@@ -65,7 +61,7 @@ TEST(DataKeyTest, ARecordIsOpenedByItsKeyOnlyAndAsItWas) {
   Nonce nonce = Nonce::Random();
   key.AppendSealed({"key", "data"}, nonce.Next(), &batch);
   key.AppendSealed({"", ""}, nonce.Next(), &batch);
-  EXPECT_EQ(ContentBytes(batch, 2), 7u);
+  EXPECT_EQ(ContentBytes(batch), 7u);
   RecordBatchReader reader(batch);
   RecordView sealed;
   ASSERT_TRUE(reader.Next(&sealed));
@@ -88,96 +84,6 @@ TEST(DataKeyTest, ARecordIsOpenedByItsKeyOnlyAndAsItWas) {
   ASSERT_TRUE(reader.Next(&sealed));
   EXPECT_TRUE(key.Open(sealed, &text)->data.empty());
 }
-
-class EncryptedStreamTest : public testing::Test {
- protected:
-  void SetUp() override { stream_ = node_.CreateActive("s", 1); }
-
-  absl::Status SetEncryption(bool on) {
-    absl::Status status = absl::InternalError("not answered");
-    const auto done = [&status](absl::Status got) { status = std::move(got); };
-    const EncryptionRequest request{{"s", ""}, true, "alias/k"};
-    if (on) {
-      node_.broker.settings().StartStreamEncryption(request, TestNode::kTimeout,
-                                                    done);
-    } else {
-      node_.broker.settings().StopStreamEncryption(request, TestNode::kTimeout,
-                                                   done);
-    }
-    node_.Settle();
-    node_.lifecycle.RunOnce();
-    node_.Settle();
-    return status;
-  }
-  // The last batch that was proposed.
-  std::string LastBatch() const {
-    return node_.replicas.proposals.back()->puts.at(0).batch;
-  }
-  std::vector<std::string> ReadAll() {
-    const auto iterator =
-        node_.Iterator("s", "shardId-000000000000", kTrimHorizon);
-    EXPECT_OK(iterator);
-    const auto records = node_.Get(*iterator);
-    EXPECT_OK(records);
-    return records.ok() ? DataOf(records->records) : std::vector<std::string>();
-  }
-  size_t KeyCount() {
-    size_t count = 0;
-    node_.replica.state().tables().Read([&](const ItemTables& tables) {
-      const auto* const table = tables.Find(kDataKeyTable);
-      if (table != nullptr) count = table->second.items.size();
-    });
-    return count;
-  }
-  void KeepForAYear() {
-    node_.broker.retention().Increase(
-        {{"s", ""}, 8760}, TestNode::kTimeout,
-        [](const absl::Status& status) { EXPECT_OK(status); });
-    node_.Settle();
-    node_.lifecycle.RunOnce();
-    node_.Settle();
-  }
-  // Lets time pass on a node that removes keys, and then forgets the cached
-  // ones.
-  void Age(absl::Duration time) {
-    node_.Advance(time);
-    node_.broker.data_keys().RemoveOutlived();
-    node_.Settle();
-    node_.data_keys.ReplaceMasterKeys(MasterKeys());
-  }
-  // Changes a key's row, as a node of release 0.3 might have.
-  void WriteKey(DataKeyNumber number, std::optional<absl::Time> created,
-                char secret = 'k') {
-    v1::DataKeyRow row;
-    row.set_secret(std::string(AesGcm::kKeyBytes, secret));
-    row.set_created_ms(absl::ToUnixMillis(created.value_or(absl::UnixEpoch())));
-    TableOperations& tables = node_.broker.tables();
-    TestNode::Answer<std::vector<WriteConflict>> written;
-    tables.Write({{tables.Find(kDataKeyTable)->number,
-                   DataKeyRowName(stream_->id, number), std::nullopt,
-                   created ? WriteAction::kPut : WriteAction::kRemove,
-                   row.SerializeAsString()}},
-                 TestNode::kTimeout, written.Callback());
-    ASSERT_OK(node_.Take(written));
-  }
-  void RemoveKey(DataKeyNumber number) { WriteKey(number, std::nullopt); }
-  std::optional<DataKeyNumber> KeyOfLastPut() const {
-    const std::string batch = LastBatch();
-    RecordView record;
-    if (!RecordBatchReader(batch).Next(&record) || !record.is_sealed)
-      return std::nullopt;
-    return KeyNumberOf(record);
-  }
-  // From the store, because the tail buffer has decrypted records.
-  absl::StatusOr<ShardRead> ReadStored(Counter from) {
-    const StreamPtr stream = node_.replica.state().catalog().Find("s");
-    return node_.broker.reader().ReadLog(*stream, stream->shards[0], from,
-                                         {100, 1 << 20});
-  }
-
-  TestNode node_;
-  StreamPtr stream_;
-};
 
 TEST_F(EncryptedStreamTest, WhatIsPutIsSealedAndReadAsBefore) {
   ASSERT_OK(node_.Put("s", "k", "before"));

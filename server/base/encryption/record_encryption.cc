@@ -1,0 +1,133 @@
+#include "server/base/encryption/record_encryption.h"
+
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/batch_compression.h"
+#include "storage/base/status_macros.h"
+
+namespace trireme {
+namespace {
+
+// The first byte of a bundle's plaintext. Written to disk; never renumber.
+enum class BundleCodec : char { kNone = 0, kZstd = 1, kDictionary = 2 };
+
+constexpr size_t kBundleIdBytes = sizeof(DataKeyNumber) + Nonce::kBytes;
+// What an uncompressed bundle of one record takes beyond the record sealed by
+// itself.
+constexpr size_t kBundleExtraBytes = 11;
+
+static_assert(RecordEncryptor::kBundleBytesMax / kRecordHeaderBytes <=
+                  UINT16_MAX,
+              "a position in a bundle has 16 bits");
+
+}  // namespace
+
+void RecordEncryptor::Add(const RecordView& record, std::string* batch) {
+  if (encryption_.form == Encryption::Form::kSingleRecords)
+    return encryption_.key->AppendSealed(record, nonce_.Next(), batch);
+  if (encryption_.may_be_throttled ||
+      records_.size() + EncodedRecordBytes(record) > kBundleBytesMax)
+    Finish(batch);
+  AppendRecord(record, &records_);
+  content_bytes_.push_back(static_cast<uint32_t>(ContentBytes(record)));
+}
+
+void RecordEncryptor::Finish(std::string* batch) {
+  if (records_.empty()) return;
+  char codec = static_cast<char>(BundleCodec::kNone);
+  const absl::string_view text = Compress(&codec);
+  if (content_bytes_.size() == 1 &&
+      text.size() + kBundleExtraBytes >= records_.size()) {
+    RecordView record;
+    RecordBatchReader(records_).Next(&record);
+    encryption_.key->AppendSealed(record, nonce_.Next(), batch);
+  } else {
+    encryption_.key->Seal(DataKey::Content::kBundle, {{&codec, 1}, text},
+                          nonce_.Next(), &bundle_);
+    if (batch->empty()) {
+      batch->reserve(content_bytes_.size() * kRecordHeaderBytes +
+                     sizeof(uint32_t) + bundle_.size());
+    }
+    RecordBatchWriter writer(batch);
+    uint16_t position = 0;
+    for (const uint32_t bytes : content_bytes_)
+      writer.Append({{}, bundle_, true, BundleMember{position++, bytes}});
+  }
+  records_.clear();
+  content_bytes_.clear();
+}
+
+absl::string_view RecordEncryptor::Compress(char* codec) {
+  if (encryption_.form != Encryption::Form::kCompressedBundles) return records_;
+  const bool is_small = records_.size() <= kSmallBundleBytesMax;
+  const Dictionary* const dictionary =
+      is_small ? encryption_.dictionary.get() : nullptr;
+  absl::string_view text = records_;
+  if (CompressWith(dictionary, records_, &frame_)) {
+    *codec = static_cast<char>(dictionary != nullptr ? BundleCodec::kDictionary
+                                                     : BundleCodec::kZstd);
+    text = frame_;
+  }
+  all_ = {all_.before + records_.size(), all_.after + text.size()};
+  if (is_small)
+    small_ = {small_.before + records_.size(), small_.after + text.size()};
+  return text;
+}
+
+absl::StatusOr<RecordView> RecordDecryptor::Open(const RecordView& sealed) {
+  const std::optional<DataKeyNumber> number = KeyNumberOf(sealed);
+  if (!number.has_value()) return Corrupt("it is truncated");
+  if (key_ == nullptr || key_->number() != *number) {
+    ASSIGN_OR_RETURN(key_, keys_->Find(stream_, *number));
+  }
+  if (!sealed.member.has_value()) {
+    bundle_id_.clear();
+    const std::optional<RecordView> record = key_->Open(sealed, &text_);
+    // Its block's checksum is correct, so another key has had this number.
+    if (!record.has_value()) return DataKeyIsLost(stream_, *number);
+    return *record;
+  }
+  if (sealed.data.substr(0, kBundleIdBytes) != bundle_id_)
+    RETURN_IF_ERROR(OpenBundle(sealed.data));
+  const BundleMember& member = *sealed.member;
+  if (member.position >= records_.size() ||
+      ContentBytes(records_[member.position]) != member.content_bytes)
+    return Corrupt("its bundle does not have it");
+  return records_[member.position];
+}
+
+absl::Status RecordDecryptor::OpenBundle(absl::string_view bundle) {
+  bundle_id_.clear();
+  if (!key_->Open(DataKey::Content::kBundle, bundle, &text_))
+    return DataKeyIsLost(stream_, key_->number());
+  if (text_.empty()) return Corrupt("its bundle is empty");
+  absl::string_view batch = absl::string_view(text_).substr(1);
+  const auto codec = static_cast<BundleCodec>(text_.front());
+  if (codec == BundleCodec::kZstd) {
+    RETURN_IF_ERROR(ExpandBatch(batch, &expanded_));
+    batch = expanded_;
+  } else if (codec == BundleCodec::kDictionary) {
+    ASSIGN_OR_RETURN(const DictionaryPtr dictionary,
+                     keys_->DictionaryOf(stream_, *key_));
+    RETURN_IF_ERROR(
+        ExpandBatch(batch, &expanded_, 0, dictionary->ForExpansion()));
+    batch = expanded_;
+  } else if (codec != BundleCodec::kNone) {
+    return Corrupt("its bundle has an unknown compression");
+  }
+  records_.clear();
+  RecordBatchReader reader(batch);
+  for (RecordView record; reader.Next(&record);) records_.push_back(record);
+  RETURN_IF_ERROR(reader.status());
+  bundle_id_.assign(bundle.data(), kBundleIdBytes);
+  return absl::OkStatus();
+}
+
+absl::Status RecordDecryptor::Corrupt(absl::string_view why) const {
+  return absl::DataLossError(absl::StrCat("an encrypted record of stream ",
+                                          stream_.ToString(),
+                                          " is corrupt: ", why));
+}
+
+}  // namespace trireme

@@ -1,0 +1,97 @@
+// The encryption of the records of a put, and their decryption for a reader
+// (docs/internals/storage-format.md#encrypted-records). Both classes are values
+// on their caller's stack, and not thread-safe.
+#ifndef TRIREME_SERVER_BASE_ENCRYPTION_RECORD_ENCRYPTION_H_
+#define TRIREME_SERVER_BASE_ENCRYPTION_RECORD_ENCRYPTION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "server/base/encryption/data_keys.h"
+#include "server/base/encryption/dictionary.h"
+#include "storage/base/record.h"
+
+namespace trireme {
+
+// How a stream's records are encrypted at the moment.
+struct Encryption {
+  enum class Form { kSingleRecords, kBundles, kCompressedBundles };
+
+  DataKeyPtr key;  // Null: they are not.
+  Form form = Form::kSingleRecords;
+  DictionaryPtr dictionary = nullptr;  // That of the key, if it is to be used.
+  // Each record gets a bundle of its own. A rate limit could otherwise accept a
+  // few records of each bundle, and the rest would fill the disk uncounted.
+  bool may_be_throttled = false;
+};
+
+struct CompressedBytes {
+  uint64_t before = 0;
+  uint64_t after = 0;
+};
+
+class RecordEncryptor {
+ public:
+  // A reader of one record decrypts its whole bundle.
+  static constexpr size_t kBundleBytesMax = 64 << 10;
+  // A larger bundle compresses almost as well without a dictionary, and faster.
+  static constexpr size_t kSmallBundleBytesMax = 32 << 10;
+
+  explicit RecordEncryptor(Encryption encryption)
+      : encryption_(std::move(encryption)) {}
+
+  // The record is in `batch` after the next Finish at the latest.
+  void Add(const RecordView& record, std::string* batch);
+  // Before `batch` is used, and before the next Add to another one.
+  void Finish(std::string* batch);
+
+  // Of all compressed bundles so far, and of the small ones among them.
+  const CompressedBytes& all() const { return all_; }
+  const CompressedBytes& small() const { return small_; }
+
+ private:
+  // Returns the next bundle's records. It sets `codec` if it compresses them.
+  absl::string_view Compress(char* codec);
+
+  const Encryption encryption_;
+  Nonce nonce_ = Nonce::Random();
+  std::string records_;                  // Of the next bundle.
+  std::vector<uint32_t> content_bytes_;  // Of each of them.
+  std::string frame_;
+  std::string bundle_;
+  CompressedBytes all_;
+  CompressedBytes small_;
+};
+
+class RecordDecryptor {
+ public:
+  // `keys` must outlive this.
+  RecordDecryptor(const DataKeys* keys, StreamId stream)
+      : keys_(keys), stream_(stream) {}
+
+  // The record as it was put. It is valid until the next call. Errors: those of
+  // DataKeys::Find, and DataLoss.
+  absl::StatusOr<RecordView> Open(const RecordView& sealed);
+
+ private:
+  absl::Status OpenBundle(absl::string_view bundle);
+  absl::Status Corrupt(absl::string_view why) const;
+
+  const DataKeys* const keys_;
+  const StreamId stream_;
+  DataKeyPtr key_;  // Of the previous record.
+  std::string text_;
+  std::string expanded_;
+  // The last bundle's key number and nonce, which identify it, and its records.
+  std::string bundle_id_;
+  std::vector<RecordView> records_;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_BASE_ENCRYPTION_RECORD_ENCRYPTION_H_
