@@ -135,10 +135,9 @@ class PeerConnection::Stream
   // the next one may follow.
   bool Write(Envelope envelope) {
     if (link_ != nullptr) {
-      if (SizeOf(envelope) < kOwnThreadBytesMin)
-        return IsSent(link_->Send(std::move(envelope)));
+      const bool is_small = SizeOf(envelope) < kOwnThreadBytesMin;
       link_->Begin(std::move(envelope));
-      return IsSent(LinkSender::Sent::kPart);
+      return IsSent(is_small ? link_->SendRest() : LinkSender::Sent::kPart);
     }
     message_ = EncodeEnvelope(envelope);
     StartWrite(&message_);

@@ -204,11 +204,6 @@ absl::Status LinkSender::Encrypt(absl::string_view secret) {
 
 LinkSender::~LinkSender() { ::close(socket_); }
 
-LinkSender::Sent LinkSender::Send(Envelope envelope) {
-  frame_.Begin(std::move(envelope));
-  return SendRest();
-}
-
 LinkSender::Sent LinkSender::SendRest() {
   if (tls_ == nullptr) return Drain(frame_, socket_);
   for (;;) {

@@ -52,12 +52,10 @@ class LinkSender {
   LinkSender(const LinkSender&) = delete;
   LinkSender& operator=(const LinkSender&) = delete;
 
-  // After kPart the connection takes no more now: SendRest goes on, until all
-  // is sent, before the next message.
   enum class Sent { kAll, kPart, kBroken };
-  Sent Send(Envelope envelope);
-  // Leaves all of it to SendRest.
+  // Call SendRest until it returns kAll, before you begin the next message.
   void Begin(Envelope envelope) { frame_.Begin(std::move(envelope)); }
+  // kPart: the connection takes no more at the moment.
   Sent SendRest();
 
   int socket() const { return socket_; }

@@ -30,13 +30,20 @@ void Compressor::FreeContext::operator()(ZSTD_CCtx* context) const {
   ZSTD_freeCCtx(context);
 }
 
-absl::string_view Compressor::Compress(absl::string_view bytes) {
+absl::string_view Compressor::Compress(absl::string_view bytes,
+                                       const ZSTD_CDict* dictionary) {
   if (context_ == nullptr) {
     context_.reset(ZSTD_createCCtx());
     CHECK(context_ != nullptr, "out of memory");
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, kZstdLevel);
-    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag, 1);
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag,
+                           checksum_ == Checksum::kWith ? 1 : 0);
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_dictIDFlag, 0);
   }
+  // After a frame that did not fit, zstd would reject another dictionary.
+  ZSTD_CCtx_reset(context_.get(), ZSTD_reset_session_only);
+  CHECK(!ZSTD_isError(ZSTD_CCtx_refCDict(context_.get(), dictionary)),
+        "zstd rejects a dictionary");
   const size_t capacity = bytes.size() - bytes.size() / 8;
   if (frame_.size() < capacity) frame_.resize(capacity);
   const size_t size = ZSTD_compress2(context_.get(), frame_.data(), capacity,

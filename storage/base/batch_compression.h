@@ -17,6 +17,7 @@
 #include "storage/base/ids.h"
 
 struct ZSTD_CCtx_s;
+struct ZSTD_CDict_s;
 struct ZSTD_DDict_s;
 
 namespace trireme {
@@ -31,15 +32,23 @@ inline constexpr size_t kExpandedBatchBytesMax = 32 << 20;
 // Not thread-safe. It allocates its memory at the first use.
 class Compressor {
  public:
+  // Frames that are encrypted afterwards need no checksum of their own.
+  enum class Checksum { kWith, kWithout };
+
+  Compressor() = default;
+  explicit Compressor(Checksum checksum) : checksum_(checksum) {}
+
   // Empty if compression would save less than an eighth. The result is valid
   // until the next call.
-  absl::string_view Compress(absl::string_view bytes);
+  absl::string_view Compress(absl::string_view bytes,
+                             const ZSTD_CDict_s* dictionary = nullptr);
 
  private:
   struct FreeContext {
     void operator()(ZSTD_CCtx_s* context) const;
   };
 
+  Checksum checksum_ = Checksum::kWith;
   std::unique_ptr<ZSTD_CCtx_s, FreeContext> context_;
   std::string frame_;
 };

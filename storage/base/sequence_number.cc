@@ -1,6 +1,7 @@
 #include "storage/base/sequence_number.h"
 
 #include <cstring>
+#include <utility>
 
 #include "absl/numeric/int128.h"
 #include "absl/strings/ascii.h"
@@ -40,18 +41,34 @@ Words Pack(const SequenceNumber& number) {
   return words;
 }
 
+// Divides the two words `*remainder` and `low` by 10^19. `*remainder` must be
+// less than that. It multiplies by the reciprocal (Möller and Granlund, 2011),
+// because a division of 128 bits takes many times as long.
+uint64_t DivideStep(uint64_t* remainder, uint64_t low) {
+  constexpr uint64_t kReciprocal = 0xd83c94fb6d2ac34a;  // 2^128 / 10^19 - 2^64
+  const absl::uint128 estimate = absl::uint128(kReciprocal) * *remainder +
+                                 absl::MakeUint128(*remainder, low);
+  uint64_t quotient = absl::Uint128High64(estimate) + 1;
+  uint64_t rest = low - quotient * kTenTo19;
+  if (rest > absl::Uint128Low64(estimate)) {
+    --quotient;
+    rest += kTenTo19;
+  }
+  if (rest >= kTenTo19) {
+    ++quotient;
+    rest -= kTenTo19;
+  }
+  *remainder = rest;
+  return quotient;
+}
+
 // `words` / 10^19, in place; the remainder is returned. The top word is less
 // than 10^19 at both calls, so each quotient fits its word.
 uint64_t DivideByTenTo19(Words* words) {
-  const absl::uint128 top = absl::MakeUint128(words->high, words->middle);
-  const absl::uint128 quotient = top / kTenTo19;
-  const uint64_t remainder = absl::Uint128Low64(top - quotient * kTenTo19);
-  const absl::uint128 bottom = absl::MakeUint128(remainder, words->low);
-  const absl::uint128 low = bottom / kTenTo19;
-  words->high = absl::Uint128High64(quotient);
-  words->middle = absl::Uint128Low64(quotient);
-  words->low = absl::Uint128Low64(low);
-  return absl::Uint128Low64(bottom - low * kTenTo19);
+  uint64_t remainder = std::exchange(words->high, 0);
+  words->middle = DivideStep(&remainder, words->middle);
+  words->low = DivideStep(&remainder, words->low);
+  return remainder;
 }
 
 constexpr char kPairs[] =

@@ -10,7 +10,6 @@ namespace trireme {
 namespace {
 
 constexpr absl::string_view kShardIdPrefix = "shardId-";
-constexpr size_t kShardIdDigits = 12;
 
 absl::Status NoSuchShard(absl::string_view text) {
   return MakeError(ErrorReason::kResourceNotFound,
@@ -20,10 +19,8 @@ absl::Status NoSuchShard(absl::string_view text) {
 }  // namespace
 
 std::string ShardIdToString(ShardIndex shard) {
-  const std::string digits = shard.ToString();
-  std::string text(kShardIdPrefix);
-  text.append(kShardIdDigits - digits.size(), '0');
-  return text + digits;
+  return absl::StrCat(kShardIdPrefix,
+                      absl::Dec(shard.value(), absl::kZeroPad12));
 }
 
 absl::StatusOr<ShardIndex> ParseShardId(absl::string_view text,

@@ -1,5 +1,8 @@
 #include "server/base/api/record_encoding.h"
 
+#include <array>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
 #include "server/base/encryption/record_encryption.h"
@@ -35,37 +38,47 @@ size_t VarintBytes(uint64_t value) {
   return bytes;
 }
 
-void AppendVarint(uint64_t value, std::string* out) {
-  while (value >= 0x80) {
-    out->push_back(static_cast<char>(value | 0x80));
-    value >>= 7;
+// The short fields of a record. Appending each to a string would take longer
+// than copying its data.
+class ShortFields {
+ public:
+  void AddNumber(char tag, uint64_t value) {
+    bytes_[size_++] = tag;
+    for (; value >= 0x80; value >>= 7)
+      bytes_[size_++] = static_cast<char>(value | 0x80);
+    bytes_[size_++] = static_cast<char>(value);
   }
-  out->push_back(static_cast<char>(value));
-}
+  void Add(absl::string_view bytes) {
+    size_ += bytes.copy(bytes_.data() + size_, bytes_.size() - size_);
+  }
+  void AddField(char tag, absl::string_view bytes) {
+    AddNumber(tag, bytes.size());
+    Add(bytes);
+  }
+  absl::string_view view() const { return {bytes_.data(), size_}; }
+  // Leaves nothing here.
+  void MoveTo(std::string* out) {
+    out->append(bytes_.data(), std::exchange(size_, 0));
+  }
 
-void AppendBytes(char tag, absl::string_view bytes, std::string* out) {
-  out->push_back(tag);
-  AppendVarint(bytes.size(), out);
-  out->append(bytes.data(), bytes.size());
-}
+ private:
+  std::array<char, kOverheadBytes> bytes_ = {};
+  size_t size_ = 0;
+};
 
 size_t FieldBytes(absl::string_view bytes) {
   return 1 + VarintBytes(bytes.size()) + bytes.size();
 }
 
 // The field approximate_arrival_timestamp, the same for a whole batch.
-std::string ArrivalField(int64_t arrival_ms) {
-  std::string timestamp;
-  if (const int64_t seconds = arrival_ms / 1000; seconds != 0) {
-    timestamp.push_back(kSecondsTag);
-    AppendVarint(static_cast<uint64_t>(seconds), &timestamp);
-  }
-  if (const int64_t nanos = arrival_ms % 1000 * 1'000'000; nanos != 0) {
-    timestamp.push_back(kNanosTag);
-    AppendVarint(static_cast<uint64_t>(nanos), &timestamp);
-  }
-  std::string field;
-  AppendBytes(kArrivalTag, timestamp, &field);
+ShortFields ArrivalField(int64_t arrival_ms) {
+  ShortFields timestamp;
+  if (const int64_t seconds = arrival_ms / 1000; seconds != 0)
+    timestamp.AddNumber(kSecondsTag, static_cast<uint64_t>(seconds));
+  if (const int64_t nanos = arrival_ms % 1000 * 1'000'000; nanos != 0)
+    timestamp.AddNumber(kNanosTag, static_cast<uint64_t>(nanos));
+  ShortFields field;
+  field.AddField(kArrivalTag, timestamp.view());
   return field;
 }
 
@@ -75,14 +88,17 @@ void AppendEncoded(const RecordView& record, absl::string_view number,
   // Empty fields are left out, as protobuf itself does.
   if (!record.partition_key.empty()) bytes += FieldBytes(record.partition_key);
   if (!record.data.empty()) bytes += FieldBytes(record.data);
-  out->push_back(kRecordsTag);
-  AppendVarint(bytes, out);
-  AppendBytes(kSequenceNumberTag, number, out);
-  out->append(arrival.data(), arrival.size());
-  if (!record.partition_key.empty()) {
-    AppendBytes(kPartitionKeyTag, record.partition_key, out);
+  ShortFields fields;
+  fields.AddNumber(kRecordsTag, bytes);
+  fields.AddField(kSequenceNumberTag, number);
+  fields.Add(arrival);
+  for (const auto& [tag, value] :
+       {std::pair(kPartitionKeyTag, record.partition_key),
+        std::pair(kDataTag, record.data)}) {
+    if (!value.empty()) fields.AddNumber(tag, value.size());
+    fields.MoveTo(out);
+    out->append(value.data(), value.size());
   }
-  if (!record.data.empty()) AppendBytes(kDataTag, record.data, out);
 }
 
 // The number at the front of `encoded`, which goes on after it.
@@ -144,13 +160,14 @@ absl::Status NameRecord(const absl::Status& status, absl::string_view number) {
 absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
                                           absl::string_view batch,
                                           const DataKeys* keys) {
-  size_t records = 0;
+  size_t bytes = 0;
   RecordView record;
-  for (RecordBatchReader reader(batch); reader.Next(&record);) ++records;
+  for (RecordBatchReader reader(batch); reader.Next(&record);)
+    bytes += kOverheadBytes + ContentBytes(record);
   std::string out;
-  out.reserve(UnbundledBytes(batch) + records * kOverheadBytes);
+  out.reserve(bytes);
 
-  const std::string arrival = ArrivalField(origin.arrival_ms);
+  const ShortFields arrival = ArrivalField(origin.arrival_ms);
   SequenceNumber number{origin.shard_created_s, origin.shard, origin.first,
                         static_cast<uint64_t>(origin.arrival_ms / 1000)};
   std::string number_text;
@@ -167,7 +184,7 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
       if (!plain.ok()) return NameRecord(plain.status(), number_text);
       record = *plain;
     }
-    AppendEncoded(record, number_text, arrival, &out);
+    AppendEncoded(record, number_text, arrival.view(), &out);
     ++number.counter;
   }
   RETURN_IF_ERROR(reader.status());

@@ -2,7 +2,6 @@
 
 #include <zdict.h>
 #include <zstd.h>
-#include <zstd_errors.h>
 
 #include <cstdint>
 #include <utility>
@@ -10,7 +9,6 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "proto/common/check.h"
 #include "storage/base/batch_compression.h"
 #include "storage/base/fixed_ints.h"
 
@@ -53,13 +51,6 @@ std::string SharedText(std::span<const std::string> samples, size_t bytes_max) {
     }
   }
   return text;
-}
-
-ZSTD_CCtx* ThreadCompressor() {
-  thread_local const std::unique_ptr<ZSTD_CCtx, size_t (*)(ZSTD_CCtx*)> context(
-      ZSTD_createCCtx(), &ZSTD_freeCCtx);
-  CHECK(context != nullptr, "out of memory");
-  return context.get();
 }
 
 }  // namespace
@@ -105,21 +96,11 @@ const ZSTD_DDict* Dictionary::ForExpansion() const {
   return expansion_;
 }
 
-bool CompressWith(const Dictionary* dictionary, absl::string_view bytes,
-                  std::string* frame) {
-  ZSTD_CCtx* const context = ThreadCompressor();
-  ZSTD_CCtx_reset(context, ZSTD_reset_session_and_parameters);
-  ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, kZstdLevel);
-  ZSTD_CCtx_setParameter(context, ZSTD_c_dictIDFlag, 0);
-  if (dictionary != nullptr)
-    ZSTD_CCtx_refCDict(context, dictionary->ForCompression());
-  frame->resize(bytes.size());
-  const size_t size = ZSTD_compress2(context, frame->data(), frame->size(),
-                                     bytes.data(), bytes.size());
-  if (ZSTD_getErrorCode(size) == ZSTD_error_dstSize_tooSmall) return false;
-  CHECK(!ZSTD_isError(size), ZSTD_getErrorName(size));
-  frame->resize(size);
-  return size < bytes.size();
+absl::string_view CompressWith(const Dictionary* dictionary,
+                               absl::string_view bytes) {
+  thread_local Compressor compressor(Compressor::Checksum::kWithout);
+  return compressor.Compress(
+      bytes, dictionary == nullptr ? nullptr : dictionary->ForCompression());
 }
 
 }  // namespace trireme

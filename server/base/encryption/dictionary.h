@@ -51,10 +51,10 @@ class Dictionary {
 
 using DictionaryPtr = std::shared_ptr<const Dictionary>;
 
-// Writes one zstd frame to `frame`. False if it would be no smaller than
-// `bytes`. `dictionary` may be null.
-bool CompressWith(const Dictionary* dictionary, absl::string_view bytes,
-                  std::string* frame);
+// Compressor::Compress, with this thread's compressor. `dictionary` may be
+// null.
+absl::string_view CompressWith(const Dictionary* dictionary,
+                               absl::string_view bytes);
 
 }  // namespace trireme
 

@@ -63,11 +63,12 @@ absl::string_view RecordEncryptor::Compress(char* codec) {
   const bool is_small = records_.size() <= kSmallBundleBytesMax;
   const Dictionary* const dictionary =
       is_small ? encryption_.dictionary.get() : nullptr;
-  absl::string_view text = records_;
-  if (CompressWith(dictionary, records_, &frame_)) {
+  absl::string_view text = CompressWith(dictionary, records_);
+  if (text.empty()) {
+    text = records_;
+  } else {
     *codec = static_cast<char>(dictionary != nullptr ? BundleCodec::kDictionary
                                                      : BundleCodec::kZstd);
-    text = frame_;
   }
   all_ = {all_.before + records_.size(), all_.after + text.size()};
   if (is_small)

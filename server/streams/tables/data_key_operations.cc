@@ -22,6 +22,7 @@ namespace {
 constexpr absl::Duration kRenewTimeout = absl::Seconds(5);
 constexpr absl::Duration kRemoveTimeout = absl::Seconds(10);
 constexpr absl::Duration kRenewPause = absl::Minutes(1);
+constexpr absl::Duration kWarningPause = absl::Minutes(1);
 // From the creation of the next key. No stream keeps records for more than 365
 // days, also if it is restored with a longer retention period. The other days
 // cover the puts of nodes that have not replicated the next key yet.
@@ -67,10 +68,13 @@ v1::DataKeyRow KeyRowOf(const FoundItem& found) {
   return row;
 }
 
-bool IsCreatedBefore(const FoundItem& row, absl::Time time) {
-  v1::DataKeyRow key;
-  return key.ParseFromString(*row.item.bytes) &&
-         key.created_ms() < absl::ToUnixMillis(time);
+// False for a corrupt row.
+bool IsCreatedBefore(const v1::DataKeyRow& row, absl::Time time) {
+  return !row.secret().empty() && row.created_ms() < absl::ToUnixMillis(time);
+}
+
+bool HasDictionarySince(const v1::DataKeyRow& row, absl::Time time) {
+  return !row.dictionary().empty() && !IsCreatedBefore(row, time);
 }
 
 ItemRange AllOf(TableNumber table) {
@@ -110,11 +114,26 @@ absl::StatusOr<Encryption> DataKeyOperations::EncryptionFor(
       rates_->limit_any() && rates_->LimitsStream(stream.name);
   if (encryption.form == Encryption::Form::kCompressedBundles &&
       encryption.key != nullptr && encryption.key->dictionary_key() != 0) {
-    // Readers report why it cannot be opened. Puts go on, and train another.
-    encryption.dictionary =
-        keys_->DictionaryOf(stream.id, *encryption.key).value_or(nullptr);
+    absl::StatusOr<DictionaryPtr> dictionary =
+        keys_->DictionaryOf(stream.id, *encryption.key);
+    if (!dictionary.ok()) WarnOfDictionary(stream, dictionary.status());
+    encryption.dictionary = std::move(dictionary).value_or(nullptr);
   }
   return encryption;
+}
+
+void DataKeyOperations::WarnOfDictionary(const Stream& stream,
+                                         const absl::Status& why) {
+  const absl::Duration now = tables_->clock()->MonotonicNow();
+  {
+    absl::MutexLock lock(&mu_);
+    if (now < next_warning_) return;
+    next_warning_ = now + kWarningPause;
+  }
+  LogWarning(absl::StrCat(
+      "cannot open the dictionary of stream '", stream.name,
+      "', so puts do without it and reads of the records that use it fail: ",
+      why.message()));
 }
 
 Encryption::Form DataKeyOperations::FormFor(const Stream& stream) const {
@@ -218,10 +237,9 @@ DataKeyNumber DataKeyOperations::InheritedDictionary(
                                                    .items_max = 1})
                                            .items;
   const absl::Time limit = tables_->clock()->WallNow() - kDictionaryLife;
-  return owner.empty() || KeyRowOf(owner[0]).dictionary().empty() ||
-                 IsCreatedBefore(owner[0], limit)
-             ? 0
-             : number;
+  return !owner.empty() && HasDictionarySince(KeyRowOf(owner[0]), limit)
+             ? number
+             : 0;
 }
 
 v1::DataKeyRow DataKeyOperations::NewRow(const std::string& name,
@@ -249,16 +267,18 @@ absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanDictionary(
   const StreamId stream = dictionary.stream;
   const std::vector<FoundItem> newest =
       NewestRows(table, stream, kDailyDictionariesMax + 1);
+  if (newest.empty() || ParseRowName(newest[0].key).number != dictionary.after)
+    return std::vector<TableWrite>();
   const absl::Time yesterday = tables_->clock()->WallNow() - absl::Hours(24);
   size_t today = 0;
-  for (const FoundItem& row : newest) {
-    if (!KeyRowOf(row).dictionary().empty() && !IsCreatedBefore(row, yesterday))
-      ++today;
+  for (const FoundItem& row : newest)
+    today += HasDictionarySince(KeyRowOf(row), yesterday) ? 1 : 0;
+  if (today >= kDailyDictionariesMax) {
+    return MakeError(
+        ErrorReason::kLimitExceeded,
+        absl::StrCat("it has had ", today,
+                     " dictionaries within a day, which is the limit"));
   }
-  if (newest.empty() ||
-      ParseRowName(newest[0].key).number != dictionary.after ||
-      today >= kDailyDictionariesMax)
-    return std::vector<TableWrite>();
   size_t bytes = dictionary.frame.size();
   for (const FoundItem& row : tables_->List(AllOf(table.number)).items)
     bytes += KeyRowOf(row).dictionary().size();
@@ -310,12 +330,13 @@ std::vector<TableWrite> DataKeyOperations::Outlived(
     const StreamId stream = ParseRowName(rows[0].key).stream;
     v1::DataKeyRow oldest = KeyRowOf(rows[0]);
     const bool has_dictionary = !oldest.dictionary().empty();
-    const bool is_replaced = !has_dictionary && rows.size() == 2 &&
-                             ParseRowName(rows[1].key).stream == stream &&
-                             IsCreatedBefore(rows[1], now - kOutlivedAfter);
+    const bool is_replaced =
+        !has_dictionary && rows.size() == 2 &&
+        ParseRowName(rows[1].key).stream == stream &&
+        IsCreatedBefore(KeyRowOf(rows[1]), now - kOutlivedAfter);
     if (!is_replaced && catalog_->Find(stream) != nullptr) {
       if (has_dictionary &&
-          IsCreatedBefore(rows[0], now - kDictionaryOutlivedAfter)) {
+          IsCreatedBefore(oldest, now - kDictionaryOutlivedAfter)) {
         oldest.clear_dictionary();
         removals.push_back(
             PutKey(table.number, rows[0].key, rows[0].item.version, oldest));

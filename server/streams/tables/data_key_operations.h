@@ -67,8 +67,8 @@ class DataKeyOperations {
   absl::Status CheckCompressionWorks() const {
     return gate_->Check("compress encrypted records", kBundleFormatLevel);
   }
-  // Stores it with a new key, unless the stream has a newer key already or
-  // has had its dictionaries for the day. Errors: kLimitExceeded.
+  // Stores it with a new key, unless another node has just added one.
+  // Errors: kLimitExceeded.
   void AddDictionary(NewDictionary dictionary, StatusDone done);
   // True while a cluster may still have nodes of release 0.1. They report a
   // stream as encrypted, but can neither encrypt nor decrypt its records.
@@ -94,6 +94,7 @@ class DataKeyOperations {
   struct Rewrapping;
 
   absl::Status CheckEncryptionWorks() const;
+  void WarnOfDictionary(const Stream& stream, const absl::Status& why);
   void OnRenewed(StreamId stream, const absl::Status& status);
   absl::StatusOr<std::vector<TableWrite>> PlanKey(const FoundTable& table,
                                                   StreamId stream) const;
@@ -129,6 +130,7 @@ class DataKeyOperations {
       ABSL_GUARDED_BY(mu_);
   // After a failure, no background rotation starts before this. Monotonic.
   absl::Duration paused_until_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
+  absl::Duration next_warning_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
 };
 
 }  // namespace trireme

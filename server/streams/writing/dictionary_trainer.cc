@@ -25,11 +25,10 @@ double RatioOf(const CompressedBytes& bytes) {
 double RatioWith(const Dictionary* dictionary,
                  const std::vector<std::string>& samples) {
   CompressedBytes bytes;
-  std::string frame;
   for (const std::string& sample : samples) {
     bytes.before += sample.size();
-    bytes.after +=
-        CompressWith(dictionary, sample, &frame) ? frame.size() : sample.size();
+    const absl::string_view frame = CompressWith(dictionary, sample);
+    bytes.after += frame.empty() ? sample.size() : frame.size();
   }
   return RatioOf(bytes);
 }
@@ -98,8 +97,8 @@ void DictionaryTrainer::Train(StreamId stream, const std::string& name,
   for (size_t i = 0; i < samples.size(); ++i)
     (i % 4 == 0 ? test : training).push_back(samples[i]);
   const std::string bytes = Dictionary::Train(training);
-  if (bytes.empty() || !CompressWith(nullptr, bytes, &trained.frame))
-    return Pause(stream, kPauseAfterNothing);
+  trained.frame = std::string(CompressWith(nullptr, bytes));
+  if (trained.frame.empty()) return Pause(stream, kPauseAfterNothing);
   const Dictionary candidate(bytes, /*ratio=*/1);
   trained.ratio = RatioWith(&candidate, test);
   if (trained.ratio >

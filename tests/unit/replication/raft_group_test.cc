@@ -339,6 +339,15 @@ TEST_F(RaftGroupTest, EntriesThatWerePackedInAnEarlierTermWaitAgainInOrder) {
   EXPECT_TRUE(outcomes_.empty());
 }
 
+TEST_F(RaftGroupTest, NothingIsPackedDuringATransferOfLeadership) {
+  StartLeadingThree();
+  UseWorkers();
+  ASSERT_TRUE(group_->core().TransferLeadership(NodeId(2)).ok());
+  EnqueueRecords({{1, std::string(900, 'a')}});
+  EXPECT_EQ(Propose(), 0U);
+  EXPECT_EQ(stages_.called_count(), 0U);
+}
+
 // --- stamps ---
 
 TEST_F(RaftGroupTest, StampsFollowTheClockAndNeverGoBack) {

@@ -10,6 +10,11 @@
 namespace trireme {
 namespace {
 
+LinkSender::Sent SendOver(LinkSender& link, const Envelope& envelope) {
+  link.Begin(envelope);
+  return link.SendRest();
+}
+
 // A peer that speaks to node 2 by hand: its stream, and what it makes of it.
 class PeerLinkTest : public GrpcTransportKindTest {
  protected:
@@ -51,8 +56,8 @@ INSTANTIATE_TEST_SUITE_P(Links, PeerLinkTest,
 TEST_P(PeerLinkTest, ALinkBringsEnvelopesAndItsEndIsTheStreams) {
   auto link = Link(offer_);
   ASSERT_TRUE(link.ok()) << link.status();
-  EXPECT_EQ((*link)->Send(Numbered(0)), LinkSender::Sent::kAll);
-  EXPECT_EQ((*link)->Send(Numbered(1)), LinkSender::Sent::kAll);
+  EXPECT_EQ(SendOver(**link, Numbered(0)), LinkSender::Sent::kAll);
+  EXPECT_EQ(SendOver(**link, Numbered(1)), LinkSender::Sent::kAll);
   EXPECT_EQ(nodes_[2].receiver->AwaitNumbers(2), UpTo(2));
   link->reset();
   EXPECT_TRUE(EndOfStream().ok());
@@ -69,7 +74,7 @@ TEST_P(PeerLinkTest, AKeyIsGoodForOneLinkOfItsStream) {
   EndOfStream();
   // The first one goes on for nobody: its peer has ended it.
   const absl::Time deadline = absl::Now() + kPatience;
-  while ((*link)->Send(Numbered(0)) != LinkSender::Sent::kBroken) {
+  while (SendOver(**link, Numbered(0)) != LinkSender::Sent::kBroken) {
     ASSERT_LT(absl::Now(), deadline);
   }
   EXPECT_TRUE(absl::IsUnavailable(Link(offer_).status()));
@@ -80,7 +85,7 @@ TEST_P(PeerLinkTest, AMalformedEnvelopeEndsLinkAndStream) {
   ASSERT_TRUE(link.ok()) << link.status();
   Envelope envelope = Numbered(0);
   envelope.messages.emplace_back().second.type = raft::MessageType(99);
-  (*link)->Send(envelope);
+  SendOver(**link, envelope);
   EXPECT_EQ(EndOfStream().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_EQ(nodes_[2].receiver->envelopes(), 0u);
 }
@@ -106,7 +111,7 @@ TEST_P(PeerLinkTlsTest, TheKeyAloneBringsNoEnvelope) {
                                         offer_.substr(0, kLinkKeyBytes));
   ASSERT_TRUE(link.ok()) << link.status();
   const absl::Time deadline = absl::Now() + kPatience;
-  while ((*link)->Send(Numbered(0)) != LinkSender::Sent::kBroken) {
+  while (SendOver(**link, Numbered(0)) != LinkSender::Sent::kBroken) {
     ASSERT_LT(absl::Now(), deadline);
   }
   EXPECT_EQ(nodes_[2].receiver->envelopes(), 0u);

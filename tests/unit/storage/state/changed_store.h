@@ -59,6 +59,11 @@ inline absl::StatusOr<BlockId> ChangeStore(const std::string& directory,
                    ReadStoredBlock(key, value, &expanded));
   std::string batch(block.batch);
   Store::Batch edit;
+  // Each block gets a row of its own, so that the others of a joined row stay.
+  const auto log = store->NewLogIterator(family, {group, block.id.shard});
+  for (log->Seek(ShardBlocksKey(group, block.id.shard).view()); log->Valid();
+       log->Next())
+    edit.Put(*family, log->key(), log->value());
   switch (change) {
     case StoreChange::kOtherByte:
       batch.back() = static_cast<char>(batch.back() ^ 1);

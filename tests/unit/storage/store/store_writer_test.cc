@@ -1,13 +1,22 @@
 // StoreWriter, as the users of a Store meet it.
+#include "storage/store/store_writer.h"
+
+#include <rocksdb/utilities/stackable_db.h>
+
 #include <atomic>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "gtest/gtest.h"
 #include "storage/store/keys.h"
+#include "storage/store/rocksdb_options.h"
 #include "storage/store/store.h"
+#include "tests/unit/storage/sample_bytes.h"
 #include "tests/unit/storage/state/state_fixture.h"
 
 namespace trireme {
@@ -148,6 +157,54 @@ TEST_F(StoreWriterTest, JoinedBlocksAreFoundFromEveryKeyInBothDirections) {
   EXPECT_EQ(Blocks(), 300);
 }
 
+TEST_F(StoreWriterTest, ASalvageLosesOnlyTheJoinedRowThatIsCorrupt) {
+  Crash(64 * kWriteBufferBytes);
+  constexpr int kRowBlocks = 32;
+  constexpr int kIndexStep = 3;
+  std::vector<LogIndex> intact;
+  for (int i = 0; i < 10 * kRowBlocks; ++i) {
+    const int index = kIndexStep * (i + 1);
+    const Key key = KeyOf(index);
+    const Payload records = MakePayload(NoiseBytes(1'000, index));
+    const auto header = MakeBlockHeader(key.view(), 1, 0, *records);
+    Store::Batch batch;
+    batch.PutBlock(*blocks_,
+                   {key, {header.begin(), header.end()}, *records, records});
+    ASSERT_EQ(store_->Write(&batch), absl::OkStatus());
+    if (i / kRowBlocks != 4) intact.push_back(index);
+  }
+  ASSERT_EQ(store_->Flush(), absl::OkStatus());
+  std::fstream file(store_->FilesOf(*blocks_)->at(0).name,
+                    std::ios::binary | std::ios::in | std::ios::out);
+  ASSERT_TRUE(file.seekp(GrowingRows::kRowBytesMax * 9 / 2)
+              << "corrupt" << std::flush);
+
+  std::vector<LogIndex> found;
+  EXPECT_EQ(
+      store_->ReadIntactBlocks({kGroup, {}, 0},
+                               [&](const BlockView& block) {
+                                 found.push_back(CounterIndex(block.id.first));
+                                 return absl::OkStatus();
+                               }),
+      absl::OkStatus());
+  EXPECT_EQ(found, intact);
+}
+
+TEST_F(StoreWriterTest, RowsOfManyLogsThatAreWrittenInPiecesAreAllFlushed) {
+  Crash(64 * kWriteBufferBytes);
+  const Payload records = MakePayload(std::string(1'000, 'b'));
+  for (uint32_t i = 0; i < 2'000; ++i) {
+    const Key key = BlockKey(
+        {kGroup, {StreamId(1), ShardIndex(i % 500)}, MakeCounter(i + 1, 0)});
+    Store::Batch batch;
+    batch.PutBlock(*blocks_, {key, {'h'}, *records, records});
+    ASSERT_EQ(store_->Write(&batch), absl::OkStatus());
+  }
+  ASSERT_EQ(store_->Flush(), absl::OkStatus());
+  Crash();
+  EXPECT_EQ(Blocks(), 2'000);
+}
+
 TEST_F(StoreWriterTest, ASelfContainedBatchReplacesARowThatIsHeld) {
   Write(10);
   Store::Batch batch;
@@ -229,6 +286,50 @@ TEST_F(StoreWriterTest, AFlushBesideAWriterFindsWholeBatches) {
     EXPECT_GT(Blocks(), before);
     EXPECT_EQ(Row(), Blocks());
   }
+}
+
+// A database that holds up its writer, as RocksDB does behind a full disk.
+struct StallingDb : rocksdb::StackableDB {
+  using StackableDB::StackableDB;
+  using StackableDB::Write;
+
+  rocksdb::Status Write(const rocksdb::WriteOptions& options,
+                        rocksdb::WriteBatch* batch) override {
+    has_stalled.Notify();
+    may_continue.WaitForNotification();
+    return StackableDB::Write(options, batch);
+  }
+
+  absl::Notification has_stalled;
+  absl::Notification may_continue;
+};
+
+TEST(StalledStoreWriterTest, ReadersDoNotWaitForAWriteThatHoldsNothing) {
+  const TemporaryDirectory directory;
+  rocksdb::DBOptions options;
+  options.create_if_missing = true;
+  std::vector<rocksdb::ColumnFamilyHandle*> families;
+  std::unique_ptr<rocksdb::DB> opened;
+  ASSERT_TRUE(OpenRocksDb(options, directory.path(),
+                          {rocksdb::ColumnFamilyDescriptor()}, &families,
+                          &opened)
+                  .ok());
+  ASSERT_TRUE(opened->DestroyColumnFamilyHandle(families[0]).ok());
+  StallingDb db(opened.release());
+  StoreWriter writer(&db, 1 << 20, /*compresses=*/false);
+  ASSERT_TRUE(writer.BeforeFlush().ok());
+  std::thread applier([&] {
+    const Payload records = MakePayload("records");
+    StoreChanges changes;
+    changes.blocks.Add(db.DefaultColumnFamily(),
+                       {BlockKey({}), {'h'}, *records, records});
+    EXPECT_TRUE(writer.Write(changes).ok());
+  });
+  db.has_stalled.WaitForNotification();
+  EXPECT_TRUE(writer.HandOverLog({db.DefaultColumnFamily(), {}}).ok());
+  EXPECT_TRUE(writer.HandOverAll().ok());
+  db.may_continue.Notify();
+  applier.join();
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "server/streams/writing/dictionary_trainer.h"
+#include "storage/base/batch_compression.h"
 #include "tests/unit/server/base/encryption/encrypted_stream_fixture.h"
 #include "tests/unit/storage/sample_bytes.h"
 
@@ -147,6 +148,12 @@ TEST_F(CompressedStreamTest, ADictionaryFollowsTheRecordsAFewTimesADay) {
   }
   PutMany(kind);
   EXPECT_EQ(DictionaryCount(), DataKeyOperations::kDailyDictionariesMax);
+  absl::Status added;
+  node_.broker.data_keys().AddDictionary(
+      {stream_->id, static_cast<DataKeyNumber>(KeyCount()), "frame"},
+      [&](const absl::Status& status) { added = status; });
+  node_.Settle();
+  EXPECT_EQ(ReasonOf(added), ErrorReason::kLimitExceeded);
 }
 
 TEST_F(CompressedStreamTest, ADictionaryOutlivesTheRecordsOfAllItsKeys) {
@@ -215,6 +222,17 @@ TEST(ThrottledEncryptedStreamTest, ARecordThatIsThrottledIsNotStored) {
       cut->records[0].sequence_number.counter, 1 << 20, /*horizon_ms=*/0);
   ASSERT_OK(blocks);
   EXPECT_EQ(blocks->at(0).batch.size(), kRecordHeaderBytes + kSealBytes + 5);
+}
+
+TEST(DictionaryTest, ItIsUsedAfterAFrameThatDidNotFitAndOnlyOnRequest) {
+  const std::string text = NoiseBytes(500, 1);
+  const Dictionary dictionary(text, /*ratio=*/1);
+  EXPECT_EQ(CompressWith(nullptr, text), "");
+  const std::string frame(CompressWith(&dictionary, text));
+  EXPECT_EQ(CompressWith(nullptr, text), "");
+  std::string expanded;
+  ASSERT_OK(ExpandBatch(frame, &expanded, 0, dictionary.ForExpansion()));
+  EXPECT_EQ(expanded, text);
 }
 
 TEST(DictionaryTest, ItHasOnlyTheTextThatManySamplesShare) {
