@@ -30,8 +30,10 @@ void Must(const absl::Status& status, const std::string& what) {
   CHECK(status.ok(), what + ": " + status.ToString());
 }
 
-std::unique_ptr<client::Client> MakeClient(std::vector<std::string> addresses) {
+std::unique_ptr<client::Client> MakeClient(std::vector<std::string> addresses,
+                                           const std::string& authority) {
   client::ClientOptions options;
+  if (!authority.empty()) options.tls.emplace().ca = authority;
   options.endpoints = std::move(addresses);
   options.connect_timeout = absl::Seconds(30);
   auto client = client::Client::Create(std::move(options));
@@ -56,8 +58,13 @@ Cluster::Cluster(const Places& places, Shape shape, ClusterSettings settings)
   processes_.resize(count);
   for (size_t i = 0; i < count; ++i) Start(i);
   for (const std::string& address : addresses_) AwaitListening(address);
-  client_ = MakeClient(addresses_);
+  MakeOwnClient();
   AwaitLeaders();
+}
+
+void Cluster::MakeOwnClient() {
+  client_ = MakeClient(addresses_,
+                       settings_.has_client_tls ? directory_ + "/ca.crt" : "");
 }
 
 // Until each node leads as many groups as it will: what is measured before that
@@ -76,7 +83,7 @@ void Cluster::AwaitLeaders() {
     if (least < status->groups_size() / led.size()) least = 0;
   }
   // This one avoids nodes that did not serve yet when it asked.
-  client_ = MakeClient(addresses_);
+  MakeOwnClient();
 }
 
 Cluster::~Cluster() {
@@ -153,6 +160,10 @@ void Cluster::Configure(size_t process, const std::string& peers) {
                        "/node.crt\n  key: ", directory_,
                        "/node.key\n  ca: ", directory_, "/ca.crt\n");
   }
+  if (settings_.has_client_tls) {
+    absl::StrAppend(&tls, "tls: {certificate: ", directory_,
+                    "/node.crt, key: ", directory_, "/node.key}\n");
+  }
   std::ofstream(absl::StrCat(directory_, "/", process, ".yaml"))
       << "cluster: bench\nnode: " << process + 1 << "\nzone: zone-"
       << process % kZones << "\ndata_dir: " << directory_ << "/data-" << process
@@ -218,6 +229,13 @@ std::string Cluster::MakeStream(int shards) {
     Must(put.status(), "PutRecord");
     led.insert(put->shard_id());
   }
+  return stream;
+}
+
+std::string Cluster::MakeEncryptedStream(int shards) {
+  const std::string stream = MakeStream(shards);
+  Must(client_->StartStreamEncryption(stream, "any"), "StartStreamEncryption");
+  Must(client_->WaitUntilActive(stream, absl::Seconds(60)), "ACTIVE");
   return stream;
 }
 

@@ -28,6 +28,7 @@ struct ClusterSettings {
   std::string lines;  // More lines for each configuration file.
   Aws aws = Aws::kNothing;
   int zone_round_trip_ms = 0;  // Added by a proxy in front of each node.
+  bool has_client_tls = false;  // With Shape::kThreeWithTls.
 };
 
 class Cluster {
@@ -46,6 +47,7 @@ class Cluster {
   // A stream of its own name that is ACTIVE and led everywhere: a record to
   // each of its shards was acknowledged.
   std::string MakeStream(int shards);
+  std::string MakeEncryptedStream(int shards);
   // Moves its shards to a group each, as far as a cell has groups.
   void Spread(const std::string& stream);
   // Ids of its shards.
@@ -89,6 +91,7 @@ class Cluster {
   void StartDelayProxy();
   // Where the other nodes reach this one.
   const std::string& PeerAddress(size_t process) const;
+  void MakeOwnClient();
   void AwaitLeaders();
   double Sum(double (Process::*figure)() const) const;
 
@@ -109,7 +112,9 @@ class Cluster {
 };
 
 // A client of one node, that goes on for 30 seconds when it is not there.
-std::unique_ptr<client::Client> MakeClient(std::vector<std::string> addresses);
+// It uses TLS if it is given the file of an `authority`.
+std::unique_ptr<client::Client> MakeClient(std::vector<std::string> addresses,
+                                           const std::string& authority = "");
 
 // Stops the run with a message if not OK.
 void Must(const absl::Status& status, const std::string& what);

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/bench/producer_load.h"
 #include "tests/bench/rows.h"
+#include "tests/bench/subscribers.h"
 
 namespace trireme::bench {
 namespace {
@@ -14,6 +15,8 @@ constexpr double kTimesPlainMin = 1.5;
 constexpr uint32_t kKibibyte = 1024;
 constexpr uint64_t kFewInFlight = 64;
 constexpr int kBulkShards = 4;
+constexpr int kKeyedShards = 1'000;
+constexpr double kKeyedWarmUpSeconds = 4;
 constexpr double kBulkMegabytesMin = 50;
 constexpr double kShareOfBareMin = 0.8;
 
@@ -24,8 +27,29 @@ struct Variant {
   client::ProducerOptions options;
   uint32_t record_bytes = kKibibyte;
   SampleKind kind = SampleKind::kJson;
+  bool is_read = false;  // All of its stream, after each repetition.
+  uint64_t written = 0;
   std::vector<double> rate, cpu, own_cpu, switches, in_request;
+  std::vector<double> read_rate, read_cpu;
 };
+
+void ReadBack(Variant& variant) {
+  Cluster& cluster = *variant.cluster;
+  const std::string& stream = variant.options.stream_name;
+  std::vector<Subscribers::Wanted> shards;
+  for (const std::string& shard : cluster.Shards(stream))
+    shards.push_back({shard, ""});
+  const double cpu_before = cluster.CpuMilliseconds();
+  const int64_t start = SteadyNow();
+  Subscribers subscribers(cluster.client(), stream, shards,
+                          variant.record_bytes);
+  subscribers.AwaitRecords(variant.written);
+  const auto count = static_cast<double>(variant.written);
+  variant.read_rate.push_back(count * 1e9 /
+                              static_cast<double>(subscribers.last() - start));
+  variant.read_cpu.push_back((cluster.CpuMilliseconds() - cpu_before) * 1e3 /
+                             count);
+}
 
 // In turns, so that what the machine does besides hits all of them.
 void MeasureInTurns(const Scale& scale, std::vector<Variant>& variants) {
@@ -41,6 +65,8 @@ void MeasureInTurns(const Scale& scale, std::vector<Variant>& variants) {
       variant.in_request.push_back(
           static_cast<double>(result.metrics.container_records_sent) /
           static_cast<double>(result.metrics.requests_sent));
+      variant.written += result.metrics.user_records_put;
+      if (variant.is_read) ReadBack(variant);
     }
   }
 }
@@ -54,6 +80,10 @@ void AddDetails(const std::vector<Variant>& variants, Row& row) {
     row.details.emplace_back(of + "switches/record", Median(variant.switches));
     row.details.emplace_back(of + "records/request",
                              Median(variant.in_request));
+    if (!variant.is_read) continue;
+    row.details.emplace_back(of + "read /s", Median(variant.read_rate));
+    row.details.emplace_back(of + "read CPU us/record",
+                             Median(variant.read_cpu));
   }
 }
 
@@ -190,6 +220,13 @@ Row MeasureBulk(const Scale& scale) {
   variants[3].title = "1 KiB, compressed by the producer";
   variants[3].options.aggregation.emplace();
   variants[3].options.compression = client::CompressionOptions{.level = 1};
+  for (const size_t plain : {0, 1}) {
+    variants[plain].is_read = true;
+    Variant encrypted = variants[plain];
+    encrypted.title += ", encrypted";
+    encrypted.options.stream_name = cluster.MakeEncryptedStream(kBulkShards);
+    variants.push_back(std::move(encrypted));
+  }
   MeasureInTurns(scale, variants);
   Row row{.name = "bulk",
           .title = "Producer, 4 shards, 1 KiB",
@@ -200,6 +237,32 @@ Row MeasureBulk(const Scale& scale) {
           .target = ">= 50 MB/s",
           .details = {}};
   row.reached = row.figure / kBulkMegabytesMin;
+  AddDetails(variants, row);
+  return row;
+}
+
+// Many encrypted shards, with TLS for the client and between the nodes.
+Row MeasureKeyed(const Scale& scale) {
+  Cluster cluster(scale.places, Cluster::Shape::kThreeWithTls,
+                  {.has_client_tls = true});
+  std::vector<Variant> variants(2, {.cluster = &cluster});
+  variants[0].title = "encrypted";
+  variants[0].options.stream_name = cluster.MakeEncryptedStream(kKeyedShards);
+  variants[1].title = "unencrypted";
+  variants[1].options.stream_name = cluster.MakeStream(kKeyedShards);
+  // The stream gets its dictionary meanwhile.
+  RunProducer(cluster, variants[0].options, Samples(kKibibyte),
+              kKeyedWarmUpSeconds);
+  MeasureInTurns(scale, variants);
+  Row row{.name = "keyed",
+          .title = "Producer, 1,000 encrypted shards, TLS",
+          .figure = Median(variants[0].rate),
+          .unit = "/s",
+          .floor = Median(variants[1].rate),
+          .floor_title = "unencrypted",
+          .target = ">= 80 % of unencrypted",
+          .details = {}};
+  row.reached = row.figure / row.floor / kShareOfBareMin;
   AddDetails(variants, row);
   return row;
 }

@@ -38,6 +38,7 @@ Row MeasureProducer(const Scale& scale);
 Row MeasureFew(const Scale& scale);
 Row MeasureGrowth(const Scale& scale);
 Row MeasureBulk(const Scale& scale);
+Row MeasureKeyed(const Scale& scale);
 Row MeasureTls(const Scale& scale);
 Row MeasureLinks(const Scale& scale);
 

@@ -3,20 +3,39 @@
 #include <atomic>
 #include <cstdint>
 #include <fstream>
+#include <iterator>
 #include <map>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "proto/common/check.h"
 
 namespace trireme::bench {
 
+namespace {
+
+absl::Mutex samples_mu(absl::kConstInit);
+std::map<std::pair<size_t, SampleKind>, SampleRecords> known_samples;
+
+}  // namespace
+
 const SampleRecords& Samples(size_t record_bytes, SampleKind kind) {
-  static absl::Mutex mu(absl::kConstInit);
-  static std::map<std::pair<size_t, SampleKind>, SampleRecords> made;
-  const absl::MutexLock lock(&mu);
-  return made.try_emplace({record_bytes, kind}, kind, record_bytes)
+  const absl::MutexLock lock(&samples_mu);
+  return known_samples.try_emplace({record_bytes, kind}, kind, record_bytes)
       .first->second;
+}
+
+void ReadSampleFiles(const std::string& directory) {
+  const absl::MutexLock lock(&samples_mu);
+  for (const size_t bytes : {1'024, 100}) {
+    const std::string path = absl::StrCat(directory, "/json-", bytes);
+    std::ifstream file(path, std::ios::binary);
+    std::string all(std::istreambuf_iterator<char>(file), {});
+    CHECK(all.size() >= bytes, "no records in " + path);
+    known_samples.try_emplace({bytes, SampleKind::kJson}, std::move(all),
+                              bytes);
+  }
 }
 
 std::string NextSample(size_t record_bytes) {

@@ -113,11 +113,8 @@ Row MeasureExactlyOnce(const Scale& scale) {
 Row MeasureEncrypted(const Scale& scale) {
   Cluster cluster(scale.places, scale.shape);
   const StreamLoad plain = BatchedLoad(cluster.MakeStream(kWriteShards));
-  const StreamLoad sealed = BatchedLoad(cluster.MakeStream(kWriteShards));
-  Must(cluster.client().StartStreamEncryption(sealed.stream, "any"),
-       "StartStreamEncryption");
-  Must(cluster.client().WaitUntilActive(sealed.stream, absl::Seconds(60)),
-       "ACTIVE");
+  const StreamLoad sealed =
+      BatchedLoad(cluster.MakeEncryptedStream(kWriteShards));
   Row row = MeasureBeside(scale, cluster.Connect(4), plain, sealed);
   row.name = "encrypted";
   row.title = "the same, encrypted at rest";

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "absl/strings/string_view.h"
 
@@ -26,9 +27,14 @@ class SampleRecords {
   // Every record has exactly `record_bytes`, which must be at least 1, and at
   // least kJsonSampleBytesMin for JSON.
   SampleRecords(SampleKind kind, size_t record_bytes);
+  // Given records, one after the other. There must be at least one.
+  SampleRecords(std::string all, size_t record_bytes)
+      : record_bytes_(record_bytes),
+        count_(all.size() / record_bytes),
+        all_(std::move(all)) {}
 
-  // The records repeat after 16 MiB, which is more than any compressor of a
-  // broker looks back.
+  // Generated records repeat after 16 MiB, which is more than any compressor
+  // of a broker looks back.
   absl::string_view operator[](uint64_t number) const {
     return all().substr(number % count_ * record_bytes_, record_bytes_);
   }

@@ -16,7 +16,7 @@ free_addresses() {
 
 # For the background. Options as Kafka's own scripts have them.
 java_with_kafka() {
-  exec java -server -Xms1g -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
+  exec java -server -Xms1g -Xmx3g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
     -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent \
     -cp "build/peers/kafka/classes:$(<build/peers/kafka/class-path)" "$@"
 }
@@ -24,20 +24,30 @@ java_with_kafka() {
 # cluster_bench starts them itself.
 start_trireme() {
   load=(build/bin/cluster_bench --bin build/bin --directory "$data"
-    --rows "few,bulk,push" --processes 3 --output json
+    --rows "few,bulk,keyed,push" --processes 3 --output json --samples "$results"
     --seconds "$seconds" --repetitions 1)
 }
 
-# start_kafka [SETTING...]: each process is a broker and a controller.
+# start_kafka PROTOCOL [SETTING...]: each process is a broker and a controller.
 start_kafka() {
-  local at node formatting=() servers=()
+  local protocol=$1 at node formatting=() servers=() java_options=()
+  shift
+  if [[ $protocol == SSL ]]; then
+    build/bin/trireme cert authority --dir "$data" >/dev/null
+    build/bin/trireme cert node node 127.0.0.1 --dir "$data" >/dev/null
+    cat "$data/node.key" "$data/node.crt" >"$data/node.pem"
+    set -- "$@" inter.broker.listener.name=SSL ssl.{key,trust}store.type=PEM \
+      "ssl.keystore.location=$data/node.pem" "ssl.truststore.location=$data/ca.crt"
+    java_options=("-Dauthority=$data/ca.crt")
+  fi
   mapfile -t at < <(free_addresses 6)
   for node in 1 2 3; do
     cat >"$data/$node.properties" <<END
 process.roles=broker,controller
 node.id=$node
-listeners=PLAINTEXT://${at[node - 1]},CONTROLLER://${at[node + 2]}
+listeners=$protocol://${at[node - 1]},CONTROLLER://${at[node + 2]}
 controller.listener.names=CONTROLLER
+listener.security.protocol.map=CONTROLLER:PLAINTEXT,$protocol:$protocol
 controller.quorum.voters=1@${at[3]},2@${at[4]},3@${at[5]}
 log.dirs=$data/$node
 min.insync.replicas=2
@@ -54,8 +64,8 @@ END
       >>"$data/$node.log" 2>&1 &
     servers+=($!)
   done
-  load=(java_with_kafka KafkaLoad "${at[0]}" "$seconds" "$results"
-    "${servers[@]}")
+  load=(java_with_kafka "${java_options[@]}" KafkaLoad "${at[0]}" "$seconds"
+    "$results" "${servers[@]}")
 }
 
 # start_jetstream [SETTING...]

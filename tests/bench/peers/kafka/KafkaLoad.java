@@ -8,12 +8,14 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -26,11 +28,16 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /**
  * The workloads of tests/bench/peers/compare on a Kafka cluster. Arguments: its addresses, the
  * seconds to measure each for, the directory of the sample records, and the ids of its processes.
- * Prints the figures as JSON.
+ * With the system property "authority", the file of a CA, it uses TLS and measures only the load of
+ * 1,000 partitions. Prints the figures as JSON. A figure of bulk puts or reads is that of the
+ * fastest compression codec.
  */
 public final class KafkaLoad {
   private static final int NODES = 3;
   private static final int KIBIBYTE = 1024;
+  private static final int KEYED_PARTITIONS = 1_000;
+  private static final List<String> CODECS = List.of("none", "lz4", "zstd");
+  private static final String AUTHORITY = System.getProperty("authority");
   private static final int PER_SECOND = 1_000;
   private static final int NO_LIMIT = Integer.MAX_VALUE;
   private static final Duration WARM_UP = Duration.ofSeconds(45);
@@ -40,6 +47,20 @@ public final class KafkaLoad {
   private static final Map<String, Object> FULL_BATCHES =
       Map.of("batch.size", 1_000_000, "max.request.size", 4_000_000, "linger.ms", 5);
 
+  /** With a smaller buffer, the batches of so many partitions are sent almost empty. */
+  private static final Map<String, Object> MANY_BATCHES =
+      Map.of(
+          "buffer.memory", 1L << 30,
+          "batch.size", 256 << 10,
+          "max.request.size", 16_000_000,
+          "linger.ms", 2_000);
+
+  private static final Map<String, Object> LARGE_FETCHES =
+      Map.of(
+          "max.poll.records", 10_000,
+          "max.partition.fetch.bytes", 4 << 20,
+          "receive.buffer.bytes", -1);
+
   /** What comes while a request is under way goes with the next: faster than many at once. */
   private static final Map<String, Object> AT_ONCE =
       Map.of("linger.ms", 0, "max.in.flight.requests.per.connection", 1);
@@ -47,11 +68,14 @@ public final class KafkaLoad {
   private final String addresses;
   private final List<ProcessHandle> processes;
   private final byte[][] keys =
-      IntStream.range(0, 997).mapToObj(i -> ("key-" + i).getBytes()).toArray(byte[][]::new);
+      IntStream.range(0, AUTHORITY == null ? 997 : 19_997)
+          .mapToObj(i -> ("key-" + i).getBytes())
+          .toArray(byte[][]::new);
 
   private final byte[][] events;
   private final byte[][] smallEvents;
   private final byte[][] randomRecords;
+  private String keyedTopic;
 
   private KafkaLoad(String addresses, Path samples, List<ProcessHandle> processes)
       throws IOException {
@@ -69,12 +93,23 @@ public final class KafkaLoad {
         .toArray(byte[][]::new);
   }
 
-  /** Level 1 is what Trireme's producer uses in this comparison. */
-  private static Map<String, Object> compressedWith(String codec) {
-    Map<String, Object> settings = new HashMap<>(FULL_BATCHES);
+  /** Level 1 is what Trireme uses. */
+  private static Map<String, Object> compressed(Map<String, Object> batches, String codec) {
+    Map<String, Object> settings = new HashMap<>(batches);
     settings.put("compression.type", codec);
     settings.put("compression.zstd.level", 1);
     return settings;
+  }
+
+  private Map<String, Object> connected(Map<String, Object> settings) {
+    Map<String, Object> all = new HashMap<>(settings);
+    all.put("bootstrap.servers", addresses);
+    if (AUTHORITY != null) {
+      all.put("security.protocol", "SSL");
+      all.put("ssl.truststore.type", "PEM");
+      all.put("ssl.truststore.location", AUTHORITY);
+    }
+    return all;
   }
 
   public static void main(String[] arguments) throws Exception {
@@ -94,7 +129,7 @@ public final class KafkaLoad {
   }
 
   private void awaitNodes() throws Exception {
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", addresses))) {
+    try (Admin admin = Admin.create(connected(Map.of()))) {
       long start = System.nanoTime();
       while (admin.describeCluster().nodes().get().size() < NODES) {
         if (System.nanoTime() - start > PATIENCE.toNanos()) {
@@ -113,19 +148,22 @@ public final class KafkaLoad {
 
   private Map<String, Double> measure(int seconds) throws Exception {
     Map<String, Double> figures = new LinkedHashMap<>();
+    if (AUTHORITY != null) {
+      // A new topic is much slower than one that has been written to for a while.
+      if (keyedTopic == null) keyedTopic = makeTopic(KEYED_PARTITIONS);
+      for (String codec : CODECS) {
+        Put put = put(keyedTopic, compressed(MANY_BATCHES, codec), events, NO_LIMIT, 2 * seconds);
+        keepBest(figures, "put_keyed", codec, put);
+      }
+      return figures;
+    }
+    for (String codec : CODECS) {
+      putAndRead(figures, "1k", codec, events, seconds);
+      putAndRead(figures, "100b", codec, smallEvents, seconds);
+    }
     String topic = makeTopic(4);
-    Put kibibytes = put(topic, FULL_BATCHES, events, NO_LIMIT, seconds);
-    figures.put("put_1k", kibibytes.perSecond());
-    figures.put("put_1k_cpu", kibibytes.cpuMicros());
-    Put small = put(topic, FULL_BATCHES, smallEvents, NO_LIMIT, seconds);
-    figures.put("put_100b", small.perSecond());
-    figures.put("put_100b_cpu", small.cpuMicros());
     figures.put(
         "put_random", put(topic, FULL_BATCHES, randomRecords, NO_LIMIT, seconds).perSecond());
-    for (String codec : List.of("lz4", "zstd")) {
-      Put compressed = put(topic, compressedWith(codec), events, NO_LIMIT, seconds);
-      figures.put("put_" + codec, compressed.perSecond());
-    }
     figures.put("few_4", put(topic, AT_ONCE, events, 64, seconds).perSecond());
     figures.put("few_8", put(makeTopic(8), AT_ONCE, events, 64, seconds).perSecond());
     double[] latencies = push(makeTopic(4), seconds);
@@ -134,18 +172,72 @@ public final class KafkaLoad {
     return figures;
   }
 
+  private void putAndRead(
+      Map<String, Double> figures, String size, String codec, byte[][] samples, int seconds)
+      throws Exception {
+    String topic = makeTopic(4);
+    Put put = put(topic, compressed(FULL_BATCHES, codec), samples, NO_LIMIT, seconds);
+    keepBest(figures, "put_" + size, codec, put);
+    keepBest(figures, "read_" + size, codec, readAll(topic, put.records()));
+  }
+
+  private static void keepBest(Map<String, Double> figures, String name, String codec, Put put) {
+    figures.put(name + "/" + codec, put.perSecond());
+    if (put.perSecond() < figures.getOrDefault(name, 0.0)) return;
+    figures.put(name, put.perSecond());
+    figures.put(name + "_cpu", put.cpuMicros());
+  }
+
+  private KafkaConsumer<byte[], byte[]> consumer(String topic, Map<String, Object> settings) {
+    var consumer =
+        new KafkaConsumer<>(
+            connected(settings), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    List<TopicPartition> partitions =
+        IntStream.range(0, 4).mapToObj(i -> new TopicPartition(topic, i)).toList();
+    consumer.assign(partitions);
+    consumer.seekToBeginning(partitions);
+    return consumer;
+  }
+
+  private Put readAll(String topic, long count) {
+    try (var consumer = consumer(topic, LARGE_FETCHES)) {
+      consumer.assignment().forEach(consumer::position);
+      double cpu = cpuMicros();
+      long start = System.nanoTime();
+      for (long read = 0; read < keys.length + count; ) read += poll(consumer).count();
+      double took = (System.nanoTime() - start) / 1e9;
+      return new Put(count, count / took, (cpuMicros() - cpu) / count);
+    }
+  }
+
   private String makeTopic(int partitions) throws Exception {
     String topic = "bench-" + System.nanoTime();
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", addresses))) {
+    try (Admin admin = Admin.create(connected(Map.of()))) {
       admin.createTopics(List.of(new NewTopic(topic, partitions, (short) NODES))).all().get();
+      awaitLeaders(admin, topic, partitions);
     }
     return topic;
   }
 
+  /** An idempotent producer can hang if its first batch comes before a partition's leader. */
+  private static void awaitLeaders(Admin admin, String topic, int partitions) throws Exception {
+    Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+    for (int i = 0; i < partitions; ++i) {
+      ends.put(new TopicPartition(topic, i), OffsetSpec.latest());
+    }
+    for (long start = System.nanoTime(); ; Thread.sleep(100)) {
+      try {
+        admin.listOffsets(ends).all().get();
+        return;
+      } catch (ExecutionException error) {
+        if (System.nanoTime() - start > PATIENCE.toNanos()) throw error;
+      }
+    }
+  }
+
   /** A producer whose connections and partitions are at work: each key was put once. */
   private KafkaProducer<byte[], byte[]> producer(String topic, Map<String, Object> settings) {
-    Map<String, Object> all = new HashMap<>(settings);
-    all.put("bootstrap.servers", addresses);
+    Map<String, Object> all = connected(settings);
     all.put("acks", "all");
     all.put("enable.idempotence", true);
     var producer = new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
@@ -163,12 +255,14 @@ public final class KafkaLoad {
   }
 
   /** With the servers' CPU for each record. */
-  private record Put(double perSecond, double cpuMicros) {}
+  private record Put(long records, double perSecond, double cpuMicros) {}
 
   private Put put(
       String topic, Map<String, Object> settings, byte[][] samples, int inFlight, int seconds)
       throws InterruptedException {
     Semaphore free = new Semaphore(inFlight);
+    // Bulk puts to a few partitions are fastest without keys.
+    boolean hasKeys = AUTHORITY != null || inFlight != NO_LIMIT;
     try (var producer = producer(topic, settings)) {
       long records = 0;
       double cpu = cpuMicros();
@@ -177,7 +271,7 @@ public final class KafkaLoad {
         free.acquire();
         byte[] data = samples[(int) (records % samples.length)];
         producer.send(
-            new ProducerRecord<>(topic, keys[(int) (records % keys.length)], data),
+            new ProducerRecord<>(topic, hasKeys ? keys[(int) (records % keys.length)] : null, data),
             (written, error) -> {
               check(written, error);
               free.release();
@@ -185,22 +279,15 @@ public final class KafkaLoad {
       }
       producer.flush();
       double took = (System.nanoTime() - start) / 1e9;
-      return new Put(records / took, (cpuMicros() - cpu) / records);
+      return new Put(records, records / took, (cpuMicros() - cpu) / records);
     }
   }
 
   /** Milliseconds from put to arrival, sorted. */
   private double[] push(String topic, int seconds) throws InterruptedException {
     double[] latencies = new double[seconds * PER_SECOND];
-    Map<String, Object> settings = Map.of("bootstrap.servers", addresses);
     try (var producer = producer(topic, AT_ONCE);
-        var consumer =
-            new KafkaConsumer<>(
-                settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-      List<TopicPartition> partitions =
-          IntStream.range(0, 4).mapToObj(i -> new TopicPartition(topic, i)).toList();
-      consumer.assign(partitions);
-      consumer.seekToBeginning(partitions);
+        var consumer = consumer(topic, Map.of())) {
       for (int there = 0; there < keys.length; ) there += poll(consumer).count();
       Thread putting = new Thread(() -> putEvenly(producer, topic, latencies.length));
       putting.start();
