@@ -37,14 +37,15 @@ absl::string_view Compressor::Compress(absl::string_view bytes,
     CHECK(context_ != nullptr, "out of memory");
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, kZstdLevel);
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag,
-                           checksum_ == Checksum::kWith ? 1 : 0);
+                           use_ == Use::kStorage ? 1 : 0);
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_dictIDFlag, 0);
   }
   // After a frame that did not fit, zstd would reject another dictionary.
   ZSTD_CCtx_reset(context_.get(), ZSTD_reset_session_only);
   CHECK(!ZSTD_isError(ZSTD_CCtx_refCDict(context_.get(), dictionary)),
         "zstd rejects a dictionary");
-  const size_t capacity = bytes.size() - bytes.size() / 8;
+  const size_t capacity =
+      bytes.size() - (use_ == Use::kStorage ? bytes.size() / 8 : 0);
   if (frame_.size() < capacity) frame_.resize(capacity);
   const size_t size = ZSTD_compress2(context_.get(), frame_.data(), capacity,
                                      bytes.data(), bytes.size());

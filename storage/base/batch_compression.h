@@ -32,14 +32,18 @@ inline constexpr size_t kExpandedBatchBytesMax = 32 << 20;
 // Not thread-safe. It allocates its memory at the first use.
 class Compressor {
  public:
-  // Frames that are encrypted afterwards need no checksum of their own.
-  enum class Checksum { kWith, kWithout };
+  enum class Use {
+    // A frame has a checksum, and saves an eighth or more.
+    kStorage,
+    // The cipher protects it, and nothing can compress it later.
+    kEncryption,
+  };
 
   Compressor() = default;
-  explicit Compressor(Checksum checksum) : checksum_(checksum) {}
+  explicit Compressor(Use use) : use_(use) {}
 
-  // Empty if compression would save less than an eighth. The result is valid
-  // until the next call.
+  // Empty if compression would save too little. The result is valid until the
+  // next call.
   absl::string_view Compress(absl::string_view bytes,
                              const ZSTD_CDict_s* dictionary = nullptr);
 
@@ -48,7 +52,7 @@ class Compressor {
     void operator()(ZSTD_CCtx_s* context) const;
   };
 
-  Checksum checksum_ = Checksum::kWith;
+  Use use_ = Use::kStorage;
   std::unique_ptr<ZSTD_CCtx_s, FreeContext> context_;
   std::string frame_;
 };

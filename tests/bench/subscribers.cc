@@ -33,9 +33,10 @@ Subscribers::Subscribers(client::Client& client, const std::string& stream,
 void Subscribers::AwaitRecords(uint64_t count) {
   absl::MutexLock lock(&mu_);
   awaited_ = count;
-  CHECK(mu_.AwaitWithTimeout(absl::Condition(this, &Subscribers::Enough),
-                             kSubscribersPatience),
-        "subscribers did not get every record");
+  for (uint64_t before = records_; !mu_.AwaitWithTimeout(
+           absl::Condition(this, &Subscribers::Enough), kSubscribersPatience);
+       before = records_)
+    CHECK(records_ > before, "subscribers did not get every record");
 }
 
 std::vector<double> Subscribers::Latencies() {

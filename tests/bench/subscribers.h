@@ -26,7 +26,7 @@ class Subscribers {
   Subscribers(client::Client& client, const std::string& stream,
               const std::vector<Wanted>& wanted, uint32_t record_bytes);
 
-  // Stops the run if they do not come in 30 seconds.
+  // Stops the run if none comes for 30 seconds.
   void AwaitRecords(uint64_t count);
 
   std::vector<double> Latencies();  // Of each record, in milliseconds.

@@ -113,8 +113,10 @@ int StartEncryption(Session& session, client::Client& client,
       session, client, options.stream, options.wait,
       client.StartStreamEncryption(options.stream, options.key_id, compress),
       {{"EncryptionType", "KMS"}, {"KeyId", options.key_id}},
-      options.wait ? "encryption is enabled for new records"
-                   : "encryption is being enabled for new records");
+      absl::StrCat("encryption is ", options.wait ? "" : "being ",
+                   "enabled for new records",
+                   compress.has_value() ? ", with compression " : "",
+                   options.compression));
 }
 
 int StopEncryption(Session& session, client::Client& client,

@@ -98,7 +98,7 @@ const ZSTD_DDict* Dictionary::ForExpansion() const {
 
 absl::string_view CompressWith(const Dictionary* dictionary,
                                absl::string_view bytes) {
-  thread_local Compressor compressor(Compressor::Checksum::kWithout);
+  thread_local Compressor compressor(Compressor::Use::kEncryption);
   return compressor.Compress(
       bytes, dictionary == nullptr ? nullptr : dictionary->ForCompression());
 }

@@ -267,7 +267,9 @@ absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanDictionary(
   const StreamId stream = dictionary.stream;
   const std::vector<FoundItem> newest =
       NewestRows(table, stream, kDailyDictionariesMax + 1);
-  if (newest.empty() || ParseRowName(newest[0].key).number != dictionary.after)
+  const std::shared_ptr<const Stream> owner = catalog_->Find(stream);
+  if (owner == nullptr || newest.empty() ||
+      ParseRowName(newest[0].key).number != dictionary.after)
     return std::vector<TableWrite>();
   const absl::Time yesterday = tables_->clock()->WallNow() - absl::Hours(24);
   size_t today = 0;
@@ -297,7 +299,8 @@ absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanDictionary(
   DataKey(stream, number, secret)
       .Seal(DataKey::Content::kDictionary, {dictionary.frame}, Nonce::Random(),
             row.mutable_dictionary());
-  LogInfo(absl::StrCat("storing a dictionary with the data key ", name,
+  LogInfo(absl::StrCat("storing a dictionary for stream '", owner->name,
+                       "' with the data key ", name,
                        "; it compresses its samples to ",
                        std::lround(100 * dictionary.ratio), "%"));
   return std::vector{PutKey(table.number, name, 0, row)};

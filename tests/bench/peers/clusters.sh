@@ -14,7 +14,8 @@ free_addresses() {
   done
 }
 
-# For the background. Options as Kafka's own scripts have them.
+# For the background. Options as Kafka's own scripts have them, but with room
+# for a large producer buffer.
 java_with_kafka() {
   exec java -server -Xms1g -Xmx3g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
     -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent \

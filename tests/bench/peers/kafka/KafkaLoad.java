@@ -3,6 +3,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -113,6 +114,11 @@ public final class KafkaLoad {
   }
 
   public static void main(String[] arguments) throws Exception {
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, error) -> {
+          error.printStackTrace();
+          System.exit(1);
+        });
     List<ProcessHandle> processes =
         Arrays.stream(arguments)
             .skip(3)
@@ -188,26 +194,39 @@ public final class KafkaLoad {
     figures.put(name + "_cpu", put.cpuMicros());
   }
 
-  private KafkaConsumer<byte[], byte[]> consumer(String topic, Map<String, Object> settings) {
+  private KafkaConsumer<byte[], byte[]> consumer(
+      String topic, IntStream numbers, Map<String, Object> settings) {
     var consumer =
         new KafkaConsumer<>(
             connected(settings), new ByteArrayDeserializer(), new ByteArrayDeserializer());
-    List<TopicPartition> partitions =
-        IntStream.range(0, 4).mapToObj(i -> new TopicPartition(topic, i)).toList();
+    List<TopicPartition> partitions = numbers.mapToObj(i -> new TopicPartition(topic, i)).toList();
     consumer.assign(partitions);
     consumer.seekToBeginning(partitions);
     return consumer;
   }
 
-  private Put readAll(String topic, long count) {
-    try (var consumer = consumer(topic, LARGE_FETCHES)) {
-      consumer.assignment().forEach(consumer::position);
-      double cpu = cpuMicros();
-      long start = System.nanoTime();
-      for (long read = 0; read < keys.length + count; ) read += poll(consumer).count();
-      double took = (System.nanoTime() - start) / 1e9;
-      return new Put(count, count / took, (cpuMicros() - cpu) / count);
+  /** Each partition has a consumer and a thread, as each of Trireme's shards has. */
+  private Put readAll(String topic, long count) throws InterruptedException {
+    List<KafkaConsumer<byte[], byte[]>> consumers = new ArrayList<>();
+    List<Thread> threads = new ArrayList<>();
+    for (int i = 0; i < 4; ++i) {
+      var consumer = consumer(topic, IntStream.of(i), LARGE_FETCHES);
+      long end = consumer.endOffsets(consumer.assignment()).values().iterator().next();
+      consumers.add(consumer);
+      threads.add(
+          new Thread(
+              () -> {
+                for (long read = 0; read < end; ) read += poll(consumer).count();
+              }));
     }
+    double cpu = cpuMicros();
+    long start = System.nanoTime();
+    threads.forEach(Thread::start);
+    for (Thread thread : threads) thread.join();
+    double took = (System.nanoTime() - start) / 1e9;
+    Put read = new Put(count, count / took, (cpuMicros() - cpu) / count);
+    consumers.forEach(KafkaConsumer::close);
+    return read;
   }
 
   private String makeTopic(int partitions) throws Exception {
@@ -287,7 +306,7 @@ public final class KafkaLoad {
   private double[] push(String topic, int seconds) throws InterruptedException {
     double[] latencies = new double[seconds * PER_SECOND];
     try (var producer = producer(topic, AT_ONCE);
-        var consumer = consumer(topic, Map.of())) {
+        var consumer = consumer(topic, IntStream.range(0, 4), Map.of())) {
       for (int there = 0; there < keys.length; ) there += poll(consumer).count();
       Thread putting = new Thread(() -> putEvenly(producer, topic, latencies.length));
       putting.start();

@@ -122,6 +122,12 @@ TEST_F(CliTest, AFinishedChangeOfEncryptionIsNamed) {
             kExitOk);
   EXPECT_EQ(out_,
             "stream s is ACTIVE; encryption is enabled for new records\n");
+  ASSERT_EQ(Run({"stream", "start-stream-encryption", "s", "--key-id",
+                 "alias/k", "--compression", "none", "--wait"}),
+            kExitOk);
+  EXPECT_EQ(out_,
+            "stream s is ACTIVE; encryption is enabled for new records, with "
+            "compression none\n");
   ASSERT_EQ(Run({"stream", "stop-stream-encryption", "s", "--key-id", "alias/k",
                  "--wait"}),
             kExitOk);

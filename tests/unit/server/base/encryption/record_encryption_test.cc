@@ -235,6 +235,11 @@ TEST(DictionaryTest, ItIsUsedAfterAFrameThatDidNotFitAndOnlyOnRequest) {
   EXPECT_EQ(expanded, text);
 }
 
+TEST(DictionaryTest, EvenASmallSavingIsTaken) {
+  const std::string bytes = NoiseBytes(9'500) + std::string(500, 'a');
+  EXPECT_NE(CompressWith(nullptr, bytes), "");
+}
+
 TEST(DictionaryTest, ItHasOnlyTheTextThatManySamplesShare) {
   std::vector<std::string> samples;
   for (uint64_t i = 0; i < 100; ++i) {
