@@ -14,6 +14,9 @@ STREAM = "orders"
 QUEUE = "work"
 GROUP = "billing"
 BUCKET = "lake"
+# All records share this text. With 3 KB of it, a node trains a dictionary between
+# two of its restarts.
+FEATURES = {f"feature_{number}": number % 3 == 0 for number in range(150)}
 
 
 def data_of(record_id):
@@ -23,8 +26,7 @@ def data_of(record_id):
     if number % 100 == 0 and "TORTURE_LARGE_RECORDS" in os.environ:
         dice = random.Random(number)
         note = dice.randbytes(dice.randrange(500_000)).hex()
-    # The text that all records share makes the nodes train a dictionary.
-    record = {"id": record_id, "agent": "Mozilla/5.0 (X11; Linux x86_64)", "note": note}
+    record = {"id": record_id, "features": FEATURES, "note": note}
     return json.dumps(record, separators=(",", ":")).encode()
 
 
