@@ -82,6 +82,8 @@ class Request(http.server.BaseHTTPRequestHandler):
 
 
 class MockS3(http.server.ThreadingHTTPServer):
+    request_queue_size = 128  # Dozens of channels connect at the same time.
+
     def __init__(self, certificate, key):
         super().__init__(("127.0.0.1", 0), Request)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -97,6 +99,8 @@ class MockS3(http.server.ThreadingHTTPServer):
         self.identity_token = ""  # The only one that STS accepts.
         # The delay between storing an object of several parts and responding.
         self.completion_seconds = 0
+        self.throttles_every_part_once = False
+        self.throttled_parts = set()
         # Responses that replace the next calls of an operation.
         self.faults = collections.defaultdict(list)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -127,6 +131,10 @@ class MockS3(http.server.ThreadingHTTPServer):
         operation = request.operation()
         if self.faults[operation]:
             return self.faults[operation].pop(0)
+        is_new_part = operation == "part" and request.path not in self.throttled_parts
+        if is_new_part and self.throttles_every_part_once:
+            self.throttled_parts.add(request.path)
+            return error(503, "SlowDown")
         return getattr(self, f"on_{operation}")(request)
 
     def assume_role(self, request):

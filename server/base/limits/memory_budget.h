@@ -58,10 +58,11 @@ class MemoryBudget {
     void NoteProgress() {
       has_progressed_.store(true, std::memory_order_relaxed);
     }
-    // While it is spared, it is not asked to yield. That applies only if its
-    // request has any protection. Any thread may call it.
-    void Spare(bool is_spared) {
-      is_spared_ = is_spared && request_.protection > absl::ZeroDuration();
+    // While it is spared, it is not asked to yield. Returns whether it is,
+    // which needs a request with some protection. Any thread may call it.
+    bool Spare(bool is_spared) {
+      return is_spared_ =
+                 is_spared && request_.protection > absl::ZeroDuration();
     }
     // It has stalled while others wait, so its work should be cancelled.
     bool must_yield() const { return must_yield_; }

@@ -144,6 +144,15 @@ absl::Status BatchMemory::FitZstdFrame(absl::string_view frame) {
   return bytes > decompressed_bytes_max() ? TooLarge() : FitRecord(bytes);
 }
 
+void BatchMemory::SetCommitting(bool is_committing) {
+  is_committing_ = share_->Spare(is_committing) && !share_->must_yield();
+}
+
+void BatchMemory::NoteFailure() {
+  if (share_->must_yield()) is_committing_ = false;
+  share_->Spare(false);
+}
+
 void BatchMemory::Trim() {
   // Such a batch is followed by others in the same share.
   if (!may_restart_) return;

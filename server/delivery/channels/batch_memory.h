@@ -6,6 +6,7 @@
 #ifndef TRIREME_SERVER_DELIVERY_CHANNELS_BATCH_MEMORY_H_
 #define TRIREME_SERVER_DELIVERY_CHANNELS_BATCH_MEMORY_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -56,7 +57,7 @@ class BatchMemory {
 
   // The batch should take no further record.
   bool is_full() const { return is_denied_ || used() > secured_; }
-  bool must_yield() const { return share_->must_yield(); }
+  bool must_yield() const { return !is_committing_ && share_->must_yield(); }
   uint64_t capacity() const { return share_->capacity(); }
   // What the batch has asked for so far.
   BatchNeeds needs() const { return seen_; }
@@ -76,9 +77,11 @@ class BatchMemory {
   // but its buffers.
   void Trim();
   // A cancelled request may still store its object, whose records would then be
-  // delivered twice. So a batch does not have to yield while it commits its
-  // objects, until a request fails.
-  void Spare(bool is_spared) { share_->Spare(is_spared); }
+  // delivered twice. So while a batch commits its objects, it yields only right
+  // after a request has failed, and not after the first one.
+  void SetCommitting(bool is_committing);
+  // Any thread may call it.
+  void NoteFailure();
 
  private:
   uint64_t used() const;
@@ -96,6 +99,7 @@ class BatchMemory {
   uint64_t secured_ = 0;  // What it may use without asking.
   bool is_denied_ = false;
   bool is_trimmed_ = false;
+  std::atomic<bool> is_committing_ = false;
 };
 
 bool IsWaitingForMemory(const absl::Status& status);

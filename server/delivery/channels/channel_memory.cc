@@ -40,7 +40,7 @@ absl::Status ChannelMemory::Run(
   };
   tools.report = [&memory,
                   report = std::move(tools.report)](absl::string_view problem) {
-    memory.Spare(false);
+    memory.NoteFailure();
     report(problem);
   };
   absl::Status ended = batch(tools);

@@ -149,8 +149,8 @@ absl::Status StagedObjects::Commit() {
   for (const auto& [type, writer] : error_writers_)
     RETURN_IF_ERROR(writer->Finish());
   tools_.memory->Trim();
-  tools_.memory->Spare(true);
-  const absl::Cleanup end = [this] { tools_.memory->Spare(false); };
+  tools_.memory->SetCommitting(true);
+  const absl::Cleanup end = [this] { tools_.memory->SetCommitting(false); };
   for (const std::unique_ptr<Object>& object : errors_)
     RETURN_IF_ERROR(object->Commit());
   absl::Status committed = CommitRecords();

@@ -3,6 +3,7 @@
 import concurrent.futures
 import json
 import os
+import re
 import shutil
 import subprocess
 import unittest
@@ -31,6 +32,12 @@ class CrowdedTest(ProductionTest):
         shutil.rmtree(directory)
         return [row["id"] for row in rows]
 
+    def events_of(self, channel):
+        """The log lines that could explain a repeated delivery."""
+        pattern = rf".*(?:channel {channel} |the leader in term (?![12]$)).*"
+        logs = self.cluster.directory.glob("node-*.log")
+        return re.findall(pattern, "".join(log.read_text() for log in logs), re.M)
+
     def put_and_read(self, text):
         client = self.root.through(self.cluster.nodes[0])
         names = {"StreamName": "probe"}
@@ -55,6 +62,7 @@ class CrowdedTest(ProductionTest):
         self.new_stream("probe")
         # Longer than a node tolerates a stalled batch. No record may be repeated.
         self.crowd.s3.completion_seconds = 5
+        self.crowd.s3.throttles_every_part_once = True
         self.crowd.add_idle_channels(2 * THREADS_MAX)
         self.crowd.prepare(backlog_bytes=10_000_000)
         self.assertLess(max(map(crowd.thread_count, self.crowd.pids)), THREADS_MAX)
@@ -75,9 +83,8 @@ class CrowdedTest(ProductionTest):
             else:
                 objects = self.crowd.objects(name)
                 counts = [data.count(b"\n") for data in objects]
-                self.assertTrue(
-                    b"".join(objects) == lines, f"{name} has {counts} records"
-                )
+                if b"".join(objects) != lines:
+                    self.fail(f"{name} has {counts} records; {self.events_of(name)}")
 
 
 if __name__ == "__main__":

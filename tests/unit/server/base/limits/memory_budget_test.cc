@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "gtest/gtest.h"
+#include "server/delivery/channels/batch_memory.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -106,6 +107,19 @@ TEST_F(MemoryBudgetTest, ASparedHolderStaysUnlessItIsKnownToHang) {
   slow.Spare(false);
   PassSeconds(1);
   EXPECT_TRUE(slow.must_yield());
+}
+
+TEST_F(MemoryBudgetTest, ACommittingBatchYieldsOnlyBetweenItsRequests) {
+  Share share(&budget_, {.bytes = 100, .protection = absl::Seconds(3)});
+  BatchMemory batch(&share, {}, /*may_restart=*/true);
+  const Share waiting(&budget_, {100});
+  batch.SetCommitting(true);
+  for (int failures = 0; failures < 2; ++failures) {
+    PassSeconds(30);
+    EXPECT_FALSE(batch.must_yield());
+    batch.NoteFailure();
+  }
+  EXPECT_TRUE(batch.must_yield());
 }
 
 TEST_F(MemoryBudgetTest, APatientRequestEvictsLateAndLetsOthersGoFirst) {
