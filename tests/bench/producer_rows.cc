@@ -17,6 +17,7 @@ constexpr uint64_t kFewInFlight = 64;
 constexpr int kBulkShards = 4;
 constexpr int kKeyedShards = 1'000;
 constexpr double kKeyedWarmUpSeconds = 4;
+constexpr double kShareOfUnencryptedMin = 0.85;
 constexpr double kBulkMegabytesMin = 50;
 constexpr double kShareOfBareMin = 0.8;
 
@@ -260,9 +261,9 @@ Row MeasureKeyed(const Scale& scale) {
           .unit = "/s",
           .floor = Median(variants[1].rate),
           .floor_title = "unencrypted",
-          .target = ">= 80 % of unencrypted",
+          .target = ">= 85 % of unencrypted",
           .details = {}};
-  row.reached = row.figure / row.floor / kShareOfBareMin;
+  row.reached = row.figure / row.floor / kShareOfUnencryptedMin;
   AddDetails(variants, row);
   return row;
 }

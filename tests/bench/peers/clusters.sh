@@ -39,7 +39,7 @@ start_kafka() {
     cat "$data/node.key" "$data/node.crt" >"$data/node.pem"
     set -- "$@" inter.broker.listener.name=SSL ssl.{key,trust}store.type=PEM \
       "ssl.keystore.location=$data/node.pem" "ssl.truststore.location=$data/ca.crt"
-    java_options=("-Dauthority=$data/ca.crt")
+    java_options=("-Dauthority=$data/ca.crt" -Dkeyed=true)
   fi
   mapfile -t at < <(free_addresses 6)
   for node in 1 2 3; do

@@ -29,9 +29,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /**
  * The workloads of tests/bench/peers/compare on a Kafka cluster. Arguments: its addresses, the
  * seconds to measure each for, the directory of the sample records, and the ids of its processes.
- * With the system property "authority", the file of a CA, it uses TLS and measures only the load of
- * 1,000 partitions. Prints the figures as JSON. A figure of bulk puts or reads is that of the
- * fastest compression codec.
+ * With the system property "authority", the file of a CA, it uses TLS. With "keyed", it measures
+ * only the load of 1,000 partitions. Prints the figures as JSON. A figure of bulk puts or reads is
+ * that of the fastest compression codec.
  */
 public final class KafkaLoad {
   private static final int NODES = 3;
@@ -39,6 +39,7 @@ public final class KafkaLoad {
   private static final int KEYED_PARTITIONS = 1_000;
   private static final List<String> CODECS = List.of("none", "lz4", "zstd");
   private static final String AUTHORITY = System.getProperty("authority");
+  private static final boolean KEYED = Boolean.getBoolean("keyed");
   private static final int PER_SECOND = 1_000;
   private static final int NO_LIMIT = Integer.MAX_VALUE;
   private static final Duration WARM_UP = Duration.ofSeconds(45);
@@ -69,7 +70,7 @@ public final class KafkaLoad {
   private final String addresses;
   private final List<ProcessHandle> processes;
   private final byte[][] keys =
-      IntStream.range(0, AUTHORITY == null ? 997 : 19_997)
+      IntStream.range(0, KEYED ? 19_997 : 997)
           .mapToObj(i -> ("key-" + i).getBytes())
           .toArray(byte[][]::new);
 
@@ -154,11 +155,11 @@ public final class KafkaLoad {
 
   private Map<String, Double> measure(int seconds) throws Exception {
     Map<String, Double> figures = new LinkedHashMap<>();
-    if (AUTHORITY != null) {
+    if (KEYED) {
       // A new topic is much slower than one that has been written to for a while.
       if (keyedTopic == null) keyedTopic = makeTopic(KEYED_PARTITIONS);
       for (String codec : CODECS) {
-        Put put = put(keyedTopic, compressed(MANY_BATCHES, codec), events, NO_LIMIT, 2 * seconds);
+        Rate put = put(keyedTopic, compressed(MANY_BATCHES, codec), events, NO_LIMIT, 2 * seconds);
         keepBest(figures, "put_keyed", codec, put);
       }
       return figures;
@@ -182,16 +183,16 @@ public final class KafkaLoad {
       Map<String, Double> figures, String size, String codec, byte[][] samples, int seconds)
       throws Exception {
     String topic = makeTopic(4);
-    Put put = put(topic, compressed(FULL_BATCHES, codec), samples, NO_LIMIT, seconds);
+    Rate put = put(topic, compressed(FULL_BATCHES, codec), samples, NO_LIMIT, seconds);
     keepBest(figures, "put_" + size, codec, put);
     keepBest(figures, "read_" + size, codec, readAll(topic, put.records()));
   }
 
-  private static void keepBest(Map<String, Double> figures, String name, String codec, Put put) {
-    figures.put(name + "/" + codec, put.perSecond());
-    if (put.perSecond() < figures.getOrDefault(name, 0.0)) return;
-    figures.put(name, put.perSecond());
-    figures.put(name + "_cpu", put.cpuMicros());
+  private static void keepBest(Map<String, Double> figures, String name, String codec, Rate rate) {
+    figures.put(name + "/" + codec, rate.perSecond());
+    if (rate.perSecond() < figures.getOrDefault(name, 0.0)) return;
+    figures.put(name, rate.perSecond());
+    figures.put(name + "_cpu", rate.cpuMicros());
   }
 
   private KafkaConsumer<byte[], byte[]> consumer(
@@ -206,7 +207,7 @@ public final class KafkaLoad {
   }
 
   /** Each partition has a consumer and a thread, as each of Trireme's shards has. */
-  private Put readAll(String topic, long count) throws InterruptedException {
+  private Rate readAll(String topic, long count) throws InterruptedException {
     List<KafkaConsumer<byte[], byte[]>> consumers = new ArrayList<>();
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < 4; ++i) {
@@ -224,7 +225,7 @@ public final class KafkaLoad {
     threads.forEach(Thread::start);
     for (Thread thread : threads) thread.join();
     double took = (System.nanoTime() - start) / 1e9;
-    Put read = new Put(count, count / took, (cpuMicros() - cpu) / count);
+    Rate read = new Rate(count, count / took, (cpuMicros() - cpu) / count);
     consumers.forEach(KafkaConsumer::close);
     return read;
   }
@@ -274,14 +275,14 @@ public final class KafkaLoad {
   }
 
   /** With the servers' CPU for each record. */
-  private record Put(long records, double perSecond, double cpuMicros) {}
+  private record Rate(long records, double perSecond, double cpuMicros) {}
 
-  private Put put(
+  private Rate put(
       String topic, Map<String, Object> settings, byte[][] samples, int inFlight, int seconds)
       throws InterruptedException {
     Semaphore free = new Semaphore(inFlight);
     // Bulk puts to a few partitions are fastest without keys.
-    boolean hasKeys = AUTHORITY != null || inFlight != NO_LIMIT;
+    boolean hasKeys = KEYED || inFlight != NO_LIMIT;
     try (var producer = producer(topic, settings)) {
       long records = 0;
       double cpu = cpuMicros();
@@ -298,7 +299,7 @@ public final class KafkaLoad {
       }
       producer.flush();
       double took = (System.nanoTime() - start) / 1e9;
-      return new Put(records, records / took, (cpuMicros() - cpu) / records);
+      return new Rate(records, records / took, (cpuMicros() - cpu) / records);
     }
   }
 
