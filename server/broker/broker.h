@@ -108,7 +108,7 @@ struct BrokerOptions {
   // Of deliveries and searches, which wait for their share.
   uint64_t background_bytes_max = uint64_t{2} << 30;
 
-  // Whether it compresses the records of encrypted streams that ask for it.
+  // Whether a newly encrypted stream is compressed, unless the call chooses.
   bool compresses = true;
   size_t dictionary_window_bytes = 1u << 20;  // See DictionaryTrainer.
 

@@ -31,7 +31,9 @@ void Compressor::FreeContext::operator()(ZSTD_CCtx* context) const {
 }
 
 absl::string_view Compressor::Compress(absl::string_view bytes,
+                                       std::string* room,
                                        const ZSTD_CDict* dictionary) {
+  if (bytes.empty()) return {};
   if (context_ == nullptr) {
     context_.reset(ZSTD_createCCtx());
     CHECK(context_ != nullptr, "out of memory");
@@ -45,13 +47,13 @@ absl::string_view Compressor::Compress(absl::string_view bytes,
   CHECK(!ZSTD_isError(ZSTD_CCtx_refCDict(context_.get(), dictionary)),
         "zstd rejects a dictionary");
   const size_t capacity =
-      bytes.size() - (use_ == Use::kStorage ? bytes.size() / 8 : 0);
-  if (frame_.size() < capacity) frame_.resize(capacity);
-  const size_t size = ZSTD_compress2(context_.get(), frame_.data(), capacity,
+      bytes.size() - (use_ == Use::kStorage ? bytes.size() / 8 : 1);
+  if (room->size() < capacity) room->resize(capacity);
+  const size_t size = ZSTD_compress2(context_.get(), room->data(), capacity,
                                      bytes.data(), bytes.size());
   if (ZSTD_getErrorCode(size) == ZSTD_error_dstSize_tooSmall) return {};
   CHECK(!ZSTD_isError(size), ZSTD_getErrorName(size));
-  return {frame_.data(), size};
+  return {room->data(), size};
 }
 
 bool BatchCompressor::Skips(StreamId stream) {
@@ -71,7 +73,7 @@ std::string BatchCompressor::Compress(
       joined_.append(piece.data(), piece.size());
     batch = joined_;
   }
-  const absl::string_view frame = compressor_.Compress(batch);
+  const absl::string_view frame = compressor_.Compress(batch, &room_);
   if (frame.empty()) {
     if (skips_left_.size() >= kSkippedStreamsMax) skips_left_.clear();
     skips_left_[stream] = kSkippedBatches;

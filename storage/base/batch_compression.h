@@ -42,9 +42,9 @@ class Compressor {
   Compressor() = default;
   explicit Compressor(Use use) : use_(use) {}
 
-  // Empty if compression would save too little. The result is valid until the
-  // next call.
-  absl::string_view Compress(absl::string_view bytes,
+  // Returns the frame, which is in `room`. Empty if compression would save too
+  // little.
+  absl::string_view Compress(absl::string_view bytes, std::string* room,
                              const ZSTD_CDict_s* dictionary = nullptr);
 
  private:
@@ -54,7 +54,6 @@ class Compressor {
 
   Use use_ = Use::kStorage;
   std::unique_ptr<ZSTD_CCtx_s, FreeContext> context_;
-  std::string frame_;
 };
 
 // Decides which of a leader's batches are worth compressing. Not thread-safe.
@@ -81,6 +80,7 @@ class BatchCompressor {
   const size_t bytes_min_;
   Compressor compressor_;
   std::string joined_;
+  std::string room_;
   absl::flat_hash_map<StreamId, int> skips_left_;
 };
 

@@ -49,9 +49,10 @@ FlushCompression::Estimate FlushCompression::TakeEstimate() {
   if (samples.size() < kSamplesMin) return {};
   if (is_encrypted) return {.is_worthwhile = false};
   Compressor compressor;
+  std::string room;
   size_t bytes = 0;
   for (const std::string& sample : samples) {
-    const absl::string_view frame = compressor.Compress(sample);
+    const absl::string_view frame = compressor.Compress(sample, &room);
     bytes += frame.empty() ? sample.size() : frame.size();
   }
   const double ratio = static_cast<double>(samples.size() * kSampleBytes) /

@@ -69,17 +69,14 @@ void GrowingRows::Finish(const Name& name, rocksdb::WriteBatch& batch) {
 }
 
 void GrowingRows::FinishAll(rocksdb::WriteBatch& batch) {
-  for (const Name& name : Names()) Finish(name, batch);
-}
-
-std::vector<GrowingRows::Name> GrowingRows::Names() const {
   std::vector<Name> names;
   names.reserve(rows_.size());
   for (const auto& [name, row] : rows_) names.push_back(name);
+  // RocksDB inserts a row fastest right after its neighbor.
   std::ranges::sort(names, {}, [](const Name& name) {
     return std::pair(name.first->GetID(), name.second);
   });
-  return names;
+  for (const Name& name : names) Finish(name, batch);
 }
 
 }  // namespace trireme

@@ -12,7 +12,6 @@
 #include <cstddef>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "storage/store/held_blocks.h"
@@ -38,8 +37,6 @@ class GrowingRows {
   void Finish(const Name& name, rocksdb::WriteBatch& batch);
   void FinishAll(rocksdb::WriteBatch& batch);
 
-  // Of all rows, in the order in which RocksDB inserts them fastest.
-  std::vector<Name> Names() const;
   size_t count() const { return rows_.size(); }
   size_t bytes() const { return bytes_; }
   // Of the encrypted blocks in the rows that were finished since the last call.

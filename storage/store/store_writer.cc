@@ -15,7 +15,6 @@ uint64_t MemtableBytesMax(uint64_t rows, uint64_t bytes) {
 
 // Of the write buffer, for the growing rows.
 constexpr uint64_t kGrowingShare = 16;
-constexpr size_t kPieceBytes = 256U << 10;
 constexpr size_t kKeptBatchBytesMax = 3U << 20;
 
 void PutChange(const HeldRows::Change& row, rocksdb::WriteBatch& batch) {
@@ -119,14 +118,6 @@ rocksdb::Status StoreWriter::HandOver(const Finishing& finishes) {
   {
     absl::MutexLock lock(&mu_);
     TakeBlocks();
-  }
-  if (std::holds_alternative<AllLogs>(finishes)) {
-    // In pieces, because one batch would be another copy of all rows.
-    WriteTaken(empty_, std::nullopt);
-    for (const GrowingRows::Name& log : growing_.Names()) {
-      growing_.Finish(log, empty_);
-      if (empty_.GetDataSize() >= kPieceBytes) WriteTaken(empty_, std::nullopt);
-    }
   }
   WriteTaken(empty_, finishes);
   absl::MutexLock lock(&mu_);

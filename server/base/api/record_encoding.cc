@@ -49,7 +49,8 @@ class ShortFields {
     bytes_[size_++] = static_cast<char>(value);
   }
   void Add(absl::string_view bytes) {
-    size_ += bytes.copy(bytes_.data() + size_, bytes_.size() - size_);
+    CHECK(bytes.size() <= bytes_.size() - size_, "a field is too long");
+    size_ += bytes.copy(bytes_.data() + size_, bytes.size());
   }
   void AddField(char tag, absl::string_view bytes) {
     AddNumber(tag, bytes.size());

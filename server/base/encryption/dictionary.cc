@@ -97,10 +97,11 @@ const ZSTD_DDict* Dictionary::ForExpansion() const {
 }
 
 absl::string_view CompressWith(const Dictionary* dictionary,
-                               absl::string_view bytes) {
+                               absl::string_view bytes, std::string* room) {
   thread_local Compressor compressor(Compressor::Use::kEncryption);
   return compressor.Compress(
-      bytes, dictionary == nullptr ? nullptr : dictionary->ForCompression());
+      bytes, room,
+      dictionary == nullptr ? nullptr : dictionary->ForCompression());
 }
 
 }  // namespace trireme

@@ -54,7 +54,7 @@ using DictionaryPtr = std::shared_ptr<const Dictionary>;
 // Compressor::Compress, with this thread's compressor. `dictionary` may be
 // null.
 absl::string_view CompressWith(const Dictionary* dictionary,
-                               absl::string_view bytes);
+                               absl::string_view bytes, std::string* room);
 
 }  // namespace trireme
 

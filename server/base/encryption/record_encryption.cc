@@ -63,7 +63,7 @@ absl::string_view RecordEncryptor::Compress(char* codec) {
   const bool is_small = records_.size() <= kSmallBundleBytesMax;
   const Dictionary* const dictionary =
       is_small ? encryption_.dictionary.get() : nullptr;
-  absl::string_view text = CompressWith(dictionary, records_);
+  absl::string_view text = CompressWith(dictionary, records_, &frame_);
   if (text.empty()) {
     text = records_;
   } else {

@@ -62,6 +62,7 @@ class RecordEncryptor {
   Nonce nonce_ = Nonce::Random();
   std::string records_;                  // Of the next bundle.
   std::vector<uint32_t> content_bytes_;  // Of each of them.
+  std::string frame_;
   std::string bundle_;
   CompressedBytes all_;
   CompressedBytes small_;

@@ -303,7 +303,8 @@ void SettingsOperations::SetKey(const StreamAddress& stream,
         } else if (!found.compresses_encrypted.has_value() &&
                    keys_->CheckCompressionWorks().ok()) {
           // A stream that an earlier release has encrypted stays uncompressed.
-          change.set_compresses(!key_id.empty() && !IsEncrypted(found));
+          change.set_compresses(!key_id.empty() && !IsEncrypted(found) &&
+                                keys_->compresses_by_default());
         }
         change.set_times_a_day_max(rates_->DailyMax(
             found, key_id.empty() ? DailyChange::kEncryptionStop

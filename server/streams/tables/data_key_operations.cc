@@ -127,8 +127,11 @@ void DataKeyOperations::WarnOfDictionary(const Stream& stream,
   const absl::Duration now = tables_->clock()->MonotonicNow();
   {
     absl::MutexLock lock(&mu_);
-    if (now < next_warning_) return;
-    next_warning_ = now + kWarningPause;
+    if (now >= warned_until_) {
+      warned_.clear();
+      warned_until_ = now + kWarningPause;
+    }
+    if (!warned_.insert(stream.id).second) return;
   }
   LogWarning(absl::StrCat(
       "cannot open the dictionary of stream '", stream.name,
@@ -139,7 +142,7 @@ void DataKeyOperations::WarnOfDictionary(const Stream& stream,
 Encryption::Form DataKeyOperations::FormFor(const Stream& stream) const {
   if (!gate_->HasReached(kBundleFormatLevel))
     return Encryption::Form::kSingleRecords;
-  return compresses_ && stream.compresses_encrypted.value_or(false)
+  return stream.compresses_encrypted.value_or(false)
              ? Encryption::Form::kCompressedBundles
              : Encryption::Form::kBundles;
 }
@@ -267,9 +270,7 @@ absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanDictionary(
   const StreamId stream = dictionary.stream;
   const std::vector<FoundItem> newest =
       NewestRows(table, stream, kDailyDictionariesMax + 1);
-  const std::shared_ptr<const Stream> owner = catalog_->Find(stream);
-  if (owner == nullptr || newest.empty() ||
-      ParseRowName(newest[0].key).number != dictionary.after)
+  if (newest.empty() || ParseRowName(newest[0].key).number != dictionary.after)
     return std::vector<TableWrite>();
   const absl::Time yesterday = tables_->clock()->WallNow() - absl::Hours(24);
   size_t today = 0;
@@ -299,8 +300,8 @@ absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanDictionary(
   DataKey(stream, number, secret)
       .Seal(DataKey::Content::kDictionary, {dictionary.frame}, Nonce::Random(),
             row.mutable_dictionary());
-  LogInfo(absl::StrCat("storing a dictionary for stream '", owner->name,
-                       "' with the data key ", name,
+  LogInfo(absl::StrCat("storing a dictionary for stream '",
+                       dictionary.stream_name, "' with the data key ", name,
                        "; it compresses its samples to ",
                        std::lround(100 * dictionary.ratio), "%"));
   return std::vector{PutKey(table.number, name, 0, row)};

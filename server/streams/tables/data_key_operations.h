@@ -13,6 +13,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -40,16 +41,18 @@ class DataKeyOperations {
 
   struct NewDictionary {
     StreamId stream;
+    std::string stream_name;
     DataKeyNumber after = 0;  // The key that was in use for its samples.
     std::string frame;        // The dictionary, compressed.
     double ratio = 1;
   };
 
-  // All pointers must outlive it. `compresses`: this node may compress records.
+  // All pointers must outlive it.
   DataKeyOperations(const DataKeys* keys, const Catalog* catalog,
                     TableOperations* tables, const FeatureGate* gate,
-                    Timers* timers, const RateLimits* rates, bool compresses)
-      : compresses_(compresses),
+                    Timers* timers, const RateLimits* rates,
+                    bool compresses_by_default)
+      : compresses_by_default_(compresses_by_default),
         keys_(keys),
         catalog_(catalog),
         tables_(tables),
@@ -67,6 +70,8 @@ class DataKeyOperations {
   absl::Status CheckCompressionWorks() const {
     return gate_->Check("compress encrypted records", kBundleFormatLevel);
   }
+  // For a stream that is encrypted for the first time.
+  bool compresses_by_default() const { return compresses_by_default_; }
   // Stores it with a new key, unless another node has just added one.
   // Errors: kLimitExceeded.
   void AddDictionary(NewDictionary dictionary, StatusDone done);
@@ -116,7 +121,7 @@ class DataKeyOperations {
   void RewrapSome(const std::shared_ptr<Rewrapping>& work);
 
   // Set at construction.
-  const bool compresses_;
+  const bool compresses_by_default_;
   const DataKeys* const keys_;
   const Catalog* const catalog_;
   TableOperations* const tables_;
@@ -130,7 +135,9 @@ class DataKeyOperations {
       ABSL_GUARDED_BY(mu_);
   // After a failure, no background rotation starts before this. Monotonic.
   absl::Duration paused_until_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
-  absl::Duration next_warning_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
+  // The streams whose dictionary gets no other warning until then.
+  absl::flat_hash_set<StreamId> warned_ ABSL_GUARDED_BY(mu_);
+  absl::Duration warned_until_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
 };
 
 }  // namespace trireme

@@ -25,9 +25,10 @@ double RatioOf(const CompressedBytes& bytes) {
 double RatioWith(const Dictionary* dictionary,
                  const std::vector<std::string>& samples) {
   CompressedBytes bytes;
+  std::string room;
   for (const std::string& sample : samples) {
     bytes.before += sample.size();
-    const absl::string_view frame = CompressWith(dictionary, sample);
+    const absl::string_view frame = CompressWith(dictionary, sample, &room);
     bytes.after += frame.empty() ? sample.size() : frame.size();
   }
   return RatioOf(bytes);
@@ -89,15 +90,16 @@ bool DictionaryTrainer::NeedsDictionary(StreamId stream,
 void DictionaryTrainer::Train(StreamId stream, const std::string& name,
                               const Encryption& encryption,
                               const std::vector<std::string>& samples) {
-  DataKeyOperations::NewDictionary trained{stream, encryption.key->number(),
-                                           ""};
+  DataKeyOperations::NewDictionary trained{stream, name,
+                                           encryption.key->number(), ""};
   // Its own samples would flatter it, so every fourth one is kept for the test.
   std::vector<std::string> training;
   std::vector<std::string> test;
   for (size_t i = 0; i < samples.size(); ++i)
     (i % 4 == 0 ? test : training).push_back(samples[i]);
   const std::string bytes = Dictionary::Train(training);
-  trained.frame = std::string(CompressWith(nullptr, bytes));
+  std::string room;
+  trained.frame = std::string(CompressWith(nullptr, bytes, &room));
   if (trained.frame.empty()) return Pause(stream, kPauseAfterNothing);
   const Dictionary candidate(bytes, /*ratio=*/1);
   trained.ratio = RatioWith(&candidate, test);

@@ -58,7 +58,9 @@ TEST(BatchCompressorTest, AFrameAboveTheLimitIsRejectedByItsHeader) {
   EXPECT_FALSE(BatchCompressor().Takes(zeros.size()));
   Compressor compressor;
   std::string out;
-  EXPECT_TRUE(absl::IsDataLoss(ExpandBatch(compressor.Compress(zeros), &out)));
+  std::string room;
+  EXPECT_TRUE(
+      absl::IsDataLoss(ExpandBatch(compressor.Compress(zeros, &room), &out)));
   EXPECT_EQ(out, "");
 }
 

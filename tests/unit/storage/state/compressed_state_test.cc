@@ -119,7 +119,8 @@ TEST_F(CompressedStateTest, ASnapshotTransferSendsExpandedBlocks) {
   ExpectSameAsPlain(target, 100);
 
   const Key key = BlockKey({GroupId(1), shard_, MakeCounter(2, 0)});
-  const std::string frame(Compressor().Compress(std::string(800, '\0')));
+  std::string room;
+  const std::string frame(Compressor().Compress(std::string(800, '\0'), &room));
   const auto header = MakeBlockHeader(key.view(), 100, now_, frame, true);
   const std::string value = std::string(header.begin(), header.end()) + frame;
   EXPECT_OK(StoredBlock::Verify(key.view(), value));

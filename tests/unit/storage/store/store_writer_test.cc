@@ -190,21 +190,6 @@ TEST_F(StoreWriterTest, ASalvageLosesOnlyTheJoinedRowThatIsCorrupt) {
   EXPECT_EQ(found, intact);
 }
 
-TEST_F(StoreWriterTest, RowsOfManyLogsThatAreWrittenInPiecesAreAllFlushed) {
-  Crash(64 * kWriteBufferBytes);
-  const Payload records = MakePayload(std::string(1'000, 'b'));
-  for (uint32_t i = 0; i < 2'000; ++i) {
-    const Key key = BlockKey(
-        {kGroup, {StreamId(1), ShardIndex(i % 500)}, MakeCounter(i + 1, 0)});
-    Store::Batch batch;
-    batch.PutBlock(*blocks_, {key, {'h'}, *records, records});
-    ASSERT_EQ(store_->Write(&batch), absl::OkStatus());
-  }
-  ASSERT_EQ(store_->Flush(), absl::OkStatus());
-  Crash();
-  EXPECT_EQ(Blocks(), 2'000);
-}
-
 TEST_F(StoreWriterTest, ASelfContainedBatchReplacesARowThatIsHeld) {
   Write(10);
   Store::Batch batch;

@@ -20,6 +20,13 @@ class EncryptedStreamTest : public testing::Test {
  protected:
   static constexpr absl::Duration kOneDay = absl::Hours(24);
 
+  explicit EncryptedStreamTest(bool node_compresses = true)
+      : node_(/*threads=*/0, /*tail_bytes=*/64 << 20, [node_compresses] {
+          BrokerOptions options = TestNode::Options();
+          options.compresses = node_compresses;
+          return options;
+        }()) {}
+
   void SetUp() override { stream_ = node_.CreateActive("s", 1); }
 
   absl::Status SetEncryption(bool on, std::optional<bool> compresses = {}) {

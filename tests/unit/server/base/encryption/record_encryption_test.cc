@@ -21,6 +21,8 @@ using testing::Not;
 
 class CompressedStreamTest : public EncryptedStreamTest {
  protected:
+  using EncryptedStreamTest::EncryptedStreamTest;
+
   void SetUp() override {
     EncryptedStreamTest::SetUp();
     node_.FinishUpgrade();
@@ -73,6 +75,11 @@ class CompressedStreamTest : public EncryptedStreamTest {
   int puts_ = 0;
 };
 
+class UncompressingNodeTest : public CompressedStreamTest {
+ protected:
+  UncompressingNodeTest() : CompressedStreamTest(/*node_compresses=*/false) {}
+};
+
 TEST_F(EncryptedStreamTest,
        AStreamThatWasEncryptedBeforeIsCompressedOnRequest) {
   node_.replicas.known[2].report.format_level = 3;
@@ -101,6 +108,13 @@ TEST_F(CompressedStreamTest, ItIsCompressedUntilItsOwnerChoosesOtherwise) {
   ASSERT_OK(SetEncryption(false));
   ASSERT_OK(SetEncryption(true));
   EXPECT_FALSE(Compresses());
+}
+
+TEST_F(UncompressingNodeTest, ItsSettingIsOnlyTheDefaultOfAStream) {
+  ASSERT_OK(SetEncryption(true));
+  EXPECT_FALSE(Compresses());
+  ASSERT_OK(SetEncryption(true, true));
+  EXPECT_TRUE(Compresses());
 }
 
 TEST_F(CompressedStreamTest, RecordsOfAnySizeComeBackFromAnyPosition) {
@@ -150,7 +164,7 @@ TEST_F(CompressedStreamTest, ADictionaryFollowsTheRecordsAFewTimesADay) {
   EXPECT_EQ(DictionaryCount(), DataKeyOperations::kDailyDictionariesMax);
   absl::Status added;
   node_.broker.data_keys().AddDictionary(
-      {stream_->id, static_cast<DataKeyNumber>(KeyCount()), "frame"},
+      {stream_->id, "s", static_cast<DataKeyNumber>(KeyCount()), "frame"},
       [&](const absl::Status& status) { added = status; });
   node_.Settle();
   EXPECT_EQ(ReasonOf(added), ErrorReason::kLimitExceeded);
@@ -193,7 +207,10 @@ TEST_F(CompressedStreamTest, ALostDictionaryFailsItsReadersButNotNewPuts) {
   Age(absl::Seconds(2));
   EXPECT_EQ(ReasonOf(ReadStored(lost->sequence_number.counter).status()),
             ErrorReason::kKmsNotFound);
-  ASSERT_OK(node_.Put("s", "k", Similar(1, 1)));
+  testing::internal::CaptureStdout();
+  EXPECT_OK(node_.Put("s", "k", Similar(1, 1)));
+  EXPECT_THAT(testing::internal::GetCapturedStdout(),
+              HasSubstr("cannot open the dictionary of stream 's'"));
   EXPECT_THAT(DataOf(ReadStored(lost->sequence_number.counter + 1)->run),
               ElementsAre(Similar(1, 1)));
 }
@@ -227,9 +244,10 @@ TEST(ThrottledEncryptedStreamTest, ARecordThatIsThrottledIsNotStored) {
 TEST(DictionaryTest, ItIsUsedAfterAFrameThatDidNotFitAndOnlyOnRequest) {
   const std::string text = NoiseBytes(500, 1);
   const Dictionary dictionary(text, /*ratio=*/1);
-  EXPECT_EQ(CompressWith(nullptr, text), "");
-  const std::string frame(CompressWith(&dictionary, text));
-  EXPECT_EQ(CompressWith(nullptr, text), "");
+  std::string room;
+  EXPECT_EQ(CompressWith(nullptr, text, &room), "");
+  const std::string frame(CompressWith(&dictionary, text, &room));
+  EXPECT_EQ(CompressWith(nullptr, text, &room), "");
   std::string expanded;
   ASSERT_OK(ExpandBatch(frame, &expanded, 0, dictionary.ForExpansion()));
   EXPECT_EQ(expanded, text);
@@ -237,7 +255,8 @@ TEST(DictionaryTest, ItIsUsedAfterAFrameThatDidNotFitAndOnlyOnRequest) {
 
 TEST(DictionaryTest, EvenASmallSavingIsTaken) {
   const std::string bytes = NoiseBytes(9'500) + std::string(500, 'a');
-  EXPECT_NE(CompressWith(nullptr, bytes), "");
+  std::string room;
+  EXPECT_NE(CompressWith(nullptr, bytes, &room), "");
 }
 
 TEST(DictionaryTest, ItHasOnlyTheTextThatManySamplesShare) {
