@@ -47,6 +47,7 @@ trireme_sources(sources cli/bench/sample_records)
 add_library(trireme_sample_records STATIC ${sources})
 target_link_libraries(trireme_sample_records
   PUBLIC absl::strings PRIVATE trireme_warnings absl::str_format)
+set_target_properties(trireme_sample_records PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
 # The code of the command line that runs for each record.
 trireme_sources(sources cli/bench/bench_readers cli/bench/bench_tally

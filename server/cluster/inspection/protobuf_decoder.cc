@@ -199,8 +199,7 @@ absl::StatusOr<std::string> ProtobufDecoder::Print(
           resolver_.get(), absl::StrCat(kTypeUrlPrefix, "/", name), &in, &out,
           options)
           .ok();
-  out.Flush();
-  if (json.is_full()) return TooLargeToDecode("as JSON");
+  if (!out.Flush() || json.is_full()) return TooLargeToDecode("as JSON");
   if (is_printed) return json.Take();
   return NotValidAs(*message.GetDescriptor());
 }
