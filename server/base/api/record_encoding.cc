@@ -169,24 +169,23 @@ absl::StatusOr<std::string> EncodeRecords(const BatchOrigin& origin,
   out.reserve(bytes);
 
   const ShortFields arrival = ArrivalField(origin.arrival_ms);
-  SequenceNumber number{origin.shard_created_s, origin.shard, origin.first,
-                        static_cast<uint64_t>(origin.arrival_ms / 1000)};
-  std::string number_text;
+  std::string number =
+      SequenceNumber{origin.shard_created_s, origin.shard, origin.first,
+                     static_cast<uint64_t>(origin.arrival_ms / 1000)}
+          .ToString();
   RecordBatchReader reader(batch);
   RecordDecryptor decryptor(keys, origin.stream);
   while (reader.Next(&record)) {
-    number_text.clear();
-    number.AppendTo(&number_text);
     if (record.is_sealed) {
       if (keys == nullptr)
         return absl::DataLossError(
             "cannot decrypt a record: no data keys are available");
       const absl::StatusOr<RecordView> plain = decryptor.Open(record);
-      if (!plain.ok()) return NameRecord(plain.status(), number_text);
+      if (!plain.ok()) return NameRecord(plain.status(), number);
       record = *plain;
     }
-    AppendEncoded(record, number_text, arrival.view(), &out);
-    ++number.counter;
+    AppendEncoded(record, number, arrival.view(), &out);
+    SequenceNumber::Increment(&number);
   }
   RETURN_IF_ERROR(reader.status());
   return out;

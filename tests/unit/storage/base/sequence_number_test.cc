@@ -64,6 +64,23 @@ TEST(SequenceNumberTest, RoundTripsAndOrdersByCounter) {
   }
 }
 
+TEST(SequenceNumberTest, AnIncrementedTextIsThatOfTheNextCounter) {
+  std::mt19937_64 random(12);
+  for (int i = 0; i < 1'000; ++i) {
+    SequenceNumber number{random() % kCreatedAt, ShardIndex(i),
+                          random() >> 2 >> i % 62, random() % kCreatedAt};
+    std::string text = number.ToString();
+    for (int step = 0; step < 200; ++step) {
+      SequenceNumber::Increment(&text);
+      ++number.counter;
+      ASSERT_EQ(text, number.ToString());
+    }
+  }
+  std::string nines = "4" + std::string(55, '9');
+  SequenceNumber::Increment(&nines);
+  EXPECT_EQ(nines, "50000000000000000000000000000001208925819614629174706175");
+}
+
 TEST(SequenceNumberTest, AppendsBehindWhatIsThere) {
   std::string out = "x";
   SequenceNumber{kCreatedAt, ShardIndex(0), 0, kCreatedAt}.AppendTo(&out);
