@@ -24,6 +24,9 @@ CONDA_PURL = (
     "pkg:conda/{name}@{version}?build={build}&channel=conda-forge&subdir={subdir}"
 )
 GCC_RUNTIME = ("libgcc", "libstdcxx")
+LICENCE_TERMS = re.compile(rb"warrant|mozilla\.org/MPL", re.IGNORECASE)
+# conda-forge declares ISC for Mozilla's certificates.
+CORRECTED_LICENCES = {"ca-certificates": "MPL-2.0"}
 # OpenSSL and Kerberos load settings and modules from their prefix. Any user might
 # be able to create the build's directory on another machine, but not this one.
 NEUTRAL_PREFIX = b"/usr/lib/trireme"
@@ -103,13 +106,21 @@ def copy_licenses(
     shutil.rmtree(directory, ignore_errors=True)
     for package in packages:
         target = directory / package["name"]
-        if package["name"] not in GCC_RUNTIME:
+        if package["name"] in GCC_RUNTIME:
+            # These have only the exception to the GPL. binutils has its text.
+            shutil.copytree(pinned / "share/licenses/libstdc++", target)
+            binutils = json.loads(next(pinned.glob("conda-meta/binutils*")).read_text())
+            shutil.copy(license_texts(binutils) / "COPYING3", target)
+        else:
             shutil.copytree(license_texts(package), target)
-            continue
-        # These packages have only the exception to the GPL. binutils has its text.
-        shutil.copytree(pinned / "share/licenses/libstdc++", target)
-        binutils = json.loads(next(pinned.glob("conda-meta/binutils*")).read_text())
-        shutil.copy(license_texts(binutils) / "COPYING3", target)
+        if package["name"] == "pugixml":  # Its text is the header's last comment.
+            header = (pinned / "include/pugixml.hpp").read_text()
+            (target / "LICENSE").write_text(header[header.rindex("/**") :])
+        files = [path for path in target.rglob("*") if path.is_file()]
+        for path in files:
+            path.chmod(0o644)
+        if not any(LICENCE_TERMS.search(path.read_bytes()) for path in files):
+            sys.exit(f"bundle.py: no file in {target} has the terms of a licence")
 
 
 def component(name: str, version: str, purl: str, licence: str) -> dict[str, object]:
@@ -127,8 +138,9 @@ def bill_of_materials(packages: list[Package], version: str) -> dict[str, object
     components = []
     for package in packages:
         purl = CONDA_PURL.format_map(package)
+        licence = CORRECTED_LICENCES.get(package["name"], package["license"])
         components.append(
-            component(package["name"], package["version"], purl, package["license"])
+            component(package["name"], package["version"], purl, licence)
             | {"hashes": [{"alg": "SHA-256", "content": package["sha256"]}]}
         )
     duckdb = re.findall(r"version=(\S+)", (DEPLOY / "fetch_duckdb").read_text())[0]

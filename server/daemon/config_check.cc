@@ -33,7 +33,10 @@ absl::Status CheckTlsSection(const std::string& key,
   if (!validity.ok()) {
     return absl::Status(
         validity.status().code(),
-        absl::StrCat("cannot use `", key, "`: ", validity.status().message()));
+        absl::StrCat("cannot use `", key, "`: ", validity.status().message(),
+                     contents.ok() ? absl::StrCat(" (", files->certificate,
+                                                  ", ", files->key, ")")
+                                   : ""));
   }
   WarnIfOthersCanRead(files->key);
   WarnIfExpiring(key, *files, *validity, absl::Now());

@@ -5,8 +5,10 @@
 #include <filesystem>
 #include <system_error>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/synchronization/mutex.h"
 #include "storage/base/logging.h"
 
 namespace trireme {
@@ -57,6 +59,10 @@ void WarnIfOthersCanRead(const std::string& path) {
   if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) ||
       (status.st_mode & S_IROTH) == 0)
     return;
+  static absl::Mutex mu(absl::kConstInit);
+  static auto& reported = *new absl::flat_hash_set<std::string>;
+  const absl::MutexLock lock(&mu);
+  if (!reported.insert(path).second) return;
   LogWarning(
       absl::StrFormat("the key file %s has mode %04o, so other users of this "
                       "machine can read it; run `chmod o-r` on it",

@@ -14,7 +14,7 @@ namespace trireme {
 void MakeDataPrivate(const std::string& data_directory,
                      const std::string& shared_directory);
 
-// For a file that holds keys. Its group may read it.
+// For a file that holds keys. Its group may read it. It warns only once.
 void WarnIfOthersCanRead(const std::string& path);
 
 }  // namespace trireme

@@ -117,7 +117,15 @@ FrontEnd::~FrontEnd() { Stop(absl::ZeroDuration()); }
 absl::Status FrontEnd::Listen() {
   timers_.Start();
   options_.grpc.gate = &gate_;
-  ASSIGN_OR_RETURN(server_, GrpcServer::Start(options_.grpc));
+  absl::StatusOr<std::unique_ptr<GrpcServer>> grpc =
+      GrpcServer::Start(options_.grpc);
+  if (!grpc.ok()) {
+    return absl::Status(
+        grpc.status().code(),
+        absl::StrCat("cannot start the gRPC API (`listen` or --listen): ",
+                     grpc.status().message()));
+  }
+  server_ = *std::move(grpc);
   if (options_.kinesis.has_value()) {
     options_.kinesis->gate = &gate_;
     absl::StatusOr<std::unique_ptr<AwsServer>> started =

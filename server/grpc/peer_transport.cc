@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "replication/transport/peer_connection.h"
 #include "server/base/limits/memory_shares.h"
 #include "server/grpc/tls_credentials.h"
@@ -48,7 +49,12 @@ absl::StatusOr<std::unique_ptr<PeerTransport>> StartPeerTransport(
                      PeerPortCredentials(*config.peer_tls, options.peers));
     options.is_certified = IsCertifiedFor;
   }
-  return GrpcTransport::Start(options, formation);
+  auto started = GrpcTransport::Start(options, formation);
+  if (started.ok()) return started;
+  return absl::Status(
+      started.status().code(),
+      absl::StrCat("cannot serve the other nodes (`peer_listen`): ",
+                   started.status().message()));
 }
 
 absl::StatusOr<Identity> AskWhoIsThere(const NodeConfig& config,

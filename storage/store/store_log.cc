@@ -20,6 +20,9 @@ void StoreLog::Logv(rocksdb::InfoLogLevel level, const char* format,
   std::vsnprintf(text.data(), text.size(), format, arguments);
   // As it is meant to be: options_files.h.
   if (absl::StrContains(text.data(), "persist options")) return;
+  // Store::Rewrite needs it. The family's own option changes with each flush.
+  if (absl::StrContains(text.data(), "`CompactionOptions::compression`"))
+    return;
   const bool is_error = level >= rocksdb::InfoLogLevel::ERROR_LEVEL;
   Log(is_error ? LogLevel::kError : LogLevel::kWarning,
       absl::StrCat("store: RocksDB: ", text.data()));

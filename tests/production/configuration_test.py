@@ -120,12 +120,19 @@ class CheckConfigTest(ProductionTest):
     def test_every_certificate_must_match_its_key(self):
         good = self.node.configuration()
         wrong = {"key": str(self.cluster.certificates / "node-2.key")}
-        error = "`{}`: the private key does not match"
+        error = "`{}`: the private key does not match .*node-1.crt, .*node-2.key"
         for key in ("tls", "peer_tls"):
             self.assert_invalid(error.format(key), **{key: good[key] | wrong})
         for key in ("kinesis", "operations"):
             section = good[key] | {"tls": good["tls"] | wrong}
             self.assert_invalid(error.format(f"{key}.tls"), **{key: section})
+
+    def test_it_warns_once_of_a_key_that_others_can_read(self):
+        tls = self.certificate("open")
+        os.chmod(tls["key"], 0o644)
+        kinesis = self.node.configuration()["kinesis"] | {"tls": tls}
+        warnings = self.assert_valid("node 1", tls=tls, kinesis=kinesis)
+        self.assertEqual(warnings.count("open.key has mode 0644"), 1, warnings)
 
     def test_it_warns_of_a_certificate_that_expires_soon(self):
         tls = {"certificate": self.scratch / "a.crt", "key": self.scratch / "a.key"}
