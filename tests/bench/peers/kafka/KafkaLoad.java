@@ -1,4 +1,5 @@
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,6 +116,8 @@ public final class KafkaLoad {
   }
 
   public static void main(String[] arguments) throws Exception {
+    PrintStream figures = System.out;
+    System.setOut(System.err); // Kafka's client logs there.
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, error) -> {
           error.printStackTrace();
@@ -129,7 +132,7 @@ public final class KafkaLoad {
     int seconds = Integer.parseInt(arguments[1]);
     load.awaitNodes();
     load.warmUp();
-    System.out.println(
+    figures.println(
         load.measure(seconds).entrySet().stream()
             .map(figure -> "\"" + figure.getKey() + "\": " + figure.getValue())
             .collect(Collectors.joining(", ", "{", "}")));
