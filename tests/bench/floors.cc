@@ -18,8 +18,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
+#include "storage/base/batch_compression.h"
+#include "storage/base/sequence_number.h"
 #include "tests/bench/load.h"
 #include "tests/bench/report.h"
+#include "trireme/v1/records.pb.h"
 
 namespace trireme::bench {
 namespace {
@@ -44,7 +47,7 @@ class ZeroedFile {
     unlink(path_.c_str());
   }
 
-  void Write(const std::string& bytes, size_t at) {
+  void Write(absl::string_view bytes, size_t at) {
     CHECK(pwrite(fd_, bytes.data(), bytes.size(), static_cast<off_t>(at)) ==
               static_cast<ssize_t>(bytes.size()),
           "write failed");
@@ -90,6 +93,60 @@ std::pair<int, int> Connection() {
   return {near, far};
 }
 
+// A loopback connection whose two ends belong to one thread.
+class Crossing {
+ public:
+  Crossing() : ends_(Connection()) {}
+  ~Crossing() {
+    close(ends_.first);
+    close(ends_.second);
+  }
+
+  // The result is valid until the next call.
+  const std::string& Cross(absl::string_view bytes) {
+    arrived_.resize(bytes.size());
+    for (size_t at = 0; at < bytes.size();) {
+      const ssize_t sent =
+          send(ends_.first, &bytes[at], bytes.size() - at, MSG_DONTWAIT);
+      CHECK(sent > 0 &&
+                recv(ends_.second, &arrived_[at], sent, MSG_WAITALL) == sent,
+            "loopback failed");
+      at += sent;
+    }
+    return arrived_;
+  }
+
+ private:
+  const std::pair<int, int> ends_;
+  std::string arrived_;
+};
+
+// Each core runs `work`, which returns how many records it has handled by
+// `end`.
+double OnAllCores(
+    double seconds,
+    const std::function<size_t(unsigned core, int64_t end)>& work) {
+  std::atomic<size_t> records = 0;
+  const int64_t start = SteadyNow();
+  const int64_t end = start + static_cast<int64_t>(seconds * 1e9);
+  {
+    std::vector<std::jthread> threads(std::thread::hardware_concurrency());
+    for (unsigned core = 0; core < threads.size(); ++core)
+      threads[core] = std::jthread([&, core] { records += work(core, end); });
+  }
+  return static_cast<double>(records) * 1e9 /
+         static_cast<double>(SteadyNow() - start);
+}
+
+// The samples, in batches of the same number of records.
+std::vector<absl::string_view> BatchesOf(const cli::SampleRecords& samples) {
+  const size_t bytes = kSendBytes - kSendBytes % samples.record_bytes();
+  std::vector<absl::string_view> batches;
+  for (size_t at = 0; at + bytes <= samples.all().size(); at += bytes)
+    batches.push_back(samples.all().substr(at, bytes));
+  return batches;
+}
+
 }  // namespace
 
 double ThreeFoldLogMegabytesPerSecond(const std::string& directory,
@@ -115,6 +172,57 @@ double ThreeFoldLogMegabytesPerSecond(const std::string& directory,
   for (std::thread& thread : threads) thread.join();
   const double took = static_cast<double>(SteadyNow() - start) / 1e9;
   return static_cast<double>(bytes) / 3 / 1e6 / took;
+}
+
+double BarePutsPerSecond(const std::string& directory,
+                         const cli::SampleRecords& samples, double seconds) {
+  const std::vector<absl::string_view> batches = BatchesOf(samples);
+  ZeroedFile logs(directory + "/floor",
+                  std::thread::hardware_concurrency() * kBatchBytes);
+  return OnAllCores(seconds, [&](unsigned core, int64_t end) {
+    Crossing from_client;
+    Crossing to_follower;
+    Compressor compressor;
+    std::string room;
+    size_t count = 0;
+    for (; SteadyNow() < end; ++count) {
+      const absl::string_view frame = compressor.Compress(
+          from_client.Cross(batches[count % batches.size()]), &room);
+      for (size_t node = 0; node < 3; ++node) {
+        logs.Write(node == 0 ? frame : to_follower.Cross(frame),
+                   core * kBatchBytes + node * kSendBytes);
+      }
+    }
+    return count * (kSendBytes / samples.record_bytes());
+  });
+}
+
+double BareReadsPerSecond(const cli::SampleRecords& samples, double seconds) {
+  std::vector<std::string> frames;
+  std::string room;
+  for (const absl::string_view batch : BatchesOf(samples))
+    frames.emplace_back(Compressor().Compress(batch, &room));
+  v1::SubscribeToShardEvent prepared;
+  for (size_t i = 0; i < kSendBytes / samples.record_bytes(); ++i) {
+    v1::Record& record = *prepared.add_records();
+    record.set_sequence_number(SequenceNumber().ToString());
+    record.mutable_approximate_arrival_timestamp()->set_seconds(1);
+    record.set_partition_key("key");
+    record.set_data(std::string(samples[i]));
+  }
+  const std::string encoded = prepared.SerializeAsString();
+  return OnAllCores(seconds, [&](unsigned /*core*/, int64_t end) {
+    Crossing to_client;
+    std::string expanded;
+    v1::SubscribeToShardEvent event;
+    size_t count = 0;
+    for (; SteadyNow() < end; ++count) {
+      CHECK(ExpandBatch(frames[count % frames.size()], &expanded).ok() &&
+                event.ParseFromString(to_client.Cross(encoded)),
+            "a bare read failed");
+    }
+    return count * static_cast<size_t>(event.records_size());
+  });
 }
 
 double FdatasyncMilliseconds(const std::string& directory, double seconds) {

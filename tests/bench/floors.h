@@ -6,6 +6,8 @@
 #include <functional>
 #include <string>
 
+#include "client/cli/bench/sample_records.h"
+
 namespace trireme::bench {
 
 // Three files written at the same time, 1 MiB by pwrite + fdatasync each time,
@@ -22,6 +24,14 @@ double LoopbackRoundTripMilliseconds(double seconds);
 
 // One loopback connection, 256 KiB a write.
 double LoopbackMegabytesPerSecond(double seconds);
+
+// Records per second that all cores reach with nothing but zstd, Protobuf and
+// the kernel. A put crosses loopback and is compressed. Its frame crosses twice
+// more and is written to three logs, without a sync.
+double BarePutsPerSecond(const std::string& directory,
+                         const cli::SampleRecords& samples, double seconds);
+// A read is decompressed, crosses loopback as a prepared event, and is parsed.
+double BareReadsPerSecond(const cli::SampleRecords& samples, double seconds);
 
 // The least that any server does for a reader of a backlog: it reads the stored
 // bytes from the disk, and sends the records over loopback. Nothing is

@@ -1,6 +1,7 @@
 // Rows about the C++ Producer: aggregated and plain, with few records under way
 // and with many.
 #include "absl/strings/str_cat.h"
+#include "tests/bench/floors.h"
 #include "tests/bench/producer_load.h"
 #include "tests/bench/rows.h"
 #include "tests/bench/subscribers.h"
@@ -239,6 +240,15 @@ Row MeasureBulk(const Scale& scale) {
           .details = {}};
   row.reached = row.figure / kBulkMegabytesMin;
   AddDetails(variants, row);
+  for (const size_t plain : {0, 1}) {
+    const SampleRecords& samples = Samples(variants[plain].record_bytes);
+    const std::string of = variants[plain].title + ": bare ";
+    row.details.emplace_back(
+        of + "puts /s",
+        BarePutsPerSecond(scale.places.directory, samples, scale.measured_s));
+    row.details.emplace_back(of + "reads /s",
+                             BareReadsPerSecond(samples, scale.measured_s));
+  }
   return row;
 }
 
