@@ -138,7 +138,7 @@ def bill_of_materials(packages: list[Package], version: str) -> dict[str, object
     components = []
     for package in packages:
         purl = CONDA_PURL.format_map(package)
-        licence = CORRECTED_LICENCES.get(package["name"], package["license"])
+        licence = CORRECTED_LICENCES.get(package["name"]) or package["license"]
         components.append(
             component(package["name"], package["version"], purl, licence)
             | {"hashes": [{"alg": "SHA-256", "content": package["sha256"]}]}
