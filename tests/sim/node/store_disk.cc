@@ -9,6 +9,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "proto/common/check.h"
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
@@ -18,6 +19,33 @@ namespace trireme::sim {
 using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
+
+namespace {
+
+// All stores share one thread for compactions. It can lag by many simulated
+// days, because RocksDB sleeps for a second when a killed process fails one.
+void AwaitCompactions() {
+  struct Probe {
+    absl::Notification has_run;
+    bool was_last = false;
+  };
+  rocksdb::Env* const threads = rocksdb::Env::Default();
+  CHECK(threads->GetBackgroundThreads(rocksdb::Env::LOW) == 1);
+  while (true) {
+    Probe probe;
+    threads->Schedule(
+        [](void* argument) {
+          auto* const own = static_cast<Probe*>(argument);
+          own->was_last = rocksdb::Env::Default()->GetThreadPoolQueueLen() == 0;
+          own->has_run.Notify();
+        },
+        &probe);
+    probe.has_run.WaitForNotification();
+    if (probe.was_last) return;
+  }
+}
+
+}  // namespace
 
 class StoreDisk::Mounted : public rocksdb::FileSystemWrapper {
  public:
@@ -115,6 +143,7 @@ void StoreDisk::SetFailing(bool is_failing) {
 }
 
 void StoreDisk::ForEachFile(const std::string& directory, TakeFile take) const {
+  AwaitCompactions();
   std::vector<std::string> names;
   CHECK(memory_->GetChildren(directory, &names).ok());
   for (const std::string& name : names) {

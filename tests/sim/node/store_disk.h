@@ -3,7 +3,8 @@
 // never closed, so each process gets its own mount, which is cut off with it.
 //
 // RocksDB's own background threads are real. That does not affect a run: the
-// node waits for each flush, and compactions change no contents.
+// node waits for each flush, compactions change no contents, and ForEachFile
+// waits for them.
 #ifndef TRIREME_TESTS_SIM_NODE_STORE_DISK_H_
 #define TRIREME_TESTS_SIM_NODE_STORE_DISK_H_
 
