@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/text/quantity.h"
+#include "storage/base/error_context.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -25,8 +26,7 @@ absl::Status OfNode(NodeId node, const absl::Status& status) {
                      " runs an older version that cannot compare replicas; "
                      "upgrade it first"));
   }
-  return absl::Status(status.code(), absl::StrCat("node ", node.value(), ": ",
-                                                  status.message()));
+  return WithContext(absl::StrCat("node ", node.value()), status);
 }
 
 absl::Duration TimeFor(uint64_t bytes, uint64_t bytes_per_second) {

@@ -20,6 +20,7 @@
 #include "server/streams/tables/access_operations.h"
 #include "server/streams/tables/data_key_operations.h"
 #include "storage/base/clock.h"
+#include "storage/base/error_context.h"
 #include "storage/base/logging.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
@@ -120,10 +121,8 @@ absl::Status FrontEnd::Listen() {
   absl::StatusOr<std::unique_ptr<GrpcServer>> grpc =
       GrpcServer::Start(options_.grpc);
   if (!grpc.ok()) {
-    return absl::Status(
-        grpc.status().code(),
-        absl::StrCat("cannot start the gRPC API (`listen` or --listen): ",
-                     grpc.status().message()));
+    return WithContext("cannot start the gRPC API (`listen` or --listen)",
+                       grpc.status());
   }
   server_ = *std::move(grpc);
   if (options_.kinesis.has_value()) {
@@ -131,11 +130,10 @@ absl::Status FrontEnd::Listen() {
     absl::StatusOr<std::unique_ptr<AwsServer>> started =
         AwsServer::Start(*options_.kinesis, &access_);
     if (!started.ok()) {
-      return absl::Status(
-          started.status().code(),
-          absl::StrCat("cannot start the AWS endpoint (`kinesis.listen` or "
-                       "--kinesis-listen): ",
-                       started.status().message()));
+      return WithContext(
+          "cannot start the AWS endpoint (`kinesis.listen` or "
+          "--kinesis-listen)",
+          started.status());
     }
     kinesis_ = *std::move(started);
   }
@@ -146,11 +144,10 @@ absl::Status FrontEnd::Listen() {
   if (started.ok()) {
     operations_ = *std::move(started);
   } else if (options_.operations_must_listen) {
-    return absl::Status(
-        started.status().code(),
-        absl::StrCat("cannot start the console and metrics "
-                     "(`operations.listen` or --operations-listen): ",
-                     started.status().message()));
+    return WithContext(
+        "cannot start the console and metrics "
+        "(`operations.listen` or --operations-listen)",
+        started.status());
   } else {
     operations_status_ = started.status();
   }

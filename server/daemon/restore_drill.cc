@@ -16,6 +16,7 @@
 #include "server/daemon/restore_backup.h"
 #include "server/daemon/secret_sources.h"
 #include "storage/base/entry_payload.h"
+#include "storage/base/error_context.h"
 #include "storage/base/logging.h"
 #include "storage/base/record.h"
 #include "storage/base/shard_id.h"
@@ -40,10 +41,9 @@ class Drill {
     for (const Shard& shard : stream.shards) {
       const absl::Status checked = CheckShard(stream.id, shard, &count);
       if (checked.ok()) continue;
-      return absl::Status(
-          checked.code(),
-          absl::StrCat(ShardIdToString(shard.index), " of stream ", stream.name,
-                       ": ", checked.message()));
+      return WithContext(absl::StrCat(ShardIdToString(shard.index),
+                                      " of stream ", stream.name),
+                         checked);
     }
     return count;
   }

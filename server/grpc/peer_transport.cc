@@ -8,6 +8,7 @@
 #include "replication/transport/peer_connection.h"
 #include "server/base/limits/memory_shares.h"
 #include "server/grpc/tls_credentials.h"
+#include "storage/base/error_context.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -51,10 +52,8 @@ absl::StatusOr<std::unique_ptr<PeerTransport>> StartPeerTransport(
   }
   auto started = GrpcTransport::Start(options, formation);
   if (started.ok()) return started;
-  return absl::Status(
-      started.status().code(),
-      absl::StrCat("cannot serve the other nodes (`peer_listen`): ",
-                   started.status().message()));
+  return WithContext("cannot serve the other nodes (`peer_listen`)",
+                     started.status());
 }
 
 absl::StatusOr<Identity> AskWhoIsThere(const NodeConfig& config,

@@ -25,6 +25,7 @@
 #include "proto/common/check.h"
 #include "server/base/config/address.h"
 #include "server/base/config/certificate.h"
+#include "storage/base/error_context.h"
 #include "storage/base/logging.h"
 #include "storage/base/monotonic_event.h"
 #include "storage/base/named_thread.h"
@@ -122,11 +123,7 @@ absl::StatusOr<std::shared_ptr<tls::CertificateProviderInterface>> Watch(
     const TlsFiles& files) {
   ASSIGN_OR_RETURN(const TlsContents contents, ReadTlsFiles(files));
   const absl::StatusOr<TlsValidity> validity = CheckCertificate(contents);
-  if (!validity.ok()) {
-    return absl::Status(
-        validity.status().code(),
-        absl::StrCat(files.certificate, ": ", validity.status().message()));
-  }
+  if (!validity.ok()) return WithContext(files.certificate, validity.status());
   return std::make_shared<CheckedCertificates>(files, contents, *validity);
 }
 

@@ -17,6 +17,7 @@
 #include "server/delivery/channels/error_line.h"
 #include "server/delivery/channels/line_splitter.h"
 #include "server/delivery/channels/object_names.h"
+#include "storage/base/error_context.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
@@ -79,7 +80,7 @@ class ErrorObjectPage {
     // A redelivery may have removed the object since it was listed.
     if (read.ok() || !response_.cursor().empty() || absl::IsNotFound(read))
       return absl::OkStatus();
-    return {read.code(), absl::StrCat(key, ": ", read.message())};
+    return WithContext(key, read);
   }
 
   absl::Status Add(const std::string& key, absl::string_view line) {

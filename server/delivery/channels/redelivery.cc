@@ -14,6 +14,7 @@
 #include "server/delivery/channels/packed_object.h"
 #include "server/delivery/channels/parquet_file.h"
 #include "server/delivery/channels/piped_object.h"
+#include "storage/base/error_context.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
 
@@ -49,10 +50,10 @@ absl::Status Redelivery::RunAll(const Publish& publish) {
     const absl::Status done = RedeliverObject(object);
     progress_.set_processed_objects(progress_.processed_objects() + 1);
     if (done.ok()) continue;
-    absl::Status failure(
-        done.code(),
+    absl::Status failure = WithContext(
         absl::StrCat("cannot redeliver ", errors_->PathOf(object.key),
-                     ", which was left in place: ", done.message()));
+                     ", which was left in place"),
+        done);
     // Other failures would hit the remaining objects too.
     if (!absl::IsDataLoss(done) && !IsProgramFailure(done)) return failure;
     skipped.Update(failure);
