@@ -138,9 +138,12 @@ double OnAllCores(
          static_cast<double>(SteadyNow() - start);
 }
 
-// The samples, in batches of the same number of records.
+size_t RecordsPerBatch(const cli::SampleRecords& samples) {
+  return kSendBytes / samples.record_bytes();
+}
+
 std::vector<absl::string_view> BatchesOf(const cli::SampleRecords& samples) {
-  const size_t bytes = kSendBytes - kSendBytes % samples.record_bytes();
+  const size_t bytes = RecordsPerBatch(samples) * samples.record_bytes();
   std::vector<absl::string_view> batches;
   for (size_t at = 0; at + bytes <= samples.all().size(); at += bytes)
     batches.push_back(samples.all().substr(at, bytes));
@@ -193,7 +196,7 @@ double BarePutsPerSecond(const std::string& directory,
                    core * kBatchBytes + node * kSendBytes);
       }
     }
-    return count * (kSendBytes / samples.record_bytes());
+    return count * RecordsPerBatch(samples);
   });
 }
 
@@ -203,7 +206,7 @@ double BareReadsPerSecond(const cli::SampleRecords& samples, double seconds) {
   for (const absl::string_view batch : BatchesOf(samples))
     frames.emplace_back(Compressor().Compress(batch, &room));
   v1::SubscribeToShardEvent prepared;
-  for (size_t i = 0; i < kSendBytes / samples.record_bytes(); ++i) {
+  for (size_t i = 0; i < RecordsPerBatch(samples); ++i) {
     v1::Record& record = *prepared.add_records();
     record.set_sequence_number(SequenceNumber().ToString());
     record.mutable_approximate_arrival_timestamp()->set_seconds(1);
@@ -221,7 +224,7 @@ double BareReadsPerSecond(const cli::SampleRecords& samples, double seconds) {
                 event.ParseFromString(to_client.Cross(encoded)),
             "a bare read failed");
     }
-    return count * static_cast<size_t>(event.records_size());
+    return count * RecordsPerBatch(samples);
   });
 }
 

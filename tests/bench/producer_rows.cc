@@ -209,10 +209,14 @@ Row MeasureGrowth(const Scale& scale) {
 
 // As many as it takes, of both sizes.
 Row MeasureBulk(const Scale& scale) {
-  Cluster cluster(scale.places, scale.shape);
-  std::vector<Variant> variants(4, {.cluster = &cluster});
-  for (Variant& variant : variants) {
-    variant.options.stream_name = cluster.MakeStream(kBulkShards);
+  // In one cluster, a variant would pay for the flush of the others' records.
+  Cluster of_plain(scale.places, scale.shape);
+  Cluster of_others(scale.places, scale.shape);
+  Cluster of_encrypted(scale.places, scale.shape);
+  std::vector<Variant> variants;
+  for (Cluster* cluster : {&of_plain, &of_plain, &of_others, &of_others}) {
+    Variant& variant = variants.emplace_back(Variant{.cluster = cluster});
+    variant.options.stream_name = cluster->MakeStream(kBulkShards);
   }
   variants[0].title = "1 KiB";
   variants[1].title = "100 B";
@@ -226,7 +230,9 @@ Row MeasureBulk(const Scale& scale) {
     variants[plain].is_read = true;
     Variant encrypted = variants[plain];
     encrypted.title += ", encrypted";
-    encrypted.options.stream_name = cluster.MakeEncryptedStream(kBulkShards);
+    encrypted.cluster = &of_encrypted;
+    encrypted.options.stream_name =
+        of_encrypted.MakeEncryptedStream(kBulkShards);
     variants.push_back(std::move(encrypted));
   }
   MeasureInTurns(scale, variants);
