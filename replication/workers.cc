@@ -1,5 +1,7 @@
 #include "replication/workers.h"
 
+#include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "replication/crew.h"
@@ -30,6 +32,24 @@ void Workers::Submit(Job job) {
     worker = TakeIdle();
   }
   if (worker.has_value()) stages_->Call(stage_of_[*worker]);
+}
+
+void Workers::RunShared(size_t helpers, absl::FunctionRef<void()> work) {
+  // A helper holds `mu` as a reader while it works.
+  struct Offer {
+    absl::Mutex mu;
+    bool is_open ABSL_GUARDED_BY(mu) = true;
+  };
+  const auto offer = std::make_shared<Offer>();
+  for (size_t i = 0; i < std::min(helpers, count_); ++i) {
+    Submit([offer, work](size_t) {
+      const absl::ReaderMutexLock lock(&offer->mu);
+      if (offer->is_open) work();
+    });
+  }
+  work();
+  const absl::MutexLock lock(&offer->mu);
+  offer->is_open = false;
 }
 
 std::optional<size_t> Workers::TakeIdle() {

@@ -14,6 +14,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "replication/stages.h"
@@ -34,6 +35,10 @@ class Workers {
   size_t count() const { return count_; }
 
   void Submit(Job job);
+  // Runs `work` on this thread, and on up to `helpers` workers that come free
+  // before it returns here. The runs must divide the work among themselves. It
+  // waits only for the runs that have begun, so a stage may call it.
+  void RunShared(size_t helpers, absl::FunctionRef<void()> work);
 
  private:
   void Run(size_t worker);

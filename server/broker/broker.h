@@ -79,6 +79,7 @@ class Transport;
 class Upgrade;
 class UserRemoval;
 class WorkPool;
+class Workers;
 class WriteMeter;
 
 struct BrokerOptions {
@@ -150,6 +151,7 @@ struct BrokerParts {
   // The same for administration and tables, and for schema compatibility.
   WorkPool* admin_pool = nullptr;
   WorkPool* schema_pool = nullptr;
+  Workers* packers = nullptr;  // Null: a put is encrypted by one thread.
 };
 
 // What a node holds for its callers.

@@ -309,7 +309,7 @@ void FrontEnd::Serve(Node* node) {
                           &written_,     &node->transport(), remote_logs_.get(),
                           &far_pool_,    node_calls_.get(),  &history_,
                           loads_.get(),  &inspect_pool_,     &admin_pool_,
-                          &schema_pool_});
+                          &schema_pool_, &node->packers()});
   log_answers_ = std::make_unique<LogAnswers>(
       LogAnswersParts{&node->state(), &node->loop(), &tails_, &claims_,
                       &written_, &meter_, &read_pool_, &timers_, clock});

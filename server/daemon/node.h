@@ -91,6 +91,7 @@ class Node : private AppliedObserver {
   GroupLoop& loop() { return *loop_; }
   StateMachine& state() { return *state_; }
   Transport& transport() { return *transport_; }
+  Workers& packers() { return packers_; }
   // Only of a node without NodeOptions::stages.
   Crew& crew() { return *crew_; }
 

@@ -4,12 +4,14 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/error.h"
+#include "client/producer.h"
 #include "tests/cluster/cluster_test.h"
 
 namespace trireme {
@@ -102,6 +104,39 @@ TEST_F(EncryptionTest, NoDiskHoldsWhatWasPut) {
   WriteFileText(key_path_, absl::StrCat(kOtherKey, kMasterKey));
   Restart();
   EXPECT_EQ(*ReadFirst("sealed"), "data-of-sealed");
+}
+
+// Several threads encrypt each of these requests.
+TEST_F(EncryptionTest, LargeRequestsKeepTheRecordsOfEachShardInOrder) {
+  const auto client = cluster_.ClientOfAll();
+  ASSERT_OK(client->CreateStream("sealed", 8));
+  ASSERT_OK(client->WaitUntilActive("sealed", absl::Seconds(20)));
+  ASSERT_OK(client->StartStreamEncryption("sealed", "alias/any"));
+  ASSERT_OK(client->WaitUntilActive("sealed", absl::Seconds(20)));
+  using DataByKey = std::map<std::string, std::vector<std::string>>;
+  DataByKey put;
+  client::ProducerOptions options;
+  options.stream_name = "sealed";
+  client::Producer producer(*client, options);
+  for (int i = 0; i < 5'000; ++i) {
+    const std::string key = absl::StrCat(i % 100);
+    put[key].push_back(absl::StrCat(i, std::string(1 + i % 8'000, 'x'), i));
+    ASSERT_OK(
+        producer.Put({key, put[key].back()},
+                     [](const absl::StatusOr<client::PutOutcome>& outcome) {
+                       EXPECT_TRUE(outcome.ok()) << outcome.status();
+                     }));
+  }
+  producer.Close();
+
+  const absl::StatusOr<StreamRecords> stored = ReadAll(*client, "sealed");
+  ASSERT_OK(stored.status());
+  DataByKey read;
+  for (const auto& [shard, records] : *stored) {
+    for (const v1::Record& record : records)
+      read[record.partition_key()].push_back(record.data());
+  }
+  EXPECT_TRUE(read == put);
 }
 
 }  // namespace

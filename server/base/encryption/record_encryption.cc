@@ -70,9 +70,8 @@ absl::string_view RecordEncryptor::Compress(char* codec) {
     *codec = static_cast<char>(dictionary != nullptr ? BundleCodec::kDictionary
                                                      : BundleCodec::kZstd);
   }
-  all_ = {all_.before + records_.size(), all_.after + text.size()};
-  if (is_small)
-    small_ = {small_.before + records_.size(), small_.after + text.size()};
+  all_ += {records_.size(), text.size()};
+  if (is_small) small_ += {records_.size(), text.size()};
   return text;
 }
 

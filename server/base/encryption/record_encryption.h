@@ -33,12 +33,18 @@ struct Encryption {
 struct CompressedBytes {
   uint64_t before = 0;
   uint64_t after = 0;
+
+  void operator+=(const CompressedBytes& more) {
+    before += more.before;
+    after += more.after;
+  }
 };
 
 class RecordEncryptor {
  public:
-  // A reader of one record decrypts its whole bundle.
-  static constexpr size_t kBundleBytesMax = 64 << 10;
+  // zstd is faster on larger bundles, but a reader of one record decrypts its
+  // whole bundle.
+  static constexpr size_t kBundleBytesMax = 256 << 10;
   // A larger bundle compresses almost as well without a dictionary, and faster.
   static constexpr size_t kSmallBundleBytesMax = 32 << 10;
 

@@ -78,8 +78,7 @@ bool DictionaryTrainer::NeedsDictionary(StreamId stream,
   if (watches_.size() >= kWatchedStreamsMax) watches_.clear();
   Watch& watch = watches_[stream];
   if (now > watch.window_ends) watch = {now + kWindowTimeMax, {}};
-  watch.window.before += small.before;
-  watch.window.after += small.after;
+  watch.window += small;
   if (watch.window.before < window_bytes_) return false;
   const double ratio = RatioOf(std::exchange(watch, {}).window);
   absl::erase_if(pauses_, [now](const auto& one) { return one.second <= now; });

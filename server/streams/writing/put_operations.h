@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "replication/workers.h"
 #include "server/base/api/api.h"
 #include "server/base/api/router.h"
 #include "server/base/api/timers.h"
@@ -31,12 +32,13 @@ namespace trireme {
 
 class PutOperations {
  public:
-  // All pointers must outlive this.
+  // All pointers must outlive this. `packers` may be null.
   PutOperations(Router* router, Replicas* replicas, const ShardLogs* logs,
                 FreshShards* fresh_shards, Admission* admission,
                 DataKeyOperations* keys, DictionaryTrainer* trainer,
                 SizeLimits* size_limits, ReusedNumbers* reused_numbers,
-                TrafficMetrics* traffic, Timers* timers, Clock* clock)
+                TrafficMetrics* traffic, Workers* packers, Timers* timers,
+                Clock* clock)
       : router_(router),
         replicas_(replicas),
         logs_(logs),
@@ -47,6 +49,7 @@ class PutOperations {
         size_limits_(size_limits),
         reused_numbers_(reused_numbers),
         traffic_(traffic),
+        packers_(packers),
         timers_(timers),
         clock_(clock) {}
 
@@ -90,6 +93,7 @@ class PutOperations {
   SizeLimits* const size_limits_;
   ReusedNumbers* const reused_numbers_;
   TrafficMetrics* const traffic_;
+  Workers* const packers_;
   Timers* const timers_;
   Clock* const clock_;
 };

@@ -49,5 +49,33 @@ TEST(WorkersTest, AllWorkersRunAtTheSameTime) {
   EXPECT_GT(crew.UsageByStage()["work"].cpu, absl::ZeroDuration());
 }
 
+TEST(WorkersTest, SharedWorkEndsAfterAllHelpersThatHaveBegun) {
+  Workers workers(2, /*backlog_min=*/1);
+  Crew crew("crew");
+  workers.AddTo(&crew, "work");
+  crew.Start(2);
+  for (int round = 0; round < 100; ++round) {
+    absl::Barrier all_run(3);
+    std::atomic<int> ended = 0;
+    workers.RunShared(5, [&] {
+      all_run.Block();
+      ++ended;
+    });
+    ASSERT_EQ(ended, 3);
+  }
+  crew.Stop();
+}
+
+TEST(WorkersTest, SharedWorkDoesNotWaitForBusyWorkers) {
+  ManualStages stages;
+  Workers workers(2, /*backlog_min=*/1);
+  workers.AddTo(&stages, "work");
+  int runs = 0;
+  workers.RunShared(2, [&] { ++runs; });
+  EXPECT_EQ(runs, 1);
+  stages.RunAll();
+  EXPECT_EQ(runs, 1);
+}
+
 }  // namespace
 }  // namespace trireme

@@ -120,10 +120,10 @@ TEST_F(UncompressingNodeTest, ItsSettingIsOnlyTheDefaultOfAStream) {
 TEST_F(CompressedStreamTest, RecordsOfAnySizeComeBackFromAnyPosition) {
   ASSERT_OK(SetEncryption(true));
   const std::vector<std::string> data = {
-      "", TextBytes(40'000), NoiseBytes(40'000), "a", TextBytes(200'000), ""};
+      "", TextBytes(160'000), NoiseBytes(160'000), "a", TextBytes(600'000), ""};
   const auto put = node_.PutAll("s", EntriesOf(data));
   ASSERT_OK(put);
-  EXPECT_LT(LastBatch().size(), 100'000U);
+  EXPECT_LT(LastBatch().size(), 400'000U);
   for (size_t i = 0; i < data.size(); ++i) {
     EXPECT_EQ(
         DataOf(ReadStored(put->records[i].sequence_number.counter)->run),
