@@ -14,6 +14,8 @@ def processed(trial):
     """What the consumer group's programs have noted, in their order."""
     path = trial.directory / "processed"
     for line in path.read_text().split("\n")[:-1] if path.exists() else ():
+        if not line.endswith("}"):
+            continue  # See WORKER_PROGRAM. A torn note was never acknowledged.
         program, text = line.split(" ", 1)
         record = json.loads(text)
         yield int(program), record["ShardId"], seen_in_json(record)

@@ -13,10 +13,11 @@ POLL_SECONDS = 5
 # A subscription has an event at least every 5 seconds.
 SILENCE_SECONDS = 12
 ABANDONED_SHARE = 0.02
-# It notes a record before it acknowledges it. A killed worker may leave half a line.
+# It notes a record before it acknowledges it. A killed worker may leave half a line,
+# and a killed program half a note, which the next note's first newline ends.
 WORKER_PROGRAM = r"""
     open NOTES, ">>", shift; $| = 1;
-    while (<STDIN>) { if (/}\n/) { syswrite NOTES, "$$ $_"; print } }
+    while (<STDIN>) { if (/}\n/) { syswrite NOTES, "\n$$ $_"; print } }
 """
 
 
