@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "storage/base/error_context.h"
 #include "storage/objects/s3_credential_fetch.h"
 
 namespace trireme {
@@ -96,8 +95,9 @@ absl::StatusOr<S3Key> S3Credentials::Fetch(const S3Retries& retries) const {
         "; check the source and this machine's clock"));
   }
   if (key.ok()) return key;
-  return WithContext("cannot get credentials from " + source_.name,
-                     key.status());
+  return absl::Status(key.status().code(),
+                      absl::StrCat("cannot get credentials from ", source_.name,
+                                   ": ", key.status().message()));
 }
 
 void S3Credentials::Store(const absl::StatusOr<S3Key>& fetched,
