@@ -11,10 +11,10 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/mutex.h"
 #include "server/base/api/dry_run.h"
 #include "server/base/api/rate_limits.h"
 #include "server/streams/writing/auto_placement.h"
+#include "server/streams/writing/batch_encryption.h"
 #include "server/streams/writing/put_checks.h"
 #include "server/streams/writing/put_stamps.h"
 #include "storage/base/errors.h"
@@ -28,8 +28,6 @@ namespace {
 // because a shard is sealed a little before its children are known.
 constexpr absl::Duration kPauseMin = absl::Milliseconds(5);
 constexpr absl::Duration kPauseMax = absl::Milliseconds(100);
-// Compressing this much takes far longer than waking another thread.
-constexpr uint64_t kBytesPerHelper = 128U << 10;
 
 bool MustReroute(const absl::Status& status) {
   const ErrorReason reason = ReasonOf(status);
@@ -81,7 +79,6 @@ struct PutOperations::Call : std::enable_shared_from_this<Call> {
   PutOperations* operations = nullptr;
   StreamAddress address;
   std::vector<PutEntry> records;
-  uint64_t record_bytes = 0;  // Of all of them, encoded.
   std::vector<PutResult> results;
   // Whose shards records name; empty: nobody's.
   absl::string_view shards_stream_id;
@@ -207,34 +204,15 @@ void PutOperations::Call::Encode() const {
 }
 
 void PutOperations::Call::Encrypt() const {
-  std::vector<std::pair<const Batch*, PutBatch*>> batches;
+  std::vector<BatchToEncrypt> batches;
   for (const Plan& plan : plans) {
     for (size_t i = 0; i < plan.records.size(); ++i)
-      batches.emplace_back(&plan.records[i], &plan.body->puts[i]);
+      batches.push_back({plan.records[i], &plan.body->puts[i]});
   }
-  std::atomic<size_t> next = 0;
-  absl::Mutex mu;
-  CompressedBytes all;
-  CompressedBytes small;
-  const auto encrypt = [&] {
-    RecordEncryptor encryptor(encryption);
-    for (size_t i = next++; i < batches.size(); i = next++) {
-      const auto [batch, put] = batches[i];
-      for (const uint32_t record : *batch)
-        encryptor.Add(ViewOf(record), &put->batch);
-      encryptor.Finish(&put->batch);
-      put->unbundled_bytes = UnbundledBytes(put->batch);
-    }
-    const absl::MutexLock lock(&mu);
-    all += encryptor.all();
-    small += encryptor.small();
-  };
   // The requests of a sequence come one at a time, so they would use one core.
-  const bool is_shared = sequence != nullptr && operations->packers_ != nullptr;
-  const size_t helpers =
-      is_shared ? std::min(record_bytes / kBytesPerHelper, batches.size() - 1)
-                : 0;
-  helpers == 0 ? encrypt() : operations->packers_->RunShared(helpers, encrypt);
+  const auto [all, small] =
+      EncryptBatches(encryption, records, batches,
+                     sequence == nullptr ? nullptr : operations->packers_);
   if (all.before == 0) return;
   operations->traffic_->AddCompression(stream->id, all.before, all.after);
   operations->trainer_->Observe(*stream, encryption, small, records);
@@ -318,13 +296,14 @@ bool PutOperations::Begin(CallPtr call) {
     call->Finish(ref.status());
     return true;
   }
+  uint64_t bytes = 0;
   for (const PutEntry& entry : call->records) {
-    call->record_bytes += EncodedRecordBytes({entry.partition_key, entry.data});
+    bytes += EncodedRecordBytes({entry.partition_key, entry.data});
   }
   StreamPtr stream = router_->FindHere(*ref);
   // One that is named by its number and not known here shares with the like.
-  absl::StatusOr<Ticket> ticket = admission_->Admit(
-      stream == nullptr ? ref->name : stream->name, call->record_bytes);
+  absl::StatusOr<Ticket> ticket =
+      admission_->Admit(stream == nullptr ? ref->name : stream->name, bytes);
   if (!ticket.ok()) {
     call->Finish(ticket.status());
     return true;
