@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "proto/common/text/line_reader.h"
 #include "proto/common/text/text_decoder.h"
+#include "storage/base/error_context.h"
 
 namespace trireme {
 namespace {
@@ -26,10 +27,6 @@ bool IsSecretCharacter(char c) {
   return absl::ascii_isgraph(static_cast<unsigned char>(c));
 }
 
-absl::Status Annotate(absl::string_view where, const absl::Status& status) {
-  return absl::Status(status.code(), absl::StrCat(where, status.message()));
-}
-
 }  // namespace
 
 absl::StatusOr<AccessKeys> AccessKeys::Make(std::vector<AccessKey> keys) {
@@ -37,7 +34,7 @@ absl::StatusOr<AccessKeys> AccessKeys::Make(std::vector<AccessKey> keys) {
   for (size_t i = 0; i < keys.size(); ++i) {
     const absl::Status added = made.Add(std::move(keys[i]));
     if (!added.ok()) {
-      return Annotate(absl::StrCat("access key ", i + 1, ": "), added);
+      return WithContext(absl::StrCat("access key ", i + 1), added);
     }
   }
   return made;
@@ -58,12 +55,12 @@ absl::StatusOr<AccessKeys> AccessKeys::Parse(absl::string_view text,
             : absl::InvalidArgumentError(absl::StrCat(
                   "expected 2 fields (ID SECRET), but found ", words.size()));
     if (!added.ok()) {
-      return Annotate(absl::StrCat(source_name, ":", lines.number(), ": "),
-                      added);
+      return WithContext(absl::StrCat(source_name, ":", lines.number()), added);
     }
   }
   if (const absl::Status decoded = decoder.Finish(); !decoded.ok()) {
-    return Annotate(absl::StrCat(source_name, ": the file "), decoded);
+    return absl::Status(decoded.code(), absl::StrCat(source_name, ": the file ",
+                                                     decoded.message()));
   }
   if (made.empty()) {
     return absl::InvalidArgumentError(
