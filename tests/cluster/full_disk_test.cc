@@ -13,7 +13,9 @@
 namespace trireme {
 namespace {
 
-constexpr uint64_t kDiskBytes = 1200u << 20;
+// While one disk is full, the others take about 700 MB, until its node needs a
+// snapshot transfer. They must not become nearly full themselves.
+constexpr uint64_t kDiskBytes = 3000u << 20;
 
 class FullDiskTest : public ClusterTest {
  protected:
