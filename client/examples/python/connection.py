@@ -5,6 +5,8 @@ docs/guides/grpc.md explains it, and lists the environment variables.
 
 from __future__ import annotations
 
+import atexit
+import gc
 import hashlib
 import hmac
 import json
@@ -51,6 +53,10 @@ TRANSIENT_CODES = {
     grpc.StatusCode.INTERNAL,
     grpc.StatusCode.UNKNOWN,
 }
+
+# grpcio can hang if Python frees a canceled streaming call after it has stopped
+# all threads. A call that has failed earlier keeps it alive until then.
+atexit.register(gc.collect)
 
 
 class TriremeError(Exception):
