@@ -106,6 +106,7 @@ trireme_protos(trireme_command_proto FILES
   trireme/internal/queue_rows.proto
   trireme/internal/data_key_rows.proto
   trireme/internal/search_cursor.proto
+  trireme/internal/tier_rows.proto
   trireme/internal/node_rows.proto)
 # Queues and calls between cells pass records in these messages.
 target_compile_options(trireme_command_proto PRIVATE $<$<CONFIG:Release>:-O1>)

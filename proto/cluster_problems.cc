@@ -14,6 +14,8 @@ namespace {
 constexpr absl::Duration kClockOffsetMax = absl::Seconds(30);
 constexpr absl::Duration kLogWriteMax = absl::Seconds(3);
 constexpr absl::Duration kReclaimBlockedMax = absl::Hours(6);
+constexpr absl::Duration kTierFailureMax = absl::Seconds(30);
+constexpr absl::Duration kUploadLagMax = absl::Hours(1);
 constexpr absl::Duration kCertificateNotice = absl::Hours(14 * 24);
 constexpr absl::Duration kBackupAgeMax = absl::Hours(26);
 
@@ -83,6 +85,7 @@ class ProblemFinder {
   void CheckLeaders();
   void CheckNode(const v1::NodeStatus& node);
   void CheckDisk(const v1::NodeStatus& node);
+  void CheckTier(const v1::NodeStatus& node);
   void CheckKeys(const v1::NodeStatus& node);
   void CheckReplicas(const v1::GroupStatus& group, uint64_t lag_max);
   void CheckCluster();
@@ -118,6 +121,7 @@ void ProblemFinder::CheckNode(const v1::NodeStatus& node) {
     return CheckKeys(node);
   }
   CheckDisk(node);
+  CheckTier(node);
   if (node.health() != v1::HEALTHY) {
     Add(errors_, "node_behind", id, NameOf(node), " is ",
         v1::NodeHealth_Name(node.health()),
@@ -167,6 +171,28 @@ void ProblemFinder::CheckDisk(const v1::NodeStatus& node) {
     Add(warnings_, "reclaim_blocked", id, NameOf(node),
         " has been unable to free disk space for ", RoughDuration(blocked),
         "; see its log for the cause");
+  }
+}
+
+// These are warnings, so that nodes can still be restarted and replaced.
+void ProblemFinder::CheckTier(const v1::NodeStatus& node) {
+  const uint32_t id = node.node_id();
+  const v1::TierStatus& tier = node.tier();
+  if (!tier.unreadable().empty()) {
+    Add(warnings_, "tier_unreadable", id, NameOf(node),
+        " cannot read some records from the tier: ", tier.unreadable());
+  }
+  const absl::Duration failing = absl::Milliseconds(tier.failing_ms());
+  if (failing > kTierFailureMax) {
+    Add(warnings_, "tier_failing", id, NameOf(node),
+        " has been unable to use the tier for ", RoughDuration(failing), ": ",
+        tier.error());
+  }
+  const absl::Duration lag = absl::Milliseconds(tier.upload_lag_ms());
+  if (lag > kUploadLagMax) {
+    Add(warnings_, "tier_upload_lag", id, "the uploads of ", NameOf(node),
+        " are ", RoughDuration(lag),
+        " behind, so those records stay on the disks");
   }
 }
 

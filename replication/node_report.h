@@ -101,6 +101,20 @@ struct KeyReport {
   uint64_t locked_data_keys = 0;  // The same of encrypted streams.
 };
 
+// See Tiering.
+struct TierReport {
+  std::string marker;  // See TierStore. Empty: it has not been read.
+  // For how long the oldest upload has been due. Nothing: not measured yet.
+  std::optional<absl::Duration> upload_lag;
+  std::string error;       // Of an upload, a sweep or a check. Empty: none.
+  absl::Duration failing;  // For how long that has been failing.
+  std::string unreadable;  // Why some records cannot be read. Empty: none.
+  // Of the groups that the node has.
+  uint64_t objects = 0;
+  uint64_t stored_bytes = 0;
+  uint64_t downloads = 0;  // Since its start. It is not sent to other nodes.
+};
+
 struct NodeReport {
   NodeId node;
   std::string zone;
@@ -128,6 +142,7 @@ struct NodeReport {
   absl::Duration log_write_pending;
   std::vector<QueueReport> queues;
   RepairReport repair;
+  std::optional<TierReport> tier;
 };
 
 // A node that was not heard of for longer counts as gone: three reports in a

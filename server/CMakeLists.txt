@@ -35,7 +35,7 @@ trireme_server_unit(data_path
   base/metrics/* base/encryption/* base/limits/* base/api/* base/peers/*
   streams/reading/* streams/writing/* streams/data_key_operations
   streams/direct_put_streams streams/heartbeats streams/subscribe_operations
-  queues/* access/access access/access_directory access/audit_log
+  queues/* tier/* access/access access/access_directory access/audit_log
   access/authorizer access/key_token access/policy_conditions
   access/policy_evaluator access/resource_finder broker/broker)
 trireme_server_unit(delivery_path

@@ -5,7 +5,7 @@ add_subdirectory(backup)
 # read backups.
 trireme_sources(sources base/* catalog/* consumer_groups/* queues/* tables/*
   shards/claims shards/producer_row shards/retention shards/shard_table
-  state/group_install store/block store/keys)
+  state/group_install store/block store/keys tier/tier_object)
 add_library(trireme_formats STATIC ${sources})
 target_link_libraries(trireme_formats
   PUBLIC absl::status absl::statusor absl::strings absl::time
@@ -16,8 +16,8 @@ target_link_libraries(trireme_formats
           absl::str_format spdlog::spdlog)
 
 # The node's write-ahead log, and the state that committed entries build.
-trireme_sources(sources log/* shards/* state/* store/*)
+trireme_sources(sources log/* shards/* state/* store/* tier/*)
 add_library(trireme_storage STATIC ${sources})
 target_link_libraries(trireme_storage
-  PUBLIC trireme_formats
+  PUBLIC trireme_formats trireme_objects
   PRIVATE trireme_warnings RocksDB::rocksdb-shared spdlog::spdlog)

@@ -62,6 +62,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} has been unable to free disk space for hours; see its log for the cause'
+      - alert: TriremeTierUnreadable
+        expr: max by (node) (trireme_problems{kind="tier_unreadable"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Node {{ $labels.node }} cannot read some records from the tier; run `trireme cluster status`'
+      - alert: TriremeTierFailing
+        expr: max by (node) (trireme_problems{kind="tier_failing"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} cannot upload or delete objects of the tier; run `trireme cluster status`'
+      - alert: TriremeTierUploadLag
+        expr: max by (node) (trireme_problems{kind="tier_upload_lag"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The uploads of node {{ $labels.node }} are more than an hour behind, so old records stay on the disks'
       - alert: TriremeClockSkew
         expr: max by (node) (trireme_problems{kind="clock_skew"})
         for: 5m

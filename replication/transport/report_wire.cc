@@ -46,6 +46,30 @@ GroupReport DecodeGroupReport(const v1::GroupReport& encoded) {
   return group;
 }
 
+void EncodeTierReport(const TierReport& tier, v1::TierReport* encoded) {
+  encoded->set_marker(tier.marker);
+  if (tier.upload_lag.has_value())
+    encoded->set_upload_lag_ms(absl::ToInt64Milliseconds(*tier.upload_lag));
+  encoded->set_error(ToUtf8(tier.error));
+  encoded->set_failing_ms(absl::ToInt64Milliseconds(tier.failing));
+  encoded->set_unreadable(ToUtf8(tier.unreadable));
+  encoded->set_objects(tier.objects);
+  encoded->set_stored_bytes(tier.stored_bytes);
+}
+
+TierReport DecodeTierReport(const v1::TierReport& encoded) {
+  TierReport tier;
+  tier.marker = encoded.marker();
+  if (encoded.has_upload_lag_ms())
+    tier.upload_lag = absl::Milliseconds(encoded.upload_lag_ms());
+  tier.error = encoded.error();
+  tier.failing = absl::Milliseconds(encoded.failing_ms());
+  tier.unreadable = encoded.unreadable();
+  tier.objects = encoded.objects();
+  tier.stored_bytes = encoded.stored_bytes();
+  return tier;
+}
+
 }  // namespace
 
 void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
@@ -71,6 +95,7 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
   wire->set_repair_obstacle(ToUtf8(report.repair.obstacle));
   wire->set_repair_request(report.repair.request);
   wire->set_repair_consent(report.repair.consent);
+  if (report.tier) EncodeTierReport(*report.tier, wire->mutable_tier());
   for (const QueueReport& queue : report.queues) {
     v1::QueueReport* const encoded = wire->add_queues();
     encoded->set_id(queue.id);
@@ -133,6 +158,7 @@ NodeReport DecodeReport(const v1::NodeReport& wire) {
   report.log_write_pending = absl::Milliseconds(wire.log_write_pending_ms());
   report.repair = {wire.repair_obstacle(), wire.repair_request(),
                    wire.repair_consent()};
+  if (wire.has_tier()) report.tier = DecodeTierReport(wire.tier());
   for (const v1::QueueReport& queue : wire.queues()) {
     report.queues.push_back({queue.id(), queue.records(), queue.oldest_age_ms(),
                              queue.is_lower_bound(), queue.has_workers()});

@@ -91,7 +91,7 @@ BrokerCore::BrokerCore(const BrokerOptions& options, const BrokerParts& parts)
     : signer(options.cluster, options.iterator_secret),
       rates(options.limits, options.account, parts.replicas),
       meter(&rates, options.account, parts.clock),
-      logs(parts.state, parts.replicas, parts.remote_logs),
+      logs(parts.state, parts.replicas, parts.remote_logs, parts.tier_pool),
       reader(&logs, parts.tails, parts.clock, parts.data_keys),
       far_pool(OrReadPool(parts.far_pool, parts)),
       usage({parts.state, parts.written, parts.clock, parts.replicas,

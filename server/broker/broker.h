@@ -151,7 +151,8 @@ struct BrokerParts {
   // The same for administration and tables, and for schema compatibility.
   WorkPool* admin_pool = nullptr;
   WorkPool* schema_pool = nullptr;
-  Workers* packers = nullptr;  // Null: a put is encrypted by one thread.
+  Workers* packers = nullptr;     // Null: a put is encrypted by one thread.
+  WorkPool* tier_pool = nullptr;  // Waits for the tier. Null: there is none.
 };
 
 // What a node holds for its callers.

@@ -18,6 +18,16 @@ v1::NodeHealth EncodeStatus(NodeHealth health) {
   return v1::NODE_HEALTH_UNSPECIFIED;
 }
 
+void EncodeStatus(const TierReport& tier, v1::TierStatus* message) {
+  if (tier.upload_lag.has_value())
+    message->set_upload_lag_ms(absl::ToInt64Milliseconds(*tier.upload_lag));
+  message->set_error(ToUtf8(tier.error));
+  message->set_failing_ms(absl::ToInt64Milliseconds(tier.failing));
+  message->set_unreadable(ToUtf8(tier.unreadable));
+  message->set_object_count(tier.objects);
+  message->set_stored_bytes(tier.stored_bytes);
+}
+
 void EncodeStatus(const NodeStatus& node, v1::NodeStatus* message) {
   message->set_node_id(node.report.node.value());
   message->set_zone(node.report.zone);
@@ -42,6 +52,8 @@ void EncodeStatus(const NodeStatus& node, v1::NodeStatus* message) {
   message->set_repair_obstacle(ToUtf8(node.report.repair.obstacle));
   message->set_reclaim_blocked_ms(
       absl::ToInt64Milliseconds(node.report.reclaim_blocked));
+  if (node.report.tier)
+    EncodeStatus(*node.report.tier, message->mutable_tier());
   for (const CertificateReport& certificate : node.report.keys.certificates) {
     v1::CertificateStatus& added = *message->add_certificates();
     added.set_name(certificate.name);

@@ -98,7 +98,7 @@ absl::Status CheckWritable(absl::string_view key, const std::string& path,
   return failure(is_directory ? ENOTDIR : EISDIR);
 }
 
-// A node starts without these directories, but its channels then fail.
+// A node starts without these directories, but what needs them fails.
 void WarnOfMissingDirectory(absl::string_view key, const std::string& path) {
   std::error_code error;
   if (path.empty() || absl::StrContains(path, "://") ||
@@ -150,6 +150,7 @@ absl::StatusOr<std::string> CheckConfig(const NodeConfig& config) {
   }
   if (config.channels.buckets != "s3")
     WarnOfMissingDirectory("channels", config.channels.buckets);
+  WarnOfMissingDirectory("tier", config.tier.location);
   WarnOfMissingDirectory("transformers", config.channels.transformers);
   ASSIGN_OR_RETURN(const std::optional<Identity> identity,
                    FindIdentity(PosixFileSystem::Get(), config.data_dir,

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "proto/common/text/quantity.h"
@@ -416,6 +417,11 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
   options.group_count = front_options.broker.group_count;
   options.node.limits = front_options.broker.limits;
   options.node.state.stop_opening = StopIsPending;
+  options.node.state.tier = TierOptionsFor(flags.tier, /*memory=*/0);
+  if (!flags.tier.location.empty() &&
+      !absl::StrContains(flags.tier.location, "://"))
+    RETURN_IF_ERROR(
+        PosixFileSystem::Get()->CreateDirectory(flags.tier.location));
   const absl::StatusOr<std::unique_ptr<DevCluster>> opened = DevCluster::Open(
       options,
       {&first_observers, lifecycles[1].observer(), lifecycles[2].observer()});

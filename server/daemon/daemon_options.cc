@@ -16,6 +16,9 @@
 namespace trireme {
 namespace {
 
+// They mostly wait, so their number does not follow the cores.
+constexpr int kTierReadThreads = 32;
+
 absl::StatusOr<AwsServerOptions> KinesisFor(const KinesisConfig& config) {
   AwsServerOptions options;
   options.address = config.listen;
@@ -128,6 +131,10 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
   ASSIGN_OR_RETURN(options.master_keys,
                    LoadMasterKeys(config.master_keys, StopIsPending));
   if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
+  if (config.tier.location.empty()) return options;
+  options.tier_threads = kTierReadThreads;
+  if (config.memory > 0)
+    options.broker.background_bytes_max -= ShareOutMemory(config.memory).tier;
   return options;
 }
 
@@ -145,6 +152,7 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
   ASSIGN_OR_RETURN(options.access.file_keys, LoadAccessKeys(flags.access_keys));
   ASSIGN_OR_RETURN(options.kinesis, KinesisFor(flags));
   SetThreads(ThreadCounts::For(AvailableCores(), /*memory=*/0), &options);
+  if (!flags.tier.location.empty()) options.tier_threads = kTierReadThreads;
   // Another cluster of this machine may have the usual port.
   options.operations_must_listen = !flags.operations_listen.empty();
   if (flags.operations_listen != "none") {
@@ -168,6 +176,15 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
   return options;
 }
 
+TierOptions TierOptionsFor(const TierConfig& config, uint64_t memory) {
+  if (config.location.empty()) return {};
+  TierOptions options = TierOptions::At(config.location);
+  options.local_retention = config.local_retention;
+  if (memory > 0)
+    options.cache_bytes = ShareOutMemory(memory).tier - kTierUploadBytes;
+  return options;
+}
+
 NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity) {
   NodeOptions options;
   options.zone = config.zone;
@@ -182,6 +199,7 @@ NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity) {
   if (config.disk > 0) LimitDisk(config.disk, &options);
   options.state.compresses = config.compresses;
   options.state.stop_opening = StopIsPending;
+  options.state.tier = TierOptionsFor(config.tier, config.memory);
   return options;
 }
 

@@ -25,6 +25,8 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
 absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
                                             const std::string& buckets);
 
+// `memory` is the node's limit, or 0.
+TierOptions TierOptionsFor(const TierConfig& config, uint64_t memory);
 NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity);
 
 // The identity that the data directory must have.

@@ -95,6 +95,7 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       wake_pool_("wake", options.wake_threads, kJobsMax),
       read_pool_("read", options.read_threads, kJobsMax),
       far_pool_("far", options.read_threads, kJobsMax),
+      tier_pool_("tier-read", options.tier_threads, kJobsMax),
       inspect_pool_("inspect", kInspectThreads, kInspectionsMax),
       admin_pool_("admin", kAdminThreads, kJobsMax),
       schema_pool_("schemas", kSchemaThreads, kSchemaChangesMax),
@@ -299,6 +300,7 @@ void FrontEnd::Serve(Node* node) {
   backups_ = std::make_unique<GroupBackups>(&node->state(), &node->loop(),
                                             &node->state().catalog(),
                                             &node->transport());
+  WorkPool* const tier_pool = options_.tier_threads > 0 ? &tier_pool_ : nullptr;
   BrokerOptions broker = options_.broker;
   broker.cluster_id = node->cluster_id();
   broker_ = std::make_unique<Broker>(
@@ -309,10 +311,10 @@ void FrontEnd::Serve(Node* node) {
                           &written_,     &node->transport(), remote_logs_.get(),
                           &far_pool_,    node_calls_.get(),  &history_,
                           loads_.get(),  &inspect_pool_,     &admin_pool_,
-                          &schema_pool_, &node->packers()});
-  log_answers_ = std::make_unique<LogAnswers>(
-      LogAnswersParts{&node->state(), &node->loop(), &tails_, &claims_,
-                      &written_, &meter_, &read_pool_, &timers_, clock});
+                          &schema_pool_, &node->packers(),   tier_pool});
+  log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
+      &node->state(), &node->loop(), &tails_, &claims_, &written_, &meter_,
+      &read_pool_, &timers_, clock, tier_pool});
   node_call_receiver_ = std::make_unique<NodeCallReceiver>(
       log_answers_.get(), &broker_->kept_queues());
   node->transport().AnswerBy(node_call_receiver_.get());
@@ -435,6 +437,7 @@ void FrontEnd::Stop(absl::Duration grace) {
   wake_pool_.Stop();
   read_pool_.Stop();
   far_pool_.Stop();
+  tier_pool_.Stop();
   inspect_pool_.Stop();
   admin_pool_.Stop();
   schema_pool_.Stop();

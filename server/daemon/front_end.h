@@ -63,6 +63,7 @@ struct FrontEndOptions {
   MasterKeys master_keys;
   uint64_t tail_bytes_max = 64u << 20;
   int read_threads = 4;
+  int tier_threads = 0;  // They wait for downloads. 0: there is no tier.
   // Waking a subscriber costs microseconds; two threads keep a slow one from
   // delaying the rest.
   int wake_threads = 2;
@@ -174,6 +175,7 @@ class FrontEnd {
   WorkPool wake_pool_;
   WorkPool read_pool_;
   WorkPool far_pool_;  // Its threads wait for other cells.
+  WorkPool tier_pool_;
   WorkPool inspect_pool_;
   WorkPool admin_pool_;
   WorkPool schema_pool_;

@@ -1,7 +1,10 @@
 #include "server/daemon/intact_records.h"
 
+#include <algorithm>
 #include <limits>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "storage/backup/backup_parts.h"
 #include "storage/base/status_macros.h"
@@ -22,9 +25,40 @@ absl::StatusOr<GroupInstall> ReadWithoutBlocks(StateMachine& state,
   return header;
 }
 
+// A missing or corrupt object leaves a gap. A store that fails must not pass
+// for records that are lost.
+absl::Status CopyTieredBlocks(const TierReader& tier, TierSpan span,
+                              Counter end,
+                              absl::FunctionRef<bool(const BlockView&)> copy,
+                              std::vector<LogGap>* gaps) {
+  bool wants_more = true;
+  bool is_in_gap = false;
+  while (wants_more && span.from < end) {
+    const absl::StatusOr<bool> has_read =
+        tier.Read(span, Patience::kOfScan, [&](const BlockView& block) {
+          span.from = block.last() + 1;
+          is_in_gap = false;
+          return wants_more = copy(block);
+        });
+    if (has_read.ok()) {
+      wants_more = wants_more && *has_read;
+      continue;
+    }
+    const std::optional<TierFrame> lost = tier.DamagedFrameOf(span);
+    if (!lost.has_value()) return has_read.status();
+    if (!std::exchange(is_in_gap, true))
+      gaps->push_back({span.place.log, span.from, lost->first_ms});
+    gaps->back().until_ms = lost->last_ms;
+    gaps->back().is_at_end = lost->until >= end;
+    span.from = lost->until;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CopyIntactBlocks(const StateMachine& state, GroupId group,
                               const ShardChange& log, Counter next,
                               ChunkStream* chunks, std::vector<LogGap>* gaps) {
+  const Counter local_from = log.record.local_from;
   int64_t last_ms = 0;
   const auto copy = [&](const BlockView& block) {
     if (block.id.first >= log.record.next) return false;
@@ -33,6 +67,10 @@ absl::Status CopyIntactBlocks(const StateMachine& state, GroupId group,
     last_ms = block.arrival_ms;
     return chunks->status().ok();
   };
+  RETURN_IF_ERROR(CopyTieredBlocks(state.tier(),
+                                   {{group, log.shard}, next, local_from},
+                                   log.record.next, copy, gaps));
+  next = std::max(next, local_from);
   const absl::StatusOr<bool> is_whole = state.shard_log().TryRead(
       group, log.shard, next, std::numeric_limits<size_t>::max(),
       /*horizon_ms=*/0, copy);

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "replication/restore.h"
+#include "server/tier/tiering.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -144,6 +145,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
   state_options.group_count = identity.group_count;
   state_options.nodes = options.nodes;
   state_options.folder_limit = node->folder_limit_;
+  state_options.tier.cluster_id = node->cluster_id_;
   ASSIGN_OR_RETURN(node->state_,
                    StateMachine::Open(StorePath(options), state_options));
   Replay replay;
@@ -177,6 +179,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       node->LoopOptionsFor(identity), node->machine_.clock(), node->log_.get(),
       replay, node->state_.get(), node->applier_.get(), node->writer_.get(),
       node->catch_up_.get(), transport, on_fatal);
+  node->tiering_ = std::make_unique<Tiering>(
+      node->state_.get(), node->loop_.get(), &node->loop_->cluster_clock());
   node->DescribeDisk();
   node->FormCrew();
   return node;
@@ -272,6 +276,7 @@ void Node::Start() {
       machine_.StartThread("flush" + suffix, [this] { RunFlushes(); }));
   threads_.push_back(
       machine_.StartThread("reclaim" + suffix, [this] { RunReclaimer(); }));
+  tiering_->Start("tier" + suffix);
 }
 
 void Node::Drain(absl::Duration timeout) {
@@ -304,6 +309,7 @@ void Node::Stop() {
   // What a full disk keeps from being flushed is in the segment log.
   state_->StopWaiting();
   stages_.Stop();
+  tiering_->Stop();
   threads_.clear();
   // A mark vouches for the last batch, as on an idle log. What cannot be
   // written now was promised to nobody.
@@ -326,7 +332,9 @@ void Node::RunUpkeep() {
     if (state_->AdoptTrims()) has_new_trims_ = true;
     ForgetDroppedLogs();
     const absl::Status status = Expire();
-    if (!status.ok() && ReasonOf(status) != ErrorReason::kDiskFull) {
+    // Damage is met by ReplaceDamagedStore.
+    if (!status.ok() && ReasonOf(status) != ErrorReason::kDiskFull &&
+        !(absl::IsDataLoss(status) && !state_->damage().ok())) {
       OnFatal(status);
     }
   }
@@ -526,6 +534,7 @@ void Node::DescribeDisk() {
   report.reads_encrypted = true;
   report.format_level = kFormatLevel;
   report.repair = repair_turn_.report();
+  report.tier = tiering_->Report();
   report.waiting_nodes = transport_->WaitingNodes();
   report.moved_nodes = transport_->MovedNodes();
   const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();

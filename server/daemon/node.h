@@ -35,6 +35,8 @@
 
 namespace trireme {
 
+class Tiering;
+
 struct NodeOptions {
   std::string zone;
   std::string client_address;  // HOST:PORT where clients reach it.
@@ -163,6 +165,7 @@ class Node : private AppliedObserver {
   std::unique_ptr<LogWriter> writer_;
   std::unique_ptr<CatchUp> catch_up_;
   std::unique_ptr<GroupLoop> loop_;
+  std::unique_ptr<Tiering> tiering_;
   Workers packers_{options_.worker_count, /*backlog_min=*/1};
   Workers responders_{options_.worker_count, /*backlog_min=*/32};
 

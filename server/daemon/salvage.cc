@@ -14,6 +14,7 @@
 #include "absl/time/clock.h"
 #include "replication/restore.h"
 #include "server/cluster/node_operations.h"
+#include "server/daemon/daemon_options.h"
 #include "server/daemon/directory_lock.h"
 #include "server/daemon/file_modes.h"
 #include "server/daemon/intact_records.h"
@@ -44,6 +45,8 @@ class Survivor {
     StateMachineOptions options;
     options.group_count = identity_.group_count;
     options.opens_corrupt_files = true;
+    options.tier = TierOptionsFor(config.tier, config.memory);
+    options.tier.cluster_id = ClusterIdOf(identity_);
     for (const auto& [founder, incarnation] : identity_.founders)
       options.nodes.push_back(founder);
     ASSIGN_OR_RETURN(state_,

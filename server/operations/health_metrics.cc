@@ -1,6 +1,7 @@
 #include "server/operations/health_metrics.h"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -35,6 +36,29 @@ void AddProblemMetrics(const ClusterStatus& status,
                {"node", key.second == 0 ? "" : absl::StrCat(key.second)}},
               count);
   }
+}
+
+void AddTierMetrics(const ClusterStatus& status, MetricText* text) {
+  constexpr auto kGauge = MetricText::Kind::kGauge;
+  std::optional<TierReport> tier;
+  for (const NodeStatus& node : status.nodes) {
+    if (node.report.node == status.answered_by) tier = node.report.tier;
+  }
+  text->Begin("trireme_tier_upload_lag_seconds", kGauge,
+              "Time for which the oldest upload of the groups that this node "
+              "leads has been due, in seconds; absent while it is unknown.");
+  if (tier && tier->upload_lag)
+    text->Add({}, absl::ToDoubleSeconds(*tier->upload_lag));
+  text->Begin("trireme_tier_objects", kGauge,
+              "Objects in the tier, of the groups that this node has.");
+  if (tier) text->Add({}, static_cast<double>(tier->objects));
+  text->Begin("trireme_tier_stored_bytes", kGauge,
+              "Size of the objects in the tier, of the groups that this node "
+              "has, in bytes.");
+  if (tier) text->Add({}, static_cast<double>(tier->stored_bytes));
+  text->Begin("trireme_tier_downloads_total", MetricText::Kind::kCounter,
+              "Frames that this node has requested from the tier for readers.");
+  if (tier) text->Add({}, static_cast<double>(tier->downloads));
 }
 
 void AddLagMetrics(const ClusterStatus& status,

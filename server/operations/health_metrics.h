@@ -19,6 +19,9 @@ void AddLagMetrics(const ClusterStatus& status,
                    const std::vector<ReaderLag>& lags, const Catalog& catalog,
                    MetricText* text);
 
+// Of this node. They have no values unless it has a tier.
+void AddTierMetrics(const ClusterStatus& status, MetricText* text);
+
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_OPERATIONS_HEALTH_METRICS_H_

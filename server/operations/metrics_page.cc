@@ -525,6 +525,7 @@ std::string RenderMetrics(const MetricSources& sources, absl::Time now) {
   AddProblemMetrics(status, measured->lags, sources.broker->clock()->WallNow(),
                     &text);
   AddLagMetrics(status, measured->lags, sources.broker->catalog(), &text);
+  AddTierMetrics(status, &text);
   AddQueues(*sources.broker, &text);
   AddChannels(*sources.broker, status, &text);
   if (sources.clients != nullptr) sources.clients->WriteTo(&text);

@@ -40,16 +40,16 @@ void QueueLookup::Find(StreamId stream, std::vector<QueuePlace> places,
 
 void QueueLookup::Schedule(std::shared_ptr<Call> call) const {
   const auto stream = catalog_->Find(call->stream);
-  const auto is_far = [&](const QueuePlace& place) {
-    const Shard* const shard = stream->FindShard(place.shard);
-    return shard != nullptr && reader_->IsElsewhere(*shard, place.counter);
-  };
-  const bool waits =
-      stream != nullptr &&
-      std::any_of(call->places.begin(), call->places.end(), is_far);
-  (waits ? far_pool_ : pool_)
-      ->Schedule(
-          [lookup = *this, call = std::move(call)] { lookup.Run(call); });
+  WorkPool* pool = pool_;
+  for (const QueuePlace& place : call->places) {
+    const Shard* const shard =
+        stream == nullptr ? nullptr : stream->FindShard(place.shard);
+    if (shard != nullptr)
+      pool =
+          reader_->PoolFor(stream->id, *shard, place.counter, pool, far_pool_);
+  }
+  pool->Schedule(
+      [lookup = *this, call = std::move(call)] { lookup.Run(call); });
 }
 
 // A lagging catalog may lack a new shard, which looks like one that has

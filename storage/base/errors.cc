@@ -79,6 +79,8 @@ constexpr ReasonRow kReasons[] = {
      "ReusedProducerNumberException"},
     {ErrorReason::kWrongShard, absl::StatusCode::kFailedPrecondition,
      "WrongShardException"},
+    {ErrorReason::kTierUnavailable, absl::StatusCode::kUnavailable,
+     "TierUnavailable"},
 };
 
 const ReasonRow& RowOf(ErrorReason reason) {

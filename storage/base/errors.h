@@ -69,6 +69,8 @@ enum class ErrorReason : uint8_t {
   kReusedProducerNumber = 28,
   // Ours: the record's key does not belong to the shard that the put names.
   kWrongShard = 29,
+  // Ours: records that have moved to the tier cannot be read from there.
+  kTierUnavailable = 30,
 };
 
 // Whether a number from outside is one of the above.

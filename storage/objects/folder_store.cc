@@ -180,6 +180,20 @@ absl::Status FolderStore::Read(const std::string& name, TakeBytes take) {
                                       : ErrorOf("read", path);
 }
 
+absl::StatusOr<std::string> FolderStore::ReadRange(const std::string& name,
+                                                   uint64_t offset,
+                                                   size_t size) {
+  const std::string path = PathOf(name);
+  const OpenFile file(std::fopen(path.c_str(), "rbe"));
+  if (file == nullptr ||
+      fseeko(file.get(), static_cast<off_t>(offset), SEEK_SET) != 0)
+    return ErrorOf("read", path);
+  std::string bytes(size, '\0');
+  if (std::fread(bytes.data(), 1, size, file.get()) == size) return bytes;
+  return std::ferror(file.get()) == 0 ? EndsBefore(name, offset + size)
+                                      : ErrorOf("read", path);
+}
+
 absl::StatusOr<uint64_t> FolderStore::SizeOf(const std::string& name) {
   const std::string path = PathOf(name);
   struct stat about = {};

@@ -23,6 +23,8 @@ class FolderStore : public ObjectStore {
   absl::Status Replace(const std::string& name, const std::string& version,
                        absl::string_view bytes) override;
   absl::Status Read(const std::string& name, TakeBytes take) override;
+  absl::StatusOr<std::string> ReadRange(const std::string& name,
+                                        uint64_t offset, size_t size) override;
   absl::StatusOr<uint64_t> SizeOf(const std::string& name) override;
   // The folder that a name has of its own goes with its last object.
   absl::Status Remove(const std::string& name) override;

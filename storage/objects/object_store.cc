@@ -50,6 +50,12 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
       options.part_bytes);
 }
 
+absl::Status ObjectStore::EndsBefore(const std::string& name,
+                                     uint64_t offset) const {
+  return absl::OutOfRangeError(
+      absl::StrCat(PathOf(name), " has fewer than ", offset, " bytes"));
+}
+
 absl::Status ObjectStore::Gather(
     const std::string& name, absl::FunctionRef<absl::Status(TakeBytes)> read,
     std::string* bytes) const {

@@ -87,6 +87,11 @@ class ObjectStore {
                                absl::string_view bytes) = 0;
   // NotFound without such an object, and for nothing else.
   virtual absl::Status Read(const std::string& name, TakeBytes take) = 0;
+  // Exactly `size` bytes. NotFound as of Read, and OutOfRange if the object is
+  // shorter.
+  virtual absl::StatusOr<std::string> ReadRange(const std::string& name,
+                                                uint64_t offset,
+                                                size_t size) = 0;
   // In bytes. NotFound as of Read.
   virtual absl::StatusOr<uint64_t> SizeOf(const std::string& name) = 0;
   // One that is not there is removed already.
@@ -105,6 +110,8 @@ class ObjectStore {
   absl::Status Gather(const std::string& name,
                       absl::FunctionRef<absl::Status(TakeBytes)> read,
                       std::string* bytes) const;
+  // The error of ReadRange.
+  absl::Status EndsBefore(const std::string& name, uint64_t offset) const;
 };
 
 }  // namespace trireme

@@ -76,10 +76,7 @@ absl::Status S3Store::Read(const std::string& name, TakeBytes take) {
 absl::Status S3Store::Read(const std::string& name, TakeBytes take,
                            std::string* etag) {
   for (uint64_t offset = 0;;) {
-    absl::StatusOr<S3Answer> answer =
-        client_.Ask({.name = name,
-                     .headers = {absl::StrCat("range: bytes=", offset, "-",
-                                              offset + kRangeBytes - 1)}});
+    absl::StatusOr<S3Answer> answer = GetRange(name, offset, kRangeBytes);
     if (absl::IsOutOfRange(answer.status()) && offset == 0) {
       answer = client_.Ask({.name = name});  // An empty object has no range.
     }
@@ -91,19 +88,55 @@ absl::Status S3Store::Read(const std::string& name, TakeBytes take,
     if (!answer.ok()) return answer.status();
     *etag = answer->Header("etag");
     if (answer->http_status == 200 && offset == 0) return take(answer->body);
-    const std::string header = answer->Header("content-range");
-    const std::optional<ContentRange> range = ContentRange::Parse(header);
-    if (!range.has_value() || range->first != offset ||
-        range->size != answer->body.size()) {
-      return BadResponse(
-          name, absl::StrCat("to a read at offset ", offset, " has ",
-                             answer->body.size(), " bytes and Content-Range '",
-                             PrintableText(header), "'"));
-    }
+    const absl::StatusOr<ContentRange> range = RangeOf(name, offset, *answer);
+    if (!range.ok()) return range.status();
     absl::Status taken = take(answer->body);
     offset += range->size;
     if (!taken.ok() || offset == range->total) return taken;
   }
+}
+
+absl::StatusOr<std::string> S3Store::ReadRange(const std::string& name,
+                                               uint64_t offset, size_t size) {
+  std::string bytes;
+  while (bytes.size() < size) {
+    const uint64_t first = offset + bytes.size();
+    const size_t wanted = std::min(size - bytes.size(), kRangeBytes);
+    absl::StatusOr<S3Answer> answer = GetRange(name, first, wanted);
+    if (!answer.ok()) return answer.status();
+    // A service may ignore the range, and send the whole object.
+    if (answer->http_status == 200) {
+      if (answer->body.size() < offset + size) break;
+      return answer->body.substr(offset, size);
+    }
+    const absl::StatusOr<ContentRange> range = RangeOf(name, first, *answer);
+    if (!range.ok()) return range.status();
+    if (range->total < offset + size) break;
+    bytes.append(answer->body, 0, wanted);
+  }
+  if (bytes.size() < size) return EndsBefore(name, offset + size);
+  return bytes;
+}
+
+absl::StatusOr<S3Answer> S3Store::GetRange(const std::string& name,
+                                           uint64_t offset, size_t size) {
+  return client_.Ask({.name = name,
+                      .headers = {absl::StrCat("range: bytes=", offset, "-",
+                                               offset + size - 1)}});
+}
+
+absl::StatusOr<ContentRange> S3Store::RangeOf(const std::string& name,
+                                              uint64_t offset,
+                                              const S3Answer& answer) const {
+  const std::string header = answer.Header("content-range");
+  const std::optional<ContentRange> range = ContentRange::Parse(header);
+  if (range.has_value() && range->first == offset &&
+      range->size == answer.body.size())
+    return *range;
+  return BadResponse(
+      name,
+      absl::StrCat("to a read at offset ", offset, " has ", answer.body.size(),
+                   " bytes and Content-Range '", PrintableText(header), "'"));
 }
 
 absl::StatusOr<uint64_t> S3Store::SizeOf(const std::string& name) {
@@ -117,8 +150,7 @@ absl::StatusOr<uint64_t> S3Store::SizeOf(const std::string& name) {
   }
   // A response to HEAD has no error code. Only a GET tells a missing object
   // from a missing bucket, or an expired key from a bad request.
-  const auto first =
-      client_.Ask({.name = name, .headers = {"range: bytes=0-0"}});
+  const auto first = GetRange(name, 0, 1);
   if (absl::IsOutOfRange(first.status())) return 0;
   if (!first.ok()) return first.status();
   if (first->http_status == 200) return first->body.size();

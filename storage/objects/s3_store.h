@@ -29,6 +29,8 @@ class S3Store : public ObjectStore {
   absl::Status Replace(const std::string& name, const std::string& version,
                        absl::string_view bytes) override;
   absl::Status Read(const std::string& name, TakeBytes take) override;
+  absl::StatusOr<std::string> ReadRange(const std::string& name,
+                                        uint64_t offset, size_t size) override;
   absl::StatusOr<uint64_t> SizeOf(const std::string& name) override;
   absl::Status Remove(const std::string& name) override;
   absl::StatusOr<std::vector<std::string>> List(
@@ -38,6 +40,11 @@ class S3Store : public ObjectStore {
  private:
   // Also returns the ETag. Aborted if the object is replaced during the read.
   absl::Status Read(const std::string& name, TakeBytes take, std::string* etag);
+  absl::StatusOr<S3Answer> GetRange(const std::string& name, uint64_t offset,
+                                    size_t size);
+  // An error unless the response has the bytes from `offset` on.
+  absl::StatusOr<ContentRange> RangeOf(const std::string& name, uint64_t offset,
+                                       const S3Answer& answer) const;
   absl::Status BadResponse(const std::string& name,
                            absl::string_view problem) const;
 

@@ -168,7 +168,7 @@ Reclaimer::Plan Reclaimer::PlanPurge(const Partition& partition,
   const bool is_sweep = summary.swept_period != period;
   const uint64_t tolerated =
       summary.tolerated_bytes + summary.index->bytes() / kExaminedShare;
-  if (!is_sweep && dead.all <= tolerated) return std::nullopt;
+  if (!is_sweep && dead.all + dead.tiered <= tolerated) return std::nullopt;
 
   ASSIGN_OR_RETURN(std::vector<TableFile> files,
                    store_->FilesOf(*partition.family));
@@ -185,7 +185,7 @@ Reclaimer::Plan Reclaimer::PlanPurge(const Partition& partition,
   }
   if (smallest.has_value())
     return Fits(*smallest, disk) ? std::move(smallest) : std::nullopt;
-  summary.tolerated_bytes = dead.all;
+  summary.tolerated_bytes = dead.all + dead.tiered;
   summary.swept_period = period;
   return std::nullopt;
 }

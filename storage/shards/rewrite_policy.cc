@@ -9,6 +9,10 @@ namespace {
 constexpr uint64_t kDeadShare = 8;
 // Blocks may outlive their retention by this fraction of it.
 constexpr int64_t kOverstayShare = 10;
+// The rest of a file soon follows its first blocks into the tier, so for those
+// it is purged only once no more than this fraction of it is left.
+constexpr uint64_t kUntieredShare = 4;
+
 constexpr size_t kMergeWidth = 8;
 // Files that add up to less cost more in metadata than their merge does.
 constexpr uint64_t kTinyBytes = 1u << 20;
@@ -32,6 +36,15 @@ uint64_t ExpiredBytes(const LogRange& range, int64_t horizon_ms,
   return static_cast<uint64_t>(share * static_cast<double>(range.bytes));
 }
 
+// Its blocks are assumed to be evenly spread over its counters.
+uint64_t TieredBytes(const LogRange& range, Counter tiered_until) {
+  if (tiered_until <= range.first) return 0;
+  if (tiered_until >= range.until) return range.bytes;
+  const double share = static_cast<double>(tiered_until - range.first) /
+                       static_cast<double>(range.until - range.first);
+  return static_cast<uint64_t>(share * static_cast<double>(range.bytes));
+}
+
 }  // namespace
 
 DeadBytes CountDead(const BlockIndex& index, const LogHorizons& horizons,
@@ -51,10 +64,15 @@ DeadBytes CountDead(const BlockIndex& index, const LogHorizons& horizons,
     const bool is_trimmed =
         range.first_ms < horizons.TrimOf(range.place.log.stream);
     if (is_trimmed) dead.deleted += range.bytes;
-    dead.all += is_trimmed || index.last_ms() < horizon_ms
-                    ? range.bytes
-                    : ExpiredBytes(range, horizon_ms, overstay_ms);
-    if (range.last_ms >= horizon_ms) dead.live_max += range.bytes;
+    const uint64_t expired = is_trimmed || index.last_ms() < horizon_ms
+                                 ? range.bytes
+                                 : ExpiredBytes(range, horizon_ms, overstay_ms);
+    const Counter tiered_until = horizons.TieredUntil(range.place);
+    dead.all += expired;
+    dead.tiered +=
+        std::max(expired, TieredBytes(range, tiered_until)) - expired;
+    if (range.last_ms >= horizon_ms && range.until > tiered_until)
+      dead.live_max += range.bytes;
     if (range.last_ms >= horizon_ms + kSweepPeriodMs)
       dead.is_all_dead_by_next_sweep = false;
   }
@@ -63,13 +81,16 @@ DeadBytes CountDead(const BlockIndex& index, const LogHorizons& horizons,
 
 bool IsWorthPurging(const BlockIndex& index, const DeadBytes& dead,
                     bool is_sweep) {
+  const uint64_t left = index.bytes() - dead.all - dead.tiered;
   return dead.all * kDeadShare >= index.bytes() ||
+         left * kUntieredShare <= index.bytes() ||
          (is_sweep && dead.deleted > 0 && !dead.is_all_dead_by_next_sweep);
 }
 
 bool IsAllDead(const BlockIndex& index, const LogHorizons& horizons) {
   return std::ranges::all_of(index.ranges(), [&](const LogRange& range) {
-    return horizons.IsDead(range.place, range.last_ms);
+    return horizons.IsDead(range.place, range.last_ms) ||
+           range.until <= horizons.TieredUntil(range.place);
   });
 }
 

@@ -21,6 +21,8 @@ struct DeadBytes {
   // that a file is rewritten once and not for each of them.
   uint64_t all = 0;
   uint64_t deleted = 0;  // The part that users have deleted or trimmed.
+  // An estimate of what is dead besides, because it has moved to the tier.
+  uint64_t tiered = 0;
   // No less than what a rewrite keeps.
   uint64_t live_max = 0;
   bool is_all_dead_by_next_sweep = true;

@@ -147,6 +147,7 @@ bool IsShardCommand(const v1::Command& command) {
     case v1::Command::kImportProducers:
     case v1::Command::kRestoreShard:
     case v1::Command::kForgetLogs:
+    case v1::Command::kRegisterTierObject:
       return true;
     default:
       return false;

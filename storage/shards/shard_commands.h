@@ -30,9 +30,9 @@ absl::Status ShardNotOpen(const ShardKey& shard);
 
 // True for commands to the group of the shards.
 bool IsShardCommand(const v1::Command& command);
-// All of them but ClaimShards, which touches no shard (claims.h), and
-// RestoreShard, which brings records. `index` is the command's place in the
-// group's log: the end of what it seals.
+// All of them but ClaimShards, which touches no shard (claims.h), RestoreShard,
+// which brings records, and the registration of an object. `index` is the
+// command's place in the group's log: the end of what it seals.
 ShardDecision DecideShardCommand(const ShardTable& shards,
                                  const Producers& producers, GroupId group,
                                  LogIndex index, int64_t stamp_ms,

@@ -9,6 +9,7 @@
 #include "storage/shards/shard_cursor.h"
 #include "storage/shards/shard_table.h"
 #include "storage/store/store.h"
+#include "storage/tier/tier_reader.h"
 
 namespace trireme {
 
@@ -50,7 +51,8 @@ absl::StatusOr<std::vector<Block>> ShardLog::Read(GroupId group, ShardKey shard,
       return true;
     };
     ASSIGN_OR_RETURN(const bool is_whole,
-                     TryRead(group, shard, from, bytes_max, horizon_ms, copy));
+                     TryRead({group, shard, from, bytes_max, horizon_ms, copy},
+                             Patience::kOfScan));
     if (is_whole) return blocks;
   }
 }
@@ -58,24 +60,59 @@ absl::StatusOr<std::vector<Block>> ShardLog::Read(GroupId group, ShardKey shard,
 absl::StatusOr<bool> ShardLog::TryRead(GroupId group, ShardKey shard,
                                        Counter from, size_t bytes_max,
                                        int64_t horizon_ms, Take take) const {
-  const uint64_t moves = partitions_->moves();
-  Reading reading{group, shard, from, bytes_max, horizon_ms, take};
-  RETURN_IF_ERROR(store_->NoteRead(ReadOnce(reading)));
-  RETURN_IF_ERROR(reading.take_status);
-  return partitions_->moves() == moves;
+  return TryRead({group, shard, from, bytes_max, horizon_ms, take},
+                 Patience::kOfClient);
 }
 
-absl::Status ShardLog::ReadOnce(Reading& reading) const {
+absl::StatusOr<bool> ShardLog::TryRead(Reading reading,
+                                       Patience patience) const {
+  const uint64_t moves = partitions_->moves();
   const std::optional<ShardRecord> record =
       shards_->Find(reading.group, reading.shard);
-  if (!record) return absl::OkStatus();
+  if (!record) return true;
+  if (reading.from < record->local_from) {
+    // A dropped log may have lost its objects before its later blocks.
+    if (record->dropped) return true;
+    const auto add = [&](const BlockView& block) {
+      // It fails only for a compressed block.
+      reading.Add({block, /*is_compressed=*/false, block.batch.size()})
+          .IgnoreError();
+      return !reading.full;
+    };
+    ASSIGN_OR_RETURN(const bool has_read,
+                     tier_->Read({{reading.group, reading.shard},
+                                  reading.from,
+                                  record->local_from,
+                                  reading.horizon_ms},
+                                 patience, add));
+    RETURN_IF_ERROR(reading.take_status);
+    const auto now = shards_->Find(reading.group, reading.shard);
+    if (!now || now->dropped) return false;
+    if (has_read) return true;
+    reading.from = record->local_from;
+  }
+  const Counter from = reading.from;
+  RETURN_IF_ERROR(store_->NoteRead(ReadOnce(*record, reading)));
+  RETURN_IF_ERROR(reading.take_status);
+  // Blocks that have moved to the tier meanwhile may have been dropped here.
+  return partitions_->moves() == moves &&
+         LocalFrom(reading.group, reading.shard) <= from;
+}
+
+Counter ShardLog::LocalFrom(GroupId group, ShardKey shard) const {
+  const std::optional<ShardRecord> record = shards_->Find(group, shard);
+  return record.has_value() ? record->local_from : 0;
+}
+
+absl::Status ShardLog::ReadOnce(const ShardRecord& record,
+                                Reading& reading) const {
   // Nearly always one. Several may hold parts of what is wanted, and those of
   // a block that is being moved hold it twice.
   absl::InlinedVector<ShardCursor, 1> cursors;
   for (const RetentionClass retention : kRetentionClasses) {
-    if (record->PlaceIn(retention).until <= reading.from) continue;
+    if (record.PlaceIn(retention).until <= reading.from) continue;
     cursors.emplace_back(store_, &partitions_->of(retention), reading.group,
-                         reading.shard, *record, reading.horizon_ms);
+                         reading.shard, record, reading.horizon_ms);
     RETURN_IF_ERROR(cursors.back().Seek(reading.from));
   }
   while (!reading.full) {
@@ -99,24 +136,36 @@ absl::StatusOr<Counter> ShardLog::FindTime(GroupId group, ShardKey shard,
                                            int64_t time_ms) const {
   while (true) {
     const uint64_t moves = partitions_->moves();
-    const absl::StatusOr<Counter> found = FindTimeOnce(group, shard, time_ms);
+    // Before the search: what arrives meanwhile comes at its `next` or later.
+    const ShardRecord record =
+        shards_->Find(group, shard).value_or(ShardRecord());
+    Counter tiered = 0;
+    ASSIGN_OR_RETURN(
+        const bool is_tiered,
+        tier_->Read({{group, shard}, 0, record.local_from, time_ms},
+                    Patience::kOfClient, [&](const BlockView& block) {
+                      tiered = block.id.first;
+                      return false;
+                    }));
+    if (is_tiered) return tiered;
+    absl::StatusOr<Counter> found = FindTimeOnce(group, shard, record, time_ms);
     RETURN_IF_ERROR(store_->NoteRead(found.status()));
-    if (partitions_->moves() == moves) return found;
+    if (partitions_->moves() == moves &&
+        LocalFrom(group, shard) <= record.local_from)
+      return found;
   }
 }
 
 absl::StatusOr<Counter> ShardLog::FindTimeOnce(GroupId group, ShardKey shard,
+                                               const ShardRecord& record,
                                                int64_t time_ms) const {
-  // Before the search: what arrives meanwhile comes at this counter or later.
-  const ShardRecord record =
-      shards_->Find(group, shard).value_or(ShardRecord());
   Counter lowest = record.next;
   for (const RetentionClass retention : kRetentionClasses) {
     const ShardPlace place = record.PlaceIn(retention);
     if (place.until == 0 || place.last_ms < time_ms) continue;
     ShardCursor cursor(store_, &partitions_->of(retention), group, shard,
                        record, time_ms);
-    RETURN_IF_ERROR(cursor.Seek(0));
+    RETURN_IF_ERROR(cursor.Seek(record.local_from));
     if (cursor.block() != nullptr)
       lowest = std::min(lowest, cursor.block()->stored.id.first);
   }

@@ -3,7 +3,7 @@
 // (docs/internals/design.md#time-partitions).
 //
 // A shard whose retention was changed has blocks in partitions of several
-// classes; a reader merges them.
+// classes; a reader merges them. Its oldest blocks may be in the tier.
 //
 // Thread-safe; owned by the StateMachine. Blocks are written by the applier
 // thread only; what is here is committed and never changes.
@@ -46,18 +46,23 @@ struct ShardState {
 class ShardTable;
 class PartitionTable;
 class Store;
+class TierReader;
+struct ShardRecord;
+enum class Patience;
 
 class ShardLog {
  public:
   // All must outlive the object.
   ShardLog(const Store* store, const PartitionTable* partitions,
-           const ShardTable* shards)
-      : store_(store), partitions_(partitions), shards_(shards) {}
+           const ShardTable* shards, const TierReader* tier)
+      : store_(store), partitions_(partitions), shards_(shards), tier_(tier) {}
 
   // Blocks of `shard` that hold records with counter >= `from`, oldest first,
   // until `bytes_max` of batches (at least one block when there is any). The
   // first block may begin before `from`. Records older than the retention
-  // horizon are skipped. DataLoss when a block is damaged.
+  // horizon are skipped. A read from the tier may end early, and waits for it
+  // as long as a scan may. Errors: DataLoss when a block is damaged, and
+  // kTierUnavailable.
   absl::StatusOr<std::vector<Block>> Read(GroupId group, ShardKey shard,
                                           Counter from, size_t bytes_max,
                                           int64_t horizon_ms) const;
@@ -66,6 +71,7 @@ class ShardLog {
   // false. False when blocks were moved meanwhile: then some may be missing,
   // and what was taken means nothing. An error of `take` is returned, but does
   // not mark the store as corrupt, because the block has passed its checksum.
+  // It waits for the tier only as long as a client may.
   using Take = absl::FunctionRef<absl::StatusOr<bool>(const BlockView&)>;
   absl::StatusOr<bool> TryRead(GroupId group, ShardKey shard, Counter from,
                                size_t bytes_max, int64_t horizon_ms,
@@ -76,17 +82,24 @@ class ShardLog {
   absl::StatusOr<Counter> FindTime(GroupId group, ShardKey shard,
                                    int64_t time_ms) const;
 
+  // This node reads the log's records before that counter from the tier.
+  Counter LocalFrom(GroupId group, ShardKey shard) const;
+
  private:
   struct Reading;
+
+  absl::StatusOr<bool> TryRead(Reading reading, Patience patience) const;
   // Both may miss a block that is moved to another class meanwhile.
-  absl::Status ReadOnce(Reading& reading) const;
+  absl::Status ReadOnce(const ShardRecord& record, Reading& reading) const;
   absl::StatusOr<Counter> FindTimeOnce(GroupId group, ShardKey shard,
+                                       const ShardRecord& record,
                                        int64_t time_ms) const;
 
   // Set at construction.
   const Store* const store_;
   const PartitionTable* const partitions_;
   const ShardTable* const shards_;
+  const TierReader* const tier_;
 };
 
 }  // namespace trireme

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "storage/shards/retention.h"
 #include "trireme/internal/command.pb.h"
@@ -53,6 +54,8 @@ std::string EncodeShardRecord(const ShardRecord& record) {
   row.set_retention_change(record.retention_change);
   row.set_restored(record.restored);
   row.set_imported(record.imported);
+  row.set_tiered_until(record.tiered_until);
+  row.set_local_from(record.local_from);
   row.set_not_opened(!record.opened);
   row.set_newest_in(static_cast<uint32_t>(record.newest_in));
   for (const ShardPlace& place : record.elsewhere) {
@@ -79,6 +82,8 @@ absl::StatusOr<ShardRecord> DecodeShardRecord(absl::string_view bytes) {
   record.retention_change = row.retention_change();
   record.restored = row.restored();
   record.imported = row.imported();
+  record.tiered_until = row.tiered_until();
+  record.local_from = row.local_from();
   record.opened = !row.not_opened();
   // Written by a version that knew one class only: 0.
   const auto newest_in = ToRetentionClass(
@@ -163,9 +168,21 @@ std::vector<ShardKey> ShardTable::DroppedBefore(GroupId group, int64_t time_ms,
   return logs;
 }
 
-LogHorizons ShardTable::HorizonsAt(int64_t now_ms,
-                                   const LogHorizons::Trims& trims) const {
-  LogHorizons horizons(trims);
+LogHorizons::Tiered ShardTable::TieredLogs() const {
+  LogHorizons::Tiered tiered;
+  absl::MutexLock lock(&mu_);
+  for (const auto& [group, shards] : groups_) {
+    for (const auto& [shard, record] : shards) {
+      if (record.tiered_until > 0) tiered[{group, shard}] = record.tiered_until;
+    }
+  }
+  return tiered;
+}
+
+LogHorizons ShardTable::HorizonsAt(
+    int64_t now_ms, const LogHorizons::Trims& trims,
+    std::shared_ptr<const LogHorizons::Tiered> tiered) const {
+  LogHorizons horizons(trims, std::move(tiered));
   absl::MutexLock lock(&mu_);
   for (const auto& [group, shards] : groups_) {
     for (const auto& [shard, record] : shards) {

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -57,6 +58,11 @@ struct ShardRecord {
   // was changed. Not the same on other nodes.
   RetentionClass newest_in = RetentionClass::kDay;
   std::vector<ShardPlace> elsewhere;  // Each class once.
+  // Its records before this counter have moved to the tier.
+  Counter tiered_until = 0;
+  // This node reads those before this counter from the tier. It is higher while
+  // an unfinished snapshot transfer has left out records for that reason.
+  Counter local_from = 0;
 
   bool exists() const { return opened && !dropped; }
   // How long this node keeps the blocks of the log, unless it is dropped.
@@ -94,7 +100,10 @@ class ShardTable {
   std::vector<ShardKey> DroppedBefore(GroupId group, int64_t time_ms,
                                       size_t count_max) const;
   // The caller must keep writers out, because a block without a row is dead.
-  LogHorizons HorizonsAt(int64_t now_ms, const LogHorizons::Trims& trims) const;
+  LogHorizons HorizonsAt(
+      int64_t now_ms, const LogHorizons::Trims& trims,
+      std::shared_ptr<const LogHorizons::Tiered> tiered = nullptr) const;
+  LogHorizons::Tiered TieredLogs() const;
 
   void Publish(GroupId group, std::span<const ShardChange> changes);
 

@@ -1,5 +1,6 @@
 #include "storage/shards/stream_sizes.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -68,7 +69,51 @@ void ForEachShare(const BlockSizes& sizes, const StreamSizes::Streams& streams,
 
 }  // namespace
 
+// Each group has its own boundary to the tier, so a stream with records there
+// is measured group by group.
 absl::StatusOr<StreamSizes::Bytes> StreamSizes::Measure(
+    const Streams& streams, const std::set<GroupId>& groups,
+    absl::FunctionRef<bool()> has_time) const {
+  Streams local = streams;
+  Streams tiered;
+  for (const auto& [place, totals] : tier_->totals()) {
+    if (groups.contains(place.group))
+      tiered.insert(local.extract(place.stream));
+  }
+  ASSIGN_OR_RETURN(Bytes total, MeasureLocal(local, groups, has_time));
+  if (tiered.empty()) return total;
+  for (const auto& [stream, lifetime] : tiered) total[stream] = {};
+  for (const GroupId group : groups) {
+    ASSIGN_OR_RETURN(const Bytes part, MeasureTiered(tiered, group, has_time));
+    for (const auto& [stream, lifetime] : tiered) {
+      if (!part.contains(stream)) total.erase(stream);
+      const auto sum = total.find(stream);
+      if (sum == total.end()) continue;
+      sum->second.bytes += part.at(stream).bytes;
+      sum->second.disk_bytes += part.at(stream).disk_bytes;
+    }
+  }
+  return total;
+}
+
+absl::StatusOr<StreamSizes::Bytes> StreamSizes::MeasureTiered(
+    Streams streams, GroupId group, absl::FunctionRef<bool()> has_time) const {
+  std::map<StreamId, uint64_t> in_tier;
+  for (auto& [stream, lifetime] : streams) {
+    const std::optional<TierTotals> totals = tier_->TotalsOf({group, stream});
+    if (!totals.has_value()) continue;
+    ASSIGN_OR_RETURN(
+        in_tier[stream],
+        tier_->BytesSince({group, stream}, *totals, lifetime.horizon_ms));
+    // Older blocks may still be on the disk too.
+    lifetime.horizon_ms = std::max(lifetime.horizon_ms, totals->complete_ms);
+  }
+  ASSIGN_OR_RETURN(Bytes bytes, MeasureLocal(streams, {group}, has_time));
+  for (auto& [stream, size] : bytes) size.bytes += in_tier[stream];
+  return bytes;
+}
+
+absl::StatusOr<StreamSizes::Bytes> StreamSizes::MeasureLocal(
     const Streams& streams, const std::set<GroupId>& groups,
     absl::FunctionRef<bool()> has_time) const {
   ForgetDroppedPartitions();

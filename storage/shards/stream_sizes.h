@@ -21,6 +21,7 @@
 #include "storage/shards/partition_table.h"
 #include "storage/store/block_sizes.h"
 #include "storage/store/store.h"
+#include "storage/tier/tier_index.h"
 
 namespace trireme {
 
@@ -34,13 +35,14 @@ class StreamSizes {
   using Streams = std::map<StreamId, Lifetime>;
   struct Size {
     uint64_t bytes = 0;       // Of unexpired records, before compression.
-    uint64_t disk_bytes = 0;  // Of all that is stored, or about to be flushed.
+    uint64_t disk_bytes = 0;  // Of all that is on this disk, or about to be.
   };
   using Bytes = std::map<StreamId, Size>;
 
-  // Both must outlive the object.
-  StreamSizes(const Store* store, const PartitionTable* partitions)
-      : store_(store), partitions_(partitions) {}
+  // All must outlive the object.
+  StreamSizes(const Store* store, const PartitionTable* partitions,
+              const TierIndex* tier)
+      : store_(store), partitions_(partitions), tier_(tier) {}
 
   // The bytes of the streams' blocks in `groups`. A stream is missing from the
   // result if it may have blocks in a file without counts. Blocks on the disk.
@@ -66,6 +68,12 @@ class StreamSizes {
     std::set<StreamId> untimed;  // They have blocks in files of release 0.3.
   };
 
+  // Without the tier.
+  absl::StatusOr<Bytes> MeasureLocal(const Streams& streams,
+                                     const std::set<GroupId>& groups,
+                                     absl::FunctionRef<bool()> has_time) const;
+  absl::StatusOr<Bytes> MeasureTiered(Streams streams, GroupId group,
+                                      absl::FunctionRef<bool()> has_time) const;
   absl::StatusOr<PartitionBytes> MeasurePartition(
       const Store::FamilyRef& family, const Streams& streams,
       const std::set<GroupId>& groups) const;
@@ -76,6 +84,7 @@ class StreamSizes {
   // Set at construction.
   const Store* const store_;
   const PartitionTable* const partitions_;
+  const TierIndex* const tier_;
 
   std::atomic<uint64_t> copy_steps_ = 0;  // Odd during a copy.
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "storage/base/crc32c.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/account_settings.h"
@@ -23,6 +24,13 @@ constexpr uint64_t kIteratorBytes = 64 << 20;
 
 absl::Status Malformed(absl::string_view what) {
   return absl::DataLossError(absl::StrCat("malformed ", what));
+}
+
+absl::Status AheadInTier(GroupId group) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("group ", group.value(),
+                   " already knows of later objects in the tier, from an "
+                   "interrupted snapshot transfer"));
 }
 
 }  // namespace
@@ -61,6 +69,10 @@ void DigestReader::PlanShards() {
   scans_.push_back({tables, ClaimsKey(group_), &DigestReader::AddClaims});
   scans_.push_back(
       {tables, GroupProducersKey(group_), &DigestReader::AddProducer});
+  scans_.push_back({tables, Key(KeyKind::kTierObject).Then(group_.value()),
+                    &DigestReader::AddTierObject});
+  scans_.push_back({tables, Key(KeyKind::kTierRange).Then(group_.value()),
+                    &DigestReader::AddTierRange});
   for (const Store::FamilyRef& partition : parts_.partitions) {
     scans_.push_back(
         {partition, GroupBlocksKey(group_), &DigestReader::AddBlock});
@@ -73,9 +85,31 @@ absl::StatusOr<DigestStep> DigestReader::Next() {
     RETURN_IF_ERROR(parts_.store->NoteRead(Read(&step.bytes)));
   }
   if (scan_ < scans_.size()) return step;
+  // The tier may take hours, in which the disk must be able to free space.
+  scans_.clear();
+  parts_ = {.store = parts_.store, .tier = parts_.tier};
+  while (!tiered_.empty() && step.bytes < kStepBytes)
+    RETURN_IF_ERROR(ReadTiered(&step.bytes));
+  if (!tiered_.empty()) return step;
   AddConsumerGroups();
   step.digest = std::move(digest_);
   return step;
+}
+
+absl::Status DigestReader::ReadTiered(uint64_t* bytes) {
+  // A download takes about as long as reading this much of the disk.
+  constexpr uint64_t kDownloadBytes = 64 << 10;
+  TierSpan& span = tiered_.back();
+  ASSIGN_OR_RETURN(
+      const bool has_read,
+      parts_.tier->Read(span, Patience::kOfScan, [&](const BlockView& block) {
+        span.from = block.last() + 1;
+        *bytes += block.value.size();
+        return *bytes < kStepBytes;
+      }));
+  if (has_read) *bytes += kDownloadBytes;
+  if (!has_read) tiered_.pop_back();
+  return absl::OkStatus();
 }
 
 void DigestReader::Open(const Scan& scan) {
@@ -141,7 +175,10 @@ absl::Status DigestReader::AddShard(absl::string_view key,
         " but already has records of entry ", CounterIndex(record.next - 1),
         ", from an interrupted snapshot transfer"));
   }
+  if (record.local_from > record.tiered_until) return AheadInTier(group_);
   shards_[id->shard] = record;
+  if (const std::optional<int64_t> horizon_ms = HorizonOf(id->shard))
+    tiered_.push_back({{group_, id->shard}, 0, record.local_from, *horizon_ms});
   // Where this node has its blocks is its own affair, and those of a dropped
   // shard are nobody's.
   record.newest_in = ShardRecord().newest_in;
@@ -175,18 +212,65 @@ absl::Status DigestReader::AddBlock(absl::string_view key,
   const std::optional<BlockId> id = DecodeBlockKey(key);
   if (!id) return Malformed("key of a block");
   const ShardKey shard = id->shard;
-  const auto record = shards_.find(shard);
-  const auto horizon_ms = range_.horizons_ms.find(shard.stream);
-  if (horizon_ms == range_.horizons_ms.end() || record == shards_.end() ||
-      record->second.dropped) {
+  const std::optional<int64_t> horizon_ms = HorizonOf(shard);
+  if (!horizon_ms.has_value()) {
     skip_to_ = ShardBlocksKey(group_, shard).PrefixEnd();
+    return absl::OkStatus();
+  }
+  const ShardRecord& record = shards_.at(shard);
+  if (id->first < record.tiered_until) {
+    skip_to_ =
+        std::string(BlockKey({group_, shard, record.tiered_until}).view());
     return absl::OkStatus();
   }
   std::string expanded;
   ASSIGN_OR_RETURN(const BlockView block, ReadStoredBlock(key, row, &expanded));
-  if (block.arrival_ms < horizon_ms->second) return absl::OkStatus();
-  if (IsCopied(record->second, id->first)) return absl::OkStatus();
+  if (block.arrival_ms < *horizon_ms) return absl::OkStatus();
+  if (IsCopied(record, id->first)) return absl::OkStatus();
   Part(DigestKind::kRecords, shard).AddBlock(key, block);
+  return absl::OkStatus();
+}
+
+std::optional<int64_t> DigestReader::HorizonOf(const ShardKey& shard) const {
+  const auto record = shards_.find(shard);
+  const auto horizon_ms = range_.horizons_ms.find(shard.stream);
+  if (horizon_ms == range_.horizons_ms.end() || record == shards_.end() ||
+      record->second.dropped)
+    return std::nullopt;
+  return horizon_ms->second;
+}
+
+// Replicas remove the rows of expired objects at different times, so each range
+// counts by itself.
+absl::Status DigestReader::AddTierObject(absl::string_view key,
+                                         absl::string_view row) {
+  ASSIGN_OR_RETURN(const TierObject object, TierObject::Decode(group_, row));
+  if (object.index > range_.index) return AheadInTier(group_);
+  std::string checksum;
+  AppendLittle(Crc32c(row), &checksum);
+  for (const TierRange& range : object.ranges) {
+    const ShardKey log = object.PlaceOf(range).log;
+    const std::optional<int64_t> horizon_ms = HorizonOf(log);
+    if (!horizon_ms.has_value() || range.last_ms() < *horizon_ms) continue;
+    PartDigest& part = Part(DigestKind::kTier, log);
+    part.AddRow(key, checksum);
+    for (const TierFrame& frame : range.frames) {
+      if (frame.last_ms < *horizon_ms) continue;
+      part.records += frame.record_count;
+      part.bytes += frame.expanded_bytes;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DigestReader::AddTierRange(absl::string_view key,
+                                        absl::string_view row) {
+  const std::optional<TierRangeId> id = DecodeTierRangeKey(key);
+  if (!id) return Malformed("key of a range in the tier");
+  ASSIGN_OR_RETURN(const TierRangeRow range, TierRangeRow::Decode(row));
+  const std::optional<int64_t> horizon_ms = HorizonOf(id->place.log);
+  if (horizon_ms.has_value() && range.last_ms >= *horizon_ms)
+    Part(DigestKind::kTier, id->place.log).AddRow(key, row);
   return absl::OkStatus();
 }
 

@@ -1,6 +1,6 @@
 // DigestReader makes the digest of one group from a snapshot of the store: it
 // goes through the group's rows and time partitions once, verifies every block,
-// and keeps sums only.
+// and keeps sums only. Then it reads and verifies the blocks in the tier.
 //
 // Rows are decoded and encoded again before they are hashed, without what is a
 // node's own, so that rows of an earlier release are as good as new ones.
@@ -25,6 +25,7 @@
 #include "storage/state/state_digest.h"
 #include "storage/store/keys.h"
 #include "storage/store/store.h"
+#include "storage/tier/tier_reader.h"
 
 namespace trireme {
 
@@ -35,6 +36,7 @@ class DigestReader {
     // The state to read, and all partitions that hold blocks of it.
     std::unique_ptr<Store::Snapshot> snapshot;
     std::vector<Store::FamilyRef> partitions;
+    const TierReader* tier = nullptr;  // Outlives the reader.
   };
   DigestReader(GroupId group, DigestRange range, Parts parts);
   ~DigestReader();
@@ -61,11 +63,17 @@ class DigestReader {
   // there; its old partition is about to go (docs/internals/decisions/0006).
   bool IsCopied(const ShardRecord& shard, Counter first) const;
 
+  // Records that arrived earlier are left out. Nothing: all are.
+  std::optional<int64_t> HorizonOf(const ShardKey& shard) const;
+  absl::Status ReadTiered(uint64_t* bytes);
+
   absl::Status AddPosition(absl::string_view key, absl::string_view row);
   absl::Status AddShard(absl::string_view key, absl::string_view row);
   absl::Status AddProducer(absl::string_view key, absl::string_view row);
   absl::Status AddClaims(absl::string_view key, absl::string_view row);
   absl::Status AddBlock(absl::string_view key, absl::string_view row);
+  absl::Status AddTierObject(absl::string_view key, absl::string_view row);
+  absl::Status AddTierRange(absl::string_view key, absl::string_view row);
   absl::Status AddStream(absl::string_view key, absl::string_view row);
   absl::Status AddNextStreamId(absl::string_view key, absl::string_view row);
   absl::Status AddAccount(absl::string_view key, absl::string_view row);
@@ -80,7 +88,7 @@ class DigestReader {
   // Set at construction.
   const GroupId group_;
   const DigestRange range_;
-  const Parts parts_;
+  Parts parts_;  // Released when the store has been read.
 
   std::vector<Scan> scans_;
   size_t scan_ = 0;                        // The current one.
@@ -92,6 +100,7 @@ class DigestReader {
   std::string skip_to_;  // Set by an AddRow that wants nothing before it.
 
   absl::flat_hash_map<ShardKey, ShardRecord> shards_;
+  std::vector<TierSpan> tiered_;  // Yet to be read.
   ConsumerGroups groups_;
   StateDigest digest_;
 };

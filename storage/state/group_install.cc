@@ -76,6 +76,7 @@ absl::Status GroupInstall::Add(GroupId group, absl::string_view chunk,
     return MalformedTransfer("unknown version");
   if (!cursor.TakeLittle(&chunk_group) || chunk_group != group.value())
     return MalformedTransfer("it belongs to another group");
+  tier_objects_.clear();
   for (bool is_first = true; !cursor.empty(); is_first = false)
     RETURN_IF_ERROR(AddItem(group, is_first, &cursor, blocks));
   return absl::OkStatus();
@@ -110,6 +111,8 @@ absl::Status GroupInstall::AddItem(GroupId group, bool is_first,
       return AddConsumerGroup(chunk);
     case TransferItem::kItemTable:
       return AddItemTable(chunk);
+    case TransferItem::kTierObject:
+      return AddTierObject(group, chunk);
     case TransferItem::kEnd:
       complete_ = true;
       return absl::OkStatus();
@@ -207,6 +210,14 @@ absl::Status GroupInstall::AddConsumerGroup(ByteCursor* chunk) {
   if (!TakeSized(chunk, &key) || !TakeSized(chunk, &row))
     return MalformedTransfer("it is truncated");
   return AddConsumerGroupRow(key, row, &groups_);
+}
+
+absl::Status GroupInstall::AddTierObject(GroupId group, ByteCursor* chunk) {
+  absl::string_view row;
+  if (!TakeSized(chunk, &row)) return MalformedTransfer("it is truncated");
+  ASSIGN_OR_RETURN(TierObject object, TierObject::Decode(group, row));
+  tier_objects_.push_back(std::move(object));
+  return absl::OkStatus();
 }
 
 absl::Status GroupInstall::AddItemTable(ByteCursor* chunk) {

@@ -22,11 +22,16 @@
 #include "storage/state/replicated_state.h"
 #include "storage/store/block.h"
 #include "storage/tables/item_tables.h"
+#include "storage/tier/tier_object.h"
 
 namespace trireme {
 
 // What a replica holds of a data group: each shard's next counter.
 using HeldShards = absl::flat_hash_map<ShardKey, Counter>;
+// No stream has this ID. Its entry is the log index up to which a replica has
+// the rows of the tier's objects. A backup has no such entry, and gets their
+// blocks instead.
+inline constexpr ShardKey kHeldObjects{StreamId(0), ShardIndex(0)};
 std::string EncodeHeld(std::span<const ShardChange> shards);
 absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held);
 
@@ -55,6 +60,8 @@ class GroupInstall {
   const AccountSettings& account() const { return account_; }
   const ConsumerGroups& groups() const { return groups_; }
   const ItemTables& tables() const { return tables_; }
+  // Only those of the last chunk.
+  std::span<const TierObject> tier_objects() const { return tier_objects_; }
 
  private:
   absl::Status AddItem(GroupId group, bool is_first, ByteCursor* chunk,
@@ -69,6 +76,7 @@ class GroupInstall {
   absl::Status AddAccount(ByteCursor* chunk);
   absl::Status AddConsumerGroup(ByteCursor* chunk);
   absl::Status AddItemTable(ByteCursor* chunk);
+  absl::Status AddTierObject(GroupId group, ByteCursor* chunk);
 
   bool begun_ = false;
   bool complete_ = false;
@@ -81,6 +89,7 @@ class GroupInstall {
   AccountSettings account_;
   ConsumerGroups groups_;
   ItemTables tables_;
+  std::vector<TierObject> tier_objects_;
 };
 
 }  // namespace trireme

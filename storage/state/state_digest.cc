@@ -10,7 +10,7 @@ namespace trireme {
 
 bool IsDigestKind(uint32_t number) {
   return number >= static_cast<uint32_t>(DigestKind::kPosition) &&
-         number <= static_cast<uint32_t>(DigestKind::kItemTables);
+         number <= static_cast<uint32_t>(DigestKind::kTier);
 }
 
 absl::string_view DigestKindName(DigestKind kind) {
@@ -35,6 +35,8 @@ absl::string_view DigestKindName(DigestKind kind) {
       return "consumer groups";
     case DigestKind::kItemTables:
       return "item tables";
+    case DigestKind::kTier:
+      return "tier index";
   }
   return "unknown";
 }

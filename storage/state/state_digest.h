@@ -34,6 +34,8 @@ enum class DigestKind : uint8_t {
   kAccount = 8,
   kConsumerGroups = 9,  // Of a stream.
   kItemTables = 10,
+  // In a data group again.
+  kTier = 11,  // Where a shard's records are in the tier.
 };
 bool IsDigestKind(uint32_t number);
 // For people, e.g. "records".

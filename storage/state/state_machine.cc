@@ -186,6 +186,8 @@ absl::StatusOr<ApplyResult> StateMachine::Execute(const CommittedEntry& entry,
     return ApplyClaims(entry.group, command.claim_shards(), stamp_ms);
   if (command.has_restore_shard() && !is_meta)
     return RestoreShard(entry, command.restore_shard(), stamp_ms);
+  if (command.has_register_tier_object() && !is_meta)
+    return RegisterTierObject(entry, command.register_tier_object());
   if (IsShardCommand(command) && !is_meta)
     return ApplyToShards(entry, command, stamp_ms);
   ApplyResult result;
@@ -369,6 +371,8 @@ absl::Status StateMachine::FlushAtLeisure() {
     absl::MutexLock lock(&positions_mu_);
     positions = applied_;  // Written before this moment, so flushed below.
   }
+  auto tiered =
+      std::make_shared<const LogHorizons::Tiered>(shards_.TieredLogs());
   const uint64_t bytes = unflushed_bytes_.exchange(0);
   flushing_bytes_ = bytes;
   absl::Status flushed = store_->Flush();
@@ -383,8 +387,14 @@ absl::Status StateMachine::FlushAtLeisure() {
       if (positions[group].index > durable_[group].index)
         durable_[group] = positions[group];
     }
+    durably_tiered_ = std::move(tiered);
   }
   return partitions_->PrepareNext();
+}
+
+void StateMachine::StopWaiting() {
+  store_->StopWaiting();
+  if (TierCache* const cache = tier_reader_.cache()) cache->Stop();
 }
 
 bool StateMachine::FlushDue() const {

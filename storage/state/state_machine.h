@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -38,6 +39,9 @@
 #include "storage/store/block.h"
 #include "storage/store/store.h"
 #include "storage/tables/item_table_set.h"
+#include "storage/tier/tier_index.h"
+#include "storage/tier/tier_reader.h"
+#include "storage/tier/tier_store.h"
 
 namespace trireme {
 
@@ -72,6 +76,7 @@ struct StateMachineOptions {
   // (docs/internals/design.md#time-partitions).
   int64_t partition_ms = 15 * 60 * 1000;
   uint64_t partition_bytes_max = 4ull << 30;
+  TierOptions tier;
 };
 
 class StateMachine : public ReplicatedState {
@@ -112,6 +117,13 @@ class StateMachine : public ReplicatedState {
   const ShardLog& shard_log() const;
   const Store& store() const { return *store_; }
   const StreamSizes& stream_sizes() const { return *stream_sizes_; }
+  const ShardTable& shards() const { return shards_; }
+  const TierOptions& tier_options() const { return options_.tier; }
+  const TierReader& tier() const { return tier_reader_; }
+  // See TierIndex.
+  std::set<StreamPlace> TakeShrunkStreams() {
+    return tier_index_.TakeShrunkStreams();
+  }
   // Thread-safe, from memory.
   ShardState GetShardState(GroupId group, ShardKey shard) const;
   // What is known of those who put to the shard exactly once. Reads the store.
@@ -119,9 +131,9 @@ class StateMachine : public ReplicatedState {
                                                        ShardKey shard) const;
 
   // Drops time partitions whose every record is older than its stream's
-  // retention at `now_ms`. Called now and then by the node's upkeep thread,
-  // even while a flush waits for space: this may make some. kDiskFull when
-  // there is not even space to note it down.
+  // retention at `now_ms`, and the rows of such objects in the tier. Called now
+  // and then by the node's upkeep thread, even while a flush waits for space:
+  // this may make some. kDiskFull when there is not even space to note it down.
   absl::Status DropExpired(int64_t now_ms);
   // True when DropExpired would drop something.
   bool HasExpired(int64_t now_ms);
@@ -155,8 +167,9 @@ class StateMachine : public ReplicatedState {
   absl::Status FlushAtLeisure();
   // True while what is applied cannot be flushed because the disk is full.
   bool waits_for_space() const { return store_->waits_for_space(); }
-  // For the node's end: a Flush() that waits for space fails, now and later.
-  void StopWaiting() { store_->StopWaiting(); }
+  // For the node's end: a Flush() that waits for space fails, now and later,
+  // and so does a read from the tier.
+  void StopWaiting();
   // DataLoss once a read has met damaged records.
   absl::Status damage() const { return store_->damage(); }
   uint64_t bytes_on_disk() const;
@@ -275,6 +288,15 @@ class StateMachine : public ReplicatedState {
       const CommittedEntry& entry, const v1::RestoreShardCommand& command,
       int64_t stamp_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
 
+  // --- state_machine_tier.cc ---
+  absl::StatusOr<ApplyResult> RegisterTierObject(const CommittedEntry& entry,
+                                                 absl::string_view row)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  // Writes what a chunk says of the tier. It must precede the chunk's blocks.
+  absl::Status InstallTiered(GroupId group, std::span<const BlockView> blocks)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  absl::Status DropTiered(int64_t now_ms) ABSL_LOCKS_EXCLUDED(write_mu_);
+
   // --- state_machine_expiry.cc ---
   // Adds blocks of one group, in any order, to batch_.
   absl::Status PutBlocks(GroupId group, RetentionClass retention,
@@ -283,6 +305,8 @@ class StateMachine : public ReplicatedState {
   ShardRecord RecordOnceWritten(GroupId group, const ShardKey& shard) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   LogHorizons HorizonsAt(int64_t now_ms) ABSL_LOCKS_EXCLUDED(write_mu_);
+  LogHorizons LockedHorizonsAt(int64_t now_ms) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   std::vector<TimePartitions::Expired> TakeExpired(int64_t now_ms)
       ABSL_LOCKS_EXCLUDED(write_mu_);
   absl::Status Drop(std::span<const TimePartitions::Expired> partitions);
@@ -330,6 +354,8 @@ class StateMachine : public ReplicatedState {
   Catalog catalog_;
   LeaseTable leases_;
   ItemTableSet tables_;
+  TierIndex tier_index_{store_.get()};
+  const TierReader tier_reader_{&options_.tier, &tier_index_};
   std::unique_ptr<ShardLog> shard_log_;        // Set by Open.
   std::unique_ptr<StreamSizes> stream_sizes_;  // Set by Open.
   std::unique_ptr<Reclaimer> reclaimer_;       // Set by Open.
@@ -367,6 +393,10 @@ class StateMachine : public ReplicatedState {
   mutable absl::Mutex positions_mu_;
   std::vector<AppliedPosition> applied_ ABSL_GUARDED_BY(positions_mu_);
   std::vector<AppliedPosition> durable_ ABSL_GUARDED_BY(positions_mu_);
+  // Only these blocks may leave the disk. After a crash, the node would
+  // otherwise look for them here until it had applied its log again.
+  std::shared_ptr<const LogHorizons::Tiered> durably_tiered_
+      ABSL_GUARDED_BY(positions_mu_);
 
   // One flush at a time, so that unflushed_bytes_ is what RocksDB holds in
   // memory besides what is being flushed.

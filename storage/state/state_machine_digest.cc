@@ -31,7 +31,7 @@ class StateMachine::Digest : public DigestSource {
       reader_ = std::make_unique<DigestReader>(
           group_, std::move(range_),
           DigestReader::Parts{machine_->store_.get(), std::move(snapshot),
-                              ListPartitions()});
+                              ListPartitions(), &machine_->tier_reader_});
       watch_.reset();
     }
     return reader_->Next();

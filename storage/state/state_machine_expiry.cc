@@ -121,11 +121,21 @@ bool StateMachine::AdoptTrims() {
 
 LogHorizons StateMachine::HorizonsAt(int64_t now_ms) {
   absl::MutexLock lock(&write_mu_);
-  return shards_.HorizonsAt(now_ms, trims_);
+  return LockedHorizonsAt(now_ms);
+}
+
+LogHorizons StateMachine::LockedHorizonsAt(int64_t now_ms) const {
+  std::shared_ptr<const LogHorizons::Tiered> tiered;
+  {
+    absl::MutexLock lock(&positions_mu_);
+    tiered = durably_tiered_;
+  }
+  return shards_.HorizonsAt(now_ms, trims_, std::move(tiered));
 }
 
 bool StateMachine::HasExpired(int64_t now_ms) {
   const LogHorizons horizons = HorizonsAt(now_ms);
+  if (tier_index_.HasDead(horizons)) return true;
   return std::ranges::any_of(kRetentionClasses, [&](RetentionClass retention) {
     return partitions_->of(retention).Any(
         IsUnwanted(shards_, horizons, retention, now_ms));
@@ -136,7 +146,7 @@ std::vector<TimePartitions::Expired> StateMachine::TakeExpired(int64_t now_ms) {
   std::vector<TimePartitions::Expired> expired;
   // No writer meanwhile: what is in a partition is in the table of shards.
   absl::MutexLock lock(&write_mu_);
-  const LogHorizons horizons = shards_.HorizonsAt(now_ms, trims_);
+  const LogHorizons horizons = LockedHorizonsAt(now_ms);
   for (const RetentionClass retention : kRetentionClasses) {
     const auto taken = partitions_->of(retention).TakeExpired(
         IsUnwanted(shards_, horizons, retention, now_ms));
@@ -148,7 +158,8 @@ std::vector<TimePartitions::Expired> StateMachine::TakeExpired(int64_t now_ms) {
 
 absl::Status StateMachine::DropExpired(int64_t now_ms) {
   RETURN_IF_ERROR(store_->CheckSpace());
-  return Drop(TakeExpired(now_ms));
+  RETURN_IF_ERROR(Drop(TakeExpired(now_ms)));
+  return DropTiered(now_ms);
 }
 
 absl::Status StateMachine::Drop(
@@ -247,7 +258,8 @@ absl::Status StateMachine::CopyGroup(GroupId group,
       rows->Seek(end);
       continue;
     }
-    const Counter from = std::max(first->first, record.PlaceIn(target).until);
+    const Counter from = std::max(
+        {first->first, record.PlaceIn(target).until, record.tiered_until});
     for (rows->Seek(BlockKey({group, shard, from}).view());
          rows->Valid() && rows->key() < end; rows->Next()) {
       RETURN_IF_ERROR(store_->NoteRead(copies.Add(rows->key(), rows->value())));

@@ -81,16 +81,22 @@ absl::Status StateMachine::Load() {
   RETURN_IF_ERROR(LoadAccount());
   RETURN_IF_ERROR(LoadConsumerGroups());
   RETURN_IF_ERROR(LoadTables());
+  RETURN_IF_ERROR(tier_index_.Load());
+  {
+    absl::MutexLock lock(&positions_mu_);
+    durably_tiered_ =
+        std::make_shared<const LogHorizons::Tiered>(shards_.TieredLogs());
+  }
   ASSIGN_OR_RETURN(
       partitions_,
       PartitionTable::Open(store_.get(),
                            {RetentionClass::kDay, options_.partition_ms,
                             options_.partition_bytes_max}));
   ResumePartitions();
-  shard_log_ =
-      std::make_unique<ShardLog>(store_.get(), partitions_.get(), &shards_);
-  stream_sizes_ =
-      std::make_unique<StreamSizes>(store_.get(), partitions_.get());
+  shard_log_ = std::make_unique<ShardLog>(store_.get(), partitions_.get(),
+                                          &shards_, &tier_reader_);
+  stream_sizes_ = std::make_unique<StreamSizes>(store_.get(), partitions_.get(),
+                                                &tier_index_);
   reclaimer_ = std::make_unique<Reclaimer>(
       store_.get(), partitions_.get(),
       [this](int64_t now_ms) { return HorizonsAt(now_ms); });

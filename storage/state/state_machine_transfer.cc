@@ -52,7 +52,11 @@ absl::Status StateMachine::CheckKnown(GroupId group) const {
 }
 
 absl::StatusOr<std::string> StateMachine::DescribeHeld(GroupId group) {
-  return EncodeHeld(shards_.List(group));
+  // Before the logs, because it must not claim more than they have.
+  const LogIndex applied = Applied(group).index;
+  std::vector<ShardChange> logs = shards_.List(group);
+  if (group != kMetaGroup) logs.push_back({kHeldObjects, {.next = applied}});
+  return EncodeHeld(logs);
 }
 
 absl::StatusOr<std::unique_ptr<StateSource>> StateMachine::OpenSource(
@@ -103,6 +107,7 @@ absl::Status StateMachine::InstallChunk(GroupId group,
   const absl::Status added = installs_[group].Add(group, chunk, &blocks);
   // Damaged where it came from, or on its way: not on this disk.
   if (!added.ok()) return absl::InvalidArgumentError(added.message());
+  RETURN_IF_ERROR(InstallTiered(group, blocks));
   return InstallBlocks(group, blocks);
 }
 
@@ -201,6 +206,8 @@ absl::Status StateMachine::InstallShards(GroupId group,
       merged.record.next = std::max(shard.record.next, held->next);
       merged.record.last_arrival_ms =
           std::max(shard.record.last_arrival_ms, held->last_arrival_ms);
+      merged.record.local_from =
+          std::max(shard.record.local_from, held->local_from);
       merged.record.newest_in = held->newest_in;
       merged.record.elsewhere = held->elsewhere;
     }

@@ -19,13 +19,22 @@ class ShardSource : public StateSource {
               ShardSourceParts parts, const HeldShards& held)
       : group_(group), position_(position), parts_(std::move(parts)) {
     LogIndex lowest = std::numeric_limits<LogIndex>::max();
-    for (const ShardChange& shard : parts_.shards) {
+    if (const auto objects = held.find(kHeldObjects); objects != held.end())
+      objects_after_ = objects->second;
+    const bool is_for_replica = objects_after_.has_value();
+    for (ShardChange& shard : parts_.shards) {
       const auto found = held.find(shard.shard);
-      const Counter from = found == held.end() ? 0 : found->second;
+      Counter from = found == held.end() ? 0 : found->second;
+      const Counter local_from = shard.record.local_from;
+      if (is_for_replica) {
+        from = std::max(from, local_from);
+      } else {
+        shard.record.tiered_until = shard.record.local_from = 0;
+      }
       // Nobody will read a dropped shard's blocks again.
       if (shard.record.dropped || from >= shard.record.next) continue;
       if (shard.record.imported) imported_[shard.shard] = shard.record.next;
-      if (!shard.record.elsewhere.empty()) {
+      if (!shard.record.elsewhere.empty() || from < local_from) {
         merged_.push_back({shard.shard, from});
         continue;
       }
@@ -52,6 +61,8 @@ class ShardSource : public StateSource {
     if (!producers_ended_ && !chunk.full()) {
       RETURN_IF_ERROR(parts_.store->NoteRead(AddProducers(&chunk)));
     }
+    if (objects_after_.has_value() && !chunk.full())
+      RETURN_IF_ERROR(parts_.store->NoteRead(AddTierObjects(&chunk)));
     while (partition_ < parts_.partitions.size() && !chunk.full())
       RETURN_IF_ERROR(parts_.store->NoteRead(AddBlocks(&chunk)));
     while (!merged_.empty() && !chunk.full())
@@ -79,6 +90,23 @@ class ShardSource : public StateSource {
     RETURN_IF_ERROR(rows->status());
     producers_ended_ = !rows->Valid();
     resume_ = producers_ended_ ? std::string() : std::string(rows->key());
+    return absl::OkStatus();
+  }
+
+  // The same for the objects that the replica lacks.
+  absl::Status AddTierObjects(TransferChunk* chunk) {
+    const Key group_key = Key(KeyKind::kTierObject).Then(group_.value());
+    const auto rows = parts_.store->NewScan(
+        parts_.store->tables(), group_key.PrefixEnd(), parts_.snapshot.get());
+    rows->Seek(resume_.empty() ? group_key.view() : absl::string_view(resume_));
+    for (; rows->Valid() && !chunk->full(); rows->Next()) {
+      ASSIGN_OR_RETURN(const TierObject object,
+                       TierObject::Decode(group_, rows->value()));
+      if (object.index > objects_after_) chunk->AddTierObject(rows->value());
+    }
+    RETURN_IF_ERROR(rows->status());
+    if (!rows->Valid()) objects_after_.reset();
+    resume_ = rows->Valid() ? std::string(rows->key()) : std::string();
     return absl::OkStatus();
   }
 
@@ -119,7 +147,8 @@ class ShardSource : public StateSource {
     return absl::OkStatus();
   }
 
-  // The next blocks of the last of the shards whose blocks must be merged.
+  // The next blocks of the last of the shards whose blocks must be merged, or
+  // read from the tier.
   absl::Status AddMerged(TransferChunk* chunk) {
     auto& [shard, from] = merged_.back();
     ASSIGN_OR_RETURN(
@@ -163,8 +192,11 @@ class ShardSource : public StateSource {
   bool ended_ = false;
   size_t shard_ = 0;
   bool producers_ended_ = false;
+  // The objects that were registered after this entry are yet to be sent.
+  std::optional<LogIndex> objects_after_;
   size_t partition_ = 0;
-  // The key to go on from among the producers, then in the partition.
+  // The key to go on from among the producers, the objects, or in the
+  // partition.
   std::string resume_;
 };
 

@@ -32,8 +32,8 @@
 
 namespace trireme {
 
-// A data group: its claims, its shards, their producers, then their blocks from
-// what the other side holds.
+// A data group: its claims, its shards, their producers, its objects in the
+// tier, then the blocks from what the other side holds.
 struct ShardSourceParts {
   const Store* store = nullptr;
   const ShardLog* log = nullptr;  // For shards with blocks in several classes.

@@ -38,6 +38,7 @@ enum class TransferItem : uint8_t {
   // size u32 | key (keys.h) | size u32 | ItemTableRow, or an item's version and
   // bytes
   kItemTable = 11,
+  kTierObject = 12,  // size u32 | TierObjectRow
 };
 
 class TransferChunk {
@@ -103,6 +104,10 @@ class TransferChunk {
   void AddItemTable(absl::string_view key, absl::string_view row) {
     Start(TransferItem::kItemTable);
     AppendSized(key);
+    AppendSized(row);
+  }
+  void AddTierObject(absl::string_view row) {
+    Start(TransferItem::kTierObject);
     AppendSized(row);
   }
   void End() { Start(TransferItem::kEnd); }

@@ -37,12 +37,19 @@ class DeadBlockFilter final : public rocksdb::CompactionFilter {
     if (horizon_ms == LogHorizons::kAllIsDead)
       return SkipUntil(ShardBlocksKey(id->group, id->shard).PrefixEnd(),
                        skip_until);
+    const Counter tiered = horizons_->TieredUntil({id->group, id->shard});
+    if (id->first < tiered) {
+      return SkipUntil(
+          std::string(BlockKey({id->group, id->shard, tiered}).view()),
+          skip_until);
+    }
     std::vector<RowBlock> blocks;
     SplitRow(ToView(key), ToView(value), &blocks);
     // A corrupt block stays, so that a reader reports it.
     const auto live = std::ranges::find_if(blocks, [&](const RowBlock& one) {
       const auto block = StoredBlock::Verify(one.key.view(), one.value);
-      return !block.ok() || block->stored.arrival_ms >= horizon_ms;
+      return !block.ok() || (block->stored.arrival_ms >= horizon_ms &&
+                             block->stored.id.first >= tiered);
     });
     if (live == blocks.begin()) return Decision::kKeep;
     if (live == blocks.end())

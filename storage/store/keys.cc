@@ -173,6 +173,59 @@ std::optional<StreamId> DecodeStreamKey(absl::string_view key) {
   return StreamId(stream);
 }
 
+Key StreamObjectsKey(const StreamPlace& place) {
+  return Key(KeyKind::kTierObject)
+      .Then(place.group.value())
+      .Then(place.stream.value());
+}
+
+Key TierObjectKey(const TierObjectId& id) {
+  return StreamObjectsKey(id.place)
+      .Then(static_cast<uint64_t>(id.end_ms))
+      .Then(id.nonce);
+}
+
+std::optional<TierObjectId> DecodeTierObjectKey(absl::string_view key) {
+  uint32_t group = 0;
+  uint32_t stream = 0;
+  uint64_t end_ms = 0;
+  uint64_t nonce = 0;
+  if (!Decode(key, KeyKind::kTierObject, &group, &stream, &end_ms, &nonce))
+    return std::nullopt;
+  return TierObjectId{
+      {GroupId(group), StreamId(stream)}, static_cast<int64_t>(end_ms), nonce};
+}
+
+Key TierRangeKey(const TierRangeId& id) {
+  return ThenShard(Key(KeyKind::kTierRange).Then(id.place.group.value()),
+                   id.place.log)
+      .Then(id.until);
+}
+
+std::optional<TierRangeId> DecodeTierRangeKey(absl::string_view key) {
+  uint32_t group = 0;
+  uint32_t stream = 0;
+  uint32_t shard = 0;
+  Counter until = 0;
+  if (!Decode(key, KeyKind::kTierRange, &group, &stream, &shard, &until))
+    return std::nullopt;
+  return TierRangeId{{GroupId(group), {StreamId(stream), ShardIndex(shard)}},
+                     until};
+}
+
+Key TierTotalsKey(const StreamPlace& place) {
+  return Key(KeyKind::kTierTotals)
+      .Then(place.group.value())
+      .Then(place.stream.value());
+}
+
+std::optional<StreamPlace> DecodeTierTotalsKey(absl::string_view key) {
+  uint32_t group = 0;
+  uint32_t stream = 0;
+  if (!Decode(key, KeyKind::kTierTotals, &group, &stream)) return std::nullopt;
+  return StreamPlace{GroupId(group), StreamId(stream)};
+}
+
 Key GroupBlocksKey(GroupId group) {
   return Key(KeyKind::kBlock).Then(group.value());
 }

@@ -35,6 +35,10 @@ enum class KeyKind : uint8_t {
   kConsumerGroup = 10,
   kItemTable = 11,  // table -> ItemTableRow.
   kItem = 12,       // table, the item's key -> u64, its version, and its bytes.
+  // These three are in storage/tier/tier_index.h.
+  kTierObject = 13,  // group, stream, end time, nonce -> TierObjectRow.
+  kTierRange = 14,   // group, stream, shard, end counter -> its object.
+  kTierTotals = 15,  // group, stream -> TierTotalsRow.
   // --- in the families of time partitions ---
   kBlock = 32,  // group, stream, shard, counter of the first record -> block.
   kTime = 33,   // Written up to release 0.3, and no longer read.
@@ -120,6 +124,27 @@ struct BlockId {
   Counter first = 0;
 };
 
+// The records of one stream in one group.
+struct StreamPlace {
+  GroupId group;
+  StreamId stream;
+
+  friend auto operator<=>(const StreamPlace&, const StreamPlace&) = default;
+};
+
+struct TierObjectId {
+  StreamPlace place;
+  int64_t end_ms = 0;  // All of its records arrived before.
+  uint64_t nonce = 0;
+
+  friend auto operator<=>(const TierObjectId&, const TierObjectId&) = default;
+};
+
+struct TierRangeId {
+  LogPlace place;
+  Counter until = 0;  // One beyond its last record.
+};
+
 // What a row of a consumer group is of. Written to disk; never renumber.
 enum class ConsumerGroupPart : uint8_t { kGroup = 0, kWorker = 1, kLease = 2 };
 struct ConsumerGroupRowId {
@@ -170,6 +195,15 @@ std::optional<StreamId> DecodeStreamKey(absl::string_view key);
 
 inline Key NextStreamIdKey() { return Key(KeyKind::kNextStreamId); }
 inline Key AccountKey() { return Key(KeyKind::kAccount); }
+
+Key TierObjectKey(const TierObjectId& id);
+std::optional<TierObjectId> DecodeTierObjectKey(absl::string_view key);
+// Begins every such key of the stream in the group.
+Key StreamObjectsKey(const StreamPlace& place);
+Key TierRangeKey(const TierRangeId& id);
+std::optional<TierRangeId> DecodeTierRangeKey(absl::string_view key);
+Key TierTotalsKey(const StreamPlace& place);
+std::optional<StreamPlace> DecodeTierTotalsKey(absl::string_view key);
 
 Key BlockKey(const BlockId& id);
 std::optional<BlockId> DecodeBlockKey(absl::string_view key);

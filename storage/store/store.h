@@ -236,6 +236,10 @@ class Store {
   // not be moved to the key of another log.
   std::unique_ptr<Iterator> NewLogIterator(FamilyRef family,
                                            const LogPlace& log) const;
+  // The same for rows of the tables that are never buffered (HeldRows). It does
+  // not make the writer give up the others.
+  std::unique_ptr<Iterator> NewUnbufferedIterator(
+      absl::string_view upper_bound) const;
   // The same for who reads much, and once: the cache is left to others.
   std::unique_ptr<Iterator> NewScan(FamilyRef family,
                                     absl::string_view upper_bound,

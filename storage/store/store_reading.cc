@@ -86,6 +86,12 @@ std::unique_ptr<Store::Iterator> Store::NewLogIterator(
                      /*snapshot=*/nullptr, /*fill_cache=*/true, completed);
 }
 
+std::unique_ptr<Store::Iterator> Store::NewUnbufferedIterator(
+    absl::string_view upper_bound) const {
+  return NewIterator(tables_, upper_bound, /*snapshot=*/nullptr,
+                     /*fill_cache=*/true, absl::OkStatus());
+}
+
 std::unique_ptr<Store::Iterator> Store::NewScan(
     FamilyRef family, absl::string_view upper_bound,
     const Snapshot* snapshot) const {

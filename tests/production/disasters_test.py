@@ -180,6 +180,51 @@ class CorruptSurvivorTest(SalvageTestCase):
         wait_for("the queue to deliver the intact records", has_all)
 
 
+class TieredSurvivorTest(SalvageTestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.new_cluster()
+        cls.tier = cls.cluster.directory / "tier"
+        cls.tier.mkdir()
+        cls.cluster.settings = {"tier": str(cls.tier), "local_retention": "1s"}
+        cls.cluster.start()
+
+    def put_and_tier(self, text, count):
+        """Returns the record's object, once all nodes know of `count` objects."""
+        before = set(self.tier.glob("*/*/*/[!.]*"))
+        self.put_to("orders", "0", text)
+
+        def is_registered():
+            nodes = self.root.cli("cluster status")["Nodes"]
+            return all(node["Tier"]["ObjectCount"] == count for node in nodes)
+
+        wait_for(f"{text} to move to the tier", is_registered)
+        (new,) = set(self.tier.glob("*/*/*/[!.]*")) - before
+        return new
+
+    def test_a_salvage_reads_the_tier_and_lists_its_lost_objects(self):
+        self.root.text("stream create", "orders", "--shards", 1, "--wait")
+        texts = ["first", "missing", "third", "corrupt"]
+        objects = [self.put_and_tier(text, i + 1) for i, text in enumerate(texts)]
+        for node in self.cluster.nodes:
+            node.kill()
+        objects[1].unlink()
+        objects[3].write_bytes(b"x")
+
+        done = self.salvage(self.cluster.nodes[0], "production")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertEqual(done.stdout.count("corrupt records that"), 2, done.stdout)
+        for node in self.cluster.nodes:
+            node.wipe()
+        self.cluster.start("--restore", self.cluster.directory / "salvage")
+        self.assertEqual(self.stored("orders"), ["first", "third"])
+        wait_for(
+            "a second cluster in the tier",
+            lambda: len(list(self.tier.glob("*/group-*"))) == 2,
+        )
+        self.assertEqual(self.stored("orders"), ["first", "third"])
+
+
 class TwoZonesOfTwoCellsTest(SalvageTestCase):
     def test_one_survivor_of_each_cell_becomes_a_new_cluster(self):
         stream = self.new_stream("orders")

@@ -99,6 +99,21 @@ void SimFaults::Crash(int i, SimHost::Stop how) {
   cluster_->host(i).Crash(how, cluster_->random().Chance(0.5));
 }
 
+void SimFaults::Strike(int node) {
+  After(Between(0, 2 * kMillisecond), [this, node] {
+    const uint64_t kind = cluster_->random().Below(4);
+    const Micros duration = Between(kSecond, kStrikeMax);
+    if (kind == 0) return cluster_->host(node).Pause(duration);
+    if (kind == 1) {
+      cluster_->Isolate(node);
+      return After(duration, [this, node] { cluster_->Rejoin(node); });
+    }
+    Crash(node,
+          kind == 2 ? SimHost::Stop::kKill : SimHost::Stop::kPowerFailure);
+    StartLater(node, duration);
+  });
+}
+
 // --- processes and machines ---
 
 void SimFaults::KillOne() {

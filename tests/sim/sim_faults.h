@@ -25,6 +25,10 @@ class SimFaults {
   // Single replicas lag, too, and often.
   void AlsoLag();
   void Start();
+  // Within two milliseconds, the node crashes, pauses or is cut off. That lasts
+  // for up to kStrikeMax.
+  static constexpr Micros kStrikeMax = 5 * kSecond;
+  void Strike(int node);
   // No new ones; SimFleet::EndFaults ends those that last.
   void Stop();
 

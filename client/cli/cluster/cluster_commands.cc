@@ -137,6 +137,41 @@ Json CertificatesJson(const v1::NodeStatus& node) {
   return json;
 }
 
+void PrintTier(const v1::GetClusterStatusResponse& status, Console& console) {
+  Table table({{"NODE", Align::kRight},
+               {"TIER OBJECTS", Align::kRight},
+               {"TIER SIZE", Align::kRight},
+               {"UPLOAD LAG", Align::kRight}});
+  bool has_any = false;
+  for (const v1::NodeStatus& node : status.nodes()) {
+    if (!node.has_tier() || node.health() == v1::UNREACHABLE) continue;
+    const v1::TierStatus& tier = node.tier();
+    table.AddRow({absl::StrCat(node.node_id()),
+                  FormatCount(tier.object_count()),
+                  FormatBytes(tier.stored_bytes()),
+                  tier.has_upload_lag_ms()
+                      ? absl::StrCat(FormatCount(static_cast<uint64_t>(
+                                         tier.upload_lag_ms() / 1000)),
+                                     " s")
+                      : "?"});
+    has_any = true;
+  }
+  if (!has_any) return;
+  console.out << "\n";
+  table.Print(console.out, console.out_is_terminal);
+}
+
+Json TierJson(const v1::NodeStatus& node) {
+  if (!node.has_tier()) return {};
+  const v1::TierStatus& tier = node.tier();
+  return {{"ObjectCount", tier.object_count()},
+          {"StoredBytes", tier.stored_bytes()},
+          {"UploadLagMillis",
+           tier.has_upload_lag_ms() ? Json(tier.upload_lag_ms()) : Json()},
+          {"Error", tier.error()},
+          {"Unreadable", tier.unreadable()}};
+}
+
 Json NodeJson(const v1::NodeStatus& node) {
   return {{"NodeId", node.node_id()},
           {"Zone", node.zone()},
@@ -154,7 +189,8 @@ Json NodeJson(const v1::NodeStatus& node) {
           {"LockedSecretCount", node.locked_secret_count()},
           {"ClockOffsetMillis",
            node.has_clock_offset_ms() ? Json(node.clock_offset_ms()) : Json()},
-          {"Certificates", CertificatesJson(node)}};
+          {"Certificates", CertificatesJson(node)},
+          {"Tier", TierJson(node)}};
 }
 
 Json GroupJson(const v1::GetClusterStatusResponse& status,
@@ -246,6 +282,7 @@ int Status(Session& session, const StatusOptions& options) {
     if (has_cells) PrintCells(*status, console);
     if (has_cells && options.groups) console.out << "\n";
     if (!has_cells || options.groups) PrintGroups(*status, console);
+    PrintTier(*status, console);
     PrintCertificates(*status, console);
     console.out << "\n"
                 << Counted(status->stream_count(), "stream") << ", "

@@ -57,6 +57,7 @@ SECTIONS = {
         "trireme_cell_*": "cell",
         "trireme_log_*": "",
         "trireme_disk_*": "",
+        "trireme_tier_*": "",
         "trireme_clock_*": "",
         "trireme_last_backup_*": "",
     },

@@ -21,6 +21,7 @@ AwsError ToAwsError(const absl::Status& status, absl::string_view request_id) {
     case ErrorReason::kShardSealed:
     case ErrorReason::kNodeStarting:
     case ErrorReason::kNodeRetired:
+    case ErrorReason::kTierUnavailable:
       return {503, "ServiceUnavailableException", std::move(error.message)};
     case ErrorReason::kNone:
       if (error.code == absl::StatusCode::kUnavailable) {

@@ -21,6 +21,7 @@ std::optional<absl::Duration> RetryAfter(ErrorReason reason) {
     case ErrorReason::kNoLeader:
       return absl::Milliseconds(200);  // An election takes about a second.
     case ErrorReason::kNodeStarting:
+    case ErrorReason::kTierUnavailable:
       return absl::Seconds(1);
     case ErrorReason::kDiskFull:
       return absl::Seconds(5);

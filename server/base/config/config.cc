@@ -148,6 +148,23 @@ void ReadFirehose(ConfigSection* section, ChannelPlaces* places) {
   firehose->RefuseOthers();
 }
 
+void ReadTier(ConfigSection* section, TierConfig* tier) {
+  tier->location = section->FileOrEmpty("tier");
+  if (!tier->location.empty()) {
+    const absl::Status usable = CheckTierLocation(tier->location);
+    if (!usable.ok()) section->AddError("tier", usable.message());
+  }
+  if (!section->Has("local_retention")) return;
+  const auto period = ParseLocalRetention(section->Text("local_retention"));
+  tier->local_retention = period.value_or(tier->local_retention);
+  if (!period.ok()) {
+    section->AddError("local_retention", period.status().message());
+  } else if (tier->location.empty()) {
+    section->AddError("local_retention",
+                      "has no effect without `tier`; set that too");
+  }
+}
+
 void ReadAccount(ConfigSection* section, Account* account) {
   account->region = section->TextOr("region", account->region);
   account->id = section->TextOr("account", account->id);
@@ -319,6 +336,7 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.channels = {section->FileOrEmpty("channels"),
                      section->FileOrEmpty("transformers")};
   ReadFirehose(section, &config.channels);
+  ReadTier(section, &config.tier);
   config.memory = section->ByteSizeOrZero(
       "memory", kMemoryBytesMin,
       ConfigSection::Whole{MachineMemoryBytes(), "the available memory"});

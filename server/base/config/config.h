@@ -17,6 +17,7 @@
 #include "server/base/api/resource_names.h"
 #include "server/base/config/issuer_config.h"
 #include "server/base/config/thread_counts.h"
+#include "server/base/config/tier_config.h"
 #include "server/base/config/tls_files.h"
 #include "server/base/limits/limits_profile.h"
 #include "storage/base/ids.h"
@@ -72,6 +73,7 @@ struct NodeConfig {
   ReadFrom read = ReadFrom::kLeader;
   LimitsOptions limits;
   ChannelPlaces channels;
+  TierConfig tier;
   uint64_t memory = 0;  // Bytes; 0: each bound is as it is by itself.
   uint64_t disk = 0;    // Bytes of data_dir; 0: all there is.
   ThreadCounts threads = ThreadCounts::For(/*cores=*/1, /*memory=*/0);

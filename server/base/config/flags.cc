@@ -102,6 +102,32 @@ void AddDevOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
       ->check(CLI::IsMember({"none", "kinesis"}));
 }
 
+void AddTierOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
+  CLI::Option* const tier =
+      app.add_option("--tier", flags->tier.location,
+                     "Move old records to this directory, or to "
+                     "s3://BUCKET/PREFIX")
+          ->type_name("LOCATION")
+          ->transform(ExpandsPath(flags))
+          ->check([](const std::string& location) {
+            return std::string(CheckTierLocation(location).message());
+          })
+          ->needs(dev);
+  app.add_option_function<std::string>(
+         "--local-retention",
+         [flags](const std::string& text) {
+           const auto period = ParseLocalRetention(text);
+           if (!period.ok()) {
+             throw CLI::ValidationError(
+                 absl::StrCat("--local-retention ", period.status().message()));
+           }
+           flags->tier.local_retention = *period;
+         },
+         "Age at which records move to the tier [default: 24h]")
+      ->type_name("DURATION")
+      ->needs(tier);
+}
+
 void AddRecoveryOptions(CLI::App& app, CLI::Option* config, CLI::Option* check,
                         DaemonFlags* flags) {
   const auto add = [&](const char* name, const char* argument,
@@ -205,6 +231,7 @@ std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
       ->type_name("LEVEL")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}));
   AddDevOptions(app, dev, &flags);
+  AddTierOptions(app, dev, &flags);
   AddRecoveryOptions(app, config, check, &flags);
   try {
     app.parse(argc, argv);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "server/base/config/tier_config.h"
 
 namespace trireme {
 
@@ -29,6 +30,7 @@ struct DaemonFlags {
   std::string transformers;
   // With --dev, the URLs that delivery streams may call.
   std::vector<std::string> http_endpoints;
+  TierConfig tier;              // With --dev.
   std::string limits = "none";  // With --dev; or kinesis.
   bool insecure = false;        // Plaintext beyond this machine.
   std::string restore;          // Where a backup is; empty: none.

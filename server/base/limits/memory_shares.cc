@@ -34,6 +34,7 @@ MemoryShares ShareOutMemory(uint64_t memory) {
   shares.group_inflight = std::min(part / 2, 16 * kMiB);
   shares.log_kept = std::min(8 * part, 256 * kMiB);
   shares.background = memory / 4;
+  shares.tier = std::min(12 * part, 1024 * kMiB);
   return shares;
 }
 

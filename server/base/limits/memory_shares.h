@@ -40,6 +40,8 @@ struct MemoryShares {
   uint64_t log_kept = 0;
   // Of deliveries, their Parquet writers, and searches (MemoryBudget).
   uint64_t background = 0;
+  // The part of that which a node with a tier uses for downloads and uploads.
+  uint64_t tier = 0;
 };
 
 // Below this a node has no room for the largest requests.

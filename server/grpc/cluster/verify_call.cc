@@ -29,7 +29,7 @@ v1::VerificationResult ToMessage(VerificationResult result) {
 
 bool IsOfShard(DigestKind kind) {
   return kind == DigestKind::kRecords || kind == DigestKind::kShard ||
-         kind == DigestKind::kProducers;
+         kind == DigestKind::kProducers || kind == DigestKind::kTier;
 }
 
 void ToMessage(const GroupVerification& group, v1::GroupVerification* message) {

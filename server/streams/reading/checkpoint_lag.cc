@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/streams/reading/tiered_backlog.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -11,15 +12,13 @@ absl::StatusOr<std::optional<int64_t>> MillisBehind(
     const LeasePosition& checkpoint, absl::Time now, bool* has_missed,
     Counter* oldest) {
   Counter next = 0;
+  int64_t since_ms = absl::ToUnixMillis(reader.ExpiredBefore(stream));
   switch (checkpoint.kind) {
     case LeasePositionKind::kTrimHorizon:
       break;
-    case LeasePositionKind::kAtTimestamp: {
-      ASSIGN_OR_RETURN(
-          next, reader.FindTime(stream, shard,
-                                absl::FromUnixMillis(checkpoint.timestamp_ms)));
+    case LeasePositionKind::kAtTimestamp:
+      since_ms = std::max(since_ms, checkpoint.timestamp_ms);
       break;
-    }
     case LeasePositionKind::kSequenceNumber:
       next = checkpoint.counter + 1;
       break;
@@ -27,19 +26,32 @@ absl::StatusOr<std::optional<int64_t>> MillisBehind(
     case LeasePositionKind::kShardEnd:
       return std::nullopt;
   }
+  const int64_t now_ms = absl::ToUnixMillis(now);
+  const bool tells_missed =
+      has_missed != nullptr &&
+      checkpoint.kind == LeasePositionKind::kSequenceNumber;
+  ASSIGN_OR_RETURN(
+      const std::optional<TieredBacklog> tiered,
+      FindTieredBacklog(reader.logs(), stream.id, shard, next, since_ms));
+  if (tiered.has_value()) {
+    if (tells_missed) *has_missed = tiered->has_missed;
+    return std::max<int64_t>(1, now_ms - tiered->oldest_ms);
+  }
+  if (checkpoint.kind == LeasePositionKind::kAtTimestamp) {
+    ASSIGN_OR_RETURN(
+        next, reader.FindTime(stream, shard,
+                              absl::FromUnixMillis(checkpoint.timestamp_ms)));
+  }
   constexpr RunLimits kOneRecord = {1, 1};
   ASSIGN_OR_RETURN(const ShardRead read,
                    reader.Read(stream, shard, next, kOneRecord));
   if (read.outcome == ReadOutcome::kNotHereYet) return std::nullopt;
-  if (has_missed != nullptr &&
-      checkpoint.kind == LeasePositionKind::kSequenceNumber)
-    *has_missed = read.skipped_expired;
+  if (tells_missed) *has_missed = read.skipped_expired;
   if (read.outcome != ReadOutcome::kRecords) {
     if (reader.IsStale(shard, read)) return std::nullopt;
     return 0;
   }
   if (oldest != nullptr) *oldest = read.run.next - 1;
-  const int64_t now_ms = absl::ToUnixMillis(now);
   return std::max<int64_t>(1, now_ms - read.run.last_arrival_ms);
 }
 

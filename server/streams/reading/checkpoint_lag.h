@@ -16,7 +16,7 @@ namespace trireme {
 // The age of the oldest record after `checkpoint`, or 0 if there is none.
 // Nothing at LATEST, at the shard's end, and while this replica lags. Blocks.
 // `has_missed` is set if records after a sequence number are gone, and
-// `oldest` to the counter of the oldest record if there is one.
+// `oldest` to the counter of the oldest record if it is on a disk.
 absl::StatusOr<std::optional<int64_t>> MillisBehind(
     const ShardReader& reader, const Stream& stream, const Shard& shard,
     const LeasePosition& checkpoint, absl::Time now, bool* has_missed = nullptr,

@@ -99,9 +99,16 @@ class LogAnswers::Call : public TailWaiter,
     return absl::UnavailableError(why.message());
   }
 
+  bool MayWaitForTier() const {
+    return parts_.tier_pool != nullptr && !question_.logs().empty() &&
+           (question_.has_read() || question_.has_first_since_ms()) &&
+           question_.read().from() < parts_.state->shard_log().LocalFrom(
+                                         group_, KeyOf(question_.logs(0)));
+  }
+
   void ReadSoon() {
     WorkPool::Job job = [self = shared_from_this()] { self->Read(); };
-    if (!parts_.pool->TrySchedule(job))
+    if (!(MayWaitForTier() ? parts_.tier_pool : parts_.pool)->TrySchedule(job))
       End(absl::UnavailableError(
           "too many reads are waiting for the node's disk"));
   }
@@ -116,6 +123,10 @@ class LogAnswers::Call : public TailWaiter,
     const absl::Status added = AddMore(&answer);
     if (absl::IsDataLoss(added)) return End(Unavailable(added));
     if (!added.ok()) return End(added);
+    // The records of a log that was dropped meanwhile are no gap.
+    if (question_.has_read() &&
+        !parts_.state->GetShardState(group_, KeyOf(question_.logs(0))).exists)
+      answer.mutable_states(0)->set_exists(false);
     // The records up to the log's end may have expired, and waking up for them
     // would never end.
     if (MustWait(answer))

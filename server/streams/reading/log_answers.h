@@ -35,6 +35,7 @@ struct LogAnswersParts {
   WorkPool* pool = nullptr;  // Reads the disk.
   Timers* timers = nullptr;
   Clock* clock = nullptr;
+  WorkPool* tier_pool = nullptr;  // Waits for the tier. Null: there is none.
 };
 
 class LogAnswers : public NodeCallService {

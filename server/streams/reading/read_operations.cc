@@ -165,7 +165,7 @@ void ReadOperations::FindPositionIn(const std::shared_ptr<PositionCall>& call,
   call->placement_version = reader_->placement_version();
   fresh_shards_->Find(
       position.stream, index, from, left,
-      [this, call, index](absl::StatusOr<StreamPtr> fresh) {
+      [this, call, index, from](absl::StatusOr<StreamPtr> fresh) {
         if (!fresh.ok()) return call->done(fresh.status());
         call->position.stream = *std::move(fresh);
         call->position.shard = call->position.stream->FindShard(index);
@@ -175,7 +175,8 @@ void ReadOperations::FindPositionIn(const std::shared_ptr<PositionCall>& call,
                                           router_->account()));
         }
         WorkPool::Job job = [this, call] { Locate(call); };
-        if (!PoolFor(*call->position.shard, 0)->TrySchedule(job))
+        if (!PoolFor(*call->position.stream, *call->position.shard, from)
+                 ->TrySchedule(job))
           call->done(TooManyReads());
       });
 }
@@ -355,12 +356,17 @@ bool ReadOperations::Adopt(ReadCall& call,
 }
 
 void ReadOperations::ScheduleRead(const std::shared_ptr<ReadCall>& call) {
-  WorkPool* const pool = PoolFor(*call->shard, call->iterator.next);
+  WorkPool* const pool =
+      PoolFor(*call->stream, *call->shard, call->iterator.next);
   WorkPool::Job job = [this, call] { Read(call); };
   if (!pool->TrySchedule(job)) call->done(TooManyReads());
 }
 
 void ReadOperations::Read(const std::shared_ptr<ReadCall>& call) {
+  // Before it takes memory that other reads need.
+  absl::Status downloaded =
+      reader_->AwaitTier(*call->stream, *call->shard, call->iterator.next);
+  if (!downloaded.ok()) return call->done(std::move(downloaded));
   absl::StatusOr<Ticket> ticket =
       admission_->AdmitUpTo(call->stream->name, call->limits.bytes_max,
                             std::min(call->limits.bytes_max, kReadBytesMin));

@@ -84,8 +84,9 @@ class ReadOperations {
   // Once what the position depends on is here.
   void Locate(const std::shared_ptr<PositionCall>& call);
   // Whose threads may wait for what is read of the shard from there on.
-  WorkPool* PoolFor(const Shard& shard, Counter from) const {
-    return reader_->IsElsewhere(shard, from) ? far_pool_ : pool_;
+  WorkPool* PoolFor(const Stream& stream, const Shard& shard,
+                    Counter from) const {
+    return reader_->PoolFor(stream.id, shard, from, pool_, far_pool_);
   }
   void BeginRead(const std::shared_ptr<ReadCall>& call);
   void StampLog(const std::shared_ptr<ReadCall>& call);

@@ -80,7 +80,16 @@ absl::Status ShardBacklog::Update(const ShardLogs& logs, StreamId stream,
     return ReadBlockSpans(logs, stream, shard, from, bytes_max,
                           tally->horizon_ms);
   };
-  tally->records -= records_;
+  ASSIGN_OR_RETURN(
+      const std::optional<TieredBacklog> tiered,
+      FindTieredBacklog(logs, stream, shard, position, tally->horizon_ms));
+  tally->records -= records();
+  tiered_ = tiered;
+  if (tiered.has_value()) {
+    tally->is_lower_bound = true;
+    tally->records += tiered->records_min;
+    position = tiered->until;
+  }
   absl::Status status = Trim(position, tally->horizon_ms, read);
   const Counter end = StateOfShard(logs, stream, shard).next;
   while (status.ok() && counted_to_ < end) {
@@ -104,7 +113,10 @@ absl::Status ShardBacklog::Update(const ShardLogs& logs, StreamId stream,
 absl::Status ShardBacklog::Trim(Counter position, int64_t horizon_ms,
                                 ReadBlocks read) {
   // A delivery that did not reach the journal is undone by the next takeover.
-  if (position < position_) *this = ShardBacklog();
+  if (position < position_) {
+    spans_.clear();
+    records_ = counted_to_ = 0;
+  }
   position_ = position;
   counted_to_ = std::max(counted_to_, position);
   while (!spans_.empty() && (spans_.front().end <= position ||
@@ -169,6 +181,7 @@ absl::StatusOr<size_t> ShardBacklog::Extend(size_t bytes_max, ReadBlocks read) {
 }
 
 std::optional<int64_t> ShardBacklog::oldest_arrival_ms() const {
+  if (tiered_.has_value()) return tiered_->oldest_ms;
   if (spans_.empty()) return std::nullopt;
   return spans_.front().first_arrival_ms;
 }

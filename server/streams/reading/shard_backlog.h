@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/streams/reading/shard_logs.h"
+#include "server/streams/reading/tiered_backlog.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
 
@@ -65,7 +66,9 @@ class ShardBacklog {
   // are 0 only if no record is left to count.
   absl::StatusOr<size_t> Extend(size_t bytes_max, ReadBlocks read);
 
-  uint64_t records() const { return records_; }
+  uint64_t records() const {
+    return records_ + (tiered_ ? tiered_->records_min : 0);
+  }
   size_t span_count() const { return spans_.size(); }
   std::optional<int64_t> oldest_arrival_ms() const;
 
@@ -73,6 +76,7 @@ class ShardBacklog {
   // Counts the first span again, from `position_` on.
   absl::Status RecountFirst(ReadBlocks read);
 
+  std::optional<TieredBacklog> tiered_;  // It precedes the spans.
   std::deque<BlockSpan> spans_;
   uint64_t records_ = 0;  // In `spans_`.
   Counter position_ = 0;

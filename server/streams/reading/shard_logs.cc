@@ -20,6 +20,16 @@ constexpr size_t kAroundCorruptionBytesMax = 256u << 10;
 
 const Catalog& ShardLogs::catalog() const { return state_->catalog(); }
 
+Counter ShardLogs::LocalFrom(const LogPlace& place) const {
+  return IsHere(place.group)
+             ? state_->shard_log().LocalFrom(place.group, place.log)
+             : 0;
+}
+
+const TierIndex& ShardLogs::tier_index() const {
+  return state_->tier().index();
+}
+
 bool ShardLogs::Knows(const LogPlace& place) const {
   return IsHere(place.group) || remote_->StateOf(place.log).has_value();
 }

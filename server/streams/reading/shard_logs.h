@@ -23,11 +23,19 @@
 
 namespace trireme {
 
+class TierIndex;
+class WorkPool;
+
 class ShardLogs {
  public:
   // All pointers must outlive it. `remote`: null where all groups are here.
-  ShardLogs(const StateMachine* state, Replicas* replicas, RemoteLogs* remote)
-      : state_(state), replicas_(replicas), remote_(remote) {}
+  // `tier_pool` waits for the tier, and is null without one.
+  ShardLogs(const StateMachine* state, Replicas* replicas, RemoteLogs* remote,
+            WorkPool* tier_pool = nullptr)
+      : state_(state),
+        replicas_(replicas),
+        remote_(remote),
+        tier_pool_(tier_pool) {}
 
   bool IsHere(GroupId group) const {
     return remote_ == nullptr || replicas_->HasGroup(group);
@@ -37,6 +45,11 @@ class ShardLogs {
   Replicas* replicas() const { return replicas_; }
   // See Replicas::placement_version.
   uint64_t placement_version() const { return replicas_->placement_version(); }
+  WorkPool* tier_pool() const { return tier_pool_; }
+  // This node reads the log's records before that counter from the tier.
+  Counter LocalFrom(const LogPlace& place) const;
+  const TierIndex& tier_index() const;
+
   // StateOf says something.
   bool Knows(const LogPlace& place) const;
   // From memory; of a log elsewhere, as it was told last.
@@ -71,6 +84,7 @@ class ShardLogs {
   const StateMachine* const state_;
   Replicas* const replicas_;
   RemoteLogs* const remote_;
+  WorkPool* const tier_pool_;
 };
 
 }  // namespace trireme

@@ -332,6 +332,38 @@ bool ShardReader::IsElsewhere(const Shard& shard, Counter from) const {
          !logs_->IsHere(shard.ExtentAt(from).group);
 }
 
+std::optional<Extent> ShardReader::TieredExtent(StreamId stream,
+                                                const Shard& shard,
+                                                Counter from) const {
+  if (logs_->tier_pool() == nullptr) return std::nullopt;
+  for (const Extent& extent : shard.Extents()) {
+    if (extent.InLog(from) <
+        logs_->LocalFrom({extent.group, {stream, extent.log}}))
+      return extent;
+  }
+  return std::nullopt;
+}
+
+WorkPool* ShardReader::PoolFor(StreamId stream, const Shard& shard,
+                               Counter from, WorkPool* near,
+                               WorkPool* far) const {
+  if (TieredExtent(stream, shard, from)) return logs_->tier_pool();
+  return IsElsewhere(shard, from) ? far : near;
+}
+
+absl::Status ShardReader::AwaitTier(const Stream& stream, const Shard& shard,
+                                    Counter from) const {
+  const std::optional<Extent> extent = TieredExtent(stream.id, shard, from);
+  if (!extent.has_value()) return absl::OkStatus();
+  ShardState state;
+  return logs_
+      ->TryRead(
+          {extent->group, {stream.id, extent->log}}, extent->InLog(from),
+          /*bytes_max=*/1, horizons_.Of(stream).certain_ms,
+          [](const BlockView&) { return false; }, &state)
+      .status();
+}
+
 std::shared_ptr<void> ShardReader::Follow(const Stream& stream,
                                           const Shard& shard) const {
   const Extent extent = shard.NewestExtent();

@@ -134,6 +134,14 @@ class ShardReader {
   }
   // To read from there on may take another node's answer.
   bool IsElsewhere(const Shard& shard, Counter from) const;
+  // The pool for a read from there on, if it may wait for the tier or for
+  // another node. Otherwise `near`.
+  WorkPool* PoolFor(StreamId stream, const Shard& shard, Counter from,
+                    WorkPool* near, WorkPool* far) const;
+  // Waits for the download that such a read needs first, if any.
+  absl::Status AwaitTier(const Stream& stream, const Shard& shard,
+                         Counter from) const;
+  const ShardLogs& logs() const { return *logs_; }
   // See ShardLogs; of the shard's newest extent.
   std::shared_ptr<void> Follow(const Stream& stream, const Shard& shard) const;
 
@@ -167,6 +175,9 @@ class ShardReader {
                                         const Extent& extent, Counter from,
                                         const RunLimits& limits,
                                         const TrimHorizon& horizon) const;
+  // The first one that has records in the tier at `from` or later.
+  std::optional<Extent> TieredExtent(StreamId stream, const Shard& shard,
+                                     Counter from) const;
   ShardRead Lagging(Counter next) const;
   absl::Status ReportGap(const Stream& stream, const Shard& shard,
                          Counter from) const;

@@ -301,10 +301,9 @@ void Subscription::StartLogRead() {
     }
     self->Run();
   };
-  WorkPool* const pool =
-      context_.reader->IsElsewhere(*position_->shard, position_->next)
-          ? context_.far_pool
-          : context_.read_pool;
+  WorkPool* const pool = context_.reader->PoolFor(
+      position_->stream->id, *position_->shard, position_->next,
+      context_.read_pool, context_.far_pool);
   if (pool->TrySchedule(job)) return;
   // Too many reads wait: this one tries again a little later.
   reading_ = false;

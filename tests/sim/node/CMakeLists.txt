@@ -4,6 +4,7 @@ add_library(trireme_node_sim STATIC
   sim_buckets.cc
   sim_machine.cc
   sim_stages.cc
+  sim_tier.cc
   sim_transport.cc
   store_disk.cc
   whole_cluster.cc
@@ -50,9 +51,14 @@ foreach(first 1 151)
                        PROCESSORS 2 TIMEOUT 600 COST 80)
 endforeach()
 add_test(NAME node_sim_years COMMAND node_swarm --days ${days})
-set_tests_properties(node_sim_years PROPERTIES TIMEOUT 900 COST 80)
+# Even seeds have a tier.
+add_test(NAME node_sim_tiered_years COMMAND node_swarm --seed 2 --days ${days})
+set_tests_properties(node_sim_years node_sim_tiered_years PROPERTIES
+                     TIMEOUT 900 COST 80)
 # A queue starts from a cluster clock that runs late, and is then taken over.
 add_test(NAME node_sim_seed_358 COMMAND node_swarm --seed 358 --seeds 1)
+# A deleted stream has lost its objects, but not yet its later local records.
+add_test(NAME node_sim_seed_982 COMMAND node_swarm --seed 982 --seeds 1)
 add_test(NAME node_sim_repeats_itself
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>
           ${repeated_seeds})

@@ -157,7 +157,13 @@ absl::Status AgingStream::ReadShard(ShardIndex shard,
   ASSIGN_OR_RETURN(std::string iterator,
                    GetIterator(*scene_, node, *ledger_, shard, {}));
   while (!iterator.empty()) {
-    ASSIGN_OR_RETURN(Page page, GetPage(*scene_, node, iterator, /*limit=*/0));
+    constexpr int kAttempts = 8;
+    absl::StatusOr<Page> got;
+    for (int i = 0; i < kAttempts; ++i) {
+      got = GetPage(*scene_, node, iterator, /*limit=*/0);
+      if (ReasonOf(got.status()) != ErrorReason::kTierUnavailable) break;
+    }
+    ASSIGN_OR_RETURN(Page page, std::move(got));
     ForEachRecord(page, [&](const EncodedRecord& record) {
       uint64_t number = 0;
       if (!absl::SimpleAtoi(record.partition_key, &number) ||
@@ -173,15 +179,25 @@ absl::Status AgingStream::ReadShard(ShardIndex shard,
   return absl::OkStatus();
 }
 
+absl::StatusOr<StreamPtr> AgingStream::ReadShards(std::set<uint64_t>* numbers) {
+  ASSIGN_OR_RETURN(StreamPtr stream, scene_->Describe(ledger_->address()));
+  for (const Shard& shard : stream->shards)
+    RETURN_IF_ERROR(ReadShard(shard.index, numbers));
+  return stream;
+}
+
+absl::Status AgingStream::TryRead() {
+  std::set<uint64_t> numbers;
+  return ReadShards(&numbers).status();
+}
+
 void AgingStream::Verify(Scene::Actor& actor) {
   actor.waits_for = absl::StrCat("the records of ", ledger_->name());
   std::set<uint64_t> numbers;
   StreamPtr stream;
   Repeat(*scene_, actor, [&](int) -> absl::Status {
     numbers.clear();
-    ASSIGN_OR_RETURN(stream, scene_->Describe(ledger_->address()));
-    for (const Shard& shard : stream->shards)
-      RETURN_IF_ERROR(ReadShard(shard.index, &numbers));
+    ASSIGN_OR_RETURN(stream, ReadShards(&numbers));
     return absl::OkStatus();
   });
   if (stream->size_limit_bytes != 0) CheckSizeLimit(*stream, numbers);
@@ -215,12 +231,13 @@ void AgingStream::CheckSizeLimit(const Stream& stream,
   trimmed_before_ = absl::FromUnixMillis(stream.trimmed_until_ms);
 }
 
-uint64_t AgingStream::PlannedBytes() const {
+uint64_t AgingStream::PlannedBytes(absl::Duration age) const {
   constexpr uint64_t kBlockBytes = 40;
   const uint64_t overhead =
       kNumberDigits + (is_encrypted_ ? 42 : 8) + kBlockBytes;
   const absl::Time oldest =
-      std::max(trimmed_before_, Now() - retention_ - ExpiryDelayOf(retention_));
+      std::max(trimmed_before_,
+               Now() - std::min(age, retention_) - ExpiryDelayOf(retention_));
   uint64_t bytes = 0;
   for (const auto& [number, record] : acknowledged_) {
     if (record.arrived > oldest - kHorizonMargin)

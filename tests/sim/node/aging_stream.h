@@ -37,8 +37,10 @@ class AgingStream {
 
   // Reads all shards, and compares the records with those that were put.
   void Verify(Scene::Actor& actor);
-  // By the formula of docs/operate/sizing.md.
-  uint64_t PlannedBytes() const;
+  // The outcome of one attempt to read all shards.
+  absl::Status TryRead();
+  // By the formula of docs/operate/sizing.md, for records up to that age.
+  uint64_t PlannedBytes(absl::Duration age) const;
 
  private:
   struct Record {
@@ -50,6 +52,7 @@ class AgingStream {
   absl::Time Horizon() const;
   std::string DataOf(uint64_t number, size_t bytes) const;
   void Update(Scene::Actor& actor, UpdateRetentionRequest request);
+  absl::StatusOr<StreamPtr> ReadShards(std::set<uint64_t>* numbers);
   absl::Status ReadShard(ShardIndex shard, std::set<uint64_t>* numbers);
   void CheckSizeLimit(const Stream& stream, const std::set<uint64_t>& numbers);
 

@@ -9,6 +9,7 @@
 #include "server/streams/writing/put_operations.h"
 #include "tests/sim/node/actors.h"
 #include "tests/sim/node/sim_buckets.h"
+#include "tests/sim/node/sim_tier.h"
 #include "tests/sim/sim_faults.h"
 
 namespace trireme::sim {
@@ -57,6 +58,7 @@ class Story {
                       : seed % 4 == 1 ? ChannelKind::kHandlerToBucket
                                       : ChannelKind::kHandlerToEndpoint),
         buckets_(seed),
+        tier_(seed),
         cluster_(OptionsFor(seed, trace)),
         scene_(&cluster_),
         faults_(&cluster_, [this](int node, GroupId) { PutAt(node); }) {}
@@ -67,6 +69,8 @@ class Story {
     if (Await(Scene::Role::kWriter)) Live();
     if (is_well() && Await(Scene::Role::kWriter)) Finish();
     for (const StreamLedger& stream : scene_.streams()) stream.CheckReaders();
+    if (tier_.requests() > 0)
+      scene_.Count("requests to the tier", tier_.requests());
     scene_.Count("virtual seconds",
                  static_cast<uint64_t>(scene_.now() / kSecond));
     for (int i = 0; i < cluster_.node_count(); ++i)
@@ -82,6 +86,11 @@ class Story {
     broker.channels = buckets_.Places();
     readers_.reads_are_fresh = broker.read_from == ReadFrom::kLeader;
     readers_.asks_log_time = seed % 2 == 1;
+    if (seed % 5 == 2) {
+      options.node.node.state.tier =
+          tier_.Options(absl::Seconds(choices_.Between(1, 3)));
+      options.node.front_end.tier_threads = 2;
+    }
     return options;
   }
 
@@ -148,6 +157,7 @@ class Story {
     faults_.Stop();
     cluster_.EndFaults();
     cluster_.AdvanceClocks(absl::Hours(25));
+    quiet_until_ = scene_.now() + kQuietTime;
     scene_.set_expired_before(cluster_.latest_wall_time() +
                               absl::Microseconds(kQuietTime));
     scene_.Count("runs in which records expire");
@@ -166,6 +176,14 @@ class Story {
     StartActors(duration);
     const bool expires = choices_.Chance(0.1);
     StartCellOperator(scene_, expires, readers_);
+    tier_.set_failure_chance(0.05);
+    tier_.OnStep([this] {
+      if (!scene_.has_faults() || scene_.now() < quiet_until_ ||
+          !scene_.random().Chance(0.02))
+        return;
+      faults_.Strike(cluster_.CurrentNode());
+      scene_.Count("faults during a step of tiering");
+    });
     faults_.Start();
     RunFor(duration / 3);
     if (expires) SkipADay();
@@ -175,6 +193,7 @@ class Story {
     cluster_.AdvanceClocks(absl::ZeroDuration());
     cluster_.set_chunk_delay_max(10 * kMillisecond);
     buckets_.set_failure_chance(0);
+    tier_.set_failure_chance(0);
     scene_.set_phase(Scene::Phase::kSettling);
   }
 
@@ -233,12 +252,14 @@ class Story {
   Random choices_;
   const ChannelKind channel_kind_;
   SimBuckets buckets_;
+  SimTier tier_;
   ReaderOptions readers_;
   WholeCluster cluster_;
   Scene scene_;
   SimFaults faults_;
   StreamLedger* stream_ = nullptr;
   uint64_t strays_ = 0;
+  Micros quiet_until_ = 0;
 };
 
 }  // namespace

@@ -71,6 +71,10 @@ class SimBuckets::Bucket : public ObjectStore {
   absl::Status Read(const std::string&, TakeBytes) override {
     return WriteOnly();
   }
+  absl::StatusOr<std::string> ReadRange(const std::string&, uint64_t,
+                                        size_t) override {
+    return WriteOnly();
+  }
   absl::StatusOr<uint64_t> SizeOf(const std::string&) override {
     return WriteOnly();
   }

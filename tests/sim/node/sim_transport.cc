@@ -1,6 +1,7 @@
 #include "tests/sim/node/sim_transport.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace trireme::sim {
@@ -15,25 +16,43 @@ absl::Status NoConnection() { return absl::UnavailableError("no connection"); }
 // A state transfer during which time passes.
 class SimTransport::SlowSource : public StateSource {
  public:
-  SlowSource(SimTransport* transport, std::unique_ptr<StateSource> source)
-      : transport_(transport), source_(std::move(source)) {}
+  SlowSource(SimTransport* transport, SimTransport* from,
+             std::unique_ptr<StateSource> source)
+      : transport_(transport), from_(from), source_(std::move(source)) {}
 
   AppliedPosition position() const override { return source_->position(); }
   absl::StatusOr<std::string> Next() override {
     transport_->machine_->Sleep(
         static_cast<Micros>(transport_->world_.random->Between(
             1, transport_->directory_->chunk_delay_max)));
-    return source_->Next();
+    return transport_->directory_->has_tier ? NextOnSource() : source_->Next();
   }
 
  private:
+  // It may wait for the tier, which only a thread of its own machine can do.
+  absl::StatusOr<std::string> NextOnSource() {
+    if (from_->has_stopped_) return NoConnection();
+    const auto chunk =
+        std::make_shared<std::optional<absl::StatusOr<std::string>>>();
+    ++from_->chunks_being_read_;
+    from_->machine_->Spawn([chunk, from = from_, source = source_] {
+      *chunk = source->Next();
+      --from->chunks_being_read_;
+    });
+    while (!chunk->has_value() && from_->machine_->is_alive())
+      transport_->machine_->Sleep(5 * kMillisecond);
+    return chunk->value_or(NoConnection());
+  }
+
   SimTransport* const transport_;
-  const std::unique_ptr<StateSource> source_;
+  SimTransport* const from_;
+  const std::shared_ptr<StateSource> source_;
 };
 
 void SimTransport::Stop() {
   has_stopped_ = true;
   while (!open_.empty()) Complete(open_.begin()->first, NoConnection());
+  machine_->Block([this] { return chunks_being_read_ == 0; });
 }
 
 bool SimTransport::Send(NodeId to, Envelope envelope) {
@@ -45,7 +64,8 @@ absl::StatusOr<std::unique_ptr<StateSource>> SimTransport::PullState(
   absl::StatusOr<std::unique_ptr<StateSource>> source =
       world_.network->PullState(self_, from, group, held);
   if (!source.ok()) return source;
-  return std::make_unique<SlowSource>(this, *std::move(source));
+  return std::make_unique<SlowSource>(this, directory_->running.at(from),
+                                      *std::move(source));
 }
 
 Micros SimTransport::Delay() {

@@ -22,6 +22,7 @@ class SimTransport : public Transport {
     std::map<NodeId, SimTransport*> running;
     std::vector<WaitingNode> waiting;  // To form the next cell.
     Micros chunk_delay_max = 0;        // Of a state transfer.
+    bool has_tier = false;
   };
 
   // All pointers must outlive it.
@@ -60,6 +61,7 @@ class SimTransport : public Transport {
   Directory* const directory_;
   QuestionReceiver* receiver_ = nullptr;
   bool has_stopped_ = false;
+  int chunks_being_read_ = 0;  // For other nodes.
   uint64_t questions_ = 0;
   std::map<uint64_t, QuestionReceiver::Done> open_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/check.h"
 
 namespace trireme::sim {
 namespace {
@@ -17,6 +18,7 @@ WholeCluster::WholeCluster(const WholeClusterOptions& options)
                      options.node.front_end.broker.group_count, {}),
                kGroupCountMax) {
   directory_.chunk_delay_max = options.chunk_delay_max;
+  directory_.has_tier = options.node.node.state.tier.is_configured();
   const SimWorld world{&events_,  &random_,  &trace_,
                        &history_, &network_, nullptr};
   for (int i = 0; i < options.cells * kNodes; ++i) {
@@ -34,6 +36,14 @@ int WholeCluster::AnyMember() {
   while (true) {
     const auto i = static_cast<int>(random_.Below(nodes_.size()));
     if (node(i).is_member()) return i;
+  }
+}
+
+int WholeCluster::CurrentNode() {
+  for (int i = 0;; ++i) {
+    CHECK(i < node_count());
+    if (node(i).up() && &node(i).process()->machine() == &Machine::Current())
+      return i;
   }
 }
 

@@ -28,6 +28,8 @@ class WholeCluster : public SimFleet {
   WholeNode& node(int i) { return *nodes_[static_cast<size_t>(i)]; }
   // A random node of the cluster, which may be down.
   int AnyMember();
+  // The node on which the caller runs.
+  int CurrentNode();
   // The latest time that any wall clock has shown.
   absl::Time latest_wall_time() const { return latest_wall_time_; }
   // Whether any wall clock has ever been set.

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +21,8 @@
 #include "tests/sim/node/actors.h"
 #include "tests/sim/node/aging_stream.h"
 #include "tests/sim/node/sim_buckets.h"
+#include "tests/sim/node/sim_tier.h"
+#include "tests/sim/sim_faults.h"
 
 namespace trireme::sim {
 namespace {
@@ -30,6 +33,10 @@ constexpr Micros kActLimit = 120 * kSecond;
 // For the flushes, the rewrites and the erasing of the log that are due.
 constexpr Micros kSettleTime = 30 * kSecond;
 constexpr uint32_t kDaysBetweenChecks = 30;
+constexpr double kTierFailureChance = 0.02;
+// The name is valid, and the stream is unknown.
+constexpr char kForeignObject[] =
+    "another-cluster/group-1/stream-9999/1-0-0-0000000000000001";
 constexpr uint64_t kAmpleDiskBytes = uint64_t{64} << 30;
 
 // What this workload needs at most, at any age. A leak passes each of these
@@ -37,6 +44,8 @@ constexpr uint64_t kAmpleDiskBytes = uint64_t{64} << 30;
 constexpr uint64_t kMetadataBytesMax = 12u << 10;
 constexpr uint64_t kDictionaryBytesMax = 32u << 10;
 constexpr uint64_t kDictionaryDaysMax = 405;
+// Of the rows, which weigh more when few records are local.
+constexpr uint64_t kTieredTablesBytesMax = 512U << 10;
 constexpr uint64_t kPartitionsMax = 210;
 constexpr uint64_t kTableFilesMax = 240;
 constexpr uint64_t kQuietReadSeeksMax = 15;
@@ -44,16 +53,23 @@ constexpr uint64_t kQuietReadSeeksMax = 15;
 class Years {
  public:
   Years(uint64_t seed, bool trace)
-      : buckets_(seed), cluster_(OptionsFor(seed, trace)), scene_(&cluster_) {}
+      : has_tier_(seed % 2 == 0),
+        buckets_(seed),
+        tier_(seed),
+        cluster_(OptionsFor(seed, trace)),
+        scene_(&cluster_) {}
 
   StoryResult Run(uint32_t days) {
     Act([this](Scene::Actor& actor) { SetUp(actor); });
+    if (has_tier_) SetUpTier();
     while (is_well() && day_ < days) {
       Act([this](Scene::Actor& actor) { Work(actor); });
       if (Today(60)) Restart();
       if (Today(150)) Replace();
       if (Today(120)) FillDisks();
       if (Today(150)) LoseTrackOfTime();
+      if (has_tier_ && Today(8)) InterruptTiering();
+      if (has_tier_ && Today(50)) BeginOutage();
       PassDays(1);
       if (day_ >= next_check_ || day_ >= days) Check();
     }
@@ -79,6 +95,9 @@ class Years {
     node.front_end.broker.group_count = 3;
     node.front_end.broker.dictionary_window_bytes = 16u << 10;
     node.front_end.broker.channels = buckets_.Places();
+    if (!has_tier_) return options;
+    node.node.state.tier = tier_.Options(kOneDay);
+    node.front_end.tier_threads = 2;
     return options;
   }
 
@@ -314,6 +333,34 @@ class Years {
     scene_.Count("full disks");
   }
 
+  void SetUpTier() {
+    tier_.objects()[kForeignObject] = "theirs";
+    tier_.set_failure_chance(kTierFailureChance);
+    faults_.emplace(&cluster_);
+    tier_.OnStep([this] {
+      if (steps_until_fault_ == 0) return;
+      if (--steps_until_fault_ > 0) return;
+      faults_->Strike(cluster_.CurrentNode());
+      scene_.Count("faults during a step of tiering");
+    });
+  }
+
+  void InterruptTiering() {
+    steps_until_fault_ = scene_.random().Between(1, 40);
+    PassDays(1);
+    if (std::exchange(steps_until_fault_, 0) > 0) return;
+    cluster_.Run(SimFaults::kStrikeMax + kSecond);
+    AwaitHealth();
+  }
+
+  // It lasts for a few days, unless somebody waits for it.
+  void BeginOutage() {
+    tier_.set_failure_chance(1);
+    cluster_.events().After(
+        10 * kSecond, [this] { tier_.set_failure_chance(kTierFailureChance); });
+    scene_.Count("outages of the tier");
+  }
+
   // --- the checks ---
 
   void Check() {
@@ -321,6 +368,7 @@ class Years {
     cluster_.Run(kSettleTime);
     // A running node may remember a data key that has been removed.
     if (++checks_ % 2 == 0) RestartAll();
+    if (has_tier_ && checks_ % 2 == 0) CheckMissingObject();
     Act([this](Scene::Actor& actor) {
       for (auto& [name, stream] : streams_) stream.Verify(actor);
     });
@@ -329,6 +377,7 @@ class Years {
       CheckFiles(node);
       node.process()->machine().Run([&] { CheckState(node); });
     }
+    if (has_tier_ && is_well()) CheckTier(cluster_.node(0));
     std::erase_if(deleted_,
                   [this](const auto& one) { return IsOverdue(one.second); });
   }
@@ -345,29 +394,95 @@ class Years {
     if (value > limit) Fail("bounded", text);
   }
 
-  void CheckFiles(WholeNode& node) {
+  // No node has downloaded anything since it started.
+  void CheckMissingObject() {
+    const std::string directory =
+        absl::StrCat("/stream-", Named("audit").ledger().id().value(), "/");
+    const std::set<std::string> registered = Registered(cluster_.node(0));
+    const auto newest = std::find_if(
+        registered.rbegin(), registered.rend(),
+        [&](const auto& name) { return absl::StrContains(name, directory); });
+    if (newest == registered.rend()) return Fail("tiered", "no object");
+    auto hidden = tier_.objects().extract(*newest);
+    Act([this](Scene::Actor& actor) {
+      Repeat(scene_, actor, [this](int) {
+        const absl::Status read = Named("audit").TryRead();
+        if (read.ok()) Fail("no_gap", "a reader passed over a missing object");
+        const bool is_told = ReasonOf(read) == ErrorReason::kTierUnavailable &&
+                             absl::StrContains(read.message(), " is missing");
+        return is_told ? absl::OkStatus() : read;
+      });
+    });
+    tier_.objects().insert(std::move(hidden));
+    scene_.Count("missing objects noticed");
+  }
+
+  static std::set<std::string> Registered(WholeNode& node) {
+    std::set<std::string> names;
+    const TierIndex& index = node.state().tier().index();
+    for (const auto& [place, totals] : index.totals()) {
+      const std::vector<TierObjectId> ids = index.List(place).value();
+      for (const TierObjectId& id : ids) {
+        names.insert(absl::StrCat(node.state().tier_options().cluster_id, "/",
+                                  index.Find(id).value()->name().ToString()));
+      }
+    }
+    return names;
+  }
+
+  void CheckTier(WholeNode& node) {
+    if (!tier_.objects().contains(kForeignObject))
+      Fail("foreign", "another cluster's object was deleted");
+    const std::set<std::string> registered = Registered(node);
+    std::set<std::string> orphans;
+    uint64_t bytes = 0;
+    for (const auto& [name, content] : tier_.objects()) {
+      if (name == kForeignObject || absl::EndsWith(name, ".marker")) continue;
+      CheckContent(name, content);
+      if (registered.contains(name)) {
+        bytes += content.size();
+      } else if (orphans_.contains(name)) {
+        Fail("swept", absl::StrCat(name, " is still there"));
+      } else {
+        orphans.insert(name);
+      }
+    }
+    orphans_ = std::move(orphans);
+    AtMost(node, "bytes in the tier", bytes, PlannedBytes(kOneYear) / 4 * 5);
+  }
+
+  uint64_t PlannedBytes(absl::Duration age) const {
+    uint64_t planned = 0;
+    for (const auto& [name, stream] : streams_)
+      planned += stream.PlannedBytes(age);
+    return planned;
+  }
+
+  void CheckContent(const std::string& name, absl::string_view content) {
     std::vector<std::string> forbidden = {Named("bursty").marker(),
                                           Named("dormant").marker(),
                                           Named("similar").marker()};
     for (const auto& [marker, day] : deleted_) {
       if (IsOverdue(day)) forbidden.push_back(marker);
     }
+    for (const std::string& marker : forbidden) {
+      if (absl::StrContains(content, marker))
+        Fail("erased", absl::StrCat(name, " has a ", marker));
+    }
+  }
+
+  void CheckFiles(WholeNode& node) {
     uint64_t bytes = 0;
     uint64_t files = 0;
     node.ForEachFile([&](const std::string& name, absl::string_view content) {
-      for (const std::string& marker : forbidden) {
-        if (absl::StrContains(content, marker))
-          Fail("erased", absl::StrCat(name, " of node ", node.id().value(),
-                                      " has a ", marker));
-      }
+      CheckContent(absl::StrCat(name, " of node ", node.id().value()), content);
       if (!absl::EndsWith(name, ".sst")) return;
       bytes += content.size();
       ++files;
     });
-    uint64_t planned = 0;
-    for (const auto& [name, stream] : streams_)
-      planned += stream.PlannedBytes();
-    AtMost(node, "bytes in table files", bytes, planned / 4 * 5);
+    AtMost(node, "bytes in table files", bytes,
+           has_tier_ ? PlannedBytes(2 * kOneDay) / 4 * 5 + kTieredTablesBytesMax
+                     : PlannedBytes(kOneYear) / 4 * 5);
     AtMost(node, "table files", files, kTableFilesMax);
   }
 
@@ -432,13 +547,19 @@ class Years {
     AtMost(node, "bytes of metadata",
            MetadataBytes(state) - CheckDictionaries(node), kMetadataBytesMax);
     AtMost(node, "time partitions", state.partition_count(), kPartitionsMax);
+    if (has_tier_) return;
     AtMost(node, "seeks for a quiet shard", QuietReadSeeks(state),
            kQuietReadSeeksMax);
   }
 
+  const bool has_tier_;
   SimBuckets buckets_;
+  SimTier tier_;
   WholeCluster cluster_;
   Scene scene_;
+  std::optional<SimFaults> faults_;
+  uint64_t steps_until_fault_ = 0;  // 0: none is planned.
+  std::set<std::string> orphans_;   // At the last check.
   std::map<std::string, AgingStream> streams_;
   std::map<std::string, uint32_t> deleted_;  // The day, by the stream's marker.
   uint32_t day_ = 0;

@@ -344,6 +344,12 @@ declare namespace v1 {
     certificates: CertificateStatus[];
     locked_secret_count: string;
     clock_offset_ms?: string;
+    tier?: TierStatus;
+  }
+
+  interface TierStatus {
+    upload_lag_ms?: string;
+    stored_bytes: string;
   }
 
   interface PutRecordResponse {

@@ -41,6 +41,13 @@ class FolderStoreTest : public ::testing::Test {
   std::unique_ptr<FolderStore> store_;
 };
 
+TEST_F(FolderStoreTest, ReadsExactlyARange) {
+  ASSERT_TRUE(Write("one", "abcde").ok());
+  EXPECT_EQ(store_->ReadRange("one", 2, 3).value(), "cde");
+  EXPECT_TRUE(absl::IsOutOfRange(store_->ReadRange("one", 3, 3).status()));
+  EXPECT_TRUE(absl::IsNotFound(store_->ReadRange("none", 0, 1).status()));
+}
+
 TEST_F(FolderStoreTest, AnObjectIsThereOnceItIsFinished) {
   EXPECT_EQ(Read("run/one"), "NOT_FOUND");
   ASSERT_TRUE(Write("run/one", "text").ok());

@@ -53,6 +53,22 @@ TEST_F(S3StoreTest, ReplacesUnconditionallyIfConditionsAreNotImplemented) {
   EXPECT_EQ(s3_.header(1, "if-match"), "");
 }
 
+TEST_F(S3StoreTest, ReadsExactlyARange) {
+  const auto read = [this] { return store().ReadRange("one", 2, 3); };
+  AddRange("2-4/9", "cde");
+  EXPECT_EQ(read().value(), "cde");
+  EXPECT_EQ(s3_.header(0, "range"), "bytes=2-4");
+  s3_.Add(200, "abcdefghi");
+  EXPECT_EQ(read().value(), "cde");
+  AddRange("2-3/4", "cd");
+  EXPECT_THAT(read().status(),
+              FailsWith(StatusCode::kOutOfRange, "fewer than 5 bytes"));
+  AddRange("0-2/9", "abc");
+  EXPECT_THAT(read().status().message(), ::testing::HasSubstr("Content-Range"));
+  s3_.Add(404, S3Error("NoSuchKey"));
+  EXPECT_TRUE(absl::IsNotFound(read().status()));
+}
+
 TEST_F(S3StoreTest, ItsOwnEarlierAttemptIsNoConflict) {
   const auto replace_when_stored_is = [this](const std::string& stored) {
     s3_.AddDisconnect(/*after_head=*/false);

@@ -17,6 +17,20 @@ function replicaLag({groups}, {node_id, health}) {
 }
 
 /**
+ * @param {v1.NodeStatus} node
+ * @param {boolean} isUp
+ * @returns {[string, string][]}
+ */
+function tierFacts({tier}, isUp) {
+  if (!tier) return [];
+  const lag = isUp ? tier.upload_lag_ms : undefined;
+  return [
+    ['In the tier', isUp ? bytes(tier.stored_bytes) : UNKNOWN],
+    ['Upload lag', lag === undefined ? UNKNOWN : duration(lag)],
+  ];
+}
+
+/**
  * @param {v1.GetClusterStatusResponse} status
  * @param {v1.NodeStatus} node
  */
@@ -37,6 +51,7 @@ function nodeCard(status, node) {
       ['Disk', used + free === 0
         ? UNKNOWN : meter(used / (used + free), node.disk_full)],
       ['Used, free', `${bytes(used)}, ${bytes(free)}`],
+      ...tierFacts(node, isUp),
     ]));
 }
 

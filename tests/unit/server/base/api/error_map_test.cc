@@ -37,6 +37,8 @@ TEST(ErrorMapTest, EveryReasonHasItsCodeAndName) {
        true},
       {ErrorReason::kNodeStarting, absl::StatusCode::kUnavailable,
        "NodeStarting", true},
+      {ErrorReason::kTierUnavailable, absl::StatusCode::kUnavailable,
+       "TierUnavailable", true},
       {ErrorReason::kOutcomeUnknown, absl::StatusCode::kDeadlineExceeded,
        "OutcomeUnknown", false},
       {ErrorReason::kShardSealed, absl::StatusCode::kUnavailable, "ShardSealed",

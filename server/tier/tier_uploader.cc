@@ -1,0 +1,202 @@
+#include "server/tier/tier_uploader.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "storage/base/machine.h"
+#include "storage/base/status_macros.h"
+#include "storage/tier/tier_frame.h"
+#include "trireme/internal/command.pb.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kUploadWindowMax = absl::Hours(1);
+constexpr int kWindowsPerLocalRetention = 24;
+// A stream with less to upload waits this many windows, to save requests.
+constexpr uint64_t kQuietUploadBytes = 1U << 20;
+constexpr int kQuietWindows = 12;
+// An object is deleted only when all of its records have expired.
+constexpr int64_t kSliceMsMax = 12 * 3'600'000LL;
+// This bounds the command and the row of an object.
+constexpr size_t kObjectFramesMax = 4096;
+
+bool HasLocalRecords(const ShardRecord& log) {
+  return log.exists() && log.next > log.tiered_until;
+}
+
+}  // namespace
+
+// The objects of one stream and one span of time, which it fills log by log.
+class TierUploader::Slice {
+ public:
+  Slice(const TierUploader* uploader, const StreamPlace& place, int64_t end_ms,
+        absl::FunctionRef<void()> on_object)
+      : uploader_(*uploader),
+        object_{.id = {place, end_ms}},
+        on_object_(on_object) {}
+
+  absl::Status AddLog(const Stream& stream, const ShardChange& log) {
+    const auto add = [this](const BlockView& block) {
+      if (block.arrival_ms >= object_.id.end_ms) return false;
+      frame_.Add(block);
+      return !frame_.is_full();
+    };
+    for (Counter from = log.record.tiered_until;; from = frame_.frame().until) {
+      frame_.Reset(from);
+      RETURN_IF_ERROR(uploader_.Read({object_.id.place.group, log.shard}, from,
+                                     stream, add));
+      if (frame_.empty()) return absl::OkStatus();
+      RETURN_IF_ERROR(WriteFrame(log.shard.shard));
+      if (!frame_.is_full()) return absl::OkStatus();
+    }
+  }
+
+  absl::Status Finish() {
+    object_.ends_slice = true;
+    return writer_ == nullptr ? absl::OkStatus() : FinishObject();
+  }
+
+ private:
+  absl::Status WriteFrame(ShardIndex log) {
+    if (stored_bytes_ >= uploader_.state_->tier_options().object_bytes_max ||
+        frame_count_ >= kObjectFramesMax)
+      RETURN_IF_ERROR(FinishObject());
+    const absl::string_view stored = frame_.Finish(stored_bytes_);
+    if (object_.ranges.empty() || object_.ranges.back().log != log)
+      object_.ranges.push_back({log, {}});
+    object_.ranges.back().frames.push_back(frame_.frame());
+    object_.bytes += frame_.counted_bytes();
+    stored_bytes_ += stored.size();
+    ++frame_count_;
+    if (writer_ == nullptr) {
+      object_.id.nonce = Machine::Current().RandomBits();
+      ASSIGN_OR_RETURN(writer_, uploader_.store_->Create(object_.name()));
+    }
+    return writer_->Write(stored);
+  }
+
+  absl::Status FinishObject() {
+    RETURN_IF_ERROR(std::exchange(writer_, nullptr)->Finish());
+    // The registration gives up the only other copies. A policy, for example,
+    // may let the nodes write objects but not read them.
+    RETURN_IF_ERROR(
+        uploader_.store_
+            ->Download(object_.name(), object_.ranges.back().frames.back())
+            .status());
+    RETURN_IF_ERROR(uploader_.store_->CheckMarker());
+    v1::Command command;
+    command.set_register_tier_object(object_.Encode());
+    RETURN_IF_ERROR(uploader_.groups_.Propose(object_.id.place.group,
+                                              command.SerializeAsString()));
+    object_ = {.id = object_.id};
+    stored_bytes_ = 0;
+    frame_count_ = 0;
+    on_object_();
+    return absl::OkStatus();
+  }
+
+  const TierUploader& uploader_;
+  TierObject object_;
+  const absl::FunctionRef<void()> on_object_;
+  TierFrameBuilder frame_;
+  std::unique_ptr<ObjectWriter> writer_;  // Null between two objects.
+  uint64_t stored_bytes_ = 0;
+  size_t frame_count_ = 0;
+};
+
+absl::Duration TierUploader::window() const {
+  return std::min(kUploadWindowMax, state_->tier_options().local_retention /
+                                        kWindowsPerLocalRetention);
+}
+
+// It leaves out only trimmed records. A catalog that is not current would make
+// other records look expired.
+absl::Status TierUploader::Read(
+    const LogPlace& place, Counter from, const Stream& stream,
+    absl::FunctionRef<bool(const BlockView&)> take) const {
+  ASSIGN_OR_RETURN(const bool is_whole, state_->shard_log().TryRead(
+                                            place.group, place.log, from,
+                                            std::numeric_limits<size_t>::max(),
+                                            stream.trimmed_until_ms, take));
+  // A read that has begun in the tier ends there.
+  if (is_whole && state_->shard_log().LocalFrom(place.group, place.log) <= from)
+    return absl::OkStatus();
+  return absl::AbortedError("records have moved while they were being read");
+}
+
+absl::StatusOr<std::vector<DueUpload>> TierUploader::Survey(
+    GroupId group, absl::Time now) const {
+  std::vector<ShardChange> logs = state_->shards().List(group);
+  std::erase_if(logs, [](const ShardChange& log) {
+    return !HasLocalRecords(log.record);
+  });
+  std::vector<DueUpload> all;
+  for (auto begin = logs.begin(), end = begin; begin != logs.end();
+       begin = end) {
+    end = std::find_if(begin, logs.end(), [&](const ShardChange& log) {
+      return log.shard.stream != begin->shard.stream;
+    });
+    // The journals of queues belong to no stream, and stay local.
+    const auto stream = state_->catalog().Find(begin->shard.stream);
+    if (stream == nullptr ||
+        stream->retention <= state_->tier_options().local_retention + window())
+      continue;
+    ASSIGN_OR_RETURN(const std::optional<DueUpload> due,
+                     SurveyStream(group, *stream, {begin, end}, now));
+    if (due.has_value()) all.push_back(*due);
+  }
+  return all;
+}
+
+absl::StatusOr<std::optional<DueUpload>> TierUploader::SurveyStream(
+    GroupId group, const Stream& stream, std::span<const ShardChange> logs,
+    absl::Time now) const {
+  const absl::Duration local = state_->tier_options().local_retention;
+  const int64_t due_ms = absl::ToUnixMillis(now - local);
+  int64_t oldest_ms = due_ms;
+  uint64_t bytes = 0;
+  for (const ShardChange& log : logs) {
+    RETURN_IF_ERROR(Read({group, log.shard}, log.record.tiered_until, stream,
+                         [&](const BlockView& block) {
+                           if (block.arrival_ms >= due_ms) return false;
+                           oldest_ms = std::min(oldest_ms, block.arrival_ms);
+                           bytes += block.value.size();
+                           return bytes < kQuietUploadBytes;
+                         }));
+  }
+  const absl::Time since =
+      absl::FromUnixMillis(oldest_ms) + local +
+      window() * (bytes < kQuietUploadBytes ? kQuietWindows : 1);
+  if (bytes == 0 || since > now) return std::nullopt;
+  return DueUpload{{group, stream.id}, oldest_ms, since};
+}
+
+absl::Status TierUploader::Upload(const DueUpload& due, absl::Time now,
+                                  absl::FunctionRef<void()> on_object) const {
+  const GroupId group = due.place.group;
+  // A new leader may not have applied the last registration yet.
+  RETURN_IF_ERROR(groups_.CatchUp(group));
+  const auto stream = state_->catalog().Find(due.place.stream);
+  if (stream == nullptr) return absl::OkStatus();
+  std::vector<ShardChange> logs = state_->shards().List(group);
+  std::erase_if(logs, [&](const ShardChange& log) {
+    return log.shard.stream != stream->id;
+  });
+  int64_t newest_ms = 0;
+  for (const ShardChange& log : logs)
+    newest_ms = std::max(newest_ms, log.record.last_arrival_ms);
+  const int64_t end_ms = std::min(
+      {absl::ToUnixMillis(now - state_->tier_options().local_retention),
+       due.oldest_ms + kSliceMsMax, newest_ms + 1});
+  Slice slice(this, due.place, end_ms, on_object);
+  for (const ShardChange& log : logs) {
+    if (HasLocalRecords(log.record))
+      RETURN_IF_ERROR(slice.AddLog(*stream, log));
+  }
+  return slice.Finish();
+}
+
+}  // namespace trireme

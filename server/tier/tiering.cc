@@ -1,0 +1,291 @@
+#include "server/tier/tiering.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "storage/base/logging.h"
+#include "storage/base/status_macros.h"
+
+namespace trireme {
+namespace {
+
+constexpr absl::Duration kTierRoundPeriod = absl::Seconds(1);
+constexpr absl::Duration kTierProbePeriod = absl::Minutes(1);
+constexpr absl::Duration kTierRecheckPeriod = absl::Seconds(10);
+constexpr int kSurveysPerWindow = 4;
+constexpr absl::Duration kTierSweepPeriod = absl::Hours(24);
+// Each failed upload may leave an object until a later one succeeds.
+constexpr absl::Duration kTierBackoffMax = absl::Minutes(5);
+// A directory on a server that is gone can block a call without limit.
+constexpr absl::Duration kTierStepMax = absl::Minutes(10);
+constexpr absl::Duration kProbeBackoffMax = absl::Seconds(10);
+
+// The wall clock may also be set back.
+bool HasPassed(absl::Duration period, absl::Time since, absl::Time now) {
+  return absl::AbsDuration(now - since) >= period;
+}
+
+}  // namespace
+
+Tiering::Tiering(StateMachine* state, Replicas* replicas, const Clock* clock)
+    : state_(state),
+      replicas_(replicas),
+      clock_(clock),
+      started_(clock->MonotonicNow()),
+      store_(
+          &state->tier_options(),
+          [this] { return stop_.WaitFor(absl::ZeroDuration()); },
+          [this](const absl::Status& failure) { Note(task_, failure); }),
+      uploader_(state, {replicas, &stop_}, &store_),
+      sweeper_(state, {replicas, &stop_}, clock, &store_),
+      next_probe_(started_),
+      next_recheck_(started_),
+      stepped_at_(started_) {}
+
+void Tiering::Start(const std::string& thread_name) {
+  if (!state_->tier_options().is_configured()) return;
+  thread_ = Machine::Current().StartThread(thread_name, [this] {
+    for (absl::Duration pause; !stop_.WaitFor(pause);) pause = RunRound();
+  });
+}
+
+void Tiering::Stop() {
+  stop_.Set();
+  thread_.reset();
+}
+
+absl::Duration Tiering::RunRound() {
+  if (clock_->MonotonicNow() >= next_probe_ && MayRun(Task::kProbe)) Probe();
+  RecheckDownloads();
+  const bool has_store = !IsFailing(Task::kProbe);
+  Note(Task::kAgree, has_store ? CheckNodesAgree() : absl::OkStatus());
+  const bool is_ready = has_store && !IsFailing(Task::kAgree);
+  const std::set<GroupId> led = LedGroups();
+  const absl::Time now = clock_->WallNow();
+  const bool may_upload = is_ready && MayRun(Task::kUpload);
+  bool has_more = false;
+  if (led != surveyed_ || (may_upload && has_backlog_) ||
+      HasPassed(uploader_.window() / kSurveysPerWindow, surveyed_at_, now)) {
+    surveyed_ = led;
+    surveyed_at_ = now;
+    task_ = Task::kUpload;
+    const absl::StatusOr<bool> is_left = UploadDue(led, may_upload);
+    has_backlog_ = is_left.value_or(true);
+    has_more = may_upload && is_left.value_or(false);
+    if (may_upload || !is_left.ok()) Note(Task::kUpload, is_left.status());
+    if (!is_left.ok()) next_probe_ = started_;
+  }
+  unswept_.merge(state_->TakeShrunkStreams());
+  if (is_ready && MayRun(Task::kSweep)) {
+    task_ = Task::kSweep;
+    Note(Task::kSweep, SweepDue(led));
+  }
+  return has_more ? absl::ZeroDuration() : kTierRoundPeriod;
+}
+
+void Tiering::Probe() {
+  task_ = Task::kProbe;
+  const bool was_failing = IsFailing(Task::kProbe);
+  const absl::StatusOr<std::string> marker = store_.ReadMarker();
+  Note(Task::kProbe, marker.status());
+  if (!marker.ok()) return;
+  // Two nodes may have created the marker at the same time.
+  next_probe_ = clock_->MonotonicNow() +
+                (IsFailing(Task::kAgree) ? kProbeBackoffMax : kTierProbePeriod);
+  absl::MutexLock lock(&mu_);
+  marker_ = *marker;
+  if (!was_failing) return;
+  for (auto& [task, failure] : failures_) failure.retry_at = started_;
+}
+
+// A failure is reported until the frame has been read, or has expired.
+void Tiering::RecheckDownloads() {
+  TierCache& cache = *state_->tier().cache();
+  std::vector<PlacedFrame> frames;
+  for (const TierCache::Failure& failure : cache.failures()) {
+    const auto row = state_->tier().index().Find(failure.frame.object.id);
+    if (row.ok() && !row->has_value()) {
+      cache.ForgetFailure(failure.frame.object);
+    } else {
+      frames.push_back(failure.frame);
+    }
+  }
+  if (frames.empty() || clock_->MonotonicNow() < next_recheck_) return;
+  next_recheck_ = clock_->MonotonicNow() + kTierRecheckPeriod;
+  cache.ReadAhead(frames, /*depth=*/0);
+}
+
+// A node that does not share the store could not read what the others upload.
+absl::Status Tiering::CheckNodesAgree() const {
+  std::string marker;
+  {
+    absl::MutexLock lock(&mu_);
+    marker = marker_;
+  }
+  bool has_peer = false;
+  for (const KnownNode& node : replicas_->KnownNodes()) {
+    if (node.report.node == replicas_->self() || node.age > kSilenceMax)
+      continue;
+    has_peer = true;
+    const std::optional<TierReport>& tier = node.report.tier;
+    if (tier.has_value() && tier->marker == marker) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "node ", node.report.node.value(),
+        !tier.has_value()      ? " has no `tier`"
+        : tier->marker.empty() ? " has not reached its `tier`"
+                               : " has another store as its `tier`",
+        "; records move only while all nodes share one store"));
+  }
+  if (!has_peer) return absl::UnavailableError("no other node is reachable");
+  if (state_->catalog().format_level() >= kRetentionFormatLevel)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "records move only once all nodes have been upgraded");
+}
+
+std::set<GroupId> Tiering::LedGroups() const {
+  std::set<GroupId> led;
+  const Cells cells = state_->catalog().cells();
+  for (uint32_t number = 1; number < cells.group_count(); ++number) {
+    const GroupId group(number);
+    // The group of a removed cell may have left objects behind.
+    const GroupId responsible =
+        cells.NodesOf(group).empty() ? kMetaGroup : group;
+    if (replicas_->LeaderOf(responsible) == replicas_->self())
+      led.insert(group);
+  }
+  return led;
+}
+
+absl::StatusOr<bool> Tiering::UploadDue(const std::set<GroupId>& led,
+                                        bool may_upload) {
+  std::vector<DueUpload> all;
+  for (const GroupId group : led) {
+    ASSIGN_OR_RETURN(const std::vector<DueUpload> due,
+                     uploader_.Survey(group, clock_->WallNow()));
+    all.insert(all.end(), due.begin(), due.end());
+  }
+  std::ranges::stable_sort(all, {}, &DueUpload::since);
+  {
+    absl::MutexLock lock(&mu_);
+    due_since_ = all.empty() ? absl::InfiniteFuture() : all.front().since;
+  }
+  if (!may_upload) return !all.empty();
+  absl::Status outcome;
+  for (const DueUpload& due : all) {
+    const absl::Status uploaded = uploader_.Upload(
+        due, clock_->WallNow(), [&] { Note(Task::kUpload, outcome); });
+    outcome.Update(uploaded);
+    if (!uploaded.ok()) retried_.insert(due.place);
+    if (uploaded.ok()) unswept_.insert(retried_.extract(due.place));
+    if (absl::IsUnavailable(uploaded) || absl::IsCancelled(uploaded)) break;
+  }
+  RETURN_IF_ERROR(outcome);
+  return !all.empty();
+}
+
+absl::Status Tiering::SweepDue(const std::set<GroupId>& led) {
+  const absl::Time now = clock_->WallNow();
+  for (const GroupId group : led) {
+    absl::Time& swept_at =
+        swept_at_.try_emplace(group, absl::InfinitePast()).first->second;
+    if (!HasPassed(kTierSweepPeriod, swept_at, now)) continue;
+    ASSIGN_OR_RETURN(std::set<StreamPlace> places, sweeper_.ListStreams(group));
+    unswept_.merge(places);
+    swept_at = now;
+  }
+  const auto is_of_others = [&](const StreamPlace& place) {
+    return !led.contains(place.group);
+  };
+  std::erase_if(unswept_, is_of_others);
+  std::erase_if(retried_, is_of_others);
+  absl::Status outcome;
+  for (auto place = unswept_.begin(); place != unswept_.end();) {
+    const absl::Status swept = sweeper_.Sweep(*place);
+    outcome.Update(swept);
+    Note(Task::kSweep, outcome);
+    if (absl::IsUnavailable(swept) || absl::IsCancelled(swept)) break;
+    place = swept.ok() ? unswept_.erase(place) : std::next(place);
+  }
+  return outcome;
+}
+
+// --- failures ---
+
+void Tiering::Note(Task task, const absl::Status& outcome) {
+  if (stop_.WaitFor(absl::ZeroDuration())) return;
+  const absl::Duration now = clock_->MonotonicNow();
+  absl::MutexLock lock(&mu_);
+  stepped_at_ = now;
+  const auto known = failures_.find(task);
+  if (outcome.ok()) {
+    if (known == failures_.end()) return;
+    if (known->second.is_logged) LogInfo("tier: the failure is over");
+    failures_.erase(known);
+    return;
+  }
+  Failure& failure =
+      failures_.try_emplace(task, Failure{outcome, now, now}).first->second;
+  failure.why = outcome;
+  failure.retry_at =
+      now + std::min((now - failure.since) / 4,
+                     task == Task::kProbe ? kProbeBackoffMax : kTierBackoffMax);
+  // Nodes that are starting do not agree yet.
+  if (task == Task::kAgree && now - failure.since < kProbeBackoffMax) return;
+  if (!std::exchange(failure.is_logged, true))
+    LogWarning(absl::StrCat("tier: ", outcome.message(), "; retrying"));
+}
+
+bool Tiering::IsFailing(Task task) const {
+  absl::MutexLock lock(&mu_);
+  return failures_.contains(task);
+}
+
+bool Tiering::MayRun(Task task) const {
+  absl::MutexLock lock(&mu_);
+  const auto failure = failures_.find(task);
+  return failure == failures_.end() ||
+         clock_->MonotonicNow() >= failure->second.retry_at;
+}
+
+std::optional<TierReport> Tiering::Report() const {
+  TierReport report;
+  for (const auto& [place, totals] : state_->tier().index().totals()) {
+    report.objects += totals.objects;
+    report.stored_bytes += totals.stored_bytes;
+  }
+  const TierCache* const cache = state_->tier().cache();
+  if (cache == nullptr) {
+    if (report.objects == 0) return std::nullopt;
+    report.unreadable = "it has no `tier` in its configuration";
+    return report;
+  }
+  report.downloads = cache->download_count();
+  // Of several failures, one of an object counts before one of the store.
+  for (const TierCache::Failure& failure : cache->failures()) {
+    if (failure.is_damage()) {
+      report.unreadable = DescribeTierDamage(failure.frame.object, failure.why);
+      break;
+    }
+    report.unreadable = std::string(failure.why.message());
+  }
+  absl::MutexLock lock(&mu_);
+  report.marker = marker_;
+  const absl::Duration step = clock_->MonotonicNow() - stepped_at_;
+  if (step > kTierStepMax) {
+    report.error = "a call to the store has not returned";
+    report.failing = step;
+    return report;
+  }
+  if (due_since_.has_value())
+    report.upload_lag =
+        std::max(absl::ZeroDuration(), clock_->WallNow() - *due_since_);
+  if (failures_.empty()) return report;
+  const Failure& first = failures_.begin()->second;
+  report.error = std::string(first.why.message());
+  report.failing = clock_->MonotonicNow() - first.since;
+  return report;
+}
+
+}  // namespace trireme

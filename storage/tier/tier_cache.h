@@ -1,0 +1,109 @@
+// TierCache downloads frames on threads of its own, and keeps the recent ones
+// in memory (docs/internals/read-path.md#reading-from-the-tier).
+//
+// Owned by a TierReader; thread-safe. Nothing survives a crash.
+#ifndef TRIREME_STORAGE_TIER_TIER_CACHE_H_
+#define TRIREME_STORAGE_TIER_TIER_CACHE_H_
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "storage/base/machine.h"
+#include "storage/tier/tier_index.h"
+#include "storage/tier/tier_store.h"
+
+namespace trireme {
+
+class TierCache {
+ public:
+  using Blocks = std::shared_ptr<const std::string>;
+
+  // A frame whose last download has failed.
+  struct Failure {
+    // Whether the fault is in the object, and not in the way to it.
+    bool is_damage() const { return IsTierDamage(why); }
+
+    PlacedFrame frame;
+    absl::Status why;
+  };
+
+  // `options` must outlive it.
+  explicit TierCache(const TierOptions* options);
+  ~TierCache();
+
+  // Blocks for up to `timeout`, and the download continues after that. Once a
+  // call has waited in vain while the store responded to nothing, only the
+  // patient ones wait, until it responds again. Errors: those of
+  // TierStore::Download.
+  absl::StatusOr<Blocks> Await(const PlacedFrame& frame, absl::Duration timeout,
+                               bool is_patient);
+  // Null unless it has been downloaded.
+  Blocks Find(const PlacedFrame& frame);
+
+  // Notes that a reader has come to the frame's end. Returns how many frames to
+  // read ahead, which doubles with each frame that was itself read ahead.
+  size_t Finish(const PlacedFrame& frame);
+  // Starts the downloads for which there is room. `depth` is from Finish.
+  void ReadAhead(std::span<const PlacedFrame> frames, size_t depth);
+
+  // Since the start, including those that have failed.
+  uint64_t download_count() const;
+  // One for each object, and not all of very many.
+  std::vector<Failure> failures() const;
+  // For an object that is no longer needed.
+  void ForgetFailure(const TierObjectName& object);
+
+  // All waits end, now and later.
+  void Stop();
+
+ private:
+  struct Entry;
+  using EntryPtr = std::shared_ptr<Entry>;
+  using Name = std::pair<TierObjectId, uint64_t>;  // With the frame's offset.
+
+  void Work();
+  // The rest needs `mu_`.
+  EntryPtr Touch(const PlacedFrame& frame);
+  // Null if the frame does not fit into `capacity`.
+  EntryPtr Add(const PlacedFrame& frame, uint64_t capacity, bool is_awaited);
+  void Remove(const EntryPtr& entry);
+  void Complete(const EntryPtr& entry, absl::StatusOr<std::string> blocks);
+
+  // Set at construction.
+  const TierOptions* const options_;
+  Machine& machine_ = Machine::Current();
+
+  // The standard library's own, as in MonotonicEvent. It guards the rest.
+  mutable std::mutex mu_;
+  std::condition_variable has_work_;
+  std::condition_variable completed_;
+  std::atomic<bool> stopping_ = false;
+  std::vector<std::unique_ptr<Thread>> threads_;  // Started on demand.
+  std::map<Name, EntryPtr> entries_;
+  // Finished ones first, and then those that were used longest ago.
+  std::list<EntryPtr> by_use_;
+  std::deque<EntryPtr> queue_;
+  uint64_t bytes_ = 0;
+  uint64_t completions_ = 0;
+  uint64_t responses_ = 0;
+  bool is_stalled_ = false;
+  std::map<TierObjectName, Failure> failures_;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_STORAGE_TIER_TIER_CACHE_H_

@@ -1,0 +1,132 @@
+#include "storage/tier/tier_store.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "storage/base/clock.h"
+#include "storage/base/machine.h"
+#include "storage/base/status_macros.h"
+#include "storage/tier/tier_frame.h"
+
+namespace trireme {
+namespace {
+
+constexpr size_t kTierPartBytes = 8U << 20;
+// For a frame or the marker, including the retries.
+constexpr absl::Duration kTierCallTimeout = absl::Seconds(20);
+constexpr size_t kTierMarkerBytes = 16;
+
+}  // namespace
+
+TierOptions TierOptions::At(std::string location) {
+  return {.open = [location = std::move(location)](ObjectStoreOptions options) {
+    options.must_exist = true;
+    return ObjectStore::Open(location, std::move(options));
+  }};
+}
+
+TierStore::TierStore(const TierOptions* options, std::function<bool()> stops,
+                     std::function<void(const absl::Status&)> on_retry)
+    : options_(options),
+      stops_(std::move(stops)),
+      on_retry_(std::move(on_retry)) {}
+
+absl::Status TierStore::Open() {
+  if (store_ != nullptr) return absl::OkStatus();
+  ObjectStoreOptions options;
+  options.part_bytes = kTierPartBytes;
+  options.stops = [this] {
+    return stops_() || Machine::Current().clock()->MonotonicNow() > deadline_;
+  };
+  options.on_retry = [this](const absl::Status& failure) {
+    last_failure_ = failure;
+    if (on_retry_ != nullptr) on_retry_(failure);
+  };
+  ASSIGN_OR_RETURN(store_, options_->open(std::move(options)));
+  return absl::OkStatus();
+}
+
+std::string TierStore::NameInStore(absl::string_view name) const {
+  return absl::StrCat(options_->cluster_id, "/", name);
+}
+
+template <typename Call>
+auto TierStore::WithDeadline(Call call) {
+  deadline_ = Machine::Current().clock()->MonotonicNow() + kTierCallTimeout;
+  last_failure_ = absl::OkStatus();
+  auto result = call();
+  deadline_ = absl::InfiniteDuration();
+  if (!absl::IsCancelled(result.status()) || stops_()) return result;
+  if (last_failure_.ok()) {
+    last_failure_ = absl::UnavailableError(
+        absl::StrCat(store_->PathOf(""), " has not responded within ",
+                     absl::FormatDuration(kTierCallTimeout)));
+  }
+  return decltype(result)(last_failure_);
+}
+
+absl::StatusOr<std::string> TierStore::ReadMarker() {
+  // Opening the store again shows that a directory is still there.
+  store_.reset();
+  RETURN_IF_ERROR(Open());
+  const std::string name = MarkerName();
+  return WithDeadline([&]() -> absl::StatusOr<std::string> {
+    ASSIGN_OR_RETURN(SmallObject marker, store_->Get(name));
+    if (marker.version.empty()) {
+      absl::Status created = store_->Replace(
+          name, "", absl::StrFormat("%016x", Machine::Current().RandomBits()));
+      if (!created.ok() && !absl::IsAborted(created)) return created;
+      ASSIGN_OR_RETURN(marker, store_->Get(name));
+    }
+    if (marker.bytes.size() == kTierMarkerBytes) return marker_ = marker.bytes;
+    return absl::DataLossError(
+        absl::StrCat(store_->PathOf(name), " is corrupt; delete it"));
+  });
+}
+
+absl::Status TierStore::CheckMarker() {
+  RETURN_IF_ERROR(Open());
+  ASSIGN_OR_RETURN(const SmallObject marker,
+                   WithDeadline([&] { return store_->Get(MarkerName()); }));
+  if (!marker_.empty() && marker.bytes == marker_) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat(store_->PathOf(MarkerName()),
+                   " has changed or is gone; check that the store is mounted"));
+}
+
+absl::StatusOr<std::unique_ptr<ObjectWriter>> TierStore::Create(
+    const TierObjectName& name) {
+  RETURN_IF_ERROR(Open());
+  return store_->Create(NameInStore(name.ToString()));
+}
+
+absl::StatusOr<std::string> TierStore::Download(const TierObjectName& name,
+                                                const TierFrame& frame) {
+  RETURN_IF_ERROR(Open());
+  absl::StatusOr<std::string> stored = WithDeadline([&] {
+    return store_->ReadRange(NameInStore(name.ToString()), frame.offset,
+                             frame.stored_bytes);
+  });
+  if (absl::IsOutOfRange(stored.status()))
+    return absl::DataLossError("it is truncated");
+  RETURN_IF_ERROR(stored.status());
+  return ExpandTierFrame(frame, *std::move(stored));
+}
+
+absl::StatusOr<std::vector<std::string>> TierStore::List(
+    const std::string& directory) {
+  RETURN_IF_ERROR(Open());
+  ASSIGN_OR_RETURN(std::vector<std::string> names,
+                   store_->List(NameInStore(directory)));
+  const size_t prefix_bytes = NameInStore("").size();
+  for (std::string& name : names) name.erase(0, prefix_bytes);
+  return names;
+}
+
+absl::Status TierStore::Remove(const std::string& name) {
+  RETURN_IF_ERROR(Open());
+  return store_->Remove(NameInStore(name));
+}
+
+}  // namespace trireme

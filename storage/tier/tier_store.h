@@ -1,0 +1,93 @@
+// TierStore is this cluster's directory in the object store that is its tier.
+// It opens that store when it is first needed.
+//
+// One owner, one thread. Calls block.
+#ifndef TRIREME_STORAGE_TIER_TIER_STORE_H_
+#define TRIREME_STORAGE_TIER_TIER_STORE_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "storage/objects/object_store.h"
+#include "storage/tier/tier_object.h"
+
+namespace trireme {
+
+// What a node holds for an upload: one part, and a frame in both forms.
+inline constexpr uint64_t kTierUploadBytes = 12U << 20;
+
+struct TierOptions {
+  // For a directory or s3://BUCKET/PREFIX. The directory must exist, because an
+  // unmounted disk would otherwise take the objects.
+  static TierOptions At(std::string location);
+
+  bool is_configured() const { return open != nullptr; }
+
+  std::function<absl::StatusOr<std::unique_ptr<ObjectStore>>(
+      ObjectStoreOptions)>
+      open = nullptr;
+  std::string cluster_id = {};
+  // Older records move to the tier.
+  absl::Duration local_retention = absl::Hours(24);
+  uint64_t object_bytes_max = 256U << 20;
+  uint64_t cache_bytes = 256U << 20;
+  int download_threads = 16;
+};
+
+// Whether a download has failed because its object is missing or corrupt.
+inline bool IsTierDamage(const absl::Status& status) {
+  return absl::IsNotFound(status) || absl::IsDataLoss(status);
+}
+
+class TierStore {
+ public:
+  // `options` must outlive it. The callbacks are those of ObjectStoreOptions.
+  TierStore(const TierOptions* options, std::function<bool()> stops,
+            std::function<void(const absl::Status&)> on_retry);
+
+  // A random text that is stored in the tier, which it creates if there is
+  // none. Nodes that read the same one share their tier.
+  absl::StatusOr<std::string> ReadMarker();
+  // An error unless the marker is still the one that was read last. An
+  // unmounted directory, for example, accepts objects but has no marker.
+  absl::Status CheckMarker();
+
+  absl::StatusOr<std::unique_ptr<ObjectWriter>> Create(
+      const TierObjectName& name);
+  // Returns the frame's blocks. Errors: NotFound if the object is missing, and
+  // DataLoss if it is corrupt.
+  absl::StatusOr<std::string> Download(const TierObjectName& name,
+                                       const TierFrame& frame);
+
+  // As those of ObjectStore, with names below the cluster's directory.
+  absl::StatusOr<std::vector<std::string>> List(const std::string& directory);
+  absl::Status Remove(const std::string& name);
+
+ private:
+  absl::Status Open();
+  std::string MarkerName() const { return options_->cluster_id + ".marker"; }
+  std::string NameInStore(absl::string_view name) const;
+  // Runs `call`, and cancels it if it takes too long.
+  template <typename Call>
+  auto WithDeadline(Call call);
+
+  // Set at construction.
+  const TierOptions* const options_;
+  const std::function<bool()> stops_;
+  const std::function<void(const absl::Status&)> on_retry_;
+
+  std::unique_ptr<ObjectStore> store_;
+  std::string marker_;
+  absl::Duration deadline_ = absl::InfiniteDuration();  // Monotonic.
+  absl::Status last_failure_;                           // Of the current call.
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_STORAGE_TIER_TIER_STORE_H_

@@ -1,0 +1,186 @@
+"""Old records move to an S3 that fails, and readers notice nothing."""
+
+import os
+import unittest
+from unittest import mock
+
+from backup_case import BackupTestCase
+from clients import CallError
+from mock_s3 import BUCKET, REGION, MockS3, error
+from processes import wait_for
+from production import LAST_HASH_KEY, SHARDS, events, shard_id
+
+GROUPS = 8
+FOREIGN = "tier/another/group-1/stream-999/1-0-0-0000000000000001"
+
+
+class TieringTest(BackupTestCase):
+    @classmethod
+    def setUpClass(cls):
+        cluster = cls.cluster = cls.new_cluster()
+        certificate = cluster.certificates / "node-1.crt"
+        cls.s3 = MockS3(certificate, certificate.with_suffix(".key"))
+        cls.addClassCleanup(cls.s3.close)
+        cls.s3.objects[FOREIGN] = b"theirs"
+        key = cls.s3.new_key()
+        cls.environment = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(cluster.directory),
+            "AWS_ENDPOINT_URL": cls.s3.url,
+            "AWS_CA_BUNDLE": str(cluster.authority),
+            "AWS_REGION": REGION,
+            "AWS_ACCESS_KEY_ID": key["AccessKeyId"],
+            "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"],
+            "AWS_SESSION_TOKEN": key["SessionToken"],
+            # Even a client that ignored the endpoint would reach only the mock.
+            "https_proxy": cls.s3.url.replace("https:", "http:"),
+            "no_proxy": "127.0.0.1,127.0.1.1,127.0.1.2,127.0.1.3",
+        }
+        cluster.settings = {"tier": f"s3://{BUCKET}/tier", "local_retention": "1s"}
+        cls.start(*cluster.nodes)
+
+    @classmethod
+    def start(cls, *nodes):
+        with mock.patch.dict(os.environ, cls.environment, clear=True):
+            for node in nodes:
+                node.start()
+        cls.cluster.wait_until_healthy()
+
+    def setUp(self):
+        super().setUp()
+        self.earlier = {name.split("/")[3] for name in self.tiered_by_all()}
+
+    def tiered_by_all(self):
+        with self.s3.lock:
+            return {
+                name: data
+                for name, data in self.s3.objects.items()
+                if "/stream-" in name
+            }
+
+    def tiered(self):
+        """The objects of this test's streams."""
+        return {
+            name: data
+            for name, data in self.tiered_by_all().items()
+            if name.split("/")[3] not in self.earlier
+        }
+
+    def tiers(self):
+        return [node["Tier"] for node in self.root.cli("cluster status")["Nodes"]]
+
+    def wait_until_tiered(self, groups=GROUPS):
+        def is_registered():
+            count = len(self.tiered_by_all()) - 1
+            has_all = len({name.split("/")[2] for name in self.tiered()}) == groups
+            return has_all and all(one["ObjectCount"] == count for one in self.tiers())
+
+        wait_for("records of each group in the tier", is_registered)
+
+    def problems(self):
+        problems = self.root.cli("cluster status")["Problems"]
+        return {one["Kind"]: one["Message"] for one in problems}
+
+    def read_last_shard(self, stream):
+        iterator = self.root.aws(
+            "kinesis:GetShardIterator",
+            StreamName=stream,
+            ShardId=shard_id(SHARDS - 1),
+            ShardIteratorType="TRIM_HORIZON",
+        )["ShardIterator"]
+        return self.root.aws("kinesis:GetRecords", ShardIterator=iterator)["Records"]
+
+    def test_every_reader_crosses_a_split_moves_a_lost_disk_and_a_backup(self):
+        stream = self.new_stream("orders")
+        user = self.user(roles=[f"produce:{stream}", f"consume:{stream}", "receive:*"])
+        lines = self.put(stream, events(500), user)
+        self.wait_until_tiered()
+        self.root.text("shard split", stream, 0, "--wait")
+        for shard in range(8, 11):
+            self.move_shard(stream, shard)
+        first, second, _ = self.cluster.nodes
+        second.kill()
+        second.wipe()
+        lines += self.put(stream, events(500, len(lines)), user.through(first))
+        self.start(second)
+        lines += self.put(stream, events(500, len(lines)), user)
+
+        for node in self.cluster.nodes:
+            self.assertCountEqual(self.stored(stream, user.through(node)), lines)
+        downloads = self.root.through(second).metrics()["trireme_tier_downloads_total"]
+        self.assertGreaterEqual(downloads, SHARDS // 2)
+        self.assertTrue(self.root.cli("cluster verify")["Same"])
+        self.assertCountEqual(self.consume(user, stream, "billing", len(lines)), lines)
+        self.root.text(
+            "queue create", "work", "--stream", stream, "--from", "trim-horizon"
+        )
+        self.assertEqual(set(self.drain_queue(user, "work", lines)), set(lines))
+        bucket = self.new_bucket("lake")
+        delivery = "--stream", stream, "--bucket", bucket, "--freshness", 1
+        self.root.text("channel create", "lake", *delivery, "--from", "trim-horizon")
+        self.assertEqual(set(self.delivered(bucket, len(lines))), set(lines))
+        self.assertFalse(any(b"card 4111" in data for data in self.tiered().values()))
+
+        self.root.text("queue delete", "work")
+        self.root.text("channel delete", "lake")
+        describe = "channel describe", "lake"
+        wait_for("no channel", lambda: self.root.attempt(*describe).returncode == 3)
+        self.back_up()
+        self.delete(stream)
+        wait_for("the objects to be deleted", lambda: not self.tiered())
+        self.root.text("backup restore", self.place, stream)
+        self.assertCountEqual(self.stored(stream), lines)
+        self.delete(stream)
+        wait_for("the objects to be deleted again", lambda: not self.tiered())
+        self.assertEqual(self.s3.objects[FOREIGN], b"theirs")
+
+    def test_puts_continue_and_the_status_tells_while_uploads_fail(self):
+        stream = self.new_stream("clicks")
+        self.s3.faults["put"] = [error(503, "SlowDown")] * 100_000
+        lines = self.put(stream, events(500))
+        wait_for(
+            "the failure in the status",
+            lambda: any(
+                "SlowDown" in one["Error"] and one["UploadLagMillis"]
+                for one in self.tiers()
+            ),
+        )
+        lines += self.put(stream, events(500, len(lines)))
+        self.assertCountEqual(self.stored(stream), lines)
+        self.assertEqual(self.tiered(), {})
+        with self.s3.lock:
+            self.s3.faults.clear()
+        self.wait_until_tiered()
+        self.assertCountEqual(self.stored(stream), lines)
+        wait_for(
+            "the end of the failure",
+            lambda: not any(one["Error"] for one in self.tiers()),
+        )
+
+        self.root.text("stream trim", stream, "--before", "now")
+        wait_for("the trimmed objects to be deleted", lambda: not self.tiered())
+        self.assertEqual(self.stored(stream), [])
+
+    def test_a_missing_object_is_an_error_and_a_problem_until_it_is_back(self):
+        stream = self.new_stream("audit")
+        self.put_to(stream, LAST_HASH_KEY, "old")
+        self.wait_until_tiered(groups=1)
+        ((name, data),) = self.tiered().items()
+        with self.s3.lock:
+            del self.s3.objects[name]
+        self.put_to(stream, LAST_HASH_KEY, "new")
+        with self.assertRaisesRegex(CallError, "^ServiceUnavailable.* is missing"):
+            self.read_last_shard(stream)
+        problem = wait_for("a problem", lambda: self.problems().get("tier_unreadable"))
+        self.assertIn(name.split("/", 2)[2], problem)
+
+        with self.s3.lock:
+            self.s3.objects[name] = data
+        self.assertEqual(self.stored(stream), ["old", "new"])
+        wait_for("its end", lambda: "tier_unreadable" not in self.problems())
+        self.delete(stream)
+        wait_for("the objects to be deleted", lambda: not self.tiered())
+
+
+if __name__ == "__main__":
+    unittest.main()
