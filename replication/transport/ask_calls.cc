@@ -27,9 +27,13 @@ void AskCalls::Ask(std::shared_ptr<v1::Replication::Stub> peer,
   call->done = std::move(done);
   if (!Add(call))
     return call->done(absl::UnavailableError("this node is shutting down"));
+  // The callback must not own the call, which holds its channel, beyond Stop:
+  // gRPC aborts if one of its threads destroys the process's last channel.
   call->stub->async()->Ask(
       &call->context, &call->question, &call->answer,
-      [this, call](const grpc::Status& status) { Finish(call, status); });
+      [this, call = call.get()](const grpc::Status& status) {
+        Finish(call, status);
+      });
 }
 
 bool AskCalls::Add(const std::shared_ptr<Call>& call) {
@@ -37,8 +41,7 @@ bool AskCalls::Add(const std::shared_ptr<Call>& call) {
   return !stopped_ && calls_.insert(call).second;
 }
 
-void AskCalls::Finish(const std::shared_ptr<Call>& call,
-                      const grpc::Status& status) {
+void AskCalls::Finish(Call* call, const grpc::Status& status) {
   if (status.ok()) {
     call->done(std::move(*call->answer.mutable_answer()));
   } else {

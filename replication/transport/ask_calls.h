@@ -32,7 +32,7 @@ class AskCalls {
   struct Call;
 
   bool Add(const std::shared_ptr<Call>& call);
-  void Finish(const std::shared_ptr<Call>& call, const grpc::Status& status);
+  void Finish(Call* call, const grpc::Status& status);
 
   absl::Mutex mu_;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;

@@ -86,6 +86,18 @@ struct PendingCall {
 
 }  // namespace
 
+JsonCalls::~JsonCalls() {
+  const auto is_idle = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return calls_ == 0;
+  };
+  const absl::MutexLock lock(&mu_, absl::Condition(&is_idle));
+}
+
+void JsonCalls::CountCalls(int change) {
+  const absl::MutexLock lock(&mu_);
+  calls_ += change;
+}
+
 bool JsonCalls::Has(absl::string_view method) {
   const MethodDescriptor* const found = FindMethod(method);
   return found != nullptr && !found->client_streaming() &&
@@ -118,10 +130,12 @@ void JsonCalls::Call(absl::string_view method, const std::string& request,
                      absl::Now(), kCallTokenLife);
     call->context.AddMetadata("authorization", absl::StrCat("Bearer ", token));
   }
+  CountCalls(+1);
   stub_.UnaryCall(&call->context, absl::StrCat("/", method), {}, &call->request,
-                  &call->response, [call](const grpc::Status& status) {
+                  &call->response, [this, call](const grpc::Status& status) {
                     call->End(status);
                     delete call;
+                    CountCalls(-1);
                   });
 }
 

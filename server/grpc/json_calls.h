@@ -13,9 +13,11 @@
 #include <string>
 #include <utility>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
 #include "server/access/access_keys.h"
 #include "server/base/api/request_id.h"
 
@@ -39,6 +41,9 @@ class JsonCalls {
 
   explicit JsonCalls(std::shared_ptr<grpc::Channel> server)
       : stub_(std::move(server)) {}
+  // Waits until all calls are freed. Each holds the channel, and gRPC aborts if
+  // one of its threads destroys the process's last channel.
+  ~JsonCalls();
 
   // "trireme.v1.Streams/ListStreams"; one with a single answer.
   static bool Has(absl::string_view method);
@@ -48,7 +53,11 @@ class JsonCalls {
             const Caller& caller, Done done);
 
  private:
+  void CountCalls(int change);
+
   grpc::GenericStub stub_;
+  absl::Mutex mu_;
+  int calls_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 }  // namespace trireme
