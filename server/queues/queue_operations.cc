@@ -59,6 +59,12 @@ absl::Status CheckQueueStart(absl::Time start, absl::Time now) {
                                                  absl::UTCTimeZone())));
 }
 
+v1::QueueReply ShuttingDownReply() {
+  return QueueErrorReply(
+      MakeError(ErrorReason::kNoLeader,
+                "this node is shutting down; retry on another node"));
+}
+
 }  // namespace
 
 v1::QueueReply QueueReplyIn(v1::NodeReply response, const v1::QueueCall& call) {
@@ -276,11 +282,8 @@ void QueueOperations::MeasureBacklog(absl::string_view arn,
 }
 
 void QueueOperations::Send(const std::shared_ptr<Call>& call) {
-  if (call->message.has_receive() && parts_.kept->has_stopped()) {
-    return call->done(QueueErrorReply(
-        MakeError(ErrorReason::kNoLeader,
-                  "this node is shutting down; retry on another node")));
-  }
+  if (call->message.has_receive() && parts_.kept->has_stopped())
+    return call->done(ShuttingDownReply());
   const std::optional<Queue> queue = parts_.queues->Find(call->message.queue());
   // It may have been created a moment ago, through another node.
   if (!queue && !std::exchange(call->has_refreshed, true)) {
@@ -328,8 +331,11 @@ void QueueOperations::Send(const std::shared_ptr<Call>& call) {
 
 void QueueOperations::OnReply(const std::shared_ptr<Call>& call,
                               v1::QueueReply reply) {
-  if (reply.error().reason() != static_cast<uint32_t>(ErrorReason::kNoLeader) ||
-      parts_.kept->has_stopped() ||
+  const bool has_no_keeper =
+      reply.error().reason() == static_cast<uint32_t>(ErrorReason::kNoLeader);
+  if (has_no_keeper && parts_.kept->has_stopped())
+    return call->done(ShuttingDownReply());
+  if (!has_no_keeper ||
       parts_.clock->MonotonicNow() + kKeeperPause >= call->deadline)
     return call->done(std::move(reply));
   parts_.timers->After(kKeeperPause, [this, call] { Send(call); });
