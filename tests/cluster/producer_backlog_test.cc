@@ -28,6 +28,9 @@ class ProducerBacklogTest : public ClusterTest {
     client_ = cluster_.ClientOfAll();
     client::ProducerOptions options;
     options.stream_name = options_.stream;
+    // Larger requests in flight could take the whole burst, and leave no
+    // backlog.
+    options.request_bytes_max = 128 << 10;
     options.on_send = [this](uint64_t id) {
       history_.Sent(id);
       const absl::MutexLock lock(&mu_);
