@@ -108,6 +108,11 @@ class Transport {
   // called on the catch-up thread.
   virtual absl::StatusOr<std::unique_ptr<StateSource>> PullState(
       NodeId from, GroupId group, absl::string_view held) = 0;
+  // The same for a backup, which may take days if it reads the tier.
+  virtual absl::StatusOr<std::unique_ptr<StateSource>> PullBackup(
+      NodeId from, GroupId group, absl::string_view held) {
+    return PullState(from, group, held);
+  }
   // Pulls under way and later ones fail soon, also those that wait for a peer,
   // and digests of peers with them. Nothing where they never wait.
   virtual void StopPulls() {}

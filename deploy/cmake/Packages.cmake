@@ -28,6 +28,7 @@ install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
 # The files that the manual links to.
 foreach(path client/client_class.h client/examples deploy/config
         deploy/docker-compose.node.yml deploy/docker-compose.tls.yml
+        deploy/docker-compose.tier.yml
         deploy/kubernetes deploy/monitoring deploy/pinned/packages.txt
         deploy/proxies tests/compat/README.md tests/package/outside)
   cmake_path(GET path PARENT_PATH parent)

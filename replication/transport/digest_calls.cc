@@ -9,15 +9,12 @@
 #include "grpcpp/client_context.h"
 #include "grpcpp/support/sync_stream.h"
 #include "replication/transport/grpc_codes.h"
+#include "replication/transport/step_thread.h"
 #include "replication/transport/wire.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
-
-// A large group takes hours at the rate at which it is read; a peer that is
-// gone is noticed by the connection.
-constexpr absl::Duration kDigestTimeout = absl::Hours(24);
 
 class PeerDigest : public DigestSource {
  public:
@@ -26,7 +23,7 @@ class PeerDigest : public DigestSource {
       : pulls_(pulls), stub_(std::move(stub)) {
     pulls_->Add(&context_);
     self.AddTo(&context_);
-    context_.set_deadline(absl::ToChronoTime(absl::Now() + kDigestTimeout));
+    context_.set_deadline(absl::ToChronoTime(absl::Now() + kTierScanTimeout));
     stream_ = stub_->DigestState(&context_);
   }
   ~PeerDigest() override {
@@ -91,10 +88,12 @@ class ServedDigest : public DigestReactor {
 
   void OnReadDone(bool ok) override {
     if (!ok) return Finish(grpc::Status::OK);
-    response_.Clear();
-    const absl::Status answered = source_ == nullptr ? Open() : GoOn();
-    if (!answered.ok()) return Finish(ToGrpc(answered));
-    StartWrite(&response_);
+    steps_.Run([this] {
+      response_.Clear();
+      const absl::Status answered = source_ == nullptr ? Open() : GoOn();
+      if (!answered.ok()) return Finish(ToGrpc(answered));
+      StartWrite(&response_);
+    });
   }
   void OnWriteDone(bool ok) override {
     if (!ok) return Finish(grpc::Status::CANCELLED);
@@ -126,6 +125,7 @@ class ServedDigest : public DigestReactor {
   v1::DigestStateRequest request_;
   v1::DigestStateResponse response_;
   std::unique_ptr<DigestSource> source_;
+  StepThread steps_;
 };
 
 }  // namespace

@@ -1,7 +1,7 @@
 // Both ends of Replication.DigestState
 // (proto/trireme/internal/replication.proto): the digest of a peer's state as a
 // DigestSource, and the call that serves one to a peer, which does as much as
-// it is asked for and keeps no thread.
+// it is asked for.
 #ifndef TRIREME_REPLICATION_TRANSPORT_DIGEST_CALLS_H_
 #define TRIREME_REPLICATION_TRANSPORT_DIGEST_CALLS_H_
 

@@ -31,6 +31,8 @@ namespace {
 
 // Whoever comes under ever new names takes no more room.
 constexpr size_t kWaitingMax = 64;
+// A snapshot may take hours, but a silent peer must not block it forever.
+constexpr absl::Duration kPullTimeout = absl::Hours(6);
 constexpr absl::Duration kDistrustTimeout = absl::Seconds(5);
 
 absl::Status UnknownPeer(NodeId node) {
@@ -466,9 +468,21 @@ std::string GrpcTransport::AddressOf(NodeId node) const {
 
 absl::StatusOr<std::unique_ptr<StateSource>> GrpcTransport::PullState(
     NodeId from, GroupId group, absl::string_view held) {
+  return Pull(from, group, held, kPullTimeout);
+}
+
+absl::StatusOr<std::unique_ptr<StateSource>> GrpcTransport::PullBackup(
+    NodeId from, GroupId group, absl::string_view held) {
+  return Pull(from, group, held, kTierScanTimeout);
+}
+
+absl::StatusOr<std::unique_ptr<StateSource>> GrpcTransport::Pull(
+    NodeId from, GroupId group, absl::string_view held,
+    absl::Duration timeout) {
   PeerConnection* const connection = ConnectionWith(from);
   if (connection == nullptr) return UnknownPeer(from);
-  return OpenPeerState(pulls_.get(), connection->stub(), self(), group, held);
+  return OpenPeerState(pulls_.get(), connection->stub(), self(), group, held,
+                       timeout);
 }
 
 absl::StatusOr<std::unique_ptr<DigestSource>> GrpcTransport::OpenDigest(

@@ -84,6 +84,8 @@ class GrpcTransport : public Transport {
   std::string AddressOf(NodeId node) const override;
   absl::StatusOr<std::unique_ptr<StateSource>> PullState(
       NodeId from, GroupId group, absl::string_view held) override;
+  absl::StatusOr<std::unique_ptr<StateSource>> PullBackup(
+      NodeId from, GroupId group, absl::string_view held) override;
   void StopPulls() override;
   absl::StatusOr<std::unique_ptr<DigestSource>> OpenDigest(
       NodeId from, GroupId group) override;
@@ -103,6 +105,9 @@ class GrpcTransport : public Transport {
   }
   // Made when it is first asked for. Null: nobody has said where the node is.
   PeerConnection* ConnectionWith(NodeId peer) const;
+  absl::StatusOr<std::unique_ptr<StateSource>> Pull(NodeId from, GroupId group,
+                                                    absl::string_view held,
+                                                    absl::Duration timeout);
 
   const GrpcTransportOptions options_;
   const Formation* const formation_;

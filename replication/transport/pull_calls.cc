@@ -6,22 +6,21 @@
 #include "absl/time/clock.h"
 #include "replication/raft/membership.h"
 #include "replication/transport/grpc_codes.h"
+#include "replication/transport/step_thread.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
 
-// A snapshot may take hours, but a silent peer must not block it forever.
-constexpr absl::Duration kPullTimeout = absl::Hours(6);
-
 class PulledSource : public StateSource {
  public:
   PulledSource(Pulls* pulls, std::shared_ptr<v1::Replication::Stub> stub,
-               const PeerCaller& self, GroupId group, absl::string_view held)
+               const PeerCaller& self, GroupId group, absl::string_view held,
+               absl::Duration timeout)
       : pulls_(pulls), stub_(std::move(stub)) {
     pulls_->Add(&context_);
     self.AddTo(&context_);
-    context_.set_deadline(absl::ToChronoTime(absl::Now() + kPullTimeout));
+    context_.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
     v1::PullStateRequest request;
     request.set_group(group.value());
     request.set_held(std::string(held));
@@ -88,6 +87,12 @@ class ServedPull : public grpc::ServerWriteReactor<v1::PullStateChunk> {
 
   void OnWriteDone(bool ok) override {
     if (!ok) return Finish(grpc::Status::CANCELLED);
+    steps_.Run([this] { WriteNext(); });
+  }
+  void OnDone() override { delete this; }
+
+ private:
+  void WriteNext() {
     absl::StatusOr<std::string> next = source_->Next();
     if (!next.ok()) return Finish(ToGrpc(next.status()));
     if (next->empty()) return Finish(grpc::Status::OK);
@@ -95,20 +100,20 @@ class ServedPull : public grpc::ServerWriteReactor<v1::PullStateChunk> {
     chunk_.set_chunk(*std::move(next));
     StartWrite(&chunk_);
   }
-  void OnDone() override { delete this; }
 
- private:
   std::unique_ptr<StateSource> source_;
   v1::PullStateChunk chunk_;
+  StepThread steps_;
 };
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<StateSource>> OpenPeerState(
     Pulls* pulls, std::shared_ptr<v1::Replication::Stub> stub,
-    const PeerCaller& self, GroupId group, absl::string_view held) {
-  auto source =
-      std::make_unique<PulledSource>(pulls, std::move(stub), self, group, held);
+    const PeerCaller& self, GroupId group, absl::string_view held,
+    absl::Duration timeout) {
+  auto source = std::make_unique<PulledSource>(pulls, std::move(stub), self,
+                                               group, held, timeout);
   RETURN_IF_ERROR(source->ReadPosition());
   return source;
 }

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "grpcpp/support/server_callback.h"
 #include "replication/transport/peer_gate.h"
 #include "replication/transport/pulls.h"
@@ -20,7 +21,8 @@ namespace trireme {
 // `pulls` cancels the call when the node stops, and must outlive the source.
 absl::StatusOr<std::unique_ptr<StateSource>> OpenPeerState(
     Pulls* pulls, std::shared_ptr<v1::Replication::Stub> stub,
-    const PeerCaller& self, GroupId group, absl::string_view held);
+    const PeerCaller& self, GroupId group, absl::string_view held,
+    absl::Duration timeout);
 
 // Sends the source's chunks, or its error. The reactor deletes itself.
 grpc::ServerWriteReactor<v1::PullStateChunk>* ServePull(

@@ -8,9 +8,14 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "grpcpp/client_context.h"
 
 namespace trireme {
+
+// For a call that reads all records of a group, which may be a year's. The
+// connection notices a peer that is gone.
+inline constexpr absl::Duration kTierScanTimeout = absl::Hours(30 * 24);
 
 class Pulls {
  public:

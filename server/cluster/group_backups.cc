@@ -58,7 +58,7 @@ absl::StatusOr<std::unique_ptr<StateSource>> GroupBackups::Open(
     return MakeError(ErrorReason::kNoLeader,
                      absl::StrCat("group ", group.value(), " has no leader"));
   }
-  return transport_->PullState(leader, group, held);
+  return transport_->PullBackup(leader, group, held);
 }
 
 absl::StatusOr<BackupPosition> GroupBackups::Read(

@@ -47,6 +47,20 @@ bool MayPass(const absl::Status& status) {
          ReasonOf(status) == ErrorReason::kOutcomeUnknown;
 }
 
+// Whether a disk is more than half full, and uploads are about to make room.
+bool IsTierBehind(const std::vector<KnownNode>& nodes) {
+  bool lacks_room = false;
+  bool uploads = false;
+  for (const auto& node : nodes) {
+    const NodeReport& report = node.report;
+    if (node.age > kSilenceMax || !report.tier.has_value()) continue;
+    if (!report.tier->error.empty()) return false;
+    lacks_room |= report.disk_free_bytes < report.disk_used_bytes;
+    uploads |= report.tier->upload_lag > absl::ZeroDuration();
+  }
+  return lacks_room && uploads;
+}
+
 // Nodes of earlier releases would drop these fields, and differ from the
 // others.
 StreamPtr WithoutLevel4(Stream stream, ConsumerGroups* groups) {
@@ -362,6 +376,8 @@ absl::Status StreamRestore::TakeBlock(const BlockView& block, ShardFeed* feed) {
 }
 
 absl::Status StreamRestore::Send(ShardFeed* feed) {
+  while (IsTierBehind(replicas_->KnownNodes()))
+    MonotonicEvent().WaitFor(kRetryPause);
   RETURN_IF_ERROR(Propose(feed->group, feed->command).status);
   feed->shard().clear_blocks();
   feed->bytes = 0;

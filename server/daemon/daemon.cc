@@ -305,9 +305,8 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   }
   TellPeers(config, &found);
   if (!config.join.empty()) RETURN_IF_ERROR(RememberPeers(config, found));
-  const absl::Status restored =
-      RestoreBackup(flags, config.data_dir, front_options->master_keys,
-                    StopIsPending, &found);
+  const absl::Status restored = RestoreBackup(
+      flags, config, front_options->master_keys, StopIsPending, &found);
   if (!restored.ok()) return OutcomeOfStart(restored);
   front_end.MeetFounders(FirstMembers(found), found.group_count);
   Formation formation(found, config.NodeIds());
@@ -319,7 +318,9 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   ASSIGN_OR_RETURN(const std::optional<Identity> identity,
                    FormIdentity(config, &formation, transport.get()));
   if (!identity.has_value()) return absl::OkStatus();
-  RETURN_IF_ERROR(FinishRestore(config.data_dir, *identity, StopIsPending));
+  const absl::Status filled =
+      FinishRestore(flags, config, *identity, StopIsPending);
+  if (!filled.ok()) return OutcomeOfStart(filled);
 
   LifecycleDriver lifecycle;
   KeptNodes kept_nodes(config.node, &transport->peers(), &formation,
@@ -348,6 +349,7 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   if (retires) front_end.Stop(kRetirementGrace);
   if (!retires) StopServingOrExit(node, front_end);
   lifecycle.Stop();
+  node->state().StopWaiting();  // The transport waits for its peers' calls.
   transport->Stop();
   node->Stop();
   if (!retires) LogInfo("stopped");

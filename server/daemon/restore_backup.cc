@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "proto/common/crypto/sha256.h"
 #include "proto/common/text/quantity.h"
+#include "server/daemon/daemon_options.h"
 #include "storage/backup/restored_index.h"
 #include "storage/backup/run_choice.h"
 #include "storage/base/logging.h"
@@ -20,20 +23,24 @@ namespace trireme {
 namespace {
 
 constexpr char kHalfFilled[] = "half of one";
+constexpr char kWithTier[] = "+tier";
 constexpr size_t kDigestCharacters = 8;
 
 // All founders must have the same state. It differs between releases, and when
 // a later run brings other wrappings of the keys. FinishRestore reads the
 // index at its end.
-absl::StatusOr<std::string> NameOfState(RestorePoint* point) {
+absl::StatusOr<std::string> NameOfState(RestorePoint* point,
+                                        const TierConfig& tier) {
+  const bool has_tier = !tier.location.empty();
   Sha256Sum sum;
+  if (has_tier) sum.Add(absl::FormatDuration(tier.local_retention));
   RETURN_IF_ERROR(point->Send(kMetaGroup, [&sum](absl::string_view chunk) {
     sum.Add(chunk);
     return absl::OkStatus();
   }));
-  return absl::StrCat(point->run().name, "/",
-                      sum.Finish().substr(0, kDigestCharacters), "@",
-                      point->PositionOf(kMetaGroup).index);
+  return absl::StrCat(
+      point->run().name, "/", sum.Finish().substr(0, kDigestCharacters),
+      has_tier ? kWithTier : "", "@", point->PositionOf(kMetaGroup).index);
 }
 
 absl::Status CheckDiskIsNew(const std::string& place,
@@ -44,6 +51,45 @@ absl::Status CheckDiskIsNew(const std::string& place,
       absl::StrCat("cannot restore ", place, ": ", data_directory,
                    " already belongs to a cluster; a restore needs a new "
                    "cluster with empty data directories"));
+}
+
+bool AwaitsFilling(const NodeConfig& config, const Identity& identity) {
+  std::error_code ignored;
+  return !identity.started && absl::StrContains(identity.backup, kWithTier) &&
+         !std::filesystem::exists(config.data_dir + "/store", ignored);
+}
+
+absl::Status InterruptedRestoreError(const std::string& data_directory) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("a restore into ", data_directory,
+                   " was interrupted; start with --restore again, or empty "
+                   "the directory"));
+}
+
+// The store gets its name once it is complete, and its objects are in the tier.
+absl::Status FillStoreAndTier(const DaemonFlags& flags,
+                              const NodeConfig& config,
+                              const Identity& identity, bool (*stops)()) {
+  if (flags.restore.empty()) return InterruptedRestoreError(config.data_dir);
+  ASSIGN_OR_RETURN(const OpenedBackup backup, OpenBackup(flags.restore));
+  ASSIGN_OR_RETURN(RestorePoint point,
+                   LoadRestorePoint(&backup, flags, identity.group_count));
+  ASSIGN_OR_RETURN(const std::string name, NameOfState(&point, config.tier));
+  if (name != identity.backup) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the nodes have agreed to restore ", identity.backup, ", not ", name,
+        "; choose that run with --run, and keep `tier` and `local_retention` "
+        "as they were"));
+  }
+  TierFiller::Options tiering{TierOptionsFor(config.tier, config.memory),
+                              identity.node, identity.founders.begin()->first,
+                              stops};
+  tiering.tier.cluster_id = ClusterIdOf(identity);
+  const std::string unfinished = config.data_dir + "/store.new";
+  RETURN_IF_ERROR(
+      FillStore(&point, unfinished, identity.group_count, stops, &tiering));
+  return PosixFileSystem::Get()->RenameFile(unfinished,
+                                            config.data_dir + "/store");
 }
 
 }  // namespace
@@ -87,7 +133,8 @@ absl::Status CheckMasterKeys(const RestorePoint& point,
 }
 
 absl::Status FillStore(RestorePoint* point, const std::string& directory,
-                       uint32_t formed_groups, bool (*stops)()) {
+                       uint32_t formed_groups, bool (*stops)(),
+                       const TierFiller::Options* tiering) {
   std::error_code ignored;  // Opening the store reports what is in the way.
   std::filesystem::remove_all(directory, ignored);
   StateMachineOptions options;
@@ -95,13 +142,24 @@ absl::Status FillStore(RestorePoint* point, const std::string& directory,
   options.stop_opening = stops;
   ASSIGN_OR_RETURN(const std::unique_ptr<StateMachine> state,
                    StateMachine::Open(directory, options));
+  std::optional<TierFiller> tier;
+  RestorePoint::DivertBlock divert;
+  if (tiering != nullptr) {
+    tier.emplace(state.get(), tiering, point->PositionOf(kMetaGroup).index,
+                 point->run().expiry_time());
+    divert = [&tier](const Stream& stream, const BlockView& block) {
+      return tier->Take(stream, block);
+    };
+  }
   const uint32_t count = std::max(formed_groups, point->group_count());
   for (uint32_t number = 0; number < count; ++number) {
     const GroupId group(number);
-    RETURN_IF_ERROR(point->Send(group, [&](absl::string_view chunk) {
+    const auto install = [&](absl::string_view chunk) {
       if (stops()) return absl::CancelledError("the restore was interrupted");
       return state->InstallChunk(group, chunk);
-    }));
+    };
+    RETURN_IF_ERROR(point->Send(group, install, divert));
+    if (tier.has_value()) RETURN_IF_ERROR(tier->FinishGroup());
     RETURN_IF_ERROR(state->FinishInstall(group, point->PositionOf(group)));
     LogInfo(absl::StrCat("restored ", number + 1, " of ", count,
                          " groups, with ",
@@ -109,21 +167,21 @@ absl::Status FillStore(RestorePoint* point, const std::string& directory,
   }
   for (const std::string& loss : point->losses())
     LogWarning(absl::StrCat("the backup is incomplete: ", loss));
-  return absl::OkStatus();
+  return tier.has_value() ? tier->Finish() : absl::OkStatus();
 }
 
-absl::Status RestoreBackup(const DaemonFlags& flags,
-                           const std::string& data_directory,
+absl::Status RestoreBackup(const DaemonFlags& flags, const NodeConfig& config,
                            const MasterKeys& keys, bool (*stops)(),
                            Identity* identity) {
+  const std::string& data_directory = config.data_dir;
+  const bool is_unfinished =
+      identity->backup == kHalfFilled || AwaitsFilling(config, *identity);
+  if (is_unfinished && identity->formed) return absl::OkStatus();
   if (flags.restore.empty()) {
-    if (identity->backup != kHalfFilled) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        absl::StrCat("a restore into ", data_directory,
-                     " was interrupted; start with --restore again, or empty "
-                     "the directory"));
+    return is_unfinished ? InterruptedRestoreError(data_directory)
+                         : absl::OkStatus();
   }
-  if (!identity->backup.empty() && identity->backup != kHalfFilled) {
+  if (!identity->backup.empty() && !is_unfinished) {
     LogInfo(absl::StrCat("--restore has no effect: ", data_directory,
                          " was already restored from ", identity->backup));
     return absl::OkStatus();
@@ -142,16 +200,27 @@ absl::Status RestoreBackup(const DaemonFlags& flags,
   identity->backup = kHalfFilled;
   RETURN_IF_ERROR(
       SaveIdentity(PosixFileSystem::Get(), data_directory, *identity));
-  RETURN_IF_ERROR(FillStore(&point, data_directory + "/store",
-                            identity->group_count, stops));
-  ASSIGN_OR_RETURN(identity->backup, NameOfState(&point));
+  const std::string store = data_directory + "/store";
+  std::error_code error;
+  std::filesystem::remove_all(store, error);
+  if (error)
+    return absl::ErrnoToStatus(error.value(), "cannot remove " + store);
+  if (config.tier.location.empty())
+    RETURN_IF_ERROR(FillStore(&point, store, identity->group_count, stops));
+  ASSIGN_OR_RETURN(identity->backup, NameOfState(&point, config.tier));
   identity->replaced_cluster_id =
       point.run().is_salvaged ? backup.index.cluster_id : "";
   return SaveIdentity(PosixFileSystem::Get(), data_directory, *identity);
 }
 
-absl::Status FinishRestore(const std::string& data_directory,
+absl::Status FinishRestore(const DaemonFlags& flags, const NodeConfig& config,
                            const Identity& identity, bool (*stops)()) {
+  const std::string& data_directory = config.data_dir;
+  if (AwaitsFilling(config, identity)) {
+    // It copies the state from the nodes that are running.
+    if (identity.rejoined) return absl::OkStatus();
+    RETURN_IF_ERROR(FillStoreAndTier(flags, config, identity, stops));
+  }
   // If release 0.3 has filled the disks, there is no index and no node skips.
   const size_t at = identity.backup.rfind('@');
   LogIndex lowest = 0;

@@ -2,12 +2,11 @@
 
 #include <algorithm>
 #include <limits>
-#include <memory>
-#include <utility>
 
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
 #include "storage/tier/tier_frame.h"
+#include "storage/tier/tier_object_writer.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -18,10 +17,6 @@ constexpr int kWindowsPerLocalRetention = 24;
 // A stream with less to upload waits this many windows, to save requests.
 constexpr uint64_t kQuietUploadBytes = 1U << 20;
 constexpr int kQuietWindows = 12;
-// An object is deleted only when all of its records have expired.
-constexpr int64_t kSliceMsMax = 12 * 3'600'000LL;
-// This bounds the command and the row of an object.
-constexpr size_t kObjectFramesMax = 4096;
 
 bool HasLocalRecords(const ShardRecord& log) {
   return log.exists() && log.next > log.tiered_until;
@@ -35,19 +30,20 @@ class TierUploader::Slice {
   Slice(const TierUploader* uploader, const StreamPlace& place, int64_t end_ms,
         absl::FunctionRef<void()> on_object)
       : uploader_(*uploader),
-        object_{.id = {place, end_ms}},
+        place_(place),
+        end_ms_(end_ms),
         on_object_(on_object) {}
 
   absl::Status AddLog(const Stream& stream, const ShardChange& log) {
     const auto add = [this](const BlockView& block) {
-      if (block.arrival_ms >= object_.id.end_ms) return false;
+      if (block.arrival_ms >= end_ms_) return false;
       frame_.Add(block);
       return !frame_.is_full();
     };
     for (Counter from = log.record.tiered_until;; from = frame_.frame().until) {
       frame_.Reset(from);
-      RETURN_IF_ERROR(uploader_.Read({object_.id.place.group, log.shard}, from,
-                                     stream, add));
+      RETURN_IF_ERROR(
+          uploader_.Read({place_.group, log.shard}, from, stream, add));
       if (frame_.empty()) return absl::OkStatus();
       RETURN_IF_ERROR(WriteFrame(log.shard.shard));
       if (!frame_.is_full()) return absl::OkStatus();
@@ -55,56 +51,42 @@ class TierUploader::Slice {
   }
 
   absl::Status Finish() {
-    object_.ends_slice = true;
-    return writer_ == nullptr ? absl::OkStatus() : FinishObject();
+    if (!writer_.has_value()) return absl::OkStatus();
+    writer_->object().ends_slice = true;
+    return FinishObject();
   }
 
  private:
   absl::Status WriteFrame(ShardIndex log) {
-    if (stored_bytes_ >= uploader_.state_->tier_options().object_bytes_max ||
-        frame_count_ >= kObjectFramesMax)
+    if (writer_.has_value() && writer_->is_full())
       RETURN_IF_ERROR(FinishObject());
-    const absl::string_view stored = frame_.Finish(stored_bytes_);
-    if (object_.ranges.empty() || object_.ranges.back().log != log)
-      object_.ranges.push_back({log, {}});
-    object_.ranges.back().frames.push_back(frame_.frame());
-    object_.bytes += frame_.counted_bytes();
-    stored_bytes_ += stored.size();
-    ++frame_count_;
-    if (writer_ == nullptr) {
-      object_.id.nonce = Machine::Current().RandomBits();
-      ASSIGN_OR_RETURN(writer_, uploader_.store_->Create(object_.name()));
+    if (!writer_.has_value()) {
+      writer_.emplace(
+          uploader_.store_,
+          TierObjectId{place_, end_ms_, Machine::Current().RandomBits()},
+          uploader_.state_->tier_options().object_bytes_max);
     }
-    return writer_->Write(stored);
+    return writer_->Add(log, &frame_);
   }
 
   absl::Status FinishObject() {
-    RETURN_IF_ERROR(std::exchange(writer_, nullptr)->Finish());
-    // The registration gives up the only other copies. A policy, for example,
-    // may let the nodes write objects but not read them.
-    RETURN_IF_ERROR(
-        uploader_.store_
-            ->Download(object_.name(), object_.ranges.back().frames.back())
-            .status());
+    RETURN_IF_ERROR(writer_->Finish());
     RETURN_IF_ERROR(uploader_.store_->CheckMarker());
     v1::Command command;
-    command.set_register_tier_object(object_.Encode());
-    RETURN_IF_ERROR(uploader_.groups_.Propose(object_.id.place.group,
-                                              command.SerializeAsString()));
-    object_ = {.id = object_.id};
-    stored_bytes_ = 0;
-    frame_count_ = 0;
+    command.set_register_tier_object(writer_->object().Encode());
+    writer_.reset();
+    RETURN_IF_ERROR(
+        uploader_.groups_.Propose(place_.group, command.SerializeAsString()));
     on_object_();
     return absl::OkStatus();
   }
 
   const TierUploader& uploader_;
-  TierObject object_;
+  const StreamPlace place_;
+  const int64_t end_ms_;
   const absl::FunctionRef<void()> on_object_;
   TierFrameBuilder frame_;
-  std::unique_ptr<ObjectWriter> writer_;  // Null between two objects.
-  uint64_t stored_bytes_ = 0;
-  size_t frame_count_ = 0;
+  std::optional<TierObjectWriter> writer_;  // Nothing between two objects.
 };
 
 absl::Duration TierUploader::window() const {
@@ -190,7 +172,7 @@ absl::Status TierUploader::Upload(const DueUpload& due, absl::Time now,
     newest_ms = std::max(newest_ms, log.record.last_arrival_ms);
   const int64_t end_ms = std::min(
       {absl::ToUnixMillis(now - state_->tier_options().local_retention),
-       due.oldest_ms + kSliceMsMax, newest_ms + 1});
+       due.oldest_ms + kTierSliceMsMax, newest_ms + 1});
   Slice slice(this, due.place, end_ms, on_object);
   for (const ShardChange& log : logs) {
     if (HasLocalRecords(log.record))

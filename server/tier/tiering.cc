@@ -65,8 +65,7 @@ absl::Duration Tiering::RunRound() {
   const absl::Time now = clock_->WallNow();
   const bool may_upload = is_ready && MayRun(Task::kUpload);
   bool has_more = false;
-  if (led != surveyed_ || (may_upload && has_backlog_) ||
-      HasPassed(uploader_.window() / kSurveysPerWindow, surveyed_at_, now)) {
+  if (led != surveyed_ || (may_upload && has_backlog_) || IsSurveyDue(now)) {
     surveyed_ = led;
     surveyed_at_ = now;
     task_ = Task::kUpload;
@@ -82,6 +81,16 @@ absl::Duration Tiering::RunRound() {
     Note(Task::kSweep, SweepDue(led));
   }
   return has_more ? absl::ZeroDuration() : kTierRoundPeriod;
+}
+
+bool Tiering::IsSurveyDue(absl::Time now) const {
+  if (HasPassed(uploader_.window() / kSurveysPerWindow, surveyed_at_, now))
+    return true;
+  // A restore writes records that are due immediately, and may fill the disks.
+  const Catalog& catalog = state_->catalog();
+  return std::ranges::any_of(
+      catalog.List("", catalog.stream_count()),
+      [](const StreamPtr& stream) { return stream->restoring; });
 }
 
 void Tiering::Probe() {
@@ -204,7 +213,7 @@ absl::Status Tiering::SweepDue(const std::set<GroupId>& led) {
   for (auto place = unswept_.begin(); place != unswept_.end();) {
     const absl::Status swept = sweeper_.Sweep(*place);
     outcome.Update(swept);
-    Note(Task::kSweep, outcome);
+    NoteStep();
     if (absl::IsUnavailable(swept) || absl::IsCancelled(swept)) break;
     place = swept.ok() ? unswept_.erase(place) : std::next(place);
   }
@@ -212,6 +221,11 @@ absl::Status Tiering::SweepDue(const std::set<GroupId>& led) {
 }
 
 // --- failures ---
+
+void Tiering::NoteStep() {
+  absl::MutexLock lock(&mu_);
+  stepped_at_ = clock_->MonotonicNow();
+}
 
 void Tiering::Note(Task task, const absl::Status& outcome) {
   if (stop_.WaitFor(absl::ZeroDuration())) return;
@@ -262,6 +276,7 @@ std::optional<TierReport> Tiering::Report() const {
     return report;
   }
   report.downloads = cache->download_count();
+  if (cache->is_stalled()) report.unreadable = "the store does not respond";
   // Of several failures, one of an object counts before one of the store.
   for (const TierCache::Failure& failure : cache->failures()) {
     if (failure.is_damage()) {

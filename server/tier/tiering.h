@@ -53,6 +53,7 @@ class Tiering {
 
   // Returns the pause before the next round.
   absl::Duration RunRound();
+  bool IsSurveyDue(absl::Time now) const;
   void Probe();
   void RecheckDownloads();
   absl::Status CheckNodesAgree() const;
@@ -62,6 +63,8 @@ class Tiering {
   absl::Status SweepDue(const std::set<GroupId>& led);
   std::set<GroupId> LedGroups() const;
 
+  // Records that a call to the store has returned.
+  void NoteStep();
   // Records the outcome of a task, and logs a change.
   void Note(Task task, const absl::Status& outcome);
   bool IsFailing(Task task) const;

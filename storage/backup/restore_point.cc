@@ -137,17 +137,19 @@ absl::Status RestorePoint::LoadQueues() {
   return absl::OkStatus();
 }
 
-absl::Status RestorePoint::Send(GroupId group, TakeChunk take) {
+absl::Status RestorePoint::Send(GroupId group, TakeChunk take,
+                                const DivertBlock& divert) {
   ChunkStream chunks(group, PositionOf(group), take);
   if (group == kMetaGroup) {
     catalog_.WriteTo(&chunks);
   } else if (group.value() < group_count()) {
-    RETURN_IF_ERROR(SendRecords(group, &chunks));
+    RETURN_IF_ERROR(SendRecords(group, divert, &chunks));
   }
   return chunks.Finish();
 }
 
-absl::Status RestorePoint::SendRecords(GroupId group, ChunkStream* chunks) {
+absl::Status RestorePoint::SendRecords(GroupId group, const DivertBlock& divert,
+                                       ChunkStream* chunks) {
   const Logs& logs = logs_[group];
   if (logs.empty() && !run().is_salvaged) return absl::OkStatus();
   ASSIGN_OR_RETURN(
@@ -193,8 +195,12 @@ absl::Status RestorePoint::SendRecords(GroupId group, ChunkStream* chunks) {
         for (const uint32_t key : DataKeysOf(block)) {
           if (!HasDataKey(stream.id, key)) return absl::OkStatus();
         }
-        chunks->Next().AddBlock(block);
         records_sent_ += block.record_count;
+        if (divert != nullptr) {
+          const absl::StatusOr<bool> is_diverted = divert(stream, block);
+          if (is_diverted.value_or(true)) return is_diverted.status();
+        }
+        chunks->Next().AddBlock(block);
         return chunks->status();
       }));
   CheckGroup(group, header, contents);

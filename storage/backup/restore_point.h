@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -61,7 +62,11 @@ class RestorePoint {
   absl::Status PrepareStream(StreamId stream);
 
   // Gives one group's state to `take`. A group that the run lacks is empty.
-  absl::Status Send(GroupId group, TakeChunk take);
+  // `divert` sees each block first, and keeps it out by returning true.
+  using DivertBlock =
+      std::function<absl::StatusOr<bool>(const Stream&, const BlockView&)>;
+  absl::Status Send(GroupId group, TakeChunk take,
+                    const DivertBlock& divert = nullptr);
 
   // Compares a data group with the catalog, as Send does.
   void CheckGroup(GroupId group, const GroupInstall& header,
@@ -88,7 +93,8 @@ class RestorePoint {
 
   absl::Status ListLogs();
   absl::Status LoadQueues();
-  absl::Status SendRecords(GroupId group, ChunkStream* chunks);
+  absl::Status SendRecords(GroupId group, const DivertBlock& divert,
+                           ChunkStream* chunks);
   bool HasDataKey(StreamId stream, uint32_t number) const;
   // Empty if the log is whole.
   std::string LossOf(const Log& log, const ShardRecord& record,

@@ -203,8 +203,10 @@ absl::StatusOr<uint64_t> FolderStore::SizeOf(const std::string& name) {
 
 absl::Status FolderStore::Remove(const std::string& name) {
   const std::string path = PathOf(name);
-  if (unlink(path.c_str()) != 0 && errno != ENOENT) {
-    return ErrorOf("remove", path);
+  // What a killed writer has left would keep the name from being used again.
+  for (const std::string& file : {path, PartOf(path)}) {
+    if (unlink(file.c_str()) != 0 && errno != ENOENT && errno != ENAMETOOLONG)
+      return ErrorOf("remove", file);
   }
   const std::string folder = fs::path(path).parent_path();
   if (folder != fs::path(folder_)) rmdir(folder.c_str());

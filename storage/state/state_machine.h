@@ -124,6 +124,9 @@ class StateMachine : public ReplicatedState {
   std::set<StreamPlace> TakeShrunkStreams() {
     return tier_index_.TakeShrunkStreams();
   }
+  // Adds an object of a restore, while its group is being installed.
+  absl::Status RestoreTierObject(const TierObject& object,
+                                 absl::Duration retention);
   // Thread-safe, from memory.
   ShardState GetShardState(GroupId group, ShardKey shard) const;
   // What is known of those who put to the shard exactly once. Reads the store.

@@ -73,6 +73,25 @@ absl::Status StateMachine::InstallTiered(GroupId group,
   return batch_.bytes() == 0 ? absl::OkStatus() : WriteBatch(group);
 }
 
+absl::Status StateMachine::RestoreTierObject(const TierObject& object,
+                                             absl::Duration retention) {
+  const GroupId group = object.id.place.group;
+  absl::MutexLock lock(&write_mu_);
+  BeginBatch();
+  RETURN_IF_ERROR(tier_index_.Add(object, &batch_));
+  for (const TierRange& range : object.ranges) {
+    const ShardKey log = object.PlaceOf(range).log;
+    ShardRecord record = shards_.Find(group, log).value_or(ShardRecord());
+    record.tiered_until = record.local_from = range.until();
+    if (record.next == 0) record.GoOnIn(ClassOfRetention(retention));
+    // The log's local blocks may have been installed already.
+    record.next = std::max(record.next, range.until());
+    record.last_arrival_ms = std::max(record.last_arrival_ms, range.last_ms());
+    PutShard(group, {log, record});
+  }
+  return WriteBatch(group);
+}
+
 absl::Status StateMachine::DropTiered(int64_t now_ms) {
   absl::MutexLock lock(&write_mu_);
   RETURN_IF_ERROR(CheckMemory());

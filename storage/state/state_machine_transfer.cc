@@ -208,6 +208,9 @@ absl::Status StateMachine::InstallShards(GroupId group,
           std::max(shard.record.last_arrival_ms, held->last_arrival_ms);
       merged.record.local_from =
           std::max(shard.record.local_from, held->local_from);
+      // Only a restore moves this boundary during an installation.
+      merged.record.tiered_until =
+          std::max(shard.record.tiered_until, held->tiered_until);
       merged.record.newest_in = held->newest_in;
       merged.record.elsewhere = held->elsewhere;
     }

@@ -65,6 +65,11 @@ class ShardSource : public StateSource {
       RETURN_IF_ERROR(parts_.store->NoteRead(AddTierObjects(&chunk)));
     while (partition_ < parts_.partitions.size() && !chunk.full())
       RETURN_IF_ERROR(parts_.store->NoteRead(AddBlocks(&chunk)));
+    if (!chunk.full()) {
+      // The tier may take days to read, and the rest needs neither of these.
+      parts_.snapshot.reset();
+      parts_.partitions.clear();
+    }
     while (!merged_.empty() && !chunk.full())
       RETURN_IF_ERROR(AddMerged(&chunk));
     if (!chunk.full()) {

@@ -68,6 +68,7 @@ absl::StatusOr<TierCache::Blocks> TierCache::Await(const PlacedFrame& frame,
         completed_, lock,
         [&] { return stopping_ || completions_ != completions; }, left);
   }
+  if (stopping_) return absl::CancelledError("this node is shutting down");
   return absl::UnavailableError("the download has not finished");
 }
 
@@ -187,6 +188,13 @@ void TierCache::Complete(const EntryPtr& entry,
 uint64_t TierCache::download_count() const {
   const std::lock_guard lock(mu_);
   return completions_;
+}
+
+bool TierCache::is_stalled() const {
+  const std::lock_guard lock(mu_);
+  return is_stalled_ && std::ranges::any_of(by_use_, [](const EntryPtr& entry) {
+           return !entry->result.has_value();
+         });
 }
 
 std::vector<TierCache::Failure> TierCache::failures() const {

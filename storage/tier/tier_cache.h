@@ -62,6 +62,8 @@ class TierCache {
 
   // Since the start, including those that have failed.
   uint64_t download_count() const;
+  // Whether a reader has waited in vain for downloads that are still pending.
+  bool is_stalled() const;
   // One for each object, and not all of very many.
   std::vector<Failure> failures() const;
   // For an object that is no longer needed.

@@ -15,7 +15,6 @@ namespace {
 constexpr size_t kTierPartBytes = 8U << 20;
 // For a frame or the marker, including the retries.
 constexpr absl::Duration kTierCallTimeout = absl::Seconds(20);
-constexpr size_t kTierMarkerBytes = 16;
 
 }  // namespace
 
@@ -66,30 +65,43 @@ auto TierStore::WithDeadline(Call call) {
   return decltype(result)(last_failure_);
 }
 
-absl::StatusOr<std::string> TierStore::ReadMarker() {
-  // Opening the store again shows that a directory is still there.
-  store_.reset();
-  RETURN_IF_ERROR(Open());
-  const std::string name = MarkerName();
-  return WithDeadline([&]() -> absl::StatusOr<std::string> {
-    ASSIGN_OR_RETURN(SmallObject marker, store_->Get(name));
-    if (marker.version.empty()) {
-      absl::Status created = store_->Replace(
-          name, "", absl::StrFormat("%016x", Machine::Current().RandomBits()));
-      if (!created.ok() && !absl::IsAborted(created)) return created;
-      ASSIGN_OR_RETURN(marker, store_->Get(name));
-    }
-    if (marker.bytes.size() == kTierMarkerBytes) return marker_ = marker.bytes;
-    return absl::DataLossError(
-        absl::StrCat(store_->PathOf(name), " is corrupt; delete it"));
-  });
-}
-
-absl::Status TierStore::CheckMarker() {
+absl::StatusOr<std::string> TierStore::FindMarker() {
   RETURN_IF_ERROR(Open());
   ASSIGN_OR_RETURN(const SmallObject marker,
                    WithDeadline([&] { return store_->Get(MarkerName()); }));
-  if (!marker_.empty() && marker.bytes == marker_) return absl::OkStatus();
+  if (marker.version.empty() || marker.bytes.size() == kTierMarkerBytes)
+    return marker.bytes;
+  return absl::DataLossError(
+      absl::StrCat(store_->PathOf(MarkerName()), " is corrupt; delete it"));
+}
+
+absl::Status TierStore::CreateMarker(const std::string& text) {
+  RETURN_IF_ERROR(Open());
+  const absl::Status created =
+      WithDeadline([&]() -> absl::StatusOr<bool> {
+        RETURN_IF_ERROR(store_->Replace(MarkerName(), "", text));
+        return true;
+      }).status();
+  return absl::IsAborted(created) ? absl::OkStatus() : created;
+}
+
+absl::StatusOr<std::string> TierStore::ReadMarker() {
+  // Opening the store again shows that a directory is still there.
+  store_.reset();
+  ASSIGN_OR_RETURN(std::string marker, FindMarker());
+  if (marker.empty()) {
+    RETURN_IF_ERROR(CreateMarker(
+        absl::StrFormat("%016x", Machine::Current().RandomBits())));
+    ASSIGN_OR_RETURN(marker, FindMarker());
+  }
+  if (!marker.empty()) return marker_ = marker;
+  return absl::UnavailableError(absl::StrCat(
+      store_->PathOf(MarkerName()), " is missing after it was written"));
+}
+
+absl::Status TierStore::CheckMarker() {
+  ASSIGN_OR_RETURN(const std::string marker, FindMarker());
+  if (!marker_.empty() && marker == marker_) return absl::OkStatus();
   return absl::UnavailableError(
       absl::StrCat(store_->PathOf(MarkerName()),
                    " has changed or is gone; check that the store is mounted"));

@@ -22,6 +22,8 @@ namespace trireme {
 // What a node holds for an upload: one part, and a frame in both forms.
 inline constexpr uint64_t kTierUploadBytes = 12U << 20;
 
+inline constexpr size_t kTierMarkerBytes = 16;
+
 struct TierOptions {
   // For a directory or s3://BUCKET/PREFIX. The directory must exist, because an
   // unmounted disk would otherwise take the objects.
@@ -54,6 +56,10 @@ class TierStore {
   // A random text that is stored in the tier, which it creates if there is
   // none. Nodes that read the same one share their tier.
   absl::StatusOr<std::string> ReadMarker();
+  // The two halves of that. The marker is empty if there is none, and one that
+  // exists is kept.
+  absl::StatusOr<std::string> FindMarker();
+  absl::Status CreateMarker(const std::string& text);
   // An error unless the marker is still the one that was read last. An
   // unmounted directory, for example, accepts objects but has no marker.
   absl::Status CheckMarker();

@@ -9,6 +9,9 @@ target_link_libraries(state_machine_bench PRIVATE trireme_warnings
 add_executable(retention_bench retention_bench.cc)
 target_link_libraries(retention_bench PRIVATE trireme_warnings
                       trireme_storage)
+add_executable(tier_year_bench tier_year_bench.cc)
+target_link_libraries(tier_year_bench PRIVATE trireme_warnings trireme_server
+                      PkgConfig::CLI11 nlohmann_json::nlohmann_json)
 add_executable(raft_bench raft_bench.cc)
 target_link_libraries(raft_bench PRIVATE trireme_warnings trireme_raft)
 

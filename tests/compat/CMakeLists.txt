@@ -146,9 +146,12 @@ trireme_compat_test(flink BUSY SERVERS --cells COMMAND
 trireme_compat_test(flink_windows BUSY SERVERS --production COMMAND
   ${python} ${here}/flink/windows.py ${compat_build}/java/flink
     ${PROJECT_SOURCE_DIR}/docs/guides/integrations/flink.md)
+trireme_compat_test(tier BUSY SERVERS --production --tier COMMAND
+  ${python} ${here}/tiered_readers.py ${compat_build}/java)
 
 # tests/release runs these, and CI does not. Each starts several JVMs, which miss
 # their deadlines if the others start at the same time.
-set(slow compat_kcl2 compat_kcl_multilang compat_flink compat_flink_windows)
+set(slow compat_kcl2 compat_kcl_multilang compat_flink compat_flink_windows
+         compat_tier)
 set_property(TEST ${slow} APPEND PROPERTY LABELS slow)
 set_property(TEST ${slow} APPEND PROPERTY RESOURCE_LOCK slow_client)

@@ -302,6 +302,11 @@ class Production:
         self.tls = "https://" + second.kinesis_address
         self.console = "https://" + third.operations_address
 
+    def add_tier(self):
+        tier = self.cluster.directory / "tier"
+        tier.mkdir()
+        self.cluster.settings.update(tier=str(tier), local_retention="5s")
+
     def wait_until_ready(self):
         self.cluster.start()
 

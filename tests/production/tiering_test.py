@@ -1,5 +1,6 @@
 """Old records move to an S3 that fails, and readers notice nothing."""
 
+import base64
 import os
 import unittest
 from unittest import mock
@@ -40,10 +41,14 @@ class TieringTest(BackupTestCase):
         cls.start(*cluster.nodes)
 
     @classmethod
-    def start(cls, *nodes):
+    def launch(cls, nodes, *flags):
         with mock.patch.dict(os.environ, cls.environment, clear=True):
             for node in nodes:
-                node.start()
+                node.start(*flags)
+
+    @classmethod
+    def start(cls, *nodes):
+        cls.launch(nodes)
         cls.cluster.wait_until_healthy()
 
     def setUp(self):
@@ -76,6 +81,13 @@ class TieringTest(BackupTestCase):
             return has_all and all(one["ObjectCount"] == count for one in self.tiers())
 
         wait_for("records of each group in the tier", is_registered)
+
+    def size_of(self, stream):
+        def size():
+            listed = self.root.cli("stream list")["StreamSummaries"]
+            return {one["StreamName"]: one.get("SizeBytes") for one in listed}[stream]
+
+        return wait_for(f"the size of {stream}", size)
 
     def problems(self):
         problems = self.root.cli("cluster status")["Problems"]
@@ -180,6 +192,55 @@ class TieringTest(BackupTestCase):
         wait_for("its end", lambda: "tier_unreadable" not in self.problems())
         self.delete(stream)
         wait_for("the objects to be deleted", lambda: not self.tiered())
+
+    def test_a_cluster_is_restored_without_disk_space_for_the_tier(self):
+        stream = self.new_stream("year")
+        lines = []
+        for _ in range(2):
+            large = [base64.b64encode(os.urandom(9000)).decode() for _ in range(500)]
+            lines += self.put(stream, large)
+            self.wait_until_tiered()
+            self.back_up()
+            self.move_shard(stream, len(lines) // 500)
+        self.root.text("shard split", stream, 0, "--wait")
+        lines += self.put(stream, events(500))
+        self.back_up()
+        size = self.size_of(stream)
+        first, second, _ = nodes = self.cluster.nodes
+        for node in nodes:
+            node.kill()
+            node.wipe()
+        old = self.tiered()
+
+        restore = "--restore", self.place
+        self.s3.faults["put"] = [error(503, "SlowDown")] * 100_000
+        self.launch(nodes, *restore)
+        wait_for("node 2", lambda: "waiting for node 1" in second.log.read_text())
+        on_disk = sum(path.stat().st_size for path in second.data.rglob("*.sst"))
+        self.assertLess(on_disk, sum(map(len, lines)) / 10)
+        first.kill()
+        second.kill()
+        self.launch([second])
+        self.assertEqual(second.process.wait(), 1)
+        self.assertIn("start with --restore again", second.log.read_text())
+        with self.s3.lock:
+            self.s3.faults.clear()
+        self.launch([first, second], *restore)
+        self.cluster.wait_until_healthy()
+
+        self.assertEqual(self.size_of(stream), size)
+        second.kill()
+        second.wipe()
+        self.start(second)
+        lines += self.put(stream, events(500, 500))
+        for node in nodes:
+            self.assertCountEqual(self.stored(stream, self.root.through(node)), lines)
+        self.assertTrue(self.root.cli("cluster verify")["Same"])
+        self.delete(stream)
+        wait_for("only the old cluster's objects", lambda: self.tiered() == old)
+        with self.s3.lock:
+            for name in old:
+                del self.s3.objects[name]
 
 
 if __name__ == "__main__":

@@ -23,6 +23,7 @@ from health import watch_health
 from machine import system
 from operations import OPERATIONS, create_backup
 from scenarios import EXCLUSIVE, SCENARIOS, rolling_upgrade
+from tier_faults import expect_tiered_records, start_tier, tier_outage
 from trial import Broken, Trial
 
 CRASH_FILES = ("core*", "sanitizer.*")
@@ -49,6 +50,7 @@ def parse_arguments():
     add("--only", type=scenario_names, metavar="NAME,...")
     add("--two-faults", action="store_true", help="run the scenarios with two faults")
     add("--large-records", action="store_true", help="1 in 100 has up to 1 MB")
+    add("--tier", action="store_true", help="old records move to MinIO")
     add("--upgrade", type=pathlib.Path, help="begin on the release in this directory")
     add("--bin", type=pathlib.Path, required=True, help="the directory of triremed")
     add("--keep", type=pathlib.Path, required=True, help="where results are saved")
@@ -58,7 +60,12 @@ def parse_arguments():
         name
         for name, scenario in SCENARIOS.items()
         if (scenario in DOUBLE_FAULTS) == arguments.two_faults
+        and (arguments.tier or scenario is not tier_outage)
     ]
+    if arguments.tier and arguments.upgrade:
+        parser.error("no release has a tier, so --tier excludes --upgrade")
+    if tier_outage.__name__ in arguments.only and not arguments.tier:
+        parser.error("tier_outage needs --tier")
     return arguments
 
 
@@ -134,6 +141,8 @@ def torture(trial, arguments):
     if arguments.upgrade:
         for machine in trial.cluster.nodes:
             machine.program = arguments.upgrade / "triremed"
+    if arguments.tier:
+        start_tier(trial)
     trial.start()
     end = time.monotonic() + 60 * arguments.minutes
     if arguments.upgrade:
@@ -158,6 +167,8 @@ def torture(trial, arguments):
     if trial.backup is None:
         create_backup(trial)
     finish_history(trial)
+    if arguments.tier:
+        expect_tiered_records(trial)
     use_restored_cluster(trial, trial.backup)
 
 

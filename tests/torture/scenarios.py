@@ -16,6 +16,7 @@ import disk_faults
 from double_faults import DOUBLE_FAULTS
 from history import STREAM, seen_in_json
 from operations import add_cell, remove_cell, reshard
+from tier_faults import tier_outage
 from trial import Broken
 
 HOUR_NS = 3600 * 10**9
@@ -306,16 +307,18 @@ SCENARIOS = {
         connection_storm,
         disk_faults.missing_files,
         zone_away_for_a_day,
+        tier_outage,
         *DOUBLE_FAULTS,
     )
 }
-# These change the cluster or all clocks, or need their records in the first cell.
-# No other operation runs meanwhile.
+# These change the cluster, the tier or all clocks, or need their records in the first
+# cell. No other operation runs meanwhile.
 EXCLUSIVE = {
     "corrupt_majority",
     "corrupt_two_stores",
     "faults_during_repair",
     "faults_during_salvage_and_restore",
     "partition_during_membership_change",
+    "tier_outage",
     "zone_away_for_a_day",
 }

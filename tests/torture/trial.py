@@ -52,6 +52,7 @@ class Trial:
         self.backup_place = self.directory / "backup"
         self.backup = None  # The newest run.
         self.workload = None
+        self.tier = None
         self.plan = {"produces": True, "worker_lives": [0, 0]}
 
     def say(self, text):

@@ -252,6 +252,33 @@ class EndlessState : public sim::SimState {
   absl::Notification ended_;
 };
 
+// A state whose chunks wait, as those do that come from a tier that hangs.
+class HangingState : public sim::SimState {
+ public:
+  HangingState() : SimState(NodeId(2), kGroups, nullptr) {}
+
+  absl::StatusOr<std::unique_ptr<StateSource>> OpenSource(
+      GroupId, absl::string_view) override {
+    return std::make_unique<Source>(&responds);
+  }
+
+  absl::Notification responds;
+
+ private:
+  class Source : public StateSource {
+   public:
+    explicit Source(absl::Notification* responds) : responds_(responds) {}
+    AppliedPosition position() const override { return {}; }
+    absl::StatusOr<std::string> Next() override {
+      if (responds_->WaitForNotificationWithTimeout(kPatience)) return "";
+      return absl::DeadlineExceededError("another call has waited for it");
+    }
+
+   private:
+    absl::Notification* const responds_;
+  };
+};
+
 // A state of some entries.
 class GrpcTransportPullTest : public GrpcTransportTest {
  protected:
@@ -303,6 +330,22 @@ TEST_F(GrpcTransportPullTest, APullIsRefusedToStrangersAndForUnknownGroups) {
   const auto unknown =
       nodes_[1].transport->PullState(NodeId(2), GroupId(kGroups), "0");
   EXPECT_TRUE(absl::IsInvalidArgument(unknown.status())) << unknown.status();
+}
+
+TEST_F(GrpcTransportPullTest, PullsThatHangDelayNoOtherCall) {
+  constexpr int kMoreThanCallbackThreads = 20;
+  HangingState hanging;
+  StartBoth(&hanging);
+  std::vector<std::unique_ptr<StateSource>> sources;
+  for (int i = 0; i < kMoreThanCallbackThreads; ++i) {
+    auto source = nodes_[1].transport->PullBackup(NodeId(2), kPulledGroup, "0");
+    ASSERT_TRUE(source.ok()) << source.status();
+    sources.push_back(*std::move(source));
+  }
+  hanging.responds.Notify();
+  for (const auto& source : sources)
+    EXPECT_EQ(source->Next().status(), absl::OkStatus());
+  nodes_[2].transport->Stop();
 }
 
 TEST_F(GrpcTransportPullTest, APullFromANodeThatGoesFails) {

@@ -85,6 +85,14 @@ TEST_F(FolderStoreTest, OnlyReplaceReplacesAndOnlyWhatWasRead) {
   EXPECT_TRUE(store_->Replace("two", "", "new").ok());
 }
 
+TEST_F(FolderStoreTest, ANameIsFreeOnceItsUnfinishedObjectIsRemoved) {
+  const auto killed = store_->Create("run/one");
+  ASSERT_TRUE(absl::IsAlreadyExists(Write("run/one", "text")));
+  ASSERT_TRUE(store_->Remove("run/one").ok());
+  ASSERT_TRUE(Write("run/one", "text").ok());
+  EXPECT_EQ(Read("run/one"), "text");
+}
+
 TEST_F(FolderStoreTest, AFolderGoesWithItsLastObject) {
   ASSERT_TRUE(Write("run/one", "1").ok());
   ASSERT_TRUE(Write("run/two", "2").ok());

@@ -1,0 +1,41 @@
+#include "storage/tier/tier_object_writer.h"
+
+#include "storage/base/status_macros.h"
+
+namespace trireme {
+namespace {
+
+// This bounds the command and the row of an object.
+constexpr size_t kObjectFramesMax = 4096;
+
+}  // namespace
+
+bool TierObjectWriter::is_full() const {
+  return stored_bytes_ >= bytes_max_ || frame_count_ >= kObjectFramesMax;
+}
+
+absl::Status TierObjectWriter::Add(ShardIndex log, TierFrameBuilder* frame) {
+  const absl::string_view stored = frame->Finish(stored_bytes_);
+  if (object_.ranges.empty() || object_.ranges.back().log != log)
+    object_.ranges.push_back({log, {}});
+  object_.ranges.back().frames.push_back(frame->frame());
+  object_.bytes += frame->counted_bytes();
+  stored_bytes_ += stored.size();
+  ++frame_count_;
+  if (store_ == nullptr) return absl::OkStatus();
+  if (writer_ == nullptr) {
+    ASSIGN_OR_RETURN(writer_, store_->Create(object_.name()));
+  }
+  return writer_->Write(stored);
+}
+
+absl::Status TierObjectWriter::Finish() {
+  if (store_ == nullptr) return absl::OkStatus();
+  RETURN_IF_ERROR(writer_->Finish());
+  // The object becomes the only copy. A policy, for example, may let the nodes
+  // write objects but not read them.
+  return store_->Download(object_.name(), object_.ranges.back().frames.back())
+      .status();
+}
+
+}  // namespace trireme
