@@ -90,8 +90,9 @@ absl::Status TierSweeper::CheckUnlisted(const std::set<TierObjectId>& unlisted,
     if (id.end_ms <= horizon_ms) continue;
     ASSIGN_OR_RETURN(const std::optional<TierObject> object,
                      state_->tier().index().Find(id));
-    if (object.has_value())
-      frames.push_back({object->name(), object->ranges.front().frames.front()});
+    if (!object.has_value()) continue;
+    const TierRange& range = object->ranges.front();
+    frames.push_back({object->name(), range.log, range.frames.front()});
     if (frames.size() == kUnlistedChecksMax) break;
   }
   state_->tier().cache()->ReadAhead(frames, /*depth=*/0);

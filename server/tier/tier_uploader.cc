@@ -40,10 +40,16 @@ class TierUploader::Slice {
       frame_.Add(block);
       return !frame_.is_full();
     };
+    const LogPlace place{place_.group, log.shard};
+    const ShardLog& shard_log = uploader_.state_->shard_log();
     for (Counter from = log.record.tiered_until;; from = frame_.frame().until) {
-      frame_.Reset(from);
-      RETURN_IF_ERROR(
-          uploader_.Read({place_.group, log.shard}, from, stream, add));
+      for (bool is_whole = false; !is_whole;) {
+        frame_.Reset(from);
+        ASSIGN_OR_RETURN(is_whole, uploader_.Read(place, from, stream, add));
+        // A read that has begun in the tier ends there.
+        if (shard_log.LocalFrom(place.group, place.log) > from)
+          return absl::AbortedError("another upload has moved these records");
+      }
       if (frame_.empty()) return absl::OkStatus();
       RETURN_IF_ERROR(WriteFrame(log.shard.shard));
       if (!frame_.is_full()) return absl::OkStatus();
@@ -96,17 +102,12 @@ absl::Duration TierUploader::window() const {
 
 // It leaves out only trimmed records. A catalog that is not current would make
 // other records look expired.
-absl::Status TierUploader::Read(
+absl::StatusOr<bool> TierUploader::Read(
     const LogPlace& place, Counter from, const Stream& stream,
     absl::FunctionRef<bool(const BlockView&)> take) const {
-  ASSIGN_OR_RETURN(const bool is_whole, state_->shard_log().TryRead(
-                                            place.group, place.log, from,
-                                            std::numeric_limits<size_t>::max(),
-                                            stream.trimmed_until_ms, take));
-  // A read that has begun in the tier ends there.
-  if (is_whole && state_->shard_log().LocalFrom(place.group, place.log) <= from)
-    return absl::OkStatus();
-  return absl::AbortedError("records have moved while they were being read");
+  return state_->shard_log().TryRead(place.group, place.log, from,
+                                     std::numeric_limits<size_t>::max(),
+                                     stream.trimmed_until_ms, take);
 }
 
 absl::StatusOr<std::vector<DueUpload>> TierUploader::Survey(
@@ -141,13 +142,16 @@ absl::StatusOr<std::optional<DueUpload>> TierUploader::SurveyStream(
   int64_t oldest_ms = due_ms;
   uint64_t bytes = 0;
   for (const ShardChange& log : logs) {
-    RETURN_IF_ERROR(Read({group, log.shard}, log.record.tiered_until, stream,
-                         [&](const BlockView& block) {
-                           if (block.arrival_ms >= due_ms) return false;
-                           oldest_ms = std::min(oldest_ms, block.arrival_ms);
-                           bytes += block.value.size();
-                           return bytes < kQuietUploadBytes;
-                         }));
+    const auto count = [&](const BlockView& block) {
+      if (block.arrival_ms >= due_ms) return false;
+      oldest_ms = std::min(oldest_ms, block.arrival_ms);
+      bytes += block.value.size();
+      return bytes < kQuietUploadBytes;
+    };
+    // A read that is not whole can only delay the upload.
+    RETURN_IF_ERROR(
+        Read({group, log.shard}, log.record.tiered_until, stream, count)
+            .status());
   }
   const absl::Time since =
       absl::FromUnixMillis(oldest_ms) + local +

@@ -51,9 +51,11 @@ class TierUploader {
   absl::StatusOr<std::optional<DueUpload>> SurveyStream(
       GroupId group, const Stream& stream, std::span<const ShardChange> logs,
       absl::Time now) const;
-  // Gives a log's local blocks to `take`, until that returns false.
-  absl::Status Read(const LogPlace& place, Counter from, const Stream& stream,
-                    absl::FunctionRef<bool(const BlockView&)> take) const;
+  // Gives a log's local blocks to `take`, until that returns false. The result
+  // is that of ShardLog::TryRead.
+  absl::StatusOr<bool> Read(
+      const LogPlace& place, Counter from, const Stream& stream,
+      absl::FunctionRef<bool(const BlockView&)> take) const;
 
   // Set at construction.
   const StateMachine* const state_;

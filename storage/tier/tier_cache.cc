@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "storage/base/clock.h"
 
@@ -79,13 +80,18 @@ TierCache::Blocks TierCache::Find(const PlacedFrame& frame) {
   return entry->result->value_or(nullptr);
 }
 
-size_t TierCache::Finish(const PlacedFrame& frame) {
+// A reader that has come to a frame's end may return to it, for the part of a
+// block that did not fit into its response.
+size_t TierCache::Begin(const PlacedFrame& frame) {
   const std::lock_guard lock(mu_);
+  const auto previous =
+      entries_.find({frame.object.id.place, frame.log, frame.frame.from});
+  if (previous != entries_.end() && previous->second->result.has_value() &&
+      !std::exchange(previous->second->is_finished, true))
+    finished_.splice(finished_.end(), by_use_, previous->second->in_use_order);
   const EntryPtr entry = Touch(frame);
-  if (entry == nullptr) return kReadAheadFramesMin;
-  entry->is_finished = true;
-  by_use_.splice(by_use_.begin(), by_use_, entry->in_use_order);
-  return std::clamp(2 * entry->depth, kReadAheadFramesMin, kReadAheadFramesMax);
+  return std::clamp(entry == nullptr ? 0 : 2 * entry->depth,
+                    kReadAheadFramesMin, kReadAheadFramesMax);
 }
 
 void TierCache::ReadAhead(std::span<const PlacedFrame> frames, size_t depth) {
@@ -101,12 +107,13 @@ void TierCache::ReadAhead(std::span<const PlacedFrame> frames, size_t depth) {
 }
 
 TierCache::EntryPtr TierCache::Touch(const PlacedFrame& frame) {
-  const auto found = entries_.find({frame.object.id, frame.frame.offset});
+  const auto found = entries_.find(NameOf(frame));
   if (found == entries_.end()) return nullptr;
   Entry& entry = *found->second;
   entry.used_at = machine_.clock()->MonotonicNow();
-  entry.is_finished = false;
-  by_use_.splice(by_use_.end(), by_use_, entry.in_use_order);
+  by_use_.splice(by_use_.end(),
+                 std::exchange(entry.is_finished, false) ? finished_ : by_use_,
+                 entry.in_use_order);
   return found->second;
 }
 
@@ -114,12 +121,12 @@ TierCache::EntryPtr TierCache::Add(const PlacedFrame& frame, uint64_t capacity,
                                    bool is_awaited) {
   const absl::Duration now = machine_.clock()->MonotonicNow();
   const uint64_t charge = ChargeOf(frame.frame);
+  while (!finished_.empty() && bytes_ + charge > capacity)
+    Remove(EntryPtr(finished_.front()));
   for (auto at = by_use_.begin();
        at != by_use_.end() && bytes_ + charge > capacity;) {
     const EntryPtr old = *at++;
-    if (!is_awaited && !old->is_finished &&
-        now - old->used_at < kUnusedFrameLife)
-      return nullptr;
+    if (!is_awaited && now - old->used_at < kUnusedFrameLife) return nullptr;
     if (old->result.has_value()) Remove(old);
   }
   // A frame that is larger than the cache must be readable too.
@@ -128,7 +135,7 @@ TierCache::EntryPtr TierCache::Add(const PlacedFrame& frame, uint64_t capacity,
   entry->placed = frame;
   entry->in_use_order = by_use_.insert(by_use_.end(), entry);
   entry->used_at = now;
-  entries_[{frame.object.id, frame.frame.offset}] = entry;
+  entries_[NameOf(frame)] = entry;
   bytes_ += charge;
   queue_.push_back(entry);
   if (!stopping_ && std::ssize(threads_) < options_->download_threads)
@@ -139,8 +146,8 @@ TierCache::EntryPtr TierCache::Add(const PlacedFrame& frame, uint64_t capacity,
 
 void TierCache::Remove(const EntryPtr& entry) {
   bytes_ -= ChargeOf(entry->placed.frame);
-  by_use_.erase(entry->in_use_order);
-  entries_.erase({entry->placed.object.id, entry->placed.frame.offset});
+  (entry->is_finished ? finished_ : by_use_).erase(entry->in_use_order);
+  entries_.erase(NameOf(entry->placed));
 }
 
 void TierCache::Work() {

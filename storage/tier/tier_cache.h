@@ -16,7 +16,7 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -54,10 +54,11 @@ class TierCache {
   // Null unless it has been downloaded.
   Blocks Find(const PlacedFrame& frame);
 
-  // Notes that a reader has come to the frame's end. Returns how many frames to
-  // read ahead, which doubles with each frame that was itself read ahead.
-  size_t Finish(const PlacedFrame& frame);
-  // Starts the downloads for which there is room. `depth` is from Finish.
+  // Notes that a reader has begun the frame, and so has finished the previous
+  // one. Returns how many frames to read ahead, which doubles with each frame
+  // that was itself read ahead.
+  size_t Begin(const PlacedFrame& frame);
+  // Starts the downloads for which there is room. `depth` is from Begin.
   void ReadAhead(std::span<const PlacedFrame> frames, size_t depth);
 
   // Since the start, including those that have failed.
@@ -75,7 +76,12 @@ class TierCache {
  private:
   struct Entry;
   using EntryPtr = std::shared_ptr<Entry>;
-  using Name = std::pair<TierObjectId, uint64_t>;  // With the frame's offset.
+  // A frame's log, and the counter at which it ends.
+  using Name = std::tuple<StreamPlace, ShardIndex, Counter>;
+
+  static Name NameOf(const PlacedFrame& frame) {
+    return {frame.object.id.place, frame.log, frame.frame.until};
+  }
 
   void Work();
   // The rest needs `mu_`.
@@ -96,7 +102,8 @@ class TierCache {
   std::atomic<bool> stopping_ = false;
   std::vector<std::unique_ptr<Thread>> threads_;  // Started on demand.
   std::map<Name, EntryPtr> entries_;
-  // Finished ones first, and then those that were used longest ago.
+  // Each entry is in one of these two, which begin with the oldest.
+  std::list<EntryPtr> finished_;
   std::list<EntryPtr> by_use_;
   std::deque<EntryPtr> queue_;
   uint64_t bytes_ = 0;

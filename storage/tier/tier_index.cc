@@ -228,7 +228,7 @@ absl::Status TierIndex::AddFrames(const TierSpan& span, size_t count_max,
       for (const TierFrame& frame : range.frames) {
         if (frame.until <= span.from || frame.last_ms < span.horizon_ms)
           continue;
-        frames->push_back({object->name(), frame});
+        frames->push_back({object->name(), range.log, frame});
         if (frames->size() >= count_max) return absl::OkStatus();
       }
     }

@@ -36,6 +36,7 @@ struct TierSpan {
 
 struct PlacedFrame {
   TierObjectName object;
+  ShardIndex log;
   TierFrame frame;
 };
 

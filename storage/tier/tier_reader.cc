@@ -82,6 +82,7 @@ absl::StatusOr<bool> TierReader::Read(
   if (frames.empty()) return false;
   ASSIGN_OR_RETURN(TierCache::Blocks blocks, Await(frames.front(), patience));
   while (blocks != nullptr) {
+    const size_t depth = cache_->Begin(frames.front());
     bool wants_more = true;
     const absl::Status read = ForEachTierBlock(
         span.place, *blocks, span.from, [&](const BlockView& block) {
@@ -94,7 +95,6 @@ absl::StatusOr<bool> TierReader::Read(
     if (!read.ok())
       return TierUnavailable(DescribeTierDamage(frames.front().object, read));
     if (span.from < frames.front().frame.until) break;
-    const size_t depth = cache_->Finish(frames.front());
     ASSIGN_OR_RETURN(frames, index_->FramesOf(span, depth));
     cache_->ReadAhead(frames, depth);
     if (!wants_more || frames.empty()) break;

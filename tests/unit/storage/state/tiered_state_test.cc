@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "gmock/gmock.h"
+#include "storage/base/crc32c.h"
 #include "storage/base/errors.h"
 #include "storage/tier/tier_frame.h"
 #include "tests/unit/storage/state/digest_fixture.h"
@@ -102,6 +103,36 @@ TEST_F(TieredStateTest, TheFirstRecordAtATimeTakesOneDownload) {
   EXPECT_THAT(replica_.ReadAll(1, log_, found),
               ElementsAre(At(4, 0, "c"), At(5, 0, "d")));
   EXPECT_EQ(replica_.state().tier().cache()->download_count(), 1U);
+}
+
+TEST(TierCacheTest, AFullCacheKeepsAFrameUntilItsReaderBeginsTheNext) {
+  const TemporaryDirectory directory;
+  TierOptions options = TierOptions::At(directory.path());
+  options.cluster_id = "cluster";
+  options.cache_bytes = 100'000;
+  const TierObjectName object{{{GroupId(1), StreamId(1)}, 1, 1}};
+  const std::string stored(10'000, 'x');
+  const std::filesystem::path path =
+      directory.path() + "/cluster/" + object.ToString();
+  std::filesystem::create_directories(path.parent_path());
+  std::ofstream(path) << stored;
+  std::vector<PlacedFrame> frames;
+  for (Counter from = 0; from < 20; ++from) {
+    frames.push_back({object,
+                      ShardIndex(0),
+                      {.from = from,
+                       .until = from + 1,
+                       .stored_bytes = 10'000,
+                       .expanded_bytes = 10'000,
+                       .checksum = Crc32c(stored)}});
+  }
+  TierCache cache(&options);
+  for (size_t i = 0; i < frames.size(); ++i) {
+    ASSERT_OK(cache.Await(frames[i], absl::Minutes(1), /*is_patient=*/true));
+    cache.ReadAhead(std::span(frames).subspan(i + 1), cache.Begin(frames[i]));
+    EXPECT_NE(cache.Find(frames[i]), nullptr) << i;
+  }
+  EXPECT_EQ(cache.download_count(), frames.size());
 }
 
 TEST_F(TieredStateTest, OnlyOneOfTwoUploadsIsRegistered) {
