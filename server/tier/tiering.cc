@@ -19,6 +19,7 @@ constexpr absl::Duration kTierSweepPeriod = absl::Hours(24);
 constexpr absl::Duration kTierBackoffMax = absl::Minutes(5);
 // A directory on a server that is gone can block a call without limit.
 constexpr absl::Duration kTierStepMax = absl::Minutes(10);
+constexpr size_t kLocationChecksMax = 16;
 constexpr absl::Duration kProbeBackoffMax = absl::Seconds(10);
 
 // The wall clock may also be set back.
@@ -44,7 +45,12 @@ Tiering::Tiering(StateMachine* state, Replicas* replicas, const Clock* clock)
       stepped_at_(started_) {}
 
 void Tiering::Start(const std::string& thread_name) {
-  if (!state_->tier_options().is_configured()) return;
+  if (!state_->tier_options().is_configured()) {
+    if (state_->tier().index().totals().empty()) return;
+    return LogError(
+        "some records have moved to an object store, and this node cannot read "
+        "them without `tier` in its configuration");
+  }
   thread_ = Machine::Current().StartThread(thread_name, [this] {
     for (absl::Duration pause; !stop_.WaitFor(pause);) pause = RunRound();
   });
@@ -96,9 +102,16 @@ bool Tiering::IsSurveyDue(absl::Time now) const {
 void Tiering::Probe() {
   task_ = Task::kProbe;
   const bool was_failing = IsFailing(Task::kProbe);
-  const absl::StatusOr<std::string> marker = store_.ReadMarker();
+  const absl::Status located =
+      has_located_ ? absl::OkStatus() : CheckLocation();
+  const absl::StatusOr<std::string> marker =
+      located.ok() ? store_.ReadMarker() : located;
   Note(Task::kProbe, marker.status());
   if (!marker.ok()) return;
+  if (!std::exchange(has_located_, true)) {
+    LogInfo(absl::StrCat("tier: this cluster's directory is ",
+                         state_->tier_options().cluster_id));
+  }
   // Two nodes may have created the marker at the same time.
   next_probe_ = clock_->MonotonicNow() +
                 (IsFailing(Task::kAgree) ? kProbeBackoffMax : kTierProbePeriod);
@@ -106,6 +119,42 @@ void Tiering::Probe() {
   marker_ = *marker;
   if (!was_failing) return;
   for (auto& [task, failure] : failures_) failure.retry_at = started_;
+}
+
+// After a mistake in `tier`, uploads would split the records between two
+// places.
+absl::Status Tiering::CheckLocation() {
+  size_t missing = 0;
+  for (const auto& [place, totals] : state_->tier().index().totals()) {
+    for (const ShardChange& log : state_->shards().List(place.group)) {
+      const Counter until = log.record.tiered_until;
+      if (log.shard.stream != place.stream || until == 0) continue;
+      ASSIGN_OR_RETURN(const std::vector<PlacedFrame> newest,
+                       state_->tier().index().FramesOf(
+                           {{place.group, log.shard}, until - 1, until}, 1));
+      if (newest.empty()) continue;
+      const absl::Status read =
+          store_.Download(newest.front().object, newest.front().frame).status();
+      if (!absl::IsNotFound(read))
+        return absl::IsDataLoss(read) ? absl::OkStatus() : read;
+      ++missing;
+      break;
+    }
+    if (missing == kLocationChecksMax) break;
+  }
+  if (missing == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the newest objects of this cluster are not in the store, so no records "
+      "move; correct `tier`, or trim the streams whose objects are lost");
+}
+
+std::string Tiering::DescribeDamage(const TierCache::Failure& failure) const {
+  const TierObjectName& object = failure.frame.object;
+  const auto stream = state_->catalog().Find(object.id.place.stream);
+  return absl::StrCat(
+      DescribeTierDamage(object, failure.why), "; it belongs in the directory ",
+      state_->tier_options().cluster_id, " of the tier",
+      stream == nullptr ? "" : ", and has records of stream " + stream->name);
 }
 
 // A failure is reported until the frame has been read, or has expired.
@@ -278,12 +327,18 @@ std::optional<TierReport> Tiering::Report() const {
   report.downloads = cache->download_count();
   if (cache->is_stalled()) report.unreadable = "the store does not respond";
   // Of several failures, one of an object counts before one of the store.
+  size_t damaged = 0;
   for (const TierCache::Failure& failure : cache->failures()) {
-    if (failure.is_damage()) {
-      report.unreadable = DescribeTierDamage(failure.frame.object, failure.why);
-      break;
+    if (damaged == 0) {
+      report.unreadable = failure.is_damage()
+                              ? DescribeDamage(failure)
+                              : std::string(failure.why.message());
     }
-    report.unreadable = std::string(failure.why.message());
+    damaged += failure.is_damage();
+  }
+  if (damaged > 1) {
+    absl::StrAppend(&report.unreadable, "; at least ", damaged,
+                    " objects are missing or corrupt");
   }
   absl::MutexLock lock(&mu_);
   report.marker = marker_;

@@ -55,6 +55,8 @@ class Tiering {
   absl::Duration RunRound();
   bool IsSurveyDue(absl::Time now) const;
   void Probe();
+  absl::Status CheckLocation();
+  std::string DescribeDamage(const TierCache::Failure& failure) const;
   void RecheckDownloads();
   absl::Status CheckNodesAgree() const;
   // Measures the lag, and uploads a slice of each due stream if it may. Returns
@@ -88,6 +90,7 @@ class Tiering {
   absl::Duration next_recheck_;
   std::set<GroupId> surveyed_;
   absl::Time surveyed_at_ = absl::InfinitePast();
+  bool has_located_ = false;
   bool has_backlog_ = false;
   std::map<GroupId, absl::Time> swept_at_;
   // Their failed uploads can be swept once another has succeeded.

@@ -109,6 +109,7 @@ struct S3Client::Call {
   std::vector<std::string> headers;
   bool has_changed_region = false;
   bool has_changed_key = false;
+  bool has_changed_clock = false;
   absl::Duration retry_after = absl::ZeroDuration();
 };
 
@@ -192,7 +193,8 @@ absl::StatusOr<S3Answer> S3Client::Attempt(Call& call) {
       http.headers.push_back("x-amz-security-token: " + key->session_token);
     }
     http.body = request.body;
-    SignForS3(place_.region, key->id, key->secret, absl::Now(), &http);
+    SignForS3(place_.region, key->id, key->secret, absl::Now() + clock_offset_,
+              &http);
     http.authorities = place_.authorities;
     http.idle_timeout = request.idle_timeout;
     http.response_bytes_max = kBodyBytesMax;
@@ -220,7 +222,16 @@ bool S3Client::Correct(const S3Answer& answer, const S3Key& key, Call& call) {
     place_.region = region;
     return true;
   }
-  if (!IsStaleCredentialsCode(XmlText(answer.body, "Code")) ||
+  const std::string code = XmlText(answer.body, "Code");
+  if (absl::Time theirs;
+      code == "RequestTimeTooSkewed" &&
+      absl::ParseTime("%a, %d %b %E4Y %H:%M:%S GMT", answer.Header("date"),
+                      &theirs, nullptr) &&
+      !std::exchange(call.has_changed_clock, true)) {
+    clock_offset_ = theirs - absl::Now();
+    return true;
+  }
+  if (!IsStaleCredentialsCode(code) ||
       place_.credentials.kind == S3CredentialSource::Kind::kVariables ||
       std::exchange(call.has_changed_key, true)) {
     return false;

@@ -58,8 +58,8 @@ class S3Client {
   absl::StatusOr<S3Answer> Retry(const S3Request& request,
                                  const S3Retries& retries);
   absl::StatusOr<S3Answer> Attempt(Call& call);
-  // Corrects the region or the key if `answer` says that it was wrong. Returns
-  // whether the request should be repeated immediately.
+  // Corrects the region, the time or the key if `answer` says that it was
+  // wrong. Returns whether the request should be repeated immediately.
   bool Correct(const S3Answer& answer, const S3Key& key, Call& call);
   absl::Status Describe(const absl::Status& failure, const S3Request& request,
                         absl::string_view suffix = "") const;
@@ -69,6 +69,8 @@ class S3Client {
   const std::shared_ptr<S3Credentials> credentials_;
   CurlConnection connection_;
   bool has_responded_ = false;  // The endpoint, to any request.
+  absl::Duration
+      clock_offset_;  // Of the service, once it has rejected our time.
   std::string last_error_code_;
 };
 

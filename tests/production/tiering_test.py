@@ -185,11 +185,28 @@ class TieringTest(BackupTestCase):
             self.read_last_shard(stream)
         problem = wait_for("a problem", lambda: self.problems().get("tier_unreadable"))
         self.assertIn(name.split("/", 2)[2], problem)
+        self.assertIn(name.split("/")[1], problem)
+        self.assertIn(f"stream {stream}", problem)
 
         with self.s3.lock:
             self.s3.objects[name] = data
         self.assertEqual(self.stored(stream), ["old", "new"])
         wait_for("its end", lambda: "tier_unreadable" not in self.problems())
+
+        node = self.cluster.nodes[0]
+        with mock.patch.dict(self.cluster.settings, tier=f"s3://{BUCKET}/typo"):
+            node.stop()
+            self.start(node)
+        wait_for("an error", lambda: "correct `tier`" in self.tiers()[0]["Error"])
+        with self.s3.lock:
+            self.assertEqual([one for one in self.s3.objects if "typo" in one], [])
+        node.stop()
+        self.start(node)
+        end_ms = name.split("/")[4].split("-")[0]
+        before = f"@{end_ms[:-3]}.{end_ms[-3:]}"
+        self.root.text("stream trim", stream, "--before", before)
+        wait_for("the object to be deleted", lambda: name not in self.tiered())
+        self.assertEqual(self.stored(stream), ["new"])
         self.delete(stream)
         wait_for("the objects to be deleted", lambda: not self.tiered())
 

@@ -1,5 +1,6 @@
 #include "proto/common/text/time_text.h"
 
+#include <cmath>
 #include <cstdint>
 
 #include "absl/strings/match.h"
@@ -28,8 +29,11 @@ std::optional<absl::Time> ParseTimeText(const std::string& text,
   }
   double unix_seconds = 0;
   if (absl::StartsWith(text, "@") &&
-      absl::SimpleAtod(text.substr(1), &unix_seconds))
-    return absl::UnixEpoch() + absl::Seconds(unix_seconds);
+      absl::SimpleAtod(text.substr(1), &unix_seconds)) {
+    // A double has no finer precision here, and .724 must not become .723999.
+    return absl::UnixEpoch() +
+           absl::Microseconds(std::round(unix_seconds * 1e6));
+  }
   const std::optional<absl::Duration> ago = ParseDurationText(text);
   if (!ago.has_value()) return std::nullopt;
   return now - absl::AbsDuration(*ago);

@@ -168,6 +168,16 @@ TEST_F(S3ClientTest, FollowsTheBucketToItsRegionAndRemembersIt) {
   EXPECT_THAT(s3_.header(3, "authorization"), HasSubstr("/ap-south-1/"));
 }
 
+TEST_F(S3ClientTest, SignsWithTheTimeOfAServiceThatHasRejectedItsOwn) {
+  s3_.Add(403, S3Error("RequestTimeTooSkewed"),
+          {{"date", "Sun, 06 Nov 1994 08:49:37 GMT"}});
+  s3_.AddStored();
+  s3_.AddStored();
+  EXPECT_EQ(Put(), absl::OkStatus());
+  EXPECT_EQ(Put(), absl::OkStatus());
+  EXPECT_THAT(s3_.header(2, "x-amz-date"), HasSubstr("19941106T08"));
+}
+
 TEST_F(S3ClientTest, ExplainsARedirectThatItCannotFollow) {
   for (const char* region : {"one", "two"}) {
     s3_.Add(301, "", {{"x-amz-bucket-region", region}});
