@@ -168,14 +168,13 @@ TEST_F(S3ClientTest, FollowsTheBucketToItsRegionAndRemembersIt) {
   EXPECT_THAT(s3_.header(3, "authorization"), HasSubstr("/ap-south-1/"));
 }
 
-TEST_F(S3ClientTest, SignsWithTheTimeOfAServiceThatHasRejectedItsOwn) {
-  s3_.Add(403, S3Error("RequestTimeTooSkewed"),
-          {{"date", "Sun, 06 Nov 1994 08:49:37 GMT"}});
-  s3_.AddStored();
+// This service has our clock. In the torture test, the two are a day apart.
+TEST_F(S3ClientTest, SignsOnceMoreIfTheServiceRejectsTheTime) {
+  s3_.Add(403, S3Error("RequestTimeTooSkewed"));
   s3_.AddStored();
   EXPECT_EQ(Put(), absl::OkStatus());
-  EXPECT_EQ(Put(), absl::OkStatus());
-  EXPECT_THAT(s3_.header(2, "x-amz-date"), HasSubstr("19941106T08"));
+  for (int i = 0; i < 2; ++i) s3_.Add(403, S3Error("RequestTimeTooSkewed"));
+  EXPECT_THAT(Put(), FailsWith(StatusCode::kPermissionDenied, "TooSkewed"));
 }
 
 TEST_F(S3ClientTest, ExplainsARedirectThatItCannotFollow) {
