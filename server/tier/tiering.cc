@@ -258,6 +258,12 @@ absl::Status Tiering::SweepDue(const std::set<GroupId>& led) {
   };
   std::erase_if(unswept_, is_of_others);
   std::erase_if(retried_, is_of_others);
+  // No upload follows for a deleted stream.
+  std::erase_if(retried_, [this](const StreamPlace& place) {
+    if (state_->catalog().Find(place.stream) != nullptr) return false;
+    unswept_.insert(place);
+    return true;
+  });
   absl::Status outcome;
   for (auto place = unswept_.begin(); place != unswept_.end();) {
     const absl::Status swept = sweeper_.Sweep(*place);

@@ -120,8 +120,9 @@ class StateMachine : public ReplicatedState {
   const ShardTable& shards() const { return shards_; }
   const TierOptions& tier_options() const { return options_.tier; }
   const TierReader& tier() const { return tier_reader_; }
-  // See TierIndex.
+  // See TierIndex. It waits until their rows are gone from the store.
   std::set<StreamPlace> TakeShrunkStreams() {
+    absl::MutexLock lock(&write_mu_);
     return tier_index_.TakeShrunkStreams();
   }
   // Adds an object of a restore, while its group is being installed.
