@@ -321,7 +321,6 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   const absl::Status filled =
       FinishRestore(flags, config, *identity, StopIsPending);
   if (!filled.ok()) return OutcomeOfStart(filled);
-
   LifecycleDriver lifecycle;
   KeptNodes kept_nodes(config.node, &transport->peers(), &formation,
                        retirement);
