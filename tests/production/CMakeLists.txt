@@ -29,4 +29,5 @@ add_test(NAME dev_addresses COMMAND ${CMAKE_SOURCE_DIR}/tests/compat/isolated
 set_tests_properties(dev_addresses PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120
   ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(production_authorization production_backups
-  production_busy_backup production_disasters PROPERTIES COST 60 TIMEOUT 900)
+  production_busy_backup production_disasters production_tiering
+  PROPERTIES COST 60 TIMEOUT 900)
