@@ -116,8 +116,10 @@ TEST(TierCacheTest, AFullCacheKeepsAFrameUntilItsReaderBeginsTheNext) {
       directory.path() + "/cluster/" + object.ToString();
   std::filesystem::create_directories(path.parent_path());
   std::ofstream(path) << stored;
+  constexpr size_t kFrames = 20;
   std::vector<PlacedFrame> frames;
-  for (Counter from = 0; from < 20; ++from) {
+  frames.reserve(kFrames);
+  for (Counter from = 0; from < kFrames; ++from) {
     frames.push_back({object,
                       ShardIndex(0),
                       {.from = from,
