@@ -180,7 +180,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       replay, node->state_.get(), node->applier_.get(), node->writer_.get(),
       node->catch_up_.get(), transport, on_fatal);
   node->tiering_ = std::make_unique<Tiering>(
-      node->state_.get(), node->loop_.get(), &node->loop_->cluster_clock());
+      node->state_.get(), node->loop_.get(), &node->loop_->cluster_clock(),
+      options.data_directory);
   node->DescribeDisk();
   node->FormCrew();
   return node;

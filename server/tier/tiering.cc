@@ -12,6 +12,8 @@ namespace {
 
 constexpr absl::Duration kTierRoundPeriod = absl::Seconds(1);
 constexpr absl::Duration kTierProbePeriod = absl::Minutes(1);
+// A running copy of this node renews its claim within this many periods.
+constexpr int kPeriodsBeforeClaim = 3;
 constexpr absl::Duration kTierRecheckPeriod = absl::Seconds(10);
 constexpr int kSurveysPerWindow = 4;
 constexpr absl::Duration kTierSweepPeriod = absl::Hours(24);
@@ -29,15 +31,19 @@ bool HasPassed(absl::Duration period, absl::Time since, absl::Time now) {
 
 }  // namespace
 
-Tiering::Tiering(StateMachine* state, Replicas* replicas, const Clock* clock)
+Tiering::Tiering(StateMachine* state, Replicas* replicas, const Clock* clock,
+                 const std::string& data_directory)
     : state_(state),
       replicas_(replicas),
       clock_(clock),
       started_(clock->MonotonicNow()),
+      probe_period_(std::clamp(state->tier_options().local_retention,
+                               kTierRoundPeriod, kTierProbePeriod)),
       store_(
           &state->tier_options(),
           [this] { return stop_.WaitFor(absl::ZeroDuration()); },
           [this](const absl::Status& failure) { Note(task_, failure); }),
+      claim_(&store_, replicas->self(), data_directory),
       uploader_(state, {replicas, &stop_}, &store_),
       sweeper_(state, {replicas, &stop_}, clock, &store_),
       next_probe_(started_),
@@ -82,9 +88,12 @@ absl::Duration Tiering::RunRound() {
     if (!is_left.ok()) next_probe_ = started_;
   }
   unswept_.merge(state_->TakeShrunkStreams());
+  ForgetOtherGroups(led);
   if (is_ready && MayRun(Task::kSweep)) {
     task_ = Task::kSweep;
-    Note(Task::kSweep, SweepDue(led));
+    const absl::StatusOr<bool> is_held = HoldClaim();
+    Note(Task::kSweep,
+         is_held.value_or(false) ? SweepDue(led) : is_held.status());
   }
   return has_more ? absl::ZeroDuration() : kTierRoundPeriod;
 }
@@ -106,15 +115,25 @@ void Tiering::Probe() {
       has_located_ ? absl::OkStatus() : CheckLocation();
   const absl::StatusOr<std::string> marker =
       located.ok() ? store_.ReadMarker() : located;
-  Note(Task::kProbe, marker.status());
-  if (!marker.ok()) return;
+  const absl::Status checked = marker.ok() ? claim_.Check() : marker.status();
+  Note(Task::kProbe, checked);
+  if (absl::IsFailedPrecondition(checked)) {
+    checked_since_.reset();
+    // Without this node's marker, the other nodes stop too.
+    absl::MutexLock lock(&mu_);
+    marker_.clear();
+  }
+  if (!checked.ok()) return;
+  if (!checked_since_.has_value()) checked_since_ = clock_->WallNow();
   if (!std::exchange(has_located_, true)) {
     LogInfo(absl::StrCat("tier: this cluster's directory is ",
                          state_->tier_options().cluster_id));
   }
   // Two nodes may have created the marker at the same time.
-  next_probe_ = clock_->MonotonicNow() +
-                (IsFailing(Task::kAgree) ? kProbeBackoffMax : kTierProbePeriod);
+  next_probe_ =
+      clock_->MonotonicNow() + std::min(probe_period_, IsFailing(Task::kAgree)
+                                                           ? kProbeBackoffMax
+                                                           : kTierProbePeriod);
   absl::MutexLock lock(&mu_);
   marker_ = *marker;
   if (!was_failing) return;
@@ -243,6 +262,30 @@ absl::StatusOr<bool> Tiering::UploadDue(const std::set<GroupId>& led,
   return !all.empty();
 }
 
+absl::StatusOr<bool> Tiering::HoldClaim() {
+  const absl::Time now = clock_->WallNow();
+  if (!HasPassed(kPeriodsBeforeClaim * probe_period_,
+                 checked_since_.value_or(now), now))
+    return false;
+  if (HasPassed(probe_period_, claimed_at_, now)) {
+    RETURN_IF_ERROR(claim_.Renew(now));
+    claimed_at_ = now;
+  }
+  return true;
+}
+
+// A new leader sweeps the whole group, because it cannot know what the last one
+// has left undone.
+void Tiering::ForgetOtherGroups(const std::set<GroupId>& led) {
+  const auto is_of_others = [&](const StreamPlace& place) {
+    return !led.contains(place.group);
+  };
+  std::erase_if(unswept_, is_of_others);
+  std::erase_if(retried_, is_of_others);
+  std::erase_if(swept_at_,
+                [&](const auto& swept) { return !led.contains(swept.first); });
+}
+
 absl::Status Tiering::SweepDue(const std::set<GroupId>& led) {
   const absl::Time now = clock_->WallNow();
   for (const GroupId group : led) {
@@ -253,11 +296,6 @@ absl::Status Tiering::SweepDue(const std::set<GroupId>& led) {
     unswept_.merge(places);
     swept_at = now;
   }
-  const auto is_of_others = [&](const StreamPlace& place) {
-    return !led.contains(place.group);
-  };
-  std::erase_if(unswept_, is_of_others);
-  std::erase_if(retried_, is_of_others);
   // No upload follows for a deleted stream.
   std::erase_if(retried_, [this](const StreamPlace& place) {
     if (state_->catalog().Find(place.stream) != nullptr) return false;

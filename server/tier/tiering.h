@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "replication/node_report.h"
 #include "replication/replicas.h"
+#include "server/tier/tier_claim.h"
 #include "server/tier/tier_sweeper.h"
 #include "server/tier/tier_uploader.h"
 #include "storage/base/clock.h"
@@ -32,7 +33,8 @@ namespace trireme {
 class Tiering {
  public:
   // All must outlive it. `clock` has the cluster's time.
-  Tiering(StateMachine* state, Replicas* replicas, const Clock* clock);
+  Tiering(StateMachine* state, Replicas* replicas, const Clock* clock,
+          const std::string& data_directory);
   ~Tiering() { Stop(); }
 
   void Start(const std::string& thread_name);
@@ -62,6 +64,9 @@ class Tiering {
   // Measures the lag, and uploads a slice of each due stream if it may. Returns
   // whether any was due, so that the next survey follows immediately.
   absl::StatusOr<bool> UploadDue(const std::set<GroupId>& led, bool may_upload);
+  // Returns whether this node may delete objects.
+  absl::StatusOr<bool> HoldClaim();
+  void ForgetOtherGroups(const std::set<GroupId>& led);
   absl::Status SweepDue(const std::set<GroupId>& led);
   std::set<GroupId> LedGroups() const;
 
@@ -78,12 +83,17 @@ class Tiering {
   Replicas* const replicas_;
   const Clock* const clock_;
   const absl::Duration started_;  // Monotonic.
+  const absl::Duration probe_period_;
   MonotonicEvent stop_;
   std::unique_ptr<Thread> thread_;
 
   // The thread's own.
   Task task_ = Task::kProbe;  // To which the store's retries belong.
   TierStore store_;
+  TierClaim claim_;
+  // Since when the claim has passed its checks, and when it was last renewed.
+  std::optional<absl::Time> checked_since_;
+  absl::Time claimed_at_ = absl::InfinitePast();
   const TierUploader uploader_;
   const TierSweeper sweeper_;
   absl::Duration next_probe_;  // These two are monotonic.

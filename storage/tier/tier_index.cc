@@ -264,10 +264,15 @@ absl::Status TierIndex::ForEach(
 absl::StatusOr<std::vector<TierObjectId>> TierIndex::List(
     const StreamPlace& place) const {
   std::vector<TierObjectId> ids;
-  RETURN_IF_ERROR(ForEach(place, 0, [&](const TierObject& object) {
-    ids.push_back(object.id);
-    return true;
-  }));
+  const auto rows =
+      store_->NewUnbufferedIterator(StreamObjectsKey(place).PrefixEnd());
+  for (rows->Seek(StreamObjectsKey(place).view()); rows->Valid();
+       rows->Next()) {
+    const std::optional<TierObjectId> id = DecodeTierObjectKey(rows->key());
+    if (!id) return absl::DataLossError("malformed key of a tier's object");
+    ids.push_back(*id);
+  }
+  RETURN_IF_ERROR(store_->NoteRead(rows->status()));
   return ids;
 }
 

@@ -12,6 +12,7 @@
 namespace trireme {
 namespace {
 
+constexpr char kMarkerExtension[] = ".marker";
 constexpr size_t kTierPartBytes = 8U << 20;
 // For a frame or the marker, including the retries.
 constexpr absl::Duration kTierCallTimeout = absl::Seconds(20);
@@ -65,23 +66,39 @@ auto TierStore::WithDeadline(Call call) {
   return decltype(result)(last_failure_);
 }
 
-absl::StatusOr<std::string> TierStore::FindMarker() {
+absl::StatusOr<SmallObject> TierStore::GetSidecar(
+    const std::string& extension) {
   RETURN_IF_ERROR(Open());
-  ASSIGN_OR_RETURN(const SmallObject marker,
-                   WithDeadline([&] { return store_->Get(MarkerName()); }));
+  return WithDeadline(
+      [&] { return store_->Get(options_->cluster_id + extension); });
+}
+
+absl::Status TierStore::ReplaceSidecar(const std::string& extension,
+                                       const std::string& version,
+                                       const std::string& bytes) {
+  RETURN_IF_ERROR(Open());
+  const auto replace = [&]() -> absl::StatusOr<bool> {
+    RETURN_IF_ERROR(
+        store_->Replace(options_->cluster_id + extension, version, bytes));
+    return true;
+  };
+  return WithDeadline(replace).status();
+}
+
+std::string TierStore::PathOfSidecar(const std::string& extension) const {
+  return store_->PathOf(options_->cluster_id + extension);
+}
+
+absl::StatusOr<std::string> TierStore::FindMarker() {
+  ASSIGN_OR_RETURN(const SmallObject marker, GetSidecar(kMarkerExtension));
   if (marker.version.empty() || marker.bytes.size() == kTierMarkerBytes)
     return marker.bytes;
   return absl::DataLossError(
-      absl::StrCat(store_->PathOf(MarkerName()), " is corrupt; delete it"));
+      absl::StrCat(PathOfSidecar(kMarkerExtension), " is corrupt; delete it"));
 }
 
 absl::Status TierStore::CreateMarker(const std::string& text) {
-  RETURN_IF_ERROR(Open());
-  const absl::Status created =
-      WithDeadline([&]() -> absl::StatusOr<bool> {
-        RETURN_IF_ERROR(store_->Replace(MarkerName(), "", text));
-        return true;
-      }).status();
+  const absl::Status created = ReplaceSidecar(kMarkerExtension, "", text);
   return absl::IsAborted(created) ? absl::OkStatus() : created;
 }
 
@@ -96,14 +113,14 @@ absl::StatusOr<std::string> TierStore::ReadMarker() {
   }
   if (!marker.empty()) return marker_ = marker;
   return absl::UnavailableError(absl::StrCat(
-      store_->PathOf(MarkerName()), " is missing after it was written"));
+      PathOfSidecar(kMarkerExtension), " is missing after it was written"));
 }
 
 absl::Status TierStore::CheckMarker() {
   ASSIGN_OR_RETURN(const std::string marker, FindMarker());
   if (!marker_.empty() && marker == marker_) return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat(store_->PathOf(MarkerName()),
+      absl::StrCat(PathOfSidecar(kMarkerExtension),
                    " has changed or is gone; check that the store is mounted"));
 }
 

@@ -64,6 +64,15 @@ class TierStore {
   // unmounted directory, for example, accepts objects but has no marker.
   absl::Status CheckMarker();
 
+  // As Get, Replace and PathOf of ObjectStore, for the small objects that are
+  // named like the cluster's directory with an extension.
+  absl::StatusOr<SmallObject> GetSidecar(const std::string& extension);
+  absl::Status ReplaceSidecar(const std::string& extension,
+                              const std::string& version,
+                              const std::string& bytes);
+  // Only after one of those two has returned a response.
+  std::string PathOfSidecar(const std::string& extension) const;
+
   absl::StatusOr<std::unique_ptr<ObjectWriter>> Create(
       const TierObjectName& name);
   // Returns the frame's blocks. Errors: NotFound if the object is missing, and
@@ -77,7 +86,6 @@ class TierStore {
 
  private:
   absl::Status Open();
-  std::string MarkerName() const { return options_->cluster_id + ".marker"; }
   std::string NameInStore(absl::string_view name) const;
   // Runs `call`, and cancels it if it takes too long.
   template <typename Call>

@@ -270,6 +270,13 @@ class FirehoseHttpTest(FirehoseTestCase):
             node.stop()
         self.cluster.start()
 
+        def are_leaders_at_home():
+            groups = self.root.rpc("Cluster/GetClusterStatus")["groups"]
+            return all(one["leader"] == one["group_id"] % 3 + 1 for one in groups)
+
+        # A change of leader repeats the request that is in flight.
+        wait_for("the leaders to settle", are_leaders_at_home)
+
     def test_records_wait_once_their_url_is_no_longer_listed(self):
         name = self.to_endpoint("revoked", f"{self.second.url}/revoked")
         self.cluster.settings["firehose"]["http_endpoints"].pop()

@@ -2,6 +2,7 @@
 
 import base64
 import os
+import shutil
 import unittest
 from unittest import mock
 
@@ -25,7 +26,11 @@ class TieringTest(BackupTestCase):
         cls.s3.objects[FOREIGN] = b"theirs"
         key = cls.s3.new_key()
         cls.environment = {
-            "PATH": os.environ["PATH"],
+            **{
+                name: value
+                for name, value in os.environ.items()
+                if name in ("PATH", "LD_LIBRARY_PATH") or name.endswith("SAN_OPTIONS")
+            },
             "HOME": str(cluster.directory),
             "AWS_ENDPOINT_URL": cls.s3.url,
             "AWS_CA_BUNDLE": str(cluster.authority),
@@ -207,6 +212,50 @@ class TieringTest(BackupTestCase):
         self.root.text("stream trim", stream, "--before", before)
         wait_for("the object to be deleted", lambda: name not in self.tiered())
         self.assertEqual(self.stored(stream), ["new"])
+        self.delete(stream)
+        wait_for("the objects to be deleted", lambda: not self.tiered())
+
+    def swap_disks_with_copies(self):
+        for node in self.cluster.nodes:
+            node.kill()
+            used = node.data.rename(node.data.with_suffix(".used"))
+            node.data.with_suffix(".copy").rename(node.data)
+            used.rename(node.data.with_suffix(".copy"))
+        self.start(*self.cluster.nodes)
+
+    def test_nodes_on_copies_of_the_disks_leave_the_objects_alone(self):
+        def claims():
+            with self.s3.lock:
+                names = [name for name in self.s3.objects if ".node-" in name]
+                return {name: self.s3.objects[name] for name in names}
+
+        stream = self.new_stream("copied")
+        self.put_to(stream, LAST_HASH_KEY, "before")
+        self.wait_until_tiered(groups=1)
+        for node in self.cluster.nodes:
+            node.kill()
+            shutil.copytree(node.data, node.data.with_suffix(".copy"))
+        old = claims()
+        self.start(*self.cluster.nodes)
+        self.put_to(stream, LAST_HASH_KEY, "after")
+        wait_for("a second object", lambda: len(self.tiered()) == 2)
+        self.wait_until_tiered(groups=1)
+        wait_for("new claims", lambda: len(claims().items() - old.items()) == 3)
+        objects = self.tiered()
+
+        self.swap_disks_with_copies()
+        self.assertEqual(self.stored(stream), ["before"])
+        self.delete(stream)
+        wait_for(
+            "each node's error, and the end of the rows",
+            lambda: all(
+                "another copy" in one["Error"] and one["ObjectCount"] == 0
+                for one in self.tiers()
+            ),
+        )
+        self.swap_disks_with_copies()
+        self.assertEqual(self.tiered(), objects)
+        self.assertEqual(self.stored(stream), ["before", "after"])
         self.delete(stream)
         wait_for("the objects to be deleted", lambda: not self.tiered())
 

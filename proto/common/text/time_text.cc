@@ -1,6 +1,5 @@
 #include "proto/common/text/time_text.h"
 
-#include <cmath>
 #include <cstdint>
 
 #include "absl/strings/match.h"
@@ -32,7 +31,8 @@ std::optional<absl::Time> ParseTimeText(const std::string& text,
       absl::SimpleAtod(text.substr(1), &unix_seconds)) {
     // A double has no finer precision here, and .724 must not become .723999.
     return absl::UnixEpoch() +
-           absl::Microseconds(std::round(unix_seconds * 1e6));
+           absl::Floor(absl::Seconds(unix_seconds) + absl::Nanoseconds(500),
+                       absl::Microseconds(1));
   }
   const std::optional<absl::Duration> ago = ParseDurationText(text);
   if (!ago.has_value()) return std::nullopt;

@@ -437,7 +437,7 @@ class Years {
     std::set<std::string> orphans;
     uint64_t bytes = 0;
     for (const auto& [name, content] : tier_.objects()) {
-      if (name == kForeignObject || absl::EndsWith(name, ".marker")) continue;
+      if (name == kForeignObject || !absl::StrContains(name, "/")) continue;
       CheckContent(name, content);
       if (registered.contains(name)) {
         bytes += content.size();
