@@ -9,7 +9,8 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/client
                   ${PROJECT_BINARY_DIR}/generated/storage
         DESTINATION ${client_headers}
         COMPONENT client FILES_MATCHING PATTERN "*.h"
-        PATTERN cli EXCLUDE PATTERN examples EXCLUDE)
+        PATTERN cli EXCLUDE PATTERN examples EXCLUDE
+        PATTERN go EXCLUDE PATTERN python EXCLUDE)
 foreach(header records/aggregated_record records/compressed_record text/utf8)
   cmake_path(GET header PARENT_PATH folder)
   install(FILES ${PROJECT_SOURCE_DIR}/proto/common/${header}.h

@@ -90,6 +90,11 @@ trireme_find_pkg(CLI11 CLI11 2.1 libcli11-dev)
 trireme_find_pkg(SQLITE sqlite3 3.40 libsqlite3-dev)
 # DuckDB (MIT) is no library here: nodes run its program to write Parquet files.
 # deploy/fetch_duckdb pins the version that the packages include.
+# The Python library (client/python/pyproject.toml) needs grpcio for its calls
+# and googleapis-common-protos for their errors (Apache-2.0), and protobuf and
+# zstandard for records (BSD-3-Clause). flit_core builds it (BSD-3-Clause). For
+# the same jobs, the Go library (client/go/go.mod) needs grpc and genproto
+# (Apache-2.0), and protobuf and klauspost/compress (BSD-3-Clause).
 if(BUILD_TESTING)
   # Unit tests (BSD-3-Clause).
   trireme_find(GTest 1.12 "libgtest-dev libgmock-dev" CONFIG)

@@ -36,7 +36,7 @@ foreach(path client/client_class.h client/examples deploy/config
   set(place DESTINATION ${DOC}/trireme/${parent} COMPONENT command)
   if(IS_DIRECTORY ${source})
     install(DIRECTORY ${source} ${place} USE_SOURCE_PERMISSIONS
-            PATTERN gen EXCLUDE PATTERN __pycache__ EXCLUDE)
+            PATTERN __pycache__ EXCLUDE)
   else()
     install(FILES ${source} ${place})
   endif()
@@ -71,10 +71,10 @@ trireme_install_completion(zsh zsh/vendor-completions _trireme)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/trireme/v1
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/trireme COMPONENT protos
         FILES_MATCHING PATTERN "*.proto")
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/client/examples/python
-                  ${PROJECT_SOURCE_DIR}/client/examples/go
-        DESTINATION ${DOC}/trireme-protos/examples COMPONENT protos
-        USE_SOURCE_PERMISSIONS PATTERN gen EXCLUDE PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/client/python
+                  ${PROJECT_SOURCE_DIR}/client/go
+        DESTINATION ${DOC}/trireme-protos/client COMPONENT protos
+        PATTERN __pycache__ EXCLUDE PATTERN testdata EXCLUDE)
 
 # Each program gets its own copy of the libraries, so that the two packages can
 # be upgraded separately.

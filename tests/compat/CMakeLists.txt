@@ -91,18 +91,25 @@ foreach(name administration readers records streams)
     ENVIRONMENT TRIREME_BUILD=${CMAKE_BINARY_DIR})
 endforeach()
 
+add_executable(library_driver libraries/driver.cc)
+target_link_libraries(library_driver PRIVATE trireme_client trireme_warnings)
+
 # trireme_grpc_test(name script argument...)
 function(trireme_grpc_test name script)
-  add_test(NAME compat_grpc_${name}
-    COMMAND ${here}/isolated ${python} -B ${here}/grpc/${script} -v ${ARGN})
-  set_tests_properties(compat_grpc_${name} PROPERTIES
-    LABELS compat TIMEOUT 290 SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
-    "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};GRPC_TOOLS=${compat_build}/grpc;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production")
+  add_test(NAME compat_${name}
+    COMMAND ${here}/isolated ${python} -B ${here}/${script} -v ${ARGN})
+  set_tests_properties(compat_${name} PROPERTIES
+    LABELS compat TIMEOUT 590 SKIP_RETURN_CODE 77 COST 40 ENVIRONMENT
+    "TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};GRPC_TOOLS=${compat_build}/grpc;PROXIES=${compat_build}/proxies;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/production:${here}")
 endfunction()
-trireme_grpc_test(protos protos.py)
-trireme_grpc_test(python examples.py PythonTest)
-trireme_grpc_test(go examples.py GoTest)
-trireme_grpc_test(guide guide.py)
+trireme_grpc_test(grpc_protos grpc/protos.py)
+trireme_grpc_test(libraries_python libraries/python_test.py)
+trireme_grpc_test(libraries_packages libraries/packages_test.py)
+trireme_grpc_test(libraries_faults libraries/scenarios_test.py NodeFaultsTest)
+trireme_grpc_test(libraries_groups libraries/scenarios_test.py GroupsTest)
+trireme_grpc_test(libraries_networks libraries/scenarios_test.py
+  ThrottlingTest ProxyTest WrongClusterTest)
+set_property(TEST compat_libraries_networks APPEND PROPERTY LABELS slow)
 
 # trireme_compat_script(name script argument...): it starts its own cluster.
 function(trireme_compat_script name script)

@@ -1,74 +1,14 @@
 """The C++ producer and consumer behind nginx and HAProxy."""
 
-import contextlib
-import os
-import pathlib
-import re
-import subprocess
 import types
 import unittest
 
-from processes import die_with_parent, free_port, wait_for
-from production import ProductionTest, events
-
-PROGRAMS = pathlib.Path(os.environ["PROXIES"])
-SETTINGS = pathlib.Path(__file__).parents[2] / "deploy/proxies"
-# More than the concurrent calls that nginx allows on one connection.
-SHARDS = 200
-# The directives without which nginx would not forward gRPC over TLS at all.
-NEEDED = re.compile(r"[{}]|^\s*(server |listen |ssl_cert|grpc_pass )")
+from processes import free_port, wait_for
+from production import events
+from proxy_case import SHARDS, ProxyTestCase
 
 
-class ProxiesTest(ProductionTest):
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = cls.new_cluster()
-        # Clients would bypass the proxy if they could reach the nodes.
-        cls.cluster.settings["advertise"] = f"127.0.0.1:{free_port()}"
-        cls.cluster.start()
-
-    def localized(self, name, port):
-        certificates = self.cluster.certificates
-        text = (SETTINGS / name).read_text()
-        for node in self.cluster.nodes:
-            address = node.address
-            if name == "haproxy.cfg":
-                address += f" port {node.operations_address.split(':')[1]}"
-            text = text.replace(f"{node.name}.example.com:7420", address)
-        for old, new in (
-            ("/etc/trireme/certs/proxy", f"{certificates}/node-1"),
-            ("/etc/trireme/certs", str(certificates)),
-            ("trireme.example.com", "localhost"),
-            ("listen 7420", f"listen 127.0.0.1:{port}"),
-            ("bind :7420", f"bind 127.0.0.1:{port}"),
-        ):
-            text = text.replace(old, new)
-        return text
-
-    @contextlib.contextmanager
-    def running(self, program, *arguments):
-        libraries = next(PROGRAMS.glob("usr/lib/*-linux-gnu"))
-        with subprocess.Popen(
-            [PROGRAMS / "usr/sbin" / program, *arguments],
-            env={"LD_LIBRARY_PATH": libraries},
-            preexec_fn=die_with_parent,
-        ) as process:
-            try:
-                yield
-            finally:
-                process.kill()
-
-    def nginx(self, text):
-        directory = self.cluster.directory
-        paths = "access_log off;" + "".join(
-            f"{kind}_temp_path {directory}/nginx-{kind};"
-            for kind in ("client_body", "fastcgi", "proxy", "scgi", "uwsgi")
-        )
-        path = directory / "nginx.conf"
-        path.write_text(text.replace("http {", "http {" + paths))
-        options = f"daemon off; master_process off; pid {directory}/nginx.pid;"
-        return self.running("nginx", "-e", "stderr", "-c", path, "-g", options)
-
+class ProxiesTest(ProxyTestCase):
     def check_records_pass(self, stream, port, lines):
         self.root.text("stream create", stream, "--shards", SHARDS, "--wait")
         proxy = types.SimpleNamespace(address=f"127.0.0.1:{port}")
@@ -80,8 +20,7 @@ class ProxiesTest(ProductionTest):
 
     def test_a_worker_has_200_shards_behind_nginx_with_its_defaults(self):
         port = free_port()
-        lines = self.localized("nginx.conf", port).splitlines()
-        with self.nginx("\n".join(filter(NEEDED.search, lines))):
+        with self.nginx_with_defaults(port):
             self.check_records_pass("defaults", port, events(2_000))
 
     def test_the_settings_for_nginx(self):

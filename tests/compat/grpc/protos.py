@@ -59,30 +59,16 @@ class ProtosTest(unittest.TestCase):
                 program = f"import {', '.join(modules)}"
                 run(sys.executable, "-c", program, PYTHONPATH=python_path(stubs))
 
-    def test_the_python_examples_pass_mypy(self):
-        generate_python(self.directory, outputs=("mypy", "mypy_grpc"))
-        (self.directory / "mypy.ini").write_text(
-            "[mypy]\nstrict = True\n"
-            "[mypy-trireme.*]\nfollow_imports = silent\n"
-            "[mypy-google.rpc.*]\nfollow_untyped_imports = True\n"
-        )
-        run(
-            *(sys.executable, "-m", "mypy", "--cache-dir", TOOLS / "mypy"),
-            *(TOP / "client/examples/python").glob("*.py"),
-            cwd=self.directory,
-            PYTHONPATH=str(TOOLS / "python"),
-        )
-
     def test_go_stubs_compile(self):
-        # The examples use the public protos alone, and this uses all of them.
+        # The library uses the public protos alone, and this uses all of them.
         run(
             *("protoc", "-I", PROTOS, *ALL_PROTOS),
             *(f"--{plugin}_out={self.directory}" for plugin in ("go", "go-grpc")),
-            PATH=f"{TOOLS / 'go/gen/bin'}:/usr/bin",
+            PATH=f"{TOP / 'build/go-plugins'}:/usr/bin",
         )
         module = self.directory / "trireme.dev/api"
         for name in ("go.mod", "go.sum"):
-            shutil.copy(TOOLS / "go" / name, module)
+            shutil.copy(TOP / "client/go" / name, module)
         run("go", "mod", "edit", "-module", "trireme.dev/api", cwd=module)
         run("go", "build", "./...", cwd=module)
 

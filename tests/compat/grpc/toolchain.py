@@ -30,11 +30,10 @@ def python_path(stubs):
     return f"{stubs}:{TOOLS / 'python'}"
 
 
-def generate_python(stubs, protos=PUBLIC_PROTOS, outputs=("python", "grpc_python")):
+def generate_python(stubs, protos=PUBLIC_PROTOS):
     run(
         *(sys.executable, "-m", "grpc_tools.protoc", "-I", PROTOS),
-        *(f"--{output}_out={stubs}" for output in outputs),
+        *(f"--{output}_out={stubs}" for output in ("python", "grpc_python")),
         *protos,
         PYTHONPATH=str(TOOLS / "python"),
-        PATH=f"{TOOLS / 'python/bin'}:{os.environ['PATH']}",
     )

@@ -1,0 +1,162 @@
+package trireme
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
+)
+
+const (
+	notConnected   = "NotConnected"
+	connectTimeout = 2 * time.Second
+	avoidTime      = 20 * time.Second
+	// A proxy allows about 100 concurrent calls on a connection.
+	streamsPerLink = 64
+)
+
+// nodes has the connections to the endpoints, and chooses the one in use. It
+// connects nowhere else, and the nodes forward what is necessary.
+type nodes struct {
+	addresses []string
+	options   []grpc.DialOption
+
+	mu           sync.Mutex
+	current      int
+	avoidedUntil []time.Time
+	links        map[linkID]*link // Nil once it is closed.
+}
+
+// Unary calls use slot 0, and streaming calls the others.
+type linkID struct{ node, slot int }
+
+type link struct {
+	*grpc.ClientConn
+	node    int
+	address string
+	calls   int // Guarded by nodes.mu.
+}
+
+func newNodes(addresses []string, security *tls.Config) *nodes {
+	transport := insecure.NewCredentials()
+	if security != nil {
+		transport = credentials.NewTLS(security)
+	}
+	reconnect := backoff.DefaultConfig
+	reconnect.BaseDelay, reconnect.MaxDelay = 200*time.Millisecond, 2*time.Second
+	return &nodes{
+		addresses: addresses,
+		options: []grpc.DialOption{
+			grpc.WithTransportCredentials(transport),
+			grpc.WithDisableServiceConfig(),
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(32 << 20)),
+			grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 10 * time.Second}),
+			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
+			grpc.WithWriteBufferSize(256 << 10),
+		},
+		avoidedUntil: make([]time.Time, len(addresses)),
+		links:        map[linkID]*link{},
+	}
+}
+
+func (n *nodes) close() {
+	n.mu.Lock()
+	links := n.links
+	n.links = nil
+	n.mu.Unlock()
+	for _, link := range links {
+		_ = link.Close() // It fails only if it is closed already.
+	}
+}
+
+func (n *nodes) choose(forStream bool) (*link, *Error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.links == nil {
+		return nil, closed("client")
+	}
+	id := linkID{node: n.current}
+	for forStream && (id.slot == 0 || n.links[id] != nil && n.links[id].calls >= streamsPerLink) {
+		id.slot++
+	}
+	if n.links[id] == nil {
+		address := n.addresses[id.node]
+		conn, err := grpc.NewClient("dns:///"+address, n.options...)
+		if err != nil {
+			return nil, invalid("cannot use the endpoint '%s': %v", address, err)
+		}
+		n.links[id] = &link{ClientConn: conn, node: id.node, address: address}
+	}
+	n.links[id].calls++
+	return n.links[id], nil
+}
+
+// acquire returns a connection to the current node. Give it back with release.
+func (n *nodes) acquire(ctx context.Context, forStream bool) (*link, *Error) {
+	link, failure := n.choose(forStream)
+	if failure != nil || link.GetState() == connectivity.Ready {
+		return link, failure
+	}
+	// A harmless call tells a failure to connect from an unknown outcome.
+	probe, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	err := link.Invoke(probe, "/grpc.health.v1.Health/Check", &emptypb.Empty{}, &emptypb.Empty{})
+	if err == nil || link.GetState() == connectivity.Ready {
+		return link, nil
+	}
+	failure = &Error{
+		Reason:   notConnected,
+		Message:  fmt.Sprintf("cannot connect to %s: %s", link.address, status.Convert(err).Message()),
+		kind:     ErrUnavailable,
+		canRetry: true,
+	}
+	n.release(ctx, link, failure)
+	return nil, failure
+}
+
+// release leaves the node after a transient failure, unless the caller has
+// caused that by canceling ctx.
+func (n *nodes) release(ctx context.Context, link *link, failure *Error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	link.calls--
+	if failure == nil || !failure.isTransient() || ctx.Err() == context.Canceled {
+		return
+	}
+	if failure.isUnknown() || failure.Reason == notConnected {
+		n.avoidedUntil[link.node] = time.Now().Add(avoidTime)
+	}
+	if link.node == n.current {
+		n.leaveLocked()
+	}
+}
+
+// leave moves on to the next node, and prefers those that have not failed lately.
+func (n *nodes) leave() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.leaveLocked()
+}
+
+func (n *nodes) leaveLocked() {
+	now, from := time.Now(), n.current
+	for step := range n.addresses {
+		node := (from + step + 1) % len(n.addresses)
+		if step == 0 || n.avoidedUntil[node].Before(n.avoidedUntil[n.current]) {
+			n.current = node
+		}
+		if n.avoidedUntil[node].Before(now) {
+			return
+		}
+	}
+}

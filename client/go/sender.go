@@ -1,0 +1,166 @@
+package trireme
+
+import (
+	"context"
+	"time"
+
+	pb "trireme.dev/trireme/triremev1"
+)
+
+const (
+	inFlightMax = 16
+	putTimeout  = 10 * time.Second
+	putCallLife = 5 * time.Minute // Far less than the life of its token.
+)
+
+// sender sends a producer's batches (docs/internals/client-libraries.md#the-producer).
+// The oldest batch is sent alone, and that is where failures are handled. While
+// batches succeed and more are waiting, a streaming call has many in flight.
+type sender struct {
+	producer   *Producer
+	retries    *retries
+	progressAt time.Time
+	lastError  *Error // Since the last progress.
+}
+
+func (s *sender) run(ctx context.Context) {
+	for {
+		isAborted := ctx.Err() != nil // Then no more records are added.
+		s.producer.removeSettled()
+		b, request := s.producer.seal(0, false)
+		switch {
+		case b == nil && isAborted:
+			return
+		case b == nil:
+			select {
+			case <-s.producer.wake:
+			case <-ctx.Done():
+			}
+		case isAborted:
+			b.giveUp(closed("producer"))
+		case s.sendAlone(ctx, b, request):
+			s.sendMany(ctx)
+		}
+	}
+}
+
+func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
+	before := len(b.entries)
+	failure := b.settle(response)
+	if len(b.entries) < before {
+		s.progressAt, s.lastError = time.Now(), nil
+		s.retries.reset()
+	} else {
+		// A node that is cut off from the others reports that as throttling.
+		s.producer.client.nodes.leave()
+	}
+	s.producer.removeSettled()
+	return failure
+}
+
+// sendAlone reports whether the batch has succeeded, and many may be in flight.
+func (s *sender) sendAlone(ctx context.Context, b *batch, request *pb.PutRecordsRequest) bool {
+	timeout := s.producer.options.DeliveryTimeout
+	waited := min(time.Since(b.created), time.Since(s.progressAt))
+	if s.lastError != nil && waited >= timeout {
+		b.giveUp(s.lastError)
+		return false
+	}
+	var response pb.PutRecordsResponse
+	failure := s.producer.client.attempt(ctx, min(putTimeout, timeout),
+		pb.Records_PutRecords_FullMethodName, request, &response)
+	if failure == nil {
+		if failure = s.settle(b, &response); failure == nil {
+			return response.EnforcesOrder
+		}
+	}
+	b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
+	if failure.isTransient() {
+		s.lastError = failure
+		s.retries.pause(ctx, failure)
+	} else {
+		b.giveUp(failure)
+	}
+	return false
+}
+
+func (s *sender) nextForStream(inFlight int) (*batch, *pb.PutRecordsRequest) {
+	if inFlight == inFlightMax {
+		return nil, nil
+	}
+	b, request := s.producer.seal(inFlight, inFlight != 1)
+	// A record above its stream's limit would fail the whole call.
+	if b == nil || b.size > batchBytesMax || len(b.entries) == 0 {
+		return nil, nil
+	}
+	return b, request
+}
+
+// sendMany returns once nothing is in flight. After a failure, it sends no more.
+func (s *sender) sendMany(ctx context.Context) {
+	if b, _ := s.nextForStream(0); b == nil {
+		return
+	}
+	call, failure := s.producer.client.openStream(ctx, &pb.Records_ServiceDesc.Streams[0],
+		pb.Records_PutRecordsStream_FullMethodName)
+	if failure != nil {
+		return
+	}
+	requests, responses := pipeline(call)
+	defer call.end(nil)
+	defer close(requests)
+	var inFlight []*batch
+	for endsAt, hasFailed := time.Now().Add(putCallLife), false; ; {
+		for !hasFailed && time.Now().Before(endsAt) {
+			b, request := s.nextForStream(len(inFlight))
+			if b == nil {
+				break
+			}
+			inFlight = append(inFlight, b)
+			requests <- request
+		}
+		if len(inFlight) == 0 {
+			return
+		}
+		select {
+		case <-s.producer.wake:
+		case response, isOpen := <-responses:
+			if !isOpen {
+				for _, b := range inFlight {
+					b.mayBeWritten = true
+				}
+				return
+			}
+			hasFailed = s.settle(inFlight[0], response) != nil || hasFailed
+			inFlight = inFlight[1:]
+		}
+	}
+}
+
+// pipeline sends and receives on goroutines of its own, because a send can block.
+// It closes the responses when the call breaks.
+func pipeline(call *stream) (chan<- *pb.PutRecordsRequest, <-chan *pb.PutRecordsResponse) {
+	requests := make(chan *pb.PutRecordsRequest, inFlightMax)
+	responses := make(chan *pb.PutRecordsResponse, inFlightMax)
+	expected := make(chan struct{}, inFlightMax)
+	go func() {
+		defer close(expected)
+		for request := range requests {
+			expected <- struct{}{}
+			if call.SendMsg(request) != nil {
+				return // The receiver gets the error.
+			}
+		}
+	}()
+	go func() {
+		defer close(responses)
+		for range expected {
+			response := new(pb.PutRecordsResponse)
+			if call.receive(response, putTimeout) != nil {
+				return
+			}
+			responses <- response
+		}
+	}()
+	return requests, responses
+}

@@ -1,0 +1,225 @@
+package trireme
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	pb "trireme.dev/trireme/triremev1"
+)
+
+const shardEnd = "end"
+
+// SubscriberOptions has the optional settings of a [Subscriber].
+type SubscriberOptions struct {
+	ReaderOptions
+	// Positions resumes where an earlier subscriber was.
+	Positions map[string]string
+}
+
+// Subscriber reads all shards of a stream without a group, parents before their
+// children. Only Close may be called concurrently.
+type Subscriber struct {
+	client  *Client
+	stream  string
+	options SubscriberOptions
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	pages   chan page
+
+	positions map[string]string // Without those in passed.
+	passed    map[string]position
+	known     map[string]bool
+	waiting   []waitingShard
+	ready     []page
+}
+
+// page is records of a shard, or else a position in it, or else its end.
+type page struct {
+	shardID  string
+	records  []Record
+	passed   position
+	children []*pb.ChildShard
+}
+
+type waitingShard struct {
+	reader  *shardReader
+	parents []string
+}
+
+// Subscribe returns a subscriber that you must close. ctx limits only this call.
+// The options may be nil.
+func (c *Client) Subscribe(ctx context.Context, stream string, options *SubscriberOptions) (*Subscriber, error) {
+	shards, err := c.listShards(ctx, stream)
+	if err != nil {
+		return nil, err
+	}
+	s := &Subscriber{
+		client:    c,
+		stream:    stream,
+		options:   *cmp.Or(options, &SubscriberOptions{}),
+		pages:     make(chan page),
+		positions: map[string]string{},
+		passed:    map[string]position{},
+		known:     map[string]bool{},
+	}
+	s.ctx, s.cancel = context.WithCancelCause(context.Background())
+	isLatest := s.options.Start.isLatest && len(s.options.Positions) == 0
+	// All records of a shard that comes later are newer than "latest".
+	s.options.Start.isLatest = false
+	if err = s.addListed(shards, isLatest); err == nil {
+		err = s.begin(ctx, isLatest)
+	}
+	if err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *Subscriber) addListed(shards []*pb.Shard, isLatest bool) error {
+	for _, shard := range shards {
+		id := shard.ShardId
+		saved, isSaved := s.options.Positions[id]
+		// Parents are listed first, and one that is not listed has expired.
+		parents := slices.DeleteFunc([]string{shard.ParentShardId, shard.AdjacentParentShardId},
+			func(parent string) bool { return !s.known[parent] })
+		if saved == shardEnd || isLatest && shard.SequenceNumberRange.GetEndingSequenceNumber() != "" {
+			s.known[id], s.positions[id] = true, shardEnd
+			continue
+		}
+		reader := s.add(id, shard.HashKeyRange, parents)
+		reader.start.isLatest = isLatest
+		if isSaved {
+			done, isValid := parsePosition(saved)
+			if !isValid {
+				return invalid("the position of %s is malformed: %q", id, saved)
+			}
+			reader.done, s.passed[id] = done, done
+		}
+	}
+	return nil
+}
+
+func (s *Subscriber) add(id string, hashKeys *pb.HashKeyRange, parents []string) *shardReader {
+	reader := s.client.newShardReader(s.stream, id, hashKeys, &s.options.ReaderOptions)
+	reader.deliver = func(records []Record) error { return s.send(page{shardID: id, records: records}) }
+	reader.pass = func(passed position) error { return s.send(page{shardID: id, passed: passed}) }
+	s.known[id], s.waiting = true, append(s.waiting, waitingShard{reader, parents})
+	return reader
+}
+
+// begin waits, for Latest, until records that are put afterwards are read.
+func (s *Subscriber) begin(ctx context.Context, isLatest bool) error {
+	ctx, cancel := s.client.withTimeout(ctx)
+	defer cancel()
+	open, heard := len(s.waiting), map[string]bool{}
+	s.startReaders()
+	for isLatest && len(heard) < open {
+		if err := s.receive(ctx); err != nil {
+			return err
+		}
+		newest := s.ready[len(s.ready)-1]
+		if !heard[newest.shardID] && newest.passed.number != "" {
+			s.passed[newest.shardID] = newest.passed
+		}
+		heard[newest.shardID] = true
+	}
+	s.advance()
+	return nil
+}
+
+func (s *Subscriber) startReaders() {
+	isOpen := func(id string) bool { return s.positions[id] != shardEnd }
+	s.waiting = slices.DeleteFunc(s.waiting, func(shard waitingShard) bool {
+		if slices.ContainsFunc(shard.parents, isOpen) {
+			return false
+		}
+		go func() {
+			children, err := shard.reader.read(s.ctx)
+			if err == nil {
+				err = s.send(page{shardID: shard.reader.shardID, children: children})
+			}
+			if err != nil {
+				s.cancel(err)
+			}
+		}()
+		return true
+	})
+}
+
+func (s *Subscriber) send(next page) error {
+	select {
+	case s.pages <- next:
+		return nil
+	case <-s.ctx.Done():
+		return s.ctx.Err()
+	}
+}
+
+func (s *Subscriber) receive(ctx context.Context) error {
+	select {
+	case next := <-s.pages:
+		s.ready = append(s.ready, next)
+		return nil
+	case <-s.ctx.Done():
+		return context.Cause(s.ctx)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// advance handles the pages before the next record, and reports whether it has one.
+func (s *Subscriber) advance() bool {
+	for ; len(s.ready) > 0; s.ready = s.ready[1:] {
+		switch next := s.ready[0]; {
+		case len(next.records) > 0:
+			return true
+		case next.passed.number != "":
+			s.passed[next.shardID] = next.passed
+		case next.records == nil:
+			s.endShard(next)
+		}
+	}
+	return false
+}
+
+func (s *Subscriber) endShard(end page) {
+	delete(s.passed, end.shardID)
+	s.positions[end.shardID] = shardEnd
+	for _, child := range end.children {
+		if !s.known[child.ShardId] {
+			s.add(child.ShardId, child.HashKeyRange, child.ParentShards)
+		}
+	}
+	s.startReaders()
+}
+
+// Next waits for the next record. After an error of ctx, you can call it again.
+func (s *Subscriber) Next(ctx context.Context) (Record, error) {
+	if err := cmp.Or(ctx.Err(), context.Cause(s.ctx)); err != nil {
+		return Record{}, err
+	}
+	for !s.advance() {
+		if err := s.receive(ctx); err != nil {
+			return Record{}, err
+		}
+	}
+	record := s.ready[0].records[0]
+	s.ready[0].records = s.ready[0].records[1:]
+	s.passed[record.ShardID] = record.position()
+	return record, nil
+}
+
+// Positions returns where to resume after the records that Next has returned.
+func (s *Subscriber) Positions() map[string]string {
+	all := maps.Clone(s.positions)
+	for id, passed := range s.passed {
+		all[id] = passed.String()
+	}
+	return all
+}
+
+// Close ends the subscriptions.
+func (s *Subscriber) Close() { s.cancel(closed("subscriber")) }

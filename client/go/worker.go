@@ -1,0 +1,237 @@
+package trireme
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	pb "trireme.dev/trireme/triremev1"
+)
+
+const heartbeatPeriodMax = 2 * time.Second
+
+// worker keeps its membership in a group, and starts and stops its leases
+// (docs/guides/grpc.md#write-a-consumer-group-worker).
+type worker struct {
+	client      *Client
+	options     ConsumerOptions
+	batchLength int
+	handle      func(context.Context, []Record) error
+	beatNow     chan struct{}
+	// working ends when the worker begins to stop, and alive when it has stopped.
+	working, alive context.Context
+	stop           context.CancelFunc
+	running        sync.WaitGroup // The goroutines of the leases.
+	checkpointing  sync.Mutex     // A checkpoint must not move backward.
+
+	// Of the goroutine that sends the heartbeats.
+	joinRequest   *pb.JoinConsumerGroupRequest
+	leaseDuration time.Duration
+
+	mu         sync.Mutex
+	identity   *pb.WorkerHandle // Nil while it is not a member.
+	leases     map[string]*lease
+	ending     map[string]chan struct{} // Closed when a shard's newest goroutine ends.
+	validUntil time.Time
+	renewed    chan struct{} // It is closed and replaced when validUntil moves.
+	isStopping bool
+	failure    error
+}
+
+func (w *worker) run(ctx context.Context) error {
+	if failure := w.join(ctx); failure != nil {
+		return failure
+	}
+	var end context.CancelFunc
+	w.alive, end = context.WithCancel(context.WithoutCancel(ctx))
+	w.working, w.stop = context.WithCancel(ctx)
+	var upkeep sync.WaitGroup
+	upkeep.Go(w.beat)
+	upkeep.Go(w.checkpointRegularly)
+
+	<-w.working.Done()
+	w.mu.Lock()
+	w.isStopping = true
+	w.mu.Unlock()
+	// The heartbeats continue while the handlers finish.
+	w.running.Wait()
+	end()
+	upkeep.Wait()
+
+	ctx = context.WithoutCancel(ctx)
+	failure := w.checkpoint(ctx, w.held())
+	if failure == nil && w.identity != nil {
+		failure = w.client.call(ctx, true, pb.ConsumerGroups_LeaveConsumerGroup_FullMethodName,
+			&pb.LeaveConsumerGroupRequest{Worker: w.identity}, &pb.LeaveConsumerGroupResponse{})
+	}
+	if w.failure != nil {
+		return w.failure
+	}
+	return asError(failure)
+}
+
+func (w *worker) fail(err error) {
+	w.mu.Lock()
+	if w.failure == nil {
+		w.failure = err
+	}
+	w.mu.Unlock()
+	w.stop()
+}
+
+func (w *worker) held() []*lease {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Collect(maps.Values(w.leases))
+}
+
+func (w *worker) join(ctx context.Context) *Error {
+	var joined pb.JoinConsumerGroupResponse
+	method := pb.ConsumerGroups_JoinConsumerGroup_FullMethodName
+	if failure := w.client.call(ctx, true, method, w.joinRequest, &joined); failure != nil {
+		return failure
+	}
+	// A group that has been deleted must not begin again.
+	w.joinRequest.ExistingOnly = true
+	w.leaseDuration = time.Duration(joined.Settings.GetLeaseDurationMs()) * time.Millisecond
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.identity = joined.Worker
+	return nil
+}
+
+func (w *worker) loseAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.identity = nil
+	for _, l := range w.leases {
+		w.dropLocked(l)
+	}
+}
+
+func (w *worker) beat() {
+	retries := w.client.newRetries("the heartbeat of worker " + w.options.WorkerID)
+	for w.alive.Err() == nil {
+		var failure *Error
+		if w.identity == nil {
+			if w.working.Err() != nil {
+				return
+			}
+			failure = w.join(w.alive)
+		}
+		if failure == nil {
+			failure = w.sendHeartbeat()
+		}
+		switch {
+		case failure == nil:
+			retries.reset()
+			w.waitForNextBeat()
+			continue
+		case failure.Reason == "WorkerExpiredException":
+			w.loseAll()
+		case !failure.isTransient():
+			w.fail(failure)
+			w.loseAll()
+			return
+		}
+		w.dropLapsed()
+		retries.pause(w.alive, failure)
+	}
+}
+
+func (w *worker) waitForNextBeat() {
+	pause := min(w.leaseDuration/5, heartbeatPeriodMax)
+	if len(w.held()) == 0 {
+		pause /= 4 // The first responses of a new worker are empty.
+	}
+	select {
+	case <-time.After(pause):
+	case <-w.beatNow:
+	case <-w.alive.Done():
+	}
+}
+
+func (w *worker) sendHeartbeat() *Error {
+	request := &pb.HeartbeatRequest{Worker: w.identity, Draining: w.working.Err() != nil}
+	for _, l := range w.held() {
+		request.Leases = append(request.Leases, l.reference())
+	}
+	var response pb.HeartbeatResponse
+	sent := time.Now()
+	failure := w.client.attempt(w.alive, min(w.leaseDuration/3, firstAttemptTimeout),
+		pb.ConsumerGroups_Heartbeat_FullMethodName, request, &response)
+	if failure != nil {
+		return failure
+	}
+	counters := map[string]uint64{}
+	for _, granted := range response.Leases {
+		counters[granted.ShardId] = granted.LeaseCounter
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for id, l := range w.leases {
+		if counter, isListed := counters[id]; !isListed || counter != l.counter {
+			w.dropLocked(l)
+		}
+	}
+	w.validUntil = sent.Add(w.leaseDuration)
+	close(w.renewed)
+	w.renewed = make(chan struct{})
+	for _, granted := range response.Leases {
+		// Without details, it has ended since the heartbeat was sent.
+		if w.leases[granted.ShardId] == nil && granted.Details != nil && !w.isStopping {
+			w.startLocked(granted)
+		}
+		if l := w.leases[granted.ShardId]; l != nil && granted.HandOff {
+			l.revoke(errHandOff)
+		}
+	}
+	return nil
+}
+
+// isValidLocked also reads the wall clock, which counts the time for which the
+// machine is suspended.
+func (w *worker) isValidLocked() bool {
+	now := time.Now()
+	return now.Before(w.validUntil) && now.Round(0).Before(w.validUntil)
+}
+
+// dropLapsed ends the contexts of handlers that outlast their leases.
+func (w *worker) dropLapsed() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, l := range w.leases {
+		if l.isHandling && !w.isValidLocked() {
+			w.dropLocked(l)
+		}
+	}
+}
+
+func (w *worker) dropLocked(l *lease) {
+	if w.leases[l.shardID] == l {
+		delete(w.leases, l.shardID)
+	}
+	l.lose(newError("LeaseLostException", "this worker no longer holds the lease on "+l.shardID))
+}
+
+func (w *worker) startLocked(granted *pb.WorkerLease) {
+	l := newLease(w, granted)
+	w.leases[l.shardID] = l
+	// The handler of a lost lease on the same shard may still be running.
+	before, ended := w.ending[l.shardID], make(chan struct{})
+	w.ending[l.shardID] = ended
+	w.running.Go(func() {
+		if before != nil {
+			<-before
+		}
+		l.run()
+		close(ended)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if w.ending[l.shardID] == ended {
+			delete(w.ending, l.shardID)
+		}
+	})
+}

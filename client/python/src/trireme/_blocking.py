@@ -1,0 +1,198 @@
+"""The blocking interface. It has the same classes and methods as `trireme.aio`."""
+
+import concurrent.futures
+import time
+from collections.abc import Iterator, Sequence
+from typing import Generic, Self, TypeVar, Unpack, cast
+
+import grpc
+
+from trireme import _streams
+from trireme._config import ClientOptions
+from trireme._errors import BufferFullError
+from trireme._follower import Follower, SubscriberOptions
+from trireme._loop import run
+from trireme._put_batch import Delivery
+from trireme._records import Record
+from trireme._sender import Sender
+from trireme._session import Session, check_options
+from trireme._stub_channel import StubChannel
+from trireme._worker import ConsumerOptions, Worker
+from trireme.v1.streams_pb2 import StreamDescriptionSummary
+
+_Core = TypeVar("_Core", Follower, Worker)
+
+
+class Producer:
+    """Writes each record exactly once, and those of a key in order. Thread-safe."""
+
+    def __init__(self, session: Session, sender: Sender) -> None:
+        self._session = session
+        self._sender = sender
+
+    def put(
+        self,
+        data: bytes | str,
+        key: str | None = None,
+        *,
+        hash_key: int | None = None,
+        timeout: float | None = None,
+    ) -> Delivery:
+        """Buffers a record. It waits only while the buffer is full."""
+        deadline = None if timeout is None else time.monotonic() + timeout
+        while True:
+            added = self._sender.buffer.add(data, key, hash_key)
+            if isinstance(added, Delivery):
+                return added
+            left = None if deadline is None else deadline - time.monotonic()
+            if not concurrent.futures.wait([added], left).done:
+                raise BufferFullError("ProducerFull", "the producer's buffer is full")
+
+    def flush(self, timeout: float | None = None) -> None:
+        """Waits for all earlier records, and raises `DeliveryError` if any failed."""
+        run(self._sender.flush(timeout))
+
+    def close(self, timeout: float | None = None) -> None:
+        """Flushes, and gives up the records that are left after `timeout`."""
+        run(self._session.close_sender(self._sender, timeout))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class _Reader(Generic[_Core]):
+    def __init__(self, session: Session, core: _Core) -> None:
+        self._session = session
+        self._core: _Core = core
+        run(session.open_reader(core))
+
+    def _take(self, count: int) -> list[Record]:
+        while (batch := self._core.take(count)) is None:
+            if not run(self._core.wait()):
+                return []
+        return batch
+
+    def __iter__(self) -> Self:
+        return self
+
+    def __next__(self) -> Record:
+        """It also marks the previous record as processed."""
+        if batch := self._take(1):
+            return batch[0]
+        raise StopIteration
+
+    def batches(self, records_max: int = 1000) -> Iterator[list[Record]]:
+        """Iterates over lists of records, each from one shard."""
+        while batch := self._take(records_max):
+            yield batch
+
+    def stop(self) -> None:
+        """Ends the iteration. Call it from any thread or from a signal handler."""
+        self._core.stop()
+
+    def close(self) -> None:
+        run(self._session.close_reader(self._core))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class Consumer(_Reader[Worker]):
+    """A worker of a consumer group. Iterate over it in one thread."""
+
+    @property
+    def worker_id(self) -> str:
+        return self._core.id
+
+    def holds_lease(self) -> bool:
+        """Whether this worker still owns the shard of the current record."""
+        return self._core.holds_current()
+
+    def checkpoint(self) -> None:
+        """Marks the current record as processed, and stores all checkpoints now."""
+        run(self._core.checkpoint(self._core.finish_current()))
+
+
+class Subscriber(_Reader[Follower]):
+    """Reads a whole stream without a group. Iterate over it in one thread."""
+
+    def positions(self) -> dict[str, str]:
+        """Where to resume after the records that it has returned so far."""
+        self._core.finish_current()
+        return run(self._core.positions())
+
+
+class Client:
+    """A connection to a cluster. Thread-safe.
+
+    What you leave out comes from the environment and from the contexts of the `trireme`
+    command. It connects when it is first used.
+    """
+
+    def __init__(
+        self,
+        endpoints: str | Sequence[str] | None = None,
+        **options: Unpack[ClientOptions],
+    ) -> None:
+        self._session = Session(endpoints, options)
+        self._connection = self._session.connection
+
+    @property
+    def channel(self) -> grpc.Channel:
+        """For the generated stubs, as in `QueuesStub(client.channel)`."""
+        return cast(grpc.Channel, StubChannel(self._connection, is_async=False))
+
+    def producer(
+        self,
+        stream: str,
+        *,
+        buffer_bytes: int = 32 << 20,
+        delivery_timeout: float = 120,
+    ) -> Producer:
+        sender = self._session.new_sender(stream, buffer_bytes, delivery_timeout)
+        return Producer(self._session, sender)
+
+    def consumer(
+        self, stream: str, group: str, **options: Unpack[ConsumerOptions]
+    ) -> Consumer:
+        """Joins the group, which it creates if necessary."""
+        check_options(options, ConsumerOptions)
+        return Consumer(self._session, Worker(self._connection, stream, group, options))
+
+    def subscriber(
+        self, stream: str, **options: Unpack[SubscriberOptions]
+    ) -> Subscriber:
+        check_options(options, SubscriberOptions)
+        return Subscriber(self._session, Follower(self._connection, stream, options))
+
+    def create_stream(
+        self, name: str, shards: int = 1, *, exist_ok: bool = False
+    ) -> None:
+        """Returns once the stream accepts records."""
+        run(_streams.create(self._connection, name, shards, exist_ok))
+
+    def describe_stream(self, name: str) -> StreamDescriptionSummary:
+        return run(_streams.describe(self._connection, name))
+
+    def list_streams(self) -> list[str]:
+        return run(_streams.list_names(self._connection))
+
+    def delete_stream(self, name: str, *, missing_ok: bool = False) -> None:
+        """Returns once the stream is gone."""
+        run(_streams.delete(self._connection, name, missing_ok))
+
+    def close(self) -> None:
+        """It first closes the producers, consumers and subscribers that are open."""
+        run(self._session.close())
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

@@ -1,0 +1,195 @@
+"""Calls to a cluster, with authentication, retries and failover.
+
+It connects only to the endpoints that it was given, and the nodes forward what is
+necessary. All coroutines run on the library's loop.
+"""
+
+import asyncio
+import collections
+import contextlib
+import math
+import random
+import time
+from collections.abc import AsyncIterator, Callable
+from typing import Any, TypeVar
+
+import grpc
+from google.protobuf.message import Message
+
+from trireme._config import Config
+from trireme._errors import (
+    ClosedError,
+    Error,
+    OutcomeUnknownError,
+    UnavailableError,
+    decode,
+    is_transient,
+    log,
+    unknown,
+)
+
+T = TypeVar("T")
+_NOT_CONNECTED = "NotConnected"
+_CONNECT_SECONDS = 2
+_AVOID_SECONDS = 20
+_FIRST_ATTEMPT_SECONDS = 5
+_WARNING_SECONDS = 5
+# A proxy allows about 100 concurrent calls on a connection.
+_STREAMS_PER_CHANNEL = 64
+_CHANNEL_OPTIONS = [
+    ("grpc.max_receive_message_length", 32 << 20),
+    ("grpc.keepalive_time_ms", 10_000),
+    ("grpc.keepalive_timeout_ms", 5_000),
+    ("grpc.http2.ping_timeout_ms", 5_000),
+    ("grpc.http2.max_pings_without_data", 0),
+    ("grpc.initial_reconnect_backoff_ms", 200),
+    ("grpc.max_reconnect_backoff_ms", 2_000),
+    ("grpc.use_local_subchannel_pool", 1),
+]
+
+
+class Retries:
+    """The pauses between the attempts of one task, and its warnings."""
+
+    def __init__(self, task: str) -> None:
+        self._task = task
+        self.reset()
+
+    def reset(self) -> None:
+        self._pause = 0.02
+        self._warn_at: float | None = None
+
+    async def pause(self, error: Error, deadline: float = math.inf) -> None:
+        now = time.monotonic()
+        if self._warn_at is None:
+            self._warn_at = now + _WARNING_SECONDS
+        elif now >= self._warn_at:
+            log.warning("%s fails, and is being retried: %s", self._task, error)
+            self._warn_at = now + 6 * _WARNING_SECONDS
+        pause = max(self._pause, error.retry_delay or 0) * random.uniform(1, 1.5)
+        self._pause = min(2 * self._pause, 0.5)
+        await asyncio.sleep(min(pause, deadline - now))
+
+
+class Connection:
+    def __init__(self, config: Config) -> None:
+        self.timeout = config.timeout
+        self._config = config
+        self._current = 0
+        self._avoided_until = [0.0] * len(config.addresses)
+        self._is_closed = False
+        # By node and slot. Unary calls use slot 0, and streams the others.
+        self._channels: dict[tuple[int, int], grpc.aio.Channel] = {}
+        self._streams = collections.Counter[tuple[int, int]]()
+
+    async def close(self) -> None:
+        self._is_closed = True
+        while self._channels:
+            await self._channels.popitem()[1].close(None)
+
+    def metadata(self) -> grpc.aio.Metadata:
+        metadata = grpc.aio.Metadata()
+        if len(self._config.addresses) > 1:
+            metadata.add("trireme-fail-fast", "1")
+        if self._config.access_key:
+            metadata.add("authorization", f"Bearer {self._config.access_key.token()}")
+        return metadata
+
+    @contextlib.asynccontextmanager
+    async def channel(self, *, for_stream: bool) -> AsyncIterator[grpc.aio.Channel]:
+        """Lends a connection to the current node, and leaves that node if it fails.
+
+        The block's errors of gRPC and its timeouts come out as `Error`.
+        """
+        node, slot = self._current, int(for_stream)
+        while for_stream and self._streams[node, slot] >= _STREAMS_PER_CHANNEL:
+            slot += 1
+        address = self._config.addresses[node]
+        self._streams[node, slot] += 1
+        try:
+            try:
+                yield await self._connect(node, slot)
+            except grpc.aio.AioRpcError as failure:
+                raise decode(failure, address) from None
+            except TimeoutError:
+                raise unknown(f"{address} has stopped responding") from None
+        except Error as error:
+            if isinstance(error, OutcomeUnknownError) or error.reason == _NOT_CONNECTED:
+                self._avoided_until[node] = time.monotonic() + _AVOID_SECONDS
+            if is_transient(error) and node == self._current:
+                self.leave()
+            raise
+        finally:
+            self._streams[node, slot] -= 1
+
+    def leave(self) -> None:
+        """Moves on to the next node, and prefers those that have not failed lately."""
+        now, count = time.monotonic(), len(self._avoided_until)
+        order = [(self._current + step + 1) % count for step in range(count)]
+        self._current = min(order, key=lambda one: max(now, self._avoided_until[one]))
+
+    async def _connect(self, node: int, slot: int) -> grpc.aio.Channel:
+        if self._is_closed:
+            raise ClosedError("Cancelled", "the client is closed")
+        address, tls = self._config.addresses[node], self._config.credentials
+        if (node, slot) not in self._channels:
+            self._channels[node, slot] = (
+                grpc.aio.secure_channel(address, tls, _CHANNEL_OPTIONS)
+                if tls
+                else grpc.aio.insecure_channel(address, _CHANNEL_OPTIONS)
+            )
+        channel = self._channels[node, slot]
+        if channel.get_state() == grpc.ChannelConnectivity.READY:
+            return channel
+        # A harmless call tells a failure to connect from an unknown outcome.
+        probe: Any = channel.unary_unary("/grpc.health.v1.Health/Check")
+        try:
+            await probe(b"", timeout=_CONNECT_SECONDS)
+        except grpc.aio.AioRpcError as failure:
+            if channel.get_state() != grpc.ChannelConnectivity.READY:
+                message = f"cannot connect to {address}: {failure.details()}"
+                raise UnavailableError(_NOT_CONNECTED, message).retry_after(0) from None
+        return channel
+
+    async def find_node(self) -> None:
+        """Moves on to a node that accepts connections, if there is one."""
+        for _ in self._config.addresses:
+            with contextlib.suppress(UnavailableError):
+                async with self.channel(for_stream=True):
+                    return
+
+    async def attempt(
+        self, method: str, request: Message, parse: Callable[[bytes], T], seconds: float
+    ) -> T:
+        async with self.channel(for_stream=False) as channel:
+            call: Any = channel.unary_unary(method)
+            data = request.SerializeToString()
+            return parse(await call(data, timeout=seconds, metadata=self.metadata()))
+
+    async def call(
+        self,
+        method: str,
+        request: Message,
+        parse: Callable[[bytes], T],
+        *,
+        is_repeatable: bool = True,
+        timeout: float | None = None,
+    ) -> T:
+        """After an unknown outcome, it retries only if the call `is_repeatable`."""
+        deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
+        seconds = _FIRST_ATTEMPT_SECONDS if is_repeatable else math.inf
+        retries = Retries(method.rpartition("/")[2])
+        was_unknown = False
+        while True:
+            try:
+                seconds = min(seconds, deadline - time.monotonic())
+                return await self.attempt(method, request, parse, seconds)
+            except Error as error:
+                is_unknown = isinstance(error, OutcomeUnknownError)
+                if not is_transient(error) or (is_unknown and not is_repeatable):
+                    raise
+                await retries.pause(error, deadline)
+                if time.monotonic() >= deadline:
+                    raise (unknown(str(error)) if was_unknown else error) from None
+                was_unknown |= is_unknown
+                seconds *= 2 if is_unknown else 1

@@ -1,0 +1,100 @@
+"""Reads all shards of a stream without a group, parents before their children."""
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from trireme import _streams
+from trireme._connection import Connection
+from trireme._errors import invalid
+from trireme._reader import Reader, ReaderOptions, Shard
+from trireme._records import hash_keys_of
+from trireme._subscription import Position
+from trireme.v1 import records_pb2 as pb
+
+_END = "end"
+
+
+class SubscriberOptions(ReaderOptions, total=False):
+    positions: Mapping[str, str]
+
+
+class _Waiting(NamedTuple):
+    shard: Shard
+    parents: Sequence[str]
+
+
+def _parse_position(shard_id: str, text: str) -> Position:
+    number, _, place = text.partition("/")
+    if not (number.isdecimal() and place.isdecimal()):
+        raise invalid(f"the position of {shard_id} is malformed: {text!r}")
+    return Position(int(number), int(place))
+
+
+class Follower(Reader):
+    def __init__(
+        self, connection: Connection, stream: str, options: SubscriberOptions
+    ) -> None:
+        super().__init__(connection, stream, options)
+        self._saved = dict(options.get("positions", {}))
+        self._waiting: dict[str, _Waiting] = {}
+        self._reading: dict[str, Shard] = {}
+        self._ended: set[str] = set()
+        # All records of a shard that comes later are newer than "latest".
+        is_latest = self._start.type == pb.LATEST
+        oldest = pb.StartingPosition(type=pb.TRIM_HORIZON)
+        self._later_start = oldest if is_latest else self._start
+
+    async def open(self) -> None:
+        listed = await _streams.list_shards(self._connection, self._stream)
+        known = {one.shard_id for one in listed}
+        start = self._later_start if self._saved else self._start
+        for one in listed:
+            saved = self._saved.get(one.shard_id)
+            is_closed = one.sequence_number_range.ending_sequence_number
+            if saved == _END or (is_closed and start.type == pb.LATEST):
+                self._ended.add(one.shard_id)
+                continue
+            done = _parse_position(one.shard_id, saved) if saved else None
+            shard = Shard(one.shard_id, hash_keys_of(one.hash_key_range), start, done)
+            # A parent that is not listed has expired.
+            parents = known & {one.parent_shard_id, one.adjacent_parent_shard_id}
+            self._waiting[shard.id] = _Waiting(shard, list(parents))
+        self._begin_shards()
+        if start.type == pb.LATEST:
+            await self._wait_until_begun()
+
+    async def _wait_until_begun(self) -> None:
+        """Records that are put after this are read."""
+        for shard in list(self._reading.values()):
+            begun = asyncio.create_task(shard.has_begun.wait())
+            while not (begun.done() or self._failure):
+                await asyncio.wait([begun], timeout=0.1)
+            begun.cancel()
+        if self._failure:
+            raise self._failure
+
+    def _begin_shards(self) -> None:
+        for shard, parents in list(self._waiting.values()):
+            if self._ended.issuperset(parents):
+                self._reading[shard.id] = self._waiting.pop(shard.id).shard
+                self._spawn(self._follow(shard))
+
+    async def _follow(self, shard: Shard) -> None:
+        children = await self._read(shard)
+        self._ended.add(self._reading.pop(shard.id).id)
+        for child in children:
+            known = (self._waiting, self._reading, self._ended)
+            if not any(child.shard_id in shards for shards in known):
+                hash_keys = hash_keys_of(child.hash_key_range)
+                later = Shard(child.shard_id, hash_keys, self._later_start, None)
+                self._waiting[later.id] = _Waiting(later, child.parent_shards)
+        self._begin_shards()
+
+    async def positions(self) -> dict[str, str]:
+        positions = dict.fromkeys(self._ended, _END)
+        waiting = [one.shard for one in self._waiting.values()]
+        for shard in (*waiting, *self._reading.values()):
+            if done := shard.done:
+                positions[shard.id] = "/".join(map(str, done))
+        return positions

@@ -1,0 +1,210 @@
+"""The asyncio interface. It has the same classes and methods as the blocking one."""
+
+import asyncio
+import time
+from collections.abc import AsyncIterator, Generator, Sequence
+from typing import Any, Generic, Self, TypeVar, Unpack, cast
+
+import grpc
+
+from trireme import _streams
+from trireme._config import ClientOptions
+from trireme._errors import BufferFullError
+from trireme._follower import Follower, SubscriberOptions
+from trireme._loop import run_async
+from trireme._put_batch import Delivery
+from trireme._records import Record
+from trireme._sender import Sender
+from trireme._session import Session, check_options
+from trireme._stub_channel import StubChannel
+from trireme._worker import ConsumerOptions, Worker
+from trireme.v1.streams_pb2 import StreamDescriptionSummary
+
+__all__ = ["Client", "Consumer", "Producer", "Subscriber"]
+
+_Core = TypeVar("_Core", Follower, Worker)
+
+
+class Producer:
+    """Writes each record exactly once, and those of a key in order."""
+
+    def __init__(self, session: Session, sender: Sender) -> None:
+        self._session = session
+        self._sender = sender
+
+    async def put(
+        self,
+        data: bytes | str,
+        key: str | None = None,
+        *,
+        hash_key: int | None = None,
+        timeout: float | None = None,
+    ) -> Delivery:
+        """Buffers a record. It waits only while the buffer is full."""
+        deadline = None if timeout is None else time.monotonic() + timeout
+        while True:
+            added = self._sender.buffer.add(data, key, hash_key)
+            if isinstance(added, Delivery):
+                return added
+            left = None if deadline is None else deadline - time.monotonic()
+            if not (await asyncio.wait([asyncio.wrap_future(added)], timeout=left))[0]:
+                raise BufferFullError("ProducerFull", "the producer's buffer is full")
+
+    async def flush(self, timeout: float | None = None) -> None:
+        """Waits for all earlier records, and raises `DeliveryError` if any failed."""
+        await run_async(self._sender.flush(timeout))
+
+    async def close(self, timeout: float | None = None) -> None:
+        """Flushes, and gives up the records that are left after `timeout`."""
+        await run_async(self._session.close_sender(self._sender, timeout))
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+class _Reader(Generic[_Core]):
+    """It opens when you enter it, await it or iterate over it."""
+
+    def __init__(self, session: Session, core: _Core) -> None:
+        self._session = session
+        self._core: _Core = core
+        self._is_open = False
+
+    async def _take(self, count: int) -> list[Record]:
+        if not self._is_open:
+            await self
+        while (batch := self._core.take(count)) is None:
+            if not await run_async(self._core.wait()):
+                return []
+        return batch
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> Record:
+        """It also marks the previous record as processed."""
+        if batch := await self._take(1):
+            return batch[0]
+        raise StopAsyncIteration
+
+    async def batches(self, records_max: int = 1000) -> AsyncIterator[list[Record]]:
+        """Iterates over lists of records, each from one shard."""
+        while batch := await self._take(records_max):
+            yield batch
+
+    def stop(self) -> None:
+        """Ends the iteration. Call it from any task, thread or signal handler."""
+        self._core.stop()
+
+    async def close(self) -> None:
+        await run_async(self._session.close_reader(self._core))
+
+    def __await__(self) -> Generator[Any, None, Self]:
+        return self.__aenter__().__await__()
+
+    async def __aenter__(self) -> Self:
+        if not self._is_open:
+            self._is_open = True
+            await run_async(self._session.open_reader(self._core))
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+class Consumer(_Reader[Worker]):
+    """A worker of a consumer group. Iterate over it in one task."""
+
+    @property
+    def worker_id(self) -> str:
+        return self._core.id
+
+    def holds_lease(self) -> bool:
+        """Whether this worker still owns the shard of the current record."""
+        return self._core.holds_current()
+
+    async def checkpoint(self) -> None:
+        """Marks the current record as processed, and stores all checkpoints now."""
+        await run_async(self._core.checkpoint(self._core.finish_current()))
+
+
+class Subscriber(_Reader[Follower]):
+    """Reads a whole stream without a group. Iterate over it in one task."""
+
+    async def positions(self) -> dict[str, str]:
+        """Where to resume after the records that it has returned so far."""
+        self._core.finish_current()
+        return await run_async(self._core.positions())
+
+
+class Client:
+    """A connection to a cluster.
+
+    What you leave out comes from the environment and from the contexts of the `trireme`
+    command. It connects when it is first used.
+    """
+
+    def __init__(
+        self,
+        endpoints: str | Sequence[str] | None = None,
+        **options: Unpack[ClientOptions],
+    ) -> None:
+        self._session = Session(endpoints, options)
+        self._connection = self._session.connection
+
+    @property
+    def channel(self) -> grpc.aio.Channel:
+        """For the generated stubs, as in `QueuesStub(client.channel)`."""
+        return cast(grpc.aio.Channel, StubChannel(self._connection, is_async=True))
+
+    def producer(
+        self,
+        stream: str,
+        *,
+        buffer_bytes: int = 32 << 20,
+        delivery_timeout: float = 120,
+    ) -> Producer:
+        sender = self._session.new_sender(stream, buffer_bytes, delivery_timeout)
+        return Producer(self._session, sender)
+
+    def consumer(
+        self, stream: str, group: str, **options: Unpack[ConsumerOptions]
+    ) -> Consumer:
+        """A worker of the group, which it creates if necessary."""
+        check_options(options, ConsumerOptions)
+        return Consumer(self._session, Worker(self._connection, stream, group, options))
+
+    def subscriber(
+        self, stream: str, **options: Unpack[SubscriberOptions]
+    ) -> Subscriber:
+        check_options(options, SubscriberOptions)
+        return Subscriber(self._session, Follower(self._connection, stream, options))
+
+    async def create_stream(
+        self, name: str, shards: int = 1, *, exist_ok: bool = False
+    ) -> None:
+        """Returns once the stream accepts records."""
+        await run_async(_streams.create(self._connection, name, shards, exist_ok))
+
+    async def describe_stream(self, name: str) -> StreamDescriptionSummary:
+        return await run_async(_streams.describe(self._connection, name))
+
+    async def list_streams(self) -> list[str]:
+        return await run_async(_streams.list_names(self._connection))
+
+    async def delete_stream(self, name: str, *, missing_ok: bool = False) -> None:
+        """Returns once the stream is gone."""
+        await run_async(_streams.delete(self._connection, name, missing_ok))
+
+    async def close(self) -> None:
+        """It first closes the producers, consumers and subscribers that are open."""
+        await run_async(self._session.close())
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()

@@ -1,0 +1,161 @@
+// Runs the C++ library for the scenarios (drivers.py has the commands).
+#include <unistd.h>
+
+#include <atomic>
+#include <csignal>
+#include <cstdlib>
+#include <fstream>
+#include <iostream>
+#include <iterator>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/clock.h"
+#include "client/consumer.h"
+#include "client/error.h"
+#include "client/producer.h"
+#include "client/status_macros.h"
+
+namespace trireme::client {
+namespace {
+
+using Arguments = std::vector<std::string>;
+
+// With one write, because several programs share the output.
+void Say(absl::string_view kind, absl::string_view text) {
+  const std::string line = absl::StrCat(kind, " ", text, "\n");
+  if (::write(STDOUT_FILENO, line.data(), line.size()) < 0) std::abort();
+}
+
+// `next` returns false at the end of the records.
+template <typename Next>
+absl::Status PutAll(Client& client, const std::string& stream, Next next) {
+  absl::Mutex mu;
+  absl::Status first;
+  const auto note = [&](const absl::StatusOr<PutOutcome>& outcome) {
+    if (outcome.ok()) return;
+    absl::MutexLock lock(&mu);
+    first.Update(outcome.status());
+  };
+  ProducerOptions options;
+  options.stream_name = stream;
+  Producer producer(client, std::move(options));
+  for (ProducerRecord record; next(&record); record = {})
+    CLIENT_RETURN_IF_ERROR(producer.Put(std::move(record), note));
+  producer.Close();
+  return first;
+}
+
+absl::Status Produce(Client& client, const Arguments& arguments) {
+  return PutAll(client, arguments.at(0), [](ProducerRecord* record) {
+    return static_cast<bool>(std::cin >> record->partition_key >> record->data);
+  });
+}
+
+absl::Status Bench(Client& client, const Arguments& arguments) {
+  constexpr size_t kRecordBytes = 1024;
+  std::ifstream file(arguments.at(1), std::ios::binary);
+  const std::string samples(std::istreambuf_iterator<char>(file), {});
+  const size_t count = std::stoul(arguments.at(2));
+  const size_t keys = std::stoul(arguments.at(3));
+  const absl::Time began = absl::Now();
+  size_t i = 0;
+  const auto next = [&](ProducerRecord* record) {
+    record->partition_key = absl::StrCat("key-", i % keys);
+    record->data =
+        samples.substr(i * kRecordBytes % samples.size(), kRecordBytes);
+    return i++ < count;
+  };
+  CLIENT_RETURN_IF_ERROR(PutAll(client, arguments.at(0), next));
+  std::cout << absl::ToDoubleSeconds(absl::Now() - began) << "\n";
+  return absl::OkStatus();
+}
+
+class Printer : public RecordProcessor {
+ public:
+  // It ends the program when `left` reaches 0.
+  Printer(std::string shard, std::atomic<int64_t>* left)
+      : shard_(std::move(shard)), left_(left) {}
+
+  absl::Status Process(const RecordBatch& batch,
+                       Checkpointer& checkpointer) override {
+    for (const UserRecord& record : batch.records) {
+      if (is_done_) return absl::CancelledError("the limit is reached");
+      Say("record", absl::StrCat(record.partition_key, " ", record.data));
+      if (--*left_ != 0) continue;
+      is_done_ = true;
+      CLIENT_RETURN_IF_ERROR(checkpointer.Checkpoint(record.position));
+      ::kill(::getpid(), SIGTERM);
+    }
+    return absl::OkStatus();
+  }
+  void OnLeaseLost() override { Say("lost", shard_); }
+
+ private:
+  const std::string shard_;
+  std::atomic<int64_t>* const left_;
+  bool is_done_ = false;
+};
+
+absl::Status Consume(Client& client, const Arguments& arguments,
+                     const sigset_t& blocked) {
+  ConsumerOptions options;
+  options.stream_name = arguments.at(0);
+  options.group_name = arguments.at(1);
+  options.lease_duration = absl::Milliseconds(std::stol(arguments.at(2)));
+  options.on_error = [](absl::string_view shard, const absl::Status& status) {
+    if (Reason(status) == kRecordsSkipped) Say("expired", shard);
+  };
+  std::atomic<int64_t> left = std::stol(arguments.at(3));
+  Consumer consumer(client, std::move(options), [&](const ShardLease& lease) {
+    return std::make_unique<Printer>(lease.shard_id, &left);
+  });
+  const std::jthread stopper([&] {
+    int number = 0;
+    sigwait(&blocked, &number);
+    consumer.RequestStop();
+  });
+  absl::Status ended = consumer.Wait();
+  ::kill(::getpid(), SIGTERM);
+  return ended;
+}
+
+std::string Variable(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+absl::Status Run(absl::string_view command, const Arguments& arguments) {
+  sigset_t blocked;
+  sigemptyset(&blocked);
+  sigaddset(&blocked, SIGTERM);
+  pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
+  ClientOptions options;
+  options.endpoints = absl::StrSplit(Variable("TRIREME_ENDPOINT"), ',');
+  options.tls.emplace().ca = Variable("TRIREME_TLS_CA");
+  options.access_key = AccessKeyOfEnvironment();
+  CLIENT_ASSIGN_OR_RETURN(const auto client,
+                          Client::Create(std::move(options)));
+  if (command == "produce") return Produce(*client, arguments);
+  if (command == "bench") return Bench(*client, arguments);
+  return Consume(*client, arguments, blocked);
+}
+
+}  // namespace
+}  // namespace trireme::client
+
+int main(int argc, char** argv) {
+  if (argc < 3) return EXIT_FAILURE;
+  const absl::Status status =
+      trireme::client::Run(argv[1], {argv + 2, argv + argc});
+  if (status.ok()) return EXIT_SUCCESS;
+  std::cerr << trireme::client::Reason(status) << ": " << status.message()
+            << "\n";
+  return EXIT_FAILURE;
+}

@@ -1,0 +1,99 @@
+// The driver runs the Go library for the scenarios (../drivers.py has the commands).
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"trireme.dev/trireme"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+func produce(ctx context.Context, client *trireme.Client, stream string, _ []string) error {
+	producer := client.NewProducer(stream, nil)
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		key, data, _ := strings.Cut(lines.Text(), " ")
+		if err := producer.Put(ctx, trireme.Message{Key: key, Data: []byte(data)}, nil); err != nil {
+			return err
+		}
+	}
+	return producer.Close(ctx)
+}
+
+func consume(ctx context.Context, client *trireme.Client, stream string, arguments []string) error {
+	options := trireme.ConsumerOptions{
+		LeaseDuration: must(time.ParseDuration(arguments[1] + "ms")),
+		OnLeaseLost:   func(shard string) { fmt.Println("lost", shard) },
+	}
+	options.OnRecordsExpired = func(shard string) { fmt.Println("expired", shard) }
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
+	defer stop()
+	limit := must(strconv.ParseInt(arguments[2], 10, 64))
+	var count atomic.Int64
+	return client.Consume(ctx, stream, arguments[0], func(_ context.Context, record trireme.Record) error {
+		fmt.Println("record", record.Key, string(record.Data))
+		if count.Add(1) == limit {
+			stop()
+		}
+		return nil
+	}, &options)
+}
+
+func subscribe(ctx context.Context, client *trireme.Client, stream string, arguments []string) error {
+	var options trireme.SubscriberOptions
+	if err := json.Unmarshal(must(os.ReadFile(arguments[0])), &options.Positions); err != nil {
+		return err
+	}
+	subscriber := must(client.Subscribe(ctx, stream, &options))
+	defer subscriber.Close()
+	for range must(strconv.Atoi(arguments[1])) {
+		record := must(subscriber.Next(ctx))
+		fmt.Println("record", record.Key, string(record.Data))
+	}
+	return os.WriteFile(arguments[0], must(json.Marshal(subscriber.Positions())), 0o600)
+}
+
+func bench(ctx context.Context, client *trireme.Client, stream string, arguments []string) error {
+	const size = 1024
+	samples := must(os.ReadFile(arguments[0]))
+	keys := must(strconv.Atoi(arguments[2]))
+	began := time.Now()
+	producer := client.NewProducer(stream, nil)
+	var err error
+	for i := range must(strconv.Atoi(arguments[1])) {
+		data := samples[i*size%len(samples):][:size]
+		message := trireme.Message{Key: "key-" + strconv.Itoa(i%keys), Data: data}
+		err = errors.Join(err, producer.Put(ctx, message, nil))
+	}
+	err = errors.Join(err, producer.Close(ctx))
+	fmt.Println(time.Since(began).Seconds())
+	return err
+}
+
+func main() {
+	commands := map[string]func(context.Context, *trireme.Client, string, []string) error{
+		"produce": produce, "consume": consume, "subscribe": subscribe, "bench": bench,
+	}
+	client := must(trireme.NewClient(trireme.Config{}))
+	defer client.Close()
+	if err := commands[os.Args[1]](context.Background(), client, os.Args[2], os.Args[3:]); err != nil {
+		log.Fatal(err)
+	}
+}

@@ -1,0 +1,102 @@
+"""The libraries as users install them, with the manual's programs."""
+
+import re
+import signal
+import subprocess
+import sys
+import unittest
+
+from drivers import TOOLS, TOP, DriverTest, environment_of
+from processes import die_with_parent
+
+STEPS = [f"order-17 {step}\n" for step in ("created", "paid", "shipped")]
+DEPENDENCIES = str(TOOLS / "python")
+
+
+def programs_in(page, language):
+    text = (TOP / page).read_text()
+    return re.findall(rf"^```{language}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
+
+
+class PackagesTest(DriverTest):
+    def call(self, *words, **variables):
+        done = subprocess.run(
+            words,
+            cwd=self.directory,
+            env={**environment_of(self.root), "PYTHONPATH": DEPENDENCIES, **variables},
+            text=True,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            check=False,
+        )
+        self.assertEqual(done.returncode, 0, done.stdout)
+        return done.stdout
+
+    def pip(self, command, *arguments):
+        offline = "--no-index", "--no-deps", "--no-build-isolation"
+        self.call(sys.executable, "-m", "pip", command, *offline, *arguments)
+
+    def check_program(self, *words, **variables):
+        """It puts three records and prints them."""
+        if not self.root.cli("stream list")["StreamNames"]:
+            self.new_stream("orders")
+        user = self.user(roles=("produce:orders", "consume:orders"))
+        with subprocess.Popen(
+            words,
+            env={**environment_of(user), "PYTHONUNBUFFERED": "1", **variables},
+            text=True,
+            stdout=subprocess.PIPE,
+            preexec_fn=die_with_parent,
+        ) as process:
+            self.assertEqual([process.stdout.readline() for _ in STEPS], STEPS)
+            if "idle_timeout" not in str(words):
+                process.send_signal(signal.SIGTERM)
+            self.assertEqual(process.communicate(timeout=60)[0], "")
+            self.assertEqual(process.returncode, 0)
+
+    def test_a_wheel_runs_the_guide(self):
+        self.pip("wheel", TOP / "client/python")
+        (wheel,) = self.directory.glob("trireme-*-py3-none-any.whl")
+        self.assertIn(self.root.local("version").split()[1], wheel.name)
+        self.pip("install", "--target", "site", wheel)
+        path = f"{self.directory / 'site'}:{DEPENDENCIES}"
+        *workers, stubs = programs_in("docs/guides/python.md", "python")
+        self.assertEqual(len(workers), 2)
+        for program in workers:
+            self.check_program(sys.executable, "-c", program, PYTHONPATH=path)
+        output = self.call(sys.executable, "-c", stubs, PYTHONPATH=path)
+        self.assertEqual(output, "64 shards\n")
+
+    def test_a_git_url_runs_the_readme(self):
+        url = f"git+{TOP.as_uri()}#subdirectory=client/python"
+        self.pip("install", "--target", "site", url)
+        (program,) = programs_in("README.md", "python")
+        path = f"{self.directory / 'site'}:{DEPENDENCIES}"
+        self.check_program(sys.executable, "-c", program, PYTHONPATH=path)
+
+    def test_a_go_module_outside_the_checkout_runs_the_guide(self):
+        self.file("main.go").write_text(programs_in("docs/guides/go.md", "go")[0])
+        self.call("go", "mod", "init", "example.com/app")
+        self.call("go", "mod", "edit", f"-replace=trireme.dev/trireme={TOP}/client/go")
+        self.call("go", "build", "-mod=mod", ".", GOPROXY="off", GOSUMDB="off")
+        self.check_program(self.directory / "app")
+
+    def test_the_go_librarys_own_tests(self):
+        self.call(TOOLS / "bin/unit_test")
+        self.call(TOOLS / "bin/api_test")
+
+    def test_the_stubs_are_those_of_the_protos(self):
+        for stubs in ("go/triremev1", "python/src/trireme/v1"):
+            ours, fresh = TOP / "client" / stubs, TOOLS / "stubs" / stubs
+            self.call("diff", "--brief", "-r", "--exclude=__pycache__", ours, fresh)
+
+    def test_the_python_source_passes_mypy(self):
+        self.call(
+            *(sys.executable, "-m", "mypy", "--cache-dir", TOOLS / "mypy"),
+            *("--config-file", TOP / "client/python/pyproject.toml"),
+            TOP / "client/python/src/trireme",
+        )
+
+
+if __name__ == "__main__":
+    unittest.main()

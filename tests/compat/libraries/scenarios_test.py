@@ -1,0 +1,231 @@
+"""The C++, Python and Go libraries run the same scenarios, at the same time."""
+
+import contextlib
+import json
+import shutil
+import signal
+import subprocess
+import unittest
+
+from clients import Client
+from drivers import (
+    DRIVERS,
+    WORKER_ACTIONS,
+    DriverTest,
+    by_key,
+    lines_in,
+    pairs_in,
+    rounds,
+)
+from processes import free_port, wait_for
+from production import shard_id
+from proxy_case import SHARDS, ProxyTestCase
+
+
+class NodeFaultsTest(DriverTest):
+    """All drivers use the first node until it fails."""
+
+    @contextlib.contextmanager
+    def first_node_killed(self):
+        node = self.cluster.nodes[0]
+        node.kill()
+        try:
+            yield
+        finally:
+            node.start()
+            self.cluster.wait_until_healthy()
+
+    def test_a_killed_node_a_split_a_merge_and_a_move(self):
+        stream = self.new_stream("orders")
+        workers = self.start_workers(stream)
+        producers = self.start_producers(stream)
+        self.feed(producers, 1, 2)
+        self.wait_for_pairs(rounds(1, 2))
+        self.feed(producers, 3, 40)
+        with self.first_node_killed():
+            self.feed(producers, 41, 45)
+            self.root.text("shard split", stream, 0)
+            self.feed(producers, 46, 65)
+            self.settled(stream)
+            self.root.text("shard merge", stream, 65, 1)
+            self.feed(producers, 66, 85)
+            self.settled(stream)
+        self.move_shard(stream, 5)
+        self.feed(producers, 86, 90)
+        self.finish(*producers.values())
+        # A lease can lapse during an election.
+        self.assert_all_have(stream, rounds(1, 90), may_repeat=True)
+        self.stop(*workers.values())
+
+        reader = self.allowed(stream, "ListShards", "SubscribeToShard")
+        for name in ("python", "go"):
+            positions, output = self.file("positions"), self.file(f"{name}-plain")
+            positions.write_text("{}")
+            for limit in (7, 20_000, len(rounds(1, 90)) - 20_007):
+                words = "subscribe", stream, positions, limit
+                self.finish(self.start(reader, name, *words, output=output))
+            self.assertEqual(by_key(pairs_in(output)), by_key(rounds(1, 90)), name)
+            self.assertEqual(json.loads(positions.read_text())[shard_id(0)], "end")
+
+    def test_a_frozen_node(self):
+        stream = self.new_stream("frozen")
+        workers = self.start_workers(stream)
+        producers = self.start_producers(stream)
+        self.feed(producers, 1, 2)
+        self.wait_for_pairs(rounds(1, 2))
+        node = self.cluster.nodes[0]
+        self.feed(producers, 3, 20)
+        node.signal(signal.SIGSTOP)
+        try:
+            self.feed(producers, 21, 40)
+            self.wait_for_pairs(rounds(1, 40))
+        finally:
+            node.signal(signal.SIGCONT)  # It still has the first attempts.
+        self.feed(producers, 41, 45)
+        self.finish(*producers.values())
+        self.cluster.wait_until_healthy()
+        self.assert_all_have(stream, rounds(1, 45), may_repeat=True)
+        self.stop(*workers.values())
+
+
+class GroupsTest(DriverTest):
+    def test_workers_in_all_languages_share_a_group_and_repeat_nothing(self):
+        stream = self.new_stream("mixed")
+        user, output = self.allowed(stream, *WORKER_ACTIONS), self.file("output")
+        producers = self.start_producers(stream)
+        words = "consume", stream, "billing", 10_000, 0
+        workers = [self.start(user, name, *words, output=output) for name in DRIVERS]
+        last = 0
+
+        def all_have_leases():
+            nonlocal last
+            last += 1
+            self.feed(producers, last, last)
+            if self.root.attempt("group describe", stream, "billing").returncode:
+                return False
+            leases = self.leases(stream, "billing")
+            owned = [one["WorkerId"] for one in leases if one["State"] == "OWNED"]
+            return len(set(owned)) == len(workers) and len(owned) >= 64
+
+        for shard in range(len(DRIVERS)):
+            wait_for("the hand-offs", all_have_leases)
+            self.root.text("shard split", stream, shard, "--wait")
+            if len(workers) > 1:
+                self.stop(workers.pop(0))
+        self.finish(*producers.values())
+        self.wait_for_pairs(rounds(1, last), output)
+        self.stop(*workers)
+        self.assertEqual(by_key(pairs_in(output)), by_key(rounds(1, last)))
+        self.assertEqual(lines_in(output, "lost"), [])
+
+    def test_a_frozen_worker_is_fenced_and_learns_of_it(self):
+        stream = self.new_stream("fenced")
+        frozen = self.start_workers(stream, lease_ms=4_000)
+        self.put_rounds(stream, 1, 1)
+        self.wait_for_pairs(rounds(1, 1))
+        for name, process in frozen.items():
+            self.wait_for_workers(stream, name, 1)
+            process.send_signal(signal.SIGSTOP)
+
+        # The second round waits in the sockets of the frozen workers.
+        self.put_rounds(stream, 2, 2)
+        for name, process in frozen.items():
+            output = self.file(f"after-{name}")
+            words = "consume", stream, name, 4_000, 0
+            successor = self.start(self.root, "go", *words, output=output)
+            self.wait_for_pairs(rounds(2, 2), output)
+            self.stop(successor)
+            self.assertCountEqual(pairs_in(output), rounds(2, 2))
+            process.send_signal(signal.SIGCONT)
+        self.put_rounds(stream, 3, 3)
+        self.wait_for_pairs(rounds(3, 3))
+        self.stop(*frozen.values())
+        for name in DRIVERS:
+            output = self.file(name)
+            self.assertEqual(set(pairs_in(output)), {*rounds(1, 1), *rounds(3, 3)})
+            self.assertEqual(len(set(lines_in(output, "lost"))), 64, name)
+
+    def test_a_checkpoint_inside_a_compressed_aggregate_and_expired_records(self):
+        stream = "packed"
+        self.root.text("stream create", stream, "--shards", 1, "--wait")
+        pairs = [("k", f"record-{number}") for number in range(1_000)]
+        lines = "".join(f"{data}\n" for _, data in pairs)
+        flags = "--key", "k", "--aggregate", "--compress"
+        self.root.text("put", stream, *flags, stdin=lines)
+        self.assertLess(len(self.root.lines("get", stream)), 10)
+        for limit in (300, 1, 699):
+            self.finish(*self.start_workers(stream, limit=limit).values())
+
+        self.root.text("put", stream, "--key", "k", "--data", "trimmed")
+        self.root.text("stream trim", stream, "--before", "now")
+        pairs.append(("k", "z" * 5_000))
+        self.root.text("put", stream, "--key", "k", "--compress", stdin=pairs[-1][1])
+        self.finish(*self.start_workers(stream, limit=1).values())
+        for name in DRIVERS:
+            self.assertEqual(pairs_in(self.file(name)), pairs, name)
+            self.assertEqual(lines_in(self.file(name), "expired"), [(shard_id(0),)])
+
+    def test_a_lasting_error_ends_a_driver_with_its_reason(self):
+        user = self.allowed("missing", "PutRecords")
+        for name in DRIVERS:
+            for reason, *words in (
+                ("ResourceNotFoundException", "produce", "missing"),
+                ("AccessDeniedException", "consume", "missing", "g", 10_000, 0),
+            ):
+                process = self.start(user, name, *words, errors=subprocess.PIPE)
+                self.assertIn(reason, process.communicate("k v\n", 60)[1], name)
+                self.assertEqual(process.returncode, 1)
+
+
+class ThrottlingTest(DriverTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.new_cluster()
+        cls.cluster.settings["limits"] = "kinesis"
+        cls.cluster.start()
+
+    def test_throttled_records_keep_their_order(self):
+        stream = "throttled"
+        self.root.text("stream create", stream, "--shards", 2, "--wait")
+        self.put_rounds(stream, 1, 40)
+        self.assertGreater(self.total("write_throttled_records", stream), 0)
+        self.start_workers(stream)
+        self.assert_all_have(stream, rounds(1, 40))
+
+
+class ProxyTest(DriverTest, ProxyTestCase):
+    def test_200_shards_behind_nginx_with_its_defaults(self):
+        stream, port = "proxied", free_port()
+        self.addresses = [f"127.0.0.1:{port}"]
+        self.root.text("stream create", stream, "--shards", SHARDS, "--wait")
+        with self.nginx_with_defaults(port):
+            workers = self.start_workers(stream)
+            # Each producer's records exceed nginx's limit for one call.
+            self.put_rounds(stream, 1, 500)
+            self.assert_all_have(stream, rounds(1, 500), may_repeat=True)
+            self.stop(*workers.values())
+
+
+class WrongClusterTest(DriverTest):
+    @classmethod
+    def setUpClass(cls):
+        cluster, other = cls.cluster, cls.other = cls.new_cluster(), cls.new_cluster()
+        # It would accept the connections and the key.
+        shutil.copytree(cluster.certificates, other.certificates, dirs_exist_ok=True)
+        shutil.copy(cluster.access_keys, other.access_keys)
+        other.root = Client(other, cluster.root.key)
+        other.start()
+        cluster.settings["advertise"] = other.nodes[0].address
+        cluster.start()
+
+    def test_nothing_goes_to_another_cluster_at_an_advertised_address(self):
+        stream = self.new_stream("orders")
+        self.other.root.text("stream create", stream, "--wait")
+        self.start_workers(stream)
+        self.put_rounds(stream, 1, 50)
+        self.assert_all_have(stream, rounds(1, 50))
+        self.assertEqual(self.other.root.lines("get", stream), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
