@@ -4,9 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
-	"maps"
 	"math/big"
+	"math/rand/v2"
 	"strconv"
 	"sync"
 	"time"
@@ -16,12 +15,11 @@ import (
 )
 
 const (
-	batchBytesMax       = 768 << 10 // Below nginx's default limit for a request.
-	batchRecordsMax     = 500
+	waveBytesMax        = 8 << 20
+	waveRecordsMax      = 8000
 	recordBytesMax      = 10 << 20
 	recordOverheadBytes = 256
 	keyCharactersMax    = 256
-	keysBeforePruning   = 20_000
 )
 
 // Message is a record to put.
@@ -57,47 +55,52 @@ type ProducerOptions struct {
 type Producer struct {
 	client  *Client
 	stream  string
-	id      string
 	options ProducerOptions
-	wake    chan struct{} // For the sender, when there is a new batch.
+	wake    chan struct{} // For the sender, when there is a new wave.
 	abort   context.CancelFunc
 	ended   chan struct{}
 
-	mu          sync.Mutex
-	batches     []*batch
-	bytes       int
-	lastNumber  uint64
-	lastNumbers map[route]uint64
-	pruneAt     int
-	isClosed    bool
-	failures    DeliveryError
+	mu       sync.Mutex
+	waves    []*wave
+	taken    int // The sender has so many of the oldest waves.
+	bytes    int
+	isClosed bool
+	failures DeliveryError
 }
 
-// Records with the same route go to the same shard.
-type route struct {
-	key       string
-	isHashKey bool
+// wave is the records that were put while the sender was busy with earlier ones.
+type wave struct {
+	records  []pendingRecord
+	size     int
+	created  time.Time
+	isSealed bool
+	failures DeliveryError
+	done     chan struct{} // It is closed when all callbacks have returned.
 }
+
+type pendingRecord struct {
+	*pb.PutRecordsEntry
+	done Callback
+}
+
+func (r pendingRecord) size() int { return len(r.PartitionKey) + len(r.Data) + recordOverheadBytes }
 
 // NewProducer returns a producer that you must close. The options may be nil.
 func (c *Client) NewProducer(stream string, options *ProducerOptions) *Producer {
 	ctx, abort := context.WithCancel(context.Background())
 	p := &Producer{
-		client:      c,
-		stream:      stream,
-		id:          rand.Text(),
-		options:     *cmp.Or(options, &ProducerOptions{}),
-		wake:        make(chan struct{}, 1),
-		abort:       abort,
-		ended:       make(chan struct{}),
-		lastNumbers: map[route]uint64{},
-		pruneAt:     keysBeforePruning,
+		client:  c,
+		stream:  stream,
+		options: *cmp.Or(options, &ProducerOptions{}),
+		wake:    make(chan struct{}, 1),
+		abort:   abort,
+		ended:   make(chan struct{}),
 	}
 	p.options.BufferBytes = cmp.Or(p.options.BufferBytes, 32<<20)
 	p.options.DeliveryTimeout = cmp.Or(p.options.DeliveryTimeout, 2*time.Minute)
 	go func() {
 		defer close(p.ended)
-		(&sender{producer: p, retries: c.newRetries("a put to " + stream)}).run(ctx)
+		newSender(p).run(ctx)
 	}()
 	return p
 }
@@ -124,10 +127,16 @@ func (p *Producer) Put(ctx context.Context, message Message, done Callback) erro
 	if failure := message.check(); failure != nil {
 		return failure
 	}
-	size := len(message.Key) + len(message.Data) + recordOverheadBytes
+	record := pendingRecord{&pb.PutRecordsEntry{PartitionKey: message.Key, Data: bytes.Clone(message.Data)}, done}
+	if message.Key == "" {
+		record.PartitionKey = strconv.FormatUint(rand.Uint64(), 36)
+	}
+	if message.HashKey != nil {
+		record.ExplicitHashKey = message.HashKey.String()
+	}
 	p.mu.Lock()
-	for !p.isClosed && len(p.batches) > 0 && p.bytes+size > p.options.BufferBytes {
-		oldest := p.batches[0].done
+	for !p.isClosed && len(p.waves) > 0 && p.bytes+record.size() > p.options.BufferBytes {
+		oldest := p.waves[0].done
 		p.mu.Unlock()
 		select {
 		case <-oldest:
@@ -140,40 +149,26 @@ func (p *Producer) Put(ctx context.Context, message Message, done Callback) erro
 	if p.isClosed {
 		return closed("producer")
 	}
-	p.add(p.openBatch(size), &message, size, done)
+	w := p.openWave()
+	w.records = append(w.records, record)
+	w.size += record.size()
+	p.bytes += record.size()
 	return nil
 }
 
-func (p *Producer) openBatch(size int) *batch {
-	if len(p.batches) > 0 {
-		last := p.batches[len(p.batches)-1]
-		if !last.isSealed && len(last.entries) < batchRecordsMax && last.size+size <= batchBytesMax {
+func (p *Producer) openWave() *wave {
+	if len(p.waves) > 0 {
+		last := p.waves[len(p.waves)-1]
+		if !last.isSealed && len(last.records) < waveRecordsMax &&
+			last.size < min(p.options.BufferBytes/4, waveBytesMax) {
 			return last
 		}
 		last.isSealed = true
 	}
-	next := &batch{created: time.Now(), done: make(chan struct{})}
-	p.batches = append(p.batches, next)
+	next := &wave{created: time.Now(), done: make(chan struct{})}
+	p.waves = append(p.waves, next)
 	signal(p.wake)
 	return next
-}
-
-func (p *Producer) add(b *batch, message *Message, size int, done Callback) {
-	p.lastNumber++
-	entry := &pb.PutRecordsEntry{PartitionKey: message.Key, Number: p.lastNumber}
-	if message.Key == "" {
-		entry.PartitionKey = strconv.FormatUint(p.lastNumber, 10) + "." + p.id[:8]
-	}
-	route := route{key: entry.PartitionKey}
-	if message.HashKey != nil {
-		entry.ExplicitHashKey = message.HashKey.String()
-		route.key, route.isHashKey = entry.ExplicitHashKey, true
-	}
-	entry.AfterNumber, p.lastNumbers[route] = p.lastNumbers[route], entry.Number
-	entry.Data = bytes.Clone(message.Data)
-	b.entries, b.callbacks = append(b.entries, entry), append(b.callbacks, done)
-	b.size += size
-	p.bytes += size
 }
 
 // Flush waits for the outcomes of all earlier records. It returns a
@@ -198,11 +193,11 @@ func (p *Producer) Close(ctx context.Context) error {
 
 func (p *Producer) wait(ctx context.Context) bool {
 	p.mu.Lock()
-	if len(p.batches) == 0 {
+	if len(p.waves) == 0 {
 		p.mu.Unlock()
 		return true
 	}
-	newest := p.batches[len(p.batches)-1].done
+	newest := p.waves[len(p.waves)-1].done
 	p.mu.Unlock()
 	select {
 	case <-newest:
@@ -223,43 +218,30 @@ func (p *Producer) takeFailures() error {
 	return &failures
 }
 
-// seal returns a batch, counted from the oldest, and its request.
-func (p *Producer) seal(place int, onlyIfFull bool) (*batch, *pb.PutRecordsRequest) {
+// take gives the next wave to the sender, if there is one.
+func (p *Producer) take(onlyIfFull bool) *wave {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if place >= len(p.batches) || onlyIfFull && !p.batches[place].isSealed {
-		return nil, nil
+	if p.taken == len(p.waves) || onlyIfFull && !p.waves[p.taken].isSealed {
+		return nil
 	}
-	b := p.batches[place]
-	b.isSealed = true
-	oldest := p.batches[0].entries[0].Number
-	return b, &pb.PutRecordsRequest{
-		StreamName: p.stream,
-		Records:    b.entries,
-		Producer:   &pb.Producer{ProducerId: p.id, Epoch: 1, OldestNumber: oldest},
-	}
+	w := p.waves[p.taken]
+	w.isSealed = true
+	p.taken++
+	return w
 }
 
-func (p *Producer) removeSettled() {
-	var failures DeliveryError
+func (p *Producer) finishOldest() {
 	p.mu.Lock()
-	for len(p.batches) > 0 && len(p.batches[0].entries) == 0 {
-		b := p.batches[0]
-		p.batches[0], p.batches = nil, p.batches[1:]
-		p.bytes -= b.size
-		failures.add(b.failures)
-		close(b.done)
-	}
-	p.failures.add(failures)
-	if len(p.lastNumbers) >= p.pruneAt {
-		maps.DeleteFunc(p.lastNumbers, func(_ route, number uint64) bool {
-			return len(p.batches) == 0 || number < p.batches[0].entries[0].Number
-		})
-		p.pruneAt = 2*len(p.lastNumbers) + keysBeforePruning
-	}
+	w := p.waves[0]
+	p.waves[0], p.waves = nil, p.waves[1:]
+	p.taken--
+	p.bytes -= w.size
+	p.failures.add(w.failures)
 	p.mu.Unlock()
-	if failures.Count > 0 {
+	if w.failures.Count > 0 {
 		p.client.config.Logger.Error("trireme: records have failed",
-			"stream", p.stream, "count", failures.Count, "error", failures.First)
+			"stream", p.stream, "count", w.failures.Count, "error", w.failures.First)
 	}
+	close(w.done)
 }

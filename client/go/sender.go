@@ -2,15 +2,19 @@ package trireme
 
 import (
 	"context"
+	"crypto/rand"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	pb "trireme.dev/trireme/triremev1"
 )
 
 const (
-	inFlightMax = 16
-	putTimeout  = 10 * time.Second
-	putCallLife = 5 * time.Minute // Far less than the life of its token.
+	inFlightMax  = 16
+	shardsPeriod = time.Minute
+	putTimeout   = 10 * time.Second
+	putCallLife  = 5 * time.Minute // Far less than the life of its token.
 )
 
 // sender sends a producer's batches (docs/internals/client-libraries.md#the-producer).
@@ -18,16 +22,95 @@ const (
 // batches succeed and more are waiting, a streaming call has many in flight.
 type sender struct {
 	producer   *Producer
+	id         string
+	batcher    batcher
+	batches    []*batch
 	retries    *retries
 	progressAt time.Time
 	lastError  *Error // Since the last progress.
+
+	isBusy      chan struct{}
+	shardStarts atomic.Pointer[[]hashKey] // They may be out of date.
+}
+
+func newSender(p *Producer) *sender {
+	s := &sender{
+		producer: p,
+		id:       rand.Text(),
+		batcher:  batcher{lastNumbers: map[route]uint64{}},
+		retries:  p.client.newRetries("a put to " + p.stream),
+		isBusy:   make(chan struct{}, 1),
+	}
+	s.shardStarts.Store(new([]hashKey))
+	return s
+}
+
+// learnShards serves only the speed, so the access key need not allow it.
+func (s *sender) learnShards(ctx context.Context) {
+	for {
+		select {
+		case <-s.isBusy:
+		case <-ctx.Done():
+			return
+		}
+		if shards, err := s.producer.client.listShards(ctx, s.producer.stream); err == nil {
+			var starts []hashKey
+			for _, shard := range shards {
+				if shard.SequenceNumberRange.GetEndingSequenceNumber() == "" {
+					starts = append(starts, parseHashKey(shard.HashKeyRange.GetStartingHashKey()))
+				}
+			}
+			slices.SortFunc(starts, compareHashKeys)
+			s.shardStarts.Store(&starts)
+		}
+		select {
+		case <-time.After(shardsPeriod):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (s *sender) removeSettled() {
+	for len(s.batches) > 0 && len(s.batches[0].records) == 0 {
+		if s.batches[0].endsWave {
+			s.producer.finishOldest()
+		}
+		s.batches[0], s.batches = nil, s.batches[1:]
+	}
+}
+
+// batchAt returns a batch, counted from the oldest, and its request.
+func (s *sender) batchAt(place int, onlyIfFull bool) (*batch, *pb.PutRecordsRequest) {
+	s.removeSettled()
+	oldest := s.batcher.lastNumber + 1
+	if len(s.batches) > 0 {
+		oldest = s.batches[0].records[0].Number
+	}
+	if place == len(s.batches) {
+		w := s.producer.take(onlyIfFull)
+		if w == nil {
+			return nil, nil
+		}
+		if len(w.records) > batchRecordsMax {
+			signal(s.isBusy)
+		}
+		s.batches = append(s.batches, s.batcher.cut(w, *s.shardStarts.Load(), oldest)...)
+	}
+	request := &pb.PutRecordsRequest{
+		StreamName: s.producer.stream,
+		Producer:   &pb.Producer{ProducerId: s.id, Epoch: 1, OldestNumber: oldest},
+	}
+	for _, record := range s.batches[place].records {
+		request.Records = append(request.Records, record.PutRecordsEntry)
+	}
+	return s.batches[place], request
 }
 
 func (s *sender) run(ctx context.Context) {
+	go s.learnShards(ctx)
 	for {
 		isAborted := ctx.Err() != nil // Then no more records are added.
-		s.producer.removeSettled()
-		b, request := s.producer.seal(0, false)
+		b, request := s.batchAt(0, false)
 		switch {
 		case b == nil && isAborted:
 			return
@@ -45,23 +128,23 @@ func (s *sender) run(ctx context.Context) {
 }
 
 func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
-	before := len(b.entries)
+	before := len(b.records)
 	failure := b.settle(response)
-	if len(b.entries) < before {
+	if len(b.records) < before {
 		s.progressAt, s.lastError = time.Now(), nil
 		s.retries.reset()
 	} else {
 		// A node that is cut off from the others reports that as throttling.
 		s.producer.client.nodes.leave()
 	}
-	s.producer.removeSettled()
+	s.removeSettled()
 	return failure
 }
 
 // sendAlone reports whether the batch has succeeded, and many may be in flight.
 func (s *sender) sendAlone(ctx context.Context, b *batch, request *pb.PutRecordsRequest) bool {
 	timeout := s.producer.options.DeliveryTimeout
-	waited := min(time.Since(b.created), time.Since(s.progressAt))
+	waited := min(time.Since(b.wave.created), time.Since(s.progressAt))
 	if s.lastError != nil && waited >= timeout {
 		b.giveUp(s.lastError)
 		return false
@@ -88,9 +171,9 @@ func (s *sender) nextForStream(inFlight int) (*batch, *pb.PutRecordsRequest) {
 	if inFlight == inFlightMax {
 		return nil, nil
 	}
-	b, request := s.producer.seal(inFlight, inFlight != 1)
+	b, request := s.batchAt(inFlight, inFlight != 1)
 	// A record above its stream's limit would fail the whole call.
-	if b == nil || b.size > batchBytesMax || len(b.entries) == 0 {
+	if b == nil || b.size > batchBytesMax || len(b.records) == 0 {
 		return nil, nil
 	}
 	return b, request

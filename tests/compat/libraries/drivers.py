@@ -111,7 +111,7 @@ class DriverTest(ProductionTest):
         return process
 
     def start_producers(self, stream, user=None):
-        user = user or self.allowed(stream, "PutRecords")
+        user = user or self.allowed(stream, "PutRecords", "ListShards")
         return {name: self.start(user, name, "produce", stream) for name in DRIVERS}
 
     def start_workers(self, stream, lease_ms=10_000, limit=0):

@@ -38,7 +38,7 @@ class PackagesTest(DriverTest):
 
     def check_program(self, *words, **variables):
         """It puts three records and prints them."""
-        if not self.root.cli("stream list")["StreamNames"]:
+        if not self.root.cli("stream list")["StreamSummaries"]:
             self.new_stream("orders")
         user = self.user(roles=("produce:orders", "consume:orders"))
         with subprocess.Popen(

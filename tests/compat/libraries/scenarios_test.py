@@ -70,7 +70,7 @@ class NodeFaultsTest(DriverTest):
     def test_a_frozen_node(self):
         stream = self.new_stream("frozen")
         workers = self.start_workers(stream)
-        producers = self.start_producers(stream)
+        producers = self.start_producers(stream, self.allowed(stream, "PutRecords"))
         self.feed(producers, 1, 2)
         self.wait_for_pairs(rounds(1, 2))
         node = self.cluster.nodes[0]
@@ -199,11 +199,14 @@ class ProxyTest(DriverTest, ProxyTestCase):
         self.addresses = [f"127.0.0.1:{port}"]
         self.root.text("stream create", stream, "--shards", SHARDS, "--wait")
         with self.nginx_with_defaults(port):
-            workers = self.start_workers(stream)
             # Each producer's records exceed nginx's limit for one call.
             self.put_rounds(stream, 1, 500)
+            # By default, nginx has too few connections for all workers together.
+            for name in DRIVERS:
+                worker = self.start(self.root, name, "consume", stream, name, 10_000, 0)
+                self.wait_for_pairs(rounds(1, 500), self.file(name))
+                self.stop(worker)
             self.assert_all_have(stream, rounds(1, 500), may_repeat=True)
-            self.stop(*workers.values())
 
 
 class WrongClusterTest(DriverTest):

@@ -21,7 +21,7 @@ from trireme._errors import (
     UnavailableError,
     WorkerReplacedError,
 )
-from trireme._put_batch import Delivery, PutResult
+from trireme._put_buffer import Delivery, PutResult
 from trireme._records import Record
 
 __all__ = [

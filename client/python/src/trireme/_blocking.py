@@ -12,7 +12,7 @@ from trireme._config import ClientOptions
 from trireme._errors import BufferFullError
 from trireme._follower import Follower, SubscriberOptions
 from trireme._loop import run
-from trireme._put_batch import Delivery
+from trireme._put_buffer import Delivery
 from trireme._records import Record
 from trireme._sender import Sender
 from trireme._session import Session, check_options

@@ -1,53 +1,109 @@
-"""Numbers a producer's records, and holds them in batches until they are settled.
+"""Holds a producer's records, in waves, until they have their outcomes.
 
-Any thread may add records. Only the sender seals and removes batches.
+Any thread may add records. Only the sender takes and finishes waves.
 """
 
+import asyncio
 import collections
 import concurrent.futures
+import copy
+import itertools
+import operator
+import secrets
 import threading
-import uuid
-from collections.abc import Callable
+import time
+from collections.abc import Callable, Generator
+from typing import Any, NamedTuple
 
 from trireme._errors import ClosedError, DeliveryError, Error, invalid, log
-from trireme._put_batch import Delivery, PutBatch
-from trireme.v1 import records_pb2 as pb
+from trireme.v1.records_pb2 import PutRecordsResult
 
-BATCH_BYTES_MAX = 768 << 10  # Below nginx's default limit for a request.
-_BATCH_RECORDS_MAX = 500
+_WAVE_BYTES_MAX = 8 << 20
+_WAVE_RECORDS_MAX = 8_000
 _RECORD_BYTES_MAX = 10 << 20
-_RECORD_OVERHEAD_BYTES = 128
+_RECORD_OVERHEAD_BYTES = 256
 _KEY_CHARACTERS_MAX = 256
-_KEYS_BEFORE_PRUNING = 20_000
+
+# The data, the key, the hash key and the size.
+Message = tuple[bytes, str, int | None, int]
 
 
-def _size_of(data: bytes, key: str, hash_key: int | None) -> int:
+class PutResult(NamedTuple):
+    shard_id: str
+    sequence_number: str
+
+
+class Wave:
+    """The records that were put while the sender was busy with earlier ones."""
+
+    def __init__(self) -> None:
+        self.created = time.monotonic()
+        self.messages: list[Message] = []
+        self.size = 0
+        self.is_sealed = False
+        # By the place in `messages`.
+        self.results: dict[int, PutRecordsResult] = {}
+        self.errors: dict[int, Error] = {}
+        self.done = concurrent.futures.Future[None]()
+        self.done.set_running_or_notify_cancel()  # No waiter can cancel it now.
+
+
+class Delivery:
+    """The outcome of one put. Call `result`, or await it."""
+
+    __slots__ = ("_place", "_wave")
+
+    def __init__(self, wave: Wave, place: int) -> None:
+        self._wave = wave
+        self._place = place
+
+    def done(self) -> bool:
+        return self._wave.done.done()
+
+    def result(self, timeout: float | None = None) -> PutResult:
+        """Raises the record's `Error`, or `TimeoutError` if it is not done in time."""
+        self._wave.done.result(timeout)
+        if error := self._wave.errors.get(self._place):
+            raise copy.copy(error)  # Each raise would add to a shared traceback.
+        result = self._wave.results[self._place]
+        return PutResult(result.shard_id, result.sequence_number)
+
+    def __await__(self) -> Generator[Any, None, PutResult]:
+        if not self.done():
+            yield from asyncio.wrap_future(self._wave.done).__await__()
+        return self.result()
+
+
+def _check(data: bytes | str, key: str, hash_key: int | None) -> Message:
+    if not isinstance(key, str):
+        raise TypeError(f"the key must be a str, not {type(key).__name__}")
     if not 0 < len(key) <= _KEY_CHARACTERS_MAX:
         raise invalid(f"the key has {len(key)} characters; it must have 1 to 256")
-    if hash_key is not None and not 0 <= hash_key < 1 << 128:
+    if hash_key is not None and not 0 <= operator.index(hash_key) < 1 << 128:
         raise invalid(f"the hash key is {hash_key}; it must be 0 to 2**128 - 1")
     try:
+        if type(data) is not bytes:
+            data = data.encode() if isinstance(data, str) else bytes(memoryview(data))
         size = len(data) + len(key.encode())
-    except UnicodeEncodeError:
-        raise invalid(f"the key {key!r} cannot be encoded as UTF-8") from None
+    except UnicodeEncodeError as error:
+        raise invalid(f"the key or the data is not valid text: {error}") from None
     if size > _RECORD_BYTES_MAX:
         raise invalid(f"the record has {size} bytes; the limit is {_RECORD_BYTES_MAX}")
-    return size + _RECORD_OVERHEAD_BYTES
+    return data, key, hash_key, size + _RECORD_OVERHEAD_BYTES
 
 
 class PutBuffer:
     def __init__(self, stream: str, bytes_max: int, wake: Callable[[], None]) -> None:
-        """It calls `wake` when there is a new batch."""
+        """It calls `wake` when there is a new wave."""
         self._stream = stream
         self._bytes_max = bytes_max
+        self._wave_bytes_max = min(bytes_max // 4, _WAVE_BYTES_MAX)
         self._wake = wake
-        self._producer = pb.Producer(producer_id=str(uuid.uuid4()), epoch=1)
+        self._made_up_keys = itertools.count(secrets.randbits(48))
         self._lock = threading.Lock()  # It guards the rest.
-        self._batches = collections.deque[PutBatch]()
+        self._waves = collections.deque[Wave]()
+        self._taken = 0  # Of the oldest waves.
         self._bytes = 0
-        self._next_number = 1
-        self._last_numbers: dict[str | int, int] = {}  # By key or hash key.
-        self._prune_at = _KEYS_BEFORE_PRUNING
         self._is_closed = False
         self._failures = 0
         self._first_failure: Error | None = None
@@ -56,87 +112,63 @@ class PutBuffer:
         self, data: bytes | str, key: str | None, hash_key: int | None
     ) -> Delivery | concurrent.futures.Future[None]:
         """If it is full, it returns what to wait for before the next attempt."""
-        if type(data) is not bytes:
-            data = data.encode() if isinstance(data, str) else bytes(memoryview(data))
+        if key is None:
+            key = str(next(self._made_up_keys))
+        message = _check(data, key, hash_key)
+        size = message[-1]
         with self._lock:
-            number = self._next_number
-            if key is None:
-                key = f"{number}.{self._producer.producer_id[:8]}"
-            size = _size_of(data, key, hash_key)
             if self._is_closed:
                 raise ClosedError("Cancelled", "the producer is closed")
-            if self._batches and self._bytes + size > self._bytes_max:
-                return self._batches[0].done
-            batch = self._open_batch(size)
-            # In this order, a KeyboardInterrupt cannot give two records one number.
-            self._next_number += 1
-            batch.count = self._next_number - batch.first_number
-            batch.size += size
+            if self._waves and self._bytes + size > self._bytes_max:
+                return self._waves[0].done
+            wave = self._open_wave()
+            wave.size += size
             self._bytes += size
-            route = key if hash_key is None else hash_key
-            batch.request.records.add(
-                data=data,
-                partition_key=key,
-                explicit_hash_key=None if hash_key is None else f"{hash_key:d}",
-                number=number,
-                after_number=self._last_numbers.get(route, 0),
-            )
-            self._last_numbers[route] = number
-            return Delivery(batch, batch.count - 1)
+            wave.messages.append(message)
+            return Delivery(wave, len(wave.messages) - 1)
 
-    def _open_batch(self, size: int) -> PutBatch:
-        if self._batches:
-            batch = self._batches[-1]
-            has_space = batch.size + size <= BATCH_BYTES_MAX
-            if has_space and not batch.is_sealed and batch.count < _BATCH_RECORDS_MAX:
-                return batch
-            batch.is_sealed = True
-        request = pb.PutRecordsRequest(
-            stream_name=self._stream, producer=self._producer
-        )
-        self._batches.append(PutBatch(request, self._next_number))
-        self._wake()
-        return self._batches[-1]
+    def _open_wave(self) -> Wave:
+        if self._waves and not (wave := self._waves[-1]).is_sealed:
+            has_space = wave.size < self._wave_bytes_max
+            if has_space and len(wave.messages) < _WAVE_RECORDS_MAX:
+                return wave
+            wave.is_sealed = True
+        self._wake()  # The sender gets the lock only after the wave is there.
+        self._waves.append(Wave())
+        return self._waves[-1]
 
-    def seal(self, place: int, *, only_if_full: bool = False) -> PutBatch | None:
-        """Returns a batch, counted from the oldest, with its request ready to send."""
+    def take(self, *, only_if_full: bool = False) -> Wave | None:
         with self._lock:
-            if place >= len(self._batches) or not self._batches[0].request.records:
+            if self._taken == len(self._waves):
                 return None
-            batch = self._batches[place]
-            if only_if_full and not batch.is_sealed:
+            wave = self._waves[self._taken]
+            if only_if_full and not wave.is_sealed:
                 return None
-            batch.is_sealed = True
-            oldest = self._batches[0].request.records[0].number
-            batch.request.producer.oldest_number = oldest
-            return batch
+            wave.is_sealed = True
+            self._taken += 1
+            return wave
 
-    def remove_settled(self) -> None:
-        while True:
-            with self._lock:
-                if not self._batches or self._batches[0].request.records:
-                    return
-                batch = self._batches.popleft()
-                self._bytes -= batch.size
-                self._prune(batch.first_number + batch.count)
-                error = next(iter(batch.errors.values()), None)
-                self._first_failure = self._first_failure or error
-                self._failures += len(batch.errors)
-            if error:
-                count, stream = len(batch.errors), self._stream
-                log.error("%d records for %s have failed: %s", count, stream, error)
-            batch.done.set_result(None)
-
-    def _prune(self, oldest: int) -> None:
-        if len(self._last_numbers) < self._prune_at:
-            return
-        numbers = self._last_numbers.items()
-        self._last_numbers = {key: last for key, last in numbers if last >= oldest}
-        self._prune_at = 2 * len(self._last_numbers) + _KEYS_BEFORE_PRUNING
-
-    def batches(self) -> list[PutBatch]:
+    def finish_oldest(self) -> None:
         with self._lock:
-            return list(self._batches)
+            wave = self._waves.popleft()
+            self._taken -= 1
+            self._bytes -= wave.size
+            error = next(iter(wave.errors.values()), None)
+            self._first_failure = self._first_failure or error
+            self._failures += len(wave.errors)
+        if error:
+            count = len(wave.errors)
+            log.error("%d records for %s have failed: %s", count, self._stream, error)
+        wave.done.set_result(None)
+
+    async def wait(self, timeout: float | None) -> bool:
+        """Returns whether all earlier records have their outcomes."""
+        with self._lock:
+            if not self._waves:
+                return True
+            done = asyncio.wrap_future(self._waves[-1].done)
+        await asyncio.wait([done], timeout=timeout)
+        return done.done()
 
     def close(self) -> None:
         with self._lock:

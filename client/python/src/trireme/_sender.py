@@ -5,6 +5,7 @@ succeed and more are waiting, a streaming call has many in flight.
 """
 
 import asyncio
+import collections
 import contextlib
 import functools
 import time
@@ -12,7 +13,7 @@ from typing import Any
 
 import grpc
 
-from trireme import _loop
+from trireme import _loop, _streams
 from trireme._connection import Connection, Retries
 from trireme._errors import (
     ClosedError,
@@ -22,13 +23,14 @@ from trireme._errors import (
     is_transient,
     unknown,
 )
-from trireme._put_batch import PutBatch
-from trireme._put_buffer import BATCH_BYTES_MAX, PutBuffer
+from trireme._put_batch import BATCH_BYTES_MAX, BATCH_RECORDS_MAX, Batcher, PutBatch
+from trireme._put_buffer import PutBuffer
 from trireme.v1 import records_pb2 as pb
 
 _PUT = "/trireme.v1.Records/PutRecords"
 _IN_FLIGHT_MAX = 16
 _ATTEMPT_SECONDS = 10
+_SHARDS_SECONDS = 60
 _STREAM_SECONDS = 300  # Far less than the life of its token.
 
 
@@ -43,67 +45,98 @@ class Sender:
         self._changed = asyncio.Event()
         wake = functools.partial(_loop.post, self._changed.set)
         self.buffer = PutBuffer(stream, buffer_bytes, wake)
+        self._stream = stream
+        self._batcher = Batcher(stream)
+        self._batches = collections.deque[PutBatch]()
+        self._in_flight = 0  # On the streaming call; they are the oldest batches.
         self._retries = Retries(f"a put to {stream}")
         self._progress_at = 0.0
         self._last_error: Error | None = None  # Since the last progress.
-        self._in_flight = 0  # On the streaming call; they are the oldest batches.
-        self._task: asyncio.Task[None] | None = None
+        self._is_busy = asyncio.Event()
+        self._tasks: list[asyncio.Task[None]] = []
         _loop.post(self._start)
 
     def _start(self) -> None:
-        self._task = asyncio.create_task(self._run())
-        self._task.add_done_callback(self._give_up_all)
+        self._tasks += map(asyncio.create_task, (self._run(), self._learn_shards()))
+        self._tasks[0].add_done_callback(self._give_up_all)
 
     def _give_up_all(self, task: asyncio.Task[None]) -> None:
         cause = "was closed" if task.cancelled() else f"failed: {task.exception()!r}"
         self.buffer.close()
-        for batch in self.buffer.batches():
+        while batch := self._batch_at(0):
             batch.give_up(ClosedError("Cancelled", f"the producer {cause}"))
-        self.buffer.remove_settled()
 
     async def flush(self, timeout: float | None) -> None:
-        if batches := self.buffer.batches():
-            async with asyncio.timeout(timeout):
-                await asyncio.wrap_future(batches[-1].done)
+        if not await self.buffer.wait(timeout):
+            raise TimeoutError("some records have no outcome yet")
         self.buffer.raise_failures()
 
     async def close(self, timeout: float | None = None) -> None:
         self.buffer.close()
         try:
-            if batches := self.buffer.batches():
-                await asyncio.wait(
-                    [asyncio.wrap_future(batches[-1].done)], timeout=timeout
-                )
+            await self.buffer.wait(timeout)
         finally:
-            if self._task:
-                await _loop.cancel(self._task)
+            await _loop.cancel(*self._tasks)
         self.buffer.raise_failures()
+
+    async def _learn_shards(self) -> None:
+        """Only the speed depends on them, so the key need not allow it."""
+        while await self._is_busy.wait():
+            with contextlib.suppress(Error):
+                shards = await _streams.list_shards(self._connection, self._stream)
+                self._batcher.shard_starts = sorted(
+                    int(one.hash_key_range.starting_hash_key or 0).to_bytes(16)
+                    for one in shards
+                    if not one.sequence_number_range.ending_sequence_number
+                )
+            await asyncio.sleep(_SHARDS_SECONDS)
+            self._is_busy.clear()
+
+    def _remove_settled(self) -> None:
+        while self._batches and not self._batches[0].places:
+            if self._batches.popleft().ends_wave:
+                self.buffer.finish_oldest()
+
+    def _batch_at(self, place: int, *, only_if_full: bool = False) -> PutBatch | None:
+        """Returns a batch, counted from the oldest, with its request ready to send."""
+        batches = self._batches
+        while True:
+            self._remove_settled()
+            oldest = batches[0].request.records[0].number if batches else None
+            if oldest and place < len(batches):
+                batches[place].request.producer.oldest_number = oldest
+                return batches[place]
+            if not (wave := self.buffer.take(only_if_full=only_if_full)):
+                return None
+            if len(wave.messages) > BATCH_RECORDS_MAX:
+                self._is_busy.set()
+            batches += self._batcher.cut(wave, oldest)
 
     async def _run(self) -> None:
         while True:
             self._changed.clear()
-            self.buffer.remove_settled()
-            if not (batch := self.buffer.seal(0)):
+            if not (batch := self._batch_at(0)):
                 await self._changed.wait()
             elif await self._send_alone(batch) and self._next_for_stream():
                 with contextlib.suppress(Error):
                     await self._send_many()
 
     def _settle(self, batch: PutBatch, response: pb.PutRecordsResponse) -> Error | None:
-        before = len(batch.request.records)
+        before = len(batch.places)
         error = batch.settle(response)
-        if len(batch.request.records) < before:
+        if len(batch.places) < before:
             self._progress_at, self._last_error = time.monotonic(), None
             self._retries.reset()
         else:
             # A node that is cut off from the others reports that as throttling.
             self._connection.leave()
-        self.buffer.remove_settled()
+        self._remove_settled()
         return error
 
     async def _send_alone(self, batch: PutBatch) -> bool:
         """Returns whether it has succeeded, and many may be in flight."""
-        left = max(batch.created, self._progress_at) + self._timeout - time.monotonic()
+        since = max(batch.wave.created, self._progress_at)
+        left = since + self._timeout - time.monotonic()
         error = self._last_error
         if error is None or left > 0:
             was_unknown = batch.may_be_written
@@ -132,9 +165,9 @@ class Sender:
     def _next_for_stream(self) -> PutBatch | None:
         if self._in_flight == _IN_FLIGHT_MAX:
             return None
-        batch = self.buffer.seal(self._in_flight, only_if_full=self._in_flight != 1)
+        batch = self._batch_at(self._in_flight, only_if_full=self._in_flight != 1)
         # A record above its stream's limit would fail the whole call.
-        if batch and batch.size <= BATCH_BYTES_MAX and batch.request.records:
+        if batch and batch.size <= BATCH_BYTES_MAX and batch.places:
             return batch
         return None
 
