@@ -37,11 +37,15 @@ type Config struct {
 
 // AccessKey identifies a user. Only temporary credentials have a SessionToken.
 type AccessKey struct {
-	ID, Secret, SessionToken string
+	ID                   string
+	Secret, SessionToken string `json:"-"`
 }
 
 // String leaves out the secrets.
 func (k AccessKey) String() string { return k.ID }
+
+// GoString leaves out the secrets.
+func (k AccessKey) GoString() string { return fmt.Sprintf("trireme.AccessKey{ID:%q}", k.ID) }
 
 // token follows docs/guides/grpc.md#authentication.
 func (k *AccessKey) token() string {

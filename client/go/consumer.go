@@ -34,8 +34,9 @@ type ConsumerOptions struct {
 // shard's next owner. The handler's context ends when the lease is lost, with
 // [ErrLeaseLost] as its cause, and then its error stops nothing else.
 //
-// When ctx ends, Consume waits for the running handlers, checkpoints, leaves the
-// group, and returns nil.
+// When ctx ends, Consume waits for the running handlers, whose contexts do not end
+// with it. It then checkpoints and leaves the group, and returns nil unless that
+// checkpoint fails.
 func (c *Client) Consume(ctx context.Context, stream, group string,
 	handle func(context.Context, Record) error, options *ConsumerOptions,
 ) error {
@@ -62,6 +63,10 @@ func (c *Client) consume(ctx context.Context, stream, group string, batchLength 
 	options.CheckpointInterval = cmp.Or(options.CheckpointInterval, time.Second)
 	if options.CheckpointInterval < 0 {
 		return invalid("CheckpointInterval is %v; it must be positive", options.CheckpointInterval)
+	}
+	options.LeaseDuration = cmp.Or(options.LeaseDuration, 10*time.Second)
+	if options.LeaseDuration < time.Second || options.LeaseDuration > time.Hour {
+		return invalid("LeaseDuration is %v; it must be 1s to 1h", options.LeaseDuration)
 	}
 	w := &worker{
 		client:      c,

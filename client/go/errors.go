@@ -94,7 +94,7 @@ type DeliveryError struct {
 }
 
 func (e *DeliveryError) Error() string {
-	return fmt.Sprintf("%d records were not acknowledged; the first: %v", e.Count, e.First)
+	return fmt.Sprintf("%d of the records failed; the first: %v", e.Count, e.First)
 }
 
 // Unwrap returns the first record's error.

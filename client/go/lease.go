@@ -149,9 +149,7 @@ func (l *lease) handOff() {
 				request, &pb.ReleaseLeasesResponse{})
 		}
 		if failure == nil || l.owned.Err() != nil {
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.dropLocked(l)
+			w.drop(l)
 			return
 		}
 		if !failure.isTransient() {

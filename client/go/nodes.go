@@ -62,6 +62,9 @@ func newNodes(addresses []string, security *tls.Config) *nodes {
 			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(32 << 20)),
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 10 * time.Second}),
 			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
+			// Otherwise gRPC buffers many megabytes for each shard of a slow reader.
+			grpc.WithStaticStreamWindowSize(64 << 10),
+			grpc.WithStaticConnWindowSize(16 << 20),
 			grpc.WithWriteBufferSize(256 << 10),
 		},
 		avoidedUntil: make([]time.Time, len(addresses)),

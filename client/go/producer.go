@@ -70,12 +70,12 @@ type Producer struct {
 
 // wave is the records that were put while the sender was busy with earlier ones.
 type wave struct {
-	records  []pendingRecord
-	size     int
-	created  time.Time
-	isSealed bool
-	failures DeliveryError
-	done     chan struct{} // It is closed when all callbacks have returned.
+	records   []pendingRecord
+	size      int
+	openUntil time.Time // Its timeout counts from then.
+	isSealed  bool
+	failures  DeliveryError
+	done      chan struct{} // It is closed when all callbacks have returned.
 }
 
 type pendingRecord struct {
@@ -159,13 +159,13 @@ func (p *Producer) Put(ctx context.Context, message Message, done Callback) erro
 func (p *Producer) openWave() *wave {
 	if len(p.waves) > 0 {
 		last := p.waves[len(p.waves)-1]
-		if !last.isSealed && len(last.records) < waveRecordsMax &&
+		if !last.isSealed && len(last.records) < waveRecordsMax && time.Until(last.openUntil) > 0 &&
 			last.size < min(p.options.BufferBytes/4, waveBytesMax) {
 			return last
 		}
 		last.isSealed = true
 	}
-	next := &wave{created: time.Now(), done: make(chan struct{})}
+	next := &wave{openUntil: time.Now().Add(p.options.DeliveryTimeout / 10), done: make(chan struct{})}
 	p.waves = append(p.waves, next)
 	signal(p.wake)
 	return next

@@ -120,7 +120,11 @@ func (s *sender) run(ctx context.Context) {
 			case <-ctx.Done():
 			}
 		case isAborted:
-			b.giveUp(closed("producer"))
+			failure := closed("producer")
+			if s.lastError != nil {
+				failure.Message += "; its last attempt failed with " + s.lastError.Error()
+			}
+			b.giveUp(failure)
 		case s.sendAlone(ctx, b, request):
 			s.sendMany(ctx)
 		}
@@ -144,7 +148,7 @@ func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
 // sendAlone reports whether the batch has succeeded, and many may be in flight.
 func (s *sender) sendAlone(ctx context.Context, b *batch, request *pb.PutRecordsRequest) bool {
 	timeout := s.producer.options.DeliveryTimeout
-	waited := min(time.Since(b.wave.created), time.Since(s.progressAt))
+	waited := min(time.Since(b.wave.openUntil), time.Since(s.progressAt))
 	if s.lastError != nil && waited >= timeout {
 		b.giveUp(s.lastError)
 		return false
@@ -158,6 +162,9 @@ func (s *sender) sendAlone(ctx context.Context, b *batch, request *pb.PutRecords
 		}
 	}
 	b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
+	if ctx.Err() != nil {
+		return false
+	}
 	if failure.isTransient() {
 		s.lastError = failure
 		s.retries.pause(ctx, failure)

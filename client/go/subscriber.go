@@ -5,11 +5,18 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
+	"time"
 
 	pb "trireme.dev/trireme/triremev1"
 )
 
-const shardEnd = "end"
+// A saved position is one of these, or that of a record.
+const (
+	shardEnd   = "end"
+	timePrefix = "time:"
+)
 
 // SubscriberOptions has the optional settings of a [Subscriber].
 type SubscriberOptions struct {
@@ -28,7 +35,7 @@ type Subscriber struct {
 	cancel  context.CancelCauseFunc
 	pages   chan page
 
-	positions map[string]string // Without those in passed.
+	positions map[string]string // Those in passed override them.
 	passed    map[string]position
 	known     map[string]bool
 	waiting   []waitingShard
@@ -65,11 +72,14 @@ func (c *Client) Subscribe(ctx context.Context, stream string, options *Subscrib
 		known:     map[string]bool{},
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
-	isLatest := s.options.Start.isLatest && len(s.options.Positions) == 0
-	// All records of a shard that comes later are newer than "latest".
-	s.options.Start.isLatest = false
-	if err = s.addListed(shards, isLatest); err == nil {
-		err = s.begin(ctx, isLatest)
+	start := s.options.Start
+	if len(s.options.Positions) > 0 {
+		start = TrimHorizon()
+	}
+	// All records of a shard that comes later are newer than the start.
+	s.options.Start = TrimHorizon()
+	if err = s.addListed(shards, start); err == nil {
+		err = s.begin(ctx, start.isLatest)
 	}
 	if err != nil {
 		s.Close()
@@ -78,28 +88,37 @@ func (c *Client) Subscribe(ctx context.Context, stream string, options *Subscrib
 	return s, nil
 }
 
-func (s *Subscriber) addListed(shards []*pb.Shard, isLatest bool) error {
+func (s *Subscriber) addListed(shards []*pb.Shard, start Start) error {
 	for _, shard := range shards {
 		id := shard.ShardId
 		saved, isSaved := s.options.Positions[id]
 		// Parents are listed first, and one that is not listed has expired.
 		parents := slices.DeleteFunc([]string{shard.ParentShardId, shard.AdjacentParentShardId},
 			func(parent string) bool { return !s.known[parent] })
-		if saved == shardEnd || isLatest && shard.SequenceNumberRange.GetEndingSequenceNumber() != "" {
+		if saved == shardEnd || start.isLatest && shard.SequenceNumberRange.GetEndingSequenceNumber() != "" {
 			s.known[id], s.positions[id] = true, shardEnd
 			continue
 		}
 		reader := s.add(id, shard.HashKeyRange, parents)
-		reader.start.isLatest = isLatest
-		if isSaved {
-			done, isValid := parsePosition(saved)
-			if !isValid {
-				return invalid("the position of %s is malformed: %q", id, saved)
-			}
+		reader.start = start
+		text, isTime := strings.CutPrefix(saved, timePrefix)
+		if ms, err := strconv.ParseInt(text, 10, 64); isTime && err == nil {
+			reader.start = AtTime(time.UnixMilli(ms))
+		} else if done, isValid := parsePosition(saved); isValid {
 			reader.done, s.passed[id] = done, done
+		} else if isSaved {
+			return invalid("the position of %s is malformed: %q", id, saved)
+		}
+		if !reader.start.at.IsZero() {
+			s.noteTime(id, reader.start.at)
 		}
 	}
 	return nil
+}
+
+// noteTime keeps the position of a shard until it has one of a record.
+func (s *Subscriber) noteTime(shardID string, start time.Time) {
+	s.positions[shardID] = timePrefix + strconv.FormatInt(max(0, start.UnixMilli()), 10)
 }
 
 func (s *Subscriber) add(id string, hashKeys *pb.HashKeyRange, parents []string) *shardReader {
@@ -121,7 +140,11 @@ func (s *Subscriber) begin(ctx context.Context, isLatest bool) error {
 			return err
 		}
 		newest := s.ready[len(s.ready)-1]
-		if !heard[newest.shardID] && newest.passed.number != "" {
+		switch {
+		case heard[newest.shardID]:
+		case len(newest.records) > 0:
+			s.noteTime(newest.shardID, newest.records[0].ArrivalTime)
+		case newest.passed.number != "":
 			s.passed[newest.shardID] = newest.passed
 		}
 		heard[newest.shardID] = true

@@ -27,8 +27,10 @@ type worker struct {
 	checkpointing  sync.Mutex     // A checkpoint must not move backward.
 
 	// Of the goroutine that sends the heartbeats.
-	joinRequest   *pb.JoinConsumerGroupRequest
-	leaseDuration time.Duration
+	joinRequest    *pb.JoinConsumerGroupRequest
+	leaseDuration  time.Duration
+	handOffTimeout time.Duration
+	lapsed         []*lease // Dropped since the last response, which may have kept them.
 
 	mu         sync.Mutex
 	identity   *pb.WorkerHandle // Nil while it is not a member.
@@ -60,16 +62,26 @@ func (w *worker) run(ctx context.Context) error {
 	end()
 	upkeep.Wait()
 
-	ctx = context.WithoutCancel(ctx)
+	// After this time, the group has dropped the worker anyway.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), w.leaseDuration)
+	defer cancel()
 	failure := w.checkpoint(ctx, w.held())
 	if failure == nil && w.identity != nil {
-		failure = w.client.call(ctx, true, pb.ConsumerGroups_LeaveConsumerGroup_FullMethodName,
-			&pb.LeaveConsumerGroupRequest{Worker: w.identity}, &pb.LeaveConsumerGroupResponse{})
+		w.leave(ctx)
 	}
 	if w.failure != nil {
 		return w.failure
 	}
 	return asError(failure)
+}
+
+func (w *worker) leave(ctx context.Context) {
+	failure := w.client.call(ctx, true, pb.ConsumerGroups_LeaveConsumerGroup_FullMethodName,
+		&pb.LeaveConsumerGroupRequest{Worker: w.identity}, &pb.LeaveConsumerGroupResponse{})
+	if failure != nil {
+		w.client.config.Logger.Warn("trireme: cannot leave the group",
+			"worker", w.options.WorkerID, "error", failure)
+	}
 }
 
 func (w *worker) fail(err error) {
@@ -96,6 +108,7 @@ func (w *worker) join(ctx context.Context) *Error {
 	// A group that has been deleted must not begin again.
 	w.joinRequest.ExistingOnly = true
 	w.leaseDuration = time.Duration(joined.Settings.GetLeaseDurationMs()) * time.Millisecond
+	w.handOffTimeout = time.Duration(joined.Settings.GetHandOffTimeoutMs()) * time.Millisecond
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.identity = joined.Worker
@@ -184,10 +197,12 @@ func (w *worker) sendHeartbeat() *Error {
 		if w.leases[granted.ShardId] == nil && granted.Details != nil && !w.isStopping {
 			w.startLocked(granted)
 		}
-		if l := w.leases[granted.ShardId]; l != nil && granted.HandOff {
+		if l := w.leases[granted.ShardId]; l != nil && granted.HandOff && l.reading.Err() == nil {
 			l.revoke(errHandOff)
+			time.AfterFunc(time.Until(sent.Add(w.handOffTimeout)), func() { w.drop(l) })
 		}
 	}
+	w.lapsed = nil
 	return nil
 }
 
@@ -205,8 +220,15 @@ func (w *worker) dropLapsed() {
 	for _, l := range w.leases {
 		if l.isHandling && !w.isValidLocked() {
 			w.dropLocked(l)
+			w.lapsed = append(w.lapsed, l)
 		}
 	}
+}
+
+func (w *worker) drop(l *lease) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.dropLocked(l)
 }
 
 func (w *worker) dropLocked(l *lease) {
@@ -219,6 +241,12 @@ func (w *worker) dropLocked(l *lease) {
 func (w *worker) startLocked(granted *pb.WorkerLease) {
 	l := newLease(w, granted)
 	w.leases[l.shardID] = l
+	// A checkpoint of the lapsed lease may still be on its way.
+	for _, old := range w.lapsed {
+		if old.shardID == l.shardID && old.counter == l.counter && old.processed.isAfter(l.done) {
+			l.done, l.processed = old.processed, old.processed
+		}
+	}
 	// The handler of a lost lease on the same shard may still be running.
 	before, ended := w.ending[l.shardID], make(chan struct{})
 	w.ending[l.shardID] = ended

@@ -181,7 +181,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       node->catch_up_.get(), transport, on_fatal);
   node->tiering_ = std::make_unique<Tiering>(
       node->state_.get(), node->loop_.get(), &node->loop_->cluster_clock(),
-      options.data_directory);
+      TierClaim::Disk{options.data_directory, identity.rejoined});
   node->DescribeDisk();
   node->FormCrew();
   return node;

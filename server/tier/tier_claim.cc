@@ -11,12 +11,17 @@
 #include "storage/base/status_macros.h"
 
 namespace trireme {
+namespace {
 
-TierClaim::TierClaim(TierStore* store, NodeId node,
-                     const std::string& data_directory)
+constexpr char kTierClaimFile[] = "/TIER_CLAIM";
+constexpr size_t kTierClaimFileBytes = 2 * sizeof(uint64_t);
+
+}  // namespace
+
+TierClaim::TierClaim(TierStore* store, NodeId node, Disk disk)
     : store_(store),
       extension_(absl::StrCat(".node-", node.value())),
-      path_(data_directory + "/TIER_CLAIM") {}
+      disk_(std::move(disk)) {}
 
 absl::StatusOr<std::string> TierClaim::CheckedVersion() {
   ASSIGN_OR_RETURN(const SmallObject claim, store_->GetSidecar(extension_));
@@ -25,12 +30,13 @@ absl::StatusOr<std::string> TierClaim::CheckedVersion() {
     return absl::DataLossError(absl::StrCat(store_->PathOfSidecar(extension_),
                                             " is corrupt; delete it"));
   }
-  if (!stamp_.has_value()) {
-    ASSIGN_OR_RETURN(const uint64_t saved, Load());
-    // A new disk takes over the claim, unless somebody still renews it.
-    stamp_ = saved == 0 ? theirs : saved;
+  if (file_ == nullptr) RETURN_IF_ERROR(Load());
+  if (disk_.is_replacement && pending_ == 0 && theirs > 0) {
+    confirmed_ = pending_ = theirs;
+    RETURN_IF_ERROR(Save());
   }
-  if (theirs <= *stamp_) return claim.version;
+  if (theirs == pending_) confirmed_ = pending_;
+  if (theirs <= confirmed_) return claim.version;
   return absl::FailedPreconditionError(absl::StrCat(
       "another copy of this node's data directory has used the tier, so this "
       "cluster neither uploads nor deletes objects; if that copy is gone for "
@@ -40,31 +46,43 @@ absl::StatusOr<std::string> TierClaim::CheckedVersion() {
 
 absl::Status TierClaim::Renew(absl::Time now) {
   ASSIGN_OR_RETURN(const std::string version, CheckedVersion());
-  const uint64_t stamp = std::max(
-      stamp_.value_or(0) + 1, static_cast<uint64_t>(absl::ToUnixMillis(now)));
-  // In this order, a crash never leaves the tier with a later stamp.
-  RETURN_IF_ERROR(Save(stamp));
-  stamp_ = stamp;
-  return store_->ReplaceSidecar(extension_, version, absl::StrCat(stamp));
+  // A stamp with an unknown outcome may still arrive, so it is sent again.
+  if (pending_ == confirmed_) {
+    pending_ = std::max(confirmed_ + 1,
+                        static_cast<uint64_t>(absl::ToUnixMillis(now)));
+  }
+  // In this order, a crash never leaves the tier with an unknown stamp.
+  RETURN_IF_ERROR(Save());
+  RETURN_IF_ERROR(
+      store_->ReplaceSidecar(extension_, version, absl::StrCat(pending_)));
+  confirmed_ = pending_;
+  return absl::OkStatus();
 }
 
-absl::StatusOr<uint64_t> TierClaim::Load() {
-  auto opened = Machine::Current().files()->OpenFile(path_);
-  if (absl::IsNotFound(opened.status())) return 0;
-  ASSIGN_OR_RETURN(file_, std::move(opened));
-  ASSIGN_OR_RETURN(const std::string bytes, file_->ReadAt(0, sizeof(uint64_t)));
-  uint64_t stamp = 0;
-  return ByteCursor(bytes).TakeLittle(&stamp) ? stamp : 0;
+absl::Status TierClaim::Load() {
+  auto opened =
+      Machine::Current().files()->OpenFile(disk_.directory + kTierClaimFile);
+  if (absl::IsNotFound(opened.status())) return absl::OkStatus();
+  RETURN_IF_ERROR(opened.status());
+  ASSIGN_OR_RETURN(const std::string bytes,
+                   (*opened)->ReadAt(0, kTierClaimFileBytes));
+  ByteCursor cursor(bytes);
+  if (!cursor.TakeLittle(&confirmed_) || !cursor.TakeLittle(&pending_))
+    confirmed_ = pending_ = 0;
+  file_ = *std::move(opened);
+  return absl::OkStatus();
 }
 
 // It overwrites the file in place, which needs no free space.
-absl::Status TierClaim::Save(uint64_t stamp) {
-  std::string bytes;
-  AppendLittle(stamp, &bytes);
+absl::Status TierClaim::Save() {
   if (file_ == nullptr) {
     ASSIGN_OR_RETURN(
-        file_, Machine::Current().files()->CreateFile(path_, bytes.size()));
+        file_, Machine::Current().files()->CreateFile(
+                   disk_.directory + kTierClaimFile, kTierClaimFileBytes));
   }
+  std::string bytes;
+  AppendLittle(confirmed_, &bytes);
+  AppendLittle(pending_, &bytes);
   const std::array<absl::string_view, 1> pieces = {bytes};
   RETURN_IF_ERROR(file_->WriteAt(0, pieces));
   return file_->Sync();

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -22,8 +21,13 @@ namespace trireme {
 
 class TierClaim {
  public:
+  struct Disk {
+    std::string directory;
+    bool is_replacement = false;  // The node has had another disk before.
+  };
+
   // `store` must outlive it.
-  TierClaim(TierStore* store, NodeId node, const std::string& data_directory);
+  TierClaim(TierStore* store, NodeId node, Disk disk);
 
   // FailedPrecondition if another copy has renewed the claim.
   absl::Status Check() { return CheckedVersion().status(); }
@@ -32,17 +36,19 @@ class TierClaim {
 
  private:
   absl::StatusOr<std::string> CheckedVersion();
-  // 0 if this data directory has never claimed the tier.
-  absl::StatusOr<uint64_t> Load();
-  absl::Status Save(uint64_t stamp);
+  absl::Status Load();
+  absl::Status Save();
 
   // Set at construction.
   TierStore* const store_;
   const std::string extension_;
-  const std::string path_;
+  const Disk disk_;
 
   std::unique_ptr<File> file_;
-  std::optional<uint64_t> stamp_;  // Nothing before the first check.
+  // The last stamp that the tier is known to have had, and the last one that
+  // may have been sent to it.
+  uint64_t confirmed_ = 0;
+  uint64_t pending_ = 0;
 };
 
 }  // namespace trireme

@@ -32,7 +32,7 @@ bool HasPassed(absl::Duration period, absl::Time since, absl::Time now) {
 }  // namespace
 
 Tiering::Tiering(StateMachine* state, Replicas* replicas, const Clock* clock,
-                 const std::string& data_directory)
+                 TierClaim::Disk disk)
     : state_(state),
       replicas_(replicas),
       clock_(clock),
@@ -43,7 +43,7 @@ Tiering::Tiering(StateMachine* state, Replicas* replicas, const Clock* clock,
           &state->tier_options(),
           [this] { return stop_.WaitFor(absl::ZeroDuration()); },
           [this](const absl::Status& failure) { Note(task_, failure); }),
-      claim_(&store_, replicas->self(), data_directory),
+      claim_(&store_, replicas->self(), std::move(disk)),
       uploader_(state, {replicas, &stop_}, &store_),
       sweeper_(state, {replicas, &stop_}, clock, &store_),
       next_probe_(started_),
@@ -89,12 +89,10 @@ absl::Duration Tiering::RunRound() {
   }
   unswept_.merge(state_->TakeShrunkStreams());
   ForgetOtherGroups(led);
-  if (is_ready && MayRun(Task::kSweep)) {
-    task_ = Task::kSweep;
-    const absl::StatusOr<bool> is_held = HoldClaim();
-    Note(Task::kSweep,
-         is_held.value_or(false) ? SweepDue(led) : is_held.status());
-  }
+  task_ = Task::kSweep;
+  if (has_store) RenewClaim(/*may_begin=*/is_ready);
+  if (is_ready && renewal_.has_value() && MayRun(Task::kSweep))
+    Note(Task::kSweep, renewal_->ok() ? SweepDue(led) : *renewal_);
   return has_more ? absl::ZeroDuration() : kTierRoundPeriod;
 }
 
@@ -119,12 +117,13 @@ void Tiering::Probe() {
   Note(Task::kProbe, checked);
   if (absl::IsFailedPrecondition(checked)) {
     checked_since_.reset();
+    renewal_.reset();
     // Without this node's marker, the other nodes stop too.
     absl::MutexLock lock(&mu_);
     marker_.clear();
   }
   if (!checked.ok()) return;
-  if (!checked_since_.has_value()) checked_since_ = clock_->WallNow();
+  if (!checked_since_.has_value()) checked_since_ = clock_->MonotonicNow();
   if (!std::exchange(has_located_, true)) {
     LogInfo(absl::StrCat("tier: this cluster's directory is ",
                          state_->tier_options().cluster_id));
@@ -251,8 +250,10 @@ absl::StatusOr<bool> Tiering::UploadDue(const std::set<GroupId>& led,
   if (!may_upload) return !all.empty();
   absl::Status outcome;
   for (const DueUpload& due : all) {
-    const absl::Status uploaded = uploader_.Upload(
-        due, clock_->WallNow(), [&] { Note(Task::kUpload, outcome); });
+    const absl::Status uploaded = uploader_.Upload(due, clock_->WallNow(), [&] {
+      RenewClaim();
+      Note(Task::kUpload, outcome);
+    });
     outcome.Update(uploaded);
     if (!uploaded.ok()) retried_.insert(due.place);
     if (uploaded.ok()) unswept_.insert(retried_.extract(due.place));
@@ -262,16 +263,14 @@ absl::StatusOr<bool> Tiering::UploadDue(const std::set<GroupId>& led,
   return !all.empty();
 }
 
-absl::StatusOr<bool> Tiering::HoldClaim() {
-  const absl::Time now = clock_->WallNow();
-  if (!HasPassed(kPeriodsBeforeClaim * probe_period_,
-                 checked_since_.value_or(now), now))
-    return false;
-  if (HasPassed(probe_period_, claimed_at_, now)) {
-    RETURN_IF_ERROR(claim_.Renew(now));
-    claimed_at_ = now;
-  }
-  return true;
+void Tiering::RenewClaim(bool may_begin) {
+  const absl::Duration now = clock_->MonotonicNow();
+  const bool has_waited =
+      now >= checked_since_.value_or(now) + kPeriodsBeforeClaim * probe_period_;
+  if (!renewal_.has_value() && !(may_begin && has_waited)) return;
+  if (!HasPassed(probe_period_, renewed_at_, clock_->WallNow())) return;
+  renewed_at_ = clock_->WallNow();
+  renewal_ = claim_.Renew(renewed_at_);
 }
 
 // A new leader sweeps the whole group, because it cannot know what the last one
@@ -304,6 +303,8 @@ absl::Status Tiering::SweepDue(const std::set<GroupId>& led) {
   });
   absl::Status outcome;
   for (auto place = unswept_.begin(); place != unswept_.end();) {
+    RenewClaim();
+    RETURN_IF_ERROR(renewal_.value_or(absl::OkStatus()));
     const absl::Status swept = sweeper_.Sweep(*place);
     outcome.Update(swept);
     NoteStep();

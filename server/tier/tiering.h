@@ -34,7 +34,7 @@ class Tiering {
  public:
   // All must outlive it. `clock` has the cluster's time.
   Tiering(StateMachine* state, Replicas* replicas, const Clock* clock,
-          const std::string& data_directory);
+          TierClaim::Disk disk);
   ~Tiering() { Stop(); }
 
   void Start(const std::string& thread_name);
@@ -64,8 +64,9 @@ class Tiering {
   // Measures the lag, and uploads a slice of each due stream if it may. Returns
   // whether any was due, so that the next survey follows immediately.
   absl::StatusOr<bool> UploadDue(const std::set<GroupId>& led, bool may_upload);
-  // Returns whether this node may delete objects.
-  absl::StatusOr<bool> HoldClaim();
+  // Renews the claim if that is due. Only the first time depends on
+  // `may_begin`.
+  void RenewClaim(bool may_begin = false);
   void ForgetOtherGroups(const std::set<GroupId>& led);
   absl::Status SweepDue(const std::set<GroupId>& led);
   std::set<GroupId> LedGroups() const;
@@ -91,9 +92,10 @@ class Tiering {
   Task task_ = Task::kProbe;  // To which the store's retries belong.
   TierStore store_;
   TierClaim claim_;
-  // Since when the claim has passed its checks, and when it was last renewed.
-  std::optional<absl::Time> checked_since_;
-  absl::Time claimed_at_ = absl::InfinitePast();
+  std::optional<absl::Duration> checked_since_;  // Monotonic; of the claim.
+  // The last attempt to renew it. Objects are deleted only after a success.
+  std::optional<absl::Status> renewal_;
+  absl::Time renewed_at_ = absl::InfinitePast();
   const TierUploader uploader_;
   const TierSweeper sweeper_;
   absl::Duration next_probe_;  // These two are monotonic.

@@ -53,7 +53,7 @@ def unpacked(data, key="a", hash_keys=ALL_HASH_KEYS, decompress_all=False):
 
 
 def take(reader, count):
-    return [record.data for record in itertools.islice(reader, count)]
+    return [next(reader).data for _ in range(count)]
 
 
 class UnpackTest(unittest.TestCase):
@@ -194,13 +194,22 @@ class PythonTest(DriverTest):
         self.client.create_stream(self.stream)
         program = f"import trireme; trireme.Client().producer('{self.stream}').put('x')"
         subprocess.run([sys.executable, "-B", "-c", program], check=True, timeout=60)
-        self.assertEqual(self.stored(self.stream), ["x"])
+        forking = (
+            "import multiprocessing as m, sys; context = m.get_context('fork');"
+            "context.Process(target=exec, args=sys.argv[1:]).start()"
+        )
+        words = sys.executable, "-B", "-c", forking, program
+        subprocess.run(words, check=True, timeout=60)
+        self.assertEqual(self.stored(self.stream), ["x", "x"])
 
     def test_a_record_is_processed_only_once_the_next_is_asked_for(self):
         self.client.create_stream(self.stream)
         self.put_texts("1", "2", "3", "4", "5")
         with self.client.consumer(self.stream, "g") as consumer:
             self.assertEqual(take(consumer, 2), [b"1", b"2"])
+            # Each new loop begins with what the last one has left unprocessed.
+            self.assertEqual(next(iter(consumer)).data, b"2")
+            self.assertEqual([one.data for one in next(consumer.batches(9))], [b"2"])
         with self.client.consumer(self.stream, "g", worker_id="w") as consumer:
             self.assertEqual(take(consumer, 1), [b"2"])
             self.assertTrue(consumer.holds_lease())
@@ -212,6 +221,7 @@ class PythonTest(DriverTest):
                 with self.assertRaises(trireme.LeaseLostError):
                     consumer.checkpoint()
                 self.assertRaises(trireme.WorkerReplacedError, list, consumer)
+                self.assertFalse(consumer.holds_lease())
 
     def test_a_deleted_stream_ends_its_readers(self):
         self.client.create_stream(self.stream)
@@ -236,6 +246,26 @@ class PythonTest(DriverTest):
             self.client.subscriber(self.stream, start=new.arrival_time),
         ):
             self.assertEqual(take(reader, 1), [b"new"])
+
+    def test_a_resumed_subscriber_keeps_the_first_runs_start_for_quiet_shards(self):
+        self.client.create_stream(self.stream)
+        self.put_texts("too old")
+        with self.client.subscriber(self.stream) as subscriber:
+            start = next(subscriber).arrival_time + datetime.timedelta(milliseconds=1)
+        positions = self.client.subscriber(self.stream, start=start).positions()
+        self.put_texts("between")
+        later = {"start": datetime.datetime.now(), "positions": positions}
+        self.put_texts("later")
+        resumed = self.client.subscriber(self.stream, **later)
+        self.assertEqual(take(resumed, 2), [b"between", b"later"])
+
+    def test_an_interrupt_inside_the_iteration_leaves_no_gap(self):
+        self.client.create_stream(self.stream)
+        self.put_texts("1", "2")
+        subscriber = self.client.subscriber(self.stream)
+        with mock.patch("trireme._records.Record", side_effect=KeyboardInterrupt):
+            self.assertRaises(KeyboardInterrupt, next, subscriber)
+        self.assertRaises(trireme.ClosedError, next, subscriber)
 
     def put_requests(self):
         for data in (b"1", b"2"):

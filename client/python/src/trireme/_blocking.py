@@ -15,7 +15,7 @@ from trireme._loop import run
 from trireme._put_buffer import Delivery
 from trireme._records import Record
 from trireme._sender import Sender
-from trireme._session import Session, check_options
+from trireme._session import Session, check_options, keeping
 from trireme._stub_channel import StubChannel
 from trireme._worker import ConsumerOptions, Worker
 from trireme.v1.streams_pb2 import StreamDescriptionSummary
@@ -59,8 +59,9 @@ class Producer:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(self, exception: object, *_: object) -> None:
+        with keeping(exception):
+            self.close()
 
 
 class _Reader(Generic[_Core]):
@@ -75,8 +76,10 @@ class _Reader(Generic[_Core]):
                 return []
         return batch
 
-    def __iter__(self) -> Self:
-        return self
+    def __iter__(self) -> Iterator[Record]:
+        self._core.begin_loop()
+        while batch := self._take(1):
+            yield batch[0]
 
     def __next__(self) -> Record:
         """It also marks the previous record as processed."""
@@ -86,6 +89,7 @@ class _Reader(Generic[_Core]):
 
     def batches(self, records_max: int = 1000) -> Iterator[list[Record]]:
         """Iterates over lists of records, each from one shard."""
+        self._core.begin_loop()
         while batch := self._take(records_max):
             yield batch
 
@@ -99,8 +103,9 @@ class _Reader(Generic[_Core]):
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(self, exception: object, *_: object) -> None:
+        with keeping(exception):
+            self.close()
 
 
 class Consumer(_Reader[Worker]):
@@ -194,5 +199,6 @@ class Client:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(self, exception: object, *_: object) -> None:
+        with keeping(exception):
+            self.close()

@@ -98,7 +98,7 @@ def _read_pem(path: _File | None) -> bytes | None:
 def _address_of(endpoint: str) -> str:
     address = endpoint.removeprefix("https://").removeprefix("http://").rstrip("/")
     host, _, port = address.rpartition(":")
-    if not host or "/" in host or not port.isdecimal():
+    if not host or "/" in host or not (port.isdecimal() and int(port) < 1 << 16):
         raise invalid(f"the endpoint '{endpoint}' is not [https://]HOST:PORT")
     return address
 

@@ -44,6 +44,9 @@ _CHANNEL_OPTIONS = [
     ("grpc.http2.max_pings_without_data", 0),
     ("grpc.initial_reconnect_backoff_ms", 200),
     ("grpc.max_reconnect_backoff_ms", 2_000),
+    # Otherwise gRPC buffers many megabytes for each shard of a slow reader.
+    ("grpc.http2.bdp_probe", 0),
+    ("grpc.http2.lookahead_bytes", 64 << 10),
     ("grpc.use_local_subchannel_pool", 1),
 ]
 
@@ -53,9 +56,13 @@ class Retries:
 
     def __init__(self, task: str) -> None:
         self._task = task
+        self._has_warned = False
         self.reset()
 
     def reset(self) -> None:
+        if self._has_warned:
+            log.warning("%s works again", self._task)
+        self._has_warned = False
         self._pause = 0.02
         self._warn_at: float | None = None
 
@@ -64,7 +71,8 @@ class Retries:
         if self._warn_at is None:
             self._warn_at = now + _WARNING_SECONDS
         elif now >= self._warn_at:
-            log.warning("%s fails, and is being retried: %s", self._task, error)
+            log.warning("retrying %s: %s", self._task, error)
+            self._has_warned = True
             self._warn_at = now + 6 * _WARNING_SECONDS
         pause = max(self._pause, error.retry_delay or 0) * random.uniform(1, 1.5)
         self._pause = min(2 * self._pause, 0.5)

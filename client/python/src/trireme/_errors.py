@@ -78,7 +78,7 @@ class DeliveryError(Error):
     """Records have failed since the last flush. `first` is the first one's error."""
 
     def __init__(self, count: int, first: Error) -> None:
-        message = f"{count} records were not acknowledged; the first: {first.message}"
+        message = f"{count} of the records failed; the first: {first.message}"
         super().__init__(first.reason, message)
         self.args = (count, first)
         self.count = count

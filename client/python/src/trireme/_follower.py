@@ -13,10 +13,13 @@ from trireme._subscription import Position
 from trireme.v1 import records_pb2 as pb
 
 _END = "end"
+_TIME = "time:"
+# For the shards that are newer than the start, or have no saved position.
+_OLDEST = pb.StartingPosition(type=pb.TRIM_HORIZON)
 
 
 class SubscriberOptions(ReaderOptions, total=False):
-    positions: Mapping[str, str]
+    positions: Mapping[str, str] | None
 
 
 class _Waiting(NamedTuple):
@@ -24,11 +27,15 @@ class _Waiting(NamedTuple):
     parents: Sequence[str]
 
 
-def _parse_position(shard_id: str, text: str) -> Position:
+def _resume(shard: Shard, text: str) -> None:
     number, _, place = text.partition("/")
-    if not (number.isdecimal() and place.isdecimal()):
-        raise invalid(f"the position of {shard_id} is malformed: {text!r}")
-    return Position(int(number), int(place))
+    if number.isdecimal() and place.isdecimal():
+        shard.done = Position(int(number), int(place))
+    elif text.startswith(_TIME) and text.removeprefix(_TIME).isdecimal():
+        shard.start = pb.StartingPosition(type=pb.AT_TIMESTAMP)
+        shard.start.timestamp.FromMilliseconds(int(text.removeprefix(_TIME)))
+    else:
+        raise invalid(f"the position of {shard.id} is malformed: {text!r}")
 
 
 class Follower(Reader):
@@ -36,27 +43,24 @@ class Follower(Reader):
         self, connection: Connection, stream: str, options: SubscriberOptions
     ) -> None:
         super().__init__(connection, stream, options)
-        self._saved = dict(options.get("positions", {}))
+        self._saved = dict(options.get("positions") or {})
         self._waiting: dict[str, _Waiting] = {}
         self._reading: dict[str, Shard] = {}
         self._ended: set[str] = set()
-        # All records of a shard that comes later are newer than "latest".
-        is_latest = self._start.type == pb.LATEST
-        oldest = pb.StartingPosition(type=pb.TRIM_HORIZON)
-        self._later_start = oldest if is_latest else self._start
 
     async def open(self) -> None:
         listed = await _streams.list_shards(self._connection, self._stream)
         known = {one.shard_id for one in listed}
-        start = self._later_start if self._saved else self._start
+        start = _OLDEST if self._saved else self._start
         for one in listed:
             saved = self._saved.get(one.shard_id)
             is_closed = one.sequence_number_range.ending_sequence_number
             if saved == _END or (is_closed and start.type == pb.LATEST):
                 self._ended.add(one.shard_id)
                 continue
-            done = _parse_position(one.shard_id, saved) if saved else None
-            shard = Shard(one.shard_id, hash_keys_of(one.hash_key_range), start, done)
+            shard = Shard(one.shard_id, hash_keys_of(one.hash_key_range), start, None)
+            if saved:
+                _resume(shard, saved)
             # A parent that is not listed has expired.
             parents = known & {one.parent_shard_id, one.adjacent_parent_shard_id}
             self._waiting[shard.id] = _Waiting(shard, list(parents))
@@ -87,7 +91,7 @@ class Follower(Reader):
             known = (self._waiting, self._reading, self._ended)
             if not any(child.shard_id in shards for shards in known):
                 hash_keys = hash_keys_of(child.hash_key_range)
-                later = Shard(child.shard_id, hash_keys, self._later_start, None)
+                later = Shard(child.shard_id, hash_keys, _OLDEST, None)
                 self._waiting[later.id] = _Waiting(later, child.parent_shards)
         self._begin_shards()
 
@@ -97,4 +101,7 @@ class Follower(Reader):
         for shard in (*waiting, *self._reading.values()):
             if done := shard.done:
                 positions[shard.id] = "/".join(map(str, done))
+            elif shard.start.type == pb.AT_TIMESTAMP:
+                since_ms = max(0, shard.start.timestamp.ToMilliseconds())
+                positions[shard.id] = f"{_TIME}{since_ms}"
         return positions

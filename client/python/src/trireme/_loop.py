@@ -45,7 +45,11 @@ def post(function: Callable[[], object]) -> None:
 
 
 def submit(work: Coroutine[Any, Any, T]) -> concurrent.futures.Future[T]:
-    return asyncio.run_coroutine_threadsafe(work, _get())
+    try:
+        return asyncio.run_coroutine_threadsafe(work, _get())
+    except ClosedError:
+        work.close()
+        raise
 
 
 def run(work: Coroutine[Any, Any, T]) -> T:

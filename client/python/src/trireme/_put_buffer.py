@@ -23,6 +23,7 @@ _WAVE_RECORDS_MAX = 8_000
 _RECORD_BYTES_MAX = 10 << 20
 _RECORD_OVERHEAD_BYTES = 256
 _KEY_CHARACTERS_MAX = 256
+_DATA_TYPES = (bytes, str, bytearray, memoryview)
 
 # The data, the key, the hash key and the size.
 Message = tuple[bytes, str, int | None, int]
@@ -36,8 +37,8 @@ class PutResult(NamedTuple):
 class Wave:
     """The records that were put while the sender was busy with earlier ones."""
 
-    def __init__(self) -> None:
-        self.created = time.monotonic()
+    def __init__(self, seconds: float) -> None:
+        self.open_until = time.monotonic() + seconds  # Its timeout counts from then.
         self.messages: list[Message] = []
         self.size = 0
         self.is_sealed = False
@@ -81,9 +82,11 @@ def _check(data: bytes | str, key: str, hash_key: int | None) -> Message:
         raise invalid(f"the key has {len(key)} characters; it must have 1 to 256")
     if hash_key is not None and not 0 <= operator.index(hash_key) < 1 << 128:
         raise invalid(f"the hash key is {hash_key}; it must be 0 to 2**128 - 1")
+    if not isinstance(data, _DATA_TYPES):
+        raise TypeError(f"the data must be bytes or a str, not {type(data).__name__}")
     try:
         if type(data) is not bytes:
-            data = data.encode() if isinstance(data, str) else bytes(memoryview(data))
+            data = data.encode() if isinstance(data, str) else bytes(data)
         size = len(data) + len(key.encode())
     except UnicodeEncodeError as error:
         raise invalid(f"the key or the data is not valid text: {error}") from None
@@ -93,11 +96,14 @@ def _check(data: bytes | str, key: str, hash_key: int | None) -> Message:
 
 
 class PutBuffer:
-    def __init__(self, stream: str, bytes_max: int, wake: Callable[[], None]) -> None:
+    def __init__(
+        self, stream: str, bytes_max: int, timeout: float, wake: Callable[[], None]
+    ) -> None:
         """It calls `wake` when there is a new wave."""
         self._stream = stream
         self._bytes_max = bytes_max
         self._wave_bytes_max = min(bytes_max // 4, _WAVE_BYTES_MAX)
+        self._wave_seconds = timeout / 10
         self._wake = wake
         self._made_up_keys = itertools.count(secrets.randbits(48))
         self._lock = threading.Lock()  # It guards the rest.
@@ -130,11 +136,12 @@ class PutBuffer:
     def _open_wave(self) -> Wave:
         if self._waves and not (wave := self._waves[-1]).is_sealed:
             has_space = wave.size < self._wave_bytes_max
-            if has_space and len(wave.messages) < _WAVE_RECORDS_MAX:
+            is_young = time.monotonic() < wave.open_until
+            if has_space and is_young and len(wave.messages) < _WAVE_RECORDS_MAX:
                 return wave
             wave.is_sealed = True
         self._wake()  # The sender gets the lock only after the wave is there.
-        self._waves.append(Wave())
+        self._waves.append(Wave(self._wave_seconds))
         return self._waves[-1]
 
     def take(self, *, only_if_full: bool = False) -> Wave | None:
@@ -158,7 +165,7 @@ class PutBuffer:
             self._failures += len(wave.errors)
         if error:
             count = len(wave.errors)
-            log.error("%d records for %s have failed: %s", count, self._stream, error)
+            log.error("%d of the records for %s failed: %s", count, self._stream, error)
         wave.done.set_result(None)
 
     async def wait(self, timeout: float | None) -> bool:

@@ -13,11 +13,11 @@ import math
 import threading
 import time
 from collections.abc import Callable, Coroutine, Iterator
-from typing import Any, NamedTuple, TypedDict
+from typing import Any, TypedDict
 
 from trireme import _loop
 from trireme._connection import Connection
-from trireme._errors import log
+from trireme._errors import ClosedError, log
 from trireme._records import WHOLE_RECORD, Record, unpack
 from trireme._subscription import Position, Start, position_of, resume_at, subscribe
 from trireme.v1 import records_pb2 as pb
@@ -51,15 +51,11 @@ class Shard:
         self.start = start
         self.done = done
         self.is_revoked = False  # The user gets no more of its records.
-        self.has_page = False  # Of which records are left.
+        self.page: Iterator[Record] | None = None  # The rest of the last event.
+        self.returned: list[Record] = []  # They come before those of the page.
         self.is_idle = asyncio.Event()  # No page is waiting or being processed.
         self.is_idle.set()
         self.has_begun = asyncio.Event()
-
-
-class _Page(NamedTuple):
-    shard: Shard
-    records: Iterator[Record]
 
 
 def _is_after(record: Record, done: Position) -> bool:
@@ -73,7 +69,7 @@ class Reader:
         self._connection = connection
         self._stream = stream
         self._start = position_of(options.get("start", "trim_horizon"))
-        self._idle_timeout = options.get("idle_timeout", math.inf)
+        self._idle_timeout = float(options.get("idle_timeout", math.inf))
         self._on_expired = options.get("on_records_expired")
         self._decompress_all = options.get("decompress_all", False)
         self._valid_until = math.inf  # By lease_clock.
@@ -86,11 +82,11 @@ class Reader:
         self._tasks: set[asyncio.Task[None]] = set()
 
         self._lock = threading.Lock()
-        self._ready = collections.deque[_Page | Callable[[], object]]()
+        self._ready = collections.deque[Shard | Callable[[], object]]()
 
         # The user's own.
-        self._held: _Page | None = None
-        self._current: tuple[Shard, Record] | None = None
+        self._held: Shard | None = None
+        self._current: list[Record] = []  # Of the held shard.
         self._idle_since: float | None = None
 
     # --- the user's thread ---
@@ -104,39 +100,51 @@ class Reader:
                     if not self._ready:
                         return None
                     item = self._ready.popleft()
-                if not isinstance(item, _Page):
+                if not isinstance(item, Shard):
                     item()
                     continue
                 self._held = item
-            if batch := self._take_from(self._held, count):
-                self._current, self._idle_since = (self._held.shard, batch[-1]), None
-                return batch
-            _loop.post(self._held.shard.is_idle.set)
+            try:
+                if batch := self._take_from(self._held, count):
+                    self._current = batch.copy()
+                    self._idle_since = None
+                    return batch
+            except BaseException:
+                # Records have left the page, so the next ones would follow a gap.
+                self._failure = ClosedError("Cancelled", "reading was interrupted")
+                raise
+            _loop.post(self._held.is_idle.set)
             self._held = None
         return None
 
-    def _take_from(self, page: _Page, count: int) -> list[Record]:
-        batch: list[Record] = []
-        if not self.may_process(page.shard):
+    def _take_from(self, shard: Shard, count: int) -> list[Record]:
+        if not self.may_process(shard):
+            return []
+        batch, shard.returned = shard.returned[:count], shard.returned[count:]
+        if batch:
             return batch
         size = 0
-        for record in page.records:
+        for record in shard.page or ():
             batch.append(record)
             size += len(record.data)
             if len(batch) >= count or size >= _BATCH_BYTES_MAX:
                 break
-        page.shard.has_page = bool(batch)
+        if not batch:
+            shard.page = None
         return batch
 
     def may_process(self, shard: Shard) -> bool:
         return not shard.is_revoked and lease_clock() < self._valid_until
 
     def finish_current(self) -> Shard | None:
-        if self._current is None:
+        if not (self._held and self._current):
             return None
-        (shard, record), self._current = self._current, None
-        shard.done = Position(int(record.sequence_number), record.sub_sequence_number)
-        return shard
+        last, self._current = self._current[-1], []
+        self._held.done = Position(int(last.sequence_number), last.sub_sequence_number)
+        return self._held
+
+    def begin_loop(self) -> None:
+        """The user begins a `for` loop, and may have left an earlier one."""
 
     def stop(self) -> None:
         """For any thread, and for signal handlers."""
@@ -181,7 +189,7 @@ class Reader:
         self._tasks.add(task)
         return task
 
-    def _offer(self, item: _Page | Callable[[], object]) -> None:
+    def _offer(self, item: Shard | Callable[[], object]) -> None:
         with self._lock:
             self._ready.append(item)
         self._changed.set()
@@ -196,11 +204,9 @@ class Reader:
     def _revoke(self, shard: Shard) -> None:
         shard.is_revoked = True
         with self._lock:
-            for item in self._ready:
-                if isinstance(item, _Page) and item.shard is shard:
-                    self._ready.remove(item)
-                    shard.is_idle.set()
-                    return
+            if shard in self._ready:
+                self._ready.remove(shard)
+                shard.is_idle.set()
 
     async def _read(self, shard: Shard) -> list[pb.ChildShard]:
         """Returns the shard's children once the user has processed all of it."""
@@ -210,6 +216,11 @@ class Reader:
         async with contextlib.aclosing(events):
             async for event in events:
                 is_anchor = start.type == pb.LATEST and not shard.done
+                if is_anchor and event.records:
+                    shard.start = pb.StartingPosition(
+                        type=pb.AT_TIMESTAMP,
+                        timestamp=event.records[0].approximate_arrival_timestamp,
+                    )
                 shard.has_begun.set()
                 if event.skipped_expired_records:
                     warning = "records have expired before they were read"
@@ -228,11 +239,11 @@ class Reader:
         records = unpack(event, shard.id, shard.hash_keys, self._decompress_all)
         if done := shard.done:
             records = itertools.dropwhile(lambda one: not _is_after(one, done), records)
-        shard.has_page = True
-        while shard.has_page:
+        shard.page = records
+        while shard.page:
             while not self.may_process(shard):
                 self._renewed.clear()
                 await self._renewed.wait()
             shard.is_idle.clear()
-            self._offer(_Page(shard, records))
+            self._offer(shard)
             await shard.is_idle.wait()

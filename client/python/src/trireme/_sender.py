@@ -21,6 +21,7 @@ from trireme._errors import (
     OutcomeUnknownError,
     invalid,
     is_transient,
+    log,
     unknown,
 )
 from trireme._put_batch import BATCH_BYTES_MAX, BATCH_RECORDS_MAX, Batcher, PutBatch
@@ -30,6 +31,7 @@ from trireme.v1 import records_pb2 as pb
 _PUT = "/trireme.v1.Records/PutRecords"
 _IN_FLIGHT_MAX = 16
 _ATTEMPT_SECONDS = 10
+_QUIET_SECONDS = 3
 _SHARDS_SECONDS = 60
 _STREAM_SECONDS = 300  # Far less than the life of its token.
 
@@ -44,7 +46,7 @@ class Sender:
         self._timeout = timeout
         self._changed = asyncio.Event()
         wake = functools.partial(_loop.post, self._changed.set)
-        self.buffer = PutBuffer(stream, buffer_bytes, wake)
+        self.buffer = PutBuffer(stream, buffer_bytes, timeout, wake)
         self._stream = stream
         self._batcher = Batcher(stream)
         self._batches = collections.deque[PutBatch]()
@@ -62,6 +64,8 @@ class Sender:
 
     def _give_up_all(self, task: asyncio.Task[None]) -> None:
         cause = "was closed" if task.cancelled() else f"failed: {task.exception()!r}"
+        if self._last_error:
+            cause += f" while it retried after {self._last_error}"
         self.buffer.close()
         while batch := self._batch_at(0):
             batch.give_up(ClosedError("Cancelled", f"the producer {cause}"))
@@ -74,7 +78,10 @@ class Sender:
     async def close(self, timeout: float | None = None) -> None:
         self.buffer.close()
         try:
-            await self.buffer.wait(timeout)
+            patience = _QUIET_SECONDS if timeout is None else timeout
+            if not await self.buffer.wait(patience) and timeout is None:
+                log.warning("closing waits for the records for %s", self._stream)
+                await self.buffer.wait(None)
         finally:
             await _loop.cancel(*self._tasks)
         self.buffer.raise_failures()
@@ -135,7 +142,7 @@ class Sender:
 
     async def _send_alone(self, batch: PutBatch) -> bool:
         """Returns whether it has succeeded, and many may be in flight."""
-        since = max(batch.wave.created, self._progress_at)
+        since = max(batch.wave.open_until, self._progress_at)
         left = since + self._timeout - time.monotonic()
         error = self._last_error
         if error is None or left > 0:

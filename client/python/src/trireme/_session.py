@@ -2,12 +2,15 @@
 
 import asyncio
 import atexit
-from collections.abc import Mapping, Sequence
-from typing import TypeVar
+import contextlib
+import multiprocessing.util
+from collections.abc import Sequence
+from typing import Any, TypeVar
 
 from trireme import _loop
 from trireme._config import ClientOptions, resolve
 from trireme._connection import Connection
+from trireme._errors import Error
 from trireme._follower import Follower
 from trireme._sender import Sender
 from trireme._worker import Worker
@@ -15,9 +18,17 @@ from trireme._worker import Worker
 _Reader = TypeVar("_Reader", Follower, Worker)
 
 
-def check_options(given: Mapping[str, object], known: type) -> None:
+def check_options(given: Any, known: type) -> None:
+    """It also removes those that are None, so that their defaults apply."""
     if unexpected := given.keys() - known.__annotations__.keys():
         raise TypeError(f"unexpected keyword argument '{min(unexpected)}'")
+    for name in [name for name, value in given.items() if value is None]:
+        del given[name]
+
+
+def keeping(exception: object) -> contextlib.AbstractContextManager[None]:
+    """For the end of a block. Failed records are logged, so the user's error wins."""
+    return contextlib.suppress(Error) if exception else contextlib.nullcontext()
 
 
 class Session:
@@ -29,6 +40,10 @@ class Session:
         self._open: set[Sender | Follower | Worker] = set()
         # A program that forgets to close must not lose its last records.
         atexit.register(self._close_at_exit)
+        # A process that multiprocessing has forked does not run those functions.
+        self._at_child_exit = multiprocessing.parent_process() and (
+            multiprocessing.util.Finalize(None, self._close_at_exit, exitpriority=0)
+        )
 
     def new_sender(self, stream: str, buffer_bytes: int, timeout: float) -> Sender:
         sender = Sender(self.connection, stream, buffer_bytes, timeout)
@@ -53,6 +68,8 @@ class Session:
 
     async def close(self) -> None:
         atexit.unregister(self._close_at_exit)
+        if self._at_child_exit:
+            self._at_child_exit.cancel()
         closing, self._open = self._open, set()
         outcomes = await asyncio.gather(
             *(one.close() for one in closing), return_exceptions=True

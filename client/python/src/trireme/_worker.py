@@ -2,9 +2,11 @@
 
 import asyncio
 import contextlib
+import math
 import os
 import secrets
 import socket
+import time
 from collections.abc import Callable
 
 from trireme._connection import Connection, Retries
@@ -54,6 +56,7 @@ class _Lease(Shard):
         self.checkpointed = done
         self.is_finished = False  # The user has processed the whole shard.
         self.is_releasing = False
+        self.ends_at = math.inf  # Of a hand-off, by lease_clock.
 
     def reference(self) -> pb.LeaseRef:
         return pb.LeaseRef(shard_id=self.id, lease_counter=self.counter)
@@ -79,6 +82,8 @@ class Worker(Reader):
         self._lease_seconds = options.get("lease_duration", 10)
         if self._checkpoint_interval <= 0:
             raise invalid("checkpoint_interval must be greater than 0")
+        if not 1 <= self._lease_seconds <= 3600:
+            raise invalid(f"lease_duration is {self._lease_seconds}; use 1 to 3600")
         self.id = options.get("worker_id") or (
             f"{socket.gethostname()}-{os.getpid()}-{secrets.token_hex(8)}"
         )
@@ -91,6 +96,7 @@ class Worker(Reader):
                 starting_position=self._start,
             ),
         )
+        self._hand_off_seconds = 0.0
         self._handle: pb.WorkerHandle | None = None
         self._leases: dict[str, _Lease] = {}
         self._checkpointing = asyncio.Lock()
@@ -103,25 +109,38 @@ class Worker(Reader):
 
     async def close(self) -> None:
         await super().close()
+        # After this time, the group has dropped the worker anyway.
+        deadline = time.monotonic() + self._lease_seconds
         try:
-            await self._checkpoint(*self._leases.values())
-            if self._handle:
-                await self._connection.call(
-                    _GROUPS + "LeaveConsumerGroup",
-                    pb.LeaveConsumerGroupRequest(worker=self._handle),
-                    pb.LeaveConsumerGroupResponse.FromString,
-                )
+            await self._checkpoint(*self._leases.values(), timeout=self._lease_seconds)
         except Error:
             if not self._failure:  # The user knows that one.
                 raise
         finally:
-            self._handle, self._leases = None, {}
+            handle, self._handle, self._leases = self._handle, None, {}
+        try:
+            if handle:
+                await self._connection.call(
+                    _GROUPS + "LeaveConsumerGroup",
+                    pb.LeaveConsumerGroupRequest(worker=handle),
+                    pb.LeaveConsumerGroupResponse.FromString,
+                    timeout=deadline - time.monotonic(),
+                )
+        except Error as error:
+            if not self._failure:
+                log.warning("worker %s cannot leave its group: %s", self.id, error)
+
+    def begin_loop(self) -> None:
+        # An exception or a break has left the current records unprocessed.
+        if self._held:
+            self._held.returned[:0], self._current = self._current, []
 
     def holds_current(self) -> bool:
         """For the user's thread."""
-        page = self._held
-        is_held = page is not None and self._leases.get(page.shard.id) is page.shard
-        return is_held and lease_clock() < self._valid_until
+        lease = self._held
+        if not isinstance(lease, _Lease) or self._leases.get(lease.id) is not lease:
+            return False
+        return lease_clock() < min(self._valid_until, lease.ends_at)
 
     async def checkpoint(self, current: Shard | None) -> None:
         await self._checkpoint(*self._leases.values())
@@ -139,6 +158,7 @@ class Worker(Reader):
         )
         self._handle = joined.worker
         self._lease_seconds = joined.settings.lease_duration_ms / 1000
+        self._hand_off_seconds = joined.settings.hand_off_timeout_ms / 1000
         # A group that has been deleted must not begin again.
         self._join_request.existing_only = True
 
@@ -156,6 +176,7 @@ class Worker(Reader):
                     for lease in list(self._leases.values()):
                         self._drop(lease)
                 elif not is_transient(error):
+                    self._valid_until = -math.inf
                     raise
                 await retries.pause(error)
                 continue
@@ -189,6 +210,7 @@ class Worker(Reader):
                 new.task = self._spawn(self._process(new))
             lease = self._leases[granted.shard_id]
             if granted.hand_off and not (lease.is_revoked or lease.is_finished):
+                lease.ends_at = sent + self._hand_off_seconds
                 self._revoke(lease)
                 lease.task.cancel()
                 lease.task = self._spawn(self._hand_off(lease))
@@ -253,7 +275,7 @@ class Worker(Reader):
                 raise
             log.warning("a checkpoint of worker %s has failed: %s", self.id, error)
 
-    async def _checkpoint(self, *leases: _Lease) -> None:
+    async def _checkpoint(self, *leases: _Lease, timeout: float | None = None) -> None:
         for first in range(0, len(leases), _CHECKPOINTS_MAX):
             # One at a time, because a checkpoint must not move backward.
             async with self._checkpointing:
@@ -264,14 +286,17 @@ class Worker(Reader):
                     and (lease.is_finished or lease.done != lease.checkpointed)
                 ]
                 if due:
-                    await self._store(due)
+                    await self._store(due, timeout)
 
-    async def _store(self, due: list[tuple[_Lease, Position | None]]) -> None:
+    async def _store(
+        self, due: list[tuple[_Lease, Position | None]], timeout: float | None
+    ) -> None:
         checkpoints = [lease.checkpoint(done) for lease, done in due]
         response = await self._connection.call(
             _GROUPS + "Checkpoint",
             pb.CheckpointRequest(worker=self._handle, checkpoints=checkpoints),
             pb.CheckpointResponse.FromString,
+            timeout=timeout,
         )
         for (lease, done), sent, result in zip(
             due, checkpoints, response.results, strict=True

@@ -15,7 +15,7 @@ from trireme._loop import run_async
 from trireme._put_buffer import Delivery
 from trireme._records import Record
 from trireme._sender import Sender
-from trireme._session import Session, check_options
+from trireme._session import Session, check_options, keeping
 from trireme._stub_channel import StubChannel
 from trireme._worker import ConsumerOptions, Worker
 from trireme.v1.streams_pb2 import StreamDescriptionSummary
@@ -23,6 +23,7 @@ from trireme.v1.streams_pb2 import StreamDescriptionSummary
 __all__ = ["Client", "Consumer", "Producer", "Subscriber"]
 
 _Core = TypeVar("_Core", Follower, Worker)
+_TURN_SECONDS = 0.005
 
 
 class Producer:
@@ -61,8 +62,9 @@ class Producer:
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(self, *_: object) -> None:
-        await self.close()
+    async def __aexit__(self, exception: object, *_: object) -> None:
+        with keeping(exception):
+            await self.close()
 
 
 class _Reader(Generic[_Core]):
@@ -72,17 +74,23 @@ class _Reader(Generic[_Core]):
         self._session = session
         self._core: _Core = core
         self._is_open = False
+        self._yield_at = 0.0
 
     async def _take(self, count: int) -> list[Record]:
         if not self._is_open:
             await self
+        if time.monotonic() >= self._yield_at:  # A backlog must not starve other tasks.
+            await asyncio.sleep(0)
+            self._yield_at = time.monotonic() + _TURN_SECONDS
         while (batch := self._core.take(count)) is None:
             if not await run_async(self._core.wait()):
                 return []
         return batch
 
-    def __aiter__(self) -> Self:
-        return self
+    async def __aiter__(self) -> AsyncIterator[Record]:
+        self._core.begin_loop()
+        while batch := await self._take(1):
+            yield batch[0]
 
     async def __anext__(self) -> Record:
         """It also marks the previous record as processed."""
@@ -92,6 +100,7 @@ class _Reader(Generic[_Core]):
 
     async def batches(self, records_max: int = 1000) -> AsyncIterator[list[Record]]:
         """Iterates over lists of records, each from one shard."""
+        self._core.begin_loop()
         while batch := await self._take(records_max):
             yield batch
 
@@ -111,8 +120,9 @@ class _Reader(Generic[_Core]):
             await run_async(self._session.open_reader(self._core))
         return self
 
-    async def __aexit__(self, *_: object) -> None:
-        await self.close()
+    async def __aexit__(self, exception: object, *_: object) -> None:
+        with keeping(exception):
+            await self.close()
 
 
 class Consumer(_Reader[Worker]):
@@ -206,5 +216,6 @@ class Client:
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(self, *_: object) -> None:
-        await self.close()
+    async def __aexit__(self, exception: object, *_: object) -> None:
+        with keeping(exception):
+            await self.close()

@@ -144,7 +144,12 @@ func TestASubscriberStartsAtTheLatestRecordOrAtATime(t *testing.T) {
 	subscriber.Close()
 	_, err := subscriber.Next(ctx)
 	expect(t, err, trireme.ErrClosed)
-	for _, options := range []*trireme.SubscriberOptions{&resumed, &timed} {
+	// Its positions have the time, which counts instead of a later start.
+	unread := must(client.Subscribe(ctx, t.Name(), &timed))
+	unread.Close()
+	later := trireme.SubscriberOptions{Positions: unread.Positions()}
+	later.Start = trireme.AtTime(time.Now())
+	for _, options := range []*trireme.SubscriberOptions{&resumed, &timed, &later} {
 		subscriber := must(client.Subscribe(ctx, t.Name(), options))
 		if record := must(subscriber.Next(ctx)); string(record.Data) != "new" {
 			t.Fatal(record)

@@ -1,0 +1,64 @@
+#include "server/tier/tier_claim.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+
+namespace trireme {
+namespace {
+
+namespace fs = std::filesystem;
+
+class TierClaimTest : public testing::Test {
+ protected:
+  TierClaimTest() {
+    options_.cluster_id = "cluster";
+    fs::remove_all(top_);
+    fs::create_directories(top_ / "tier");
+  }
+  void TearDown() override { fs::remove_all(top_); }
+
+  // As after a start of node 1 on that disk.
+  TierClaim Open(const std::string& disk, bool is_replacement = false) {
+    fs::create_directories(top_ / disk);
+    return {&store_, NodeId(1), {top_ / disk, is_replacement}};
+  }
+  void Copy(const std::string& from, const std::string& to) {
+    fs::copy(top_ / from, top_ / to);
+  }
+  static bool IsFenced(TierClaim claim) {
+    return absl::IsFailedPrecondition(claim.Check()) &&
+           absl::IsFailedPrecondition(claim.Renew(absl::FromUnixSeconds(99)));
+  }
+
+  const fs::path top_ =
+      fs::path(testing::TempDir()) /
+      testing::UnitTest::GetInstance()->current_test_info()->name();
+  TierOptions options_ = TierOptions::At(top_ / "tier");
+  TierStore store_{&options_, [] { return false; }, nullptr};
+};
+
+TEST_F(TierClaimTest, ACopyIsFencedOnceTheOriginalRenewsWhateverItsClockSays) {
+  ASSERT_TRUE(Open("original").Renew(absl::FromUnixSeconds(9)).ok());
+  Copy("original", "copy");
+  EXPECT_TRUE(Open("copy").Check().ok());
+  ASSERT_TRUE(Open("original").Renew(absl::FromUnixSeconds(1)).ok());
+  EXPECT_TRUE(IsFenced(Open("copy")));
+  EXPECT_TRUE(Open("original").Check().ok());
+
+  fs::remove(top_ / "tier/cluster.node-1");
+  ASSERT_TRUE(Open("copy").Renew(absl::FromUnixSeconds(20)).ok());
+  EXPECT_TRUE(IsFenced(Open("original")));
+}
+
+TEST_F(TierClaimTest, OnlyAReplacementAdoptsAClaimAndOnlyOnce) {
+  ASSERT_TRUE(Open("original").Renew(absl::FromUnixSeconds(1)).ok());
+  EXPECT_TRUE(IsFenced(Open("copy from before the tier")));
+  EXPECT_TRUE(Open("new", /*is_replacement=*/true).Check().ok());
+  ASSERT_TRUE(Open("original").Renew(absl::FromUnixSeconds(2)).ok());
+  EXPECT_TRUE(IsFenced(Open("new", /*is_replacement=*/true)));
+}
+
+}  // namespace
+}  // namespace trireme
