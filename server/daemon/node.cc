@@ -181,7 +181,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       node->catch_up_.get(), transport, on_fatal);
   node->tiering_ = std::make_unique<Tiering>(
       node->state_.get(), node->loop_.get(), &node->loop_->cluster_clock(),
-      TierClaim::Disk{options.data_directory, identity.rejoined});
+      TierClaim::Disk{options.data_directory, identity.rejoined},
+      options.tier_probe_period);
   node->DescribeDisk();
   node->FormCrew();
   return node;

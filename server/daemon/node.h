@@ -47,6 +47,8 @@ struct NodeOptions {
   // How fast state is pulled, so that catching up does not starve those who
   // serve.
   uint64_t catch_up_bytes_per_second = 100u << 20;
+  // How often it checks the tier and renews its claim.
+  absl::Duration tier_probe_period = absl::Minutes(1);
   LimitsOptions limits;  // The same on all nodes.
   // Nodes of one process: each logs what it leads itself only.
   bool log_own_leaderships_only = false;

@@ -47,6 +47,7 @@ absl::StatusOr<std::string> TierClaim::CheckedVersion() {
 absl::Status TierClaim::Renew(absl::Time now) {
   ASSIGN_OR_RETURN(const std::string version, CheckedVersion());
   // A stamp with an unknown outcome may still arrive, so it is sent again.
+  if (!std::exchange(has_sent_, true)) confirmed_ = pending_;
   if (pending_ == confirmed_) {
     pending_ = std::max(confirmed_ + 1,
                         static_cast<uint64_t>(absl::ToUnixMillis(now)));

@@ -49,6 +49,7 @@ class TierClaim {
   // may have been sent to it.
   uint64_t confirmed_ = 0;
   uint64_t pending_ = 0;
+  bool has_sent_ = false;  // Since this node started.
 };
 
 }  // namespace trireme

@@ -11,7 +11,6 @@ namespace trireme {
 namespace {
 
 constexpr absl::Duration kTierRoundPeriod = absl::Seconds(1);
-constexpr absl::Duration kTierProbePeriod = absl::Minutes(1);
 // A running copy of this node renews its claim within this many periods.
 constexpr int kPeriodsBeforeClaim = 3;
 constexpr absl::Duration kTierRecheckPeriod = absl::Seconds(10);
@@ -32,13 +31,13 @@ bool HasPassed(absl::Duration period, absl::Time since, absl::Time now) {
 }  // namespace
 
 Tiering::Tiering(StateMachine* state, Replicas* replicas, const Clock* clock,
-                 TierClaim::Disk disk)
+                 TierClaim::Disk disk, absl::Duration probe_period)
     : state_(state),
       replicas_(replicas),
       clock_(clock),
       started_(clock->MonotonicNow()),
       probe_period_(std::clamp(state->tier_options().local_retention,
-                               kTierRoundPeriod, kTierProbePeriod)),
+                               kTierRoundPeriod, probe_period)),
       store_(
           &state->tier_options(),
           [this] { return stop_.WaitFor(absl::ZeroDuration()); },
@@ -130,9 +129,9 @@ void Tiering::Probe() {
   }
   // Two nodes may have created the marker at the same time.
   next_probe_ =
-      clock_->MonotonicNow() + std::min(probe_period_, IsFailing(Task::kAgree)
-                                                           ? kProbeBackoffMax
-                                                           : kTierProbePeriod);
+      clock_->MonotonicNow() + (IsFailing(Task::kAgree)
+                                    ? std::min(probe_period_, kProbeBackoffMax)
+                                    : probe_period_);
   absl::MutexLock lock(&mu_);
   marker_ = *marker;
   if (!was_failing) return;

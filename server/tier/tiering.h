@@ -34,7 +34,7 @@ class Tiering {
  public:
   // All must outlive it. `clock` has the cluster's time.
   Tiering(StateMachine* state, Replicas* replicas, const Clock* clock,
-          TierClaim::Disk disk);
+          TierClaim::Disk disk, absl::Duration probe_period);
   ~Tiering() { Stop(); }
 
   void Start(const std::string& thread_name);

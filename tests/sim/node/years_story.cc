@@ -97,6 +97,8 @@ class Years {
     node.front_end.broker.channels = buckets_.Places();
     if (!has_tier_) return options;
     node.node.state.tier = tier_.Options(kOneDay);
+    // The days pass within seconds of monotonic time.
+    node.node.tier_probe_period = absl::Seconds(2);
     node.front_end.tier_threads = 2;
     return options;
   }
