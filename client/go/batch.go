@@ -1,106 +1,83 @@
 package trireme
 
 import (
-	"bytes"
-	"crypto/md5"
-	"maps"
 	"math/big"
-	"slices"
+	"strings"
 
 	pb "trireme.dev/trireme/triremev1"
 )
 
-const (
-	batchBytesMax     = 768 << 10 // Below nginx's default limit for a request.
-	batchRecordsMax   = 500
-	keysBeforePruning = 20_000
-)
+const outOfOrder = "OutOfOrderProducerNumberException"
 
-// batcher cuts waves into batches, and numbers their records.
-type batcher struct {
-	lastNumber  uint64
-	lastNumbers map[route]uint64
-	pruneAt     int
-}
-
-// Records with the same route go to the same shard.
-type route struct {
-	key       string
-	isHashKey bool
-}
-
-// hashKey is big-endian.
-type hashKey [md5.Size]byte
-
-func parseHashKey(decimal string) (key hashKey) {
-	if number, isValid := new(big.Int).SetString(decimal, 10); isValid && number.BitLen() <= 8*len(key) {
-		number.FillBytes(key[:])
-	}
-	return key
-}
-
-func compareHashKeys(a, b hashKey) int { return bytes.Compare(a[:], b[:]) }
-
-// sortByShard keeps the order within a shard. The cluster pays for each shard of
-// a request. starts has the shards' first hash keys, ascending.
-func sortByShard(records []pendingRecord, starts []hashKey) []pendingRecord {
-	if len(starts) < 2 || len(records) <= batchRecordsMax {
-		return records
-	}
-	byShard := make([][]pendingRecord, len(starts)+1)
-	for _, record := range records {
-		key := hashKey(md5.Sum([]byte(record.PartitionKey)))
-		if record.ExplicitHashKey != "" {
-			key = parseHashKey(record.ExplicitHashKey)
-		}
-		shard, isStart := slices.BinarySearchFunc(starts, key, compareHashKeys)
-		if isStart {
-			shard++
-		}
-		byShard[shard] = append(byShard[shard], record)
-	}
-	return slices.Concat(byShard...)
-}
-
-// cut is told that the records below oldestNumber are settled.
-func (c *batcher) cut(w *wave, shardStarts []hashKey, oldestNumber uint64) []*batch {
-	if len(c.lastNumbers) >= c.pruneAt {
-		maps.DeleteFunc(c.lastNumbers, func(_ route, number uint64) bool { return number < oldestNumber })
-		c.pruneAt = 2*len(c.lastNumbers) + keysBeforePruning
-	}
-	b := &batch{wave: w}
-	batches := []*batch{b}
-	for _, record := range sortByShard(w.records, shardStarts) {
-		if len(b.records) == batchRecordsMax || b.size > 0 && b.size+record.size() > batchBytesMax {
-			b = &batch{wave: w}
-			batches = append(batches, b)
-		}
-		to := route{key: record.PartitionKey}
-		if record.ExplicitHashKey != "" {
-			to = route{record.ExplicitHashKey, true}
-		}
-		c.lastNumber++
-		record.Number, record.AfterNumber = c.lastNumber, c.lastNumbers[to]
-		c.lastNumbers[to] = c.lastNumber
-		b.records, b.size = append(b.records, record), b.size+record.size()
-	}
-	w.records, b.endsWave = nil, true
-	return batches
-}
+// The distance between the sequence numbers of consecutive records.
+var sequenceStep = new(big.Int).Lsh(big.NewInt(1), 80)
 
 // batch is the records of one PutRecords request.
 type batch struct {
 	wave         *wave
 	records      []pendingRecord // Those that are not settled yet.
+	layout       *layout         // With one, it can be sent in the compact form.
+	runLengths   []int
 	size         int
 	endsWave     bool
 	mayBeWritten bool // An attempt had an unknown outcome.
 }
 
+func (b *batch) fill(request *pb.PutRecordsRequest) *pb.PutRecordsRequest {
+	for _, record := range b.records {
+		request.Records = append(request.Records, record.PutRecordsEntry)
+	}
+	return request
+}
+
+// fillCompactly gets each shard's newest number that is in flight.
+func (b *batch) fillCompactly(request *pb.PutRecordsRequest, lastNumbers map[string]uint64) *pb.PutRecordsRequest {
+	if b.layout == nil {
+		return b.fill(request)
+	}
+	request.BatchesStreamId, b.runLengths = b.layout.streamID, nil
+	data := make([]byte, 0, b.size-len(b.records)*recordOverheadBytes)
+	for rest := b.records; len(rest) > 0; {
+		id := rest[0].shardID
+		run := &pb.RecordBatch{ShardId: id, AfterNumber: lastNumbers[id], Data: data}
+		var keys strings.Builder
+		for ; len(rest) > 0 && rest[0].shardID == id; rest = rest[1:] {
+			record := rest[0]
+			keys.WriteString(record.PartitionKey)
+			run.PartitionKeyBytes = append(run.PartitionKeyBytes, uint32(len(record.PartitionKey)))
+			run.Data, run.DataBytes = append(run.Data, record.Data...), append(run.DataBytes, uint32(len(record.Data)))
+			run.Numbers, lastNumbers[id] = append(run.Numbers, record.Number), record.Number
+		}
+		run.PartitionKeys, data = keys.String(), run.Data[len(run.Data):]
+		request.Batches, b.runLengths = append(request.Batches, run), append(b.runLengths, len(run.Numbers))
+	}
+	return request
+}
+
+// resultsOf returns one for each record, in either form of the request.
+func (b *batch) resultsOf(response *pb.PutRecordsResponse) []*pb.PutRecordsResult {
+	results := response.Records
+	for i, run := range response.Batches {
+		number, isWhole := new(big.Int).SetString(run.FirstSequenceNumber, 10)
+		if results = append(results, run.Records...); !isWhole || i >= len(b.runLengths) {
+			continue
+		}
+		unread := &pb.PutRecordsResult{}
+		for range b.runLengths[i] {
+			result := unread
+			if len(results) < len(b.records) && b.records[len(results)].done != nil {
+				result = &pb.PutRecordsResult{ShardId: run.ShardId, SequenceNumber: number.String()}
+			}
+			results = append(results, result)
+			number.Add(number, sequenceStep)
+		}
+	}
+	return results
+}
+
 func isRetried(code string) bool {
 	switch code {
-	case "InternalFailure", "LimitExceededException", "OutOfOrderProducerNumberException",
-		"ProvisionedThroughputExceededException":
+	case "InternalFailure", "LimitExceededException", outOfOrder, "ProvisionedThroughputExceededException":
 		return true
 	}
 	return false
@@ -108,12 +85,13 @@ func isRetried(code string) bool {
 
 // settle keeps the records that must be sent again, and returns the first reason.
 func (b *batch) settle(response *pb.PutRecordsResponse) (first *Error) {
-	if len(response.Records) != len(b.records) {
+	results := b.resultsOf(response)
+	if len(results) != len(b.records) {
 		b.mayBeWritten = true
 		return unknown("a response has the wrong number of results")
 	}
 	var kept []pendingRecord
-	for i, result := range response.Records {
+	for i, result := range results {
 		callback := b.records[i].done
 		if result.ErrorCode == "" {
 			if callback != nil {

@@ -80,7 +80,8 @@ type wave struct {
 
 type pendingRecord struct {
 	*pb.PutRecordsEntry
-	done Callback
+	done    Callback
+	shardID string // By the layout of its batch.
 }
 
 func (r pendingRecord) size() int { return len(r.PartitionKey) + len(r.Data) + recordOverheadBytes }
@@ -127,7 +128,8 @@ func (p *Producer) Put(ctx context.Context, message Message, done Callback) erro
 	if failure := message.check(); failure != nil {
 		return failure
 	}
-	record := pendingRecord{&pb.PutRecordsEntry{PartitionKey: message.Key, Data: bytes.Clone(message.Data)}, done}
+	record := pendingRecord{done: done}
+	record.PutRecordsEntry = &pb.PutRecordsEntry{PartitionKey: message.Key, Data: bytes.Clone(message.Data)}
 	if message.Key == "" {
 		record.PartitionKey = strconv.FormatUint(rand.Uint64(), 36)
 	}

@@ -29,20 +29,19 @@ type sender struct {
 	progressAt time.Time
 	lastError  *Error // Since the last progress.
 
-	isBusy      chan struct{}
-	shardStarts atomic.Pointer[[]hashKey] // They may be out of date.
+	isBusy, isResharded chan struct{}
+	layout              atomic.Pointer[layout]
 }
 
 func newSender(p *Producer) *sender {
-	s := &sender{
-		producer: p,
-		id:       rand.Text(),
-		batcher:  batcher{lastNumbers: map[route]uint64{}},
-		retries:  p.client.newRetries("a put to " + p.stream),
-		isBusy:   make(chan struct{}, 1),
+	return &sender{
+		producer:    p,
+		id:          rand.Text(),
+		batcher:     batcher{lastNumbers: map[route]uint64{}},
+		retries:     p.client.newRetries("a put to " + p.stream),
+		isBusy:      make(chan struct{}, 1),
+		isResharded: make(chan struct{}, 1),
 	}
-	s.shardStarts.Store(new([]hashKey))
-	return s
 }
 
 // learnShards serves only the speed, so the access key need not allow it.
@@ -53,17 +52,11 @@ func (s *sender) learnShards(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if shards, err := s.producer.client.listShards(ctx, s.producer.stream); err == nil {
-			var starts []hashKey
-			for _, shard := range shards {
-				if shard.SequenceNumberRange.GetEndingSequenceNumber() == "" {
-					starts = append(starts, parseHashKey(shard.HashKeyRange.GetStartingHashKey()))
-				}
-			}
-			slices.SortFunc(starts, compareHashKeys)
-			s.shardStarts.Store(&starts)
+		if listed, err := s.producer.client.listShards(ctx, s.producer.stream); err == nil {
+			s.layout.Store(layoutOf(listed))
 		}
 		select {
+		case <-s.isResharded:
 		case <-time.After(shardsPeriod):
 		case <-ctx.Done():
 		}
@@ -79,38 +72,47 @@ func (s *sender) removeSettled() {
 	}
 }
 
-// batchAt returns a batch, counted from the oldest, and its request.
-func (s *sender) batchAt(place int, onlyIfFull bool) (*batch, *pb.PutRecordsRequest) {
-	s.removeSettled()
-	oldest := s.batcher.lastNumber + 1
-	if len(s.batches) > 0 {
-		oldest = s.batches[0].records[0].Number
+func (s *sender) forgetLayout() {
+	s.layout.Store(nil)
+	for _, b := range s.batches {
+		b.layout = nil
 	}
+	signal(s.isResharded)
+}
+
+func (s *sender) oldestNumber() uint64 {
+	if len(s.batches) == 0 {
+		return s.batcher.lastNumber + 1
+	}
+	return s.batches[0].records[0].Number
+}
+
+func (s *sender) newRequest() *pb.PutRecordsRequest {
+	producer := &pb.Producer{ProducerId: s.id, Epoch: 1, OldestNumber: s.oldestNumber()}
+	return &pb.PutRecordsRequest{StreamName: s.producer.stream, Producer: producer}
+}
+
+// batchAt counts from the oldest batch.
+func (s *sender) batchAt(place int, onlyIfFull bool) *batch {
+	s.removeSettled()
 	if place == len(s.batches) {
 		w := s.producer.take(onlyIfFull)
 		if w == nil {
-			return nil, nil
+			return nil
 		}
 		if len(w.records) > batchRecordsMax {
 			signal(s.isBusy)
 		}
-		s.batches = append(s.batches, s.batcher.cut(w, *s.shardStarts.Load(), oldest)...)
+		s.batches = append(s.batches, s.batcher.cut(w, s.layout.Load(), s.oldestNumber())...)
 	}
-	request := &pb.PutRecordsRequest{
-		StreamName: s.producer.stream,
-		Producer:   &pb.Producer{ProducerId: s.id, Epoch: 1, OldestNumber: oldest},
-	}
-	for _, record := range s.batches[place].records {
-		request.Records = append(request.Records, record.PutRecordsEntry)
-	}
-	return s.batches[place], request
+	return s.batches[place]
 }
 
 func (s *sender) run(ctx context.Context) {
 	go s.learnShards(ctx)
 	for {
 		isAborted := ctx.Err() != nil // Then no more records are added.
-		b, request := s.batchAt(0, false)
+		b := s.batchAt(0, false)
 		switch {
 		case b == nil && isAborted:
 			return
@@ -125,7 +127,7 @@ func (s *sender) run(ctx context.Context) {
 				failure.Message += "; its last attempt failed with " + s.lastError.Error()
 			}
 			b.giveUp(failure)
-		case s.sendAlone(ctx, b, request):
+		case s.sendAlone(ctx, b):
 			s.sendMany(ctx)
 		}
 	}
@@ -146,7 +148,7 @@ func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
 }
 
 // sendAlone reports whether the batch has succeeded, and many may be in flight.
-func (s *sender) sendAlone(ctx context.Context, b *batch, request *pb.PutRecordsRequest) bool {
+func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 	timeout := s.producer.options.DeliveryTimeout
 	waited := min(time.Since(b.wave.openUntil), time.Since(s.progressAt))
 	if s.lastError != nil && waited >= timeout {
@@ -155,7 +157,7 @@ func (s *sender) sendAlone(ctx context.Context, b *batch, request *pb.PutRecords
 	}
 	var response pb.PutRecordsResponse
 	failure := s.producer.client.attempt(ctx, min(putTimeout, timeout),
-		pb.Records_PutRecords_FullMethodName, request, &response)
+		pb.Records_PutRecords_FullMethodName, b.fill(s.newRequest()), &response)
 	if failure == nil {
 		if failure = s.settle(b, &response); failure == nil {
 			return response.EnforcesOrder
@@ -174,21 +176,26 @@ func (s *sender) sendAlone(ctx context.Context, b *batch, request *pb.PutRecords
 	return false
 }
 
-func (s *sender) nextForStream(inFlight int) (*batch, *pb.PutRecordsRequest) {
+func (s *sender) nextForStream(inFlight int) *batch {
 	if inFlight == inFlightMax {
-		return nil, nil
+		return nil
 	}
-	b, request := s.batchAt(inFlight, inFlight != 1)
+	b := s.batchAt(inFlight, inFlight != 1)
 	// A record above its stream's limit would fail the whole call.
 	if b == nil || b.size > batchBytesMax || len(b.records) == 0 {
-		return nil, nil
+		return nil
 	}
-	return b, request
+	// The compact form keeps the order only among batches of the same layout.
+	isOther := func(earlier *batch) bool { return earlier.layout != b.layout }
+	if b.layout != nil && slices.ContainsFunc(s.batches[:inFlight], isOther) {
+		return nil
+	}
+	return b
 }
 
 // sendMany returns once nothing is in flight. After a failure, it sends no more.
 func (s *sender) sendMany(ctx context.Context) {
-	if b, _ := s.nextForStream(0); b == nil {
+	if s.nextForStream(0) == nil {
 		return
 	}
 	call, failure := s.producer.client.openStream(ctx, &pb.Records_ServiceDesc.Streams[0],
@@ -200,14 +207,15 @@ func (s *sender) sendMany(ctx context.Context) {
 	defer call.end(nil)
 	defer close(requests)
 	var inFlight []*batch
+	lastNumbers := map[string]uint64{}
 	for endsAt, hasFailed := time.Now().Add(putCallLife), false; ; {
 		for !hasFailed && time.Now().Before(endsAt) {
-			b, request := s.nextForStream(len(inFlight))
+			b := s.nextForStream(len(inFlight))
 			if b == nil {
 				break
 			}
 			inFlight = append(inFlight, b)
-			requests <- request
+			requests <- b.fillCompactly(s.newRequest(), lastNumbers)
 		}
 		if len(inFlight) == 0 {
 			return
@@ -221,8 +229,12 @@ func (s *sender) sendMany(ctx context.Context) {
 				}
 				return
 			}
-			hasFailed = s.settle(inFlight[0], response) != nil || hasFailed
-			inFlight = inFlight[1:]
+			failure := s.settle(inFlight[0], response)
+			// Without an earlier failure, the layout has a closed shard.
+			if failure != nil && !hasFailed && failure.Reason == outOfOrder {
+				s.forgetLayout()
+			}
+			inFlight, hasFailed = inFlight[1:], hasFailed || failure != nil
 		}
 	}
 }

@@ -72,7 +72,8 @@ func (c *Client) waitWhile(ctx context.Context, name string, status pb.StreamSta
 	}
 }
 
-func (c *Client) listShards(ctx context.Context, stream string) ([]*pb.Shard, error) {
+// listShards returns all pages as one.
+func (c *Client) listShards(ctx context.Context, stream string) (*pb.ListShardsResponse, error) {
 	var shards []*pb.Shard
 	for request := (&pb.ListShardsRequest{StreamName: stream}); ; {
 		page, err := pb.NewStreamsClient(c).ListShards(ctx, request)
@@ -80,7 +81,8 @@ func (c *Client) listShards(ctx context.Context, stream string) ([]*pb.Shard, er
 			return nil, err
 		}
 		if shards = append(shards, page.Shards...); page.NextToken == "" {
-			return shards, nil
+			page.Shards = shards
+			return page, nil
 		}
 		request = &pb.ListShardsRequest{NextToken: page.NextToken}
 	}

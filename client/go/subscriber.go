@@ -58,7 +58,7 @@ type waitingShard struct {
 // Subscribe returns a subscriber that you must close. ctx limits only this call.
 // The options may be nil.
 func (c *Client) Subscribe(ctx context.Context, stream string, options *SubscriberOptions) (*Subscriber, error) {
-	shards, err := c.listShards(ctx, stream)
+	listed, err := c.listShards(ctx, stream)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (c *Client) Subscribe(ctx context.Context, stream string, options *Subscrib
 	}
 	// All records of a shard that comes later are newer than the start.
 	s.options.Start = TrimHorizon()
-	if err = s.addListed(shards, start); err == nil {
+	if err = s.addListed(listed.Shards, start); err == nil {
 		err = s.begin(ctx, start.isLatest)
 	}
 	if err != nil {

@@ -19,7 +19,7 @@ import tempfile
 
 from deployment import allow
 from processes import die_with_parent, wait_for
-from production import BINARIES, ProductionTest, arn, decoded
+from production import BINARIES, ProductionTest, arn
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[2]
@@ -145,8 +145,8 @@ class DriverTest(ProductionTest):
         self.finish(*producers.values())
 
     def stored_pairs(self, stream):
-        text = self.root.lines("get", stream)
-        return [(one["PartitionKey"], decoded(one["Data"])) for one in text]
+        text = self.root.text("get", stream, "--format", "%k %s\\n")
+        return [tuple(line.split()) for line in text.splitlines()]
 
     def wait_for_pairs(self, pairs, *paths):
         wanted = set(pairs)

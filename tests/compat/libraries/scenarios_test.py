@@ -1,5 +1,6 @@
 """The C++, Python and Go libraries run the same scenarios, at the same time."""
 
+import concurrent.futures
 import contextlib
 import json
 import shutil
@@ -66,6 +67,28 @@ class NodeFaultsTest(DriverTest):
                 self.finish(self.start(reader, name, *words, output=output))
             self.assertEqual(by_key(pairs_in(output)), by_key(rounds(1, 90)), name)
             self.assertEqual(json.loads(positions.read_text())[shard_id(0)], "end")
+
+    def test_busy_producers_with_outdated_shards_and_a_killed_node(self):
+        stream = "busy"
+        self.root.text("stream create", stream, "--shards", 3, "--wait")
+        producers = self.start_producers(stream)
+
+        def feed_all(first, last):
+            def feed(name):
+                self.feed({name: producers[name]}, first, last)
+
+            with concurrent.futures.ThreadPoolExecutor(len(DRIVERS)) as threads:
+                list(threads.map(feed, DRIVERS))
+
+        feed_all(1, 300)
+        self.root.text("shard split", stream, 0)
+        feed_all(301, 600)
+        self.settled(stream)
+        self.root.text("shard merge", stream, 1, 2, "--wait")
+        feed_all(601, 900)
+        with self.first_node_killed():
+            self.finish(*producers.values())
+        self.assertEqual(by_key(self.stored_pairs(stream)), by_key(rounds(1, 900)))
 
     def test_a_frozen_node(self):
         stream = self.new_stream("frozen")

@@ -49,7 +49,7 @@ class Follower(Reader):
         self._ended: set[str] = set()
 
     async def open(self) -> None:
-        listed = await _streams.list_shards(self._connection, self._stream)
+        listed = (await _streams.list_shards(self._connection, self._stream)).shards
         known = {one.shard_id for one in listed}
         start = _OLDEST if self._saved else self._start
         for one in listed:

@@ -16,17 +16,19 @@ from collections.abc import Callable, Generator
 from typing import Any, NamedTuple
 
 from trireme._errors import ClosedError, DeliveryError, Error, invalid, log
-from trireme.v1.records_pb2 import PutRecordsResult
 
 _WAVE_BYTES_MAX = 8 << 20
 _WAVE_RECORDS_MAX = 8_000
 _RECORD_BYTES_MAX = 10 << 20
 _RECORD_OVERHEAD_BYTES = 256
 _KEY_CHARACTERS_MAX = 256
+_SEQUENCE_STEP = 1 << 80
 _DATA_TYPES = (bytes, str, bytearray, memoryview)
 
 # The data, the key, the hash key and the size.
 Message = tuple[bytes, str, int | None, int]
+# The shard, a sequence number, and how many records later this one was stored.
+Stored = tuple[str, str, int]
 
 
 class PutResult(NamedTuple):
@@ -43,7 +45,7 @@ class Wave:
         self.size = 0
         self.is_sealed = False
         # By the place in `messages`.
-        self.results: dict[int, PutRecordsResult] = {}
+        self.results: dict[int, Stored] = {}
         self.errors: dict[int, Error] = {}
         self.done = concurrent.futures.Future[None]()
         self.done.set_running_or_notify_cancel()  # No waiter can cancel it now.
@@ -66,8 +68,8 @@ class Delivery:
         self._wave.done.result(timeout)
         if error := self._wave.errors.get(self._place):
             raise copy.copy(error)  # Each raise would add to a shared traceback.
-        result = self._wave.results[self._place]
-        return PutResult(result.shard_id, result.sequence_number)
+        shard_id, first, distance = self._wave.results[self._place]
+        return PutResult(shard_id, str(int(first) + distance * _SEQUENCE_STEP))
 
     def __await__(self) -> Generator[Any, None, PutResult]:
         if not self.done():

@@ -8,12 +8,15 @@ import asyncio
 import collections
 import contextlib
 import functools
+import itertools
 import time
+import uuid
 from typing import Any
 
 import grpc
 
 from trireme import _loop, _streams
+from trireme._batcher import BATCH_BYTES_MAX, BATCH_RECORDS_MAX, Batcher, layout_of
 from trireme._connection import Connection, Retries
 from trireme._errors import (
     ClosedError,
@@ -24,7 +27,7 @@ from trireme._errors import (
     log,
     unknown,
 )
-from trireme._put_batch import BATCH_BYTES_MAX, BATCH_RECORDS_MAX, Batcher, PutBatch
+from trireme._put_batch import OUT_OF_ORDER, PutBatch
 from trireme._put_buffer import PutBuffer
 from trireme.v1 import records_pb2 as pb
 
@@ -48,13 +51,15 @@ class Sender:
         wake = functools.partial(_loop.post, self._changed.set)
         self.buffer = PutBuffer(stream, buffer_bytes, timeout, wake)
         self._stream = stream
-        self._batcher = Batcher(stream)
+        self._batcher = Batcher()
+        self._id = str(uuid.uuid4())
         self._batches = collections.deque[PutBatch]()
         self._in_flight = 0  # On the streaming call; they are the oldest batches.
         self._retries = Retries(f"a put to {stream}")
         self._progress_at = 0.0
         self._last_error: Error | None = None  # Since the last progress.
         self._is_busy = asyncio.Event()
+        self._is_resharded = asyncio.Event()
         self._tasks: list[asyncio.Task[None]] = []
         _loop.post(self._start)
 
@@ -80,7 +85,8 @@ class Sender:
         try:
             patience = _QUIET_SECONDS if timeout is None else timeout
             if not await self.buffer.wait(patience) and timeout is None:
-                log.warning("closing waits for the records for %s", self._stream)
+                if time.monotonic() > self._progress_at + _QUIET_SECONDS:
+                    log.warning("closing waits for the records for %s", self._stream)
                 await self.buffer.wait(None)
         finally:
             await _loop.cancel(*self._tasks)
@@ -90,34 +96,45 @@ class Sender:
         """Only the speed depends on them, so the key need not allow it."""
         while await self._is_busy.wait():
             with contextlib.suppress(Error):
-                shards = await _streams.list_shards(self._connection, self._stream)
-                self._batcher.shard_starts = sorted(
-                    int(one.hash_key_range.starting_hash_key or 0).to_bytes(16)
-                    for one in shards
-                    if not one.sequence_number_range.ending_sequence_number
-                )
-            await asyncio.sleep(_SHARDS_SECONDS)
+                listed = await _streams.list_shards(self._connection, self._stream)
+                if (layout := layout_of(listed)) != self._batcher.layout:
+                    self._batcher.layout = layout
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(_SHARDS_SECONDS):
+                    await self._is_resharded.wait()
+            self._is_resharded.clear()
             self._is_busy.clear()
 
+    def _forget_layout(self) -> None:
+        self._batcher.layout = None
+        for batch in self._batches:
+            batch.layout = None
+        self._is_resharded.set()
+
     def _remove_settled(self) -> None:
-        while self._batches and not self._batches[0].places:
+        while self._batches and not self._batches[0].entries:
             if self._batches.popleft().ends_wave:
                 self.buffer.finish_oldest()
 
+    def _oldest_number(self) -> int | None:
+        return self._batches[0].entries[0][2] if self._batches else None
+
+    def _new_request(self) -> pb.PutRecordsRequest:
+        oldest = self._oldest_number()
+        producer = pb.Producer(producer_id=self._id, epoch=1, oldest_number=oldest)
+        return pb.PutRecordsRequest(stream_name=self._stream, producer=producer)
+
     def _batch_at(self, place: int, *, only_if_full: bool = False) -> PutBatch | None:
-        """Returns a batch, counted from the oldest, with its request ready to send."""
-        batches = self._batches
+        """It counts from the oldest batch."""
         while True:
             self._remove_settled()
-            oldest = batches[0].request.records[0].number if batches else None
-            if oldest and place < len(batches):
-                batches[place].request.producer.oldest_number = oldest
-                return batches[place]
+            if place < len(self._batches):
+                return self._batches[place]
             if not (wave := self.buffer.take(only_if_full=only_if_full)):
                 return None
             if len(wave.messages) > BATCH_RECORDS_MAX:
                 self._is_busy.set()
-            batches += self._batcher.cut(wave, oldest)
+            self._batches += self._batcher.cut(wave, self._oldest_number())
 
     async def _run(self) -> None:
         while True:
@@ -129,9 +146,9 @@ class Sender:
                     await self._send_many()
 
     def _settle(self, batch: PutBatch, response: pb.PutRecordsResponse) -> Error | None:
-        before = len(batch.places)
+        before = len(batch.entries)
         error = batch.settle(response)
-        if len(batch.places) < before:
+        if len(batch.entries) < before:
             self._progress_at, self._last_error = time.monotonic(), None
             self._retries.reset()
         else:
@@ -151,7 +168,7 @@ class Sender:
             try:
                 response = await self._connection.attempt(
                     _PUT,
-                    batch.request,
+                    batch.fill(self._new_request()),
                     pb.PutRecordsResponse.FromString,
                     min(_ATTEMPT_SECONDS, self._timeout),
                 )
@@ -174,18 +191,23 @@ class Sender:
             return None
         batch = self._batch_at(self._in_flight, only_if_full=self._in_flight != 1)
         # A record above its stream's limit would fail the whole call.
-        if batch and batch.size <= BATCH_BYTES_MAX and batch.places:
-            return batch
-        return None
+        if not (batch and batch.size <= BATCH_BYTES_MAX and batch.entries):
+            return None
+        # The compact form keeps the order only among batches of the same layout.
+        earlier = itertools.islice(self._batches, self._in_flight)
+        if batch.layout and any(one.layout is not batch.layout for one in earlier):
+            return None
+        return batch
 
     async def _send_many(self) -> None:
         """Returns once nothing is in flight. After a failure, it sends no more."""
         sent = asyncio.Queue[tuple[PutBatch, bool]]()
         ends_at = time.monotonic() + _STREAM_SECONDS
-        has_failed = False
+        last_numbers: dict[str, int] = {}
+        failure: Error | None = None
 
         async def write(call: Any) -> None:
-            while not has_failed and time.monotonic() < ends_at:
+            while not failure and time.monotonic() < ends_at:
                 self._changed.clear()
                 if not (batch := self._next_for_stream()):
                     await self._changed.wait()
@@ -193,7 +215,8 @@ class Sender:
                 sent.put_nowait((batch, batch.may_be_written))
                 batch.may_be_written = True
                 self._in_flight += 1
-                await call.write(batch.request.SerializeToString())
+                request = batch.fill_compactly(self._new_request(), last_numbers)
+                await call.write(request.SerializeToString())
 
         async with self._connection.channel(for_stream=True) as channel:
             start: Any = channel.stream_stream(_PUT + "Stream")
@@ -210,7 +233,11 @@ class Sender:
                     batch.may_be_written = was_unknown
                     self._in_flight -= 1
                     response = pb.PutRecordsResponse.FromString(data)
-                    has_failed |= self._settle(batch, response) is not None
+                    error = self._settle(batch, response)
+                    # Without an earlier failure, the layout has a closed shard.
+                    if error and not failure and error.reason == OUT_OF_ORDER:
+                        self._forget_layout()
+                    failure = failure or error
                     self._changed.set()
             finally:
                 self._in_flight = 0

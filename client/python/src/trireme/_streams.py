@@ -75,14 +75,15 @@ async def list_names(connection: Connection) -> list[str]:
         request = pb.ListStreamsRequest(next_token=page.next_token)
 
 
-async def list_shards(connection: Connection, name: str) -> list[pb.Shard]:
-    shards: list[pb.Shard] = []
+async def list_shards(connection: Connection, name: str) -> pb.ListShardsResponse:
+    """Returns all pages as one."""
+    listed = pb.ListShardsResponse()
     request = pb.ListShardsRequest(stream_name=name)
     while True:
         page = await connection.call(
             _STREAMS + "ListShards", request, pb.ListShardsResponse.FromString
         )
-        shards += page.shards
+        listed.MergeFrom(page)
         if not page.next_token:
-            return shards
+            return listed
         request = pb.ListShardsRequest(next_token=page.next_token)
