@@ -100,7 +100,7 @@ func (s *sender) batchAt(place int, onlyIfFull bool) *batch {
 		if w == nil {
 			return nil
 		}
-		if len(w.records) > batchRecordsMax {
+		if len(w.records) > batchRecordsMax || s.batcher.lastNumber == 0 {
 			signal(s.isBusy)
 		}
 		s.batches = append(s.batches, s.batcher.cut(w, s.layout.Load(), s.oldestNumber())...)

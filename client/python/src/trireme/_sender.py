@@ -132,7 +132,7 @@ class Sender:
                 return self._batches[place]
             if not (wave := self.buffer.take(only_if_full=only_if_full)):
                 return None
-            if len(wave.messages) > BATCH_RECORDS_MAX:
+            if len(wave.messages) > BATCH_RECORDS_MAX or not self._progress_at:
                 self._is_busy.set()
             self._batches += self._batcher.cut(wave, self._oldest_number())
 
