@@ -125,7 +125,8 @@ set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
     ${DEBIAN}/postinst ${DEBIAN}/prerm ${DEBIAN}/conffiles)
 set(CPACK_DEBIAN_COMMAND_DESCRIPTION "The command-line client trireme.")
 set(CPACK_DEBIAN_COMMAND_PACKAGE_DEPENDS "ca-certificates${glibc}")
-set(CPACK_DEBIAN_PROTOS_DESCRIPTION "The .proto files of the gRPC API.")
+set(CPACK_DEBIAN_PROTOS_DESCRIPTION
+  "The .proto files of the gRPC API, and the Python and Go libraries.")
 # It has the protos of google/protobuf, which ours import.
 set(CPACK_DEBIAN_PROTOS_PACKAGE_RECOMMENDS libprotobuf-dev)
 set(CPACK_DEBIAN_PROTOS_PACKAGE_SECTION devel)
