@@ -57,3 +57,7 @@ if(TRIREME_ALL_TESTS)
   set_tests_properties(monitoring_alerts PROPERTIES ENVIRONMENT_MODIFICATION
     PATH=path_list_prepend:${CMAKE_BINARY_DIR}/compat/prometheus/usr/bin)
 endif()
+
+# Only tests/compat runs it, but every build compiles it, so that it is linted.
+add_executable(library_driver compat/libraries/driver.cc)
+target_link_libraries(library_driver PRIVATE trireme_client trireme_warnings)

@@ -91,9 +91,6 @@ foreach(name administration readers records streams)
     ENVIRONMENT TRIREME_BUILD=${CMAKE_BINARY_DIR})
 endforeach()
 
-add_executable(library_driver libraries/driver.cc)
-target_link_libraries(library_driver PRIVATE trireme_client trireme_warnings)
-
 # trireme_grpc_test(name script argument...)
 function(trireme_grpc_test name script)
   add_test(NAME compat_${name}
