@@ -144,6 +144,7 @@ func (w *worker) beat() {
 			continue
 		case failure.Reason == "WorkerExpiredException":
 			w.loseAll()
+		case failure.Is(ErrInUse): // A join gets it until the deletion of the stream has ended.
 		case !failure.isTransient():
 			w.fail(failure)
 			w.loseAll()

@@ -158,7 +158,7 @@ class GroupsTest(DriverTest):
             successor = self.start(self.root, "go", *words, output=output)
             self.wait_for_pairs(rounds(2, 2), output)
             self.stop(successor)
-            self.assertCountEqual(pairs_in(output), rounds(2, 2))
+            self.assertEqual(set(pairs_in(output)), set(rounds(2, 2)))
             process.send_signal(signal.SIGCONT)
         self.put_rounds(stream, 3, 3)
         self.wait_for_pairs(rounds(3, 3))

@@ -12,6 +12,7 @@ from collections.abc import Callable
 from trireme._connection import Connection, Retries
 from trireme._errors import (
     Error,
+    InUseError,
     LeaseLostError,
     NotFoundError,
     invalid,
@@ -175,7 +176,8 @@ class Worker(Reader):
                     self._handle = None
                     for lease in list(self._leases.values()):
                         self._drop(lease)
-                elif not is_transient(error):
+                # A join gets InUseError until the deletion of the stream has ended.
+                elif not (is_transient(error) or isinstance(error, InUseError)):
                     self._valid_until = -math.inf
                     raise
                 await retries.pause(error)
