@@ -30,10 +30,10 @@ def python_path(stubs):
     return f"{stubs}:{TOOLS / 'python'}"
 
 
-def generate_python(stubs, protos=PUBLIC_PROTOS):
+def generate_python(stubs, protos):
     run(
         *(sys.executable, "-m", "grpc_tools.protoc", "-I", PROTOS),
-        *(f"--{output}_out={stubs}" for output in ("python", "grpc_python")),
+        *(f"--python_out={stubs}", f"--grpc_python_out={stubs}"),
         *protos,
         PYTHONPATH=str(TOOLS / "python"),
     )

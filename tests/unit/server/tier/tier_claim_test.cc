@@ -5,6 +5,8 @@
 #include <filesystem>
 #include <string>
 
+#include "tests/unit/storage/state/state_fixture.h"
+
 namespace trireme {
 namespace {
 
@@ -14,10 +16,8 @@ class TierClaimTest : public testing::Test {
  protected:
   TierClaimTest() {
     options_.cluster_id = "cluster";
-    fs::remove_all(top_);
     fs::create_directories(top_ / "tier");
   }
-  void TearDown() override { fs::remove_all(top_); }
 
   // As after a start of node 1 on that disk.
   TierClaim Open(const std::string& disk, bool is_replacement = false) {
@@ -32,9 +32,8 @@ class TierClaimTest : public testing::Test {
            absl::IsFailedPrecondition(claim.Renew(absl::FromUnixSeconds(99)));
   }
 
-  const fs::path top_ =
-      fs::path(testing::TempDir()) /
-      testing::UnitTest::GetInstance()->current_test_info()->name();
+  TemporaryDirectory directory_;
+  const fs::path top_ = directory_.path();
   TierOptions options_ = TierOptions::At(top_ / "tier");
   TierStore store_{&options_, [] { return false; }, nullptr};
 };
