@@ -158,10 +158,10 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 	var response pb.PutRecordsResponse
 	failure := s.producer.client.attempt(ctx, min(putTimeout, timeout),
 		pb.Records_PutRecords_FullMethodName, b.fill(s.newRequest()), &response)
-	if failure == nil {
-		if failure = s.settle(b, &response); failure == nil {
-			return response.EnforcesOrder
-		}
+	if failure != nil {
+		s.forgetLayout() // Another cluster may replace this one.
+	} else if failure = s.settle(b, &response); failure == nil {
+		return response.EnforcesOrder
 	}
 	b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
 	if ctx.Err() != nil {
@@ -177,12 +177,13 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 }
 
 func (s *sender) nextForStream(inFlight int) *batch {
-	if inFlight == inFlightMax {
-		return nil
-	}
 	b := s.batchAt(inFlight, inFlight != 1)
 	// A record above its stream's limit would fail the whole call.
 	if b == nil || b.size > batchBytesMax || len(b.records) == 0 {
+		return nil
+	}
+	// An attempt in the compact form may still arrive, with other predecessors.
+	if b.layout == nil && b.runLengths != nil {
 		return nil
 	}
 	// The compact form keeps the order only among batches of the same layout.
@@ -208,8 +209,9 @@ func (s *sender) sendMany(ctx context.Context) {
 	defer close(requests)
 	var inFlight []*batch
 	lastNumbers := map[string]uint64{}
+	limit := 1 // Until this call's node has said that it keeps the order.
 	for endsAt, hasFailed := time.Now().Add(putCallLife), false; ; {
-		for !hasFailed && time.Now().Before(endsAt) {
+		for !hasFailed && len(inFlight) < limit && time.Now().Before(endsAt) {
 			b := s.nextForStream(len(inFlight))
 			if b == nil {
 				break
@@ -228,6 +230,9 @@ func (s *sender) sendMany(ctx context.Context) {
 					b.mayBeWritten = true
 				}
 				return
+			}
+			if response.EnforcesOrder {
+				limit = inFlightMax
 			}
 			failure := s.settle(inFlight[0], response)
 			// Without an earlier failure, the layout has a closed shard.

@@ -11,7 +11,6 @@ Readers print "record KEY DATA", "lost SHARD" and "expired SHARD".
 """
 
 import collections
-import os
 import pathlib
 import subprocess
 import sys
@@ -20,11 +19,10 @@ import tempfile
 from deployment import allow
 from processes import die_with_parent, wait_for
 from production import BINARIES, ProductionTest, arn
+from toolchain import TOOLS, TOP, python_path
 
 HERE = pathlib.Path(__file__).resolve().parent
-TOP = HERE.parents[2]
-TOOLS = pathlib.Path(os.environ.get("GRPC_TOOLS", "build/compat/grpc")).resolve()
-PYTHON_PATH = f"{TOP / 'client/python/src'}:{TOOLS / 'python'}"
+PYTHON_PATH = python_path(TOP / "client/python/src")
 DRIVERS = {
     "cpp": [pathlib.Path(BINARIES, "library_driver")],
     "python": [sys.executable, "-B", HERE / "driver.py"],

@@ -6,11 +6,11 @@ import subprocess
 import sys
 import unittest
 
-from drivers import TOOLS, TOP, DriverTest, environment_of
+from drivers import DriverTest, environment_of
 from processes import die_with_parent
+from toolchain import TOOLS, TOP, python_path, run
 
 STEPS = [f"order-17 {step}\n" for step in ("created", "paid", "shipped")]
-DEPENDENCIES = str(TOOLS / "python")
 
 
 def programs_in(page, language):
@@ -20,17 +20,8 @@ def programs_in(page, language):
 
 class PackagesTest(DriverTest):
     def call(self, *words, **variables):
-        done = subprocess.run(
-            words,
-            cwd=self.directory,
-            env={**environment_of(self.root), "PYTHONPATH": DEPENDENCIES, **variables},
-            text=True,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            check=False,
-        )
-        self.assertEqual(done.returncode, 0, done.stdout)
-        return done.stdout
+        environment = {**environment_of(self.root), "PYTHONPATH": str(TOOLS / "python")}
+        return run(*words, cwd=self.directory, environment=environment, **variables)
 
     def pip(self, command, *arguments):
         offline = "--no-index", "--no-deps", "--no-build-isolation"
@@ -59,7 +50,7 @@ class PackagesTest(DriverTest):
         (wheel,) = self.directory.glob("trireme-*-py3-none-any.whl")
         self.assertIn(self.root.local("version").split()[1], wheel.name)
         self.pip("install", "--target", "site", wheel)
-        path = f"{self.directory / 'site'}:{DEPENDENCIES}"
+        path = python_path(self.directory / "site")
         *workers, stubs = programs_in("docs/guides/python.md", "python")
         self.assertEqual(len(workers), 2)
         for program in workers:
@@ -71,7 +62,7 @@ class PackagesTest(DriverTest):
         url = f"git+{TOP.as_uri()}#subdirectory=client/python"
         self.pip("install", "--target", "site", url)
         (program,) = programs_in("README.md", "python")
-        path = f"{self.directory / 'site'}:{DEPENDENCIES}"
+        path = python_path(self.directory / "site")
         self.check_program(sys.executable, "-c", program, PYTHONPATH=path)
 
     def test_a_go_module_outside_the_checkout_runs_the_guide(self):

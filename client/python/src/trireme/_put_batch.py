@@ -45,6 +45,10 @@ class PutBatch:
         self.may_be_written = False  # An attempt had an unknown outcome.
         self._run_lengths: list[int] = []
 
+    def has_lost_layout(self) -> bool:
+        """An attempt in the compact form may still arrive, with other predecessors."""
+        return self.layout is None and bool(self._run_lengths)
+
     def fill(self, request: pb.PutRecordsRequest) -> pb.PutRecordsRequest:
         add = request.records.add
         for _, _, number, after, data, key, hash_key in self.entries:

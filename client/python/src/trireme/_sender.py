@@ -55,6 +55,7 @@ class Sender:
         self._id = str(uuid.uuid4())
         self._batches = collections.deque[PutBatch]()
         self._in_flight = 0  # On the streaming call; they are the oldest batches.
+        self._is_ordered = False  # That call's node has said that it keeps the order.
         self._retries = Retries(f"a put to {stream}")
         self._progress_at = 0.0
         self._last_error: Error | None = None  # Since the last progress.
@@ -177,6 +178,7 @@ class Sender:
                     return response.enforces_order
             except Error as failure:
                 error = failure
+                self._forget_layout()  # Another cluster may replace this one.
                 is_unknown = isinstance(error, OutcomeUnknownError)
                 batch.may_be_written = was_unknown or is_unknown
             if is_transient(error):
@@ -187,11 +189,13 @@ class Sender:
         return False
 
     def _next_for_stream(self) -> PutBatch | None:
-        if self._in_flight == _IN_FLIGHT_MAX:
+        if self._in_flight == (_IN_FLIGHT_MAX if self._is_ordered else 1):
             return None
         batch = self._batch_at(self._in_flight, only_if_full=self._in_flight != 1)
         # A record above its stream's limit would fail the whole call.
         if not (batch and batch.size <= BATCH_BYTES_MAX and batch.entries):
+            return None
+        if batch.has_lost_layout():
             return None
         # The compact form keeps the order only among batches of the same layout.
         earlier = itertools.islice(self._batches, self._in_flight)
@@ -239,7 +243,10 @@ class Sender:
                         self._forget_layout()
                     failure = failure or error
                     self._changed.set()
+                    if not self._is_ordered:
+                        self._is_ordered = response.enforces_order
+                        await asyncio.sleep(0)  # The writer takes its next batch.
             finally:
-                self._in_flight = 0
+                self._in_flight, self._is_ordered = 0, False
                 call.cancel()
                 await _loop.cancel(writer)

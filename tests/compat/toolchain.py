@@ -5,18 +5,18 @@ import pathlib
 import subprocess
 import sys
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
+TOP = pathlib.Path(__file__).resolve().parents[2]
 PROTOS = TOP / "proto"
 PUBLIC_PROTOS = sorted(PROTOS.glob("trireme/v1/*.proto"))
 TOOLS = pathlib.Path(os.environ.get("GRPC_TOOLS", "build/compat/grpc")).resolve()
 
 
-def run(*words, cwd=None, **variables):
+def run(*words, cwd=None, environment=os.environ, **variables):
     """Returns the command's output, and fails with it if the command fails."""
     done = subprocess.run(
         words,
         cwd=cwd,
-        env={**os.environ, **variables},
+        env={**environment, **variables},
         text=True,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

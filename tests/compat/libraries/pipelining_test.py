@@ -1,0 +1,135 @@
+"""When the Python and Go producers may have many batches in flight, and in which form.
+
+A scripted node gives the responses that real nodes give only in rare races.
+"""
+
+import concurrent.futures
+import subprocess
+import sys
+import unittest
+
+from drivers import DRIVERS, PYTHON_PATH, lines_of, rounds
+from toolchain import TOOLS, TOP
+
+sys.path.insert(0, str(TOOLS / "python"))
+sys.path.insert(0, str(TOP / "client/python/src"))
+
+import grpc
+from trireme.v1 import records_pb2, records_pb2_grpc, streams_pb2, streams_pb2_grpc
+
+RECORDS = lines_of(rounds(1, 600, ["key"]))
+
+
+def numbers_of(request):
+    compact = [number for run in request.batches for number in run.numbers]
+    return compact or [record.number for record in request.records]
+
+
+def is_alone(request):
+    """All earlier records had their outcomes when it was sent."""
+    return request.producer.oldest_number == min(numbers_of(request))
+
+
+def response_to(request, error="", *, enforces_order=True):
+    def results(count):
+        return [{"error_code": error, "sequence_number": "1"}] * count
+
+    return records_pb2.PutRecordsResponse(
+        records=results(len(request.records)),
+        batches=[{"records": results(len(run.numbers))} for run in request.batches],
+        enforces_order=enforces_order,
+    )
+
+
+class Node(records_pb2_grpc.RecordsServicer, streams_pb2_grpc.StreamsServicer):
+    shard_id = "shardId-000000000000"
+
+    def ListShards(self, request, context):
+        shards = [{"shard_id": self.shard_id}]
+        return streams_pb2.ListShardsResponse(stream_id="1", shards=shards)
+
+    def PutRecords(self, request, context):
+        return response_to(request)
+
+
+class PipeliningTest(unittest.TestCase):
+    driver = "python"
+
+    def produce(self, node):
+        server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
+        records_pb2_grpc.add_RecordsServicer_to_server(node, server)
+        streams_pb2_grpc.add_StreamsServicer_to_server(node, server)
+        address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
+        server.start()
+        self.addCleanup(server.stop, None)
+        subprocess.run(
+            [*DRIVERS[self.driver], "produce", "orders"],
+            env={"TRIREME_ENDPOINT": address, "PYTHONPATH": PYTHON_PATH},
+            input=RECORDS.encode(),
+            check=True,
+            timeout=120,
+        )
+
+    def test_a_node_that_does_not_keep_the_order_gets_one_batch_at_a_time(self):
+        streamed = []
+
+        class Lagging(Node):
+            def PutRecordsStream(self, requests, context):
+                for request in requests:
+                    streamed.append(is_alone(request))
+                    yield response_to(request, enforces_order=False)
+
+        self.produce(Lagging())
+        self.assertEqual(set(streamed), {True})
+
+    def test_a_compact_batch_is_sent_again_only_alone(self):
+        rejected, repeated = [], []
+
+        class Resharding(Node):
+            def PutRecordsStream(self, requests, context):
+                error, may_reject = "", len(rejected) < 2
+                for request in requests:
+                    if request.batches and may_reject and not is_alone(request):
+                        error = "OutOfOrderProducerNumberException"
+                    if request.batches and error:
+                        rejected.append(max(numbers_of(request)))
+                    elif max(numbers_of(request)) in rejected:
+                        repeated.append(is_alone(request))
+                    yield response_to(request, error)
+
+        self.produce(Resharding())
+        self.assertGreater(len(rejected), 1)
+        self.assertNotIn(False, repeated)
+
+    def test_the_shards_of_a_replaced_cluster_are_forgotten(self):
+        named = set()
+
+        class Replaced(Node):
+            is_down = False
+
+            def PutRecords(self, request, context):
+                if self.is_down:
+                    self.is_down = False
+                    context.abort(grpc.StatusCode.UNAVAILABLE, "down")
+                return response_to(request)
+
+            def PutRecordsStream(self, requests, context):
+                for request in requests:
+                    if request.batches and self.shard_id == Node.shard_id:
+                        self.shard_id, self.is_down = "shardId-000000000001", True
+                        context.abort(grpc.StatusCode.UNAVAILABLE, "down")
+                    named.update(run.shard_id for run in request.batches)
+                    yield response_to(request)
+
+        node = Replaced()
+        self.produce(node)
+        self.assertNotEqual(node.shard_id, Node.shard_id)
+        self.assertNotIn(Node.shard_id, named)
+
+
+class GoPipeliningTest(PipeliningTest):
+    driver = "go"
+
+
+if __name__ == "__main__":
+    unittest.main()
