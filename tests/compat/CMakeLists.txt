@@ -102,11 +102,12 @@ endfunction()
 trireme_grpc_test(grpc_protos grpc/protos.py)
 trireme_grpc_test(libraries_python libraries/python_test.py)
 trireme_grpc_test(libraries_packages libraries/packages_test.py)
+trireme_grpc_test(libraries_pipelining libraries/pipelining_test.py)
 trireme_grpc_test(libraries_faults libraries/scenarios_test.py
   NodeFaultsTest ThrottlingTest)
 trireme_grpc_test(libraries_groups libraries/scenarios_test.py GroupsTest)
 trireme_grpc_test(libraries_networks libraries/scenarios_test.py
-  ProxyTest WrongClusterTest)
+  ProxyTest WrongClusterTest ClientCertificatesTest)
 set_property(TEST compat_libraries_networks APPEND PROPERTY LABELS slow)
 
 # trireme_compat_script(name script argument...): it starts its own cluster.

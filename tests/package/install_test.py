@@ -16,6 +16,9 @@ share/bash-completion/completions/trireme
 share/doc/trireme/copyright share/doc/trireme-server/copyright
 share/doc/trireme-server/examples/node.yaml share/man/man1/trireme.1.gz
 share/doc/trireme/docs/operate/production.md
+share/doc/trireme-protos/client/go/go.mod
+share/doc/trireme-protos/client/python/pyproject.toml
+share/doc/trireme-protos/client/python/src/trireme/py.typed
 share/man/man1/trireme-stream.1.gz share/man/man1/triremed.1.gz
 """.split()
 # The pinned build brings its libraries, and has no C++ client library.

@@ -12,8 +12,9 @@ import sys
 import unittest
 from unittest import mock
 
-from drivers import TOOLS, TOP, DriverTest, environment_of
+from drivers import DriverTest, environment_of
 from processes import free_port
+from toolchain import TOOLS, TOP
 
 sys.path.insert(0, str(TOOLS / "python"))
 sys.path.insert(0, str(TOP / "client/python/src"))
@@ -246,6 +247,18 @@ class PythonTest(DriverTest):
             self.client.subscriber(self.stream, start=new.arrival_time),
         ):
             self.assertEqual(take(reader, 1), [b"new"])
+
+    def test_a_subscriber_that_cannot_find_the_latest_record_times_out(self):
+        async def silence(*_):
+            yield await asyncio.Future()
+
+        self.client.create_stream(self.stream)
+        with (
+            trireme.Client(timeout=2) as client,
+            mock.patch("trireme._reader.subscribe", silence),
+            self.assertRaisesRegex(trireme.UnavailableError, "shardId-0+ of"),
+        ):
+            client.subscriber(self.stream, start="latest")
 
     def test_a_resumed_subscriber_keeps_the_first_runs_start_for_quiet_shards(self):
         self.client.create_stream(self.stream)

@@ -11,6 +11,7 @@ import unittest
 from clients import Client
 from drivers import (
     DRIVERS,
+    PYTHON_PATH,
     WORKER_ACTIONS,
     DriverTest,
     by_key,
@@ -198,6 +199,58 @@ class GroupsTest(DriverTest):
                 process = self.start(user, name, *words, errors=subprocess.PIPE)
                 self.assertIn(reason, process.communicate("k v\n", 60)[1], name)
                 self.assertEqual(process.returncode, 1)
+
+    def test_an_auto_stream_is_read_but_rejects_the_producers(self):
+        stream = "auto"
+        self.root.text("stream create", stream, "--stream-mode", "ON_DEMAND", "--wait")
+        strategy = "--record-distribution-strategy", "AUTO"
+        self.root.text(
+            "stream update-stream-record-distribution-strategy", stream, *strategy
+        )
+        self.settled(stream)
+        for name in DRIVERS:
+            words = "produce", stream
+            process = self.start(self.root, name, *words, errors=subprocess.PIPE)
+            self.assertIn("AUTO", process.communicate("k v\n", 60)[1], name)
+        self.root.text("put", stream, "--no-key", "--data", "keyless")
+        self.finish(*self.start_workers(stream, limit=1).values())
+        for name in DRIVERS:
+            self.assertEqual(pairs_in(self.file(name)), [("keyless",)], name)
+
+
+class ClientCertificatesTest(DriverTest):
+    def test_a_contexts_certificate_identifies_the_user(self):
+        stream, node, issued = "orders", self.cluster.nodes[0], self.directory
+        self.new_stream(stream)
+        user = self.allowed(stream, "PutRecords")
+        user.local("cert ca", "--dir", issued)
+        user.local("cert node", "server", "127.0.0.1", "--dir", issued)
+        user.local("cert client", user.name, "--dir", issued)
+        self.cluster.settings["tls"] = {
+            "certificate": f"{issued}/server.crt",
+            "key": f"{issued}/server.key",
+            "ca": f"{issued}/ca.crt",
+        }
+        node.stop()
+        node.start()
+        anonymous = Client(self.cluster, None)
+        anonymous.local(
+            *("context save", "certified", "--endpoint", f"https://{node.address}"),
+            *("--tls-ca", issued / "ca.crt"),
+            *("--tls-cert", issued / f"{user.name}.crt"),
+            *("--tls-key", issued / f"{user.name}.key"),
+        )
+        pairs = [("k", "python"), ("k", "go")]
+        for key, name in pairs:
+            subprocess.run(
+                [*DRIVERS[name], "produce", stream],
+                env={**anonymous.environment(), "PYTHONPATH": PYTHON_PATH},
+                input=f"{key} {name}\n".encode(),
+                check=True,
+                timeout=120,
+            )
+        self.root = self.root.through(self.cluster.nodes[1])
+        self.assertEqual(self.stored_pairs(stream), pairs)
 
 
 class ThrottlingTest(DriverTest):

@@ -1,12 +1,13 @@
 """Reads all shards of a stream without a group, parents before their children."""
 
 import asyncio
+import time
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from trireme import _streams
 from trireme._connection import Connection
-from trireme._errors import invalid
+from trireme._errors import UnavailableError, invalid
 from trireme._reader import Reader, ReaderOptions, Shard
 from trireme._records import hash_keys_of
 from trireme._subscription import Position
@@ -14,6 +15,7 @@ from trireme.v1 import records_pb2 as pb
 
 _END = "end"
 _TIME = "time:"
+_POLL_SECONDS = 0.005
 # For the shards that are newer than the start, or have no saved position.
 _OLDEST = pb.StartingPosition(type=pb.TRIM_HORIZON)
 
@@ -70,13 +72,18 @@ class Follower(Reader):
 
     async def _wait_until_begun(self) -> None:
         """Records that are put after this are read."""
+        timeout = self._connection.timeout
+        deadline = time.monotonic() + timeout
         for shard in list(self._reading.values()):
-            begun = asyncio.create_task(shard.has_begun.wait())
-            while not (begun.done() or self._failure):
-                await asyncio.wait([begun], timeout=0.1)
-            begun.cancel()
-        if self._failure:
-            raise self._failure
+            while not shard.has_begun:
+                if self._failure:
+                    raise self._failure
+                if time.monotonic() >= deadline:
+                    raise UnavailableError(
+                        "Unavailable",
+                        f"cannot read {shard.id} of {self._stream} within {timeout} s",
+                    )
+                await asyncio.sleep(_POLL_SECONDS)
 
     def _begin_shards(self) -> None:
         for shard, parents in list(self._waiting.values()):

@@ -55,7 +55,7 @@ class Shard:
         self.returned: list[Record] = []  # They come before those of the page.
         self.is_idle = asyncio.Event()  # No page is waiting or being processed.
         self.is_idle.set()
-        self.has_begun = asyncio.Event()
+        self.has_begun = False
 
 
 def _is_after(record: Record, done: Position) -> bool:
@@ -221,7 +221,7 @@ class Reader:
                         type=pb.AT_TIMESTAMP,
                         timestamp=event.records[0].approximate_arrival_timestamp,
                     )
-                shard.has_begun.set()
+                shard.has_begun = True
                 if event.skipped_expired_records:
                     warning = "records have expired before they were read"
                     self._notify(self._on_expired, shard, warning)
