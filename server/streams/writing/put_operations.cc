@@ -57,6 +57,15 @@ absl::Status NoDataKey(const Stream& stream, const absl::Status& why) {
                    "; nothing was written, so retry"));
 }
 
+absl::Status NotRerouted(const Stream& stream) {
+  return MakeError(
+      ErrorReason::kNoLeader,
+      absl::StrCat("an earlier record of the request failed while the shards "
+                   "of stream '",
+                   stream.name,
+                   "' were changing; this record was not written, so retry"));
+}
+
 bool IsOfShardRate(const absl::Status& status) {
   return ReasonOf(status) == ErrorReason::kProvisionedThroughputExceeded;
 }
@@ -524,8 +533,19 @@ absl::Status PutOperations::RateRefusal(const Call& call, const Shard& shard,
 
 void PutOperations::OnAllOutcomes(CallPtr call) {
   std::vector<uint32_t> unplaced;
+  // A numbered record in a shard proves that those before it in its request are
+  // there too. After a merge, that includes the records of the other parent.
+  const bool keeps_order = call->enforces_order && call->producer.has_value();
+  bool follows_failure = false;
   for (const uint32_t record : call->unplaced) {
-    if (MustReroute(call->results[record].status)) unplaced.push_back(record);
+    absl::Status& status = call->results[record].status;
+    if (!MustReroute(status)) {
+      follows_failure |= keeps_order && !status.ok();
+    } else if (follows_failure) {
+      status = NotRerouted(*call->stream);
+    } else {
+      unplaced.push_back(record);
+    }
   }
   call->unplaced = std::move(unplaced);
   if (call->unplaced.empty()) return call->FinishWithResults();

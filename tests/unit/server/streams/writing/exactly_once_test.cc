@@ -122,6 +122,10 @@ class OrderedPutsTest : public ExactlyOnceTest {
   // The reason of each record's error, or "written" or "duplicate".
   std::vector<std::string> Fates(const std::vector<PutEntry>& records,
                                  uint64_t oldest_number = 1) {
+    return FatesOf(Send(records, oldest_number));
+  }
+  TestNode::Answer<PutRecordsResponse> Send(
+      const std::vector<PutEntry>& records, uint64_t oldest_number = 1) {
     TestNode::Answer<PutRecordsResponse> answer;
     const std::string id =
         StreamIdToString(node_.replica.state().catalog().Find("s")->id);
@@ -132,6 +136,10 @@ class OrderedPutsTest : public ExactlyOnceTest {
     if (records[0].number != 0) request.producer = {"p", 1, oldest_number};
     node_.broker.puts().PutRecords(request, TestNode::kTimeout,
                                    answer.Callback());
+    return answer;
+  }
+  std::vector<std::string> FatesOf(
+      const TestNode::Answer<PutRecordsResponse>& answer) {
     const PutRecordsResponse response = node_.Take(answer).value();
     std::vector<std::string> fates;
     for (const PutResult& result : response.records) {
@@ -178,6 +186,31 @@ TEST_F(OrderedPutsTest, ABatchForAClosedShardCannotFollowAnother) {
   EXPECT_THAT(Fates({batched}), ElementsAre(kEarly));
   EXPECT_THAT(Fates({After(1, 2)}), ElementsAre("written"));
   EXPECT_THAT(Fates({batched}), ElementsAre("duplicate"));
+}
+
+TEST_F(OrderedPutsTest, NothingOvertakesARecordThatFailsAtAParentOfAMerge) {
+  // The node does not know their shard yet, so each goes to another parent.
+  std::vector<PutEntry> records = {After(0, 1), After(0, 2), After(2, 3)};
+  records[1].explicit_hash_key = "200000000000000000000000000000000000000";
+  for (PutEntry& record : records) record.shard = ShardIndex(2);
+  const std::vector<PutEntry> batch = {records[0], records[1]};
+  node_.replicas.holding = true;
+  const auto answer = Send(batch);
+  node_.replicas.holding = false;
+  ASSERT_EQ(node_.replicas.held.size(), 2u);
+  node_.broker.reshards().MergeShards(
+      {{"s", ""}, "0", "1"}, TestNode::kTimeout,
+      [](const absl::Status& status) { EXPECT_OK(status); });
+  node_.lifecycle.RunOnce();
+  node_.Settle();
+  ASSERT_NE(node_.replica.state().catalog().Find("s")->FindShard(ShardIndex(2)),
+            nullptr);
+  node_.replicas.refuse_with = {MakeError(ErrorReason::kOverloaded, "busy")};
+  node_.replicas.CommitHeld();
+
+  EXPECT_THAT(FatesOf(answer), ElementsAre("Overloaded", "NoLeader"));
+  EXPECT_THAT(Fates({records[2]}), ElementsAre(kEarly));
+  EXPECT_THAT(Fates(records), ElementsAre("written", "written", "written"));
 }
 
 TEST_F(OrderedPutsTest, ARecordForAClosedShardIsRejectedUnlessItIsThere) {
