@@ -127,12 +127,12 @@ class OrderedPutsTest : public ExactlyOnceTest {
   TestNode::Answer<PutRecordsResponse> Send(
       const std::vector<PutEntry>& records, uint64_t oldest_number = 1) {
     TestNode::Answer<PutRecordsResponse> answer;
-    const std::string id =
+    stream_id_ =
         StreamIdToString(node_.replica.state().catalog().Find("s")->id);
     PutRecordsRequest request;
     request.stream.name = "s";
     request.records = records;
-    request.shards_stream_id = id;
+    request.shards_stream_id = stream_id_;
     if (records[0].number != 0) request.producer = {"p", 1, oldest_number};
     node_.broker.puts().PutRecords(request, TestNode::kTimeout,
                                    answer.Callback());
@@ -160,6 +160,7 @@ class OrderedPutsTest : public ExactlyOnceTest {
   }
 
   static constexpr char kEarly[] = "OutOfOrderProducerNumberException";
+  std::string stream_id_;  // A request refers to it until its response.
 };
 
 TEST_F(OrderedPutsTest, NothingOvertakesAMissingRecord) {
