@@ -239,31 +239,11 @@ class AuthenticationModeTest(ProductionTest):
         self.assertTrue(admits_anonymous())
         user.rpc("Access/UpdateAccessMode", mode="CLOSED")
 
-        issued = cluster.directory / "issued"
-        user.local("cert ca", "--dir", issued)
-        user.local("cert node", "server", "127.0.0.1", "--dir", issued)
-        user.local("cert client", user.name, "--dir", issued)
-        cluster.settings["tls"] = {
-            "certificate": f"{issued}/server.crt",
-            "key": f"{issued}/server.key",
-            "ca": f"{issued}/ca.crt",
-        }
-        node.stop()
-        node.start()
+        flags = self.require_client_certificates(node, user)
 
         def identity():
             try:
-                return anonymous.local(
-                    "whoami",
-                    *(
-                        "--endpoint",
-                        f"https://{node.address}",
-                        "--tls-ca",
-                        issued / "ca.crt",
-                    ),
-                    *("--tls-cert", issued / f"{user.name}.crt"),
-                    *("--tls-key", issued / f"{user.name}.key"),
-                )
+                return anonymous.local("whoami", *flags)
             except CallError as error:
                 self.assertIn("exit code 4", str(error))
                 return None

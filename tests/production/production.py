@@ -182,6 +182,26 @@ class ProductionTest(unittest.TestCase):
         self.root.text("cluster balance", "--move", f"{stream}:{index}:{group}")
         self.settled(stream)
 
+    def require_client_certificates(self, node, user):
+        """Restarts the node, and returns the flags that connect to it as the user."""
+        issued = self.cluster.directory / "issued"
+        user.local("cert ca", "--dir", issued)
+        user.local("cert node", "server", "127.0.0.1", "--dir", issued)
+        user.local("cert client", user.name, "--dir", issued)
+        self.cluster.settings["tls"] = {
+            "certificate": f"{issued}/server.crt",
+            "key": f"{issued}/server.key",
+            "ca": f"{issued}/ca.crt",
+        }
+        node.stop()
+        node.start()
+        return (
+            *("--endpoint", f"https://{node.address}"),
+            *("--tls-ca", issued / "ca.crt"),
+            *("--tls-cert", issued / f"{user.name}.crt"),
+            *("--tls-key", issued / f"{user.name}.key"),
+        )
+
     def probes(self, node):
         """The HTTP statuses of /health and /readyz."""
         paths = {node.kinesis_address: "/health", node.operations_address: "/readyz"}

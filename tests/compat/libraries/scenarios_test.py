@@ -220,26 +220,11 @@ class GroupsTest(DriverTest):
 
 class ClientCertificatesTest(DriverTest):
     def test_a_contexts_certificate_identifies_the_user(self):
-        stream, node, issued = "orders", self.cluster.nodes[0], self.directory
-        self.new_stream(stream)
+        stream = self.new_stream("orders")
         user = self.allowed(stream, "PutRecords")
-        user.local("cert ca", "--dir", issued)
-        user.local("cert node", "server", "127.0.0.1", "--dir", issued)
-        user.local("cert client", user.name, "--dir", issued)
-        self.cluster.settings["tls"] = {
-            "certificate": f"{issued}/server.crt",
-            "key": f"{issued}/server.key",
-            "ca": f"{issued}/ca.crt",
-        }
-        node.stop()
-        node.start()
+        flags = self.require_client_certificates(self.cluster.nodes[0], user)
         anonymous = Client(self.cluster, None)
-        anonymous.local(
-            *("context save", "certified", "--endpoint", f"https://{node.address}"),
-            *("--tls-ca", issued / "ca.crt"),
-            *("--tls-cert", issued / f"{user.name}.crt"),
-            *("--tls-key", issued / f"{user.name}.key"),
-        )
+        anonymous.local("context save", "certified", *flags)
         pairs = [("k", "python"), ("k", "go")]
         for key, name in pairs:
             subprocess.run(
