@@ -38,10 +38,11 @@ func (b *batch) fillCompactly(request *pb.PutRecordsRequest, lastNumbers map[str
 	request.BatchesStreamId, b.runLengths = b.layout.streamID, nil
 	data := make([]byte, 0, b.size-len(b.records)*recordOverheadBytes)
 	for rest := b.records; len(rest) > 0; {
-		id := rest[0].shardID
-		run := &pb.RecordBatch{ShardId: id, AfterNumber: lastNumbers[id], Data: data}
+		shard := rest[0].shard
+		id := shard.id
+		run := &pb.RecordBatch{ShardId: id, RangeDigest: shard.rangeDigest, AfterNumber: lastNumbers[id], Data: data}
 		var keys strings.Builder
-		for ; len(rest) > 0 && rest[0].shardID == id; rest = rest[1:] {
+		for ; len(rest) > 0 && rest[0].shard == shard; rest = rest[1:] {
 			record := rest[0]
 			keys.WriteString(record.PartitionKey)
 			run.PartitionKeyBytes = append(run.PartitionKeyBytes, uint32(len(record.PartitionKey)))

@@ -47,15 +47,17 @@ type layout struct {
 }
 
 type openShard struct {
-	id    string
-	start hashKey
+	id          string
+	rangeDigest uint64
+	start       hashKey
 }
 
 func layoutOf(listed *pb.ListShardsResponse) *layout {
 	l := &layout{streamID: listed.StreamId}
 	for _, shard := range listed.Shards {
 		if shard.SequenceNumberRange.GetEndingSequenceNumber() == "" {
-			l.shards = append(l.shards, openShard{shard.ShardId, parseHashKey(shard.HashKeyRange.GetStartingHashKey())})
+			start := parseHashKey(shard.HashKeyRange.GetStartingHashKey())
+			l.shards = append(l.shards, openShard{shard.ShardId, shard.RangeDigest, start})
 		}
 	}
 	if len(l.shards) == 0 {
@@ -80,7 +82,7 @@ func (l *layout) sort(records []pendingRecord) []pendingRecord {
 		if isStart {
 			shard++
 		}
-		record.shardID = l.shards[shard].id
+		record.shard = &l.shards[shard]
 		byShard[shard] = append(byShard[shard], record)
 	}
 	return slices.Concat(byShard...)

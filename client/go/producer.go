@@ -80,8 +80,8 @@ type wave struct {
 
 type pendingRecord struct {
 	*pb.PutRecordsEntry
-	done    Callback
-	shardID string // By the layout of its batch.
+	done  Callback
+	shard *openShard // By the layout of its batch.
 }
 
 func (r pendingRecord) size() int { return len(r.PartitionKey) + len(r.Data) + recordOverheadBytes }

@@ -158,10 +158,10 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 	var response pb.PutRecordsResponse
 	failure := s.producer.client.attempt(ctx, min(putTimeout, timeout),
 		pb.Records_PutRecords_FullMethodName, b.fill(s.newRequest()), &response)
-	if failure != nil {
-		s.forgetLayout() // Another cluster may replace this one.
-	} else if failure = s.settle(b, &response); failure == nil {
-		return response.EnforcesOrder
+	if failure == nil {
+		if failure = s.settle(b, &response); failure == nil {
+			return response.EnforcesOrder
+		}
 	}
 	b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
 	if ctx.Err() != nil {

@@ -107,7 +107,7 @@ trireme_grpc_test(libraries_faults libraries/scenarios_test.py
   NodeFaultsTest ThrottlingTest)
 trireme_grpc_test(libraries_groups libraries/scenarios_test.py GroupsTest)
 trireme_grpc_test(libraries_networks libraries/scenarios_test.py
-  ProxyTest WrongClusterTest ClientCertificatesTest)
+  ProxyTest WrongClusterTest ReplacedClusterTest ClientCertificatesTest)
 set_property(TEST compat_libraries_networks APPEND PROPERTY LABELS slow)
 
 # trireme_compat_script(name script argument...): it starts its own cluster.

@@ -585,7 +585,10 @@ type RecordBatch struct {
 	// The last number of the shard's previous batch, if its outcome is not known
 	// yet. It works as in [PutRecordRequest]. If the batch's shard is closed, it
 	// must be below `oldest_number`.
-	AfterNumber   uint64 `protobuf:"varint,7,opt,name=after_number,json=afterNumber,proto3" json:"after_number,omitempty"`
+	AfterNumber uint64 `protobuf:"varint,7,opt,name=after_number,json=afterNumber,proto3" json:"after_number,omitempty"`
+	// The shard's `range_digest`. A new or restored cluster can have other ranges
+	// under the same stream ID and shard ID. Such a shard then counts as closed.
+	RangeDigest   uint64 `protobuf:"fixed64,8,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -669,6 +672,13 @@ func (x *RecordBatch) GetAfterNumber() uint64 {
 	return 0
 }
 
+func (x *RecordBatch) GetRangeDigest() uint64 {
+	if x != nil {
+		return x.RangeDigest
+	}
+	return 0
+}
+
 type PutRecordsEntry struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Data            []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
@@ -679,7 +689,9 @@ type PutRecordsEntry struct {
 	AfterNumber uint64 `protobuf:"varint,5,opt,name=after_number,json=afterNumber,proto3" json:"after_number,omitempty"`
 	// If set, the record gets `WrongShardException` instead of going to another
 	// shard. Use it for aggregated records.
-	ShardId       string `protobuf:"bytes,6,opt,name=shard_id,json=shardId,proto3" json:"shard_id,omitempty"`
+	ShardId string `protobuf:"bytes,6,opt,name=shard_id,json=shardId,proto3" json:"shard_id,omitempty"`
+	// That shard's `range_digest`, as in [RecordBatch].
+	RangeDigest   uint64 `protobuf:"fixed64,7,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -754,6 +766,13 @@ func (x *PutRecordsEntry) GetShardId() string {
 		return x.ShardId
 	}
 	return ""
+}
+
+func (x *PutRecordsEntry) GetRangeDigest() uint64 {
+	if x != nil {
+		return x.RangeDigest
+	}
+	return 0
 }
 
 type PutRecordsResponse struct {
@@ -1760,7 +1779,7 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x120\n" +
 	"\bproducer\x18\x06 \x01(\v2\x14.trireme.v1.ProducerR\bproducer\x121\n" +
 	"\abatches\x18\a \x03(\v2\x17.trireme.v1.RecordBatchR\abatches\x12*\n" +
-	"\x11batches_stream_id\x18\b \x01(\tR\x0fbatchesStreamId\"\xef\x01\n" +
+	"\x11batches_stream_id\x18\b \x01(\tR\x0fbatchesStreamId\"\x92\x02\n" +
 	"\vRecordBatch\x12\x19\n" +
 	"\bshard_id\x18\x01 \x01(\tR\ashardId\x12%\n" +
 	"\x0epartition_keys\x18\x02 \x01(\tR\rpartitionKeys\x12.\n" +
@@ -1769,14 +1788,16 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\n" +
 	"data_bytes\x18\x05 \x03(\rR\tdataBytes\x12\x18\n" +
 	"\anumbers\x18\x06 \x03(\x04R\anumbers\x12!\n" +
-	"\fafter_number\x18\a \x01(\x04R\vafterNumber\"\xcc\x01\n" +
+	"\fafter_number\x18\a \x01(\x04R\vafterNumber\x12!\n" +
+	"\frange_digest\x18\b \x01(\x06R\vrangeDigest\"\xef\x01\n" +
 	"\x0fPutRecordsEntry\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12#\n" +
 	"\rpartition_key\x18\x02 \x01(\tR\fpartitionKey\x12*\n" +
 	"\x11explicit_hash_key\x18\x03 \x01(\tR\x0fexplicitHashKey\x12\x16\n" +
 	"\x06number\x18\x04 \x01(\x04R\x06number\x12!\n" +
 	"\fafter_number\x18\x05 \x01(\x04R\vafterNumber\x12\x19\n" +
-	"\bshard_id\x18\x06 \x01(\tR\ashardId\"\xdc\x01\n" +
+	"\bshard_id\x18\x06 \x01(\tR\ashardId\x12!\n" +
+	"\frange_digest\x18\a \x01(\x06R\vrangeDigest\"\xdc\x01\n" +
 	"\x12PutRecordsResponse\x126\n" +
 	"\arecords\x18\x01 \x03(\v2\x1c.trireme.v1.PutRecordsResultR\arecords\x12.\n" +
 	"\x13failed_record_count\x18\x02 \x01(\x05R\x11failedRecordCount\x127\n" +

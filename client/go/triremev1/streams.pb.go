@@ -358,8 +358,11 @@ type Shard struct {
 	// Beyond Kinesis: the group that replicates it. A move changes that.
 	// Its leader (cluster.proto, GroupStatus) takes puts without a forward.
 	ReplicationGroup uint32 `protobuf:"varint,6,opt,name=replication_group,json=replicationGroup,proto3" json:"replication_group,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// An opaque summary of `hash_key_range`, for puts that name this shard. It is
+	// 0 from a node before release 0.4.
+	RangeDigest   uint64 `protobuf:"fixed64,7,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Shard) Reset() {
@@ -430,6 +433,13 @@ func (x *Shard) GetAdjacentParentShardId() string {
 func (x *Shard) GetReplicationGroup() uint32 {
 	if x != nil {
 		return x.ReplicationGroup
+	}
+	return 0
+}
+
+func (x *Shard) GetRangeDigest() uint64 {
+	if x != nil {
+		return x.RangeDigest
 	}
 	return 0
 }
@@ -4209,14 +4219,15 @@ var File_trireme_v1_streams_proto protoreflect.FileDescriptor
 const file_trireme_v1_streams_proto_rawDesc = "" +
 	"\n" +
 	"\x18trireme/v1/streams.proto\x12\n" +
-	"trireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18trireme/v1/records.proto\x1a\x19trireme/v1/settings.proto\"\xc5\x02\n" +
+	"trireme.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18trireme/v1/records.proto\x1a\x19trireme/v1/settings.proto\"\xe8\x02\n" +
 	"\x05Shard\x12\x19\n" +
 	"\bshard_id\x18\x01 \x01(\tR\ashardId\x12>\n" +
 	"\x0ehash_key_range\x18\x02 \x01(\v2\x18.trireme.v1.HashKeyRangeR\fhashKeyRange\x12S\n" +
 	"\x15sequence_number_range\x18\x03 \x01(\v2\x1f.trireme.v1.SequenceNumberRangeR\x13sequenceNumberRange\x12&\n" +
 	"\x0fparent_shard_id\x18\x04 \x01(\tR\rparentShardId\x127\n" +
 	"\x18adjacent_parent_shard_id\x18\x05 \x01(\tR\x15adjacentParentShardId\x12+\n" +
-	"\x11replication_group\x18\x06 \x01(\rR\x10replicationGroup\"\x85\x01\n" +
+	"\x11replication_group\x18\x06 \x01(\rR\x10replicationGroup\x12!\n" +
+	"\frange_digest\x18\a \x01(\x06R\vrangeDigest\"\x85\x01\n" +
 	"\x13SequenceNumberRange\x128\n" +
 	"\x18starting_sequence_number\x18\x01 \x01(\tR\x16startingSequenceNumber\x124\n" +
 	"\x16ending_sequence_number\x18\x02 \x01(\tR\x14endingSequenceNumber\"\x8f\x04\n" +

@@ -42,7 +42,8 @@ Container::Container(UserPut put, const ShardMap::Shard* shard)
 
 Container::Container(UserPut put, const ShardMap::Shard& shard)
     : aggregate_(std::make_unique<Aggregate>()),
-      made_for_(std::make_shared<ShardName>(shard.id, shard.stream_id)) {
+      made_for_(std::make_shared<ShardName>(shard.id, shard.stream_id,
+                                            shard.range_digest)) {
   aggregate_->Add(std::move(put.record));
   AddMember(std::move(put.member));
 }
@@ -86,6 +87,7 @@ void Container::FillEntry(Compressor* compressor,
   }
   entry->set_number(number);
   entry->set_shard_id(shard_id());
+  entry->set_range_digest(made_for_->range_digest);
   if (compressor == nullptr) return;
   if (auto compressed = compressor->Compress(entry->data());
       compressed.has_value()) {
@@ -174,8 +176,9 @@ void Container::PutBack(UserPut put) {
 }
 
 std::vector<Container> Container::Halve(Container container) {
+  const ShardName& name = *container.made_for_;
   const ShardMap::Shard shard{
-      container.stream_id(), container.shard_id(), {}, 0};
+      name.stream_id, name.shard_id, {}, 0, name.range_digest};
   std::vector<UserPut> puts = container.TakePuts();
   std::vector<Container> halves;
   for (size_t i = 0; i < puts.size(); ++i) {
@@ -201,7 +204,8 @@ bool Container::IsForClosedShard(const ShardMap& shards) const {
           : HashKeyOf(record_.partition_key, record_.explicit_hash_key);
   const ShardMap::Shard* const shard =
       key.has_value() ? shards.ShardOf(*key) : nullptr;
-  return shard == nullptr || shard->id != shard_id();
+  return shard == nullptr || shard->id != shard_id() ||
+         shard->range_digest != made_for_->range_digest;
 }
 
 size_t Container::Chain() const {

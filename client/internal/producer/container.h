@@ -46,6 +46,7 @@ class Container {
   struct ShardName {
     std::string shard_id;
     std::string stream_id;
+    uint64_t range_digest = 0;
   };
 
   // `shard`: which it belongs to; lives as long as records of its producer are

@@ -57,7 +57,9 @@ void RequestRecords::AddToBatch(uint32_t position, const BatchedRecord& record,
   if (is_new) {
     batches_.emplace_back();
     request.set_batches_stream_id(record.shard->stream_id);
-    request.add_batches()->set_shard_id(record.shard->id);
+    v1::RecordBatch& added = *request.add_batches();
+    added.set_shard_id(record.shard->id);
+    added.set_range_digest(record.shard->range_digest);
   }
   batches_[at->second].push_back(position);
   std::optional<std::string> compressed;

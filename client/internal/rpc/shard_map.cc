@@ -13,7 +13,8 @@ ShardMap::ShardMap(const v1::ListShardsResponse& listed)
     by_id_[shard.shard_id()] = {*range, shard.replication_group()};
     if (shard.sequence_number_range().ending_sequence_number().empty()) {
       by_start_[range->first] = {stream_id_, shard.shard_id(), *range,
-                                 shard.replication_group()};
+                                 shard.replication_group(),
+                                 shard.range_digest()};
       groups_.push_back(shard.replication_group());
     }
   }

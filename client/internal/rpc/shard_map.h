@@ -26,6 +26,7 @@ class ShardMap {
     std::string id;
     HashKeyRange range;
     uint32_t group = 0;
+    uint64_t range_digest = 0;
   };
   // Another one of the stream's name has another.
   const std::string& stream_id() const { return stream_id_; }

@@ -49,6 +49,8 @@ struct PutEntry {
   uint64_t after_number = 0;  // Of a record that must be stored first. 0: none.
   // It is written to this shard or not at all.
   std::optional<ShardIndex> only_shard = {};
+  // RangeDigest of either shard, as the sender knows it. 0: it is not checked.
+  uint64_t range_digest = 0;
 };
 // Who puts records exactly once (records.proto, Producer).
 struct PutProducer {

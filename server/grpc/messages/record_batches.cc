@@ -92,7 +92,8 @@ absl::Status AppendBatch(const v1::RecordBatch& batch,
          .explicit_hash_key = {},
          .number = batch.numbers_size() > 0 ? batch.numbers(i) : 0,
          .shard = shard,
-         .after_number = batch.after_number()});
+         .after_number = batch.after_number(),
+         .range_digest = batch.range_digest()});
     keys.remove_prefix(key.size());
     data.remove_prefix(batch.data_bytes(i));
   }

@@ -116,6 +116,7 @@ absl::StatusOr<PutRecordsRequest> FromMessage(
   for (const v1::PutRecordsEntry& entry : message.records()) {
     request.records.push_back(EntryIn(entry));
     if (entry.shard_id().empty()) continue;
+    request.records.back().range_digest = entry.range_digest();
     ASSIGN_OR_RETURN(request.records.back().only_shard,
                      ParseShardId(entry.shard_id()));
   }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/access/authorizer.h"
+#include "server/base/api/range_digest.h"
 #include "server/base/api/shard_lineage.h"
 #include "server/base/api/type_names.h"
 #include "server/broker/served_broker.h"
@@ -52,6 +53,7 @@ void ToMessage(const Shard& shard, v1::Shard* message) {
     numbers.set_ending_sequence_number(EndingSequenceNumber(shard));
   }
   message->set_replication_group(shard.group.value());
+  message->set_range_digest(RangeDigest(shard.range));
   if (shard.parent.has_value()) {
     message->set_parent_shard_id(ShardIdToString(*shard.parent));
   }

@@ -57,15 +57,6 @@ absl::Status NoDataKey(const Stream& stream, const absl::Status& why) {
                    "; nothing was written, so retry"));
 }
 
-absl::Status NotRerouted(const Stream& stream) {
-  return MakeError(
-      ErrorReason::kNoLeader,
-      absl::StrCat("an earlier record of the request failed while the shards "
-                   "of stream '",
-                   stream.name,
-                   "' were changing; this record was not written, so retry"));
-}
-
 bool IsOfShardRate(const absl::Status& status) {
   return ReasonOf(status) == ErrorReason::kProvisionedThroughputExceeded;
 }
@@ -173,13 +164,14 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
     const Shard* shard = names_shards && entry.shard.has_value()
                              ? stream->FindShard(*entry.shard)
                              : nullptr;
-    if (shard == nullptr || shard->end.has_value()) {
+    if (shard == nullptr || shard->end.has_value() ||
+        !HasExpectedRange(entry, *shard)) {
       ASSIGN_OR_RETURN(shard, ShardOf(*stream, entry.partition_key,
                                       entry.explicit_hash_key));
     }
     // A numbered record goes on, because it may be a duplicate.
     if (enforces_order && !producer.has_value() &&
-        IsInWrongShard(entry, shard->index)) {
+        IsInWrongShard(entry, *shard)) {
       results[record].status = WrongShard(entry, *stream);
       continue;
     }
@@ -190,9 +182,9 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
       plan.body->puts[i].record_count =
           static_cast<uint32_t>(plan.records[i].size());
       if (!producer.has_value()) continue;
+      const BatchRoute route{plan.shards[i], names_shards, enforces_order};
       plan.body->puts[i].stamp =
-          StampOf(*producer, records, plan.records[i],
-                  {plan.shards[i]->index, names_shards, enforces_order});
+          StampOf(*producer, records, plan.records[i], route);
     }
   }
   return absl::OkStatus();
@@ -508,7 +500,7 @@ void PutOperations::OnOutcome(const CallPtr& call, size_t plan_at,
         const RecordFate& fate = place.fates[i];
         result = {fate.status, NumberInShard(shard, extent, fate.number),
                   fate.duplicate};
-        if (!fate.status.ok() && IsInWrongShard(entry, shard.index) &&
+        if (!fate.status.ok() && IsInWrongShard(entry, shard) &&
             ReasonOf(fate.status) == ErrorReason::kOutOfOrderProducerNumber)
           result.status = WrongShard(entry, *call->stream);
         if (!fate.status.ok() || fate.duplicate) continue;

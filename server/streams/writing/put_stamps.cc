@@ -12,12 +12,14 @@ namespace {
 // 0: none.
 uint64_t PredecessorOf(const PutEntry& entry, uint64_t oldest_number,
                        const BatchRoute& route) {
-  if (IsInWrongShard(entry, route.shard)) return Predecessor::kNever;
+  if (IsInWrongShard(entry, *route.shard)) return Predecessor::kNever;
   if (entry.after_number == 0 || entry.after_number < oldest_number) return 0;
   // The last number of a batch stands for the whole batch only in the shard
   // that it was made for.
-  const bool is_rerouted = entry.shard.has_value() &&
-                           (!route.names_shards || entry.shard != route.shard);
+  const bool is_rerouted =
+      entry.shard.has_value() &&
+      (!route.names_shards || entry.shard != route.shard->index ||
+       !HasExpectedRange(entry, *route.shard));
   return is_rerouted ? Predecessor::kNever : entry.after_number;
 }
 
@@ -50,9 +52,17 @@ absl::Status WrongShard(const PutEntry& entry, const Stream& stream) {
       ErrorReason::kWrongShard,
       absl::StrCat("the record is meant for ",
                    ShardIdToString(entry.only_shard.value_or(ShardIndex())),
-                   ", but another open shard of stream '", stream.name,
-                   "' has its hash key; nothing was written, so list the "
-                   "shards again"));
+                   ", but the shards of stream '", stream.name,
+                   "' have changed; nothing was written, so list them again"));
+}
+
+absl::Status NotRerouted(const Stream& stream) {
+  return MakeError(
+      ErrorReason::kNoLeader,
+      absl::StrCat("an earlier record of the request failed while the shards "
+                   "of stream '",
+                   stream.name,
+                   "' were changing; this record was not written, so retry"));
 }
 
 }  // namespace trireme

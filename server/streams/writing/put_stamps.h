@@ -9,12 +9,13 @@
 
 #include "absl/status/status.h"
 #include "server/base/api/api.h"
+#include "server/base/api/range_digest.h"
 #include "storage/base/producer_stamp.h"
 
 namespace trireme {
 
 struct BatchRoute {
-  ShardIndex shard;
+  const Shard* shard = nullptr;
   bool names_shards = false;  // PutEntry::shard is of this stream.
   bool enforces_order = false;
 };
@@ -25,11 +26,18 @@ std::shared_ptr<const ProducerStamp> StampOf(const PutProducer& producer,
                                              std::span<const uint32_t> batch,
                                              const BatchRoute& route);
 
-inline bool IsInWrongShard(const PutEntry& entry, ShardIndex shard) {
-  return entry.only_shard.value_or(shard) != shard;
+inline bool HasExpectedRange(const PutEntry& entry, const Shard& shard) {
+  return entry.range_digest == 0 ||
+         entry.range_digest == RangeDigest(shard.range);
+}
+inline bool IsInWrongShard(const PutEntry& entry, const Shard& shard) {
+  return entry.only_shard.has_value() &&
+         (entry.only_shard != shard.index || !HasExpectedRange(entry, shard));
 }
 // The error of such a record.
 absl::Status WrongShard(const PutEntry& entry, const Stream& stream);
+// The error of a record that must not overtake a failed one during a reshard.
+absl::Status NotRerouted(const Stream& stream);
 
 }  // namespace trireme
 

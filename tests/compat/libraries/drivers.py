@@ -11,6 +11,7 @@ Readers print "record KEY DATA", "lost SHARD" and "expired SHARD".
 """
 
 import collections
+import concurrent.futures
 import pathlib
 import subprocess
 import sys
@@ -125,6 +126,13 @@ class DriverTest(ProductionTest):
         for name, process in producers.items():
             process.stdin.write(lines_of(rounds(first, last, [name])))
             process.stdin.flush()
+
+    def feed_together(self, producers, first, last):
+        def feed(name):
+            self.feed({name: producers[name]}, first, last)
+
+        with concurrent.futures.ThreadPoolExecutor(len(producers)) as threads:
+            list(threads.map(feed, producers))
 
     def finish(self, *processes):
         for process in processes:

@@ -42,10 +42,8 @@ def response_to(request, error="", *, enforces_order=True):
 
 
 class Node(records_pb2_grpc.RecordsServicer, streams_pb2_grpc.StreamsServicer):
-    shard_id = "shardId-000000000000"
-
     def ListShards(self, request, context):
-        shards = [{"shard_id": self.shard_id}]
+        shards = [{"shard_id": "shardId-000000000000"}]
         return streams_pb2.ListShardsResponse(stream_id="1", shards=shards)
 
     def PutRecords(self, request, context):
@@ -100,31 +98,6 @@ class PipeliningTest(unittest.TestCase):
         self.produce(Resharding())
         self.assertGreater(len(rejected), 1)
         self.assertNotIn(False, repeated)
-
-    def test_the_shards_of_a_replaced_cluster_are_forgotten(self):
-        named = set()
-
-        class Replaced(Node):
-            is_down = False
-
-            def PutRecords(self, request, context):
-                if self.is_down:
-                    self.is_down = False
-                    context.abort(grpc.StatusCode.UNAVAILABLE, "down")
-                return response_to(request)
-
-            def PutRecordsStream(self, requests, context):
-                for request in requests:
-                    if request.batches and self.shard_id == Node.shard_id:
-                        self.shard_id, self.is_down = "shardId-000000000001", True
-                        context.abort(grpc.StatusCode.UNAVAILABLE, "down")
-                    named.update(run.shard_id for run in request.batches)
-                    yield response_to(request)
-
-        node = Replaced()
-        self.produce(node)
-        self.assertNotEqual(node.shard_id, Node.shard_id)
-        self.assertNotIn(Node.shard_id, named)
 
 
 class GoPipeliningTest(PipeliningTest):

@@ -1,7 +1,7 @@
 """The C++, Python and Go libraries run the same scenarios, at the same time."""
 
-import concurrent.futures
 import contextlib
+import hashlib
 import json
 import shutil
 import signal
@@ -20,7 +20,7 @@ from drivers import (
     rounds,
 )
 from processes import free_port, wait_for
-from production import shard_id
+from production import BINARIES, shard_id
 from proxy_case import SHARDS, ProxyTestCase
 
 
@@ -73,20 +73,12 @@ class NodeFaultsTest(DriverTest):
         stream = "busy"
         self.root.text("stream create", stream, "--shards", 3, "--wait")
         producers = self.start_producers(stream)
-
-        def feed_all(first, last):
-            def feed(name):
-                self.feed({name: producers[name]}, first, last)
-
-            with concurrent.futures.ThreadPoolExecutor(len(DRIVERS)) as threads:
-                list(threads.map(feed, DRIVERS))
-
-        feed_all(1, 300)
+        self.feed_together(producers, 1, 300)
         self.root.text("shard split", stream, 0)
-        feed_all(301, 600)
+        self.feed_together(producers, 301, 600)
         self.settled(stream)
         self.root.text("shard merge", stream, 1, 2, "--wait")
-        feed_all(601, 900)
+        self.feed_together(producers, 601, 900)
         with self.first_node_killed():
             self.finish(*producers.values())
         self.assertEqual(by_key(self.stored_pairs(stream)), by_key(rounds(1, 900)))
@@ -252,6 +244,43 @@ class ThrottlingTest(DriverTest):
         self.assertGreater(self.total("write_throttled_records", stream), 0)
         self.start_workers(stream)
         self.assert_all_have(stream, rounds(1, 40))
+
+
+class ReplacedClusterTest(DriverTest):
+    def test_idle_producers_do_not_use_the_ranges_of_the_old_cluster(self):
+        stream = "orders"
+        self.root.text("stream create", stream, "--shards", 1, "--wait")
+        producers = self.start_producers(stream, self.root)
+        command = [f"{BINARIES}/trireme", *self.root.connection_flags("60s")]
+        command += "put", stream, "--key-field", 1, "--aggregate"
+        producers["aggregating"] = self.enterContext(self.root.spawn(command))
+
+        def stored(*flags):
+            words = stream, "--deaggregate", "--format", "%k %s\n", *flags
+            lines = map(str.split, self.root.text("get", *words).splitlines())
+            return [(words[0], words[-1]) for words in lines]
+
+        self.feed_together(producers, 1, 100)
+        count = len(rounds(1, 100, producers))
+        wait_for("the records", lambda: len(stored()) == count)
+        for node in self.cluster.nodes:
+            node.stop()
+            node.wipe()
+        self.cluster.start()
+        self.root.text("stream create", stream, "--shards", 2, "--wait")
+        self.feed_together(producers, 101, 400)
+        self.finish(*producers.values())
+
+        # The last response of the old cluster may have been lost.
+        written = rounds(101, 400, producers)
+        for shard in range(2):
+            own = [
+                (key, data)
+                for key, data in written
+                if hashlib.md5(key.encode()).digest()[0] >> 7 == shard
+            ]
+            found = [pair for pair in stored("--shard", shard) if int(pair[1]) > 100]
+            self.assertEqual(by_key(found), by_key(own))
 
 
 class ProxyTest(DriverTest, ProxyTestCase):

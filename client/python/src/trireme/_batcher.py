@@ -14,14 +14,15 @@ _KEYS_BEFORE_PRUNING = 20_000
 
 def layout_of(listed: ListShardsResponse) -> Layout | None:
     shards = sorted(
-        (int(one.hash_key_range.starting_hash_key or 0).to_bytes(16), one.shard_id)
+        (int(one.hash_key_range.starting_hash_key or 0), one.shard_id, one.range_digest)
         for one in listed.shards
         if not one.sequence_number_range.ending_sequence_number
     )
     if not shards:
         return None
-    starts, shard_ids = zip(*shards, strict=True)
-    return Layout(listed.stream_id, list(shard_ids), list(starts))
+    starts, shard_ids, digests = zip(*shards, strict=True)
+    keys = [start.to_bytes(16) for start in starts]
+    return Layout(listed.stream_id, list(shard_ids), list(digests), keys)
 
 
 def _shards_of(messages: list[Message], layout: Layout) -> list[int]:

@@ -26,6 +26,7 @@ class Layout(NamedTuple):
 
     stream_id: str
     shard_ids: list[str]
+    range_digests: list[int]
     starts: list[bytes]
 
 
@@ -70,6 +71,7 @@ class PutBatch:
             shard_id = self.layout.shard_ids[shard]
             request.batches.add(
                 shard_id=shard_id,
+                range_digest=self.layout.range_digests[shard],
                 partition_keys="".join(keys),
                 partition_key_bytes=list(map(len, map(str.encode, keys))),
                 data=b"".join(data),

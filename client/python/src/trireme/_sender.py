@@ -178,7 +178,6 @@ class Sender:
                     return response.enforces_order
             except Error as failure:
                 error = failure
-                self._forget_layout()  # Another cluster may replace this one.
                 is_unknown = isinstance(error, OutcomeUnknownError)
                 batch.may_be_written = was_unknown or is_unknown
             if is_transient(error):

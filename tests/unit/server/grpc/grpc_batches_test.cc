@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "absl/synchronization/mutex.h"
 #include "client/producer.h"
 #include "gmock/gmock.h"
+#include "server/base/api/range_digest.h"
 #include "tests/unit/server/grpc/grpc_server_fixture.h"
 
 namespace trireme {
@@ -133,6 +135,26 @@ TEST_F(BatchesTest, ShardsOfAnotherStreamMeanNothing) {
   request.set_batches_stream_id("77");
   ASSERT_TRUE(Put(request).ok());
   EXPECT_EQ(response_.batches(0).records_size(), 6);
+}
+
+TEST_F(BatchesTest, AShardWithAnotherRangeCountsAsClosed) {
+  CreateStream("s", 2);
+  v1::PutRecordsRequest request = Batch({"a", "b"});
+  request.mutable_batches(0)->set_range_digest(
+      RangeDigest(DivideHashKeySpace(1)[0]));
+  ASSERT_TRUE(Put(request).ok());
+  ASSERT_EQ(response_.batches(0).records_size(), 2);
+  EXPECT_EQ(response_.batches(0).records(0).shard_id(), "shardId-000000000000");
+  EXPECT_EQ(response_.batches(0).records(1).shard_id(), "shardId-000000000001");
+}
+
+TEST(RangeDigestTest, ItDiffersBetweenRangesAndNotBetweenReleases) {
+  std::set<uint64_t> digests;
+  for (uint32_t count = 1; count <= 256; ++count) {
+    for (const HashKeyRange& range : DivideHashKeySpace(count))
+      EXPECT_TRUE(digests.insert(RangeDigest(range)).second) << count;
+  }
+  EXPECT_EQ(RangeDigest({0, absl::Uint128Max()}), 0x5765787cf9f1832fu);
 }
 
 TEST_F(BatchesTest, PartsThatDoNotFitEachOtherAreRefusedByName) {

@@ -146,20 +146,22 @@ class PutRecordResponse(_message.Message):
     def __init__(self, shard_id: _Optional[str] = ..., sequence_number: _Optional[str] = ..., duplicate: bool = ..., content_differs: bool = ...) -> None: ...
 
 class PutRecordsEntry(_message.Message):
-    __slots__ = ["after_number", "data", "explicit_hash_key", "number", "partition_key", "shard_id"]
+    __slots__ = ["after_number", "data", "explicit_hash_key", "number", "partition_key", "range_digest", "shard_id"]
     AFTER_NUMBER_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     EXPLICIT_HASH_KEY_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_FIELD_NUMBER: _ClassVar[int]
+    RANGE_DIGEST_FIELD_NUMBER: _ClassVar[int]
     SHARD_ID_FIELD_NUMBER: _ClassVar[int]
     after_number: int
     data: bytes
     explicit_hash_key: str
     number: int
     partition_key: str
+    range_digest: int
     shard_id: str
-    def __init__(self, data: _Optional[bytes] = ..., partition_key: _Optional[str] = ..., explicit_hash_key: _Optional[str] = ..., number: _Optional[int] = ..., after_number: _Optional[int] = ..., shard_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, data: _Optional[bytes] = ..., partition_key: _Optional[str] = ..., explicit_hash_key: _Optional[str] = ..., number: _Optional[int] = ..., after_number: _Optional[int] = ..., shard_id: _Optional[str] = ..., range_digest: _Optional[int] = ...) -> None: ...
 
 class PutRecordsRequest(_message.Message):
     __slots__ = ["batches", "batches_stream_id", "dry_run", "producer", "records", "stream_arn", "stream_id", "stream_name"]
@@ -222,13 +224,14 @@ class Record(_message.Message):
     def __init__(self, sequence_number: _Optional[str] = ..., approximate_arrival_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., partition_key: _Optional[str] = ..., data: _Optional[bytes] = ...) -> None: ...
 
 class RecordBatch(_message.Message):
-    __slots__ = ["after_number", "data", "data_bytes", "numbers", "partition_key_bytes", "partition_keys", "shard_id"]
+    __slots__ = ["after_number", "data", "data_bytes", "numbers", "partition_key_bytes", "partition_keys", "range_digest", "shard_id"]
     AFTER_NUMBER_FIELD_NUMBER: _ClassVar[int]
     DATA_BYTES_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     NUMBERS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEYS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_KEY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RANGE_DIGEST_FIELD_NUMBER: _ClassVar[int]
     SHARD_ID_FIELD_NUMBER: _ClassVar[int]
     after_number: int
     data: bytes
@@ -236,8 +239,9 @@ class RecordBatch(_message.Message):
     numbers: _containers.RepeatedScalarFieldContainer[int]
     partition_key_bytes: _containers.RepeatedScalarFieldContainer[int]
     partition_keys: str
+    range_digest: int
     shard_id: str
-    def __init__(self, shard_id: _Optional[str] = ..., partition_keys: _Optional[str] = ..., partition_key_bytes: _Optional[_Iterable[int]] = ..., data: _Optional[bytes] = ..., data_bytes: _Optional[_Iterable[int]] = ..., numbers: _Optional[_Iterable[int]] = ..., after_number: _Optional[int] = ...) -> None: ...
+    def __init__(self, shard_id: _Optional[str] = ..., partition_keys: _Optional[str] = ..., partition_key_bytes: _Optional[_Iterable[int]] = ..., data: _Optional[bytes] = ..., data_bytes: _Optional[_Iterable[int]] = ..., numbers: _Optional[_Iterable[int]] = ..., after_number: _Optional[int] = ..., range_digest: _Optional[int] = ...) -> None: ...
 
 class RecordBatchResult(_message.Message):
     __slots__ = ["first_sequence_number", "records", "shard_id"]

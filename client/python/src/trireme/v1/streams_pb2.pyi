@@ -435,20 +435,22 @@ class SequenceNumberRange(_message.Message):
     def __init__(self, starting_sequence_number: _Optional[str] = ..., ending_sequence_number: _Optional[str] = ...) -> None: ...
 
 class Shard(_message.Message):
-    __slots__ = ["adjacent_parent_shard_id", "hash_key_range", "parent_shard_id", "replication_group", "sequence_number_range", "shard_id"]
+    __slots__ = ["adjacent_parent_shard_id", "hash_key_range", "parent_shard_id", "range_digest", "replication_group", "sequence_number_range", "shard_id"]
     ADJACENT_PARENT_SHARD_ID_FIELD_NUMBER: _ClassVar[int]
     HASH_KEY_RANGE_FIELD_NUMBER: _ClassVar[int]
     PARENT_SHARD_ID_FIELD_NUMBER: _ClassVar[int]
+    RANGE_DIGEST_FIELD_NUMBER: _ClassVar[int]
     REPLICATION_GROUP_FIELD_NUMBER: _ClassVar[int]
     SEQUENCE_NUMBER_RANGE_FIELD_NUMBER: _ClassVar[int]
     SHARD_ID_FIELD_NUMBER: _ClassVar[int]
     adjacent_parent_shard_id: str
     hash_key_range: _records_pb2.HashKeyRange
     parent_shard_id: str
+    range_digest: int
     replication_group: int
     sequence_number_range: SequenceNumberRange
     shard_id: str
-    def __init__(self, shard_id: _Optional[str] = ..., hash_key_range: _Optional[_Union[_records_pb2.HashKeyRange, _Mapping]] = ..., sequence_number_range: _Optional[_Union[SequenceNumberRange, _Mapping]] = ..., parent_shard_id: _Optional[str] = ..., adjacent_parent_shard_id: _Optional[str] = ..., replication_group: _Optional[int] = ...) -> None: ...
+    def __init__(self, shard_id: _Optional[str] = ..., hash_key_range: _Optional[_Union[_records_pb2.HashKeyRange, _Mapping]] = ..., sequence_number_range: _Optional[_Union[SequenceNumberRange, _Mapping]] = ..., parent_shard_id: _Optional[str] = ..., adjacent_parent_shard_id: _Optional[str] = ..., replication_group: _Optional[int] = ..., range_digest: _Optional[int] = ...) -> None: ...
 
 class ShardFilter(_message.Message):
     __slots__ = ["shard_id", "timestamp", "type"]

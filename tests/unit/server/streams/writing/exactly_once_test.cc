@@ -1,5 +1,6 @@
 // Puts of numbered producers, through the Broker.
 #include "gmock/gmock.h"
+#include "server/base/api/range_digest.h"
 #include "server/base/limits/limits.h"
 #include "server/streams/writing/put_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
@@ -187,6 +188,21 @@ TEST_F(OrderedPutsTest, ABatchForAClosedShardCannotFollowAnother) {
   EXPECT_THAT(Fates({batched}), ElementsAre(kEarly));
   EXPECT_THAT(Fates({After(1, 2)}), ElementsAre("written"));
   EXPECT_THAT(Fates({batched}), ElementsAre("duplicate"));
+}
+
+TEST_F(OrderedPutsTest, RecordsForAnotherRangeOfAShardAreRejected) {
+  EXPECT_THAT(Fates({After(0, 1)}), ElementsAre("written"));
+  PutEntry batched = After(1, 2);
+  batched.shard = ShardIndex(0);
+  PutEntry aggregated = After(0, 3);
+  aggregated.only_shard = ShardIndex(0);
+  batched.range_digest = aggregated.range_digest =
+      RangeDigest(DivideHashKeySpace(1)[0]);
+  EXPECT_THAT(Fates({batched}), ElementsAre(kEarly));
+  EXPECT_THAT(Fates({aggregated}), ElementsAre("WrongShardException"));
+  batched.range_digest = aggregated.range_digest =
+      RangeDigest(DivideHashKeySpace(2)[0]);
+  EXPECT_THAT(Fates({batched, aggregated}), ElementsAre("written", "written"));
 }
 
 TEST_F(OrderedPutsTest, NothingOvertakesARecordThatFailsAtAParentOfAMerge) {
