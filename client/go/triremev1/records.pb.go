@@ -586,8 +586,9 @@ type RecordBatch struct {
 	// yet. It works as in [PutRecordRequest]. If the batch's shard is closed, it
 	// must be below `oldest_number`.
 	AfterNumber uint64 `protobuf:"varint,7,opt,name=after_number,json=afterNumber,proto3" json:"after_number,omitempty"`
-	// The shard's `range_digest`. A new or restored cluster can have other ranges
-	// under the same stream ID and shard ID. Such a shard then counts as closed.
+	// The shard's `range_digest`, or 0 for no check. A new or restored cluster
+	// can have another range under the same stream ID and shard ID. Such a shard
+	// then counts as closed. Nodes before release 0.4 do not check it.
 	RangeDigest   uint64 `protobuf:"fixed64,8,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -358,8 +358,7 @@ type Shard struct {
 	// Beyond Kinesis: the group that replicates it. A move changes that.
 	// Its leader (cluster.proto, GroupStatus) takes puts without a forward.
 	ReplicationGroup uint32 `protobuf:"varint,6,opt,name=replication_group,json=replicationGroup,proto3" json:"replication_group,omitempty"`
-	// An opaque summary of `hash_key_range`, for puts that name this shard. It is
-	// 0 from a node before release 0.4.
+	// An opaque summary of `hash_key_range`, for puts that name this shard.
 	RangeDigest   uint64 `protobuf:"fixed64,7,opt,name=range_digest,json=rangeDigest,proto3" json:"range_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2267,8 +2266,7 @@ type UpdateStreamRetentionRequest struct {
 	StreamArn string `protobuf:"bytes,2,opt,name=stream_arn,json=streamArn,proto3" json:"stream_arn,omitempty"`
 	// The new period, from a minute to 365 days.
 	PeriodSeconds *int64 `protobuf:"varint,3,opt,name=period_seconds,json=periodSeconds,proto3,oneof" json:"period_seconds,omitempty"`
-	// The limit for `size_bytes` in [StreamSummary]: at least 1 MiB, or 0 for
-	// none.
+	// The limit for [StreamSummary]'s `size_bytes`: 1 MiB or more, or 0 for none.
 	SizeLimitBytes *uint64 `protobuf:"varint,4,opt,name=size_limit_bytes,json=sizeLimitBytes,proto3,oneof" json:"size_limit_bytes,omitempty"`
 	// What happens at the size limit.
 	WhenFull      SizeLimitAction `protobuf:"varint,5,opt,name=when_full,json=whenFull,proto3,enum=trireme.v1.SizeLimitAction" json:"when_full,omitempty"`
