@@ -14,7 +14,7 @@ namespace trireme {
 namespace {
 
 constexpr char kTierClaimFile[] = "/TIER_CLAIM";
-constexpr size_t kTierClaimFileBytes = 2 * sizeof(uint64_t);
+constexpr size_t kTierClaimFileBytes = 3 * sizeof(uint64_t);
 
 }  // namespace
 
@@ -37,6 +37,7 @@ absl::StatusOr<std::string> TierClaim::CheckedVersion() {
   }
   if (theirs == pending_) confirmed_ = pending_;
   if (theirs <= confirmed_) return claim.version;
+  if (std::exchange(waited_ms_, 0) > 0) RETURN_IF_ERROR(Save());
   return absl::FailedPreconditionError(absl::StrCat(
       "another copy of this node's data directory has used the tier, so this "
       "cluster neither uploads nor deletes objects; if that copy is gone for "
@@ -52,12 +53,18 @@ absl::Status TierClaim::Renew(absl::Time now) {
     pending_ = std::max(confirmed_ + 1,
                         static_cast<uint64_t>(absl::ToUnixMillis(now)));
   }
+  waited_ms_ = 0;
   // In this order, a crash never leaves the tier with an unknown stamp.
   RETURN_IF_ERROR(Save());
   RETURN_IF_ERROR(
       store_->ReplaceSidecar(extension_, version, absl::StrCat(pending_)));
   confirmed_ = pending_;
   return absl::OkStatus();
+}
+
+absl::Status TierClaim::AddWait(absl::Duration wait) {
+  waited_ms_ += static_cast<uint64_t>(absl::ToInt64Milliseconds(wait));
+  return Save();
 }
 
 absl::Status TierClaim::Load() {
@@ -68,8 +75,9 @@ absl::Status TierClaim::Load() {
   ASSIGN_OR_RETURN(const std::string bytes,
                    (*opened)->ReadAt(0, kTierClaimFileBytes));
   ByteCursor cursor(bytes);
-  if (!cursor.TakeLittle(&confirmed_) || !cursor.TakeLittle(&pending_))
-    confirmed_ = pending_ = 0;
+  if (!cursor.TakeLittle(&confirmed_) || !cursor.TakeLittle(&pending_) ||
+      !cursor.TakeLittle(&waited_ms_))
+    confirmed_ = pending_ = waited_ms_ = 0;
   file_ = *std::move(opened);
   return absl::OkStatus();
 }
@@ -84,6 +92,7 @@ absl::Status TierClaim::Save() {
   std::string bytes;
   AppendLittle(confirmed_, &bytes);
   AppendLittle(pending_, &bytes);
+  AppendLittle(waited_ms_, &bytes);
   const std::array<absl::string_view, 1> pieces = {bytes};
   RETURN_IF_ERROR(file_->WriteAt(0, pieces));
   return file_->Sync();

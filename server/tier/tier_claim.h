@@ -34,6 +34,13 @@ class TierClaim {
   // The same, and then no other copy passes the check.
   absl::Status Renew(absl::Time now);
 
+  // For how long this node has run since it passed the check without renewing.
+  // It is on the disk, so that a node which keeps restarting still gets to
+  // delete objects.
+  absl::Duration waited() const { return absl::Milliseconds(waited_ms_); }
+  // Only after a check.
+  absl::Status AddWait(absl::Duration wait);
+
  private:
   absl::StatusOr<std::string> CheckedVersion();
   absl::Status Load();
@@ -49,6 +56,7 @@ class TierClaim {
   // may have been sent to it.
   uint64_t confirmed_ = 0;
   uint64_t pending_ = 0;
+  uint64_t waited_ms_ = 0;
   bool has_sent_ = false;  // Since this node started.
 };
 

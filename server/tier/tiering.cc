@@ -89,7 +89,8 @@ absl::Duration Tiering::RunRound() {
   unswept_.merge(state_->TakeShrunkStreams());
   ForgetOtherGroups(led);
   task_ = Task::kSweep;
-  if (has_store) RenewClaim(/*may_begin=*/is_ready);
+  if (has_store && !renewal_.has_value()) AwaitClaim(is_ready);
+  if (has_store) RenewClaim();
   if (is_ready && renewal_.has_value() && MayRun(Task::kSweep))
     Note(Task::kSweep, renewal_->ok() ? SweepDue(led) : *renewal_);
   return has_more ? absl::ZeroDuration() : kTierRoundPeriod;
@@ -102,7 +103,7 @@ bool Tiering::IsSurveyDue(absl::Time now) const {
   const Catalog& catalog = state_->catalog();
   return std::ranges::any_of(
       catalog.List("", catalog.stream_count()),
-      [](const StreamPtr& stream) { return stream->restoring; });
+      [](const auto& stream) { return stream->restoring; });
 }
 
 void Tiering::Probe() {
@@ -115,14 +116,14 @@ void Tiering::Probe() {
   const absl::Status checked = marker.ok() ? claim_.Check() : marker.status();
   Note(Task::kProbe, checked);
   if (absl::IsFailedPrecondition(checked)) {
-    checked_since_.reset();
+    waited_until_.reset();
     renewal_.reset();
     // Without this node's marker, the other nodes stop too.
     absl::MutexLock lock(&mu_);
     marker_.clear();
   }
   if (!checked.ok()) return;
-  if (!checked_since_.has_value()) checked_since_ = clock_->MonotonicNow();
+  if (!waited_until_.has_value()) waited_until_ = clock_->MonotonicNow();
   if (!std::exchange(has_located_, true)) {
     LogInfo(absl::StrCat("tier: this cluster's directory is ",
                          state_->tier_options().cluster_id));
@@ -262,11 +263,20 @@ absl::StatusOr<bool> Tiering::UploadDue(const std::set<GroupId>& led,
   return !all.empty();
 }
 
-void Tiering::RenewClaim(bool may_begin) {
+void Tiering::AwaitClaim(bool may_renew) {
+  if (!waited_until_.has_value()) return;
   const absl::Duration now = clock_->MonotonicNow();
-  const bool has_waited =
-      now >= checked_since_.value_or(now) + kPeriodsBeforeClaim * probe_period_;
-  if (!renewal_.has_value() && !(may_begin && has_waited)) return;
+  const absl::Duration wait = now - *std::exchange(waited_until_, now);
+  if (claim_.waited() < kPeriodsBeforeClaim * probe_period_) {
+    Note(Task::kSweep, claim_.AddWait(wait));
+  } else if (may_renew) {
+    renewed_at_ = clock_->WallNow();
+    renewal_ = claim_.Renew(renewed_at_);
+  }
+}
+
+void Tiering::RenewClaim() {
+  if (!renewal_.has_value()) return;
   if (!HasPassed(probe_period_, renewed_at_, clock_->WallNow())) return;
   renewed_at_ = clock_->WallNow();
   renewal_ = claim_.Renew(renewed_at_);

@@ -64,9 +64,10 @@ class Tiering {
   // Measures the lag, and uploads a slice of each due stream if it may. Returns
   // whether any was due, so that the next survey follows immediately.
   absl::StatusOr<bool> UploadDue(const std::set<GroupId>& led, bool may_upload);
-  // Renews the claim if that is due. Only the first time depends on
-  // `may_begin`.
-  void RenewClaim(bool may_begin = false);
+  // Counts the wait before the first renewal, and then renews if `may_renew`.
+  void AwaitClaim(bool may_renew);
+  // After the first renewal, renews the claim if that is due.
+  void RenewClaim();
   void ForgetOtherGroups(const std::set<GroupId>& led);
   absl::Status SweepDue(const std::set<GroupId>& led);
   std::set<GroupId> LedGroups() const;
@@ -92,7 +93,8 @@ class Tiering {
   Task task_ = Task::kProbe;  // To which the store's retries belong.
   TierStore store_;
   TierClaim claim_;
-  std::optional<absl::Duration> checked_since_;  // Monotonic; of the claim.
+  // Monotonic. Nothing until the claim has passed a check.
+  std::optional<absl::Duration> waited_until_;
   // The last attempt to renew it. Objects are deleted only after a success.
   std::optional<absl::Status> renewal_;
   absl::Time renewed_at_ = absl::InfinitePast();

@@ -59,5 +59,23 @@ TEST_F(TierClaimTest, OnlyAReplacementAdoptsAClaimAndOnlyOnce) {
   EXPECT_TRUE(IsFenced(Open("new", /*is_replacement=*/true)));
 }
 
+TEST_F(TierClaimTest, TheWaitOutlivesRestartsButNotARenewalOrAFence) {
+  const auto wait_after_start = [&](const std::string& disk) {
+    TierClaim claim = Open(disk);
+    EXPECT_TRUE(claim.Check().ok());
+    EXPECT_TRUE(claim.AddWait(absl::Seconds(5)).ok());
+    return claim.waited();
+  };
+  EXPECT_EQ(wait_after_start("original"), absl::Seconds(5));
+  EXPECT_EQ(wait_after_start("original"), absl::Seconds(10));
+  Copy("original", "copy");
+  ASSERT_TRUE(Open("original").Renew(absl::FromUnixSeconds(1)).ok());
+  EXPECT_EQ(wait_after_start("original"), absl::Seconds(5));
+
+  EXPECT_TRUE(IsFenced(Open("copy")));
+  fs::remove(top_ / "tier/cluster.node-1");
+  EXPECT_EQ(wait_after_start("copy"), absl::Seconds(5));
+}
+
 }  // namespace
 }  // namespace trireme
