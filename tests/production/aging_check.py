@@ -12,18 +12,16 @@ import subprocess
 import time
 import unittest
 
-import disks
 import stored_release
-from backup_case import BackupTestCase
 from clients import CallError
 from processes import wait_for
 from production import KEY_ALIAS, SHARDS
+from small_disks_case import SmallDisksTestCase
 
 DAYS = 400
 DAY_SECONDS = 86_400
 DAYS_BETWEEN_CHECKS = 50
 MIB = 2**20
-FILE_SYSTEM_BYTES = 1024 * MIB
 STORE_FILES_MAX = 400
 MEMORY_BYTES = 512 * MIB
 SECRET = "card 4111"
@@ -53,16 +51,7 @@ class Ledger:
         return sum(len(line) + 120 for line in stored)
 
 
-class AgingTest(BackupTestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = cls.new_cluster()
-        cls.cluster.settings = {"disk": None}
-        for node in cls.cluster.nodes:
-            disks.mount(cls, node.data, FILE_SYSTEM_BYTES)
-        cls.addClassCleanup(cls.cluster.stop)
-        cls.cluster.start()
-
+class AgingTest(SmallDisksTestCase):
     def create(self, ledger, shards):
         retention = f"{ledger.retention_days}d"
         options = "--shards", shards, "--retention", retention, "--wait"
@@ -117,41 +106,15 @@ class AgingTest(BackupTestCase):
             node.start()
             self.cluster.wait_until_healthy()
 
-    def fill_disks(self, hog):
-        """Returns when the cluster rejects puts. Encryption prevents compression."""
-        self.create(hog, 8)
-        lines = "\n".join(["x" * 500_000] * 40)
-        for _ in range(FILE_SYSTEM_BYTES // len(lines) + 1):
-            done = self.root.attempt(
-                "put", hog.name, "--lines", "-", stdin=lines, timeout="10s"
-            )
-            if done.returncode != 0:
-                break
-        self.assertIn("free disk space", done.stderr)
-        self.assertNotIn("busy", done.stderr)
-
-    def await_space(self, cause):
-        began = time.monotonic()
-        put = "put", "probe", "--key", "k", "--data", "x"
-        wait_for(
-            f"puts to resume after {cause}",
-            lambda: self.root.attempt(*put, timeout="2s").returncode == 0,
-            seconds=120,
-        )
-        print(
-            f"puts resumed {time.monotonic() - began:.0f} s after {cause}", flush=True
-        )
-        self.cluster.wait_until_healthy()
-
     def disturb(self):
         if self.day == 120:
             self.replace(self.cluster.nodes[1])
         elif self.day == 160:
-            self.fill_disks(Ledger("deleted", 365, is_encrypted=True))
+            self.fill_disks("deleted", "365d")
             self.root.text("stream delete", "deleted")
             self.await_space("a deletion")
         elif self.day == 260:
-            self.fill_disks(Ledger("expiring", 1, is_encrypted=True))
+            self.fill_disks("expiring", "1d")
             self.pass_day()
             self.pass_day()
             self.await_space("expiry")
@@ -211,7 +174,6 @@ class AgingTest(BackupTestCase):
     def test_records_stay_and_space_returns(self):
         self.day = 0
         self.application = self.user(roles=["produce:*", "consume:*"])
-        self.root.text("stream create", "probe")
         ledgers = orders, clicks, audit, dormant = (
             self.create(Ledger("orders", 7, is_encrypted=True), SHARDS),
             self.create(Ledger("clicks", 8), 1),
