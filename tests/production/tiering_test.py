@@ -3,6 +3,7 @@
 import base64
 import os
 import shutil
+import time
 import unittest
 from unittest import mock
 
@@ -14,6 +15,10 @@ from production import LAST_HASH_KEY, SHARDS, events, shard_id
 
 GROUPS = 8
 FOREIGN = "tier/another/group-1/stream-999/1-0-0-0000000000000001"
+
+
+def end_ms_of(name):
+    return name.split("/")[4].split("-")[0]
 
 
 class TieringTest(BackupTestCase):
@@ -86,6 +91,16 @@ class TieringTest(BackupTestCase):
             return has_all and all(one["ObjectCount"] == count for one in self.tiers())
 
         wait_for("records of each group in the tier", is_registered)
+
+    def outlast_local_retention(self, stream):
+        """Puts a record, and returns it once it has moved to the tier."""
+        began_ms = int(time.time() * 1000)
+        self.put_to(stream, LAST_HASH_KEY, str(began_ms))
+        wait_for(
+            "the record's object",
+            lambda: any(int(end_ms_of(name)) >= began_ms for name in self.tiered()),
+        )
+        return str(began_ms)
 
     def size_of(self, stream):
         def size():
@@ -207,7 +222,7 @@ class TieringTest(BackupTestCase):
             self.assertEqual([one for one in self.s3.objects if "typo" in one], [])
         node.stop()
         self.start(node)
-        end_ms = name.split("/")[4].split("-")[0]
+        end_ms = end_ms_of(name)
         before = f"@{end_ms[:-3]}.{end_ms[-3:]}"
         self.root.text("stream trim", stream, "--before", before)
         wait_for("the object to be deleted", lambda: name not in self.tiered())
@@ -265,7 +280,7 @@ class TieringTest(BackupTestCase):
         for _ in range(2):
             large = [base64.b64encode(os.urandom(9000)).decode() for _ in range(500)]
             lines += self.put(stream, large)
-            self.wait_until_tiered()
+            lines.append(self.outlast_local_retention(stream))
             self.back_up()
             self.move_shard(stream, len(lines) // 500)
         self.root.text("shard split", stream, 0, "--wait")
