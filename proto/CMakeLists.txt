@@ -25,8 +25,11 @@ function(trireme_protos target)
       list(APPEND options --grpc_out=${PROTO_GENERATED}
            --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>)
     endif()
+    # Unless the headers are outputs too, Ninja recompiles the files that include
+    # them only in the next build.
+    list(TRANSFORM outputs REPLACE "\\.cc$" ".h" OUTPUT_VARIABLE headers)
     add_custom_command(
-      OUTPUT ${outputs}
+      OUTPUT ${outputs} ${headers}
       COMMAND protobuf::protoc -I${CMAKE_CURRENT_SOURCE_DIR} ${options}
               ${CMAKE_CURRENT_SOURCE_DIR}/${file}
       DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${file}
