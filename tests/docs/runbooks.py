@@ -234,7 +234,7 @@ class Story:
         )
         self.install_everywhere("master-keys", "master-keys")
         assert_in(new, self.nodes[0].run("sudo journalctl -u triremed"))
-        page.run(desk, "start-stream-encryption")
+        page.run(desk, "start-stream-encryption", "--compression zstd")
 
     def renew_certificates(self):
         page, desk = self.security, self.desk
