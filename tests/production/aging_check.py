@@ -16,7 +16,7 @@ import stored_release
 from clients import CallError
 from processes import wait_for
 from production import KEY_ALIAS, SHARDS
-from small_disks_case import SmallDisksTestCase
+from small_disks_case import SmallDisksTestCase, random_text
 
 DAYS = 400
 DAY_SECONDS = 86_400
@@ -63,7 +63,7 @@ class AgingTest(SmallDisksTestCase):
 
     def write(self, ledger, count, size):
         mark = SECRET if ledger.is_encrypted else ledger.name
-        lines = [f"{mark} {os.urandom(size // 2).hex()}" for _ in range(count)]
+        lines = [f"{mark} {random_text(size)}" for _ in range(count)]
         self.put(ledger.name, lines, self.application)
         ledger.lines.setdefault(self.day, []).extend(lines)
 

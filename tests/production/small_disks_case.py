@@ -3,9 +3,9 @@
 They need root and a mount namespace of their own.
 """
 
+import base64
 import os
 import time
-from base64 import b64encode
 
 import disks
 from backup_case import BackupTestCase
@@ -13,6 +13,11 @@ from processes import wait_for
 from production import KEY_ALIAS
 
 FILE_SYSTEM_BYTES = 2**30
+
+
+def random_text(size):
+    """Compression saves at most a quarter of it."""
+    return base64.b64encode(os.urandom(size // 4 * 3)).decode()
 
 
 class SmallDisksTestCase(BackupTestCase):
@@ -32,8 +37,7 @@ class SmallDisksTestCase(BackupTestCase):
         self.root.text("stream create", stream, *options)
         key = "--key-id", KEY_ALIAS, "--wait"
         self.root.text("stream start-stream-encryption", stream, *key)
-        # Compression cannot halve them.
-        lines = b"\n".join(b64encode(os.urandom(375_000)) for _ in range(40)).decode()
+        lines = "\n".join(random_text(500_000) for _ in range(40))
         for _ in range(2 * FILE_SYSTEM_BYTES // len(lines)):
             done = self.root.attempt(
                 "put", stream, "--lines", "-", stdin=lines, timeout="10s"
