@@ -71,6 +71,8 @@ services:
     entrypoint: [bash, -euc]
     command:
       - |
+        # `down -v` without the profile leaves the key of an earlier cluster.
+        cmp -s ca.crt /etc/trireme/secrets/ca.crt || rm -f password
         [[ ! -e password ]] || exit 0
         cp /etc/trireme/secrets/ca.crt .
         read -r AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY \
