@@ -59,14 +59,23 @@ sigset_t StopSignals() {
   return signals;
 }
 
-// Waits for SIGINT or SIGTERM, `timeout` at most; true when one came.
-bool WaitForStop(absl::Duration timeout) {
-  const sigset_t signals = StopSignals();
+bool IsStop(int signal) { return signal == SIGINT || signal == SIGTERM; }
+
+// Returns one of `signals`, or -1 after `timeout`. A stop stays pending for the
+// calling thread, so that a node which retires while it stops still exits.
+int WaitForSignal(const sigset_t& signals, absl::Duration timeout) {
   const timespec wait = absl::ToTimespec(timeout);
   const int signal = sigtimedwait(&signals, nullptr, &wait);
-  if (signal > 0)
+  if (IsStop(signal)) {
     LogInfo(absl::StrCat("shutting down on signal: ", strsignal(signal)));
-  return signal > 0;
+    raise(signal);
+  }
+  return signal;
+}
+
+// Waits for SIGINT or SIGTERM, `timeout` at most; true when one came.
+bool WaitForStop(absl::Duration timeout) {
+  return IsStop(WaitForSignal(StopSignals(), timeout));
 }
 
 // What `status` means for a start during which a stop may have been asked for:
@@ -84,15 +93,9 @@ void WaitForStop(const Retirement& retirement, absl::FunctionRef<void()> look,
   sigset_t signals = StopSignals();
   sigaddset(&signals, SIGHUP);
   sigaddset(&signals, kRetirementSignal);
-  const timespec period = absl::ToTimespec(kLookPeriod);
   while (retirement.why().empty()) {
-    const int signal = sigtimedwait(&signals, nullptr, &period);
-    if (signal == SIGINT || signal == SIGTERM) {
-      LogInfo(absl::StrCat("shutting down on signal: ", strsignal(signal)));
-      // For a node that retires at the same moment.
-      if (!retirement.why().empty()) raise(signal);
-      return;
-    }
+    const int signal = WaitForSignal(signals, kLookPeriod);
+    if (IsStop(signal)) return;
     if (signal == SIGHUP) reload();
     look();
   }
@@ -392,7 +395,9 @@ absl::Status RunNode(const NodeConfig& config, const DaemonFlags& flags) {
   // Its peers tell it again after a restart.
   const absl::Status saved = SaveRetirement(config.data_dir, retirement.why());
   if (!saved.ok()) LogWarning(saved.message());
-  return RejectCalls(config, retirement.why());
+  if (!StopIsPending()) return RejectCalls(config, retirement.why());
+  LogWarning(RetirementMessage(retirement.why()));
+  return absl::OkStatus();
 }
 
 absl::Status RunDevCluster(const DaemonFlags& flags) {

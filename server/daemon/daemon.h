@@ -14,7 +14,7 @@ namespace trireme {
 // Blocks the signals that the daemon waits for, in the calling thread and all
 // that are started after it, so that only its own thread sees them. Call first.
 void BlockSignals();
-// Whether SIGINT or SIGTERM has come, and nobody has waited for it yet.
+// Whether SIGINT or SIGTERM has come.
 bool StopIsPending();
 
 // Both return when the process was asked to stop and has stopped cleanly, or

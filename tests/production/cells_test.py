@@ -107,6 +107,20 @@ class CellsTest(CellTestCase):
         self.assertEqual(self.probes(stale), [200, 200])
 
 
+class RemovalDuringShutdownTest(CellTestCase):
+    def test_a_node_that_learns_of_its_removal_during_its_shutdown_exits(self):
+        nodes = self.add_cell()
+        self.root.text("stream create", "orders", "--shards", 1, "--wait")
+        put = {"stream_name": "orders", "records": [{"partition_key": "k"}]}
+        client = self.root.through(nodes[0])
+        # The open call prolongs the shutdown.
+        with client.stream("Records/PutRecordsStream", **put) as call:
+            next(call)
+            nodes[0].process.send_signal(signal.SIGSTOP)
+            self.root.text("cluster remove-cell", 2, "--move-data", timeout="2m")
+            self.retire(nodes)  # It raises unless each node exits with 0.
+
+
 class QueueInCellTest(CellTestCase):
     def test_a_cell_is_not_removed_with_the_journal_of_a_queue(self):
         self.add_cell()
