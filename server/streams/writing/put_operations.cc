@@ -169,9 +169,10 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
       ASSIGN_OR_RETURN(shard, ShardOf(*stream, entry.partition_key,
                                       entry.explicit_hash_key));
     }
-    // A numbered record goes on, because it may be a duplicate.
-    if (enforces_order && !producer.has_value() &&
-        IsInWrongShard(entry, *shard)) {
+    // A numbered record goes on, because it may be a duplicate. Before the
+    // order is enforced, its producer resends it after a reshard.
+    if (enforces_order ? !producer.has_value() && IsInWrongShard(entry, *shard)
+                       : IsForOtherCluster(entry, *stream)) {
       results[record].status = WrongShard(entry, *stream);
       continue;
     }

@@ -47,6 +47,12 @@ std::shared_ptr<const ProducerStamp> StampOf(const PutProducer& producer,
   return stamp;
 }
 
+bool IsForOtherCluster(const PutEntry& entry, const Stream& stream) {
+  if (!entry.only_shard.has_value()) return false;
+  const Shard* const named = stream.FindShard(*entry.only_shard);
+  return named != nullptr && !HasExpectedRange(entry, *named);
+}
+
 absl::Status WrongShard(const PutEntry& entry, const Stream& stream) {
   return MakeError(
       ErrorReason::kWrongShard,

@@ -34,7 +34,9 @@ inline bool IsInWrongShard(const PutEntry& entry, const Shard& shard) {
   return entry.only_shard.has_value() &&
          (entry.only_shard != shard.index || !HasExpectedRange(entry, shard));
 }
-// The error of such a record.
+// The shard that the record is meant for has another range in this cluster.
+bool IsForOtherCluster(const PutEntry& entry, const Stream& stream);
+// The error of such records.
 absl::Status WrongShard(const PutEntry& entry, const Stream& stream);
 // The error of a record that must not overtake a failed one during a reshard.
 absl::Status NotRerouted(const Stream& stream);

@@ -247,6 +247,22 @@ TEST_F(ExactlyOnceTest, TheOrderIsNotEnforcedUntilAllNodesAreUpgraded) {
   EXPECT_FALSE(put->enforces_order);
 }
 
+// A new cluster reaches its format level only after it has begun to serve.
+TEST_F(ExactlyOnceTest, AnotherClustersAggregateIsRejectedAtEveryFormatLevel) {
+  const auto reason = [&](absl::string_view hash_key, uint32_t shard_count) {
+    PutEntry aggregated = {"data", "a", hash_key, 1};
+    aggregated.only_shard = ShardIndex(0);
+    aggregated.range_digest = RangeDigest(DivideHashKeySpace(shard_count)[0]);
+    const auto put = Put({aggregated}, producer_);
+    EXPECT_FALSE(put.value().enforces_order);
+    return ReasonOf(put->records[0].status);
+  };
+  EXPECT_EQ(reason("0", 1), ErrorReason::kWrongShard);
+  EXPECT_EQ(reason("200000000000000000000000000000000000000", 1),
+            ErrorReason::kWrongShard);
+  EXPECT_EQ(reason("0", 2), ErrorReason::kNone);
+}
+
 TEST_F(ExactlyOnceTest, WhatIsRefusedIsTheRecordsOwn) {
   ASSERT_OK(Put({{"one", "a", "", 1}}, producer_));
   ASSERT_OK(Put({{"seven", "a", "", 7}}, {"orders-1", 1, 6}));
