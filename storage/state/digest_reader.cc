@@ -1,5 +1,6 @@
 #include "storage/state/digest_reader.h"
 
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -88,28 +89,29 @@ absl::StatusOr<DigestStep> DigestReader::Next() {
   // The tier may take hours, in which the disk must be able to free space.
   scans_.clear();
   parts_ = {.store = parts_.store, .tier = parts_.tier};
-  while (!tiered_.empty() && step.bytes < kStepBytes)
-    RETURN_IF_ERROR(ReadTiered(&step.bytes));
-  if (!tiered_.empty()) return step;
+  if (step.bytes < kStepBytes) RETURN_IF_ERROR(ReadTiered(&step.bytes));
+  if (span_ < tiered_.size()) return step;
   AddConsumerGroups();
   step.digest = std::move(digest_);
   return step;
 }
 
+// A step ends before a download, which then runs while the other nodes take
+// their steps.
 absl::Status DigestReader::ReadTiered(uint64_t* bytes) {
-  // A download takes about as long as reading this much of the disk.
-  constexpr uint64_t kDownloadBytes = 64 << 10;
-  TierSpan& span = tiered_.back();
-  ASSIGN_OR_RETURN(
-      const bool has_read,
-      parts_.tier->Read(span, Patience::kOfScan, [&](const BlockView& block) {
-        span.from = block.last() + 1;
-        *bytes += block.value.size();
-        return *bytes < kStepBytes;
-      }));
-  if (has_read) *bytes += kDownloadBytes;
-  if (!has_read) tiered_.pop_back();
-  return absl::OkStatus();
+  bool has_read = false;
+  while (!has_read && span_ < tiered_.size()) {
+    TierSpan& span = tiered_[span_];
+    const auto count = [&](const BlockView& block) {
+      span.from = block.last() + 1;
+      *bytes += block.value.size();
+      return *bytes < kStepBytes;
+    };
+    ASSIGN_OR_RETURN(has_read,
+                     parts_.tier->Read(span, Patience::kOfScan, count));
+    if (!has_read) ++span_;
+  }
+  return parts_.tier->ReadAhead(std::span(tiered_).subspan(span_));
 }
 
 void DigestReader::Open(const Scan& scan) {

@@ -100,7 +100,8 @@ class DigestReader {
   std::string skip_to_;  // Set by an AddRow that wants nothing before it.
 
   absl::flat_hash_map<ShardKey, ShardRecord> shards_;
-  std::vector<TierSpan> tiered_;  // Yet to be read.
+  std::vector<TierSpan> tiered_;
+  size_t span_ = 0;  // The first of them that has not been read to its end.
   ConsumerGroups groups_;
   StateDigest digest_;
 };

@@ -9,8 +9,6 @@
 namespace trireme {
 namespace {
 
-// One download of 30 ms brings a MiB, so a reader needs about this many.
-constexpr size_t kReadAheadFramesMax = 16;
 constexpr size_t kReadAheadFramesMin = 2;
 // A frame that nobody has used for so long makes room for reading ahead.
 constexpr absl::Duration kUnusedFrameLife = absl::Seconds(10);

@@ -32,6 +32,9 @@ class TierCache {
  public:
   using Blocks = std::shared_ptr<const std::string>;
 
+  // One download of 30 ms brings a MiB, so a reader needs about this many.
+  static constexpr size_t kReadAheadFramesMax = 16;
+
   // A frame whose last download has failed.
   struct Failure {
     // Whether the fault is in the object, and not in the way to it.

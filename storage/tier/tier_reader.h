@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -36,6 +37,9 @@ class TierReader {
   absl::StatusOr<bool> Read(
       TierSpan span, Patience patience,
       absl::FunctionRef<bool(const BlockView&)> take) const;
+
+  // Starts the first downloads of a scan that reads the spans in this order.
+  absl::Status ReadAhead(std::span<const TierSpan> spans) const;
 
   // The span's first frame, if a download shows that it is missing or corrupt.
   std::optional<TierFrame> DamagedFrameOf(const TierSpan& span) const;

@@ -38,11 +38,12 @@ class TieredStateTest : public ::testing::Test {
   }
 
   // Writes the next `count` local blocks to an object.
-  TierObject Upload(size_t count) {
+  TierObject Upload(size_t count) { return Upload(count, log_); }
+  TierObject Upload(size_t count, ShardKey key) {
     const ShardLog& log = replica_.state().shard_log();
     TierFrameBuilder frame;
-    frame.Reset(log.LocalFrom(kGroup, log_));
-    EXPECT_OK(log.TryRead(kGroup, log_, frame.frame().from, 1U << 20, 0,
+    frame.Reset(log.LocalFrom(kGroup, key));
+    EXPECT_OK(log.TryRead(kGroup, key, frame.frame().from, 1U << 20, 0,
                           [&](const BlockView& block) {
                             if (count == 0) return false;
                             frame.Add(block);
@@ -50,10 +51,10 @@ class TieredStateTest : public ::testing::Test {
                           }));
     const std::string stored(frame.Finish(0));
     TierObject object{
-        .id = {{kGroup, log_.stream}, frame.frame().last_ms + 1, ++nonce_},
+        .id = {{kGroup, key.stream}, frame.frame().last_ms + 1, ++nonce_},
         .bytes = frame.counted_bytes(),
         .ends_slice = true,
-        .ranges = {{log_.shard, {frame.frame()}}}};
+        .ranges = {{key.shard, {frame.frame()}}}};
     std::filesystem::create_directories(PathOf(object).parent_path());
     std::ofstream(PathOf(object)) << stored;
     return object;
@@ -68,6 +69,12 @@ class TieredStateTest : public ::testing::Test {
   }
   absl::Status ReadFromStart(Replica& replica) const {
     return replica.state().shard_log().Read(kGroup, log_, 0, 1, 0).status();
+  }
+  // The only thread downloads this frame after all that have been requested.
+  uint64_t RequestedDownloads() {
+    TierCache& cache = *replica_.state().tier().cache();
+    EXPECT_FALSE(cache.Await({}, absl::Minutes(1), /*is_patient=*/true).ok());
+    return cache.download_count() - 1;
   }
   static auto AllRecords() {
     return ElementsAre(At(2, 0, "a"), At(3, 0, "b"), At(4, 0, "c"),
@@ -103,6 +110,25 @@ TEST_F(TieredStateTest, TheFirstRecordAtATimeTakesOneDownload) {
   EXPECT_THAT(replica_.ReadAll(1, log_, found),
               ElementsAre(At(4, 0, "c"), At(5, 0, "d")));
   EXPECT_EQ(replica_.state().tier().cache()->download_count(), 1U);
+}
+
+TEST_F(TieredStateTest, AScanRequestsLaterFramesBeforeItWaitsForTheFirst) {
+  for (int i = 0; i < 4; ++i) ASSERT_EQ(Register(Upload(1)), absl::OkStatus());
+  ASSERT_OK(ReadFromStart(replica_));
+  EXPECT_EQ(RequestedDownloads(), 4U);
+}
+
+TEST_F(TieredStateTest, ADigestDownloadsTheNextLogBetweenItsSteps) {
+  const ShardKey next = ShardOf(2, 0);
+  replica_.Command(1, OpenShards(2, {0}), kStartMs + 5000);
+  replica_.Apply(1, RecordsPayload(kStartMs + 6000, {{next, {"e"}}}));
+  ASSERT_EQ(Register(Upload(4)), absl::OkStatus());
+  ASSERT_EQ(Register(Upload(1, next)), absl::OkStatus());
+  const auto source = replica_.state().OpenDigest(kGroup).value();
+  source->Choose(RangeAt(source->first()));
+  EXPECT_FALSE(source->Next().value().digest.has_value());
+  EXPECT_EQ(RequestedDownloads(), 2U);
+  EXPECT_OK(ReadDigest(*source));
 }
 
 TEST(TierCacheTest, AFullCacheKeepsAFrameUntilItsReaderBeginsTheNext) {
