@@ -319,6 +319,7 @@ bool PutOperations::Begin(CallPtr call) {
   // does not refuse one.
   if (stream != nullptr && stream->status != StreamStatus::kCreating &&
       !MayNameUnknownShard(call->ordering, *stream) &&
+      (call->enforces_order || !MayBeForOtherCluster(call->records, *stream)) &&
       call->CheckFor(*stream).ok()) {
     return BeginChecked(std::move(call), std::move(stream));
   }

@@ -1,5 +1,6 @@
 #include "server/streams/writing/put_stamps.h"
 
+#include <algorithm>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -50,7 +51,14 @@ std::shared_ptr<const ProducerStamp> StampOf(const PutProducer& producer,
 bool IsForOtherCluster(const PutEntry& entry, const Stream& stream) {
   if (!entry.only_shard.has_value()) return false;
   const Shard* const named = stream.FindShard(*entry.only_shard);
-  return named != nullptr && !HasExpectedRange(entry, *named);
+  return named == nullptr || !HasExpectedRange(entry, *named);
+}
+
+bool MayBeForOtherCluster(std::span<const PutEntry> records,
+                          const Stream& stream) {
+  return std::ranges::any_of(records, [&](const PutEntry& entry) {
+    return IsForOtherCluster(entry, stream);
+  });
 }
 
 absl::Status WrongShard(const PutEntry& entry, const Stream& stream) {

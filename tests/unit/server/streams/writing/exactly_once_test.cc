@@ -263,6 +263,17 @@ TEST_F(ExactlyOnceTest, AnotherClustersAggregateIsRejectedAtEveryFormatLevel) {
   EXPECT_EQ(reason("0", 2), ErrorReason::kNone);
 }
 
+// Its shard could be from a reshard that this node has not heard of yet.
+TEST_F(ExactlyOnceTest, AnAggregateForAnUnknownShardIsRejectedAfterABarrier) {
+  PutEntry aggregated = {"data", "a", "0", 1};
+  aggregated.only_shard = ShardIndex(2);
+  EXPECT_EQ(ReasonOf(Put({aggregated}, producer_).value().records[0].status),
+            ErrorReason::kWrongShard);
+  node_.replicas.barrier_status = absl::UnavailableError("no leader");
+  EXPECT_EQ(Put({aggregated}, producer_).status().code(),
+            absl::StatusCode::kUnavailable);
+}
+
 TEST_F(ExactlyOnceTest, WhatIsRefusedIsTheRecordsOwn) {
   ASSERT_OK(Put({{"one", "a", "", 1}}, producer_));
   ASSERT_OK(Put({{"seven", "a", "", 7}}, {"orders-1", 1, 6}));
