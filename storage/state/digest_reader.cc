@@ -1,6 +1,6 @@
 #include "storage/state/digest_reader.h"
 
-#include <span>
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -89,29 +89,50 @@ absl::StatusOr<DigestStep> DigestReader::Next() {
   // The tier may take hours, in which the disk must be able to free space.
   scans_.clear();
   parts_ = {.store = parts_.store, .tier = parts_.tier};
-  if (step.bytes < kStepBytes) RETURN_IF_ERROR(ReadTiered(&step.bytes));
-  if (span_ < tiered_.size()) return step;
+  RETURN_IF_ERROR(ListTieredRuns());
+  if (!runs_.empty()) {
+    RETURN_IF_ERROR(VerifyTieredRun(&step.bytes));
+    return step;
+  }
   AddConsumerGroups();
   step.digest = std::move(digest_);
   return step;
 }
 
-// A step ends before a download, which then runs while the other nodes take
-// their steps.
-absl::Status DigestReader::ReadTiered(uint64_t* bytes) {
-  bool has_read = false;
-  while (!has_read && span_ < tiered_.size()) {
-    TierSpan& span = tiered_[span_];
-    const auto count = [&](const BlockView& block) {
-      span.from = block.last() + 1;
-      *bytes += block.value.size();
-      return *bytes < kStepBytes;
-    };
-    ASSIGN_OR_RETURN(has_read,
-                     parts_.tier->Read(span, Patience::kOfScan, count));
-    if (!has_read) ++span_;
+// One object after another, because each log would need a request per object.
+absl::Status DigestReader::ListTieredRuns() {
+  while (!objects_.empty() && runs_.size() < TierCache::kReadAheadFramesMax) {
+    ASSIGN_OR_RETURN(const std::optional<TierObject> object,
+                     parts_.tier->index().Find(objects_.front()));
+    objects_.pop_front();
+    if (!object.has_value()) continue;  // It has expired since the snapshot.
+    uint64_t run_bytes = kTierFrameBytes;
+    for (const TierRange& range : object->ranges) {
+      const auto horizon_ms = HorizonOf(object->PlaceOf(range).log);
+      for (const TierFrame& frame : range.frames) {
+        if (!horizon_ms.has_value() || frame.last_ms < *horizon_ms) continue;
+        if (run_bytes >= kTierFrameBytes) {
+          runs_.emplace_back();
+          run_bytes = 0;
+        }
+        runs_.back().push_back({object->name(), range.log, frame});
+        run_bytes += frame.expanded_bytes;
+      }
+    }
   }
-  return parts_.tier->ReadAhead(std::span(tiered_).subspan(span_));
+  return absl::OkStatus();
+}
+
+// The later downloads continue while the other nodes take their steps.
+absl::Status DigestReader::VerifyTieredRun(uint64_t* bytes) {
+  const size_t ahead = std::min(runs_.size(), TierCache::kReadAheadFramesMax);
+  for (size_t i = 0; i < ahead; ++i) parts_.tier->ReadAhead(runs_[i]);
+  for (const PlacedFrame& frame : runs_.front()) {
+    RETURN_IF_ERROR(parts_.tier->Verify(frame));
+    *bytes += frame.frame.expanded_bytes;
+  }
+  runs_.pop_front();
+  return absl::OkStatus();
 }
 
 void DigestReader::Open(const Scan& scan) {
@@ -179,8 +200,6 @@ absl::Status DigestReader::AddShard(absl::string_view key,
   }
   if (record.local_from > record.tiered_until) return AheadInTier(group_);
   shards_[id->shard] = record;
-  if (const std::optional<int64_t> horizon_ms = HorizonOf(id->shard))
-    tiered_.push_back({{group_, id->shard}, 0, record.local_from, *horizon_ms});
   // Where this node has its blocks is its own affair, and those of a dropped
   // shard are nobody's.
   record.newest_in = ShardRecord().newest_in;
@@ -248,6 +267,7 @@ absl::Status DigestReader::AddTierObject(absl::string_view key,
                                          absl::string_view row) {
   ASSIGN_OR_RETURN(const TierObject object, TierObject::Decode(group_, row));
   if (object.index > range_.index) return AheadInTier(group_);
+  objects_.push_back(object.id);
   std::string checksum;
   AppendLittle(Crc32c(row), &checksum);
   for (const TierRange& range : object.ranges) {

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -65,7 +66,8 @@ class DigestReader {
 
   // Records that arrived earlier are left out. Nothing: all are.
   std::optional<int64_t> HorizonOf(const ShardKey& shard) const;
-  absl::Status ReadTiered(uint64_t* bytes);
+  absl::Status ListTieredRuns();
+  absl::Status VerifyTieredRun(uint64_t* bytes);
 
   absl::Status AddPosition(absl::string_view key, absl::string_view row);
   absl::Status AddShard(absl::string_view key, absl::string_view row);
@@ -100,8 +102,10 @@ class DigestReader {
   std::string skip_to_;  // Set by an AddRow that wants nothing before it.
 
   absl::flat_hash_map<ShardKey, ShardRecord> shards_;
-  std::vector<TierSpan> tiered_;
-  size_t span_ = 0;  // The first of them that has not been read to its end.
+  // What is left to verify in the tier: `runs_`, and then `objects_`. A run has
+  // the frames of one download.
+  std::deque<std::vector<PlacedFrame>> runs_;
+  std::deque<TierObjectId> objects_;
   ConsumerGroups groups_;
   StateDigest digest_;
 };

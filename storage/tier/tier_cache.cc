@@ -104,6 +104,27 @@ void TierCache::ReadAhead(std::span<const PlacedFrame> frames, size_t depth) {
   }
 }
 
+void TierCache::Drop(const PlacedFrame& frame) {
+  const std::lock_guard lock(mu_);
+  const EntryPtr entry = Touch(frame);
+  if (entry != nullptr && entry->result.has_value()) Remove(entry);
+}
+
+std::vector<TierCache::EntryPtr> TierCache::TakeAdjacent() {
+  const TierObjectName object = queue_.front()->placed.object;
+  uint64_t offset = queue_.front()->placed.frame.offset;
+  std::vector<EntryPtr> run;
+  for (uint64_t bytes = 0; !queue_.empty() && bytes < kTierFrameBytes;) {
+    const PlacedFrame& next = queue_.front()->placed;
+    if (next.object != object || next.frame.offset != offset) break;
+    offset += next.frame.stored_bytes;
+    bytes += next.frame.expanded_bytes;
+    run.push_back(std::move(queue_.front()));
+    queue_.pop_front();
+  }
+  return run;
+}
+
 TierCache::EntryPtr TierCache::Touch(const PlacedFrame& frame) {
   const auto found = entries_.find(NameOf(frame));
   if (found == entries_.end()) return nullptr;
@@ -159,13 +180,15 @@ void TierCache::Work() {
           absl::InfiniteDuration());
       continue;
     }
-    const EntryPtr entry = std::move(queue_.front());
-    queue_.pop_front();
+    const std::vector<EntryPtr> run = TakeAdjacent();
     lock.unlock();
-    absl::StatusOr<std::string> blocks =
-        store.Download(entry->placed.object, entry->placed.frame);
+    std::vector<TierFrame> frames;
+    frames.reserve(run.size());
+    for (const EntryPtr& entry : run) frames.push_back(entry->placed.frame);
+    auto blocks = store.DownloadAdjacent(run.front()->placed.object, frames);
     lock.lock();
-    Complete(entry, std::move(blocks));
+    for (size_t i = 0; i < run.size(); ++i)
+      Complete(run[i], std::move(blocks[i]));
   }
 }
 

@@ -61,10 +61,13 @@ class TierCache {
   // one. Returns how many frames to read ahead, which doubles with each frame
   // that was itself read ahead.
   size_t Begin(const PlacedFrame& frame);
-  // Starts the downloads for which there is room. `depth` is from Begin.
+  // Starts the downloads for which there is room. `depth` is from Begin. Small
+  // frames that are adjacent in an object share a request.
   void ReadAhead(std::span<const PlacedFrame> frames, size_t depth);
+  // Frees a frame that has been downloaded.
+  void Drop(const PlacedFrame& frame);
 
-  // Since the start, including those that have failed.
+  // In frames since the start, including those that have failed.
   uint64_t download_count() const;
   // Whether a reader has waited in vain for downloads that are still pending.
   bool is_stalled() const;
@@ -88,6 +91,8 @@ class TierCache {
 
   void Work();
   // The rest needs `mu_`.
+  // The next request's entries, from a queue that is not empty.
+  std::vector<EntryPtr> TakeAdjacent();
   EntryPtr Touch(const PlacedFrame& frame);
   // Null if the frame does not fit into `capacity`.
   EntryPtr Add(const PlacedFrame& frame, uint64_t capacity, bool is_awaited);

@@ -1,6 +1,5 @@
 #include "storage/tier/tier_reader.h"
 
-#include <algorithm>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -76,25 +75,32 @@ std::optional<TierFrame> TierReader::DamagedFrameOf(
   return frames->front().frame;
 }
 
-absl::Status TierReader::ReadAhead(std::span<const TierSpan> spans) const {
-  if (cache_ == nullptr) return absl::OkStatus();
-  constexpr size_t kDepth = TierCache::kReadAheadFramesMax;
-  size_t left = kDepth;
-  for (size_t i = 0; i < std::min(spans.size(), kDepth) && left > 0; ++i) {
-    ASSIGN_OR_RETURN(const auto frames, index_->FramesOf(spans[i], left));
-    cache_->ReadAhead(frames, kDepth);
-    left -= frames.size();
-  }
-  return absl::OkStatus();
+void TierReader::ReadAhead(std::span<const PlacedFrame> frames) const {
+  if (cache_ != nullptr)
+    cache_->ReadAhead(frames, TierCache::kReadAheadFramesMax);
+}
+
+absl::Status TierReader::Verify(const PlacedFrame& frame) const {
+  ASSIGN_OR_RETURN(const auto blocks, Await(frame, Patience::kOfScan));
+  cache_->Drop(frame);
+  const StreamPlace& place = frame.object.id.place;
+  const absl::Status read =
+      ForEachTierBlock({place.group, {place.stream, frame.log}}, *blocks,
+                       /*from=*/0, [](const BlockView&) { return true; });
+  if (read.ok()) return read;
+  return TierUnavailable(DescribeTierDamage(frame.object, read));
 }
 
 absl::StatusOr<bool> TierReader::Read(
     TierSpan span, Patience patience,
     absl::FunctionRef<bool(const BlockView&)> take) const {
-  ASSIGN_OR_RETURN(std::vector<PlacedFrame> frames, index_->FramesOf(span, 1));
-  if (frames.empty()) return false;
   // Unlike a client, a scan is known to need all of the span.
-  if (patience == Patience::kOfScan) RETURN_IF_ERROR(ReadAhead({&span, 1}));
+  const bool is_scan = patience == Patience::kOfScan;
+  ASSIGN_OR_RETURN(
+      std::vector<PlacedFrame> frames,
+      index_->FramesOf(span, is_scan ? TierCache::kReadAheadFramesMax : 1));
+  if (frames.empty()) return false;
+  if (is_scan) ReadAhead(frames);
   ASSIGN_OR_RETURN(TierCache::Blocks blocks, Await(frames.front(), patience));
   while (blocks != nullptr) {
     const size_t depth = cache_->Begin(frames.front());

@@ -38,8 +38,11 @@ class TierReader {
       TierSpan span, Patience patience,
       absl::FunctionRef<bool(const BlockView&)> take) const;
 
-  // Starts the first downloads of a scan that reads the spans in this order.
-  absl::Status ReadAhead(std::span<const TierSpan> spans) const;
+  // For scans: starts the downloads for which the cache has room.
+  void ReadAhead(std::span<const PlacedFrame> frames) const;
+  // Checks all blocks of the frame, and drops it from the cache. It waits like
+  // a scan. Errors: kTierUnavailable.
+  absl::Status Verify(const PlacedFrame& frame) const;
 
   // The span's first frame, if a download shows that it is missing or corrupt.
   std::optional<TierFrame> DamagedFrameOf(const TierSpan& span) const;

@@ -132,15 +132,32 @@ absl::StatusOr<std::unique_ptr<ObjectWriter>> TierStore::Create(
 
 absl::StatusOr<std::string> TierStore::Download(const TierObjectName& name,
                                                 const TierFrame& frame) {
-  RETURN_IF_ERROR(Open());
+  return std::move(DownloadAdjacent(name, {&frame, 1}).front());
+}
+
+std::vector<absl::StatusOr<std::string>> TierStore::DownloadAdjacent(
+    const TierObjectName& name, std::span<const TierFrame> frames) {
+  using Results = std::vector<absl::StatusOr<std::string>>;
+  if (const absl::Status opened = Open(); !opened.ok())
+    return Results(frames.size(), opened);
+  const uint64_t begin = frames.front().offset;
+  const uint64_t end = frames.back().offset + frames.back().stored_bytes;
   absl::StatusOr<std::string> stored = WithDeadline([&] {
-    return store_->ReadRange(NameInStore(name.ToString()), frame.offset,
-                             frame.stored_bytes);
+    return store_->ReadRange(NameInStore(name.ToString()), begin, end - begin);
   });
-  if (absl::IsOutOfRange(stored.status()))
-    return absl::DataLossError("it is truncated");
-  RETURN_IF_ERROR(stored.status());
-  return ExpandTierFrame(frame, *std::move(stored));
+  if (stored.ok() ? stored->size() < end - begin
+                  : absl::IsOutOfRange(stored.status()))
+    stored = absl::DataLossError("it is truncated");
+  if (!stored.ok()) return Results(frames.size(), stored.status());
+  Results blocks;
+  blocks.reserve(frames.size());
+  for (const TierFrame& frame : frames) {
+    blocks.push_back(ExpandTierFrame(
+        frame, frames.size() == 1
+                   ? std::exchange(*stored, {})
+                   : stored->substr(frame.offset - begin, frame.stored_bytes)));
+  }
+  return blocks;
 }
 
 absl::StatusOr<std::vector<std::string>> TierStore::List(

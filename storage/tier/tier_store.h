@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -79,6 +80,9 @@ class TierStore {
   // DataLoss if it is corrupt.
   absl::StatusOr<std::string> Download(const TierObjectName& name,
                                        const TierFrame& frame);
+  // The same for each of some frames that follow one another, in one request.
+  std::vector<absl::StatusOr<std::string>> DownloadAdjacent(
+      const TierObjectName& name, std::span<const TierFrame> frames);
 
   // As those of ObjectStore, with names below the cluster's directory.
   absl::StatusOr<std::vector<std::string>> List(const std::string& directory);

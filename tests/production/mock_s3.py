@@ -95,6 +95,7 @@ class MockS3(http.server.ThreadingHTTPServer):
         self.lock = threading.Lock()
         self.objects = {}
         self.uploads = {}
+        self.range_reads = collections.Counter()  # By name and size.
         self.keys = {}  # The secret and the session token of each valid id.
         self.identity_token = ""  # The only one that STS accepts.
         # The delay between storing an object of several parts and responding.
@@ -184,6 +185,7 @@ class MockS3(http.server.ThreadingHTTPServer):
         if first >= len(data):
             return error(416, "InvalidRange")
         last = min(last, len(data) - 1)
+        self.range_reads[request.key, last + 1 - first] += 1
         headers["content-range"] = f"bytes {first}-{last}/{len(data)}"
         return 206, data[first : last + 1], headers
 

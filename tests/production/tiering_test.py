@@ -230,6 +230,30 @@ class TieringTest(BackupTestCase):
         self.delete(stream)
         wait_for("the objects to be deleted", lambda: not self.tiered())
 
+    def test_verification_downloads_whole_objects_and_checks_each_shard(self):
+        stream = self.new_stream("verified")
+        self.put(stream, events(500))
+        self.wait_until_tiered()
+        self.outlast_local_retention(stream)
+        self.wait_until_tiered()
+        objects = self.tiered()
+        self.assertTrue(self.root.cli("cluster verify")["Same"])
+        for name, data in objects.items():
+            self.assertGreaterEqual(self.s3.range_reads[name, len(data)], 3)
+
+        name = max(objects, key=lambda one: len(objects[one]))
+        corrupt = bytearray(objects[name])
+        corrupt[len(corrupt) // 2] ^= 1
+        with self.s3.lock:
+            self.s3.objects[name] = bytes(corrupt)
+        with self.assertRaisesRegex(CallError, f"{name.split('/', 2)[2]} is corrupt"):
+            self.root.text("cluster verify")
+        with self.s3.lock:
+            self.s3.objects[name] = objects[name]
+        self.assertTrue(self.root.cli("cluster verify")["Same"])
+        self.delete(stream)
+        wait_for("the objects to be deleted", lambda: not self.tiered())
+
     def swap_disks_with_copies(self):
         for node in self.cluster.nodes:
             node.kill()

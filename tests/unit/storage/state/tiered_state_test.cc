@@ -118,7 +118,7 @@ TEST_F(TieredStateTest, AScanRequestsLaterFramesBeforeItWaitsForTheFirst) {
   EXPECT_EQ(RequestedDownloads(), 4U);
 }
 
-TEST_F(TieredStateTest, ADigestDownloadsTheNextLogBetweenItsSteps) {
+TEST_F(TieredStateTest, ADigestDownloadsTheNextObjectBetweenItsSteps) {
   const ShardKey next = ShardOf(2, 0);
   replica_.Command(1, OpenShards(2, {0}), kStartMs + 5000);
   replica_.Apply(1, RecordsPayload(kStartMs + 6000, {{next, {"e"}}}));
