@@ -89,10 +89,19 @@ absl::StatusOr<DigestStep> DigestReader::Next() {
   // The tier may take hours, in which the disk must be able to free space.
   scans_.clear();
   parts_ = {.store = parts_.store, .tier = parts_.tier};
-  RETURN_IF_ERROR(ListTieredRuns());
-  if (!runs_.empty()) {
-    RETURN_IF_ERROR(VerifyTieredRun(&step.bytes));
-    return step;
+  for (size_t runs = 0;; ++runs) {
+    RETURN_IF_ERROR(ListTieredRuns());
+    if (runs_.empty()) break;
+    // The downloads continue while the other nodes take their steps.
+    const size_t ahead = std::min(runs_.size(), TierCache::kReadAheadFramesMax);
+    for (size_t i = 0; i < ahead; ++i) parts_.tier->ReadAhead(runs_[i]);
+    if (step.bytes >= kStepBytes || runs == TierCache::kReadAheadFramesMax)
+      return step;
+    for (const PlacedFrame& frame : runs_.front()) {
+      RETURN_IF_ERROR(parts_.tier->Verify(frame));
+      step.bytes += frame.frame.expanded_bytes;
+    }
+    runs_.pop_front();
   }
   AddConsumerGroups();
   step.digest = std::move(digest_);
@@ -120,18 +129,6 @@ absl::Status DigestReader::ListTieredRuns() {
       }
     }
   }
-  return absl::OkStatus();
-}
-
-// The later downloads continue while the other nodes take their steps.
-absl::Status DigestReader::VerifyTieredRun(uint64_t* bytes) {
-  const size_t ahead = std::min(runs_.size(), TierCache::kReadAheadFramesMax);
-  for (size_t i = 0; i < ahead; ++i) parts_.tier->ReadAhead(runs_[i]);
-  for (const PlacedFrame& frame : runs_.front()) {
-    RETURN_IF_ERROR(parts_.tier->Verify(frame));
-    *bytes += frame.frame.expanded_bytes;
-  }
-  runs_.pop_front();
   return absl::OkStatus();
 }
 

@@ -67,7 +67,6 @@ class DigestReader {
   // Records that arrived earlier are left out. Nothing: all are.
   std::optional<int64_t> HorizonOf(const ShardKey& shard) const;
   absl::Status ListTieredRuns();
-  absl::Status VerifyTieredRun(uint64_t* bytes);
 
   absl::Status AddPosition(absl::string_view key, absl::string_view row);
   absl::Status AddShard(absl::string_view key, absl::string_view row);

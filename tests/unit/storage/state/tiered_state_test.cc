@@ -38,12 +38,11 @@ class TieredStateTest : public ::testing::Test {
   }
 
   // Writes the next `count` local blocks to an object.
-  TierObject Upload(size_t count) { return Upload(count, log_); }
-  TierObject Upload(size_t count, ShardKey key) {
+  TierObject Upload(size_t count) {
     const ShardLog& log = replica_.state().shard_log();
     TierFrameBuilder frame;
-    frame.Reset(log.LocalFrom(kGroup, key));
-    EXPECT_OK(log.TryRead(kGroup, key, frame.frame().from, 1U << 20, 0,
+    frame.Reset(log.LocalFrom(kGroup, log_));
+    EXPECT_OK(log.TryRead(kGroup, log_, frame.frame().from, 1U << 20, 0,
                           [&](const BlockView& block) {
                             if (count == 0) return false;
                             frame.Add(block);
@@ -51,10 +50,10 @@ class TieredStateTest : public ::testing::Test {
                           }));
     const std::string stored(frame.Finish(0));
     TierObject object{
-        .id = {{kGroup, key.stream}, frame.frame().last_ms + 1, ++nonce_},
+        .id = {{kGroup, log_.stream}, frame.frame().last_ms + 1, ++nonce_},
         .bytes = frame.counted_bytes(),
         .ends_slice = true,
-        .ranges = {{key.shard, {frame.frame()}}}};
+        .ranges = {{log_.shard, {frame.frame()}}}};
     std::filesystem::create_directories(PathOf(object).parent_path());
     std::ofstream(PathOf(object)) << stored;
     return object;
@@ -118,17 +117,18 @@ TEST_F(TieredStateTest, AScanRequestsLaterFramesBeforeItWaitsForTheFirst) {
   EXPECT_EQ(RequestedDownloads(), 4U);
 }
 
-TEST_F(TieredStateTest, ADigestDownloadsTheNextObjectBetweenItsSteps) {
-  const ShardKey next = ShardOf(2, 0);
-  replica_.Command(1, OpenShards(2, {0}), kStartMs + 5000);
-  replica_.Apply(1, RecordsPayload(kStartMs + 6000, {{next, {"e"}}}));
-  ASSERT_EQ(Register(Upload(4)), absl::OkStatus());
-  ASSERT_EQ(Register(Upload(1, next)), absl::OkStatus());
+TEST_F(TieredStateTest, ADigestDownloadsLaterObjectsBetweenItsSteps) {
+  constexpr size_t kObjects = TierCache::kReadAheadFramesMax + 10;
+  for (size_t i = 0; i < kObjects; ++i) {
+    const int64_t time_ms = kStartMs + 5000 + static_cast<int64_t>(i);
+    replica_.Apply(1, RecordsPayload(time_ms, {{log_, {"more"}}}));
+    ASSERT_EQ(Register(Upload(1)), absl::OkStatus());
+  }
   const auto source = replica_.state().OpenDigest(kGroup).value();
   source->Choose(RangeAt(source->first()));
   EXPECT_FALSE(source->Next().value().digest.has_value());
-  EXPECT_EQ(RequestedDownloads(), 2U);
-  EXPECT_OK(ReadDigest(*source));
+  EXPECT_EQ(RequestedDownloads(), kObjects);
+  EXPECT_TRUE(source->Next().value().digest.has_value());
 }
 
 TEST(TierCacheTest, AFullCacheKeepsAFrameUntilItsReaderBeginsTheNext) {
