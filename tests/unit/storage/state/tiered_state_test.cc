@@ -163,6 +163,44 @@ TEST(TierCacheTest, AFullCacheKeepsAFrameUntilItsReaderBeginsTheNext) {
   EXPECT_EQ(cache.download_count(), frames.size());
 }
 
+TEST(TierCacheTest, ACorruptFrameDoesNotAffectTheOthersOfItsRequest) {
+  const TemporaryDirectory directory;
+  TierOptions options = TierOptions::At(directory.path());
+  options.cluster_id = "cluster";
+  constexpr uint32_t kLogs = 8;
+  constexpr uint32_t kCorruptLog = 3;
+  std::vector<PlacedFrame> frames;
+  for (int64_t end_ms = 1; end_ms <= 20; ++end_ms) {
+    const TierObjectName object{{{GroupId(1), StreamId(1)}, end_ms, 1}};
+    const std::filesystem::path path =
+        directory.path() + "/cluster/" + object.ToString();
+    std::filesystem::create_directories(path.parent_path());
+    std::ofstream(path) << "012x4567";
+    for (uint32_t log = 0; log < kLogs; ++log) {
+      frames.push_back({object,
+                        ShardIndex(log),
+                        {.until = static_cast<Counter>(end_ms),
+                         .offset = log,
+                         .stored_bytes = 1,
+                         .expanded_bytes = 1,
+                         .checksum = Crc32c(std::to_string(log))}});
+    }
+  }
+  TierCache cache(&options);
+  cache.ReadAhead(frames, TierCache::kReadAheadFramesMax);
+  for (const PlacedFrame& frame : frames) {
+    const auto blocks =
+        cache.Await(frame, absl::Minutes(1), /*is_patient=*/true);
+    if (frame.log.value() == kCorruptLog) {
+      EXPECT_TRUE(absl::IsDataLoss(blocks.status())) << blocks.status();
+    } else {
+      EXPECT_EQ(*blocks.value(), std::to_string(frame.log.value()));
+    }
+    cache.Drop(frame);
+    EXPECT_EQ(cache.Find(frame), nullptr);
+  }
+}
+
 TEST_F(TieredStateTest, OnlyOneOfTwoUploadsIsRegistered) {
   const TierObject late = Upload(3);
   const TierObject first = Upload(1);
