@@ -87,7 +87,7 @@ absl::Status TierReader::Verify(const PlacedFrame& frame) const {
   const absl::Status read =
       ForEachTierBlock({place.group, {place.stream, frame.log}}, *blocks,
                        /*from=*/0, [](const BlockView&) { return true; });
-  if (read.ok()) return read;
+  if (read.ok()) return absl::OkStatus();
   return TierUnavailable(DescribeTierDamage(frame.object, read));
 }
 
