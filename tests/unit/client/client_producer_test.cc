@@ -103,8 +103,10 @@ TEST_F(ProducerTest, SmallRecordsForManyShardsGatherWhileTwoRequestsAreOut) {
   // So many that a full request is of more than 64, however much waits.
   ASSERT_TRUE(client_->CreateStream("wide", 1'000).ok());
   std::atomic<int> sent = 0;
-  Producer producer(
-      *client_, {.stream_name = "wide", .on_send = [&](uint64_t) { ++sent; }});
+  // A sanitized build on a busy machine can exceed the default timeout.
+  Producer producer(*client_, {.stream_name = "wide",
+                               .delivery_timeout = absl::Hours(1),
+                               .on_send = [&](uint64_t) { ++sent; }});
   // It learns that the server takes batches, and how soon that can answer.
   for (int i = 0; i < kSingles; ++i) {
     ASSERT_TRUE(producer.Put({"single", "x"}).get().ok());
@@ -117,6 +119,9 @@ TEST_F(ProducerTest, SmallRecordsForManyShardsGatherWhileTwoRequestsAreOut) {
   EXPECT_LT(sent, 24'000);
   fake_.HoldPutStreams(false);
   producer.Close();
+  const ProducerMetrics metrics = producer.metrics();
+  EXPECT_EQ(metrics.user_records_put, uint64_t{kSingles + kRecords})
+      << ::testing::PrintToString(metrics.errors_by_code);
   EXPECT_EQ(std::ssize(fake_.records("wide")), kSingles + kRecords);
 }
 
