@@ -7,6 +7,7 @@
 
 #include <ostream>
 #include <string>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "spdlog/spdlog.h"
@@ -83,25 +84,34 @@ int RunWithKill(const Change& change, const KillAt& kill, uint64_t seed) {
   return sim.proposals();
 }
 
-class StreamSimTest : public ::testing::TestWithParam<Change> {};
+class StreamSimTest
+    : public ::testing::TestWithParam<std::tuple<Change, KillAt::When>> {};
 
 TEST_P(StreamSimTest, ItsDriverMayDieAtEachStep) {
   spdlog::set_level(spdlog::level::off);
-  const Change& change = GetParam();
+  const auto& [change, when] = GetParam();
   const int steps = RunWithKill(change, {}, 1);
   ASSERT_GT(steps, 1);
   for (int step = 0; step < steps && !HasFailure(); ++step) {
-    for (const auto when :
-         {KillAt::kBefore, KillAt::kAfter, KillAt::kAtReply}) {
-      SCOPED_TRACE(absl::StrCat("step ", step, " of ", steps, ", when ", when));
-      RunWithKill(change, {step, when},
-                  static_cast<uint64_t>(step) * 3 + when + 1);
-    }
+    SCOPED_TRACE(absl::StrCat("step ", step, " of ", steps));
+    RunWithKill(change, {step, when},
+                static_cast<uint64_t>(step) * 3 + when + 1);
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Changes, StreamSimTest, ::testing::ValuesIn(kChanges),
-                         [](const auto& info) { return info.param.name; });
+std::string CaseName(
+    const ::testing::TestParamInfo<StreamSimTest::ParamType>& info) {
+  constexpr const char* kMoments[] = {"Before", "After", "AtReply"};
+  const auto& [change, when] = info.param;
+  return absl::StrCat(change.name, "Killed", kMoments[when]);
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Changes, StreamSimTest,
+    ::testing::Combine(::testing::ValuesIn(kChanges),
+                       ::testing::Values(KillAt::kBefore, KillAt::kAfter,
+                                         KillAt::kAtReply)),
+    CaseName);
 
 }  // namespace
 }  // namespace trireme::sim
