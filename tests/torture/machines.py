@@ -22,6 +22,8 @@ class Machines(Cluster):
         self.clients_controls = Controls.open(os.environ["FAULT_CONTROLS"])
         self.serials = itertools.count(1)
         self.numbers = itertools.count(1)
+        # A scenario and an operation can change the list of nodes concurrently.
+        self.nodes_lock = threading.Lock()
         super().__init__(binaries)
         os.chdir(self.directory)  # The clients dump their cores here.
         for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS"):
@@ -34,14 +36,17 @@ class Machines(Cluster):
         return machine
 
     def add_node(self):
-        self.nodes = [*self.nodes, self.new_machine(next(self.numbers))]
-        return self.nodes[-1]
+        new = self.new_machine(next(self.numbers))
+        with self.nodes_lock:
+            self.nodes = [*self.nodes, new]
+        return new
 
     def substitute(self, old):
         """Returns a new machine that takes the place of `old`. It is not started."""
         new = self.new_machine(old.number)
         new.joins = True
-        self.nodes = [new if node is old else node for node in self.nodes]
+        with self.nodes_lock:
+            self.nodes = [new if node is old else node for node in self.nodes]
         return new
 
     def first_cell(self):
@@ -51,7 +56,8 @@ class Machines(Cluster):
         return self.nodes[FOUNDERS:]
 
     def discard_second_cell(self):
-        gone, self.nodes = self.second_cell(), self.first_cell()
+        with self.nodes_lock:
+            gone, self.nodes = self.second_cell(), self.first_cell()
         for machine in gone:
             machine.discard()
 
