@@ -70,8 +70,7 @@ class Node:
         self.peer_port = free_port()
         # Each certificate names another host, as on real machines.
         host = f"127.0.1.{self.number}"
-        self.peer_address = self.cluster.delayed(self.peer_port, host)
-        self.proxy = self.cluster.proxies[-1]
+        self.peer_address, self.proxy = self.cluster.start_proxy(self.peer_port, host)
 
     def configuration(self):
         cluster = self.cluster
@@ -192,8 +191,12 @@ class Cluster:
         hosts = {node.host, node.peer_address.split(":")[0]}
         self.root.local("cert node", node.name, *hosts, "--dir", self.certificates)
 
-    def delayed(self, port, host="127.0.0.1", front=None, launcher=()):
+    def delayed(self, port):
         """An address that leads to `port` with the delay between zones."""
+        return self.start_proxy(port, "127.0.0.1")[0]
+
+    def start_proxy(self, port, host, front=None, launcher=()):
+        """Returns an address as `delayed` does, and the process that serves it."""
         front = f"{host}:{front or free_port()}"
         proxy = subprocess.Popen(
             [
@@ -211,7 +214,7 @@ class Cluster:
         with proxy.stdout:
             if not proxy.stdout.readline():
                 raise RuntimeError("the delay proxy did not start")
-        return front
+        return front, proxy
 
     def running(self):
         return [node for node in self.nodes if node.process]

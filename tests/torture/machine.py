@@ -140,10 +140,9 @@ class Machine(Node):
     def move(self):
         # The proxy is on this machine, so that its firewall sees the real source.
         self.peer_port = PEER_PORT + 1
-        self.peer_address = self.cluster.delayed(
+        self.peer_address, self.proxy = self.cluster.start_proxy(
             self.peer_port, self.host, PEER_PORT, self.launcher
         )
-        self.proxy = self.cluster.proxies[-1]
 
     def start(self):
         with self.lock:
