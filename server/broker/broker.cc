@@ -66,7 +66,8 @@ GroupGrowth& Broker::group_growth() { return operations_->group_growth; }
 
 std::unique_ptr<StreamRestore> Broker::NewRestore() {
   return std::make_unique<StreamRestore>(
-      replicas_, catalog_, &operations_->gate, &operations_->data_keys,
+      replicas_, catalog_, &operations_->gate, &operations_->upgrade,
+      &operations_->data_keys,
       ReaderRestore(&operations_->tables, &operations_->queue_table,
                     &operations_->channel_table, &operations_->channels),
       clock_);

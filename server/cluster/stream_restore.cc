@@ -95,6 +95,9 @@ struct StreamRestore::ShardFeed {
 
 absl::StatusOr<RestoredStream> StreamRestore::Run(const RestoreRequest& request,
                                                   NextChunk next_chunk) {
+  RETURN_IF_ERROR(Await<absl::Status>([this](auto done) {
+    upgrade_->FinishIfPossible(kAttemptTimeout, std::move(done));
+  }));
   RETURN_IF_ERROR(gate_->Check("restore a stream"));
   RETURN_IF_ERROR(ReadCatalog(request, next_chunk));
   RETURN_IF_ERROR(Create(request));

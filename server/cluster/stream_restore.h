@@ -19,6 +19,7 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/feature_gate.h"
+#include "server/base/api/upgrade.h"
 #include "server/base/encryption/data_keys.h"
 #include "server/base/encryption/record_encryption.h"
 #include "server/cluster/reader_restore.h"
@@ -56,11 +57,12 @@ class StreamRestore {
 
   // All pointers must outlive it.
   StreamRestore(Replicas* replicas, const Catalog* catalog,
-                const FeatureGate* gate, DataKeyOperations* keys,
-                ReaderRestore readers, Clock* clock)
+                const FeatureGate* gate, Upgrade* upgrade,
+                DataKeyOperations* keys, ReaderRestore readers, Clock* clock)
       : replicas_(replicas),
         catalog_(catalog),
         gate_(gate),
+        upgrade_(upgrade),
         keys_(keys),
         readers_(readers),
         clock_(clock),
@@ -104,6 +106,7 @@ class StreamRestore {
   Replicas* const replicas_;
   const Catalog* const catalog_;
   const FeatureGate* const gate_;
+  Upgrade* const upgrade_;
   DataKeyOperations* const keys_;
   const ReaderRestore readers_;
   Clock* const clock_;

@@ -8,9 +8,9 @@
 #include "proto/common/text/quantity.h"
 #include "server/aws/dynamodb/item_expiry.h"
 #include "server/aws/dynamodb/kcl_tables.h"
+#include "server/base/api/upgrade.h"
 #include "server/cluster/inspection/inspection.h"
 #include "server/cluster/probes.h"
-#include "server/cluster/upgrade.h"
 #include "server/delivery/channels/kept_channels.h"
 #include "server/queues/kept_queues.h"
 #include "server/streams/admin/size_limits.h"
@@ -312,6 +312,7 @@ void FrontEnd::Serve(Node* node) {
                           &far_pool_,    node_calls_.get(),  &history_,
                           loads_.get(),  &inspect_pool_,     &admin_pool_,
                           &schema_pool_, &node->packers(),   tier_pool});
+  broker_->upgrade().Start(&timers_);
   log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
       &node->state(), &node->loop(), &tails_, &claims_, &written_, &meter_,
       &read_pool_, &timers_, clock, tier_pool});
@@ -321,7 +322,6 @@ void FrontEnd::Serve(Node* node) {
   broker_->kept_queues().Start();
   broker_->kept_channels().Start();
   broker_->size_limits().Start();
-  broker_->upgrade().FinishSoon(&timers_);
   if (options_.auto_balance) {
     balancer_.emplace(&broker_->balance(), &node->loop(), &timers_);
     balancer_->Start();

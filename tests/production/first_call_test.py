@@ -63,6 +63,33 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.call("ListStreams")["StreamNames"], ["first"])
 
 
+class NewClusterTest(ProductionTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.new_cluster()
+
+    def test_the_first_group_that_starts_at_latest_gets_all_later_records(self):
+        for node in self.cluster.nodes:
+            node.start()
+        for node in self.cluster.nodes:
+            wait_for_port(node.operations_address)
+        self.root.text("stream create", "first", "--shards", 1, "--wait")
+        worker = self.root.rpc(
+            "ConsumerGroups/JoinConsumerGroup",
+            stream_name="first",
+            group_name="group",
+            worker_id="idle",
+            settings={"starting_position": {"type": "LATEST"}},
+        )["worker"]
+        self.root.rpc("ConsumerGroups/LeaveConsumerGroup", worker=worker)
+        self.put_to("first", "0", "before the first read")
+        (lease,) = self.leases("first", "group")
+        self.assertEqual(lease["Checkpoint"]["Kind"], "SEQUENCE_NUMBER")
+        self.assertEqual(
+            self.consume(self.root, "first", "group", 1), ["before the first read"]
+        )
+
+
 class RestartTest(ProductionTest):
     def test_a_restarted_node_serves_a_key_that_it_has_not_seen(self):
         stream = self.new_stream("orders")

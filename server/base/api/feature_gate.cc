@@ -43,6 +43,15 @@ absl::Status FeatureGate::Check(absl::string_view do_what,
   return absl::OkStatus();
 }
 
+bool FeatureGate::HaveAllReported() const {
+  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
+  return absl::c_all_of(members_->All(), [&](const ClusterMember& member) {
+    return absl::c_any_of(nodes, [&](const KnownNode& known) {
+      return known.report.node == member.node;
+    });
+  });
+}
+
 bool FeatureGate::AllUseMasterKey(absl::string_view id) const {
   const std::vector<KnownNode> nodes = replicas_->KnownNodes();
   return absl::c_all_of(members_->All(), [&](const ClusterMember& member) {

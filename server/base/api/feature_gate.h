@@ -26,6 +26,8 @@ class FeatureGate {
   // or has not said yet what it runs. `level` is the format level that brought
   // it.
   absl::Status Check(absl::string_view do_what, uint32_t level = 2) const;
+  // Whether this node knows the version of every node.
+  bool HaveAllReported() const;
   // Whether every node has reported this key as its current master key. Nodes
   // of format level 2 report none.
   bool AllUseMasterKey(absl::string_view id) const;

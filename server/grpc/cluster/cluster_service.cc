@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "server/base/api/upgrade.h"
 #include "server/base/config/address.h"
 #include "server/broker/served_broker.h"
 #include "server/cluster/balance_operations.h"
@@ -8,7 +9,6 @@
 #include "server/cluster/inspection/inspection.h"
 #include "server/cluster/node_operations.h"
 #include "server/cluster/status_message.h"
-#include "server/cluster/upgrade.h"
 #include "server/delivery/channels/firehose/delivery_stream_operations.h"
 #include "server/grpc/calls/api_services.h"
 #include "server/grpc/cluster/backup_call.h"

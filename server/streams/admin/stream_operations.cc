@@ -111,6 +111,18 @@ void StreamOperations::CreateStreamNow(const CreateStreamRequest& request,
           status = CheckCommitment(router_->catalog(), clock_->WallNow());
         }
         if (!status.ok()) return done(std::move(status));
+        ProposeCreation(std::move(command), deadline, std::move(done));
+      });
+}
+
+void StreamOperations::ProposeCreation(v1::Command command,
+                                       absl::Duration deadline,
+                                       StatusDone done) {
+  upgrade_->FinishIfPossible(
+      deadline - clock_->MonotonicNow(),
+      [this, command = std::move(command), deadline,
+       done = std::move(done)](absl::Status status) mutable {
+        if (!status.ok()) return done(std::move(status));
         if (gate_->Check("place shards together").ok()) {
           command.mutable_create_stream()->set_shards_together(
               shards_together_);

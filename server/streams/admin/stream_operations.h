@@ -17,11 +17,15 @@
 #include "server/base/api/feature_gate.h"
 #include "server/base/api/router.h"
 #include "server/base/api/shard_iterator.h"
+#include "server/base/api/upgrade.h"
 #include "server/streams/admin/outlet_check.h"
 #include "server/streams/admin/settled_streams.h"
 #include "storage/base/clock.h"
 
 namespace trireme {
+namespace v1 {
+class Command;
+}  // namespace v1
 
 class StreamOperations {
  public:
@@ -30,14 +34,16 @@ class StreamOperations {
   // All pointers must outlive this. `shards_together` as in BrokerOptions.
   StreamOperations(Router* router, SettledStreams* settled, Replicas* replicas,
                    const TokenSigner* signer, Clock* clock,
-                   const FeatureGate* gate, uint32_t shards_together,
-                   const CallMeter* meter, const OutletCheck* outlets)
+                   const FeatureGate* gate, Upgrade* upgrade,
+                   uint32_t shards_together, const CallMeter* meter,
+                   const OutletCheck* outlets)
       : router_(router),
         settled_(settled),
         replicas_(replicas),
         signer_(signer),
         clock_(clock),
         gate_(gate),
+        upgrade_(upgrade),
         shards_together_(shards_together),
         meter_(meter),
         outlets_(outlets) {}
@@ -77,6 +83,8 @@ class StreamOperations {
                      Done<ListShardsResponse> done);
 
   absl::Status CheckRoomFor(const std::string& name, uint32_t shard_count);
+  void ProposeCreation(v1::Command command, absl::Duration deadline,
+                       StatusDone done);
   absl::Status InOurWords(absl::Status refused, absl::string_view name) const;
   void ProposeToMeta(std::string command, absl::Duration timeout,
                      StatusDone done);
@@ -97,6 +105,7 @@ class StreamOperations {
   const TokenSigner* const signer_;
   Clock* const clock_;
   const FeatureGate* const gate_;
+  Upgrade* const upgrade_;
   const uint32_t shards_together_;
   const CallMeter* const meter_;
   const OutletCheck* const outlets_;

@@ -1,4 +1,6 @@
-#include "server/cluster/upgrade.h"
+#include "server/base/api/upgrade.h"
+
+#include <optional>
 
 #include "gmock/gmock.h"
 #include "tests/unit/server/broker/broker_fixture.h"
@@ -25,8 +27,17 @@ class UpgradeTest : public ::testing::Test {
                                  catalog);
     return FeatureGate(&members, catalog, &node_.replicas).Check(do_what);
   }
+  void BeginCreation() {
+    node_.broker.streams().CreateStream({"first", 1}, TestNode::kTimeout,
+                                        [this](const absl::Status& status) {
+                                          EXPECT_OK(status);
+                                          created_at_ = level();
+                                        });
+    node_.Settle();
+  }
   Upgrade& upgrade() { return node_.broker.upgrade(); }
 
+  std::optional<uint32_t> created_at_;  // The format level at that time.
   TestNode node_;
 };
 
@@ -60,13 +71,40 @@ TEST_F(UpgradeTest, ANodeThatIsAwayMayBeOldUntilItIsOver) {
 }
 
 TEST_F(UpgradeTest, TheLeaderEndsItByItself) {
-  upgrade().FinishSoon(&node_.timers);
+  upgrade().Start(&node_.timers);
   node_.replicas.leader = NodeId(2);
   node_.Advance(absl::Seconds(2));
   EXPECT_EQ(level(), 1u);
   node_.replicas.leader = NodeId(1);
   node_.Advance(absl::Seconds(2));
   EXPECT_EQ(level(), kFormatLevel);
+}
+
+TEST_F(UpgradeTest, ANewClusterRaisesItsLevelBeforeItCreatesAStream) {
+  upgrade().Start(&node_.timers);
+  const KnownNode late = node_.replicas.known.back();
+  node_.replicas.known.pop_back();
+  BeginCreation();
+  node_.Advance(absl::Milliseconds(100));
+  EXPECT_EQ(created_at_, std::nullopt);
+  node_.replicas.known.push_back(late);
+  node_.Advance(absl::Milliseconds(100));
+  EXPECT_EQ(created_at_, kFormatLevel);
+}
+
+TEST_F(UpgradeTest, AnOlderNodeDoesNotDelayTheCreationOfAStream) {
+  upgrade().Start(&node_.timers);
+  node_.replicas.known[1].report.format_level = 3;
+  BeginCreation();
+  EXPECT_EQ(created_at_, 1u);
+}
+
+TEST_F(UpgradeTest, ANodeThatIsDownDoesNotPreventTheCreationOfAStream) {
+  upgrade().Start(&node_.timers);
+  node_.replicas.known.pop_back();
+  node_.Advance(kSilenceMax);
+  BeginCreation();
+  EXPECT_EQ(created_at_, 1u);
 }
 
 // An older replica of the meta group would choose other groups for them.

@@ -1,0 +1,52 @@
+// Upgrade records the format level of this release once all nodes run it
+// (docs/operate/upgrading.md). Nodes that are down later then block no feature.
+//
+// Owned by the Broker; thread-safe.
+#ifndef TRIREME_SERVER_BASE_API_UPGRADE_H_
+#define TRIREME_SERVER_BASE_API_UPGRADE_H_
+
+#include <atomic>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "replication/replicas.h"
+#include "server/base/api/feature_gate.h"
+#include "server/base/api/timers.h"
+
+namespace trireme {
+
+class Upgrade {
+ public:
+  // All pointers must outlive it.
+  Upgrade(const FeatureGate* gate, Replicas* replicas)
+      : gate_(gate), replicas_(replicas) {}
+
+  // Errors: as FeatureGate::Check.
+  void Finish(absl::Duration timeout,
+              absl::AnyInvocable<void(absl::Status)> done);
+  // Makes the upgrade finish by itself as soon as it can. Call it once, before
+  // the node serves. The timers must be stopped before this is destroyed.
+  void Start(Timers* timers);
+  // Precedes the creation of a stream, because a new cluster begins at format
+  // level 1. After Start, it finishes the upgrade unless a node is older or has
+  // not reported in time. Errors: those of the proposal.
+  void FinishIfPossible(absl::Duration timeout,
+                        absl::AnyInvocable<void(absl::Status)> done);
+
+ private:
+  absl::Status CheckNodes() const;
+  void FinishSoon();
+
+  // Set at construction.
+  const FeatureGate* const gate_;
+  Replicas* const replicas_;
+
+  Timers* timers_ = nullptr;  // Set by Start.
+  // A node that has just started has not heard from its peers yet.
+  std::atomic<bool> expects_reports_ = true;
+};
+
+}  // namespace trireme
+
+#endif  // TRIREME_SERVER_BASE_API_UPGRADE_H_
