@@ -137,7 +137,8 @@ class FunctionWorker {
                  [this](absl::string_view shard, const std::string& message) {
                    Log(shard, message);
                  },
-                 &session.interrupt()} {}
+                 &session.interrupt(),
+                 &abandon_} {}
 
   absl::Status Run() {
     CLIENT_ASSIGN_OR_RETURN(client::RecordProcessorFactory factory,
@@ -244,6 +245,7 @@ class FunctionWorker {
                                       : kStatusPeriod;
     absl::Time status_at = absl::Now() + absl::Seconds(2);
     absl::Status gave_up;
+    absl::Time running_at = absl::Now();
     while (over.wait_for(pause) != std::future_status::ready) {
       if (metrics_ != nullptr) ServeMetrics(consumer);
       if (absl::Now() >= status_at) {
@@ -252,6 +254,13 @@ class FunctionWorker {
       }
       gave_up.Update(CheckRestarts());
       if (!gave_up.ok()) consumer.RequestStop();
+      // The cluster enforces this timeout only if another worker wants a lease.
+      if (!session_.interrupt().cancelled()) {
+        running_at = absl::Now();
+      } else if (absl::Now() - running_at >=
+                 options_.consumer.hand_off_timeout) {
+        abandon_.Cancel();
+      }
     }
     gave_up.Update(over.get());
     return gave_up;
@@ -383,6 +392,7 @@ class FunctionWorker {
   const EventWriter events_;
   FunctionPool pool_;
   FunctionStats stats_;
+  client::Cancellation abandon_;
   const LambdaContext context_;
 
   // Owned by the main thread.

@@ -18,6 +18,10 @@ constexpr absl::Duration kStopSignalsApart = absl::Seconds(1);
 // A lane does not keep the memory of a larger event.
 constexpr size_t kKeptEventBytesMax = 256U << 10;
 
+bool IsCancelled(const client::Cancellation* cancellation) {
+  return cancellation != nullptr && cancellation->cancelled();
+}
+
 InvocationError ErrorOf(Invocation::Outcome outcome) {
   switch (outcome) {
     case Invocation::Outcome::kTimedOut:
@@ -115,11 +119,14 @@ absl::StatusOr<Invocation> LambdaFunction::Send(const client::Batch& batch) {
   context_.events.Write(batch, &event_);
   const client::Checkpointer* const lease = batch.lease;
   // Without the lease, another worker may be processing later records.
-  const auto lost = [lease] {
-    return lease != nullptr && !lease->holds_lease();
+  const auto lost = [this, lease] {
+    return (lease != nullptr && !lease->holds_lease()) ||
+           IsCancelled(context_.abandon);
   };
-  const auto ending = [lease] {
-    return lease != nullptr && lease->is_ending();
+  // The lease learns of a stop only at the next heartbeat.
+  const auto ending = [this, lease] {
+    return (lease != nullptr && lease->is_ending()) ||
+           IsCancelled(context_.stop);
   };
   while (true) {
     absl::StatusOr<Invocation> invocation =

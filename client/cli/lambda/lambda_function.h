@@ -31,6 +31,8 @@ struct LambdaContext {
   // Writes a line for the user. Any thread.
   std::function<void(absl::string_view shard, const std::string& message)> log;
   client::Cancellation* stop = nullptr;  // Of the worker.
+  // Ends the invocations that are still in flight some time after the stop.
+  const client::Cancellation* abandon = nullptr;
   std::shared_ptr<std::atomic<bool>> warned_of_ignored_failures =
       std::make_shared<std::atomic<bool>>(false);
 };

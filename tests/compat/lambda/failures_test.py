@@ -237,6 +237,15 @@ class ProcessTest(RemoteTest):
         self.start({})
         self.expect_no_more()
 
+    def test_sigterm_abandons_an_invocation_after_the_hand_off_timeout(self):
+        self.put_records("a")
+        self.start({"MaximumRetryAttempts": 0}, "--hand-off-timeout", "1s")
+        call = self.expect("a")
+        self.assertEqual(self.worker.stop()["DiscardedRecords"], 0)
+        self.assertTrue(has_ended(call.context["pid"]))
+        self.start({})
+        self.expect("a").respond()
+
     def test_sigterm_to_the_handlers_and_their_worker_is_not_an_attempt(self):
         self.put_records("a")
         self.start({"MaximumRetryAttempts": 0})

@@ -192,7 +192,8 @@ class LambdaFunctionTest : public ::testing::Test {
     pool_.emplace(FunctionOptions{TestRuntime(code), "f"});
     context_.emplace(LambdaContext{
         *pool_, stats_, Events(), "arn:f", reports_failures_, false,
-        [this](absl::string_view, const std::string& line) { log_ += line; }});
+        [this](absl::string_view, const std::string& line) { log_ += line; },
+        &stop_});
     return function_.emplace(*context_).Handle(batch_);
   }
   std::string Metrics() const {
@@ -206,6 +207,7 @@ class LambdaFunctionTest : public ::testing::Test {
   Batch batch_ = {"s", "x", records_};
   bool reports_failures_ = true;
   std::string log_;
+  client::Cancellation stop_;
   FunctionStats stats_;
   std::optional<FunctionPool> pool_;
   std::optional<LambdaContext> context_;
@@ -232,6 +234,12 @@ def handle(text):
                   HasSubstr("kind=\"batch_item_failures\"} 1\n"),
                   HasSubstr("duration_seconds_bucket{a=\"b\",le=\"900\"} 2\n"),
                   HasSubstr("stuck_seconds{a=\"b\",shard=\"x\"} 36")));
+}
+
+TEST_F(LambdaFunctionTest, NoInvocationBeginsAfterAStop) {
+  stop_.Cancel();
+  EXPECT_TRUE(Handle("def handle(text): return '{}'").deferred);
+  EXPECT_EQ(pool_->counts().starts, 0);
 }
 
 TEST_F(LambdaFunctionTest, FailuresThatAreIgnoredGetOneWarning) {
