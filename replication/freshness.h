@@ -29,8 +29,7 @@ class Freshness {
   absl::Duration StalenessOf(GroupId group, absl::Duration now) const;
 
   // For a replica that was taken over from another cell. The reports of its
-  // peers confirm its group after a restart, and say nothing about the replica
-  // itself.
+  // peers have confirmed its group, and say nothing about the replica itself.
   void RequireProbe(GroupId group) {
     groups_[group.value()].needs_probe = true;
   }

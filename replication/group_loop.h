@@ -154,6 +154,9 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
     return disks_.IsOutOfSpace(group);
   }
   absl::Duration StalenessOf(GroupId group) const override;
+  bool IsUnconfirmed(GroupId group) const override {
+    return HasGroup(group) && freshness_.NeedsProbe(group);
+  }
   std::shared_ptr<std::atomic<uint32_t>> FollowersOf(GroupId group) override {
     return {followings_, &followings_[group.value()]};
   }

@@ -125,6 +125,8 @@ void GroupLoop::ShowTakenOver() {
     LogInfo(absl::StrCat(
         "group ", id.value(),
         ": this node has taken over a replica from the leaving cell"));
+    freshness_.RequireProbe(id);
+    next_probe_ = clock_->MonotonicNow();
     SetHasGroup(id, true);
   }
 }

@@ -45,6 +45,9 @@ class Replicas {
   bool IsStale(GroupId group) const {
     return StalenessOf(group) > kStalenessMax;
   }
+  // True from when this node takes over a replica from another cell until that
+  // replica has caught up. StalenessOf does not describe it before then.
+  virtual bool IsUnconfirmed(GroupId /*group*/) const { return false; }
 
   // For Following: how many follow the group. Null where all is applied at
   // once.

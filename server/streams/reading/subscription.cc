@@ -208,6 +208,9 @@ void Subscription::Advance() {
                 {});
   }
   FollowShard();
+  reads_unconfirmed_ =
+      context_.replicas != nullptr &&
+      context_.replicas->IsUnconfirmed(position_->shard->group);
   absl::StatusOr<std::optional<ShardRead>> read = context_.reader->ReadMemory(
       *position_->stream, *position_->shard, position_->next, EventLimits());
   if (!read.ok()) return Deliver(read.status());
@@ -322,6 +325,13 @@ void Subscription::Deliver(absl::StatusOr<ShardRead> read) {
     return StepAgain();
   }
   if (MayLackRecords(*read)) read->MarkStale();
+  // A replica that this node has just taken over may be behind the other cell.
+  if (!read->at_end &&
+      (reads_unconfirmed_ ||
+       placement_version_ != context_.reader->placement_version())) {
+    read->millis_behind_latest =
+        std::max<int64_t>(1, read->millis_behind_latest);
+  }
   millis_behind_ = read->millis_behind_latest;
   // It reads the same again once there is room.
   if (!TakeRoom(&read->run)) return StepAgain();

@@ -171,6 +171,7 @@ class Subscription : public TailWaiter,
   // Since when reads have ended with kNotHereYet; monotonic.
   std::optional<absl::Duration> lags_since_;
   uint64_t placement_version_ = 0;  // When `followed_` was made.
+  bool reads_unconfirmed_ = false;  // Replicas::IsUnconfirmed before the read.
   bool reading_ = false;   // From the shard log, on the pool.
   bool waiting_ = false;   // Registered with the tails.
   ShardKey awaited_;       // For this, then.

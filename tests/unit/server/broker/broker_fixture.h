@@ -85,6 +85,7 @@ class InstantReplicas : public Replicas {
   std::vector<KnownNode> KnownNodes() const override { return known; }
   bool IsOutOfSpace(GroupId) const override { return is_out_of_space; }
   absl::Duration StalenessOf(GroupId) const override { return staleness; }
+  bool IsUnconfirmed(GroupId) const override { return is_unconfirmed; }
 
   void Propose(Proposal proposal) override {
     if (!proposal.body->charges.empty()) return Charge(std::move(proposal));
@@ -168,6 +169,7 @@ class InstantReplicas : public Replicas {
   int commit_first = 0;                  // after so many were committed.
   absl::Status barrier_status;
   absl::Duration staleness;
+  bool is_unconfirmed = false;
   std::function<bool(Proposal&)> intercept;  // True: it has taken it.
   std::function<void(GroupId)> at_barrier;
   std::function<void()> when_applied;  // And the observers not told yet.

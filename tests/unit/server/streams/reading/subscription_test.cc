@@ -309,6 +309,19 @@ TEST_F(SubscriptionTest, AReplicaThatBecomesStaleSendsSubscribersElsewhere) {
   EXPECT_EQ(ReasonOf(*sink_.finished), ErrorReason::kNoLeader);
 }
 
+TEST_F(SubscriptionTest, AReplicaThatWasJustTakenOverIsNotCaughtUp) {
+  Subscribe(ShardIteratorType::kLatest);
+  Written();
+  node_.replicas.is_unconfirmed = true;
+  Put("a");
+  Written();
+  node_.replicas.is_unconfirmed = false;
+  Put("b");
+  ASSERT_EQ(sink_.events.size(), 3u);
+  EXPECT_GT(sink_.events[1].millis_behind_latest, 0);
+  EXPECT_EQ(sink_.events[2].millis_behind_latest, 0);
+}
+
 TEST_F(SubscriptionTest, StoppingTheNodeSendsSubscribersElsewhere) {
   Subscribe(ShardIteratorType::kLatest);
   Written();
