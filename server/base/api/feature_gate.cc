@@ -15,6 +15,16 @@ uint32_t FormatLevelOf(const NodeReport& report) {
   return report.reads_encrypted ? std::max(report.format_level, 2u) : 1;
 }
 
+template <typename Predicate>
+bool AllHaveReported(const std::vector<ClusterMember>& members,
+                     const std::vector<KnownNode>& nodes, Predicate accepts) {
+  return absl::c_all_of(members, [&](const ClusterMember& member) {
+    return absl::c_any_of(nodes, [&](const KnownNode& known) {
+      return known.report.node == member.node && accepts(known.report);
+    });
+  });
+}
+
 }  // namespace
 
 absl::Status FeatureGate::Check(absl::string_view do_what,
@@ -44,22 +54,15 @@ absl::Status FeatureGate::Check(absl::string_view do_what,
 }
 
 bool FeatureGate::HaveAllReported() const {
-  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
-  return absl::c_all_of(members_->All(), [&](const ClusterMember& member) {
-    return absl::c_any_of(nodes, [&](const KnownNode& known) {
-      return known.report.node == member.node;
-    });
-  });
+  return AllHaveReported(members_->All(), replicas_->KnownNodes(),
+                         [](const NodeReport&) { return true; });
 }
 
 bool FeatureGate::AllUseMasterKey(absl::string_view id) const {
-  const std::vector<KnownNode> nodes = replicas_->KnownNodes();
-  return absl::c_all_of(members_->All(), [&](const ClusterMember& member) {
-    return absl::c_any_of(nodes, [&](const KnownNode& known) {
-      return known.report.node == member.node &&
-             known.report.keys.master_key_id == id;
-    });
-  });
+  return AllHaveReported(members_->All(), replicas_->KnownNodes(),
+                         [id](const NodeReport& report) {
+                           return report.keys.master_key_id == id;
+                         });
 }
 
 absl::Status FeatureGate::CheckNoOtherMasterKey(absl::string_view id) const {
