@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/partition_table.h"
 #include "storage/shards/shard_cursor.h"
@@ -147,11 +148,17 @@ absl::StatusOr<Counter> ShardLog::FindTime(GroupId group, ShardKey shard,
                       tiered = block.id.first;
                       return false;
                     }));
-    if (is_tiered) return tiered;
-    absl::StatusOr<Counter> found = FindTimeOnce(group, shard, record, time_ms);
+    absl::StatusOr<Counter> found =
+        is_tiered ? tiered : FindTimeOnce(group, shard, record, time_ms);
     RETURN_IF_ERROR(store_->NoteRead(found.status()));
-    if (partitions_->moves() == moves &&
-        LocalFrom(group, shard) <= record.local_from)
+    const ShardRecord now = shards_->Find(group, shard).value_or(ShardRecord());
+    // The result may lie after records that other replicas still serve.
+    if (now.dropped) {
+      return MakeError(ErrorReason::kNoLeader,
+                       "the shard's records are being deleted; retry");
+    }
+    if (is_tiered ||
+        (partitions_->moves() == moves && now.local_from <= record.local_from))
       return found;
   }
 }

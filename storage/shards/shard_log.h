@@ -78,7 +78,7 @@ class ShardLog {
                                Take take) const;
 
   // The lowest counter whose record arrived at or after `time_ms`, or the
-  // shard's next counter when there is none yet.
+  // shard's next counter when there is none yet. A dropped log gives kNoLeader.
   absl::StatusOr<Counter> FindTime(GroupId group, ShardKey shard,
                                    int64_t time_ms) const;
 

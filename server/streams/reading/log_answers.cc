@@ -237,6 +237,7 @@ class LogAnswers::Call : public TailWaiter,
               group_, KeyOf(question_.logs(0)), read.from(),
               std::min(read.bytes_max(), kBytesMax), read.horizon_ms(), take));
     }
+    answer->set_time_ms(absl::ToUnixMillis(parts_.clock->WallNow()));
     return absl::OkStatus();
   }
 

@@ -7,6 +7,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/monotonic_event.h"
 #include "storage/base/status_macros.h"
+#include "storage/shards/retention.h"
 
 namespace trireme {
 namespace {
@@ -91,6 +92,11 @@ absl::StatusOr<v1::NodeReply> RemoteLogs::Ask(const v1::NodeCall& question,
                      "this node is shutting down; retry on another node");
   }
   return std::move(answered->answer);
+}
+
+bool RemoteLogs::IsAheadInTime(const v1::NodeReply& answer) const {
+  return answer.time_ms() >
+         absl::ToUnixMillis(clock_->WallNow()) + kExpirySlackMs;
 }
 
 absl::StatusOr<std::vector<ProducerRow>> RemoteLogs::ProducersOf(

@@ -59,6 +59,10 @@ class RemoteLogs {
   absl::StatusOr<v1::NodeReply> Ask(const v1::NodeCall& question,
                                     absl::Duration timeout);
 
+  // Whether the node that answered a read may have removed records that have
+  // yet to expire here. That lasts for a moment after the clocks jump.
+  bool IsAheadInTime(const v1::NodeReply& answer) const;
+
   // Those who put to the log exactly once; blocks.
   absl::StatusOr<std::vector<ProducerRow>> ProducersOf(const LogPlace& place);
 

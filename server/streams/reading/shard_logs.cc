@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/base/api/barriers.h"
+#include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -90,6 +91,12 @@ absl::StatusOr<bool> ShardLogs::ReadRemote(const LogPlace& place, Counter from,
   ASSIGN_OR_RETURN(const v1::NodeReply answer,
                    remote_->Ask(question, kAnswerTimeout));
   *state = StateIn(answer);
+  if (answer.blocks().empty() && state->next > from &&
+      remote_->IsAheadInTime(answer)) {
+    return MakeError(ErrorReason::kNoLeader,
+                     "cannot tell whether records have expired, because this "
+                     "node's cluster time is behind another node's; retry");
+  }
   for (const v1::LogBlock& block : answer.blocks()) {
     BlockView view;
     view.id.first = block.first();

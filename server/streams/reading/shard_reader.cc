@@ -233,6 +233,8 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
   ExtentRead read;
   bool is_any = false;
   const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
+    // A dropped log loses its blocks in no particular order.
+    if (!read.log.exists) return false;
     // Only the first block can be, because stamps never decrease.
     read.is_in_doubt =
         !horizon.is_recent && block.arrival_ms < horizon.likely_ms;
@@ -262,7 +264,10 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
   const bool passes_records =
       read.log.next > extent.InLog(from) && CounterPosition(read.log.next) != 0;
   if (passes_records && read.log.last_arrival_ms >= horizon.likely_ms) {
-    if (horizon.is_recent) return ReportGap(stream, shard, from);
+    // The horizon may have jumped during the read.
+    if (horizon.is_recent &&
+        read.log.last_arrival_ms >= horizons_.Of(stream).likely_ms)
+      return ReportGap(stream, shard, from);
     read.is_in_doubt = true;
     return read;
   }

@@ -59,6 +59,9 @@ set_tests_properties(node_sim_years node_sim_tiered_years PROPERTIES
 add_test(NAME node_sim_seed_358 COMMAND node_swarm --seed 358 --seeds 1)
 # A deleted stream has lost its objects, but not yet its later local records.
 add_test(NAME node_sim_seed_982 COMMAND node_swarm --seed 982 --seeds 1)
+# After the clocks jump, another cell removes records that have yet to expire
+# by the reader's cluster time.
+add_test(NAME node_sim_seed_5039 COMMAND node_swarm --seed 5039 --seeds 1)
 add_test(NAME node_sim_repeats_itself
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>
           ${repeated_seeds})

@@ -132,6 +132,23 @@ TEST_F(LaggingReplicaTest, AnExtentThatIsMissingIsNotHereYet) {
   EXPECT_THAT(DataOf(Read(old_ + 1).run), ElementsAre("new"));
 }
 
+TEST_F(LaggingReplicaTest, WhatIsLeftOfADroppedLogIsNotRead) {
+  MoveBetweenOldAndNew();
+  CatchUp(first_);
+  leader_.replicas.Propose(ProposalOfCommand(
+      first_, DropShards(stream()->id.value(), {0}).SerializeAsString(),
+      TestNode::kTimeout,
+      [](const ProposalOutcome& outcome) { EXPECT_OK(outcome.status); }));
+  leader_.Settle();
+  CatchUp(first_);
+  EXPECT_EQ(Read(0).outcome, ReadOutcome::kNotHereYet);
+  EXPECT_EQ(
+      ReasonOf(
+          reader_.FindTime(*stream(), stream()->shards[0], absl::UnixEpoch())
+              .status()),
+      ErrorReason::kNoLeader);
+}
+
 TEST_F(LaggingReplicaTest, AStreamWhoseRestoreHasNotEndedHereIsNotHereYet) {
   MoveBetweenOldAndNew();
   CatchUp(first_);
