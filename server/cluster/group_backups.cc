@@ -1,6 +1,7 @@
 #include "server/cluster/group_backups.h"
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,7 @@
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/state/state_transfer.h"
+#include "trireme/internal/node_calls.pb.h"
 
 namespace trireme {
 namespace {
@@ -35,6 +37,26 @@ std::string FingerprintOf(const GroupInstall& read) {
   return ToHex(Sha256(all));
 }
 
+// Waits until the node has applied all that the group has acknowledged, and
+// returns its applied index.
+absl::StatusOr<LogIndex> AwaitApplied(Transport* transport, NodeId node,
+                                      GroupId group) {
+  v1::NodeCall call;
+  call.set_group(group.value());
+  call.set_fresh(true);
+  v1::NodeReply reply;
+  RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
+    transport->Ask(node, call.SerializeAsString(), kFreshTimeout,
+                   [&reply, done = std::move(done)](
+                       const absl::StatusOr<std::string>& answer) mutable {
+                     done(answer.ok() && !reply.ParseFromString(*answer)
+                              ? absl::DataLossError("malformed response")
+                              : answer.status());
+                   });
+  }));
+  return reply.applied_index();
+}
+
 }  // namespace
 
 absl::Status GroupBackups::WaitUntilFresh(GroupId group) const {
@@ -52,13 +74,24 @@ absl::StatusOr<std::unique_ptr<StateSource>> GroupBackups::Open(
   const bool is_here = transport_ == nullptr || replicas_->HasGroup(group);
   RETURN_IF_ERROR(WaitUntilFresh(group));
   if (is_here) return state_->OpenSource(group, held);
-  // Of another cell's group its leader has all that was acknowledged.
   const NodeId leader = replicas_->LeaderOf(group);
   if (leader == NodeId() || leader == replicas_->self()) {
     return MakeError(ErrorReason::kNoLeader,
                      absl::StrCat("group ", group.value(), " has no leader"));
   }
-  return transport_->PullBackup(leader, group, held);
+  const auto behind = [&](absl::string_view why) {
+    return MakeError(
+        ErrorReason::kNoLeader,
+        absl::StrCat("cannot read the newest records of group ", group.value(),
+                     " from node ", leader.value(), ": ", why));
+  };
+  // Even a leader may not have applied all that its group has acknowledged.
+  const auto applied = AwaitApplied(transport_, leader, group);
+  if (!applied.ok()) return behind(applied.status().message());
+  ASSIGN_OR_RETURN(auto source, transport_->PullBackup(leader, group, held));
+  if (source->position().index < *applied)
+    return behind("it has restarted, and is catching up");
+  return source;
 }
 
 absl::StatusOr<BackupPosition> GroupBackups::Read(

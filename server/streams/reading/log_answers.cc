@@ -120,6 +120,8 @@ class LogAnswers::Call : public TailWaiter,
       ToMessage(parts_.state->GetShardState(group_, KeyOf(log)),
                 answer.add_states());
     }
+    if (question_.fresh())
+      answer.set_applied_index(parts_.state->Applied(group_).index);
     const absl::Status added = AddMore(&answer);
     if (absl::IsDataLoss(added)) return End(Unavailable(added));
     if (!added.ok()) return End(added);

@@ -62,6 +62,8 @@ add_test(NAME node_sim_seed_982 COMMAND node_swarm --seed 982 --seeds 1)
 # After the clocks jump, another cell removes records that have yet to expire
 # by the reader's cluster time.
 add_test(NAME node_sim_seed_5039 COMMAND node_swarm --seed 5039 --seeds 1)
+# A backup reads a group of another cell, whose leader is slow to apply entries.
+add_test(NAME node_sim_seed_17667 COMMAND node_swarm --seed 17667 --seeds 1)
 add_test(NAME node_sim_repeats_itself
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/repeats_itself $<TARGET_FILE:node_swarm>
           ${repeated_seeds})
