@@ -120,12 +120,12 @@ absl::Status AgingStream::TryPut(size_t count, size_t bytes) {
   request.stream = ledger_->address();
   for (const absl::string_view one : data)
     request.records.push_back({one, one.substr(marker_.size(), kNumberDigits)});
+  const int node = scene_->focus().value_or(scene_->cluster().AnyMember());
   ASSIGN_OR_RETURN(
       const PutRecordsResponse response,
-      scene_->Call<PutRecordsResponse>(
-          scene_->cluster().AnyMember(), [&](Broker& broker, auto done) {
-            broker.puts().PutRecords(request, kCallTimeout, std::move(done));
-          }));
+      scene_->Call<PutRecordsResponse>(node, [&](Broker& broker, auto done) {
+        broker.puts().PutRecords(request, kCallTimeout, std::move(done));
+      }));
   absl::Status status;
   for (size_t i = 0; i < count; ++i) {
     status.Update(response.records[i].status);

@@ -55,6 +55,7 @@ class Scene {
   void set_expired_before(absl::Time time) { expired_before_ = time; }
 
   // For a while, readers start more often, and all of them on this node.
+  // The puts of aging streams go to it too.
   void FocusOn(int node, Micros duration) { focus_ = {node, now() + duration}; }
   std::optional<int> focus() {
     return now() < focus_.second ? std::make_optional(focus_.first)

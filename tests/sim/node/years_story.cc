@@ -200,8 +200,11 @@ class Years {
     if (Today(3)) Named("clicks").Put(actor, 8, 4000);
     if (Today(30)) Named("bursty").Put(actor, 40, 2000);
     // A burst brings a dictionary, and the keys of later days take it over.
-    const int bursts = Today(20) ? 5 : 0;
-    for (int i = 0; i < bursts; ++i) Named("similar").Put(actor, 130, 100);
+    if (Today(20)) {
+      // Each node trains only on the records that it receives itself.
+      scene_.FocusOn(cluster_.AnyMember(), kSecond);
+      for (int i = 0; i < 5; ++i) Named("similar").Put(actor, 130, 100);
+    }
     if (Today(4)) Named("similar").Put(actor, 2, 100);
     // Pauses of up to 380 days, which is longer than a data key is kept.
     constexpr std::array<uint32_t, 5> kDormantDays = {0, 90, 200, 373, 753};
