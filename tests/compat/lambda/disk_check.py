@@ -111,7 +111,10 @@ class FullDiskTest(OwnDisks, FirehoseTestCase):
                 "puts to be rejected",
                 lambda: "disk" in self.root.attempt(*put, timeout="2s").stderr,
             )
-            self.set_program(name)
+            # Full disks can move leaders. A former leader keeps retrying its batch,
+            # and would repeat records if the old program began to work.
+            mended = transform(self.set_program("mended"), NumberOfRetries=0)
+            self.update(name, **processing(mended))
             self.assert_recovered(name, records)
         self.root.text(*put)
         records += self.send_to_stream(name, numbered(500, 500))
