@@ -36,18 +36,30 @@ class FullDiskTest : public ClusterTest {
     }
     return true;
   }
+  bool HasSpareSegment(int node) {
+    for (const auto& file : std::filesystem::directory_iterator(
+             cluster_.data_dir(node) + "/log")) {
+      if (file.path().filename().string().starts_with("spare-")) return true;
+    }
+    return false;
+  }
   void ExpectAllRun() { EXPECT_TRUE(cluster_.Ended().empty()); }
 
   std::array<std::unique_ptr<SmallDisk>, ClusterProcess::kNodes> disks_;
 };
 
 TEST_F(FullDiskTest, OneFullZoneStopsNobody) {
-  Load load(cluster_, options_, &history_);
   // More than half of what is flushed at a time: what the log still has room
   // for makes up the rest, so that a flush meets the full disk.
+  Load first(cluster_, options_, &history_);
   ASSERT_TRUE(Await([&] {
     return history_.acked_count() * options_.data_bytes > 90'000'000;
   }));
+  // That room includes the next segment, which a busy log does not prepare.
+  first.Stop();
+  ASSERT_OK(cluster_.CheckReplicas());
+  ASSERT_TRUE(Await([&] { return HasSpareSegment(0); }));
+  Load load(cluster_, options_, &history_);
   disks_[0]->Fill();
   ExpectProgress("a disk was full");
   EXPECT_TRUE(Await([&] { return LeadsNothing(0, 1); }));
