@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/synchronization/notification.h"
 #include "server/grpc/grpc_server.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 #include "trireme/v1/cluster.grpc.pb.h"
@@ -62,6 +63,14 @@ class GrpcServerTest : public ::testing::Test {
       status = response.stream_description_summary().stream_status();
     }
     ASSERT_EQ(status, v1::ACTIVE);
+    // The lifecycle delays a stream's next change unless it has seen the stream
+    // idle, and this clock never ends that delay.
+    absl::Notification seen_idle;
+    node_.timers.After(absl::ZeroDuration(), [&] {
+      node_.lifecycle.RunOnce();
+      seen_idle.Notify();
+    });
+    seen_idle.WaitForNotification();
   }
   grpc::Status Put(const std::string& stream, const std::string& data,
                    v1::PutRecordResponse* response) {
