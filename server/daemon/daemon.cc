@@ -47,6 +47,7 @@ constexpr absl::Duration kDrainTimeout = absl::Seconds(5);
 constexpr absl::Duration kCallGrace = absl::Seconds(2);
 // For both together, so that the process is gone within 7 seconds.
 constexpr absl::Duration kStopTimeout = absl::Milliseconds(6500);
+constexpr absl::Duration kKeyFlushTimeout = absl::Seconds(3);
 constexpr absl::Duration kRetirementGrace = absl::Milliseconds(200);
 constexpr absl::Duration kFormationPeriod = absl::Milliseconds(300);
 constexpr absl::Duration kLookPeriod = absl::Seconds(5);
@@ -142,13 +143,28 @@ void ReloadAccessKeys(const std::string& path, FrontEnd* front_end) {
                        Quantity(keys->size(), "access key"), " from ", path));
 }
 
-void ReloadMasterKeys(const MasterKeySource& source, FrontEnd* front_end) {
+// A crash returns the node to its last flush, and a full disk can keep it
+// there, so that state must not need a key that is gone.
+void FlushIfKeyIsRemoved(const MasterKeys& before, const MasterKeys& after,
+                         Node* node) {
+  for (const std::string& id : before.Ids()) {
+    if (after.Has(id) || node->AwaitFlush(kKeyFlushTimeout)) continue;
+    return LogWarning(absl::StrCat(
+        "SIGHUP: the store is not flushed after ",
+        absl::FormatDuration(kKeyFlushTimeout), "; if the node crashes before ",
+        "that ends, it may need the removed key ", id, " again"));
+  }
+}
+
+void ReloadMasterKeys(const MasterKeySource& source, Node* node,
+                      FrontEnd* front_end) {
   if (source.file.empty() && source.command.empty()) return;
   const absl::StatusOr<MasterKeys> keys = LoadMasterKeys(source, StopIsPending);
   if (!keys.ok()) {
     return LogError(absl::StrCat("SIGHUP: ", keys.status().message(),
                                  "; keeping the previous master keys"));
   }
+  FlushIfKeyIsRemoved(front_end->data_keys()->master_keys(), *keys, node);
   front_end->ReplaceMasterKeys(*keys);
   LogInfo(absl::StrCat("SIGHUP: reloaded the master keys; key ",
                        keys->current_id(), " now wraps data keys"));
@@ -253,7 +269,7 @@ void LogDevAddresses(const DaemonFlags& flags, const FrontEndOptions& options,
 
 // Keeps certificates and keys current while the node serves.
 void TendUntilStop(const NodeConfig& config, const Retirement& retirement,
-                   AuditLog* audit, FrontEnd& front_end) {
+                   AuditLog* audit, Node* node, FrontEnd& front_end) {
   CertificateWatch certificates(config, &front_end);
   front_end.RefreshIssuers();
   WaitForStop(
@@ -265,7 +281,7 @@ void TendUntilStop(const NodeConfig& config, const Retirement& retirement,
       [&] {
         ReopenAuditLog(audit);
         ReloadAccessKeys(AccessKeyFileOf(config), &front_end);
-        ReloadMasterKeys(config.master_keys, &front_end);
+        ReloadMasterKeys(config.master_keys, node, &front_end);
       });
 }
 
@@ -345,7 +361,7 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   lifecycle.Start();
   front_end.Serve(node);
   LogAddresses(config, *front_options, front_end);
-  TendUntilStop(config, *retirement, audit.get(), front_end);
+  TendUntilStop(config, *retirement, audit.get(), node, front_end);
   front_end.StartDraining();
   const bool retires = !retirement->why().empty();
   if (retires) front_end.Stop(kRetirementGrace);

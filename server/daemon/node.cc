@@ -34,6 +34,7 @@ constexpr absl::Duration kExpiryBarrierTimeout = absl::Seconds(2);
 // A quiet node flushes too, so that a restart replays little and the segment
 // log's files can be recycled.
 constexpr absl::Duration kFlushPeriod = absl::Minutes(1);
+constexpr absl::Duration kFlushPollPeriod = absl::Milliseconds(20);
 
 // Four stages, and what two peers send. Each worker adds one.
 constexpr size_t kCrewThreads = 6;
@@ -459,14 +460,28 @@ bool Node::AwaitFresh() {
   return barriers->left == 0 && !barriers->failed;
 }
 
+bool Node::AwaitFlush(absl::Duration timeout) {
+  const uint64_t request = ++flushes_requested_;
+  const absl::Duration deadline = machine_.clock()->MonotonicNow() + timeout;
+  while (flushes_served_ < request) {
+    if (machine_.clock()->MonotonicNow() >= deadline) return false;
+    if (stop_.WaitFor(kFlushPollPeriod)) return false;
+  }
+  return true;
+}
+
 void Node::RunFlushes() {
   absl::Duration next_flush = machine_.clock()->MonotonicNow() + kFlushPeriod;
   while (PauseUpkeep()) {
     const absl::Duration now = machine_.clock()->MonotonicNow();
-    if (!state_->FlushDue() && now < next_flush) continue;
+    const uint64_t requests = flushes_requested_;
+    const bool is_awaited = requests > flushes_served_;
+    if (!is_awaited && !state_->FlushDue() && now < next_flush) continue;
     next_flush = now + kFlushPeriod;
-    absl::Status status = state_->FlushAtLeisure();
+    absl::Status status =
+        is_awaited ? state_->Flush() : state_->FlushAtLeisure();
     if (status.ok()) {
+      flushes_served_ = requests;
       // One partition at a time, so that a stop does not wait for all of them.
       const absl::StatusOr<bool> has_moved = KeepRaised();
       if (has_moved.value_or(false)) next_flush = now;

@@ -86,6 +86,9 @@ class Node : private AppliedObserver {
   void Drain(absl::Duration timeout);
   // Stops the threads and makes all that is applied durable.
   void Stop();
+  // Makes all that is applied durable. False: that took longer than `timeout`,
+  // as on a full disk, and goes on in the background.
+  bool AwaitFlush(absl::Duration timeout);
 
   // As ClusterIdOf says.
   const std::string& cluster_id() const { return cluster_id_; }
@@ -184,6 +187,10 @@ class Node : private AppliedObserver {
   Crew::Stage loop_stage_ = 0;
   Crew::Stage store_stage_ = 0;
   std::vector<std::unique_ptr<Thread>> threads_;
+
+  // Calls of AwaitFlush, and how many of them preceded the last flush.
+  std::atomic<uint64_t> flushes_requested_ = 0;
+  std::atomic<uint64_t> flushes_served_ = 0;
 
   std::atomic<bool> stopping_{false};
   MonotonicEvent stop_;  // Wakes who waits.

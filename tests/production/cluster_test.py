@@ -162,17 +162,23 @@ class ClusterTest(ProductionTest):
             lambda: operator.cli("cluster rewrap-keys")["RewrappedCount"],
             lambda: int(operator.rpc("Cluster/RewrapDataKeys")["rewrapped_count"]),
         ]
+        node = self.cluster.nodes[0]
+        node.stop()  # This flushes keys that the first master key wraps.
+        node.start()
+        self.cluster.wait_until_healthy()
         keys = self.cluster.master_keys
         for rewrap in ways:
             new = new_master_key()
             self.reload_master_keys(new + keys.read_text())
             self.assertGreaterEqual(rewrap(), 1)  # A stream has one key a day.
             self.reload_master_keys(new)
-        # A restarted node has no unwrapped key in memory.
-        node = self.cluster.nodes[0]
-        node.stop()
+        # A restarted node has no unwrapped key in memory. A killed one returns to
+        # its last flush, where a full disk could keep it.
+        known = node.log.stat().st_size
+        node.kill()
         node.start()
         self.cluster.wait_until_healthy()
+        self.assertNotIn(b"lacks the master key", node.log.read_bytes()[known:])
         self.assert_nothing_is_lost(node)
 
     def reload_master_keys(self, text):
