@@ -1,9 +1,13 @@
+add_library(trireme_unnamed_memory OBJECT unnamed_memory.cc)
+target_link_libraries(trireme_unnamed_memory PRIVATE trireme_warnings)
+
 # trireme_unit_test(<program> <pattern>... LIBRARIES <library>...): see
 # trireme_sources. Each file tests the file of the same name.
 function(trireme_unit_test name)
   cmake_parse_arguments(TEST "" "" "LIBRARIES" ${ARGN})
   trireme_sources(sources ${TEST_UNPARSED_ARGUMENTS})
-  trireme_test(${name} SOURCES ${sources} LIBRARIES ${TEST_LIBRARIES})
+  trireme_test(${name} SOURCES ${sources}
+               LIBRARIES trireme_unnamed_memory ${TEST_LIBRARIES})
   trireme_unoptimized(${name})
 endfunction()
 
