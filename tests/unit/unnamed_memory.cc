@@ -14,7 +14,8 @@
 
 // Replaces the function of the C library, for shared libraries too.
 extern "C" int prctl(int option, ...) noexcept {
-  if (option == PR_SET_VMA) return 0;
+  constexpr int kSetVma = 0x53564d41;  // PR_SET_VMA, which old headers lack.
+  if (option == kSetVma) return 0;
   std::array<unsigned long, 4> values = {};
   va_list arguments;
   va_start(arguments, option);
