@@ -24,12 +24,12 @@ inline constexpr char kCancelled[] = "Cancelled";  // By Client::Cancel.
 inline constexpr char kExpired[] = "Expired";
 // TryPut found no room; nothing was taken.
 inline constexpr char kProducerFull[] = "ProducerFull";
-// Records expired or were trimmed before a reader got them. It continues with
-// the oldest that is left.
+// Records expired or were trimmed before a reader got them, or were lost in a
+// restore. It continues with the oldest that is left.
 inline constexpr char kRecordsSkipped[] = "RecordsSkipped";
 inline constexpr char kRecordsSkippedText[] =
-    "some records expired or were trimmed before they were read; continuing "
-    "with the oldest remaining record";
+    "some records expired or were trimmed before they were read, or were lost "
+    "in a restore; continuing with the oldest remaining record";
 // A processor has made no progress for ReadingOptions::stall_warning or
 // stall_timeout.
 inline constexpr char kProcessorStalled[] = "ProcessorStalled";

@@ -18,7 +18,8 @@ type ReaderOptions struct {
 	// Start counts only for a new group, or for a subscriber without Positions.
 	Start Start
 	// OnRecordsExpired is called when records have expired or were trimmed before
-	// they were read. Reading continues with the oldest remaining one.
+	// they were read, or were lost in a restore. Reading continues with the oldest
+	// remaining one.
 	OnRecordsExpired func(shardID string)
 	// DecompressAll also decompresses the zstd frames that no Trireme producer has
 	// marked as its own.
@@ -101,7 +102,7 @@ func (r *shardReader) handle(event *pb.SubscribeToShardEvent) error {
 	// Otherwise the next reader would start later, or report the gap again.
 	mustPass := event.SkippedExpiredRecords || r.start.isLatest && r.done.number == ""
 	if event.SkippedExpiredRecords {
-		r.warn("records have expired before they were read")
+		r.warn("skipping records that have expired, were trimmed or were lost in a restore")
 		if r.onExpired != nil {
 			r.onExpired(r.shardID)
 		}

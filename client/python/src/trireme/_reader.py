@@ -23,6 +23,9 @@ from trireme._subscription import Position, Start, position_of, resume_at, subsc
 from trireme.v1 import records_pb2 as pb
 
 _BATCH_BYTES_MAX = 4 << 20
+_SKIP_WARNING = (
+    "skipping records that have expired, were trimmed or were lost in a restore"
+)
 
 
 class ReaderOptions(TypedDict, total=False):
@@ -223,8 +226,7 @@ class Reader:
                     )
                 shard.has_begun = True
                 if event.skipped_expired_records:
-                    warning = "records have expired before they were read"
-                    self._notify(self._on_expired, shard, warning)
+                    self._notify(self._on_expired, shard, _SKIP_WARNING)
                 if event.records:
                     await self._deliver(shard, event)
                 # Otherwise the next reader would start later, or report the gap again.
