@@ -18,6 +18,21 @@ absl::Status RefuseToken(absl::string_view why) {
                    absl::StrCat("the bearer token ", why));
 }
 
+absl::Status RejectTokenTime(const KeyToken& token, absl::Time cluster_time) {
+  const std::string why = absl::StrCat(
+      "is valid from ", absl::FormatTime(token.made), " to ",
+      absl::FormatTime(token.until), ", but the cluster's time is ",
+      absl::FormatTime(cluster_time));
+  // When all clocks jump, as after a suspension, the cluster's time follows
+  // only with the next messages of the peers.
+  if (token.HoldsAt(SystemClock::Get()->WallNow())) {
+    return absl::UnavailableError(absl::StrCat(
+        "the bearer token ", why,
+        ", which differs from this node's clock; retry, or check the clocks"));
+  }
+  return RefuseToken(why + "; create a new token, or check the clocks");
+}
+
 std::shared_ptr<const AccessDirectory> MakeDirectory(
     const AccessKeys& keys, bool closed, const ItemTable* table,
     const MasterKeys& master_keys) {
@@ -117,6 +132,11 @@ std::shared_ptr<const AccessDirectory> Access::Renew(
                        sources.master_keys);
 }
 
+absl::Time Access::Now() const {
+  absl::ReaderMutexLock lock(&mu_);
+  return clock_->WallNow();
+}
+
 absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
   const bool was_current = is_current();
   const std::shared_ptr<const AccessDirectory> known = directory();
@@ -156,12 +176,9 @@ absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
                                           : key->secret)) {
     return RefuseToken("has an invalid signature; check the secret access key");
   }
-  if (!token->HoldsAt(now)) {
-    return RefuseToken(absl::StrCat(
-        "is valid from ", absl::FormatTime(token->made), " to ",
-        absl::FormatTime(token->until), ", but this node's time is ",
-        absl::FormatTime(now), "; create a new token, or check the clocks"));
-  }
+  // A starting node may know only its own clock.
+  if (!token->HoldsAt(now))
+    return was_current ? RejectTokenTime(*token, now) : AccessNotCurrent();
   caller->access_key_id = std::string(token->key_id);
   caller->session = session;
   absl::MutexLock lock(&mu_);

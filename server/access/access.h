@@ -54,9 +54,12 @@ class Access {
   // anything has changed since.
   std::shared_ptr<const AccessDirectory> directory() const;
 
+  // The cluster's time, against which tokens are checked.
+  absl::Time Now() const;
+
   // Sets the key of `caller`, and its session if it has one, from a call's
   // token. The key stays empty when it is not known, and who calls does not
-  // matter. Unauthenticated; AccessNotCurrent.
+  // matter. Unauthenticated; Unavailable, such as AccessNotCurrent.
   absl::Status OpenToken(absl::string_view token, Caller* caller) const;
 
  private:

@@ -127,7 +127,7 @@ void JsonCalls::Call(absl::string_view method, const std::string& request,
     // like any other with an unknown key.
     const std::string token =
         MakeKeyToken({ToPrintableAscii(caller.key->id), caller.key->secret},
-                     absl::Now(), kCallTokenLife);
+                     caller.now, kCallTokenLife);
     call->context.AddMetadata("authorization", absl::StrCat("Bearer ", token));
   }
   CountCalls(+1);

@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "server/access/access_keys.h"
 #include "server/base/api/request_id.h"
 
@@ -37,6 +38,7 @@ class JsonCalls {
     std::string address;  // Without its port.
     bool secure = false;  // By TLS.
     RequestId id;
+    absl::Time now;  // The cluster's time, for the token of the key.
   };
 
   explicit JsonCalls(std::shared_ptr<grpc::Channel> server)

@@ -94,7 +94,8 @@ void JsonGateway::Serve(const std::shared_ptr<HttpExchange>& exchange) {
         "this method needs an access key, because unauthenticated requests are "
         "read-only; send ID:SECRET with HTTP Basic authentication");
   }
-  calls_->Call(method, request.body, {key, request.address, request.secure, id},
+  calls_->Call(method, request.body,
+               {key, request.address, request.secure, id, access_->Now()},
                [exchange, id](JsonCalls::Answer answer) {
                  if (answer.status.ok()) {
                    return RespondJson(*exchange, id, 200,

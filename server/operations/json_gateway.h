@@ -8,20 +8,24 @@
 #include <memory>
 
 #include "proto/common/http/http_exchange.h"
+#include "server/access/access.h"
 #include "server/grpc/json_calls.h"
 
 namespace trireme {
 
 class JsonGateway {
  public:
-  // `calls` must outlive it.
-  explicit JsonGateway(JsonCalls* calls) : calls_(calls) {}
+  // Both must outlive it.
+  JsonGateway(const Access* access, JsonCalls* calls)
+      : access_(access), calls_(calls) {}
 
   static bool Takes(const HttpRequest& request);
   void Serve(const std::shared_ptr<HttpExchange>& exchange);
 
  private:
-  JsonCalls* const calls_;  // Set at construction.
+  // Set at construction.
+  const Access* const access_;
+  JsonCalls* const calls_;
 };
 
 }  // namespace trireme

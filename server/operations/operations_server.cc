@@ -54,7 +54,7 @@ bool IsFromAnotherSite(const HttpRequest& request, bool is_local) {
 OperationsServer::OperationsServer(const Access* access, JsonCalls* api)
     : identity_(access, &served_, Port::kOperations),
       health_(&served_, Probe::kReady),
-      gateway_(api) {}
+      gateway_(access, api) {}
 
 absl::StatusOr<std::unique_ptr<OperationsServer>> OperationsServer::Start(
     const OperationsServerOptions& options, const Access* access,

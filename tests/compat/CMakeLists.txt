@@ -108,7 +108,10 @@ trireme_grpc_test(libraries_faults libraries/scenarios_test.py
 trireme_grpc_test(libraries_groups libraries/scenarios_test.py GroupsTest)
 trireme_grpc_test(libraries_networks libraries/scenarios_test.py
   ProxyTest WrongClusterTest ReplacedClusterTest ClientCertificatesTest)
-set_property(TEST compat_libraries_networks APPEND PROPERTY LABELS slow)
+trireme_grpc_test(libraries_recovery libraries/scenarios_test.py
+  WrongClockTest RestoreTest)
+set_property(TEST compat_libraries_networks compat_libraries_recovery
+  APPEND PROPERTY LABELS slow)
 
 # trireme_compat_script(name script argument...): it starts its own cluster.
 function(trireme_compat_script name script)

@@ -4,6 +4,7 @@ See docs/internals/testing.md#stored-releases.
 """
 
 import base64
+import contextlib
 import datetime
 import os
 import pathlib
@@ -12,6 +13,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from typing import Any
 
 from clients import Client
@@ -24,6 +26,24 @@ ARCHIVES = pathlib.Path(__file__).resolve().with_name("stored_releases")
 WRITTEN_AT = datetime.datetime(2025, 1, 15, 12, tzinfo=datetime.UTC).timestamp()
 
 
+@contextlib.contextmanager
+def shifted_clock(seconds: float) -> Iterator[dict[str, str]]:
+    """Gives the environment for a process whose wall clock is that far ahead."""
+    shim = pathlib.Path(BINARIES, "libfault_shim.so").resolve(strict=True)
+    inherited = os.environ.get
+    with tempfile.NamedTemporaryFile(buffering=0) as controls:
+        # The layout is that of Controls in tests/torture/fault_shim.cc.
+        controls.write(struct.pack("q24x", int(seconds * 1e9)))
+        yield {
+            **os.environ,
+            "TRIREME_CLOCK_IS_SHIFTED": "yes",
+            "FAULT_CONTROLS": controls.name,
+            "LD_PRELOAD": f"{shim} {inherited('LD_PRELOAD', '')}",
+            # By default, AddressSanitizer insists on being the first library.
+            "ASAN_OPTIONS": f"{inherited('ASAN_OPTIONS', '')} verify_asan_link_order=0",
+        }
+
+
 def restart_at(when: float, *launcher: str) -> None:
     """Runs this program again with the wall clock set to `when`, and exits.
 
@@ -34,19 +54,7 @@ def restart_at(when: float, *launcher: str) -> None:
         if not 0 <= time.time() - when < 600:
             sys.exit("libfault_shim.so has not shifted the clock")
         return
-    shim = pathlib.Path(BINARIES, "libfault_shim.so").resolve(strict=True)
-    inherited = os.environ.get
-    with tempfile.NamedTemporaryFile(buffering=0) as controls:
-        # The layout is that of Controls in tests/torture/fault_shim.cc.
-        controls.write(struct.pack("q24x", int((when - time.time()) * 1e9)))
-        environment = {
-            **os.environ,
-            "TRIREME_CLOCK_IS_SHIFTED": "yes",
-            "FAULT_CONTROLS": controls.name,
-            "LD_PRELOAD": f"{shim} {inherited('LD_PRELOAD', '')}",
-            # By default, AddressSanitizer insists on being the first library.
-            "ASAN_OPTIONS": f"{inherited('ASAN_OPTIONS', '')} verify_asan_link_order=0",
-        }
+    with shifted_clock(when - time.time()) as environment:
         command = [*launcher, sys.executable, "-B", *sys.argv]
         sys.exit(subprocess.call(command, env=environment, preexec_fn=die_with_parent))
 

@@ -3,11 +3,14 @@
 import contextlib
 import hashlib
 import json
+import os
 import shutil
 import signal
 import subprocess
 import unittest
+from unittest import mock
 
+from backup_case import BackupTestCase
 from clients import Client
 from drivers import (
     DRIVERS,
@@ -22,6 +25,7 @@ from drivers import (
 from processes import free_port, wait_for
 from production import BINARIES, shard_id
 from proxy_case import SHARDS, ProxyTestCase
+from stored_release import shifted_clock
 
 
 class NodeFaultsTest(DriverTest):
@@ -102,6 +106,78 @@ class NodeFaultsTest(DriverTest):
         self.cluster.wait_until_healthy()
         self.assert_all_have(stream, rounds(1, 45), may_repeat=True)
         self.stop(*workers.values())
+
+
+class WrongClockTest(DriverTest):
+    def test_a_node_starts_first_after_an_outage_with_its_clock_ahead(self):
+        stream = self.new_stream("orders")
+        first, *others = self.cluster.nodes
+        self.addresses = [first.address]
+        workers = self.start_workers(stream)
+        producers = self.start_producers(stream)
+        self.feed(producers, 1, 2)
+        self.wait_for_pairs(rounds(1, 2))
+        for node in self.cluster.nodes:
+            node.stop()
+        with mock.patch.dict(os.environ, self.enterContext(shifted_clock(3_600))):
+            first.start()
+        self.feed(producers, 3, 4)
+
+        def first_error():
+            """The drivers reach the node while this command retries."""
+            tried = self.root.through(first).attempt("stream list", timeout="5s")
+            return "NotConnected" not in tried.stderr and tried.stderr
+
+        self.assertIn("NodeStarting", wait_for("the node's response", first_error))
+        for node in others:
+            node.start()
+        self.finish(*producers.values())
+        self.assert_all_have(stream, rounds(1, 4), may_repeat=True)
+        self.stop(*workers.values())
+        skewed = self.root.through(first)
+        self.assertIn("ahead of", skewed.attempt("cluster status").stdout)
+        self.assertEqual(skewed.api("Streams/ListStreams")["stream_names"], [stream])
+
+
+class RestoreTest(DriverTest, BackupTestCase):
+    def test_running_clients_continue_after_the_restore_of_an_older_backup(self):
+        stream = self.new_stream("orders")
+        workers = self.start_workers(stream)
+        producers = self.start_producers(stream)
+        reader = self.allowed(stream, "ListShards", "SubscribeToShard")
+        self.feed(producers, 1, 3)
+        self.wait_for_pairs(rounds(1, 3))
+        run = self.back_up()
+        self.feed(producers, 4, 10)
+        for name in DRIVERS:
+            self.wait_for_pairs(rounds(1, 10), self.file(name))
+            self.wait_for_workers(stream, name, 1)
+
+        def subscribe(name, limit):
+            words = "subscribe", stream, self.file(f"{name}-positions"), limit
+            output = self.file(f"{name}-plain")
+            self.finish(self.start(reader, name, *words, output=output))
+            return by_key(pairs_in(output))
+
+        for name in ("python", "go"):
+            self.file(f"{name}-positions").write_text("{}")
+            subscribe(name, len(rounds(1, 10)))
+        for node in self.cluster.nodes:
+            node.kill()
+            node.wipe()
+        self.cluster.start("--restore", self.place, "--run", run)
+        self.feed(producers, 11, 30)
+        self.finish(*producers.values())
+        kept = rounds(1, 3) + rounds(11, 30)
+        self.assertEqual(by_key(self.stored_pairs(stream)), by_key(kept))
+        self.wait_for_pairs(kept)
+        self.stop(*workers.values())
+        expected = by_key(rounds(1, 30))
+        for name in DRIVERS:
+            read = dict.fromkeys(pairs_in(self.file(name)))
+            self.assertEqual(by_key(read), expected, name)
+        for name in ("python", "go"):
+            self.assertEqual(subscribe(name, len(rounds(11, 30))), expected, name)
 
 
 class GroupsTest(DriverTest):
