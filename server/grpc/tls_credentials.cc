@@ -9,6 +9,7 @@
 #include <atomic>
 #include <bit>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <thread>
@@ -20,6 +21,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "proto/common/check.h"
@@ -39,14 +41,20 @@ namespace tls = grpc::experimental;
 constexpr absl::Duration kRereadPeriod = absl::Seconds(1);
 constexpr unsigned kGrpcSeconds = 1;
 
-// A file in memory that gRPC reads by a path.
+// A copy in memory of the file `source`, which gRPC reads by a path. It is
+// never closed: a channel can keep gRPC's watcher alive for an unknown time,
+// and the watcher would then read whichever file got the same descriptor.
+// Instead, the next copy of the same source reuses it.
 class MemoryFile {
  public:
-  explicit MemoryFile(const char* name)
-      : file_(memfd_create(name, MFD_CLOEXEC)) {
+  explicit MemoryFile(std::string source)
+      : source_(std::move(source)), file_(Open(source_)) {
     CHECK(file_ >= 0, "no file in memory can be made");
   }
-  ~MemoryFile() { close(file_); }
+  ~MemoryFile() {
+    absl::MutexLock lock(&Unused().mutex);
+    Unused().by_source.emplace(source_, file_);
+  }
   MemoryFile(const MemoryFile&) = delete;
   MemoryFile& operator=(const MemoryFile&) = delete;
 
@@ -59,6 +67,21 @@ class MemoryFile {
   }
 
  private:
+  struct UnusedFiles {
+    absl::Mutex mutex;
+    std::multimap<std::string, int> by_source;
+  };
+  static UnusedFiles& Unused() {
+    static auto& unused = *new UnusedFiles;
+    return unused;
+  }
+  static int Open(const std::string& source) {
+    absl::MutexLock lock(&Unused().mutex);
+    const auto unused = Unused().by_source.extract(source);
+    return unused ? unused.mapped() : memfd_create("tls", MFD_CLOEXEC);
+  }
+
+  const std::string source_;
   const int file_;
 };
 
@@ -110,9 +133,9 @@ class CheckedCertificates : public tls::CertificateProviderInterface {
 
   const TlsFiles files_;
   TlsValidity validity_;  // Of the copies; the thread's, once it runs.
-  const MemoryFile key_{"key"};
-  const MemoryFile certificate_{"certificate"};
-  const MemoryFile ca_{"ca"};
+  const MemoryFile key_{files_.key};
+  const MemoryFile certificate_{files_.certificate};
+  const MemoryFile ca_{files_.ca};
   std::string copied_;  // The thread's, once it runs.
   std::unique_ptr<tls::FileWatcherCertificateProvider> inner_;
   MonotonicEvent stop_;
