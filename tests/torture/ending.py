@@ -49,21 +49,28 @@ def wait_for_readers(trial, total):
             time.sleep(4)
 
 
-def finish_history(trial):
-    trial.pause_producers()
-    trial.wait_until_active(STREAM)
+def record_stored(trial):
     shards = trial.shards(STREAM)
     for node in trial.cluster.first_cell():
         records = trial.read(STREAM, node)
         trial.history.add("stored", node=node.name, shards=shards, records=records)
     trial.counts["records"] = sum(map(len, records.values()))
-    trial.say(f"the readers finish {trial.counts['records']} records")
-    wait_for_readers(trial, trial.counts["records"])
-    record_remaining_problems(trial)
-    trial.stop_workload()
-    for program, shard, record in processed(trial):
-        trial.history.add("processed", program=program, shard=shard, record=record)
-    trial.history.add("delivered", records=list(delivered(trial)))
+
+
+def finish_history(trial):
+    trial.pause_producers()
+    trial.wait_until_active(STREAM)
+    try:
+        record_stored(trial)
+        trial.say(f"the readers finish {trial.counts['records']} records")
+        wait_for_readers(trial, trial.counts["records"])
+        record_remaining_problems(trial)
+    finally:
+        # Without these events, the checker would report every record as lost.
+        trial.stop_workload()
+        for program, shard, record in processed(trial):
+            trial.history.add("processed", program=program, shard=shard, record=record)
+        trial.history.add("delivered", records=list(delivered(trial)))
     trial.do("cluster verify", timeout="90s")
 
 
