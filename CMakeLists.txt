@@ -1,7 +1,7 @@
 # Trireme. The folders are layers (docs/internals/architecture.md). The server and
 # the client never include each other; they share proto/common.
 cmake_minimum_required(VERSION 3.25)
-project(trireme VERSION 0.4.0 LANGUAGES C CXX)
+project(trireme VERSION 0.5.0 LANGUAGES C CXX)
 
 # What another project wants that brings us in by FetchContent.
 set(client_only ON)

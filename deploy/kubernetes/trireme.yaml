@@ -147,7 +147,7 @@ spec:
         {runAsNonRoot: true, runAsUser: 7420, runAsGroup: 7420, fsGroup: 7420}
       containers:
         - name: triremed
-          image: trireme:0.4.0
+          image: trireme:0.5.0
           args: [--config, /etc/trireme/config/$(POD_NAME).yaml]
           env:
             - name: POD_NAME

@@ -82,7 +82,7 @@ struct AddedGroups {
 };
 
 // The newest format that this build reads. Release 0.N has level N.
-inline constexpr uint32_t kFormatLevel = 4;
+inline constexpr uint32_t kFormatLevel = 5;
 // From this level on, log entries may contain compressed batches.
 inline constexpr uint32_t kCompressionFormatLevel = 3;
 // This one has trimming, size limits, retention periods of any length, links
