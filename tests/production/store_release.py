@@ -18,6 +18,7 @@ from typing import Any
 import releases
 from deployment import Cluster, allow, policy_of
 from firehose_case import concurrently, processing, processor, s3, source
+from processes import wait_for
 from production import BINARIES, KEY_ALIAS, ProductionTest, arn, decoded, events
 from stored_release import (
     ARCHIVES,
@@ -26,6 +27,7 @@ from stored_release import (
     query,
     read,
     restart_at,
+    tier_settings,
     write,
 )
 
@@ -74,7 +76,9 @@ class Generator(ProductionTest):
         self.expected: dict[str, Any] = {
             kind: []
             for kind in ("aggregated", "producers", "groups", "queues", "keys", "lakes")
-        }
+        } | {"skips": []}
+        if self.level >= 4:
+            self.cluster.settings |= tier_settings(self.cluster, "1s")
 
     def kinesis(self, operation: str, stream: str, **request: Any) -> None:
         self.root.aws(f"kinesis:{operation}", StreamName=stream, **request)
@@ -251,6 +255,32 @@ class Generator(ProductionTest):
         self.root.aws("glue:CreateTable", DatabaseName=prefix, TableInput=table)
         self.queries.append(("glue:GetTables", {"DatabaseName": prefix}))
 
+    def store_limited_stream(self, prefix: str) -> None:
+        """It is trimmed, and has a size limit and a retention of no whole hours."""
+        stream = self.create(f"{prefix}-limited", ShardCount=1)
+        limits = ("--retention", "150m", "--max-size", "1MiB")
+        self.root.text("stream update-retention", stream, *limits)
+        self.settled(stream)
+        self.write(stream)
+        read = self.acknowledged[stream][0]
+        self.root.text("stream trim", stream, "--before", "now")
+        self.acknowledged[stream] = []
+        self.write(stream)
+        self.expected["skips"].append([stream, read["ShardId"], read["SequenceNumber"]])
+
+    def await_tier(self) -> None:
+        """Only the records of the first half move to the tier."""
+
+        def is_uploaded() -> bool:
+            paths = (self.cluster.directory / "tier").glob("*/group-*/stream-*")
+            lags = [
+                self.root.through(node).metrics().get("trireme_tier_upload_lag_seconds")
+                for node in self.cluster.nodes
+            ]
+            return len({path.name for path in paths}) >= 6 and lags == [0] * 3
+
+        wait_for("the records of six streams to be in the tier", is_uploaded)
+
     def store_everything(self, prefix: str) -> None:
         # A node flushes after a minute, and the second half must end before that.
         with concurrently() as start:
@@ -264,6 +294,8 @@ class Generator(ProductionTest):
                 start(self.store_users_and_schemas, prefix)
             if self.level >= 3:
                 start(self.store_role_and_glue_table, prefix)
+            if self.level >= 4:
+                start(self.store_limited_stream, prefix)
         if self.level >= 2:
             self.root.text("backup create", self.cluster.directory / "backup")
 
@@ -288,6 +320,9 @@ class Generator(ProductionTest):
         cluster = self.cluster
         cluster.start()
         self.store_everything("flushed")
+        if self.level >= 4:
+            self.await_tier()
+            cluster.settings |= tier_settings(cluster, "2h")
         for node in cluster.nodes:
             node.stop()
         cluster.start()
@@ -305,6 +340,7 @@ class Generator(ProductionTest):
         (cluster.directory / "expected.json").write_text(json.dumps(self.expected))
         members = [*(node.name for node in cluster.nodes), "expected.json"]
         members += ["access-keys", "master-keys", "backup"] if self.level >= 2 else []
+        members += ["tier"] if self.level >= 4 else []
         # The log's files are mostly zeros, which tar omits only if they are holes.
         sparse = cluster.directory / "sparse"
         sparse.mkdir()

@@ -17,6 +17,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from clients import Client
+from deployment import Cluster
 from processes import die_with_parent
 from production import BINARIES
 
@@ -33,7 +34,7 @@ def shifted_clock(seconds: float) -> Iterator[dict[str, str]]:
     inherited = os.environ.get
     with tempfile.NamedTemporaryFile(buffering=0) as controls:
         # The layout is that of Controls in tests/torture/fault_shim.cc.
-        controls.write(struct.pack("q24x", int(seconds * 1e9)))
+        controls.write(struct.pack("q32x", int(seconds * 1e9)))
         yield {
             **os.environ,
             "TRIREME_CLOCK_IS_SHIFTED": "yes",
@@ -59,12 +60,28 @@ def restart_at(when: float, *launcher: str) -> None:
         sys.exit(subprocess.call(command, env=environment, preexec_fn=die_with_parent))
 
 
-def advance_clock(seconds: int) -> None:
-    """After restart_at, sets the wall clock of all processes forward."""
+def add_to_control(offset: int, seconds: int) -> None:
     with open(os.environ["FAULT_CONTROLS"], "r+b", buffering=0) as controls:
+        controls.seek(offset)
         (shift_ns,) = struct.unpack("q", controls.read(8))
-        controls.seek(0)
+        controls.seek(offset)
         controls.write(struct.pack("q", shift_ns + seconds * 10**9))
+
+
+def advance_clock(seconds: int) -> None:
+    """After restart_at, lets time pass for all processes, as a suspension does."""
+    add_to_control(32, seconds)
+
+
+def set_clock_forward(seconds: int) -> None:
+    """After restart_at, makes the wall clock of all processes jump."""
+    add_to_control(0, seconds)
+
+
+def tier_settings(cluster: Cluster, local_retention: str) -> dict[str, str]:
+    tier = cluster.directory / "tier"
+    tier.mkdir(exist_ok=True)
+    return {"tier": str(tier), "local_retention": local_retention}
 
 
 def query(client: Client, name: str, arguments: Any) -> Any:

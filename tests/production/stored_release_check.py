@@ -21,6 +21,7 @@ from stored_release import (
     query,
     read,
     restart_at,
+    tier_settings,
     write,
 )
 
@@ -50,6 +51,8 @@ class StoredReleaseTest(ProductionTest):
         cls.cluster.settings["auto_balance"] = False
         with tarfile.open(path) as archive:
             archive.extractall(cls.cluster.directory)
+        if (cls.cluster.directory / "tier").exists():
+            cls.cluster.settings |= tier_settings(cls.cluster, "30m")
         key = Key(*cls.cluster.access_keys.read_text().split())
         cls.cluster.root = Client(cls.cluster, key).reusing_connections()
         cls.expected = json.loads((cls.cluster.directory / "expected.json").read_text())
@@ -72,6 +75,16 @@ class StoredReleaseTest(ProductionTest):
         for stream, lines in self.expected["aggregated"]:
             records = self.root.lines("get", stream, "--deaggregate")
             self.assertCountEqual([decoded(one["Data"]) for one in records], lines)
+        for stream, shard, number in self.expected.get("skips", ()):
+            iterator = self.root.rpc(
+                "Records/GetShardIterator",
+                stream_name=stream,
+                shard_id=shard,
+                shard_iterator_type="AFTER_SEQUENCE_NUMBER",
+                starting_sequence_number=number,
+            )
+            page = self.root.rpc("Records/GetRecords", **iterator)
+            self.assertTrue(page["skipped_expired_records"], stream)
         for key_id, secret, is_enabled, stream in self.expected["keys"]:
             user = Client(self.cluster, Key(key_id, secret))
             if is_enabled:

@@ -34,9 +34,11 @@ constexpr time_t kDeadlineMax = 8'000'000'000;
 // The same layout as Controls in machine.py.
 struct Controls {
   std::atomic<int64_t> jump_ns;   // Added to the wall clock.
-  std::atomic<int64_t> drift_ns;  // Added to both clocks.
+  std::atomic<int64_t> drift_ns;  // Added to all clocks.
   std::atomic<int64_t> sync_delay_ns;
   std::atomic<int64_t> syncs_to_fail;
+  // Added to all but the monotonic clock, as if the machine had been suspended.
+  std::atomic<int64_t> suspended_ns;
 };
 
 Controls& TheControls() {
@@ -63,7 +65,8 @@ Function* Real(const char* name) {
 int64_t OffsetOf(clockid_t clock) {
   const Controls& controls = TheControls();
   if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)
-    return controls.jump_ns + controls.drift_ns;
+    return controls.jump_ns + controls.drift_ns + controls.suspended_ns;
+  if (clock == CLOCK_BOOTTIME) return controls.drift_ns + controls.suspended_ns;
   if (clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE)
     return controls.drift_ns;
   return 0;

@@ -46,7 +46,13 @@ class Controls(ctypes.Structure):
 
     _fields_ = [
         (name, ctypes.c_int64)
-        for name in ("jump_ns", "drift_ns", "sync_delay_ns", "syncs_to_fail")
+        for name in (
+            "jump_ns",
+            "drift_ns",
+            "sync_delay_ns",
+            "syncs_to_fail",
+            "suspended_ns",
+        )
     ]
 
     @classmethod
@@ -118,7 +124,7 @@ class Machine(Node):
         self.operations_address = f"{self.host}:7422"
         self.controls_file = cluster.directory / f"{self.namespace}.controls"
         self.controls = Controls.open(self.controls_file)
-        self.controls.jump_ns = cluster.clients_controls.jump_ns
+        self.controls.suspended_ns = cluster.clients_controls.suspended_ns
         self.lock = threading.RLock()
         self.flags = ()
         self.may_exit = False  # Its disk may be corrupt.

@@ -87,7 +87,7 @@ class Machines(Cluster):
 
     def advance_all_clocks(self, seconds):
         for controls in (self.clients_controls, *(n.controls for n in self.nodes)):
-            controls.jump_ns += seconds * 10**9
+            controls.suspended_ns += seconds * 10**9
 
     def supervise(self):
         while True:
