@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "client/client_class.h"
+#include "client/record_processor.h"
 #include "client/user_record.h"
 
 namespace trireme::client {
@@ -41,6 +42,16 @@ struct DiscardedBatch {
 // records themselves as `payload`, their data in base64.
 std::string FailureRecordJson(const DiscardedBatch& batch, bool with_records);
 
+// A skip, as a failure destination gets it. It is valid during SendSkip.
+struct ReportedSkip {
+  const ShardLease& lease;
+  absl::string_view stream_arn;  // Empty: not known.
+  const SkippedRecords& records;
+  absl::Time time;
+};
+// Its failure record. The same skip always has the same `requestId`.
+std::string FailureRecordJson(const ReportedSkip& skip);
+
 // Called by the threads of many shards at once.
 class FailureDestination {
  public:
@@ -49,6 +60,11 @@ class FailureDestination {
   // The batch is over when this returns OK. An error: it is sent again after a
   // pause, and nothing behind it is handled before that.
   virtual absl::Status Send(const DiscardedBatch& batch) = 0;
+  // The same for records that expired or were trimmed before they were read.
+  virtual absl::Status SendSkip(const ReportedSkip& skip) {
+    (void)skip;
+    return absl::OkStatus();
+  }
 };
 
 // Puts a failure record to another stream; its partition key is the id of the
@@ -69,6 +85,7 @@ class StreamFailureDestination : public FailureDestination {
   StreamFailureDestination(Client& client, Options options);
 
   absl::Status Send(const DiscardedBatch& batch) override;
+  absl::Status SendSkip(const ReportedSkip& skip) override;
 
  private:
   // Set at construction.

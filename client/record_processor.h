@@ -38,6 +38,14 @@ struct RecordBatch {
   absl::Duration behind_latest;
 };
 
+// Records that expired or were trimmed before the worker read them.
+struct SkippedRecords {
+  // The records were between these two. The first is empty if the worker has no
+  // position yet, and the second if no record follows yet.
+  std::string after_sequence_number;
+  std::string before_sequence_number;
+};
+
 // How far the shard is processed. Thread-safe; lives as long as the processor.
 class Checkpointer {
  public:
@@ -109,6 +117,12 @@ class RecordProcessor {
   // because Process returns OK for records that are not done yet.
   virtual bool checkpoints_itself() const { return false; }
 
+  // Called before any later record is given, and before the skip is
+  // checkpointed. An error: it is called again, as Process is.
+  virtual absl::Status OnSkip(const SkippedRecords& skipped) {
+    (void)skipped;
+    return absl::OkStatus();
+  }
   // The shard is closed, and all of its records were given. When this returns
   // OK the end is checkpointed, and its children can be read. An error: it is
   // called again, as Process is.

@@ -27,6 +27,31 @@ std::string UuidOf(const std::string& text) {
   return UuidText(absl::Uint128High64(hash), absl::Uint128Low64(hash));
 }
 
+// Gives a failure record of the library the fields that Lambda's has.
+std::string AsLambdaRecord(const std::string& failure_record,
+                           absl::string_view function_arn,
+                           absl::string_view payload) {
+  using Record = nlohmann::ordered_json;
+  Record record = Record::parse(failure_record);
+  const bool was_invoked = record.contains("responseContext");
+  const Record context = record["requestContext"];
+  const auto request_id = context["requestId"].get<std::string>();
+  record["requestContext"] = {
+      {"requestId", was_invoked ? request_id : UuidOf(request_id)},
+      {"functionArn", std::string(function_arn)},
+      {"condition", context["condition"]},
+      {"approximateInvokeCount", context["approximateInvokeCount"]}};
+  if (was_invoked) {
+    const Record error = record["responseContext"]["functionError"];
+    record["responseContext"] = {{"statusCode", 200},
+                                 {"executedVersion", "$LATEST"},
+                                 {"functionError", error}};
+  }
+  record["KinesisBatchInfo"].erase("streamName");
+  if (!payload.empty()) record["payload"] = std::string(payload);
+  return record.dump(-1, ' ', false, Record::error_handler_t::replace);
+}
+
 class LambdaStreamDestination : public client::FailureDestination {
  public:
   LambdaStreamDestination(client::Client& client, std::string stream_name,
@@ -48,6 +73,13 @@ class LambdaStreamDestination : public client::FailureDestination {
     return client_
         .PutRecord(Request(batch.shard_id,
                            LambdaFailureRecord(batch, function_arn_, "")))
+        .status();
+  }
+  absl::Status SendSkip(const client::ReportedSkip& skip) override {
+    return client_
+        .PutRecord(
+            Request(skip.lease.shard_id,
+                    AsLambdaRecord(FailureRecordJson(skip), function_arn_, "")))
         .status();
   }
 
@@ -88,14 +120,32 @@ class LambdaBucketDestination : public client::FailureDestination {
   absl::Status Send(const client::DiscardedBatch& batch) override {
     std::string event;
     events_.Write({batch.stream_name, batch.shard_id, batch.records}, &event);
-    const std::string record = LambdaFailureRecord(batch, function_arn_, event);
+    return Store(
+        {batch.stream_arn, batch.group_name, batch.shard_id, batch.time},
+        LambdaFailureRecord(batch, function_arn_, event));
+  }
+  absl::Status SendSkip(const client::ReportedSkip& skip) override {
+    return Store({skip.stream_arn, skip.lease.group_name, skip.lease.shard_id,
+                  skip.time},
+                 AsLambdaRecord(FailureRecordJson(skip), function_arn_, ""));
+  }
+
+ private:
+  struct Origin {
+    absl::string_view stream_arn;
+    absl::string_view group_name;
+    absl::string_view shard_id;
+    absl::Time time;
+  };
+
+  absl::Status Store(const Origin& origin, const std::string& record) {
     // The group stands for the mapping, whose UUID Lambda puts here.
     absl::BitGen random;
     const std::string name = absl::StrCat(
         "aws/lambda/",
-        UuidOf(absl::StrCat(batch.stream_arn, "/", batch.group_name)), "/",
-        batch.shard_id,
-        absl::FormatTime("/%Y/%m/%d/%Y-%m-%dT%H.%M.%S-", batch.time,
+        UuidOf(absl::StrCat(origin.stream_arn, "/", origin.group_name)), "/",
+        origin.shard_id,
+        absl::FormatTime("/%Y/%m/%d/%Y-%m-%dT%H.%M.%S-", origin.time,
                          absl::UTCTimeZone()),
         UuidText(absl::Uniform<uint64_t>(random),
                  absl::Uniform<uint64_t>(random)));
@@ -106,7 +156,6 @@ class LambdaBucketDestination : public client::FailureDestination {
     });
   }
 
- private:
   // The store is for one thread at a time, and retries until it is stopped.
   absl::Status Use(absl::FunctionRef<absl::Status()> call) {
     const absl::Time begun = absl::Now();
@@ -135,24 +184,8 @@ class LambdaBucketDestination : public client::FailureDestination {
 std::string LambdaFailureRecord(const client::DiscardedBatch& batch,
                                 absl::string_view function_arn,
                                 absl::string_view payload) {
-  using Record = nlohmann::ordered_json;
-  Record record = Record::parse(client::FailureRecordJson(batch, false));
-  const bool was_invoked = record.contains("responseContext");
-  const Record condition = record["requestContext"]["condition"];
-  record["requestContext"] = {
-      {"requestId", was_invoked ? batch.request_id : UuidOf(batch.request_id)},
-      {"functionArn", std::string(function_arn)},
-      {"condition", condition},
-      {"approximateInvokeCount", batch.invoke_count}};
-  if (was_invoked) {
-    const Record error = record["responseContext"]["functionError"];
-    record["responseContext"] = {{"statusCode", 200},
-                                 {"executedVersion", "$LATEST"},
-                                 {"functionError", error}};
-  }
-  record["KinesisBatchInfo"].erase("streamName");
-  if (!payload.empty()) record["payload"] = std::string(payload);
-  return record.dump(-1, ' ', false, Record::error_handler_t::replace);
+  return AsLambdaRecord(client::FailureRecordJson(batch, false), function_arn,
+                        payload);
 }
 
 absl::StatusOr<SharedDestination> OpenStreamDestination(

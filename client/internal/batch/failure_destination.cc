@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 
 namespace trireme::client {
 namespace {
@@ -107,6 +108,27 @@ std::string FailureRecordJson(const DiscardedBatch& batch, bool with_records) {
   return Written(json);
 }
 
+std::string FailureRecordJson(const ReportedSkip& skip) {
+  const ShardLease& lease = skip.lease;
+  const auto& [after, before] = skip.records;
+  OrderedJson info = {{"shardId", lease.shard_id}};
+  if (!after.empty()) info["afterSequenceNumber"] = after;
+  if (!before.empty()) info["beforeSequenceNumber"] = before;
+  info["streamName"] = lease.stream_name;
+  if (!skip.stream_arn.empty())
+    info["streamArn"] = std::string(skip.stream_arn);
+  const OrderedJson context = {
+      {"requestId", absl::StrCat(lease.shard_id, "-after-", after)},
+      {"consumerGroup", lease.group_name},
+      {"workerId", lease.worker_id},
+      {"condition", "RecordsSkipped"},
+      {"approximateInvokeCount", 0}};
+  return Written({{"requestContext", context},
+                  {"version", "1.0"},
+                  {"timestamp", IsoTime(skip.time)},
+                  {"KinesisBatchInfo", info}});
+}
+
 StreamFailureDestination::StreamFailureDestination(Client& client,
                                                    Options options)
     : client_(client), options_(std::move(options)) {}
@@ -124,6 +146,14 @@ absl::Status StreamFailureDestination::Send(const DiscardedBatch& batch) {
     json["payloadOmitted"] = true;
     request.set_data(Written(json));
   }
+  return client_.PutRecord(request).status();
+}
+
+absl::Status StreamFailureDestination::SendSkip(const ReportedSkip& skip) {
+  v1::PutRecordRequest request;
+  request.set_stream_name(options_.stream_name);
+  request.set_partition_key(skip.lease.shard_id);
+  request.set_data(FailureRecordJson(skip));
   return client_.PutRecord(request).status();
 }
 

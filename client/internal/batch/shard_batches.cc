@@ -353,6 +353,12 @@ absl::Time ShardBatches::NextWakeUp() const {
   return parallel() ? due : std::min(due, lanes_.front()->due_at());
 }
 
+absl::Status ShardBatches::OnSkip(const SkippedRecords& skipped) {
+  if (options_.failure_destination == nullptr) return absl::OkStatus();
+  return options_.failure_destination->SendSkip(
+      {lease_, options_.stream_arn, skipped, Now()});
+}
+
 absl::Status ShardBatches::OnShardEnd(Checkpointer& checkpointer) {
   checkpointer_ = &checkpointer;
   {

@@ -55,6 +55,7 @@ class ShardBatches : public RecordProcessor {
   absl::Time NextWakeUp() const override;
   // Records wait here, fail and are tried again.
   bool checkpoints_itself() const override { return true; }
+  absl::Status OnSkip(const SkippedRecords& skipped) override;
   absl::Status OnShardEnd(Checkpointer& checkpointer) override;
   // Waits for calls of the function that are under way.
   void OnHandOff(Checkpointer& checkpointer) override;

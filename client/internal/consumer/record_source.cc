@@ -37,6 +37,7 @@ RecordPage PageOf(const Read& read, bool at_end) {
     page.records.push_back(AsItIs(record));
   page.behind_latest = absl::Milliseconds(read.millis_behind_latest());
   page.at_end = at_end;
+  page.follows_skip = read.skipped_expired_records();
   if (read.skipped_expired_records() && read.records().empty())
     page.skipped_to = read.continuation_sequence_number();
   return page;
@@ -93,11 +94,15 @@ class PushSource : public RecordSource {
     size_t bytes = 0;
   };
 
-  // In one page: who is behind gets more at once.
+  // In one page, up to the next skip: who is behind gets more at once.
   RecordPage TakeAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     RecordPage all = std::move(pages_.front().page);
+    bytes_ -= pages_.front().bytes;
     pages_.pop_front();
-    for (Held& held : pages_) {
+    for (; !pages_.empty() && !pages_.front().page.follows_skip;
+         pages_.pop_front()) {
+      Held& held = pages_.front();
+      bytes_ -= held.bytes;
       std::move(held.page.records.begin(), held.page.records.end(),
                 std::back_inserter(all.records));
       all.behind_latest = held.page.behind_latest;
@@ -105,8 +110,6 @@ class PushSource : public RecordSource {
       if (!held.page.skipped_to.empty() || !held.page.records.empty())
         all.skipped_to = std::move(held.page.skipped_to);
     }
-    pages_.clear();
-    bytes_ = 0;
     return all;
   }
   void Add(const v1::SubscribeToShardEvent& event) {

@@ -21,6 +21,7 @@ struct RecordPage {
   std::vector<UserRecord> records;  // As stored, in the order of the shard.
   absl::Duration behind_latest;
   bool at_end = false;  // The shard is closed, and these are its last.
+  bool follows_skip = false;  // Expired or trimmed records came before it.
   // If only expired records were passed, the sequence number to continue after.
   std::string skipped_to;
 };

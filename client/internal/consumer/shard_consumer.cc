@@ -256,6 +256,7 @@ void ShardConsumer::Consume() {
     }
     if (page->has_value()) {
       const bool at_end = (*page)->at_end;
+      if ((*page)->follows_skip && !ReportSkip(**page)) return;
       Take(**std::move(page));
       if (at_end && EndShard()) return;
     } else if (absl::Now() >= wake_up) {
@@ -338,6 +339,22 @@ absl::StatusOr<v1::StartingPosition> ShardConsumer::FindStart() {
     default:
       return FromTrimHorizon();
   }
+}
+
+// Until the processor accepts it. False: the lease is not held any more.
+bool ShardConsumer::ReportSkip(const RecordPage& page) {
+  SkippedRecords skipped{.after_sequence_number = read_through_};
+  if (read_through_.empty() && skip_to_.has_value())
+    skipped.after_sequence_number = skip_to_->sequence_number;
+  if (!page.records.empty())
+    skipped.before_sequence_number = page.records[0].position.sequence_number;
+  while (AwaitHeld()) {
+    const absl::Status status = processor_->OnSkip(skipped);
+    if (status.ok()) return true;
+    context_->on_error(lease_.shard_id, status);
+    if (!Pause(backoff_.Next())) return false;
+  }
+  return false;
 }
 
 void ShardConsumer::Take(RecordPage page) {

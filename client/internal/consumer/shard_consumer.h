@@ -112,6 +112,7 @@ class ShardConsumer : private Checkpointer {
   void Consume();
   bool OpenSource();
   absl::StatusOr<v1::StartingPosition> FindStart();
+  bool ReportSkip(const RecordPage& page);
   void Take(RecordPage page);
   void CheckpointSkip(const RecordPosition& position);
   bool Process(RecordBatch& batch);

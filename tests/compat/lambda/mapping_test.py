@@ -208,6 +208,25 @@ class BatchTest(RemoteTest):
         (failure,) = self.failures(1)
         self.assertEqual(failure["KinesisBatchInfo"]["endSequenceNumber"], number)
 
+    def test_trimmed_records_are_reported_to_the_failure_destination(self):
+        mapping = {"DestinationConfig": self.failure_stream()}
+        (read,) = self.put_records("a")
+        self.start(mapping)
+        self.expect("a").respond()
+        self.wait_until_checkpointed()
+        self.worker.stop()
+        self.put_records("trimmed")
+        self.root.text("stream trim", self.stream, "--before", "now")
+        (kept,) = self.put_records("b")
+        self.start(mapping)
+        self.expect("b").respond()
+        (failure,) = self.failures(1)
+        self.assertEqual(failure["requestContext"]["condition"], "RecordsSkipped")
+        batch = failure["KinesisBatchInfo"]
+        self.assertEqual(
+            [batch["afterSequenceNumber"], batch["beforeSequenceNumber"]], [read, kept]
+        )
+
     def test_concurrent_handlers_can_use_the_same_file_name_in_tmp(self):
         log = self.cluster.directory / f"{self.stream}.log"
         self.worker = self.start_worker(
