@@ -343,9 +343,11 @@ class Client {
   absl::StatusOr<v1::RewrapDataKeysResponse> RewrapDataKeys();
   // What a group holds; takes as long as there is to read. `held` of the last
   // one: only what has come since. `take` gets chunks until it says false.
+  // `format_level` is as in BackupGroupRequest.
   absl::StatusOr<v1::GroupPosition> BackupGroup(
       uint32_t group, absl::string_view held,
-      absl::FunctionRef<bool(absl::string_view chunk)> take);
+      absl::FunctionRef<bool(absl::string_view chunk)> take,
+      uint32_t format_level = 0);
   // Notes a successful backup, for the status and the metrics.
   absl::Status RecordBackup(absl::string_view run_name);
   // Makes a stream anew as a backup has it. `send` is asked for the chunks of a

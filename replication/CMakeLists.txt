@@ -29,6 +29,7 @@ add_library(trireme_replication STATIC
   catch_up.cc
   cell_handover.cc
   cluster_clock.cc
+  steady_time.cc
   crew.cc
   disk_policy.cc
   entry_packer.cc

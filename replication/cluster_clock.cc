@@ -7,7 +7,7 @@
 namespace trireme {
 
 void ClusterClock::OnPeerTime(NodeId peer, absl::Time time) {
-  const absl::Time epoch = time - own_->MonotonicNow();
+  const absl::Time epoch = time - own_->ElapsedNow();
   absl::MutexLock lock(&mu_);
   peer_epochs_[peer] = epoch;
 }
@@ -18,36 +18,74 @@ void ClusterClock::KeepOnly(const std::set<NodeId>& peers) {
                  [&](const auto& peer) { return !peers.contains(peer.first); });
 }
 
-absl::Time ClusterClock::WallNow() const { return MiddleClocks().first; }
+void ClusterClock::Resume(const TimeReport& saved) {
+  absl::MutexLock lock(&mu_);
+  Step();
+  time_.Resume(saved);
+}
+
+void ClusterClock::OnPeerReport(const std::optional<TimeReport>& report) {
+  absl::MutexLock lock(&mu_);
+  time_.Hear(Step(), report);
+}
+
+TimeReport ClusterClock::Report() const {
+  absl::MutexLock lock(&mu_);
+  Step();
+  return time_.Report();
+}
+
+TimeReport ClusterClock::ReportToSave() const {
+  absl::MutexLock lock(&mu_);
+  Step();
+  return time_.ReportToSave();
+}
+
+absl::Time ClusterClock::WallNow() const {
+  absl::MutexLock lock(&mu_);
+  Step();
+  return time_.now();
+}
+
+absl::Time ClusterClock::DisplayedNow() const {
+  absl::MutexLock lock(&mu_);
+  return Step().earlier;
+}
+
+ExpiryTime ClusterClock::ExpiryNow() const {
+  absl::MutexLock lock(&mu_);
+  Step();
+  return time_.Expiry();
+}
 
 std::optional<absl::Time> ClusterClock::ArrivalNow() const {
   // A data key outlives its records by a week, which must cover this.
   constexpr absl::Duration kDisagreementMax = absl::Hours(4 * 24);
-  const auto [earlier, later] = MiddleClocks();
-  if (later - earlier > kDisagreementMax) return std::nullopt;
-  return later;
+  absl::MutexLock lock(&mu_);
+  const ClockReading clocks = Step();
+  if (time_.is_steady()) return time_.now();
+  if (clocks.later - clocks.earlier > kDisagreementMax) return std::nullopt;
+  return clocks.later;
 }
 
 std::optional<absl::Duration> ClusterClock::OffsetOf(NodeId peer) const {
-  const absl::Time epoch = WallNow() - own_->MonotonicNow();
   absl::MutexLock lock(&mu_);
+  const absl::Duration elapsed = Step().elapsed;
   const auto found = peer_epochs_.find(peer);
   if (found == peer_epochs_.end()) return std::nullopt;
-  return found->second - epoch;
+  return found->second + elapsed - time_.now();
 }
 
-std::pair<absl::Time, absl::Time> ClusterClock::MiddleClocks() const {
+ClockReading ClusterClock::Step() const {
   constexpr size_t kUsualNodes = 12;
-  const absl::Duration now = own_->MonotonicNow();
+  const absl::Duration now = own_->ElapsedNow();
   absl::InlinedVector<absl::Time, kUsualNodes> clocks = {own_->WallNow()};
-  {
-    absl::MutexLock lock(&mu_);
-    for (const auto& [peer, epoch] : peer_epochs_) {
-      clocks.push_back(epoch + now);
-    }
-  }
+  for (const auto& [peer, epoch] : peer_epochs_) clocks.push_back(epoch + now);
   std::sort(clocks.begin(), clocks.end());
-  return {clocks[(clocks.size() - 1) / 2], clocks[clocks.size() / 2]};
+  const ClockReading reading{now, clocks[(clocks.size() - 1) / 2],
+                             clocks[clocks.size() / 2], !peer_epochs_.empty()};
+  time_.Step(reading);
+  return reading;
 }
 
 }  // namespace trireme

@@ -309,6 +309,7 @@ void GroupLoop::OnEnvelope(Envelope envelope) {
     OnReadIndex(from, answer);
   }
   if (envelope.report != nullptr) {
+    cluster_clock_.OnPeerReport(envelope.report->time);
     HearElsewhere(from, *envelope.report);
     reports_.Hear(from, std::move(envelope.report), clock_->MonotonicNow());
   }

@@ -213,6 +213,7 @@ void GroupLoop::RefreshReport(absl::Duration now) {
   reported_room_ = has_room;
   reported_staleness_ = staleness;
   report.lost_peers = LostPeers();
+  report.time = cluster_clock_.Report();
   const auto shared = std::make_shared<const NodeReport>(std::move(report));
   for (const NodeId node : OtherNodes()) {
     if (is_due || !IsOfOwnCell(node)) OutboxFor(node).report = shared;

@@ -10,6 +10,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/time/time.h"
+#include "storage/base/expiry_time.h"
 #include "storage/base/ids.h"
 
 namespace trireme {
@@ -61,6 +62,7 @@ struct QueueReport {
   int64_t oldest_age_ms = 0;
   bool is_lower_bound = false;
   bool has_workers = false;
+  bool has_missed = false;  // Records, within the last hour.
 };
 
 // See RepairTurn.
@@ -115,6 +117,15 @@ struct TierReport {
   uint64_t downloads = 0;  // Since its start. It is not sent to other nodes.
 };
 
+// See SteadyTime. Its times are in Unix milliseconds.
+struct TimeReport {
+  int64_t now_ms = 0;  // The cluster's time.
+  bool is_steady = false;
+  // The time before this has elapsed, unless it is in `skipped`.
+  int64_t confirmed_ms = 0;
+  SkippedTime skipped;
+};
+
 struct NodeReport {
   NodeId node;
   std::string zone;
@@ -143,6 +154,8 @@ struct NodeReport {
   std::vector<QueueReport> queues;
   RepairReport repair;
   std::optional<TierReport> tier;
+  // Only in the reports that nodes send. Release 0.4 has none.
+  std::optional<TimeReport> time;
 };
 
 // A node that was not heard of for longer counts as gone: three reports in a

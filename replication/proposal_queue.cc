@@ -50,8 +50,9 @@ std::vector<PendingProposal> ProposalQueue::TakeEntry(
     const bool is_command = !body.command.empty();
     bytes += size;
     records += CountRecords(body);
-    const bool fits = !is_command && bytes <= entry_bytes_max &&
-                      records <= kEntryPositionsMax;
+    // A log's end must not look like the start of the next entry.
+    const bool fits =
+        !is_command && bytes <= entry_bytes_max && records < kEntryPositionsMax;
     if (!entry.empty() && !fits) break;
     lane.credit -= std::min(lane.credit, size);
     entry.push_back(TakeFirst(&lane));

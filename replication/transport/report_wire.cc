@@ -1,5 +1,7 @@
 #include "replication/transport/report_wire.h"
 
+#include <algorithm>
+
 #include "proto/common/text/utf8.h"
 
 namespace trireme {
@@ -70,6 +72,24 @@ TierReport DecodeTierReport(const v1::TierReport& encoded) {
   return tier;
 }
 
+void EncodeTimeReport(const TimeReport& time, v1::TimeReport* encoded) {
+  encoded->set_now_ms(time.now_ms);
+  encoded->set_is_steady(time.is_steady);
+  encoded->set_confirmed_ms(time.confirmed_ms);
+  for (const TimeSpan& span : time.skipped.spans()) {
+    encoded->add_skipped_ms(span.from_ms);
+    encoded->add_skipped_ms(span.until_ms);
+  }
+}
+
+TimeReport DecodeTimeReport(const v1::TimeReport& encoded) {
+  TimeReport time{encoded.now_ms(), encoded.is_steady(),
+                  std::max<int64_t>(encoded.confirmed_ms(), 0)};
+  for (int i = 0; i + 1 < encoded.skipped_ms_size(); i += 2)
+    time.skipped.Add({encoded.skipped_ms(i), encoded.skipped_ms(i + 1)});
+  return time;
+}
+
 }  // namespace
 
 void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
@@ -96,6 +116,7 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
   wire->set_repair_request(report.repair.request);
   wire->set_repair_consent(report.repair.consent);
   if (report.tier) EncodeTierReport(*report.tier, wire->mutable_tier());
+  if (report.time) EncodeTimeReport(*report.time, wire->mutable_time());
   for (const QueueReport& queue : report.queues) {
     v1::QueueReport* const encoded = wire->add_queues();
     encoded->set_id(queue.id);
@@ -103,6 +124,7 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
     encoded->set_oldest_age_ms(queue.oldest_age_ms);
     encoded->set_is_lower_bound(queue.is_lower_bound);
     encoded->set_has_workers(queue.has_workers);
+    encoded->set_has_missed(queue.has_missed);
   }
   for (const CertificateReport& certificate : report.keys.certificates) {
     v1::CertificateReport* const encoded = wire->add_certificates();
@@ -159,9 +181,11 @@ NodeReport DecodeReport(const v1::NodeReport& wire) {
   report.repair = {wire.repair_obstacle(), wire.repair_request(),
                    wire.repair_consent()};
   if (wire.has_tier()) report.tier = DecodeTierReport(wire.tier());
+  if (wire.has_time()) report.time = DecodeTimeReport(wire.time());
   for (const v1::QueueReport& queue : wire.queues()) {
     report.queues.push_back({queue.id(), queue.records(), queue.oldest_age_ms(),
-                             queue.is_lower_bound(), queue.has_workers()});
+                             queue.is_lower_bound(), queue.has_workers(),
+                             queue.has_missed()});
   }
   for (const v1::CertificateReport& certificate : wire.certificates()) {
     report.keys.certificates.push_back(

@@ -137,6 +137,12 @@ absl::Time Access::Now() const {
   return clock_->WallNow();
 }
 
+// The client's clock may have jumped together with the nodes' clocks.
+bool Access::HoldsDuringJump(const KeyToken& token) const {
+  absl::ReaderMutexLock lock(&mu_);
+  return token.HoldsAt(clock_->DisplayedNow());
+}
+
 absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
   const bool was_current = is_current();
   const std::shared_ptr<const AccessDirectory> known = directory();
@@ -177,12 +183,13 @@ absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
     return RefuseToken("has an invalid signature; check the secret access key");
   }
   // A starting node may know only its own clock.
-  if (!token->HoldsAt(now))
+  const bool holds = token->HoldsAt(now);
+  if (!holds && !HoldsDuringJump(*token))
     return was_current ? RejectTokenTime(*token, now) : AccessNotCurrent();
   caller->access_key_id = std::string(token->key_id);
   caller->session = session;
   absl::MutexLock lock(&mu_);
-  if (known == directory_) {
+  if (holds && known == directory_) {
     if (tokens_.size() >= kTokensMax) tokens_.clear();
     tokens_.emplace(text,
                     OpenedToken{caller->access_key_id, token->until, session});

@@ -18,6 +18,7 @@
 #include "absl/time/time.h"
 #include "server/access/access_directory.h"
 #include "server/access/access_keys.h"
+#include "server/access/key_token.h"
 #include "storage/base/clock.h"
 #include "storage/tables/item_table_set.h"
 
@@ -63,6 +64,8 @@ class Access {
   absl::Status OpenToken(absl::string_view token, Caller* caller) const;
 
  private:
+  bool HoldsDuringJump(const KeyToken& token) const;
+
   struct OpenedToken {
     std::string key_id;
     absl::Time until;

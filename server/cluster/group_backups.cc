@@ -1,5 +1,6 @@
 #include "server/cluster/group_backups.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -96,7 +97,8 @@ absl::StatusOr<std::unique_ptr<StateSource>> GroupBackups::Open(
 
 absl::StatusOr<BackupPosition> GroupBackups::Read(
     GroupId group, absl::string_view held,
-    absl::FunctionRef<bool(const std::string& chunk)> take) {
+    absl::FunctionRef<bool(const std::string& chunk)> take,
+    uint32_t format_level) {
   const uint32_t group_count = catalog_->group_count();
   if (group.value() >= group_count) {
     return MakeError(
@@ -105,8 +107,14 @@ absl::StatusOr<BackupPosition> GroupBackups::Read(
                      " does not exist; the highest group number is ",
                      group_count - 1));
   }
-  ASSIGN_OR_RETURN(const std::unique_ptr<StateSource> source,
-                   Open(group, held));
+  // After a restart, the catalog here may not have reached its level again.
+  if (catalog_->format_level() < kExactLinkFormatLevel)
+    RETURN_IF_ERROR(WaitUntilFresh(kMetaGroup));
+  const bool has_exact_links =
+      std::min(format_level, catalog_->format_level()) >= kExactLinkFormatLevel;
+  ASSIGN_OR_RETURN(
+      const std::unique_ptr<StateSource> source,
+      Open(group, has_exact_links ? WithExactLinks(held) : std::string(held)));
   // What goes out is read as its receiver will read it.
   GroupInstall read;
   while (true) {

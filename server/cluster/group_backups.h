@@ -44,10 +44,11 @@ class GroupBackups {
 
   // All that was acknowledged before; blocks. `take` gets the chunks in order;
   // false breaks it off. Errors: kResourceNotFound for an unknown group,
-  // kNoLeader.
+  // kNoLeader. `format_level` is the newest one that the receiver reads.
   absl::StatusOr<BackupPosition> Read(
       GroupId group, absl::string_view held,
-      absl::FunctionRef<bool(const std::string& chunk)> take);
+      absl::FunctionRef<bool(const std::string& chunk)> take,
+      uint32_t format_level = kFormatLevel);
 
  private:
   absl::Status WaitUntilFresh(GroupId group) const;

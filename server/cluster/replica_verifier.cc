@@ -222,7 +222,7 @@ absl::StatusOr<ReplicaVerifier::Horizons> ReplicaVerifier::ListHorizons()
   }
   RETURN_IF_ERROR(answer->status);
   Horizons horizons_ms;
-  const absl::Time now = parts_.clock->WallNow();
+  const ExpiryTime now = parts_.clock->ExpiryNow();
   for (const auto& stream :
        parts_.catalog->List("", parts_.catalog->stream_count())) {
     horizons_ms[stream->id] = stream->TrimHorizonMs(now);

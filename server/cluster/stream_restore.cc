@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
@@ -148,6 +149,12 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
     }
   }
   if (kept_ == nullptr) return NoSuchStream(backup, request.kept_name);
+  // A longer retention brings expired records back, but no trimmed ones.
+  if (request.retention_hours != 0) {
+    auto renewed = std::make_shared<Stream>(*kept_);
+    renewed->retention = absl::Hours(request.retention_hours);
+    kept_ = std::move(renewed);
+  }
   ForConsumerGroupsOf(
       kept_->id, backup.groups(),
       [this](const ConsumerGroupId& id, const ConsumerGroup& group) {
@@ -179,7 +186,6 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
   restore.set_name(request.name);
   restore.set_stream(
       EncodeStream(layout_.has_value() ? layout_->stream() : *kept_));
-  restore.set_retention_hours(request.retention_hours);
   restore.set_shards_open_max(ShardsMax(*catalog_));
   for (ConsumerGroupRowChange& row : RowsOf(kept_groups_)) {
     v1::RestoredRow& added = *restore.add_consumer_groups();
@@ -195,13 +201,8 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
         "the response to a restore command is malformed");
   }
   id_ = StreamId(reply.stream_id());
-  Stream renewed = *kept_;
-  if (request.retention_hours != 0) {
-    renewed.retention = absl::Hours(request.retention_hours);
-    renewed.trimmed_until_ms = 0;
-  }
-  retention_ = renewed.retention;
-  horizon_ms_ = renewed.TrimHorizonMs(clock_->WallNow());
+  retention_ = kept_->retention;
+  horizon_ms_ = kept_->TrimHorizonMs(clock_->ExpiryNow());
   return absl::OkStatus();
 }
 
@@ -370,7 +371,7 @@ absl::Status StreamRestore::TakeBlock(const BlockView& block, ShardFeed* feed) {
   added.set_first_counter(block.id.first);
   added.set_record_count(block.record_count);
   added.set_arrival_ms(block.arrival_ms);
-  added.set_link(block.link);
+  block.link.WriteTo(&added);
   ASSIGN_OR_RETURN(*added.mutable_batch(), Renew(block.batch));
   restored_.record_count += block.record_count;
   feed->imported.last_arrival_ms = block.arrival_ms;

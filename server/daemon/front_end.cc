@@ -65,7 +65,7 @@ void LifecycleDriver::Attach(Node* node, const DataKeys* keys,
               "this replica has not closed the shard yet");
         return node->state().ProducersOf(group, shard);
       },
-      &node->loop(), &timers_, Machine::Current().clock());
+      &node->loop(), &timers_, &node->loop().cluster_clock());
   observer_.Add(lifecycle_.get());
   loads_ = std::make_unique<StreamLoads>(meter_.get(), remote, &node->loop(),
                                          &node->state().catalog());

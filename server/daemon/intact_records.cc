@@ -78,7 +78,7 @@ absl::Status CopyIntactBlocks(const StateMachine& state, GroupId group,
 
   bool is_unlinked = false;
   const auto copy_intact = [&](const BlockView& block) {
-    if (block.link != LinkTo(next)) {
+    if (!block.link.IsTo(next)) {
       // A queue would take the records that a gap in its journal names for
       // acknowledged, so a journal ends at its first gap.
       if (log.shard.stream >= kFirstJournalStream) return absl::OkStatus();
@@ -86,7 +86,7 @@ absl::Status CopyIntactBlocks(const StateMachine& state, GroupId group,
       if (!is_unlinked) gaps->push_back({log.shard, next, last_ms});
       gaps->back().until_ms = block.arrival_ms;
     }
-    is_unlinked = block.link == kNoLink;
+    is_unlinked = !block.link.is_known();
     copy(block);
     return chunks->status();
   };

@@ -180,6 +180,9 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       node->LoopOptionsFor(identity), node->machine_.clock(), node->log_.get(),
       replay, node->state_.get(), node->applier_.get(), node->writer_.get(),
       node->catch_up_.get(), transport, on_fatal);
+  RETURN_IF_ERROR(node->time_file_.Resume(
+      &node->loop_->cluster_clock(),
+      node->state_->created() && (identity.rejoined || identity.cell != 0)));
   node->tiering_ = std::make_unique<Tiering>(
       node->state_.get(), node->loop_.get(), &node->loop_->cluster_clock(),
       TierClaim::Disk{options.data_directory, identity.rejoined},
@@ -329,6 +332,7 @@ void Node::RunUpkeep() {
   while (PauseUpkeep()) {
     ReplaceDamagedStore();
     DescribeDisk();
+    time_file_.Save(loop_->cluster_clock());
     const absl::Duration now = machine_.clock()->MonotonicNow();
     if (now < next_expiry) continue;
     next_expiry = now + kExpiryPeriod;
@@ -344,9 +348,9 @@ void Node::RunUpkeep() {
 }
 
 absl::Status Node::Expire() {
-  if (!state_->HasExpired(ExpiryTimeMs())) return absl::OkStatus();
-  const std::optional<int64_t> time_ms = ConfirmedExpiryTimeMs();
-  return time_ms ? state_->DropExpired(*time_ms) : absl::OkStatus();
+  if (!state_->HasExpired(RemovalTime())) return absl::OkStatus();
+  const std::optional<ExpiryTime> time = ConfirmedRemovalTime();
+  return time ? state_->DropExpired(*time) : absl::OkStatus();
 }
 
 void Node::ForgetDroppedLogs() {
@@ -356,9 +360,9 @@ void Node::ForgetDroppedLogs() {
     const GroupId group(number);
     if (loop_->LeaderOf(group) != self_) continue;
     v1::Command command;
-    for (const ShardKey& log : state_->DroppedBefore(
-             group, HorizonOf(kDroppedLogLife, ExpiryTimeMs()),
-             kForgottenLogsMax)) {
+    for (const ShardKey& log :
+         state_->DroppedBefore(group, RemovalTime().HorizonMs(kDroppedLogLife),
+                               kForgottenLogsMax)) {
       auto& named = *command.mutable_forget_logs()->add_logs();
       named.set_stream_id(log.stream.value());
       named.set_shard(log.shard.value());
@@ -377,12 +381,14 @@ absl::StatusOr<bool> Node::KeepRaised() {
   int64_t newest_ms = 0;
   for (uint32_t i = 0; i < state_->catalog().group_count(); ++i)
     newest_ms = std::max(newest_ms, state_->Applied(GroupId(i)).stamp_ms);
-  const int64_t time_ms = std::min(newest_ms - kExpirySlackMs, ExpiryTimeMs());
+  const auto time =
+      ExpiryTime::Earlier(newest_ms - kExpirySlackMs, RemovalTime());
   const uint64_t free = LookAtDisk().value_or(FolderLimit::Room()).free;
-  if (!state_->HasRaised(time_ms, free)) return false;
-  const std::optional<int64_t> confirmed_ms = ConfirmedExpiryTimeMs();
-  if (!confirmed_ms) return false;
-  RETURN_IF_ERROR(state_->KeepRaised(std::min(time_ms, *confirmed_ms), free));
+  if (!state_->HasRaised(time, free)) return false;
+  const std::optional<ExpiryTime> confirmed = ConfirmedRemovalTime();
+  if (!confirmed) return false;
+  RETURN_IF_ERROR(
+      state_->KeepRaised(ExpiryTime::Earlier(time, *confirmed), free));
   return true;
 }
 
@@ -399,8 +405,8 @@ void Node::RunReclaimer() {
       continue;
     }
     const absl::StatusOr<bool> has_worked =
-        state_->Reclaim(ExpiryTimeMs(), {disk->used + disk->free, disk->free},
-                        [this] { return ConfirmedExpiryTimeMs(); });
+        state_->Reclaim(RemovalTime(), {disk->used + disk->free, disk->free},
+                        [this] { return ConfirmedRemovalTime(); });
     NoteReclaimObstacle(state_->reclaim_obstacle());
     // Damage is met by ReplaceDamagedStore.
     if (!has_worked.ok() && !absl::IsDataLoss(has_worked.status()))
@@ -429,12 +435,12 @@ void Node::NoteReclaimObstacle(const std::string& obstacle) {
       " cannot free the space of deleted or expired records yet: ", obstacle));
 }
 
-std::optional<int64_t> Node::ConfirmedExpiryTimeMs() {
+std::optional<ExpiryTime> Node::ConfirmedRemovalTime() {
   // Before the barriers, the node may have heard no clock but its own. After
   // them, a retention period may have been raised already.
-  const int64_t before_ms = ExpiryTimeMs();
+  const ExpiryTime before = RemovalTime();
   if (!AwaitFresh()) return std::nullopt;
-  return std::min(before_ms, ExpiryTimeMs());
+  return ExpiryTime::Earlier(before, RemovalTime());
 }
 
 bool Node::AwaitFresh() {
@@ -528,8 +534,8 @@ void Node::ReplaceDamagedStore() {
       "; restart the node, and it copies its state from its peers")));
 }
 
-int64_t Node::ExpiryTimeMs() const {
-  return absl::ToUnixMillis(loop_->cluster_clock().WallNow()) - kExpirySlackMs;
+ExpiryTime Node::RemovalTime() const {
+  return loop_->cluster_clock().ExpiryNow().Before(kExpirySlack);
 }
 
 absl::StatusOr<FolderLimit::Room> Node::LookAtDisk() const {

@@ -26,6 +26,7 @@
 #include "replication/repair_turn.h"
 #include "replication/transport.h"
 #include "server/base/limits/limits_profile.h"
+#include "server/daemon/time_file.h"
 #include "storage/base/clock.h"
 #include "storage/base/folder_limit.h"
 #include "storage/base/machine.h"
@@ -125,8 +126,8 @@ class Node : private AppliedObserver {
   // The first only shows whether anything is due. Records are removed by the
   // second, which is nothing without a quorum
   // (docs/internals/architecture.md#time).
-  int64_t ExpiryTimeMs() const;
-  std::optional<int64_t> ConfirmedExpiryTimeMs();
+  ExpiryTime RemovalTime() const;
+  std::optional<ExpiryTime> ConfirmedRemovalTime();
   absl::Status Expire();
   // Removes the rows of logs that were dropped a day ago, in the groups that
   // this node leads.
@@ -171,6 +172,7 @@ class Node : private AppliedObserver {
   std::unique_ptr<CatchUp> catch_up_;
   std::unique_ptr<GroupLoop> loop_;
   std::unique_ptr<Tiering> tiering_;
+  TimeFile time_file_{machine_.files(), options_.data_directory};
   Workers packers_{options_.worker_count, /*backlog_min=*/1};
   Workers responders_{options_.worker_count, /*backlog_min=*/32};
 

@@ -268,8 +268,9 @@ BackupSource SourceOf(Survivor* survivor) {
       .read = [survivor](GroupId group, absl::string_view held,
                          TakeChunk take) -> absl::Status {
         std::cout << "Copying group " << group.value() << "\n" << std::flush;
-        ASSIGN_OR_RETURN(const std::unique_ptr<StateSource> source,
-                         survivor->state().OpenSource(group, held));
+        ASSIGN_OR_RETURN(
+            const std::unique_ptr<StateSource> source,
+            survivor->state().OpenSource(group, WithExactLinks(held)));
         while (true) {
           ASSIGN_OR_RETURN(const std::string chunk, source->Next());
           if (chunk.empty()) return absl::OkStatus();

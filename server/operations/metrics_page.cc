@@ -302,6 +302,14 @@ void AddQueues(Broker& broker, MetricText* text) {
               double(counts.to_give_again));
     text->Add({{"queue", queue}, {"state", "dead"}}, double(counts.dead));
   }
+  text->Begin("trireme_queue_missed_records_total", Kind::kCounter,
+              "Records that expired or were trimmed before a receiver "
+              "acknowledged them, by `queue`. It is a lower bound.");
+  for (const auto& [id, counts] : broker.kept_queues().Counts()) {
+    const std::string queue = broker.queues().NameOf(id);
+    if (!queue.empty())
+      text->Add({{"queue", queue}}, static_cast<double>(counts.missed));
+  }
   text->Begin("trireme_queue_unserved", Kind::kGauge,
               "1 for each `queue` that this node should serve but has failed "
               "to take over; absent otherwise.");
@@ -457,6 +465,16 @@ void AddNode(const ClusterStatus& status, MetricText* text) {
                    : 0);
 }
 
+void AddExpiryDelay(const ExpiryTime& now, MetricText* text) {
+  constexpr absl::Duration kDay = absl::Hours(24);
+  text->Single(
+      "trireme_expiry_delay_seconds", Kind::kGauge,
+      "How much later than their arrival times imply the records of a "
+      "stream with a retention of 24 hours expire, in seconds. It is "
+      "above 0 after a jump of the clocks or a downtime.",
+      absl::ToDoubleSeconds(now.now() - kDay - now.Before(kDay).now()));
+}
+
 void AddLoad(const MetricSources& sources, MetricText* text) {
   const BrokerLoad load = sources.broker->load();
   text->Begin("trireme_waiting_calls", Kind::kGauge,
@@ -525,6 +543,7 @@ std::string RenderMetrics(const MetricSources& sources, absl::Time now) {
   AddProblemMetrics(status, measured->lags, sources.broker->clock()->WallNow(),
                     &text);
   AddLagMetrics(status, measured->lags, sources.broker->catalog(), &text);
+  AddExpiryDelay(sources.broker->clock()->ExpiryNow(), &text);
   AddTierMetrics(status, &text);
   AddQueues(*sources.broker, &text);
   AddChannels(*sources.broker, status, &text);

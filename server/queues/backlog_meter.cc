@@ -74,7 +74,7 @@ absl::StatusOr<v1::MeasuredBacklog> BacklogMeter::MeasureNow(
     return MakeError(ErrorReason::kNoLeader,
                      "cannot measure the queue's backlog: this node does not "
                      "know its stream");
-  round.horizon_ms = round.stream->TrimHorizonMs(clock_->WallNow());
+  round.horizon_ms = round.stream->TrimHorizonMs(clock_->ExpiryNow());
   round.bytes_left =
       purpose == Purpose::kRequest ? kRequestReadBytes : kMetricsReadBytes;
   bool reads_other_cells = Refresh(purpose, &round);
@@ -111,6 +111,7 @@ absl::StatusOr<v1::MeasuredBacklog> BacklogMeter::MeasureNow(
   backlog.set_is_lower_bound(round.is_lower_bound);
   backlog.set_in_flight(progress.counts.in_flight);
   backlog.set_dead(progress.counts.dead);
+  backlog.set_missed(progress.counts.missed);
   if (round.oldest_ms.has_value()) {
     backlog.set_oldest_age_ms(std::max<int64_t>(
         1, absl::ToUnixMillis(clock_->WallNow()) - *round.oldest_ms));

@@ -325,7 +325,7 @@ int64_t KeptQueues::EffectiveStartMs(const Queue& queue) const {
       parts_.keeper.catalog->Find(StreamId(queue.row.stream_id()));
   if (stream == nullptr) return queue.row.created_ms();
   const int64_t oldest_ms =
-      std::max(stream->TrimHorizonMs(parts_.keeper.clock->WallNow()),
+      std::max(stream->TrimHorizonMs(parts_.keeper.clock->ExpiryNow()),
                absl::ToUnixMillis(stream->created));
   return kind == QueueStartKind::kTrimHorizon
              ? oldest_ms
@@ -351,7 +351,7 @@ absl::StatusOr<QueueState> KeptQueues::Begin(const Queue& queue) const {
   const auto kind = queue.status() == OutletStatus::kCreating
                         ? static_cast<QueueStartKind>(queue.row.start().kind())
                         : QueueStartKind::kAtTimestamp;
-  if (stream == nullptr || kind == QueueStartKind::kTrimHorizon) return state;
+  if (stream == nullptr) return state;
   ShardPositions positions;
   if (kind == QueueStartKind::kLatest && queue.row.has_start_positions()) {
     positions = PositionsIn(queue.row.start_positions());
@@ -361,10 +361,13 @@ absl::StatusOr<QueueState> KeptQueues::Begin(const Queue& queue) const {
         kind == QueueStartKind::kLatest
             ? EarliestCreation(queue.row.created_ms())
             : absl::FromUnixMillis(queue.row.start().timestamp_ms());
-    ASSIGN_OR_RETURN(positions,
-                     PositionsAt(*parts_.keeper.reader, *stream, since));
+    // Records that had expired before the queue existed are not its loss.
+    const absl::Time horizon = parts_.keeper.reader->ExpiredBefore(*stream);
+    ASSIGN_OR_RETURN(positions, PositionsAt(*parts_.keeper.reader, *stream,
+                                            std::max(since, horizon)));
   }
-  for (const auto& [shard, next] : positions) state.Begin(shard, next);
+  for (const Shard& shard : stream->shards)
+    state.Begin(shard.index, std::max(positions[shard.index], kFirstPosition));
   return state;
 }
 
@@ -409,10 +412,12 @@ std::vector<QueueReport> KeptQueues::Reports() const {
   std::vector<QueueReport> reports;
   for (const auto& [id, backlog] : Backlogs()) {
     const std::shared_ptr<BacklogMeter> meter = MeterOf(id);
-    if (meter == nullptr) continue;
+    const std::shared_ptr<QueueKeeper> keeper = KeeperOf(id);
+    if (meter == nullptr || keeper == nullptr) continue;
     reports.push_back({id, backlog.waiting() + backlog.in_flight(),
                        backlog.oldest_age_ms(), backlog.is_lower_bound(),
-                       backlog.in_flight() > 0 || meter->HasReceivers()});
+                       backlog.in_flight() > 0 || meter->HasReceivers(),
+                       keeper->HasMissed()});
   }
   return reports;
 }

@@ -7,7 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "proto/common/text/utf8.h"
 #include "storage/base/errors.h"
+#include "storage/base/logging.h"
 #include "storage/base/machine.h"
+#include "storage/shards/retention.h"
 
 namespace trireme {
 namespace {
@@ -29,6 +31,10 @@ constexpr absl::Duration kReadAheadLife = absl::Seconds(10);
 constexpr absl::Duration kLookupPause = absl::Milliseconds(100);
 // A machine whose clock is further ahead than this has a wrong clock.
 constexpr int64_t kClockLagMaxMs = 60'000;
+// After a search for gaps could not read some shard.
+constexpr absl::Duration kGapSearchPause = absl::Seconds(2);
+constexpr absl::Duration kMissedWarningPeriod = absl::Minutes(1);
+constexpr absl::Duration kMissedProblemLife = absl::Hours(1);
 // A timer is a little early or late.
 constexpr absl::Duration kTimerSlack = absl::Milliseconds(1);
 
@@ -92,6 +98,7 @@ QueueKeeper::QueueKeeper(const QueueKeeperParts& parts,
               parts.far_pool),
       stream_(queue.stream_id()),
       name_(queue.name()),
+      created_ms_(queue.created_ms()),
       journal_(std::move(kept.journal)),
       began_at_(parts.clock->MonotonicNow()),
       // The takeover took time. A clock that lost it would leap ahead under the
@@ -149,7 +156,7 @@ void QueueKeeper::ReadAhead() {
           keeper->turns_.Take([keeper] { keeper->Serve(); });
         });
   }
-  source_->Follow(state_);
+  source_->Follow(state_, created_ms_);
 }
 
 void QueueKeeper::StopReading() {
@@ -161,16 +168,20 @@ void QueueKeeper::Expire() {
   const absl::Duration now = parts_.clock->MonotonicNow();
   const StreamPtr stream = parts_.catalog->Find(stream_);
   if (stream == nullptr) return;
+  NoteForgottenShards(stream);
   const bool was_trimmed =
       std::exchange(trimmed_until_ms_, stream->trimmed_until_ms) !=
       stream->trimmed_until_ms;
-  if (!was_trimmed &&
-      now - expired_at_ < std::min(kExpiryPeriod, stream->retention / 20))
-    return;
+  const bool is_due =
+      was_trimmed ||
+      now - expired_at_ >= std::min(kExpiryPeriod, stream->retention / 20);
+  may_have_gaps_ |= is_due;
+  LookForGaps(stream);
+  if (!is_due) return;
   expired_at_ = now;
   // They arrived before they were received.
   std::vector<QueuePlace> old =
-      state_.ReceivedBefore(stream->TrimHorizonMs(parts_.clock->WallNow()));
+      state_.ReceivedBefore(stream->TrimHorizonMs(parts_.clock->ExpiryNow()));
   if (old.empty()) return ExpireOldest(1);
   LookUp(std::move(old), [this](const LookedUp&) { ExpireOldest(1); });
 }
@@ -186,15 +197,115 @@ void QueueKeeper::ExpireOldest(size_t count) {
   });
 }
 
+void QueueKeeper::LookForGaps(const StreamPtr& stream) {
+  if (!may_have_gaps_ || is_looking_for_gaps_ || source_ != nullptr ||
+      parts_.clock->MonotonicNow() < looks_for_gaps_at_)
+    return;
+  may_have_gaps_ = false;
+  is_looking_for_gaps_ = true;
+  std::map<ShardIndex, Counter> positions;
+  for (const Shard& shard : stream->shards)
+    positions[shard.index] = ExpectedPosition(state_, shard, created_ms_);
+  parts_.far_pool->Schedule([self = shared_from_this(), stream,
+                             positions = std::move(positions)] {
+    bool is_complete = true;
+    std::vector<QueueGap> gaps =
+        FindQueueGaps(*self->parts_.reader, *stream, positions, &is_complete);
+    self->turns_.Take([self, is_complete, gaps = std::move(gaps)]() mutable {
+      self->is_looking_for_gaps_ = false;
+      self->may_have_gaps_ |= !is_complete || self->source_ != nullptr;
+      if (!is_complete) {
+        self->looks_for_gaps_at_ =
+            self->parts_.clock->MonotonicNow() + kGapSearchPause;
+      }
+      // A source finds them itself.
+      if (self->source_ != nullptr) return;
+      std::erase_if(gaps, [&self](const QueueGap& gap) {
+        return self->state_.NextOf(gap.shard) > gap.from;
+      });
+      self->NoteGaps(gaps);
+    });
+  });
+}
+
+void QueueKeeper::NoteForgottenShards(const StreamPtr& stream) {
+  const StreamPtr before = std::exchange(seen_, stream);
+  if (before == nullptr || before == stream) return;
+  std::vector<QueueGap> gaps;
+  for (const Shard& shard : before->shards) {
+    if (stream->FindShard(shard.index) != nullptr) continue;
+    const Counter from = ExpectedPosition(state_, shard, created_ms_);
+    if (from != 0 && from < shard.records_end)
+      gaps.push_back({shard.index, from, shard.records_end});
+  }
+  NoteGaps(gaps);
+}
+
+void QueueKeeper::NoteGaps(const std::vector<QueueGap>& gaps) {
+  const StreamPtr stream = parts_.catalog->Find(stream_);
+  if (gaps.empty() || stream == nullptr || has_ended_) return;
+  v1::QueueChange change = NewChange(v1::QueueChange::KIND_SETTLED);
+  std::vector<QueueGap> missed;
+  for (const QueueGap& gap : gaps) {
+    if (state_.NextOf(gap.shard) >= gap.until) continue;
+    v1::QueueShard& skipped = *change.add_skipped_to();
+    skipped.set_shard(gap.shard.value());
+    skipped.set_next(gap.until);
+    missed.push_back(gap);
+  }
+  if (missed.empty()) return;
+  const int64_t expected_from_ms = HorizonOf(
+      stream->retention - ExpiryGraceOf(stream->retention), created_ms_);
+  if (stream->TrimHorizonMs(parts_.clock->ExpiryNow()) <= expected_from_ms)
+    return NoteMissed(std::move(change));
+  // One for each gap is in the journal before any later record is delivered.
+  change.set_missed(missed.size());
+  NoteMissed(std::move(change));
+  parts_.far_pool->Schedule(
+      [self = shared_from_this(), stream, missed = std::move(missed)] {
+        const uint64_t further =
+            CountFurtherRecords(self->parts_.reader->logs(), *stream, missed);
+        if (further == 0) return;
+        self->turns_.Take([self, further] {
+          auto more = self->NewChange(v1::QueueChange::KIND_SETTLED);
+          more.set_missed(further);
+          if (!self->has_ended_) self->NoteMissed(std::move(more));
+        });
+      });
+}
+
+void QueueKeeper::NoteMissed(v1::QueueChange change) {
+  const absl::Duration now = parts_.clock->MonotonicNow();
+  if (change.missed() > 0 && now >= warns_at_) {
+    warns_at_ = now + kMissedWarningPeriod;
+    LogWarning(absl::StrCat(
+        "queue '", name_,
+        "' has missed records, which expired or were trimmed before they were "
+        "acknowledged; `trireme queue describe` shows how many"));
+  }
+  state_.Apply(change);
+  Write(std::move(change), [](const absl::Status&) {});
+}
+
+bool QueueKeeper::HasMissed() const {
+  const QueueCounts known = counts();
+  return known.missed > 0 &&
+         absl::Milliseconds(NowMs() - known.missed_ms) < kMissedProblemLife;
+}
+
 void QueueKeeper::LookUp(std::vector<QueuePlace> places,
                          absl::AnyInvocable<void(LookedUp)> then) {
   auto settle = [self = shared_from_this(),
                  then = std::move(then)](LookedUp found) mutable {
     if (!found.expired.empty()) {
       v1::QueueChange settled = self->NewChange(v1::QueueChange::KIND_SETTLED);
-      for (const QueuePlace& place : found.expired) AddPlace(place, &settled);
-      self->state_.Apply(settled);
-      self->Write(std::move(settled), [](const absl::Status&) {});
+      for (const QueuePlace& place : found.expired) {
+        AddPlace(place, &settled);
+        const OpenRecord* const open = self->state_.Find(place);
+        if (open != nullptr && !open->is_dead)
+          settled.set_missed(settled.missed() + 1);
+      }
+      self->NoteMissed(std::move(settled));
     }
     then(std::move(found));
   };
@@ -249,9 +360,9 @@ bool QueueKeeper::ServeFirst(bool dead) {
   std::vector<ReadRecord> records;
   if (places.empty() && !dead && state_.open() < kQueueOpenMax &&
       source_ != nullptr) {
-    if (const StreamPtr stream = parts_.catalog->Find(stream_))
-      records = source_->Take(count, kReplyBytes,
-                              parts_.reader->ExpiredBefore(*stream));
+    std::vector<QueueGap> gaps;
+    records = source_->Take(count, kReplyBytes, *parts_.reader, &gaps);
+    NoteGaps(gaps);
   }
   if (places.empty() && records.empty()) return false;
   Waiting waiting = std::move(line.front());

@@ -86,6 +86,8 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
 
   GroupId group() const { return journal_->group(); }
   StreamId stream() const { return stream_; }
+  // Whether it has missed records within the last hour.
+  bool HasMissed() const;
   QueueCounts counts() const {
     absl::MutexLock lock(&counts_mu_);
     return counts_;
@@ -116,6 +118,13 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   // Looks up the oldest `count` records of each shard, and then more for as
   // long as some have expired.
   void ExpireOldest(size_t count);
+  // While nothing reads ahead, only this notices the records that expire.
+  void LookForGaps(const StreamPtr& stream);
+  // Closed shards leave the catalog once their records have expired.
+  void NoteForgottenShards(const StreamPtr& stream);
+  // Moves the queue's positions beyond them.
+  void NoteGaps(const std::vector<QueueGap>& gaps);
+  void NoteMissed(v1::QueueChange change);
   // The records, `count` at most, that the next receive gets again.
   std::vector<QueuePlace> NextRedelivery(bool dead, size_t count) const;
   // Whether the record may have failed only because of another in its batch,
@@ -145,6 +154,7 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   const QueueLookup lookup_;
   const StreamId stream_;
   const std::string name_;
+  const int64_t created_ms_;
   const std::shared_ptr<QueueJournal> journal_;
 
   const absl::Duration began_at_;  // Monotonic.
@@ -168,6 +178,11 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   absl::Duration timer_at_ = absl::InfiniteDuration();  // Monotonic.
   absl::Duration expired_at_;                           // The same.
   int64_t trimmed_until_ms_ = 0;  // The stream's, at that time.
+  StreamPtr seen_;                // The stream at the last call of Tend.
+  bool may_have_gaps_ = true;
+  bool is_looking_for_gaps_ = false;
+  absl::Duration looks_for_gaps_at_ = -absl::InfiniteDuration();  // Monotonic.
+  absl::Duration warns_at_ = -absl::InfiniteDuration();           // The same.
   // The same: nothing is looked up before, because a replica lagged.
   absl::Duration looks_up_at_ = -absl::InfiniteDuration();
   absl::Duration wanted_at_;  // The same: somebody waited for new records.

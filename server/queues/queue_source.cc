@@ -1,5 +1,8 @@
 #include "server/queues/queue_source.h"
 
+#include <algorithm>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
@@ -8,6 +11,26 @@
 #include "storage/base/sequence_number.h"
 
 namespace trireme {
+namespace {
+
+// `gaps` has at most one for each shard, in their order.
+void AddGap(const QueueGap& gap, std::vector<QueueGap>* gaps) {
+  const auto at =
+      std::ranges::lower_bound(*gaps, gap.shard, {}, &QueueGap::shard);
+  if (at != gaps->end() && at->shard == gap.shard) {
+    at->until = gap.until;
+  } else {
+    gaps->insert(at, gap);
+  }
+}
+
+Counter CounterIn(const EncodedRecord& record) {
+  const auto number = SequenceNumber::Parse(record.sequence_number);
+  CHECK(number.ok(), "a record was read without its number");
+  return number->counter;
+}
+
+}  // namespace
 
 // One shard. Its subscription knows it by address, so it lives until the
 // subscription has finished.
@@ -38,20 +61,24 @@ class QueueSource::Feed : public SubscriptionSink,
     (*subscription)->Begin(ShardPosition{stream, &shard, next});
   }
 
-  // False when there is none.
-  bool Take(ReadRecord* taken) {
+  // False when there is none. A gap before it goes to `gaps`. Without those, it
+  // takes nothing after a gap.
+  bool Take(ReadRecord* taken, std::vector<QueueGap>* gaps) {
     std::shared_ptr<Subscription> drained;
     {
       absl::MutexLock lock(&mu_);
+      if (gap_.has_value()) {
+        if (gaps == nullptr) return false;
+        AddGap(*gap_, gaps);
+        gap_.reset();
+      }
       if (events_.empty()) return false;
       EncodedSpan& span = events_.front();
       const EncodedRecord record = TakeRecord(&span.bytes);
-      const auto number = SequenceNumber::Parse(record.sequence_number);
-      CHECK(number.ok(), "a record was read without its number");
-      *taken = {
-          {shard_, number->counter}, record.arrival_ms, record.sequence_number,
-          record.partition_key,      record.data,       span.owner};
-      untaken_ = number->counter + 1;
+      const Counter counter = CounterIn(record);
+      *taken = {{shard_, counter},    record.arrival_ms, record.sequence_number,
+                record.partition_key, record.data,       span.owner};
+      untaken_ = counter + 1;
       if (span.bytes.empty()) events_.erase(events_.begin());
       if (events_.empty()) drained = std::exchange(writes_to_, nullptr);
     }
@@ -79,6 +106,7 @@ class QueueSource::Feed : public SubscriptionSink,
       absl::MutexLock lock(&mu_);
       if (event.continuation_sequence_number.empty()) has_ended_ = true;
       untaken_ = std::exchange(next_, event.records.next);
+      if (event.skipped_expired) NoteGap(event.records);
       // Nobody would take them.
       if (!is_stopped_) events_ = std::move(event.records.spans);
       writer = subscription_;
@@ -115,6 +143,17 @@ class QueueSource::Feed : public SubscriptionSink,
   }
 
  private:
+  // From `untaken_` to the run, which is not read again.
+  void NoteGap(const RecordRun& run) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const Counter from = gap_.has_value() ? gap_->from : untaken_;
+    untaken_ = run.next;
+    if (!run.spans.empty()) {
+      absl::string_view first = run.spans.front().bytes;
+      untaken_ = CounterIn(TakeRecord(&first));
+    }
+    gap_ = QueueGap{shard_, from, untaken_};
+  }
+
   // Set at construction.
   const ShardIndex shard_;
   const std::weak_ptr<QueueSource> source_;
@@ -127,18 +166,18 @@ class QueueSource::Feed : public SubscriptionSink,
   std::vector<EncodedSpan> events_ ABSL_GUARDED_BY(mu_);
   Counter next_ ABSL_GUARDED_BY(mu_);         // After what is here.
   Counter untaken_ ABSL_GUARDED_BY(mu_) = 0;  // Where what is here begins.
+  std::optional<QueueGap> gap_ ABSL_GUARDED_BY(mu_);  // It precedes the events.
   bool has_ended_ ABSL_GUARDED_BY(mu_) = false;
   bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
 };
 
-void QueueSource::Follow(const QueueState& state) {
+void QueueSource::Follow(const QueueState& state, int64_t queue_created_ms) {
   const StreamPtr stream = catalog_->Find(stream_);
   if (stream == nullptr) return;
   for (const Shard& shard : stream->shards) {
     std::shared_ptr<Feed>& feed = feeds_[shard.index];
     if (feed == nullptr) {
-      // One that the queue has not begun with came later than the queue.
-      const Counter next = state.NextOf(shard.index).value_or(0);
+      const Counter next = ExpectedPosition(state, shard, queue_created_ms);
       feed = std::make_shared<Feed>(shard.index, next, weak_from_this());
     }
     feed->Follow(stream, shard, subscriptions_);
@@ -146,23 +185,37 @@ void QueueSource::Follow(const QueueState& state) {
 }
 
 std::vector<ReadRecord> QueueSource::Take(size_t count, size_t bytes_max,
-                                          absl::Time expired_before) {
-  const int64_t horizon_ms = absl::ToUnixMillis(expired_before);
+                                          const ShardReader& reader,
+                                          std::vector<QueueGap>* gaps) {
+  const StreamPtr stream = catalog_->Find(stream_);
   std::vector<ReadRecord> taken;
+  if (stream == nullptr) return taken;
+  // A later gap of these shards must wait for the next call.
+  std::set<ShardIndex> given;
   size_t bytes = 0;
   size_t empty = 0;  // Feeds in a row that have nothing.
   auto feed = feeds_.upper_bound(last_taken_);
   while (taken.size() < count && bytes < bytes_max && empty < feeds_.size()) {
     if (feed == feeds_.end()) feed = feeds_.begin();
+    const ShardIndex index = last_taken_ = feed->first;
     ReadRecord record;
-    const bool has_one = feed->second->Take(&record);
+    const bool has_given = given.contains(index);
+    const bool has_one =
+        (feed++)->second->Take(&record, has_given ? nullptr : gaps);
     empty = has_one ? 0 : empty + 1;
-    if (has_one && record.arrival_ms >= horizon_ms) {
-      bytes += record.data.size();
-      taken.push_back(std::move(record));
+    if (!has_one) continue;
+    const Counter counter = record.place.counter;
+    const Shard* const shard = stream->FindShard(index);
+    // Arrival times never decrease, so a shard's later records are all kept.
+    if (!has_given && (shard == nullptr ||
+                       absl::FromUnixMillis(record.arrival_ms) <
+                           reader.ExpiredBefore(*stream, *shard, counter))) {
+      AddGap({index, counter, counter + 1}, gaps);
+      continue;
     }
-    last_taken_ = feed->first;
-    ++feed;
+    given.insert(index);
+    bytes += record.data.size();
+    taken.push_back(std::move(record));
   }
   return taken;
 }

@@ -17,6 +17,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "server/queues/queue_gaps.h"
 #include "server/streams/reading/subscription.h"
 #include "server/streams/reading/subscriptions.h"
 #include "storage/catalog/catalog.h"
@@ -46,12 +47,14 @@ class QueueSource : public std::enable_shared_from_this<QueueSource> {
         on_more_(std::move(on_more)) {}
 
   // Reads all shards that there are by now and that are not read already, each
-  // from where `state` has it. To be called again and again.
-  void Follow(const QueueState& state);
+  // from its ExpectedPosition. To be called again and again.
+  void Follow(const QueueState& state, int64_t queue_created_ms);
   // At most so many, and so many bytes; at least one if there is any. It
-  // drops those that have expired since they were read ahead.
+  // drops those that have expired since they were read ahead. `gaps` gets
+  // those, and the gaps that reads have passed. All precede the result.
   std::vector<ReadRecord> Take(size_t count, size_t bytes_max,
-                               absl::Time expired_before);
+                               const ShardReader& reader,
+                               std::vector<QueueGap>* gaps);
   // Reads no more.
   void Stop();
 

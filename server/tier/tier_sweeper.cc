@@ -61,14 +61,14 @@ absl::Status TierSweeper::Sweep(const StreamPlace& place) const {
 }
 
 absl::StatusOr<int64_t> TierSweeper::ConfirmHorizon(StreamId id) const {
-  // As in Node::ConfirmedExpiryTimeMs.
-  const absl::Time before = clock_->WallNow();
+  // As in Node::ConfirmedRemovalTime.
+  const ExpiryTime before = clock_->ExpiryNow();
   RETURN_IF_ERROR(groups_.CatchUp(kMetaGroup));
   const auto stream = state_->catalog().Find(id);
   if (stream == nullptr || stream->status == StreamStatus::kDeleting)
     return LogHorizons::kAllIsDead;
-  return stream->TrimHorizonMs(std::min(before, clock_->WallNow()) -
-                               absl::Milliseconds(kExpirySlackMs));
+  return stream->TrimHorizonMs(
+      ExpiryTime::Earlier(before, clock_->ExpiryNow()).Before(kExpirySlack));
 }
 
 // The lack of a row is never enough. This replica may lag, and the registration

@@ -35,9 +35,12 @@ class TierUploader::Slice {
         on_object_(on_object) {}
 
   absl::Status AddLog(const Stream& stream, const ShardChange& log) {
-    const auto add = [this](const BlockView& block) {
+    const bool has_exact_links =
+        uploader_.state_->catalog().format_level() >= kExactLinkFormatLevel;
+    std::string value;
+    const auto add = [&](const BlockView& block) {
       if (block.arrival_ms >= end_ms_) return false;
-      frame_.Add(block);
+      frame_.Add(has_exact_links ? block : WithoutExactLink(block, &value));
       return !frame_.is_full();
     };
     const LogPlace place{place_.group, log.shard};

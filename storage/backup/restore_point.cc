@@ -62,7 +62,7 @@ absl::StatusOr<RestorePoint> RestorePoint::Load(const OpenedBackup* backup,
   RestorePoint point(backup, run,
                      RestoredCatalog::Of(before, after ? *after : before));
   wrappings.ApplyTo(&point.catalog_.tables);
-  point.time_ = chosen.newest_stamp();
+  point.time_ = ExpiryTime(chosen.newest_stamp());
   // A shard may have moved to any group since, so all continue from the
   // highest. An earlier run may be ahead of a salvaged one.
   for (size_t i = 0; i <= run; ++i) {
@@ -155,7 +155,7 @@ absl::Status RestorePoint::SendRecords(GroupId group, const DivertBlock& divert,
   ASSIGN_OR_RETURN(
       const GroupInstall header,
       ReadPartHeader(*backup_, run(), run().groups[group.value()]));
-  const absl::Time now = backup_->index.runs[run_].expiry_time();
+  const ExpiryTime now(run().expiry_time());
   for (const auto& [key, log] : logs) {
     const ShardRecord found = header.RecordOf(key);
     // The receiver learns from the blocks where the log ends. If all have
@@ -229,7 +229,8 @@ void RestorePoint::CheckGroup(GroupId group, const GroupInstall& header,
     }
     const auto log = logs.find(gap.log);
     if (log != logs.end() &&
-        gap.until_ms >= log->second.stream->TrimHorizonMs(run().expiry_time()))
+        gap.until_ms >=
+            log->second.stream->TrimHorizonMs(ExpiryTime(run().expiry_time())))
       report(log->second, DescribeGap(gap));
   }
   for (const auto& [key, log] : logs) {
@@ -271,10 +272,9 @@ std::string RestorePoint::LossOf(const Log& log, const ShardRecord& record,
   if (!record.opened) return "its log is missing";
   if (log.end.has_value() && !record.end.has_value())
     return "its log ends before the shard was closed or moved";
-  const int64_t horizon_ms =
-      std::max(stream.TrimHorizonMs(time_),
-               HorizonOf(record.retention, absl::ToUnixMillis(time_))) +
-      kExpirySlackMs;
+  const int64_t horizon_ms = std::max(stream.TrimHorizonMs(time_),
+                                      HorizonOf(record.retention, time_)) +
+                             kExpirySlackMs;
   // An interrupted catch-up may leave `next` at the start of an entry.
   if (record.next > contents.next && CounterPosition(record.next) != 0 &&
       record.last_arrival_ms >= horizon_ms)

@@ -105,7 +105,7 @@ class RestorePoint {
   RestoredCatalog catalog_;
   std::map<GroupId, Logs> logs_;  // They point into the catalog's streams.
   LogIndex index_ = 0;
-  absl::Time time_;  // The run's newest stamp.
+  ExpiryTime time_;  // The run's newest stamp.
   bool skips_expired_ = false;
 
   std::vector<std::string> losses_;

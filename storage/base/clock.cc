@@ -19,4 +19,11 @@ absl::Duration SystemClock::MonotonicNow() const {
   return absl::DurationFromTimespec(now);
 }
 
+absl::Duration SystemClock::ElapsedNow() const {
+  timespec now;
+  clock_gettime(CLOCK_BOOTTIME, &now);
+  // A time namespace can shift each of the two clocks by itself.
+  return std::max(absl::DurationFromTimespec(now), MonotonicNow());
+}
+
 }  // namespace trireme

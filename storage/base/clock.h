@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
+#include "storage/base/expiry_time.h"
 
 namespace trireme {
 
@@ -19,6 +20,13 @@ class Clock {
   virtual absl::Time WallNow() const = 0;
   // Time since some fixed moment; never goes back. All timeouts use it.
   virtual absl::Duration MonotonicNow() const = 0;
+  // The same, but it also counts the time in which the machine was suspended.
+  virtual absl::Duration ElapsedNow() const { return MonotonicNow(); }
+  // What the clocks show, although WallNow may not have followed their jump
+  // yet.
+  virtual absl::Time DisplayedNow() const { return WallNow(); }
+  // The wall time, for everything that is deleted or hidden at a certain age.
+  virtual ExpiryTime ExpiryNow() const { return ExpiryTime(WallNow()); }
 };
 
 // The machine's clocks. Thread-safe.
@@ -27,6 +35,7 @@ class SystemClock : public Clock {
   static SystemClock* Get();
   absl::Time WallNow() const override;
   absl::Duration MonotonicNow() const override;
+  absl::Duration ElapsedNow() const override;
 };
 
 // The second a stamp is of; all before 1970 are of the first.

@@ -90,6 +90,10 @@ inline constexpr uint32_t kCompressionFormatLevel = 3;
 inline constexpr uint32_t kRetentionFormatLevel = 4;
 // It also has bundles of encrypted records, and their compression.
 inline constexpr uint32_t kBundleFormatLevel = 4;
+// This one has trims in the logs, and commands that carry their expiry horizon.
+inline constexpr uint32_t kHorizonFormatLevel = 5;
+// It also has blocks with exact links outside the store.
+inline constexpr uint32_t kExactLinkFormatLevel = 5;
 
 struct AccountSettings {
   uint32_t format_level = 1;  // That all nodes read, for good.

@@ -89,17 +89,16 @@ uint32_t Stream::retention_hours() const {
   return StoredRetention::Of(retention).hours;
 }
 
-int64_t Stream::TrimHorizonMs(absl::Time now) const {
-  return std::max(trimmed_until_ms,
-                  HorizonOf(retention, absl::ToUnixMillis(now)));
+int64_t Stream::TrimHorizonMs(const ExpiryTime& now) const {
+  return std::max(trimmed_until_ms, HorizonOf(retention, now));
 }
 
-bool Stream::IsExpired(const Shard& shard, absl::Time now) const {
+bool Stream::IsExpired(const Shard& shard, const ExpiryTime& now) const {
   return shard.end.has_value() &&
          EndedBefore(TrimHorizonMs(now), shard.closed_s);
 }
 
-bool Stream::IsExpired(const Extent& extent, absl::Time now) const {
+bool Stream::IsExpired(const Extent& extent, const ExpiryTime& now) const {
   return EndedBefore(TrimHorizonMs(now), extent.closed_s);
 }
 

@@ -8,6 +8,7 @@
 #ifndef TRIREME_STORAGE_CATALOG_CATALOG_H_
 #define TRIREME_STORAGE_CATALOG_CATALOG_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -21,6 +22,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "storage/base/expiry_time.h"
 #include "storage/base/hash_key.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/account_settings.h"
@@ -164,12 +166,22 @@ struct Stream {
   // Rounded up, for the fields that count in hours.
   uint32_t retention_hours() const;
   // Records that arrived before this, in Unix milliseconds, have expired.
-  int64_t TrimHorizonMs(absl::Time now) const;
+  int64_t TrimHorizonMs(const ExpiryTime& now) const;
   // Closed, and all its records have expired.
-  bool IsExpired(const Shard& shard, absl::Time now) const;
+  bool IsExpired(const Shard& shard, const ExpiryTime& now) const;
   // The same of one that is not its shard's newest.
-  bool IsExpired(const Extent& extent, absl::Time now) const;
+  bool IsExpired(const Extent& extent, const ExpiryTime& now) const;
 };
+
+// The time at which a command finds the stream's records expired. The entry's
+// stamp alone would count a jump of the clocks as elapsed time.
+template <typename Command>
+ExpiryTime ExpiryTimeOf(const Command& command, const Stream& stream,
+                        int64_t stamp_ms) {
+  if (!command.has_horizon_ms()) return stamp_ms;
+  return std::min(stamp_ms, command.horizon_ms() +
+                                absl::ToInt64Milliseconds(stream.retention));
+}
 
 class Catalog {
  public:

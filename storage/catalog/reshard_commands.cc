@@ -259,7 +259,7 @@ CatalogDecision ForgetShards(const CatalogState& state,
   auto found = TakeResting(state, command.stream_id());
   if (!found.ok()) return Refuse(found.status());
   std::shared_ptr<Stream> stream = *std::move(found);
-  const absl::Time now = absl::FromUnixMillis(stamp_ms);
+  const ExpiryTime now = ExpiryTimeOf(command, *stream, stamp_ms);
   const size_t forgotten = stream->forgotten.size();
   const auto forget = [&stream](const Extent& extent) {
     Shard& log = stream->forgotten.emplace_back();

@@ -43,7 +43,7 @@ CatalogDecision CompleteRetention(const CatalogState& state,
   auto stream = std::make_shared<Stream>(*found);
   // What has expired by now may be gone on some replicas.
   stream->trimmed_until_ms =
-      std::max(found->trimmed_until_ms, HorizonOf(found->retention, stamp_ms));
+      found->TrimHorizonMs(ExpiryTimeOf(command, *found, stamp_ms));
   stream->retention = *found->retention_next;
   stream->retention_next.reset();
   MakeActive(stream.get());

@@ -161,7 +161,7 @@ int64_t EarliestArrivalMs(const Shard& shard) {
 
 LeasePosition CheckpointToResume(const Stream& stream, const Shard& shard,
                                  const LeasePosition& checkpoint,
-                                 absl::Time now) {
+                                 const ExpiryTime& now) {
   const bool is_fixed_start =
       (checkpoint.kind == LeasePositionKind::kTrimHorizon ||
        checkpoint.kind == LeasePositionKind::kAtTimestamp) &&

@@ -39,7 +39,7 @@ int64_t EarliestArrivalMs(const Shard& shard);
 // reports them.
 LeasePosition CheckpointToResume(const Stream& stream, const Shard& shard,
                                  const LeasePosition& checkpoint,
-                                 absl::Time now);
+                                 const ExpiryTime& now);
 
 // Those from which nothing is to be read are done from the start. So a shard
 // without a lease is always one that waits for its parents.

@@ -25,6 +25,12 @@ void QueueState::Apply(const v1::QueueChange& change) {
       Add(place, record);
     }
   }
+  if (change.missed() > 0) missed_ms_ = change.at_ms();
+  missed_ += change.missed();
+  for (const v1::QueueShard& skipped : change.skipped_to()) {
+    Counter& next = next_[ShardIndex(skipped.shard())];
+    next = std::max(next, skipped.next());
+  }
   for (int i = 0; i < change.shards_size(); ++i)
     ApplyTo({ShardIndex(change.shards(i)), change.counters(i)}, change);
 }
@@ -180,12 +186,15 @@ size_t QueueState::in_flight() const {
 
 QueueCounts QueueState::Counts() const {
   return {lines_[0].in_flight.size(), lines_[0].visible.size(),
-          lines_[1].in_flight.size() + lines_[1].visible.size()};
+          lines_[1].in_flight.size() + lines_[1].visible.size(), missed_,
+          missed_ms_};
 }
 
 std::vector<v1::QueueSnapshot> QueueState::Snapshot(size_t records_max) const {
   std::vector<v1::QueueSnapshot> parts(1);
   parts.back().set_at_ms(now_ms_);
+  parts.back().set_missed(missed_);
+  parts.back().set_missed_ms(missed_ms_);
   for (const auto& [shard, next] : next_) {
     v1::QueueShard& added = *parts.back().add_shards();
     added.set_shard(shard.value());
@@ -208,6 +217,8 @@ std::vector<v1::QueueSnapshot> QueueState::Snapshot(size_t records_max) const {
 
 void QueueState::Restore(const v1::QueueSnapshot& part) {
   Advance(part.at_ms());
+  missed_ = std::max(missed_, part.missed());
+  missed_ms_ = std::max(missed_ms_, part.missed_ms());
   for (const v1::QueueShard& shard : part.shards())
     Begin(ShardIndex(shard.shard()), shard.next());
   for (const v1::OpenQueueRecord& record : part.records()) {

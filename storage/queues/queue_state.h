@@ -46,6 +46,9 @@ struct QueueCounts {
   size_t in_flight = 0;  // In somebody's hands.
   size_t to_give_again = 0;
   size_t dead = 0;  // Dead letters.
+  // Expired or trimmed before they were acknowledged; a lower bound.
+  uint64_t missed = 0;
+  int64_t missed_ms = 0;  // When the last of them was noticed.
 };
 
 class QueueState {
@@ -111,6 +114,8 @@ class QueueState {
   Line& LineOf(const OpenRecord& record) { return lines_[record.is_dead]; }
 
   int64_t now_ms_ = 0;
+  uint64_t missed_ = 0;
+  int64_t missed_ms_ = 0;
   absl::btree_map<ShardIndex, Counter> next_;
   Open open_;
   std::array<Line, 2> lines_;  // Of records, and of dead letters.

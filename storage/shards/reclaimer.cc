@@ -32,7 +32,7 @@ constexpr uint64_t kLargeFileBytes = 192u << 20;
 
 }  // namespace
 
-absl::StatusOr<bool> Reclaimer::Step(int64_t now_ms, const Disk& disk,
+absl::StatusOr<bool> Reclaimer::Step(const ExpiryTime& now, const Disk& disk,
                                      Confirm confirm) {
   obstacle_.clear();
   if (!store_->damage().ok()) return Postpone("the store is corrupt");
@@ -44,15 +44,15 @@ absl::StatusOr<bool> Reclaimer::Step(int64_t now_ms, const Disk& disk,
     const std::vector<Partition> partitions = partitions_->List();
     ASSIGN_OR_RETURN(const bool is_complete, Summarize(partitions));
     if (!is_complete) return true;
-    ASSIGN_OR_RETURN(job, Choose(partitions, now_ms, disk));
+    ASSIGN_OR_RETURN(job, Choose(partitions, now, disk));
   }
   if (!job.has_value()) return false;
   if (!store_->CheckSpace().ok()) return Postpone("the disk has no space left");
   // By a much earlier time, the job would remove nothing and be chosen again.
-  const int64_t confirmed_ms = confirm().value_or(0);
-  if (confirmed_ms < now_ms - kClockJitterMs)
+  const ExpiryTime confirmed = confirm().value_or(0);
+  if (confirmed.now_ms() < now.now_ms() - kClockJitterMs)
     return Postpone("a replication group has no quorum, or this node lags");
-  const LogHorizons horizons = horizons_at_(confirmed_ms);
+  const LogHorizons horizons = horizons_at_(confirmed);
   // A backup, a transfer or a digest that began earlier may need dead blocks.
   if (store_->HasSnapshots())
     return Postpone(
@@ -122,7 +122,7 @@ absl::Status Reclaimer::Read(const Partition& partition, Summary* summary) {
 
 // Purges come first, because puts may be waiting for their space.
 Reclaimer::Plan Reclaimer::Choose(const std::vector<Partition>& partitions,
-                                  int64_t now_ms, const Disk& disk) {
+                                  const ExpiryTime& now, const Disk& disk) {
   const auto first_job = [&](const auto& plan_for) -> Plan {
     for (const Partition& partition : partitions) {
       // The waiting flush would keep the old files.
@@ -135,9 +135,9 @@ Reclaimer::Plan Reclaimer::Choose(const std::vector<Partition>& partitions,
     }
     return std::nullopt;
   };
-  const LogHorizons horizons = horizons_at_(now_ms);
+  const LogHorizons horizons = horizons_at_(now);
   Plan plan = first_job([&](const Partition& partition) {
-    return PlanPurge(partition, horizons, now_ms, disk);
+    return PlanPurge(partition, horizons, now.now_ms(), disk);
   });
   if (!plan.ok() || plan->has_value()) return plan;
   plan = first_job(

@@ -21,6 +21,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "storage/base/expiry_time.h"
 #include "storage/shards/partition_table.h"
 #include "storage/store/block_index.h"
 #include "storage/store/log_horizons.h"
@@ -40,10 +41,10 @@ class Reclaimer {
   };
   // Returns the time by which blocks may be removed, once the replicas know of
   // every longer retention period. Nothing if that cannot be confirmed.
-  using Confirm = absl::FunctionRef<std::optional<int64_t>()>;
+  using Confirm = absl::FunctionRef<std::optional<ExpiryTime>()>;
 
   // Knows every log that had a block when it was called.
-  using Horizons = std::function<LogHorizons(int64_t now_ms)>;
+  using Horizons = std::function<LogHorizons(const ExpiryTime& now)>;
 
   // Both pointers must outlive it.
   Reclaimer(Store* store, PartitionTable* partitions, Horizons horizons_at)
@@ -53,7 +54,8 @@ class Reclaimer {
 
   // Does one piece of work. False if there is none that it can do now. Errors:
   // DataLoss for a corrupt file, and those of the disk.
-  absl::StatusOr<bool> Step(int64_t now_ms, const Disk& disk, Confirm confirm);
+  absl::StatusOr<bool> Step(const ExpiryTime& now, const Disk& disk,
+                            Confirm confirm);
   // Why the last step left work undone, for people. Empty if it did not.
   const std::string& obstacle() const { return obstacle_; }
 
@@ -80,7 +82,7 @@ class Reclaimer {
   // False if it has not read all partitions yet.
   absl::StatusOr<bool> Summarize(const std::vector<Partition>& partitions);
   absl::Status Read(const Partition& partition, Summary* summary);
-  Plan Choose(const std::vector<Partition>& partitions, int64_t now_ms,
+  Plan Choose(const std::vector<Partition>& partitions, const ExpiryTime& now,
               const Disk& disk);
   Plan PlanPurge(const Partition& partition, const LogHorizons& horizons,
                  int64_t now_ms, const Disk& disk);

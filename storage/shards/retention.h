@@ -4,10 +4,12 @@
 #ifndef TRIREME_STORAGE_SHARDS_RETENTION_H_
 #define TRIREME_STORAGE_SHARDS_RETENTION_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
 #include "absl/time/time.h"
+#include "storage/base/expiry_time.h"
 #include "storage/store/keys.h"
 
 namespace trireme {
@@ -20,6 +22,8 @@ inline constexpr absl::Duration kRetentionMax = absl::Hours(kRetentionHoursMax);
 // How much longer than their retention records are kept: the stamps of
 // different groups may differ by that much.
 inline constexpr int64_t kExpirySlackMs = 60'000;
+inline constexpr absl::Duration kExpirySlack =
+    absl::Milliseconds(kExpirySlackMs);
 
 // Whether all records of a log that ended in that second are older than the
 // horizon.
@@ -28,8 +32,14 @@ constexpr bool EndedBefore(int64_t horizon_ms, uint64_t ended_s) {
 }
 
 // Records that arrived before this have outlived the retention period.
-inline int64_t HorizonOf(absl::Duration retention, int64_t now_ms) {
-  return now_ms - absl::ToInt64Milliseconds(retention);
+inline int64_t HorizonOf(absl::Duration retention, const ExpiryTime& now) {
+  return now.HorizonMs(retention);
+}
+
+// A busy stream always has records that are about to expire. A new reader that
+// is too late for those with this much time left has not fallen behind.
+inline absl::Duration ExpiryGraceOf(absl::Duration retention) {
+  return std::min(absl::Minutes(5), retention / 2);
 }
 
 // A retention period as rows and commands have it

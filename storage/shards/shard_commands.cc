@@ -77,6 +77,21 @@ ShardDecision SetRetention(const ShardTable& shards, GroupId group,
   return decision;
 }
 
+ShardDecision TrimLogs(const ShardTable& shards, GroupId group,
+                       const v1::TrimLogsCommand& command) {
+  ShardDecision decision;
+  for (const uint32_t log : command.logs()) {
+    const ShardKey key{StreamId(command.stream_id()), ShardIndex(log)};
+    std::optional<ShardRecord> record = shards.Find(group, key);
+    if (!record || !record->exists() ||
+        record->trimmed_until_ms >= command.before_ms())
+      continue;
+    record->trimmed_until_ms = command.before_ms();
+    decision.changes.push_back({key, *std::move(record)});
+  }
+  return decision;
+}
+
 ShardDecision Seal(const ShardTable& shards, const Producers& producers,
                    GroupId group, LogIndex index,
                    const v1::SealShardsCommand& command) {
@@ -147,6 +162,7 @@ bool IsShardCommand(const v1::Command& command) {
     case v1::Command::kImportProducers:
     case v1::Command::kRestoreShard:
     case v1::Command::kForgetLogs:
+    case v1::Command::kTrimLogs:
     case v1::Command::kRegisterTierObject:
       return true;
     default:
@@ -170,6 +186,8 @@ ShardDecision DecideShardCommand(const ShardTable& shards,
     case v1::Command::kImportProducers:
       return ImportProducers(shards, producers, group, index,
                              command.import_producers());
+    case v1::Command::kTrimLogs:
+      return TrimLogs(shards, group, command.trim_logs());
     case v1::Command::kSetRetention:
       return SetRetention(shards, group, command.set_retention());
     default: {

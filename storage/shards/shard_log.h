@@ -30,7 +30,7 @@ struct Block {
   uint32_t record_count = 0;
   int64_t arrival_ms = 0;  // Unix milliseconds; never decreases along a shard.
   std::string batch;       // See record.h; its checksum has been verified.
-  uint32_t link = kNoLink;
+  BlockLink link = {};
 
   Counter last() const { return first + record_count - 1; }
 };
@@ -41,6 +41,7 @@ struct ShardState {
   Counter next = 0;             // One beyond the newest record's counter.
   int64_t last_arrival_ms = 0;  // Of the newest record; 0 when there is none.
   std::optional<Counter> end;   // Set once sealed: no record is at or beyond.
+  int64_t trimmed_until_ms = 0;  // See ShardRecord.
 };
 
 class ShardTable;

@@ -56,6 +56,7 @@ std::string EncodeShardRecord(const ShardRecord& record) {
   row.set_imported(record.imported);
   row.set_tiered_until(record.tiered_until);
   row.set_local_from(record.local_from);
+  row.set_trimmed_until_ms(record.trimmed_until_ms);
   row.set_not_opened(!record.opened);
   row.set_newest_in(static_cast<uint32_t>(record.newest_in));
   for (const ShardPlace& place : record.elsewhere) {
@@ -84,6 +85,7 @@ absl::StatusOr<ShardRecord> DecodeShardRecord(absl::string_view bytes) {
   record.imported = row.imported();
   record.tiered_until = row.tiered_until();
   record.local_from = row.local_from();
+  record.trimmed_until_ms = row.trimmed_until_ms();
   record.opened = !row.not_opened();
   // Written by a version that knew one class only: 0.
   const auto newest_in = ToRetentionClass(
@@ -117,6 +119,7 @@ ShardState ShardTable::State(GroupId group, ShardKey shard) const {
   state.next = record->next;
   state.last_arrival_ms = record->last_arrival_ms;
   state.end = record->end;
+  state.trimmed_until_ms = record->trimmed_until_ms;
   return state;
 }
 
@@ -180,14 +183,14 @@ LogHorizons::Tiered ShardTable::TieredLogs() const {
 }
 
 LogHorizons ShardTable::HorizonsAt(
-    int64_t now_ms, const LogHorizons::Trims& trims,
+    const ExpiryTime& now, const LogHorizons::Trims& trims,
     std::shared_ptr<const LogHorizons::Tiered> tiered) const {
   LogHorizons horizons(trims, std::move(tiered));
   absl::MutexLock lock(&mu_);
   for (const auto& [group, shards] : groups_) {
     for (const auto& [shard, record] : shards) {
       if (!record.dropped)
-        horizons.Set({group, shard}, HorizonOf(record.KeptFor(shard), now_ms));
+        horizons.Set({group, shard}, HorizonOf(record.KeptFor(shard), now));
     }
   }
   return horizons;

@@ -21,6 +21,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "storage/base/expiry_time.h"
 #include "storage/base/ids.h"
 #include "storage/shards/shard_log.h"
 #include "storage/store/keys.h"
@@ -63,6 +64,8 @@ struct ShardRecord {
   // This node reads those before this counter from the tier. It is higher while
   // an unfinished snapshot transfer has left out records for that reason.
   Counter local_from = 0;
+  // A copy of Stream::trimmed_until_ms, for readers whose catalog lags.
+  int64_t trimmed_until_ms = 0;
 
   bool exists() const { return opened && !dropped; }
   // How long this node keeps the blocks of the log, unless it is dropped.
@@ -101,7 +104,7 @@ class ShardTable {
                                       size_t count_max) const;
   // The caller must keep writers out, because a block without a row is dead.
   LogHorizons HorizonsAt(
-      int64_t now_ms, const LogHorizons::Trims& trims,
+      const ExpiryTime& now, const LogHorizons::Trims& trims,
       std::shared_ptr<const LogHorizons::Tiered> tiered = nullptr) const;
   LogHorizons::Tiered TieredLogs() const;
 

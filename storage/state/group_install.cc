@@ -46,6 +46,14 @@ std::string EncodeHeld(std::span<const ShardChange> shards) {
   return held;
 }
 
+std::string WithExactLinks(absl::string_view held) {
+  const ShardChange mark{kHeldExactLinks};
+  std::string marked = EncodeHeld({&mark, 1});
+  return held.empty()
+             ? marked
+             : absl::StrCat(held, marked.substr(sizeof(kTransferVersion)));
+}
+
 absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held) {
   HeldShards shards;
   if (held.empty()) return shards;  // Nothing is held.

@@ -32,7 +32,11 @@ using HeldShards = absl::flat_hash_map<ShardKey, Counter>;
 // the rows of the tier's objects. A backup has no such entry, and gets their
 // blocks instead.
 inline constexpr ShardKey kHeldObjects{StreamId(0), ShardIndex(0)};
+// Nor this one. A receiver that names it can read blocks with exact links.
+inline constexpr ShardKey kHeldExactLinks{StreamId(0), ShardIndex(1)};
 std::string EncodeHeld(std::span<const ShardChange> shards);
+// Adds kHeldExactLinks to an encoded description.
+std::string WithExactLinks(absl::string_view held);
 absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held);
 
 // The receiving side of one pull: keeps what becomes the group's state only at

@@ -131,16 +131,15 @@ absl::Status StateMachine::PutBatches(
       partitions_->of(retention).Place(
           {entry.group, entry.index, entry.index, stamp_ms, stamp_ms, bytes},
           &batch_));
-  const bool links = catalog_.format_level() >= kRetentionFormatLevel;
   for (const AppliedBatch* applied : batches) {
     const ShardBatch& batch = applied->written;
     const Key key =
         BlockKey({entry.group, batch.shard, MakeCounter(entry.index, 0)});
-    const auto header = MakeBlockHeader(
-        key.view(), batch.record_count, stamp_ms, batch.batch,
-        batch.is_compressed(), links ? LinkTo(applied->follows) : kNoLink);
+    const auto header =
+        MakeBlockHeader(key.view(), batch.record_count, stamp_ms, batch.batch,
+                        batch.is_compressed(), BlockLink::To(applied->follows));
     batch_.PutBlock(*family, {.key = key,
-                              .header = {header.begin(), header.end()},
+                              .header = header,
                               .records = batch.batch,
                               .owner = applied->OwnerOr(entry.payload),
                               .is_encrypted = !batch.is_compressed() &&

@@ -135,19 +135,20 @@ class StateMachine : public ReplicatedState {
                                                        ShardKey shard) const;
 
   // Drops time partitions whose every record is older than its stream's
-  // retention at `now_ms`, and the rows of such objects in the tier. Called now
+  // retention at `now`, and the rows of such objects in the tier. Called now
   // and then by the node's upkeep thread, even while a flush waits for space:
   // this may make some. kDiskFull when there is not even space to note it down.
-  absl::Status DropExpired(int64_t now_ms);
+  absl::Status DropExpired(const ExpiryTime& now);
   // True when DropExpired would drop something.
-  bool HasExpired(int64_t now_ms);
+  bool HasExpired(const ExpiryTime& now);
   // Moves what outlives one partition, since the retention of its stream was
   // raised, to partitions that are longer, so that the partition can go.
   // Flushes; called by whoever may wait for that, as long as HasRaised. It
   // leaves a partition alone if the copies would take most of `free_bytes`.
-  absl::Status KeepRaised(int64_t now_ms, uint64_t free_bytes = UINT64_MAX);
+  absl::Status KeepRaised(const ExpiryTime& now,
+                          uint64_t free_bytes = UINT64_MAX);
   // True when KeepRaised would move something.
-  bool HasRaised(int64_t now_ms, uint64_t free_bytes = UINT64_MAX);
+  bool HasRaised(const ExpiryTime& now, uint64_t free_bytes = UINT64_MAX);
   // Lets records be removed by the trims that the previous call found in the
   // catalog. The delay gives other nodes' readers time to learn of a trim. True
   // if more can be removed now.
@@ -158,7 +159,7 @@ class StateMachine : public ReplicatedState {
     return shards_.DroppedBefore(group, time_ms, count_max);
   }
   // One step of the Reclaimer. `disk.free` is what is free now.
-  absl::StatusOr<bool> Reclaim(int64_t now_ms, Reclaimer::Disk disk,
+  absl::StatusOr<bool> Reclaim(const ExpiryTime& now, Reclaimer::Disk disk,
                                Reclaimer::Confirm confirm);
   // For the thread that calls Reclaim. See Reclaimer.
   const std::string& reclaim_obstacle() const { return reclaimer_->obstacle(); }
@@ -299,7 +300,7 @@ class StateMachine : public ReplicatedState {
   // Writes what a chunk says of the tier. It must precede the chunk's blocks.
   absl::Status InstallTiered(GroupId group, std::span<const BlockView> blocks)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  absl::Status DropTiered(int64_t now_ms) ABSL_LOCKS_EXCLUDED(write_mu_);
+  absl::Status DropTiered(const ExpiryTime& now) ABSL_LOCKS_EXCLUDED(write_mu_);
 
   // --- state_machine_expiry.cc ---
   // Adds blocks of one group, in any order, to batch_.
@@ -308,23 +309,23 @@ class StateMachine : public ReplicatedState {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   ShardRecord RecordOnceWritten(GroupId group, const ShardKey& shard) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  LogHorizons HorizonsAt(int64_t now_ms) ABSL_LOCKS_EXCLUDED(write_mu_);
-  LogHorizons LockedHorizonsAt(int64_t now_ms) const
+  LogHorizons HorizonsAt(const ExpiryTime& now) ABSL_LOCKS_EXCLUDED(write_mu_);
+  LogHorizons LockedHorizonsAt(const ExpiryTime& now) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  std::vector<TimePartitions::Expired> TakeExpired(int64_t now_ms)
+  std::vector<TimePartitions::Expired> TakeExpired(const ExpiryTime& now)
       ABSL_LOCKS_EXCLUDED(write_mu_);
   absl::Status Drop(std::span<const TimePartitions::Expired> partitions);
   // The oldest partition of the class that no stream is kept in for long
   // enough, if any.
   std::optional<TimePartitions::Sealed> FindRaised(RetentionClass retention,
-                                                   int64_t now_ms,
+                                                   const ExpiryTime& now,
                                                    uint64_t free_bytes)
       ABSL_LOCKS_EXCLUDED(write_mu_);
-  // Copies what is still wanted at `now_ms` of the partition.
+  // Copies what is still wanted at `now` of the partition.
   absl::Status Copy(const TimePartitions::Sealed& partition,
-                    RetentionClass target, int64_t now_ms);
+                    RetentionClass target, const ExpiryTime& now);
   absl::Status CopyGroup(GroupId group, const TimePartitions::Sealed& partition,
-                         RetentionClass target, int64_t now_ms);
+                         RetentionClass target, const ExpiryTime& now);
   // Blocks in the order of keys.
   absl::Status WriteCopies(GroupId group, RetentionClass target,
                            std::span<const BlockView> blocks);

@@ -22,30 +22,29 @@ constexpr size_t kCopyBytes = 4u << 20;
 // By any shard that has blocks in a partition of these times. `newest`: when
 // the newest block in partitions of its class arrived, by retention period.
 bool IsWanted(const std::map<absl::Duration, int64_t>& newest,
-              const PartitionTimes& times, int64_t now_ms) {
+              const PartitionTimes& times, const ExpiryTime& now) {
   return std::any_of(newest.begin(), newest.end(), [&](const auto& shards) {
     const auto& [period, last_ms] = shards;
-    return last_ms >= times.first_ms &&
-           times.last_ms >= HorizonOf(period, now_ms);
+    return last_ms >= times.first_ms && times.last_ms >= HorizonOf(period, now);
   });
 }
 
 // Whether nothing in a partition of the class is wanted any more. Without its
 // index, the times of the partition and of the shards have to show that.
 auto IsUnwanted(const ShardTable& shards, const LogHorizons& horizons,
-                RetentionClass retention, int64_t now_ms) {
-  return [newest = shards.NewestByRetention(retention), &horizons, now_ms](
+                RetentionClass retention, const ExpiryTime& now) {
+  return [newest = shards.NewestByRetention(retention), &horizons, now](
              const PartitionTimes& times, const BlockIndex* index) {
     return index != nullptr ? IsAllDead(*index, horizons)
-                            : !IsWanted(newest, times, now_ms);
+                            : !IsWanted(newest, times, now);
   };
 }
 
 // By the shard, of a partition of these times.
 bool IsWanted(const ShardKey& shard, const ShardRecord& record,
-              const PartitionTimes& times, int64_t now_ms) {
+              const PartitionTimes& times, const ExpiryTime& now) {
   if (record.dropped) return false;
-  return times.last_ms >= HorizonOf(record.KeptFor(shard), now_ms);
+  return times.last_ms >= HorizonOf(record.KeptFor(shard), now);
 }
 
 // Blocks on their way from one partition to another, as they are stored.
@@ -119,47 +118,48 @@ bool StateMachine::AdoptTrims() {
   return has_changed;
 }
 
-LogHorizons StateMachine::HorizonsAt(int64_t now_ms) {
+LogHorizons StateMachine::HorizonsAt(const ExpiryTime& now) {
   absl::MutexLock lock(&write_mu_);
-  return LockedHorizonsAt(now_ms);
+  return LockedHorizonsAt(now);
 }
 
-LogHorizons StateMachine::LockedHorizonsAt(int64_t now_ms) const {
+LogHorizons StateMachine::LockedHorizonsAt(const ExpiryTime& now) const {
   std::shared_ptr<const LogHorizons::Tiered> tiered;
   {
     absl::MutexLock lock(&positions_mu_);
     tiered = durably_tiered_;
   }
-  return shards_.HorizonsAt(now_ms, trims_, std::move(tiered));
+  return shards_.HorizonsAt(now, trims_, std::move(tiered));
 }
 
-bool StateMachine::HasExpired(int64_t now_ms) {
-  const LogHorizons horizons = HorizonsAt(now_ms);
+bool StateMachine::HasExpired(const ExpiryTime& now) {
+  const LogHorizons horizons = HorizonsAt(now);
   if (tier_index_.HasDead(horizons)) return true;
   return std::ranges::any_of(kRetentionClasses, [&](RetentionClass retention) {
     return partitions_->of(retention).Any(
-        IsUnwanted(shards_, horizons, retention, now_ms));
+        IsUnwanted(shards_, horizons, retention, now));
   });
 }
 
-std::vector<TimePartitions::Expired> StateMachine::TakeExpired(int64_t now_ms) {
+std::vector<TimePartitions::Expired> StateMachine::TakeExpired(
+    const ExpiryTime& now) {
   std::vector<TimePartitions::Expired> expired;
   // No writer meanwhile: what is in a partition is in the table of shards.
   absl::MutexLock lock(&write_mu_);
-  const LogHorizons horizons = LockedHorizonsAt(now_ms);
+  const LogHorizons horizons = LockedHorizonsAt(now);
   for (const RetentionClass retention : kRetentionClasses) {
     const auto taken = partitions_->of(retention).TakeExpired(
-        IsUnwanted(shards_, horizons, retention, now_ms));
+        IsUnwanted(shards_, horizons, retention, now));
     expired.insert(expired.end(), taken.begin(), taken.end());
   }
   KeepForWatches(expired);
   return expired;
 }
 
-absl::Status StateMachine::DropExpired(int64_t now_ms) {
+absl::Status StateMachine::DropExpired(const ExpiryTime& now) {
   RETURN_IF_ERROR(store_->CheckSpace());
-  RETURN_IF_ERROR(Drop(TakeExpired(now_ms)));
-  return DropTiered(now_ms);
+  RETURN_IF_ERROR(Drop(TakeExpired(now)));
+  return DropTiered(now);
 }
 
 absl::Status StateMachine::Drop(
@@ -176,20 +176,21 @@ absl::Status StateMachine::Drop(
   return store_->Write(&batch_);
 }
 
-absl::StatusOr<bool> StateMachine::Reclaim(int64_t now_ms, Reclaimer::Disk disk,
+absl::StatusOr<bool> StateMachine::Reclaim(const ExpiryTime& now,
+                                           Reclaimer::Disk disk,
                                            Reclaimer::Confirm confirm) {
   disk.free -= std::min(disk.free, unflushed_bytes_ + flushing_bytes_);
   // The file system does not report every limit, a quota for example.
   if (waits_for_space()) disk.free = 0;
-  return reclaimer_->Step(now_ms, disk, confirm);
+  return reclaimer_->Step(now, disk, confirm);
 }
 
 // --- moving ---
 
 std::optional<TimePartitions::Sealed> StateMachine::FindRaised(
-    RetentionClass retention, int64_t now_ms, uint64_t free_bytes) {
+    RetentionClass retention, const ExpiryTime& now, uint64_t free_bytes) {
   if (!KeptIn(retention)) return std::nullopt;
-  const int64_t cutoff_ms = HorizonOf(LongestRetentionOf(retention), now_ms);
+  const int64_t cutoff_ms = HorizonOf(LongestRetentionOf(retention), now);
   absl::MutexLock lock(&write_mu_);
   auto oldest = partitions_->of(retention).OldestBefore(cutoff_ms);
   if (!oldest) return std::nullopt;
@@ -198,21 +199,22 @@ std::optional<TimePartitions::Sealed> StateMachine::FindRaised(
   return oldest;
 }
 
-bool StateMachine::HasRaised(int64_t now_ms, uint64_t free_bytes) {
+bool StateMachine::HasRaised(const ExpiryTime& now, uint64_t free_bytes) {
   return std::any_of(
       kRetentionClasses.begin(), kRetentionClasses.end(),
       [&](RetentionClass retention) {
-        return FindRaised(retention, now_ms, free_bytes).has_value();
+        return FindRaised(retention, now, free_bytes).has_value();
       });
 }
 
-absl::Status StateMachine::KeepRaised(int64_t now_ms, uint64_t free_bytes) {
+absl::Status StateMachine::KeepRaised(const ExpiryTime& now,
+                                      uint64_t free_bytes) {
   for (const RetentionClass retention : kRetentionClasses) {
-    const auto oldest = FindRaised(retention, now_ms, free_bytes);
+    const auto oldest = FindRaised(retention, now, free_bytes);
     if (!oldest) continue;
     stream_sizes_->NoteCopying();
     const absl::Cleanup ends_copy = [this] { stream_sizes_->NoteCopying(); };
-    RETURN_IF_ERROR(Copy(*oldest, *KeptIn(retention), now_ms));
+    RETURN_IF_ERROR(Copy(*oldest, *KeptIn(retention), now));
     // The copies are on disk before the only other one goes.
     RETURN_IF_ERROR(Flush());
     RETURN_IF_ERROR(store_->CheckSpace());
@@ -229,15 +231,16 @@ absl::Status StateMachine::KeepRaised(int64_t now_ms, uint64_t free_bytes) {
 }
 
 absl::Status StateMachine::Copy(const TimePartitions::Sealed& partition,
-                                RetentionClass target, int64_t now_ms) {
+                                RetentionClass target, const ExpiryTime& now) {
   for (uint32_t group = 1; group < catalog_.group_count(); ++group)
-    RETURN_IF_ERROR(CopyGroup(GroupId(group), partition, target, now_ms));
+    RETURN_IF_ERROR(CopyGroup(GroupId(group), partition, target, now));
   return absl::OkStatus();
 }
 
 absl::Status StateMachine::CopyGroup(GroupId group,
                                      const TimePartitions::Sealed& partition,
-                                     RetentionClass target, int64_t now_ms) {
+                                     RetentionClass target,
+                                     const ExpiryTime& now) {
   const Key prefix = GroupBlocksKey(group);
   const auto rows = store_->NewIterator(partition.family, prefix.PrefixEnd());
   Copies copies;
@@ -254,7 +257,7 @@ absl::Status StateMachine::CopyGroup(GroupId group,
     const std::string end = ShardBlocksKey(group, shard).PrefixEnd();
     const ShardRecord record =
         shards_.Find(group, shard).value_or(ShardRecord{.dropped = true});
-    if (!IsWanted(shard, record, partition.times, now_ms)) {
+    if (!IsWanted(shard, record, partition.times, now)) {
       rows->Seek(end);
       continue;
     }

@@ -17,7 +17,7 @@ namespace trireme {
 namespace {
 
 // Version 2 writes no time rows. Releases that need them must not open it.
-constexpr uint32_t kFormatVersion = 2;
+constexpr uint32_t kFormatVersion = 3;
 
 // Calls `row` with key and value of each row of `kind`.
 template <typename Row>
@@ -99,7 +99,7 @@ absl::Status StateMachine::Load() {
                                                 &tier_index_);
   reclaimer_ = std::make_unique<Reclaimer>(
       store_.get(), partitions_.get(),
-      [this](int64_t now_ms) { return HorizonsAt(now_ms); });
+      [this](const ExpiryTime& now) { return HorizonsAt(now); });
   return partitions_->PrepareNext();
 }
 
@@ -110,7 +110,7 @@ absl::Status StateMachine::CheckFormat() {
     const uint32_t version =
         row->size() == sizeof(uint32_t) ? LoadLittle<uint32_t>(row->data()) : 0;
     if (version == kFormatVersion) return absl::OkStatus();
-    if (version != 1) {
+    if (version == 0 || version > kFormatVersion) {
       return absl::FailedPreconditionError(
           "it was written by another version of Trireme; upgrade this node");
     }

@@ -117,21 +117,17 @@ absl::StatusOr<ApplyResult> StateMachine::RestoreShard(
   record.GoOnIn(retention);
   std::deque<std::string> values;  // That the blocks are views of.
   std::vector<BlockView> blocks;
-  const bool links = catalog_.format_level() >= kRetentionFormatLevel;
   for (const v1::RestoredBlock& block : command.blocks()) {
     // It came before, by this command or by a catch-up.
     if (block.first_counter() < record.next) continue;
     const BlockId id = {entry.group, shard, block.first_counter()};
     // The backup's link also tells of expired blocks that were left out.
-    const uint32_t link =
-        block.link() != kNoLink ? block.link() : LinkTo(record.next);
-    const auto header = MakeBlockHeader(
-        BlockKey(id).view(), block.record_count(), block.arrival_ms(),
-        block.batch(), /*is_compressed=*/false, links ? link : kNoLink);
-    values.push_back(absl::StrCat(
-        absl::string_view(header.data(), header.size()), block.batch()));
-    blocks.push_back({id, block.record_count(), block.arrival_ms(),
-                      block.batch(), values.back()});
+    BlockLink link = BlockLink::In(block);
+    if (!link.is_known() || link.follows > id.first)
+      link = BlockLink::To(record.next);
+    blocks.push_back(EncodeBlock(
+        {id, block.record_count(), block.arrival_ms(), block.batch(), {}, link},
+        &values.emplace_back()));
     record.next = blocks.back().last() + 1;
     record.last_arrival_ms = block.arrival_ms();
   }

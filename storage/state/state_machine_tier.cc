@@ -92,11 +92,11 @@ absl::Status StateMachine::RestoreTierObject(const TierObject& object,
   return WriteBatch(group);
 }
 
-absl::Status StateMachine::DropTiered(int64_t now_ms) {
+absl::Status StateMachine::DropTiered(const ExpiryTime& now) {
   absl::MutexLock lock(&write_mu_);
   RETURN_IF_ERROR(CheckMemory());
   BeginBatch();
-  RETURN_IF_ERROR(tier_index_.RemoveDead(LockedHorizonsAt(now_ms), &batch_));
+  RETURN_IF_ERROR(tier_index_.RemoveDead(LockedHorizonsAt(now), &batch_));
   if (batch_.bytes() == 0) return absl::OkStatus();
   unflushed_bytes_.fetch_add(batch_.bytes(), std::memory_order_relaxed);
   return store_->Write(&batch_);

@@ -55,8 +55,9 @@ absl::StatusOr<std::string> StateMachine::DescribeHeld(GroupId group) {
   // Before the logs, because it must not claim more than they have.
   const LogIndex applied = Applied(group).index;
   std::vector<ShardChange> logs = shards_.List(group);
-  if (group != kMetaGroup) logs.push_back({kHeldObjects, {.next = applied}});
-  return EncodeHeld(logs);
+  if (group == kMetaGroup) return EncodeHeld(logs);
+  logs.push_back({kHeldObjects, {.next = applied}});
+  return WithExactLinks(EncodeHeld(logs));
 }
 
 absl::StatusOr<std::unique_ptr<StateSource>> StateMachine::OpenSource(
@@ -202,10 +203,19 @@ absl::Status StateMachine::InstallShards(GroupId group,
     merged.record.newest_in = ShardRecord().newest_in;
     merged.record.elsewhere.clear();
     if (const auto held = shards_.Find(group, shard.shard)) {
+      // HideBlocksBeyond has cut the source's end, which the next block's link
+      // needs. The blocks that have arrived show it.
+      const bool is_cut = !shard.record.imported && held->next != 0 &&
+                          CounterPosition(shard.record.next) == 0 &&
+                          held->next >= shard.record.local_from;
+      if (is_cut) {
+        merged.record.next = held->next;
+        merged.record.last_arrival_ms = held->last_arrival_ms;
+      }
       // An earlier pull from a source further ahead may have brought more.
-      merged.record.next = std::max(shard.record.next, held->next);
+      merged.record.next = std::max(merged.record.next, held->next);
       merged.record.last_arrival_ms =
-          std::max(shard.record.last_arrival_ms, held->last_arrival_ms);
+          std::max(merged.record.last_arrival_ms, held->last_arrival_ms);
       merged.record.local_from =
           std::max(shard.record.local_from, held->local_from);
       // Only a restore moves this boundary during an installation.

@@ -17,7 +17,10 @@ class ShardSource : public StateSource {
  public:
   ShardSource(GroupId group, const AppliedPosition& position,
               ShardSourceParts parts, const HeldShards& held)
-      : group_(group), position_(position), parts_(std::move(parts)) {
+      : group_(group),
+        position_(position),
+        sends_exact_links_(held.contains(kHeldExactLinks)),
+        parts_(std::move(parts)) {
     LogIndex lowest = std::numeric_limits<LogIndex>::max();
     if (const auto objects = held.find(kHeldObjects); objects != held.end())
       objects_after_ = objects->second;
@@ -142,7 +145,7 @@ class ShardSource : public StateSource {
         ASSIGN_OR_RETURN(
             const BlockView block,
             ReadStoredBlock(blocks->key(), blocks->value(), &expanded));
-        chunk->AddBlock(block);
+        AddBlock(block, chunk);
         blocks->Next();
       }
     }
@@ -162,17 +165,26 @@ class ShardSource : public StateSource {
     for (const Block& block : blocks) {
       if (IsLater(shard, block.first)) break;
       const BlockId id = {group_, shard, block.first};
-      const auto header = MakeBlockHeader(
-          BlockKey(id).view(), block.record_count, block.arrival_ms,
-          block.batch, /*is_compressed=*/false, block.link);
-      const std::string value = absl::StrCat(
-          absl::string_view(header.data(), header.size()), block.batch);
-      chunk->AddBlock({id, block.record_count, block.arrival_ms, {}, value});
+      std::string value;
+      AddBlock(EncodeBlock({id,
+                            block.record_count,
+                            block.arrival_ms,
+                            block.batch,
+                            {},
+                            block.link},
+                           &value),
+               chunk);
       from = block.last() + 1;
     }
     const bool ended = blocks.empty() || IsLater(shard, blocks.back().first);
     if (ended) merged_.pop_back();
     return absl::OkStatus();
+  }
+
+  void AddBlock(const BlockView& block, TransferChunk* chunk) const {
+    std::string value;
+    chunk->AddBlock(sends_exact_links_ ? block
+                                       : WithoutExactLink(block, &value));
   }
 
   // Whether the block came after the moment that this source shows.
@@ -189,6 +201,7 @@ class ShardSource : public StateSource {
 
   const GroupId group_;
   const AppliedPosition position_;
+  const bool sends_exact_links_;
   ShardSourceParts parts_;
   HeldShards wanted_;  // Where to begin; shards that are not here are skipped.
   std::vector<std::pair<ShardKey, Counter>> merged_;  // The same, of others.

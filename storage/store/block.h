@@ -4,37 +4,63 @@
 // "Block").
 //
 //   block = crc32c u32 | version u8 | link u24 | record_count u32 |
-//           arrival_ms i64 | batch
-// The version is 1, or 2 if the batch is compressed.
+//           arrival_ms i64 | follows u64 | batch
+// The version is 4, or 5 if the batch is compressed. Versions 1 and 2 are the
+// same without `follows`.
 // Integers are little-endian. crc32c is over the key, then all after itself.
 #ifndef TRIREME_STORAGE_STORE_BLOCK_H_
 #define TRIREME_STORAGE_STORE_BLOCK_H_
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "storage/store/keys.h"
 
 namespace trireme {
 
+// Without `follows`. Sizes of streams count this much for every block.
 inline constexpr size_t kBlockHeaderBytes = 20;
 
-// A block's link is a hash of the counter at which the log ended before it, so
-// a reader can tell that it has missed records although counters have gaps.
-inline constexpr uint32_t kNoLink = 0;  // Before format level 4.
-uint32_t LinkTo(Counter end);
+// A block's link names the counter at which the log ended before it, so a
+// reader can tell that it has missed records although counters have gaps.
+struct BlockLink {
+  static BlockLink To(Counter end);
+  // Of a LogBlock or a RestoredBlock.
+  template <typename Message>
+  static BlockLink In(const Message& message) {
+    BlockLink link{.hash = message.link()};
+    if (message.has_follows()) link.follows = message.follows();
+    return link;
+  }
+  template <typename Message>
+  void WriteTo(Message* message) const {
+    message->set_link(hash);
+    if (follows.has_value()) message->set_follows(*follows);
+  }
+
+  bool is_known() const { return hash != 0; }
+  // False if the link is unknown.
+  bool IsTo(Counter end) const;
+
+  // All that release 0.4 writes and reads. Distant counters can share it.
+  uint32_t hash = 0;
+  std::optional<Counter> follows = std::nullopt;
+
+  friend bool operator==(const BlockLink&, const BlockLink&) = default;
+};
 
 // The header of the block with this key and batch.
-std::array<char, kBlockHeaderBytes> MakeBlockHeader(absl::string_view key,
-                                                    uint32_t record_count,
-                                                    int64_t arrival_ms,
-                                                    absl::string_view batch,
-                                                    bool is_compressed = false,
-                                                    uint32_t link = kNoLink);
+using BlockHeader =
+    absl::InlinedVector<char, kBlockHeaderBytes + sizeof(Counter)>;
+BlockHeader MakeBlockHeader(absl::string_view key, uint32_t record_count,
+                            int64_t arrival_ms, absl::string_view batch,
+                            bool is_compressed = false,
+                            const BlockLink& link = {});
 
 // A verified block inside somebody else's bytes.
 struct BlockView {
@@ -43,16 +69,19 @@ struct BlockView {
   int64_t arrival_ms = 0;
   absl::string_view batch;
   absl::string_view value;  // All of it, as it is stored.
-  uint32_t link = kNoLink;
+  BlockLink link = {};
 
   // Whether the log had records between `from` and this block. `from` is the
   // counter of a record, or the one after it.
-  bool LeavesGapAfter(Counter from) const {
-    return from < id.first && link != kNoLink && link != LinkTo(0) &&
-           link != LinkTo(from);
-  }
+  bool LeavesGapAfter(Counter from) const;
   Counter last() const { return id.first + record_count - 1; }
 };
+
+// The block with a `value` that is made in `buffer` from its other fields. Its
+// batch must not be in `buffer`.
+BlockView EncodeBlock(BlockView block, std::string* buffer);
+// The block as release 0.4 can read it, in `buffer` if it has to change.
+BlockView WithoutExactLink(BlockView block, std::string* buffer);
 
 // DataLoss, naming shard and counter, when key or value are damaged. A
 // compressed block is rejected too, because it never leaves the store.

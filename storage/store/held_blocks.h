@@ -10,9 +10,9 @@
 #include <cstddef>
 #include <vector>
 
-#include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
 #include "storage/base/payload.h"
+#include "storage/store/block.h"
 #include "storage/store/keys.h"
 
 namespace rocksdb {
@@ -26,7 +26,7 @@ class HeldBlocks {
   // Its value is `header`, then `records`, which are a part of `owner`.
   struct Block {
     Key key;
-    absl::InlinedVector<char, 24> header;
+    BlockHeader header;
     absl::string_view records;
     Payload owner;
     bool is_encrypted = false;

@@ -183,7 +183,7 @@ class Streams {
     const Catalog& catalog = state_->catalog();
     const double before = CpuMicros();
     for (const auto& stream : catalog.List("", catalog.stream_count()))
-      CHECK(!ForgetExpired(*stream, absl::FromUnixMillis(kNowMs)), "expired");
+      CHECK(!ForgetExpired(*stream, kNowMs), "expired");
     return CpuMicros() - before;
   }
 

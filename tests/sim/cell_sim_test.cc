@@ -88,7 +88,7 @@ class Operator {
     sim_->StopProducers();
     sim_->cluster().Run(5 * kSecond);
     for (int i = 0; i < sim_->cluster().node_count(); ++i)
-      sim_->cluster().node(i).clock().JumpWall(absl::Hours(27));
+      sim_->cluster().node(i).clock().Suspend(absl::Hours(27));
     sim_->cluster().Run(70 * kSecond);  // Their logs are looked for by then.
     sim_->StartProducers(kCellStream, 2);
   }

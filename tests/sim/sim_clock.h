@@ -22,13 +22,22 @@ class SimClock : public Clock {
   absl::Duration MonotonicNow() const override {
     return monotonic_base_ + absl::Microseconds(events_->now());
   }
+  absl::Duration ElapsedNow() const override {
+    return MonotonicNow() + suspended_;
+  }
 
   void JumpWall(absl::Duration by) { wall_offset_ += by; }
+  // Time passes, but no timer notices it.
+  void Suspend(absl::Duration duration) {
+    wall_offset_ += duration;
+    suspended_ += duration;
+  }
 
  private:
   const Events* const events_;
   const absl::Duration monotonic_base_;
   absl::Duration wall_offset_;
+  absl::Duration suspended_;
 };
 
 }  // namespace trireme::sim

@@ -8,6 +8,7 @@
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
 #include "storage/backup/run_writer.h"
+#include "storage/catalog/account_settings.h"
 #include "storage/objects/object_store.h"
 
 namespace trireme::cli {
@@ -33,13 +34,15 @@ int CreateBackup(Session& session, client::Client& client,
           return failure;
         absl::Status taken;
         const auto end = client.BackupGroup(
-            group.value(), held, [&](absl::string_view chunk) {
+            group.value(), held,
+            [&](absl::string_view chunk) {
               taken.Update(take(chunk));
               progress_at = absl::Now();
               copied += chunk.size();
               progress.Update(copied, FormatBytes(copied));
               return taken.ok();
-            });
+            },
+            kFormatLevel);
         failure = taken.ok() ? end.status() : taken;
         return failure;
       }};

@@ -59,6 +59,7 @@ Json JsonOf(const v1::QueueBacklog& backlog) {
           {"WaitingIsLowerBound", backlog.waiting_is_lower_bound()},
           {"InFlightRecords", backlog.in_flight_records()},
           {"DeadLetterRecords", backlog.dead_letter_records()},
+          {"MissedRecords", backlog.missed_records()},
           {"OldestRecordAgeMillis", backlog.oldest_record_age_millis()}};
 }
 
@@ -73,6 +74,9 @@ void PrintBacklog(const v1::QueueBacklog& backlog, std::ostream& out) {
       << (age_ms == 0 ? "none"
                       : DurationText(absl::Milliseconds(age_ms)) + " old")
       << "\n";
+  if (backlog.missed_records() == 0) return;
+  out << "Missed:         at least " << FormatCount(backlog.missed_records())
+      << ", which expired or were trimmed before they were acknowledged\n";
 }
 
 int TellAll(Session& session, const std::vector<v1::Queue>& queues) {

@@ -141,7 +141,9 @@ type BackupGroupRequest struct {
 	// The replication group's ID.
 	GroupId uint32 `protobuf:"varint,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	// For an incremental backup, `end.held` from the group's previous backup.
-	Held          []byte `protobuf:"bytes,2,opt,name=held,proto3" json:"held,omitempty"`
+	Held []byte `protobuf:"bytes,2,opt,name=held,proto3" json:"held,omitempty"`
+	// The newest format level that the caller can read. 0 means level 4.
+	FormatLevel   uint32 `protobuf:"varint,5,opt,name=format_level,json=formatLevel,proto3" json:"format_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,6 +190,13 @@ func (x *BackupGroupRequest) GetHeld() []byte {
 		return x.Held
 	}
 	return nil
+}
+
+func (x *BackupGroupRequest) GetFormatLevel() uint32 {
+	if x != nil {
+		return x.FormatLevel
+	}
+	return 0
 }
 
 type BackupGroupResponse struct {
@@ -3381,10 +3390,11 @@ var File_trireme_v1_cluster_proto protoreflect.FileDescriptor
 const file_trireme_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"\x18trireme/v1/cluster.proto\x12\n" +
-	"trireme.v1\"C\n" +
+	"trireme.v1\"f\n" +
 	"\x12BackupGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\rR\agroupId\x12\x12\n" +
-	"\x04held\x18\x02 \x01(\fR\x04held\"X\n" +
+	"\x04held\x18\x02 \x01(\fR\x04held\x12!\n" +
+	"\fformat_level\x18\x05 \x01(\rR\vformatLevel\"X\n" +
 	"\x13BackupGroupResponse\x12\x14\n" +
 	"\x05chunk\x18\x01 \x01(\fR\x05chunk\x12+\n" +
 	"\x03end\x18\x02 \x01(\v2\x19.trireme.v1.GroupPositionR\x03end\"\xaa\x01\n" +

@@ -714,8 +714,11 @@ type QueueBacklog struct {
 	DeadLetterRecords uint64 `protobuf:"varint,4,opt,name=dead_letter_records,json=deadLetterRecords,proto3" json:"dead_letter_records,omitempty"`
 	// The age of the oldest waiting or in-flight record, or 0 if there is none.
 	OldestRecordAgeMillis int64 `protobuf:"varint,5,opt,name=oldest_record_age_millis,json=oldestRecordAgeMillis,proto3" json:"oldest_record_age_millis,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// At least this many records have expired or were trimmed before a receiver
+	// acknowledged them, since the queue was created. Dead letters do not count.
+	MissedRecords uint64 `protobuf:"varint,6,opt,name=missed_records,json=missedRecords,proto3" json:"missed_records,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueBacklog) Reset() {
@@ -779,6 +782,13 @@ func (x *QueueBacklog) GetDeadLetterRecords() uint64 {
 func (x *QueueBacklog) GetOldestRecordAgeMillis() int64 {
 	if x != nil {
 		return x.OldestRecordAgeMillis
+	}
+	return 0
+}
+
+func (x *QueueBacklog) GetMissedRecords() uint64 {
+	if x != nil {
+		return x.MissedRecords
 	}
 	return 0
 }
@@ -1355,13 +1365,14 @@ const file_trireme_v1_queues_proto_rawDesc = "" +
 	"\x15DescribeQueueResponse\x12'\n" +
 	"\x05queue\x18\x01 \x01(\v2\x11.trireme.v1.QueueR\x05queue\x122\n" +
 	"\abacklog\x18\x02 \x01(\v2\x18.trireme.v1.QueueBacklogR\abacklog\x12#\n" +
-	"\rbacklog_error\x18\x03 \x01(\tR\fbacklogError\"\x81\x02\n" +
+	"\rbacklog_error\x18\x03 \x01(\tR\fbacklogError\"\xa8\x02\n" +
 	"\fQueueBacklog\x12'\n" +
 	"\x0fwaiting_records\x18\x01 \x01(\x04R\x0ewaitingRecords\x123\n" +
 	"\x16waiting_is_lower_bound\x18\x02 \x01(\bR\x13waitingIsLowerBound\x12*\n" +
 	"\x11in_flight_records\x18\x03 \x01(\x04R\x0finFlightRecords\x12.\n" +
 	"\x13dead_letter_records\x18\x04 \x01(\x04R\x11deadLetterRecords\x127\n" +
-	"\x18oldest_record_age_millis\x18\x05 \x01(\x03R\x15oldestRecordAgeMillis\"S\n" +
+	"\x18oldest_record_age_millis\x18\x05 \x01(\x03R\x15oldestRecordAgeMillis\x12%\n" +
+	"\x0emissed_records\x18\x06 \x01(\x04R\rmissedRecords\"S\n" +
 	"\x11ListQueuesRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12\x1d\n" +

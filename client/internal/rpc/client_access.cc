@@ -157,10 +157,12 @@ absl::StatusOr<v1::RewrapDataKeysResponse> Client::RewrapDataKeys() {
 
 absl::StatusOr<v1::GroupPosition> Client::BackupGroup(
     uint32_t group, absl::string_view held,
-    absl::FunctionRef<bool(absl::string_view chunk)> take) {
+    absl::FunctionRef<bool(absl::string_view chunk)> take,
+    uint32_t format_level) {
   v1::BackupGroupRequest request;
   request.set_group_id(group);
   request.set_held(std::string(held));
+  request.set_format_level(format_level);
   std::optional<v1::GroupPosition> end;
   // Chunks of two tries would not belong together.
   const absl::Status status = Call(

@@ -47,7 +47,7 @@ absl::Status CheckShardFilter(const ShardFilter& filter) {
 }
 
 ShardWindow WindowOf(const ShardFilter& filter, const Stream& stream,
-                     absl::Time now) {
+                     const ExpiryTime& now) {
   const int64_t horizon_s = absl::ToUnixSeconds(std::max(
       stream.created, absl::FromUnixMillis(stream.TrimHorizonMs(now))));
   int64_t time_s = horizon_s;

@@ -48,7 +48,7 @@ absl::Status CheckShardFilter(const ShardFilter& filter);
 // What a checked filter means now. The trim horizon of a young stream is its
 // creation; a time before it means the horizon.
 ShardWindow WindowOf(const ShardFilter& filter, const Stream& stream,
-                     absl::Time now);
+                     const ExpiryTime& now);
 
 }  // namespace trireme
 

@@ -284,11 +284,11 @@ ReaderLag LagMeter::MeasureTime(const ReaderLeases& leases,
     if (has_checkpoints && !down->contains(first) &&
         !down->contains(shard.group)) {
       const absl::Duration start = parts_.clock->MonotonicNow();
-      const absl::Time now = parts_.clock->WallNow();
+      const ExpiryTime now = parts_.clock->ExpiryNow();
       bool has_missed = false;
       const auto behind = MillisBehind(
           *parts_.reader, *leases.stream, shard,
-          CheckpointToResume(*leases.stream, shard, checkpoint, now), now,
+          CheckpointToResume(*leases.stream, shard, checkpoint, now), now.now(),
           &has_missed, &row.oldest);
       // A channel may still have them in memory, and reports its own losses.
       lag.has_missed |=
@@ -316,7 +316,7 @@ void LagMeter::CountRecords(const Stream& stream, size_t lagging,
   std::map<ShardIndex, ShardBacklog> earlier = std::exchange(backlogs, {});
   if (!lag->millis_behind.has_value()) return;
   BacklogTally tally{.horizon_ms =
-                         stream.TrimHorizonMs(parts_.clock->WallNow())};
+                         stream.TrimHorizonMs(parts_.clock->ExpiryNow())};
   size_t spans = 0;
   for (const ShardLag& row : lag->shards) {
     const auto counted = earlier.find(row.shard);
@@ -361,6 +361,7 @@ void LagMeter::AddQueues(std::vector<ReaderLag>* lags) const {
     ReaderLag& lag = lags->emplace_back();
     lag.reader = {stream->id, History::Kind::kQueueBehind, queue.row.name()};
     const auto found = reports.find(queue.id);
+    lag.has_missed = found != reports.end() && found->second.has_missed;
     if (found == reports.end() ||
         (found->second.is_lower_bound && found->second.records == 0)) {
       lag.unmeasured_shards = static_cast<uint32_t>(stream->shards.size());

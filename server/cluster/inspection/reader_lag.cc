@@ -29,7 +29,7 @@ std::optional<ReaderProblem> ReaderLag::FindProblem() const {
   if (has_missed) {
     return ReaderProblem{"records_missed",
                          "has missed records, which expired or were trimmed "
-                         "before its checkpoint reached them",
+                         "before it processed them",
                          "with missed records"};
   }
   const absl::Duration lag = absl::Milliseconds(millis_behind.value_or(0));

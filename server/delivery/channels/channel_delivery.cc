@@ -130,7 +130,7 @@ std::set<ShardIndex> ChannelDelivery::Survey(const Channel& channel,
                                              const Stream& stream,
                                              const PositionRows& positions) {
   const ShardFeed feed(parts_.reader, &stream, parts_.clock);
-  const absl::Time now = parts_.clock->WallNow();
+  const ExpiryTime now = parts_.clock->ExpiryNow();
   std::set<ShardIndex> shards;
   PositionChanges skips;
   ShardProgress skipped{.backlog = BacklogCount({})};
@@ -147,7 +147,8 @@ std::set<ShardIndex> ChannelDelivery::Survey(const Channel& channel,
     if (peeked.rest) waiting_.Put(*std::move(peeked.rest));
     if (peeked.progress.next == position.next()) continue;
     skipped.expired += peeked.progress.expired;
-    skips.emplace_back(shard.index, ChangeFor(std::move(peeked.progress), now));
+    skips.emplace_back(shard.index,
+                       ChangeFor(std::move(peeked.progress), now.now()));
   }
   waiting_.KeepOnly(shards);
   // After an error, the next survey finds the same.
@@ -168,9 +169,9 @@ void ChannelDelivery::FindDue(const Channel& channel, const Stream& stream,
   }
   const absl::Duration age = now - waiting_.Summarize(now).not_due_since;
   // Records must not expire or be dropped while they wait for the freshness.
-  const absl::Time time = parts_.clock->WallNow();
+  const ExpiryTime time(parts_.clock->WallNow());
   const absl::Duration kept =
-      time - absl::FromUnixMillis(stream.TrimHorizonMs(time));
+      absl::Milliseconds(time.now_ms() - stream.TrimHorizonMs(time));
   if (age >= std::min(channel.freshness(), kept / 4) ||
       IsDueBySize(channel, stream)) {
     waiting_.MakeAllDue();

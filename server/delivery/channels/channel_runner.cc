@@ -242,8 +242,9 @@ absl::StatusOr<ShardPositions> ChannelRunner::StartOf(
     return PositionsAt(*parts_.reader, stream,
                        EarliestCreation(row.created_ms()));
   // Records that had expired before the channel existed are not its loss.
-  const int64_t horizon_ms =
-      stream.TrimHorizonMs(absl::FromUnixMillis(row.created_ms()));
+  const ExpiryTime now = parts_.clock->ExpiryNow();
+  const int64_t horizon_ms = stream.TrimHorizonMs(
+      now.After(absl::Milliseconds(row.created_ms() - now.now_ms())));
   return PositionsAt(
       *parts_.reader, stream,
       absl::FromUnixMillis(std::max<int64_t>(row.start_ms(), horizon_ms)));

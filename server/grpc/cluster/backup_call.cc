@@ -48,14 +48,15 @@ BackupCall::BackupCall(const ServedBroker& served,
   }
   Run("backup",
       [this, backups, message = std::move(message)]() -> absl::Status {
-        ASSIGN_OR_RETURN(
-            const BackupPosition end,
-            backups->Read(GroupId(message.group_id()), message.held(),
-                          [this](const std::string& chunk) {
-                            v1::BackupGroupResponse piece;
-                            piece.set_chunk(chunk);
-                            return Tell(piece);
-                          }));
+        ASSIGN_OR_RETURN(const BackupPosition end,
+                         backups->Read(
+                             GroupId(message.group_id()), message.held(),
+                             [this](const std::string& chunk) {
+                               v1::BackupGroupResponse piece;
+                               piece.set_chunk(chunk);
+                               return Tell(piece);
+                             },
+                             message.format_level()));
         Tell(ToMessage(end));
         return absl::OkStatus();
       });

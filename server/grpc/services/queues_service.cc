@@ -158,6 +158,7 @@ void ReplyWithBacklog(DescribeQueueCall call, const FoundQueue& queue,
         backlog.set_in_flight_records(measured->in_flight());
         backlog.set_dead_letter_records(measured->dead());
         backlog.set_oldest_record_age_millis(measured->oldest_age_ms());
+        backlog.set_missed_records(measured->missed());
         call->Reply(response);
       });
 }

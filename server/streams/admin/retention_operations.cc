@@ -1,12 +1,14 @@
 #include "server/streams/admin/retention_operations.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "server/base/api/barriers.h"
+#include "server/streams/reading/shard_extents.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
@@ -248,12 +250,36 @@ void RetentionOperations::CommitTrim(const StreamPtr& stream, absl::Time before,
         if (ReasonOf(outcome.status) == ErrorReason::kResourceNotFound)
           return done(StreamNotFound(stream->name, router_->account()));
         if (!outcome.status.ok()) return done(outcome.status);
-        router_->AwaitCommitted(
-            deadline - clock_->MonotonicNow(),
-            [before, done = std::move(done)](const absl::Status&) mutable {
-              done(before);
+        router_->FindFresh(
+            stream->id, deadline - clock_->MonotonicNow(),
+            [this, before, deadline, done = std::move(done)](
+                const absl::StatusOr<StreamPtr>& trimmed) mutable {
+              if (!trimmed.ok()) return done(trimmed.status());
+              TrimLogs(**trimmed, deadline - clock_->MonotonicNow(),
+                       [before, done = std::move(done)](
+                           const absl::Status& status) mutable {
+                         status.ok() ? done(before) : done(status);
+                       });
             });
       }));
+}
+
+void RetentionOperations::TrimLogs(const Stream& stream, absl::Duration timeout,
+                                   StatusDone done) {
+  if (!gate_->HasReached(kHorizonFormatLevel)) return done(absl::OkStatus());
+  std::map<GroupId, v1::Command> commands;
+  for (const LogPlace& place : LogsOf(stream)) {
+    v1::TrimLogsCommand& trim = *commands[place.group].mutable_trim_logs();
+    trim.set_stream_id(stream.id.value());
+    trim.set_before_ms(stream.trimmed_until_ms);
+    trim.add_logs(place.log.shard.value());
+  }
+  const auto count = AfterAll(commands.size(), std::move(done));
+  for (const auto& [group, command] : commands) {
+    replicas_->Propose(ProposalOfCommand(
+        group, command.SerializeAsString(), timeout,
+        [count](const ProposalOutcome& outcome) { count(outcome.status); }));
+  }
 }
 
 }  // namespace trireme

@@ -67,6 +67,9 @@ class RetentionOperations {
   void CommitTrim(const StreamPtr& stream, absl::Time before,
                   uint64_t size_limit_bytes, absl::Duration deadline,
                   Done<absl::Time> done);
+  // Copies the stream's trim to its logs. A read passes a barrier only in the
+  // shard's group, so its node's catalog may be any age.
+  void TrimLogs(const Stream& stream, absl::Duration timeout, StatusDone done);
 
   // Set at construction.
   Router* const router_;

@@ -198,7 +198,7 @@ std::optional<int64_t> SizeLimits::FindCut(const Stream& stream) const {
   const uint64_t bytes_min = *ahead + stream.size_limit_bytes / 10 * 9;
   const uint64_t bytes_max = *ahead + stream.size_limit_bytes / 20 * 19;
   std::optional<int64_t> cut_ms;
-  int64_t low_ms = stream.TrimHorizonMs(now);
+  int64_t low_ms = stream.TrimHorizonMs(parts_.clock->ExpiryNow());
   for (int64_t high_ms = absl::ToUnixMillis(now); high_ms - low_ms > 1;) {
     const int64_t middle_ms = low_ms + (high_ms - low_ms) / 2;
     const std::optional<uint64_t> bytes = SizeFrom(stream, middle_ms);

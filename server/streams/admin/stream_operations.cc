@@ -38,8 +38,8 @@ absl::StatusOr<uint32_t> FirstIndexAfter(absl::string_view member,
 // Up to `limit` unexpired shards of the window with index >= `first`; true:
 // there are more.
 bool PageOfShards(const Stream& stream, uint32_t first,
-                  const ShardWindow& window, size_t limit, absl::Time now,
-                  std::vector<const Shard*>* shards) {
+                  const ShardWindow& window, size_t limit,
+                  const ExpiryTime& now, std::vector<const Shard*>* shards) {
   for (const Shard& shard : stream.shards) {
     if (shard.index.value() < first || !window.Has(shard) ||
         stream.IsExpired(shard, now)) {
@@ -273,7 +273,7 @@ void StreamOperations::DescribeStreamNow(const DescribeStreamRequest& request,
                    if (response.stream->status != StreamStatus::kCreating) {
                      response.has_more_shards = PageOfShards(
                          *response.stream, first, ShardWindow(), page,
-                         clock_->WallNow(), &response.shards);
+                         clock_->ExpiryNow(), &response.shards);
                    }
                    done(std::move(response));
                  });
@@ -421,7 +421,8 @@ void StreamOperations::ListFirstShards(const ListShardsRequest& request,
                                        absl::ToUnixSeconds(stream.created)) {
           return done(StreamNotFound(stream.name, router_->account()));
         }
-        const ShardWindow window = WindowOf(filter, stream, clock_->WallNow());
+        const ShardWindow window =
+            WindowOf(filter, stream, clock_->ExpiryNow());
         done(ListShardsOf(*std::move(found), first, window, page));
       });
 }
@@ -435,7 +436,7 @@ absl::StatusOr<ListShardsResponse> StreamOperations::ListShardsOf(
   const absl::Time now = clock_->WallNow();
   ListShardsResponse response;
   response.stream = std::move(stream);
-  if (PageOfShards(*response.stream, first, window, limit, now,
+  if (PageOfShards(*response.stream, first, window, limit, clock_->ExpiryNow(),
                    &response.shards)) {
     response.next_token = EncodeNextToken(
         *signer_, ListOperation::kListShards,

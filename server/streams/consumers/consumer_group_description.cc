@@ -184,14 +184,14 @@ void ConsumerGroupDescription::AwaitShards(std::shared_ptr<Call> call) {
 
 absl::Status ConsumerGroupDescription::ReadLags(Call* call) const {
   const Stream& stream = *call->response.stream;
-  const absl::Time now = clock_->WallNow();
+  const ExpiryTime now = clock_->ExpiryNow();
   for (DescribeGroupResponse::Row& row : call->response.rows) {
     if (!row.found.lease.has_value()) continue;
     const Shard& shard = *row.found.shard;
     const LeasePosition resume =
         CheckpointToResume(stream, shard, row.found.lease->checkpoint, now);
     ASSIGN_OR_RETURN(row.millis_behind,
-                     MillisBehind(*reader_, stream, shard, resume, now,
+                     MillisBehind(*reader_, stream, shard, resume, now.now(),
                                   &row.has_missed_records));
   }
   return absl::OkStatus();

@@ -492,7 +492,7 @@ void ConsumerGroupOperations::ResetShard(const ResetShardRequest& request,
 void ConsumerGroupOperations::ProposeShardReset(
     const std::shared_ptr<ShardReset>& reset, const ShardPosition& tip) {
   const absl::StatusOr<LeasePosition> checkpoint = CheckpointOfReset(
-      reset->request, tip, router_->account(), clock_->WallNow());
+      reset->request, tip, router_->account(), clock_->ExpiryNow());
   if (!checkpoint.ok()) return reset->done(checkpoint.status());
   v1::GroupCommand command;
   v1::ResetLeaseCommand& lease = *command.mutable_reset_lease();

@@ -17,7 +17,8 @@ constexpr PositionNames kResetShardNames = {
     "startingPosition.sequenceNumber", "SequenceNumber"};
 
 absl::Status CheckRecordIsRetained(const SequenceNumber& number,
-                                   const ShardPosition& tip, absl::Time now) {
+                                   const ShardPosition& tip,
+                                   const ExpiryTime& now) {
   // The shard's starting sequence number is before all records, at any age.
   if (number.counter == 0) return absl::OkStatus();
   const auto reject = [&number](absl::string_view why) {
@@ -44,7 +45,7 @@ absl::Status CheckRecordIsRetained(const SequenceNumber& number,
 
 absl::StatusOr<LeasePosition> CheckpointOfNumber(
     const ResetShardRequest& request, const ShardPosition& tip,
-    const Account& account, absl::Time now) {
+    const Account& account, const ExpiryTime& now) {
   ASSIGN_OR_RETURN(const Counter next,
                    PositionOfNumber(request.from, *tip.stream, *tip.shard,
                                     account, kResetShardNames));
@@ -93,7 +94,7 @@ absl::StatusOr<std::string> ShardIdToReset(const ResetShardRequest& request,
 
 absl::StatusOr<LeasePosition> CheckpointOfReset(
     const ResetShardRequest& request, const ShardPosition& tip,
-    const Account& account, absl::Time now) {
+    const Account& account, const ExpiryTime& now) {
   switch (request.from.type) {
     case ShardIteratorType::kTrimHorizon:
       return LeasePosition{LeasePositionKind::kTrimHorizon};

@@ -24,7 +24,7 @@ absl::StatusOr<std::string> ShardIdToReset(const ResetShardRequest& request,
 // another shard, has expired, or is after the newest record.
 absl::StatusOr<LeasePosition> CheckpointOfReset(
     const ResetShardRequest& request, const ShardPosition& tip,
-    const Account& account, absl::Time now);
+    const Account& account, const ExpiryTime& now);
 
 // `reply` is a serialized ResetLeaseReply. Errors: DataLoss.
 absl::StatusOr<ResetShardResponse> ParseResetReply(const Shard& shard,

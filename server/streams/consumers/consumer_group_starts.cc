@@ -17,14 +17,11 @@
 #include "storage/base/status_macros.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/consumer_groups/lease_lineage.h"
+#include "storage/shards/retention.h"
 #include "trireme/internal/group_commands.pb.h"
 
 namespace trireme {
 namespace {
-
-// A busy stream always has records that are about to expire. A group that is
-// too late for those has not fallen behind.
-constexpr absl::Duration kExpiryGraceMax = absl::Minutes(5);
 
 // They share read barriers, and are far fewer than the read pool's queue holds.
 constexpr size_t kConcurrentLookups = 256;
@@ -161,17 +158,17 @@ absl::StatusOr<LeasePosition> GroupStartOf(const StartingPosition& from,
 void FixGroupStart(ReadOperations* reads, Clock* clock, const Stream& stream,
                    LeasePosition from, v1::GroupCommand command,
                    absl::Duration deadline, Done<v1::GroupCommand> done) {
-  const absl::Time now = clock->WallNow();
-  const absl::Duration grace = std::min(kExpiryGraceMax, stream.retention / 2);
+  const ExpiryTime now = clock->ExpiryNow();
   from.counter = kFirstPosition;
-  from.expected_from_ms =
-      std::max(from.timestamp_ms, stream.TrimHorizonMs(now + grace));
+  from.expected_from_ms = std::max(
+      from.timestamp_ms,
+      stream.TrimHorizonMs(now.After(ExpiryGraceOf(stream.retention))));
   StartingPosition position{ShardIteratorType::kLatest};
   if (from.kind != LeasePositionKind::kLatest) {
     position.type = ShardIteratorType::kAtTimestamp;
     // A trim's time may be ahead of this node's clock.
     position.timestamp =
-        std::min(absl::FromUnixMillis(from.expected_from_ms), now);
+        std::min(absl::FromUnixMillis(from.expected_from_ms), now.now());
   }
   std::vector<ShardIndex> shards =
       command.has_reset_lease()

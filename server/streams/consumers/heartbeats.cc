@@ -24,7 +24,7 @@ constexpr size_t kAnswerBytesMax = 8u << 20;
 
 // As the worker is to be told: of what it knows it has, only that it has it.
 FoundLease Tell(const Stream& stream, const Shard& shard, const Lease& lease,
-                bool is_named, absl::Time now) {
+                bool is_named, const ExpiryTime& now) {
   FoundLease found{&shard, Lease{}};
   found.lease->owner = lease.owner;
   found.lease->counter = lease.counter;
@@ -143,7 +143,7 @@ void Heartbeats::Answer(Batch* batch) {
     by_group[worker.group][worker.worker].push_back(i);
   }
   std::vector<size_t> bytes(all.size());
-  const absl::Time now = clock_->WallNow();
+  const ExpiryTime now = clock_->ExpiryNow();
   leases_->Read([&](const ConsumerGroups& groups) {
     for (size_t i = 0; i < all.size(); ++i) {
       if (!all[i].known) errors[i] = WhyUnknown(groups, all[i]);

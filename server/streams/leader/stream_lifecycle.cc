@@ -39,6 +39,14 @@ NodeId FindBehind(const std::vector<KnownNode>& nodes, LogIndex applied) {
   return NodeId();
 }
 
+// See ExpiryTimeOf.
+template <typename Command>
+void SetHorizon(const Catalog& catalog, const Clock& clock,
+                const Stream& stream, Command* command) {
+  if (catalog.format_level() >= kHorizonFormatLevel)
+    command->set_horizon_ms(clock.ExpiryNow().HorizonMs(stream.retention));
+}
+
 void TellFailure(const Stream& stream, const absl::Status& failure) {
   // A stream that was made within this second goes in the next, as always.
   const bool is_early = ReasonOf(failure) == ErrorReason::kResourceInUse;
@@ -62,8 +70,10 @@ void StreamLifecycle::ForgetExpiredShards() {
   if (now < next_forget_) return;
   next_forget_ = now + kForgetPeriod;
   for (const StreamPtr& stream : catalog_->List("", catalog_->stream_count())) {
-    const auto forget = ForgetExpired(*stream, clock_->WallNow());
+    std::optional<v1::Command> forget =
+        ForgetExpired(*stream, clock_->ExpiryNow());
     if (!forget) continue;
+    SetHorizon(*catalog_, *clock_, *stream, forget->mutable_forget_shards());
     // What does not come about is found again.
     Propose(kMetaGroup, *forget, [](const ProposalOutcome&) {});
   }
@@ -355,14 +365,18 @@ void StreamLifecycle::FinishWhenAllKnow(const RoundPtr& round,
 }
 
 void StreamLifecycle::Finish(const RoundPtr& round) {
-  Propose(kMetaGroup, FinishOf(*round->stream, round->ends),
-          [this, round](const ProposalOutcome& outcome) {
-            const Stream& stream = *round->stream;
-            if (!outcome.status.ok()) TellFailure(stream, outcome.status);
-            const bool done = outcome.status.ok() && round->failure.ok();
-            if (done) LogInfo(DescribeFinish(stream));
-            EndRound(stream.id, done);
-          });
+  v1::Command finish = FinishOf(*round->stream, round->ends);
+  if (finish.has_complete_retention()) {
+    SetHorizon(*catalog_, *clock_, *round->stream,
+               finish.mutable_complete_retention());
+  }
+  Propose(kMetaGroup, finish, [this, round](const ProposalOutcome& outcome) {
+    const Stream& stream = *round->stream;
+    if (!outcome.status.ok()) TellFailure(stream, outcome.status);
+    const bool done = outcome.status.ok() && round->failure.ok();
+    if (done) LogInfo(DescribeFinish(stream));
+    EndRound(stream.id, done);
+  });
 }
 
 void StreamLifecycle::EndRound(StreamId stream, bool ok) {

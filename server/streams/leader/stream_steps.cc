@@ -101,7 +101,8 @@ bool IsMoving(const Stream& stream) {
          !stream.forgotten.empty();
 }
 
-std::optional<v1::Command> ForgetExpired(const Stream& stream, absl::Time now) {
+std::optional<v1::Command> ForgetExpired(const Stream& stream,
+                                         const ExpiryTime& now) {
   if (stream.status != StreamStatus::kActive || !stream.reshards.empty())
     return std::nullopt;
   v1::Command command;

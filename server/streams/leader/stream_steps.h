@@ -26,7 +26,8 @@ bool IsMoving(const Stream& stream);
 
 // The command that takes expired shards out of the stream, if there are any.
 // `now` is a hint: the meta group goes by its own stamp.
-std::optional<v1::Command> ForgetExpired(const Stream& stream, absl::Time now);
+std::optional<v1::Command> ForgetExpired(const Stream& stream,
+                                         const ExpiryTime& now);
 
 // The steps to take one after the other; each changes nothing when it is
 // repeated. Their replies matter when they seal shards.

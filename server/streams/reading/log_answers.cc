@@ -33,6 +33,7 @@ void ToMessage(const ShardState& state, v1::LogState* message) {
   message->set_next(state.next);
   message->set_last_arrival_ms(state.last_arrival_ms);
   if (state.end.has_value()) message->set_end(*state.end);
+  message->set_trimmed_until_ms(state.trimmed_until_ms);
 }
 
 }  // namespace
@@ -228,16 +229,18 @@ class LogAnswers::Call : public TailWaiter,
       added.set_record_count(block.record_count);
       added.set_arrival_ms(block.arrival_ms);
       added.set_batch(std::string(block.batch));
-      added.set_link(block.link);
+      block.link.WriteTo(&added);
       return true;
     };
+    const int64_t horizon_ms =
+        std::max(read.horizon_ms(), answer->states(0).trimmed_until_ms());
     for (bool is_whole = false; !is_whole;) {
       answer->clear_blocks();
       ASSIGN_OR_RETURN(
           is_whole,
           parts_.state->shard_log().TryRead(
               group_, KeyOf(question_.logs(0)), read.from(),
-              std::min(read.bytes_max(), kBytesMax), read.horizon_ms(), take));
+              std::min(read.bytes_max(), kBytesMax), horizon_ms, take));
     }
     answer->set_time_ms(absl::ToUnixMillis(parts_.clock->WallNow()));
     return absl::OkStatus();

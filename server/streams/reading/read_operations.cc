@@ -184,19 +184,38 @@ void ReadOperations::FindPositionIn(const std::shared_ptr<PositionCall>& call,
 void ReadOperations::Confirm(ShardPosition position, absl::Duration timeout,
                              Done<ShardPosition> done) {
   const absl::Duration staleness = reader_->StalenessOf(position.shard->group);
+  position.allows_stale = read_from_ == ReadFrom::kNearest;
   // A node that has just started is usually about to catch up.
   if (staleness != absl::InfiniteDuration()) {
     position.is_unconfirmed = staleness > kStalenessMax;
-    if (position.is_unconfirmed || read_from_ == ReadFrom::kNearest)
-      return done(std::move(position));
+    if (position.is_unconfirmed || position.allows_stale)
+      return ConfirmCatalog(std::move(position), timeout, std::move(done));
   }
-  fresh_shards_->Find(position.stream, position.shard->index, position.next,
-                      std::min(timeout / 2, kStalenessMax),
-                      [position, done = std::move(done)](
-                          const absl::StatusOr<StreamPtr>& fresh) mutable {
-                        position.is_unconfirmed = !fresh.ok();
-                        done(std::move(position));
-                      });
+  fresh_shards_->Find(
+      position.stream, position.shard->index, position.next,
+      std::min(timeout / 2, kStalenessMax),
+      [this, position, timeout,
+       done = std::move(done)](const absl::StatusOr<StreamPtr>& fresh) mutable {
+        position.is_unconfirmed = !fresh.ok();
+        ConfirmCatalog(std::move(position), timeout / 2, std::move(done));
+      });
+}
+
+// A trim reaches a node through the shard's log and through the catalog, so one
+// of them must be current.
+void ReadOperations::ConfirmCatalog(ShardPosition position,
+                                    absl::Duration timeout,
+                                    Done<ShardPosition> done) {
+  if (!position.is_unconfirmed || position.allows_stale)
+    return done(std::move(position));
+  if (!reader_->HasRecentCatalog())
+    return done(NotHereYet(*position.stream, *position.shard));
+  router_->Refresh(
+      std::min(timeout, kStalenessMax / 3),
+      [position, done = std::move(done)](const absl::Status& fresh) mutable {
+        if (fresh.ok()) return done(std::move(position));
+        done(NotHereYet(*position.stream, *position.shard));
+      });
 }
 
 // The stream that this node knows by the name may have been deleted and created
@@ -229,10 +248,11 @@ void ReadOperations::Locate(const std::shared_ptr<PositionCall>& call) {
       break;
     case ShardIteratorType::kAtTimestamp: {
       // Expired records may still be stored, but this reader misses none.
-      const absl::StatusOr<Counter> next =
-          reader_->FindTime(*position.stream, *position.shard,
-                            std::max(*call->request.position.timestamp,
-                                     reader_->ExpiredBefore(*position.stream)));
+      const absl::StatusOr<Counter> next = reader_->FindTime(
+          *position.stream, *position.shard,
+          std::max(*call->request.position.timestamp,
+                   reader_->ExpiredBefore(*position.stream, *position.shard,
+                                          /*position=*/0)));
       if (!next.ok()) return call->done(next.status());
       position.next = *next;
       break;

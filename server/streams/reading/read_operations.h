@@ -34,6 +34,7 @@ struct ShardPosition {
   std::string consumer = {};    // A registered one that reads; empty: none.
   bool is_checkpoint = false;   // The reader has had the record at `next`.
   bool is_unconfirmed = false;  // See ReadOperations::Confirm.
+  bool allows_stale = false;    // The node has `read: nearest`.
 };
 
 class ReadOperations {
@@ -73,6 +74,8 @@ class ReadOperations {
                Done<ShardPosition> done);
 
  private:
+  void ConfirmCatalog(ShardPosition position, absl::Duration timeout,
+                      Done<ShardPosition> done);
   struct PositionCall;
   struct ReadCall;
 

@@ -23,20 +23,22 @@ constexpr uint64_t kPollBytes = 1u << 20;
 
 ShardState FromMessage(const v1::LogState& message) {
   ShardState state{message.exists(), message.next(), message.last_arrival_ms(),
-                   std::nullopt};
+                   std::nullopt, message.trimmed_until_ms()};
   if (message.has_end()) state.end = message.end();
   return state;
 }
 
-std::vector<ShardTails::Arrived> TakeBlocks(ShardKey log,
+std::vector<ShardTails::Arrived> TakeBlocks(ShardKey log, Counter from,
                                             v1::NodeReply& answer) {
   std::vector<ShardTails::Arrived> blocks;
   for (v1::LogBlock& block : *answer.mutable_blocks()) {
+    const bool follows_gap = ViewOf(block).LeavesGapAfter(from);
+    from = block.first() + block.record_count();
     const Payload batch = MakePayload(std::move(*block.mutable_batch()));
     blocks.push_back({std::make_shared<TailBlock>(
                           log.stream, block.first(), block.record_count(),
                           block.arrival_ms(), batch, *batch),
-                      batch->size()});
+                      batch->size(), follows_gap});
   }
   return blocks;
 }
@@ -55,6 +57,14 @@ v1::NodeCall AboutLog(const LogPlace& place, bool fresh) {
 
 ShardState StateIn(const v1::NodeReply& answer) {
   return answer.states().empty() ? ShardState() : FromMessage(answer.states(0));
+}
+
+BlockView ViewOf(const v1::LogBlock& block) {
+  return {.id = {.first = block.first()},
+          .record_count = block.record_count(),
+          .arrival_ms = block.arrival_ms(),
+          .batch = block.batch(),
+          .link = BlockLink::In(block)};
 }
 
 std::optional<ShardState> RemoteLogs::StateOf(ShardKey log) const {
@@ -134,7 +144,10 @@ void RemoteLogs::Learn(const v1::NodeCall& question,
     const bool is_older = state.has_value() && told.exists &&
                           (told.next < state->next ||
                            (state->end.has_value() && !told.end.has_value()));
+    const int64_t trimmed_until_ms =
+        std::max(told.trimmed_until_ms, state.value_or(told).trimmed_until_ms);
     if (!is_older) state = told;
+    state->trimmed_until_ms = trimmed_until_ms;
   }
 }
 
@@ -208,7 +221,7 @@ void RemoteLogs::OnPolled(const LogPlace& place, Counter from,
                                   claim.subscription(), /*refused_for_ms=*/0);
     }
     tails_->OnArrived(place.group, place.log, from,
-                      TakeBlocks(place.log, *answer), has_ended);
+                      TakeBlocks(place.log, from, *answer), has_ended);
   }
   if (!has_ended) return Poll(place);
   timers_->After(kPollPause, [this, place] { Poll(place); });

@@ -101,6 +101,8 @@ class RemoteLogs {
 // A question about one log, and where that stood when it was answered.
 v1::NodeCall AboutLog(const LogPlace& place, bool fresh);
 ShardState StateIn(const v1::NodeReply& answer);
+// It has no `value`, and its ID has only the counter.
+BlockView ViewOf(const v1::LogBlock& block);
 
 }  // namespace trireme
 

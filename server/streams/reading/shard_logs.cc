@@ -53,6 +53,7 @@ absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
   if (!IsHere(place.group))
     return ReadRemote(place, from, bytes_max, horizon_ms, take, state);
   *state = StateOf(place);
+  horizon_ms = std::max(horizon_ms, state->trimmed_until_ms);
   const auto read_here = [&](ShardLog::Take taker) {
     return state_->shard_log().TryRead(place.group, place.log, from, bytes_max,
                                        horizon_ms, taker);
@@ -73,6 +74,15 @@ absl::StatusOr<bool> ShardLogs::TryRead(const LogPlace& place, Counter from,
            .ok())
     return corruption;
   return true;
+}
+
+absl::Status ShardLogs::ScanStored(const LogPlace& place, Counter from,
+                                   size_t bytes_max,
+                                   ShardLog::Take take) const {
+  return state_->shard_log()
+      .TryRead(place.group, place.log, std::max(from, LocalFrom(place)),
+               bytes_max, /*horizon_ms=*/0, take)
+      .status();
 }
 
 bool ShardLogs::NeedsOtherReplica(const absl::Status& read) const {
@@ -98,13 +108,7 @@ absl::StatusOr<bool> ShardLogs::ReadRemote(const LogPlace& place, Counter from,
                      "node's cluster time is behind another node's; retry");
   }
   for (const v1::LogBlock& block : answer.blocks()) {
-    BlockView view;
-    view.id.first = block.first();
-    view.record_count = block.record_count();
-    view.arrival_ms = block.arrival_ms();
-    view.batch = block.batch();
-    view.link = block.link();
-    ASSIGN_OR_RETURN(const bool goes_on, take(view));
+    ASSIGN_OR_RETURN(const bool goes_on, take(ViewOf(block)));
     if (!goes_on) break;
   }
   return true;

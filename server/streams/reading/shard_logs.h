@@ -61,6 +61,10 @@ class ShardLogs {
   absl::StatusOr<bool> TryRead(const LogPlace& place, Counter from,
                                size_t bytes_max, int64_t horizon_ms,
                                ShardLog::Take take, ShardState* state) const;
+  // Gives the blocks on this node's disk to `take`, even those that have
+  // expired or were trimmed. It may leave some out.
+  absl::Status ScanStored(const LogPlace& place, Counter from, size_t bytes_max,
+                          ShardLog::Take take) const;
   absl::StatusOr<Counter> FindTime(const LogPlace& place, int64_t time_ms,
                                    ShardState* state) const;
 

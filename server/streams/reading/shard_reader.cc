@@ -134,7 +134,7 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
   // Expired records of a quiet shard may still be in memory: let the log,
   // which skips what is expired, find the first that is not.
   if (found.blocks.front()->arrival_ms() <
-      stream.TrimHorizonMs(clock_->WallNow())) {
+      std::max(horizons_.Of(stream).likely_ms, state.trimmed_until_ms)) {
     return std::nullopt;
   }
   for (const std::shared_ptr<TailBlock>& block : found.blocks) {
@@ -232,6 +232,7 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
     Counter from, const RunLimits& limits, const TrimHorizon& horizon) const {
   ExtentRead read;
   bool is_any = false;
+  Counter expected = 0;  // After the previous block.
   const auto take = [&](const BlockView& block) -> absl::StatusOr<bool> {
     // A dropped log loses its blocks in no particular order.
     if (!read.log.exists) return false;
@@ -239,8 +240,12 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
     read.is_in_doubt =
         !horizon.is_recent && block.arrival_ms < horizon.likely_ms;
     if (read.is_in_doubt) return false;
-    if (!std::exchange(is_any, true))
+    if (!std::exchange(is_any, true)) {
       read.skipped_expired = block.LeavesGapAfter(extent.InLog(from));
+    } else if (block.LeavesGapAfter(expected)) {
+      return false;  // The next read reports it.
+    }
+    expected = block.last() + 1;
     const Counter first = extent.InShard(block.id.first);
     ASSIGN_OR_RETURN(std::string bytes,
                      EncodeRecords({shard.index, shard.created_s, first,
@@ -263,7 +268,9 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
   // catch-up may leave `next` at the start of an entry instead of at a record.
   const bool passes_records =
       read.log.next > extent.InLog(from) && CounterPosition(read.log.next) != 0;
-  if (passes_records && read.log.last_arrival_ms >= horizon.likely_ms) {
+  if (passes_records &&
+      read.log.last_arrival_ms >=
+          std::max(horizon.likely_ms, read.log.trimmed_until_ms)) {
     // The horizon may have jumped during the read.
     if (horizon.is_recent &&
         read.log.last_arrival_ms >= horizons_.Of(stream).likely_ms)

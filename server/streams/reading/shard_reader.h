@@ -110,6 +110,17 @@ class ShardReader {
     return absl::FromUnixMillis(horizons_.Of(stream).certain_ms);
   }
 
+  // The same for the records at `position`, whose log may know of a later trim.
+  absl::Time ExpiredBefore(const Stream& stream, const Shard& shard,
+                           Counter position) const {
+    return std::max(
+        ExpiredBefore(stream),
+        absl::FromUnixMillis(
+            StateOf(stream, shard.ExtentAt(position)).trimmed_until_ms));
+  }
+  // Whether the catalog here was current a few seconds ago.
+  bool HasRecentCatalog() const { return horizons_.IsRecent(); }
+
   // As the shard counts.
   ShardState StateOf(const Stream& stream, const Shard& shard) const;
   // Of one extent, as its log counts.

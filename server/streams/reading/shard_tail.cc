@@ -136,9 +136,10 @@ void ShardTails::OnArrived(GroupId group, ShardKey log, Counter from,
   std::vector<Aged> excess;
   {
     absl::MutexLock lock(&mu_);
-    for (auto& [block, bytes] : blocks) {
+    for (auto& [block, bytes, follows_gap] : blocks) {
       Tail& tail = tails_[log];
-      const Counter follows = std::exchange(from, block->next());
+      const Counter follows = follows_gap ? block->first() : from;
+      from = block->next();
       if (Advance(tail, group, follows, block->first(), block->next(),
                   block->arrival_ms(), &woken))
         Hold(log, tail, std::move(block), bytes);

@@ -103,6 +103,7 @@ class ShardTails : public AppliedObserver {
   struct Arrived {
     std::shared_ptr<TailBlock> block;
     size_t bytes = 0;
+    bool follows_gap = false;  // The records before it are gone.
   };
   void OnArrived(GroupId group, ShardKey log, Counter from,
                  std::vector<Arrived> blocks, bool has_ended);

@@ -97,7 +97,7 @@ std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
     v1::UsageCall::Stream& added = *usage.add_streams();
     added.set_stream(stream->id.value());
     added.set_created_ms(absl::ToUnixMillis(stream->created));
-    added.set_horizon_ms(stream->TrimHorizonMs(clock.WallNow()));
+    added.set_horizon_ms(stream->TrimHorizonMs(clock.ExpiryNow()));
   }
   const auto left = [&] { return deadline - clock.MonotonicNow(); };
   const Cells cells = parts_.state->catalog().cells();

@@ -324,7 +324,12 @@ void Subscription::Deliver(absl::StatusOr<ShardRead> read) {
     ++position_->next;
     return StepAgain();
   }
-  if (MayLackRecords(*read)) read->MarkStale();
+  if (MayLackRecords(*read)) {
+    // Neither the log nor the catalog could tell of a trim.
+    if (!position_->allows_stale && !context_.reader->HasRecentCatalog())
+      return End(StaleReplica());
+    read->MarkStale();
+  }
   // A replica that this node has just taken over may be behind the other cell.
   if (!read->at_end &&
       (reads_unconfirmed_ ||

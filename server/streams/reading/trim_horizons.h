@@ -10,6 +10,8 @@
 #include <atomic>
 #include <cstdint>
 
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "storage/base/clock.h"
@@ -37,17 +39,22 @@ class TrimHorizons {
 
   // By the newest version of the stream that this node has.
   TrimHorizon Of(const Stream& stream) const;
+  // See TrimHorizon.
+  bool IsRecent() const;
   // Starts a read barrier on the meta group, unless one is in flight.
   void Confirm() const;
 
  private:
+  ExpiryTime confirmed() const;
+
   // Set at construction.
   const Catalog* const catalog_;
   Replicas* const replicas_;
   Clock* const clock_;
 
-  // When the last barrier that succeeded began; Unix milliseconds.
-  mutable std::atomic<int64_t> confirmed_ms_ = 0;
+  mutable absl::Mutex mu_;
+  // When the last barrier that succeeded began.
+  mutable ExpiryTime confirmed_ ABSL_GUARDED_BY(mu_);
   mutable std::atomic<bool> is_confirming_ = false;
 };
 

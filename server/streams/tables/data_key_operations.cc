@@ -325,7 +325,7 @@ void DataKeyOperations::RemoveOutlived() {
 // stays as long as its dictionary, which later keys may have used.
 std::vector<TableWrite> DataKeyOperations::Outlived(
     const FoundTable& table) const {
-  const absl::Time now = tables_->clock()->WallNow();
+  const ExpiryTime now = tables_->clock()->ExpiryNow();
   std::vector<TableWrite> removals;
   ItemRange range = {.table = table.number, .items_max = 2};
   while (removals.size() < kChangesMax) {
@@ -337,10 +337,10 @@ std::vector<TableWrite> DataKeyOperations::Outlived(
     const bool is_replaced =
         !has_dictionary && rows.size() == 2 &&
         ParseRowName(rows[1].key).stream == stream &&
-        IsCreatedBefore(KeyRowOf(rows[1]), now - kOutlivedAfter);
+        IsCreatedBefore(KeyRowOf(rows[1]), now.Before(kOutlivedAfter).now());
     if (!is_replaced && catalog_->Find(stream) != nullptr) {
       if (has_dictionary &&
-          IsCreatedBefore(oldest, now - kDictionaryOutlivedAfter)) {
+          IsCreatedBefore(oldest, now.Before(kDictionaryOutlivedAfter).now())) {
         oldest.clear_dictionary();
         removals.push_back(
             PutKey(table.number, rows[0].key, rows[0].item.version, oldest));

@@ -59,8 +59,10 @@ void WholeCluster::AdvanceClocks(absl::Duration by) {
   LookAtClocks();
   latest_wall_time_ += by;
   trace_.Add("clocks are set", absl::ToInt64Hours(by));
-  for (const auto& node : nodes_)
+  for (const auto& node : nodes_) {
+    node->clock().Suspend(by);
     node->clock().JumpWall(latest_wall_time_ - node->clock().WallNow());
+  }
   LookAtClocks();
 }
 

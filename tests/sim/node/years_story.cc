@@ -290,6 +290,8 @@ class Years {
     cluster_.node(2).Start();
     cluster_.AdvanceClocks(absl::ZeroDuration());
     AwaitHealth();
+    cluster_.AdvanceClocks(kDowntimeProbation);
+    cluster_.Run(3 * kSecond);
     Act([this](Scene::Actor& actor) { Named("clicks").Verify(actor); });
     scene_.Count("wrong clocks");
   }
@@ -513,7 +515,7 @@ class Years {
     rocksdb::get_perf_context()->Reset();
     const auto blocks = state.shard_log().Read(
         extent.group, {stream->id, extent.log}, 0, 1u << 20,
-        stream->TrimHorizonMs(cluster_.latest_wall_time()));
+        stream->TrimHorizonMs(ExpiryTime(cluster_.latest_wall_time())));
     const uint64_t seeks = rocksdb::get_perf_context()->seek_on_memtable_count +
                            rocksdb::get_perf_context()->seek_child_seek_count;
     if (!blocks.ok() || blocks->empty() || seeks == 0)

@@ -383,6 +383,7 @@ declare namespace v1 {
     in_flight_records: string;
     dead_letter_records: string;
     oldest_record_age_millis: string;
+    missed_records: string;
   }
 
   interface QueueRecord {

@@ -114,7 +114,7 @@ class StateDigestTest : public ::testing::Test {
   int64_t now_ = kStart;
 };
 
-TEST_F(StateDigestTest, ReplicasMayBeginToLinkBlocksAtDifferentEntries) {
+TEST_F(StateDigestTest, BlocksAreLinkedWhileTheFormatLevelIsYetToBeReplayed) {
   v1::Command raise;
   raise.mutable_raise_format_level()->set_level(kRetentionFormatLevel);
   a_.Command(0, raise);
@@ -127,8 +127,8 @@ TEST_F(StateDigestTest, ReplicasMayBeginToLinkBlocksAtDifferentEntries) {
         .front()
         .link;
   };
-  EXPECT_EQ(newest_link(a_), LinkTo(MakeCounter(2, 2)));
-  EXPECT_EQ(newest_link(b_), kNoLink);
+  EXPECT_EQ(newest_link(a_), BlockLink::To(MakeCounter(2, 2)));
+  EXPECT_EQ(newest_link(b_), BlockLink::To(MakeCounter(2, 2)));
   EXPECT_THAT(Difference(), IsEmpty());
 }
 

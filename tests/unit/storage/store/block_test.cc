@@ -31,6 +31,37 @@ TEST(BlockTest, RoundTrips) {
   EXPECT_EQ(block->value, value);
 }
 
+TEST(BlockTest, AnExactLinkSurvivesAndRelease04GetsOnlyItsHash) {
+  const std::string plain = MakeBlock(kId);
+  BlockView block = VerifyBlock(BlockKey(kId).view(), plain).value();
+  block.link = BlockLink::To(MakeCounter(2, 3));
+  std::string linked;
+  EncodeBlock(block, &linked);
+  const BlockView read = VerifyBlock(BlockKey(kId).view(), linked).value();
+  EXPECT_EQ(read.link, block.link);
+  EXPECT_EQ(read.batch, block.batch);
+  EXPECT_EQ(ExpandedBlockBytes(linked), plain.size());
+
+  std::string older;
+  WithoutExactLink(read, &older);
+  EXPECT_EQ(older.size(), plain.size());
+  EXPECT_EQ(older[4], 1);
+  const BlockView hashed = VerifyBlock(BlockKey(kId).view(), older).value();
+  EXPECT_FALSE(hashed.LeavesGapAfter(MakeCounter(2, 3)));
+  EXPECT_TRUE(hashed.LeavesGapAfter(MakeCounter(2, 2)));
+}
+
+TEST(BlockTest, AGapIsNoticedAlthoughItsEndsShareTheirHash) {
+  const Counter from = MakeCounter(7, 4);
+  const Counter end = MakeCounter(7 + 256, 1);
+  const BlockView block{.id = {.first = MakeCounter(300, 0)},
+                        .link = BlockLink::To(end)};
+  ASSERT_EQ(BlockLink::To(from).hash, block.link.hash);
+  EXPECT_TRUE(block.LeavesGapAfter(from));
+  EXPECT_FALSE(block.LeavesGapAfter(end));
+  EXPECT_FALSE(block.LeavesGapAfter(end + 1));
+}
+
 TEST(BlockTest, EveryChangedBitIsNoticed) {
   const std::string key(BlockKey(kId).view());
   const std::string value = MakeBlock(kId);

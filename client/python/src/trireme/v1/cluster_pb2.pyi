@@ -40,12 +40,14 @@ class AddGroupsResponse(_message.Message):
     def __init__(self, group_count: _Optional[int] = ...) -> None: ...
 
 class BackupGroupRequest(_message.Message):
-    __slots__ = ["group_id", "held"]
+    __slots__ = ["format_level", "group_id", "held"]
+    FORMAT_LEVEL_FIELD_NUMBER: _ClassVar[int]
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     HELD_FIELD_NUMBER: _ClassVar[int]
+    format_level: int
     group_id: int
     held: bytes
-    def __init__(self, group_id: _Optional[int] = ..., held: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, group_id: _Optional[int] = ..., held: _Optional[bytes] = ..., format_level: _Optional[int] = ...) -> None: ...
 
 class BackupGroupResponse(_message.Message):
     __slots__ = ["chunk", "end"]

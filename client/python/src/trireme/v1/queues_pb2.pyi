@@ -124,18 +124,20 @@ class Queue(_message.Message):
     def __init__(self, queue_name: _Optional[str] = ..., queue_arn: _Optional[str] = ..., queue_status: _Optional[_Union[Queue.Status, str]] = ..., queue_creation_timestamp: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., stream_name: _Optional[str] = ..., starts_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., visibility_timeout_seconds: _Optional[int] = ..., max_receive_count: _Optional[int] = ...) -> None: ...
 
 class QueueBacklog(_message.Message):
-    __slots__ = ["dead_letter_records", "in_flight_records", "oldest_record_age_millis", "waiting_is_lower_bound", "waiting_records"]
+    __slots__ = ["dead_letter_records", "in_flight_records", "missed_records", "oldest_record_age_millis", "waiting_is_lower_bound", "waiting_records"]
     DEAD_LETTER_RECORDS_FIELD_NUMBER: _ClassVar[int]
     IN_FLIGHT_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    MISSED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     OLDEST_RECORD_AGE_MILLIS_FIELD_NUMBER: _ClassVar[int]
     WAITING_IS_LOWER_BOUND_FIELD_NUMBER: _ClassVar[int]
     WAITING_RECORDS_FIELD_NUMBER: _ClassVar[int]
     dead_letter_records: int
     in_flight_records: int
+    missed_records: int
     oldest_record_age_millis: int
     waiting_is_lower_bound: bool
     waiting_records: int
-    def __init__(self, waiting_records: _Optional[int] = ..., waiting_is_lower_bound: bool = ..., in_flight_records: _Optional[int] = ..., dead_letter_records: _Optional[int] = ..., oldest_record_age_millis: _Optional[int] = ...) -> None: ...
+    def __init__(self, waiting_records: _Optional[int] = ..., waiting_is_lower_bound: bool = ..., in_flight_records: _Optional[int] = ..., dead_letter_records: _Optional[int] = ..., oldest_record_age_millis: _Optional[int] = ..., missed_records: _Optional[int] = ...) -> None: ...
 
 class QueueRecord(_message.Message):
     __slots__ = ["approximate_arrival_timestamp", "data", "first_receive_timestamp", "partition_key", "receipt_handle", "receive_count", "sequence_number"]

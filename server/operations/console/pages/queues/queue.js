@@ -51,6 +51,7 @@ export function queuePage(signal, name) {
         ['Waiting', waitingText(backlog)],
         ['In flight', count(backlog?.in_flight_records)],
         ['Dead letters', deadLetterCount(backlog)],
+        ['Missed', count(backlog?.missed_records)],
         ['Oldest record', lag(backlog?.oldest_record_age_millis)],
       ]),
     ]),

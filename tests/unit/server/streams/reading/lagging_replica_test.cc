@@ -216,6 +216,22 @@ TEST_F(LaggingReplicaTest, AnOldCatalogDoesNotLetRecordsExpire) {
   EXPECT_THAT(DataOf(Read(0).run), ElementsAre("kept"));
 }
 
+TEST_F(LaggingReplicaTest, AnOldCatalogDoesNotBringTrimmedRecordsBack) {
+  leader_.FinishUpgrade();
+  const Counter trimmed = Put("trimmed");
+  CatchUp(kMetaGroup);
+  leader_.Advance(absl::Seconds(1));
+  ASSERT_OK(leader_.Trim("s", leader_.clock.WallNow()));
+  CatchUp(first_);
+  follower_.replicas.barrier_status = MakeError(ErrorReason::kNoLeader, "none");
+  ASSERT_EQ(stream()->trimmed_until_ms, 0);
+  EXPECT_EQ(Read(trimmed).outcome, ReadOutcome::kExpired);
+  EXPECT_TRUE(Read(trimmed).skipped_expired);
+  Put("kept");
+  CatchUp(first_);
+  EXPECT_THAT(DataOf(Read(0).run), ElementsAre("kept"));
+}
+
 TEST_F(LaggingReplicaTest, ASealIsAnEndOnlyWhenTheCatalogSaysSo) {
   const Counter last = Put("last");
   CatchUp(kMetaGroup);
