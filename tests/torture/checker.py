@@ -108,6 +108,7 @@ class Checker:
             self.check_queue,
             self.check_channel,
             self.check_restores,
+            self.check_trims,
             self.check_errors,
             self.check_health,
         ):
@@ -296,6 +297,29 @@ class Checker:
                     if len(restored.get(parent, [])) < len(self.log[parent]):
                         yield "backup", f"{what} has {shard} but not all of {parent}"
 
+    def upgraded_at(self):
+        """Older releases report no problems, so the watch begins after an upgrade."""
+        return min((e["at"] for e in self.events["health"]), default=-math.inf)
+
+    def check_trims(self):
+        """No read returns a trimmed record, or passes over one in silence."""
+        numbers = sorted(event["number"] for event in self.events["trim_put"])
+        upgraded_at = self.upgraded_at()
+        trims = [e for e in self.events["trimmed"] if e["at"] >= upgraded_at]
+        for read in self.events["trim_read"]:
+            if read["asked_at"] < upgraded_at:
+                continue
+            earlier = (t["before_ms"] for t in trims if t["at"] < read["asked_at"])
+            before_ms = max(earlier, default=0)
+            after, is_told = read["after"], read["is_told"]
+            for number, arrival_ms in read["records"]:
+                if arrival_ms < before_ms:
+                    yield "trim", f"a read returned {number}, which was trimmed"
+                passed = bisect.bisect_right(numbers, after)
+                if passed < bisect.bisect_left(numbers, number) and not is_told:
+                    yield "skips", f"a read passed over {numbers[passed]} in silence"
+                after, is_told = number, False
+
     def check_errors(self):
         for event in self.events["error"]:
             if event["reason"].startswith(WRONG_ERRORS):
@@ -314,8 +338,7 @@ class Checker:
             if event["reader"] == "subscriber"
             for record in event["records"]
         ]
-        # Older releases report no problems, so the watch begins after an upgrade.
-        watched = min((e["at"] for e in self.events["health"]), default=-math.inf)
+        watched = self.upgraded_at()
         return sorted({at for at, end in waits if watched <= at < end - STALL_SECONDS})
 
     def check_health(self):

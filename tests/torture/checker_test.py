@@ -79,6 +79,12 @@ def correct_history():
                 "records": with_times({"parent": [A1]}),
             }
         ],
+        "trim_put": [{"number": number} for number in (1, 2, 3, 4)],
+        "trimmed": [{"at": 5, "before_ms": 30}],
+        "trim_read": [
+            {"asked_at": 4, "after": 1, "is_told": False, "records": [[2, 20]]},
+            {"asked_at": 6, "after": 1, "is_told": True, "records": [[3, 30], [4, 40]]},
+        ],
         "error": [{"reason": "NoLeader", "call": "c", "node": "x", "text": ""}],
         "health": [{"at": 0, "problems": [], "causes": []}],
         "remaining": [{"problems": []}],
@@ -270,6 +276,18 @@ class CheckerTest(unittest.TestCase):
     def test_a_subscriber_that_stalls_in_a_healthy_cluster(self):
         self.history["read"][-1]["at"] = 61
         self.expect("health", "stall at 30.5")
+
+    def test_a_trimmed_record_that_is_served(self):
+        self.history["trim_read"][0]["asked_at"] = 6
+        self.expect("trim", "returned 2")
+
+    def test_a_skip_that_is_not_reported(self):
+        self.history["trim_read"][1]["is_told"] = False
+        self.expect("skips", "over 2")
+
+    def test_a_skip_within_a_page(self):
+        self.history["trim_read"][1]["records"] = [[2, 30], [4, 40]]
+        self.expect("skips", "over 3")
 
     def test_a_problem_that_never_clears(self):
         self.history["remaining"][0]["problems"] = [["disk_full", 2]]

@@ -11,6 +11,7 @@ import random
 import zlib
 
 STREAM = "orders"
+TRIMMED_STREAM = "trimmed"
 QUEUE = "work"
 GROUP = "billing"
 BUCKET = "lake"

@@ -107,6 +107,29 @@ def clock_faults(trial, dice):
         controls.drift_ns += 1_000_000
 
 
+def all_clocks_jump(trial, dice):
+    """Every node's clock is two days ahead for 30 seconds, and one node restarts."""
+    stream = trial.create_stream(trial.unique("fresh"), 4)
+    names = trial.put(stream, [f"fresh-{n}" for n in range(100)])
+    machines = list(trial.cluster.nodes)
+    for machine in machines:
+        machine.causes.add("clock_skew")
+        machine.controls.jump_ns += 48 * HOUR_NS
+    time.sleep(10)
+    restarted = dice.choice(trial.cluster.first_cell())
+    restarted.kill()
+    restarted.start()
+    time.sleep(20)
+    for machine in machines:
+        machine.controls.jump_ns -= 48 * HOUR_NS
+    # gRPC's timers stall after a clock has been set back.
+    rolling_restart(trial, dice)
+    for node in trial.cluster.first_cell():
+        if (found := trial.ids_in(stream, node)) != names:
+            raise Broken(f"after the jump, {node.name} differs in {found ^ names}")
+    trial.delete_stream(stream)
+
+
 def pause_leader(trial, dice):
     """A leader stands still for 30 seconds, with calls waiting at its ports."""
     machine = some_leader(trial, dice)
@@ -292,6 +315,7 @@ SCENARIOS = {
         one_way_partition,
         bridge,
         clock_faults,
+        all_clocks_jump,
         pause_leader,
         disk_faults.full_disks,
         disk_faults.slow_disk,
@@ -314,6 +338,7 @@ SCENARIOS = {
 # These change the cluster, the tier or all clocks, or need their records in the first
 # cell. No other operation runs meanwhile.
 EXCLUSIVE = {
+    "all_clocks_jump",
     "corrupt_majority",
     "corrupt_two_stores",
     "faults_during_repair",

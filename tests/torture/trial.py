@@ -17,12 +17,21 @@ import time
 import surface
 from clients import CallError
 from deployment import allow
-from history import BUCKET, QUEUE, STREAM, History, publish, seen_in_json
+from history import (
+    BUCKET,
+    QUEUE,
+    STREAM,
+    TRIMMED_STREAM,
+    History,
+    publish,
+    seen_in_json,
+)
 from machines import Machines
-from production import KEY_ALIAS, SHARDS
+from production import KEY_ALIAS, SHARDS, arn
 
 # How long anything may take before it counts as stuck. It is no goal.
 PATIENCE_SECONDS = 180
+WORKLOAD_PROTOS = ("records", "queues", "settings", "streams")
 
 
 class Broken(Exception):
@@ -73,6 +82,7 @@ class Trial:
         self.operator = cluster.root
         self.wait_until_healthy()
         self.create_stream(STREAM, SHARDS)
+        self.create_stream(TRIMMED_STREAM, 1)
         self.do("stream increase-retention-period", STREAM, "--hours", 8760)
         self.wait_until_active(STREAM)
         self.do(
@@ -89,6 +99,7 @@ class Trial:
         users = {
             "producer": cluster.user(roles=[f"produce:{STREAM}"]),
             "reader": cluster.user(roles=[f"consume:{STREAM}", "receive:*"]),
+            "trimmer": cluster.user(allow("kinesis:*", on=arn(TRIMMED_STREAM))),
         }
         self.operator = cluster.user(allow("kinesis:*", "trireme:*"))
         self.update_plan(
@@ -102,7 +113,7 @@ class Trial:
 
     def start_workload(self):
         protos = surface.PROTO_DIRECTORY
-        files = [f"trireme/v1/{name}.proto" for name in ("records", "queues")]
+        files = [f"trireme/v1/{name}.proto" for name in WORKLOAD_PROTOS]
         output = f"--python_out={self.directory}"
         subprocess.run(["protoc", f"-I{protos}", output, *files], check=True)
         path = f"{os.environ['PYTHONPATH']}:{self.directory}"

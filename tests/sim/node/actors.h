@@ -67,6 +67,8 @@ absl::Status CopyThroughBackup(Scene& scene, int node, const std::string& from,
                                const std::string& to);
 // Splits, merges and moves shards.
 void StartResharder(Scene& scene, StreamLedger& stream);
+// Trims the stream up to a random record, again and again.
+void StartTrimmer(Scene& scene, StreamLedger& stream);
 // Adds the cells that wait, and removes each of them again. With
 // `awaits_expiry`, none is removed before records have expired.
 void StartCellOperator(Scene& scene, bool awaits_expiry,

@@ -1,5 +1,7 @@
 #include "tests/sim/node/ledger.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
 
@@ -80,6 +82,15 @@ void StreamLedger::CopyFrom(const StreamLedger& original, Micros time) {
     records_[place] = record;
     places_[record.data] = place;
   }
+  trims_.emplace_back(0, original.TrimmedBeforeMs(time));
+}
+
+int64_t StreamLedger::TrimmedBeforeMs(Micros time) const {
+  int64_t latest_ms = 0;
+  for (const auto& [acknowledged_at, before_ms] : trims_) {
+    if (acknowledged_at < time) latest_ms = std::max(latest_ms, before_ms);
+  }
+  return latest_ms;
 }
 
 Receipts& StreamLedger::AddReader(std::string reader, const ReadStart& start,
@@ -115,6 +126,8 @@ void StreamLedger::Deliver(Receipts& receipts, const Place& place) {
   if (receipts.start.Excludes(place.second, records_.at(place)))
     fail("start_position", ", which is before its start");
   receipts.received.insert(place);
+  if (std::exchange(receipts.is_told, false))
+    receipts.told_before.insert(place);
 }
 
 bool StreamLedger::MayHaveExpired(const KnownRecord& record) const {
@@ -149,9 +162,34 @@ std::optional<Place> StreamLedger::FirstMissing(
   return std::nullopt;
 }
 
+void StreamLedger::CheckSkipsAreReported(const Receipts& receipts) const {
+  bool has_begun =
+      receipts.start.type == ShardIteratorType::kAtSequenceNumber ||
+      receipts.start.type == ShardIteratorType::kAfterSequenceNumber;
+  for (auto at = records_.lower_bound({*receipts.shard, 0});
+       at != records_.end() && at->first.first == *receipts.shard; ++at) {
+    const auto& [place, record] = *at;
+    const auto next = receipts.received.lower_bound(place);
+    const bool is_last = next == receipts.received.end();
+    const bool is_received = !is_last && *next == place;
+    has_begun |= is_received;
+    if (!has_begun || is_received ||
+        receipts.start.Excludes(place.second, record))
+      continue;
+    if (is_last ? receipts.is_told || !receipts.is_complete
+                : receipts.told_before.contains(*next))
+      continue;
+    return history_->Fail(
+        "skips_reported",
+        absl::StrCat(receipts.reader, " was not told that it skipped ",
+                     Describe(place)));
+  }
+}
+
 void StreamLedger::CheckReaders() const {
   for (const Receipts& receipts : readers_) {
     if (!receipts.shard.has_value()) continue;
+    CheckSkipsAreReported(receipts);
     const std::optional<Place> missing = FirstMissing(receipts);
     if (!missing.has_value()) continue;
     const bool has_passed =

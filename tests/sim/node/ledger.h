@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "server/base/api/api.h"
@@ -55,6 +56,9 @@ struct Receipts {
   // Set for a reader of one shard. It must receive the records in order.
   std::optional<ShardIndex> shard;
   std::set<Place> received;
+  // It was told of a skip after the last record before each of these places.
+  std::set<Place> told_before;
+  bool is_told = false;  // The same since its last record.
   // It has been told that there is nothing more, or has read to the very end.
   bool is_complete = false;
 };
@@ -80,6 +84,13 @@ class StreamLedger {
   // Takes over the records that `original` had acknowledged before `time`.
   void CopyFrom(const StreamLedger& original, Micros time);
 
+  // TrimStream has succeeded.
+  void AcknowledgeTrim(absl::Time before, Micros now) {
+    trims_.emplace_back(now, absl::ToUnixMillis(before));
+  }
+  // A read that began at `time` must return no record that arrived before this.
+  int64_t TrimmedBeforeMs(Micros time) const;
+
   // The result lives as long as the ledger.
   Receipts& AddReader(std::string reader, const ReadStart& start,
                       std::optional<ShardIndex> shard = std::nullopt);
@@ -100,6 +111,8 @@ class StreamLedger {
  private:
   KnownRecord& Note(const SequenceNumber& number, absl::string_view data);
   void Deliver(Receipts& receipts, const Place& place);
+  // The reader of a shard was told of every record that it has passed over.
+  void CheckSkipsAreReported(const Receipts& receipts) const;
   bool MayHaveExpired(const KnownRecord& record) const;
   bool Owes(const Receipts& receipts, const Place& place,
             const KnownRecord& record) const;
@@ -114,6 +127,7 @@ class StreamLedger {
   std::map<std::string, Place, std::less<>>
       places_;  // By data, which is unique.
   std::deque<Receipts> readers_;
+  std::vector<std::pair<Micros, int64_t>> trims_;
 };
 
 }  // namespace trireme::sim

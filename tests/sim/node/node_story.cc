@@ -57,6 +57,8 @@ class Story {
         channel_kind_(seed % 2 == 0   ? ChannelKind::kChannel
                       : seed % 4 == 1 ? ChannelKind::kHandlerToBucket
                                       : ChannelKind::kHandlerToEndpoint),
+        trims_(seed % 3 == 1),
+        clocks_jump_(seed % 7 == 3),
         buckets_(seed),
         tier_(seed),
         cluster_(OptionsFor(seed, trace)),
@@ -142,6 +144,7 @@ class Story {
     });
     Maybe(0.2, duration, [this] { StartShortLivedStreams(scene_, readers_); });
     Maybe(0.2, duration, [this] { StartBackup(scene_, *stream_, readers_); });
+    if (trims_) StartTrimmer(scene_, *stream_);
     if (choices_.Chance(0.1)) buckets_.set_failure_chance(0.1);
   }
 
@@ -161,6 +164,24 @@ class Story {
     scene_.set_expired_before(cluster_.latest_wall_time() +
                               absl::Microseconds(kQuietTime));
     scene_.Count("runs in which records expire");
+    RunFor(kQuietTime);
+    faults_.Start();
+  }
+
+  // All clocks jump two days ahead, for so long that the cluster's time follows
+  // them. No record may expire. Nodes that all start during a jump cannot tell
+  // it from downtime, so the faults pause.
+  void JumpAllClocks() {
+    constexpr Micros kQuietTime = 3 * kSecond;
+    faults_.Stop();
+    cluster_.EndFaults();
+    quiet_until_ = scene_.now() + 3 * kQuietTime;
+    RunFor(kQuietTime);
+    for (int i = 0; i < cluster_.node_count(); ++i)
+      cluster_.node(i).clock().JumpWall(absl::Hours(48));
+    RunFor(kQuietTime);
+    cluster_.AdvanceClocks(2 * kDowntimeProbation);
+    scene_.Count("runs in which all clocks jump");
     RunFor(kQuietTime);
     faults_.Start();
   }
@@ -187,6 +208,7 @@ class Story {
     faults_.Start();
     RunFor(duration / 3);
     if (expires) SkipADay();
+    if (!expires && clocks_jump_) JumpAllClocks();
     RunFor(duration / 3 * 2);
     faults_.Stop();
     cluster_.EndFaults();
@@ -251,6 +273,8 @@ class Story {
 
   Random choices_;
   const ChannelKind channel_kind_;
+  const bool trims_;
+  const bool clocks_jump_;
   SimBuckets buckets_;
   SimTier tier_;
   ReaderOptions readers_;

@@ -1,4 +1,5 @@
 #include <deque>
+#include <iterator>
 #include <map>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "server/cluster/group_growth.h"
 #include "server/cluster/stream_restore.h"
 #include "server/streams/admin/reshard_operations.h"
+#include "server/streams/admin/retention_operations.h"
 #include "server/streams/admin/stream_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
@@ -210,6 +212,7 @@ void BackUpAndRestore(Scene& scene, Scene::Actor& actor,
   if (!is_taken) return;
   scene.Count("backups taken");
   RestoreRequest request{.kept_name = stream.name()};
+  if (stream.TrimmedBeforeMs(began_at) > 0) request.retention_hours = 48;
   int attempts = 0;
   const bool is_restored = Persist(scene, actor, [&](int node) {
     request.name = absl::StrCat("copy-", ++attempts);
@@ -306,6 +309,32 @@ void StartResharder(Scene& scene, StreamLedger& stream) {
                   scene.Sleep(1, status.ok() ? pause_max : 100 * kMillisecond);
                 }
               });
+}
+
+void StartTrimmer(Scene& scene, StreamLedger& stream) {
+  scene.Spawn(
+      "trimmer", Scene::Role::kWriter, [&scene, &stream](Scene::Actor& actor) {
+        for (; scene.has_faults(); scene.Sleep(1, 3 * kSecond)) {
+          const auto& records = stream.records();
+          if (records.empty()) continue;
+          const auto chosen =
+              static_cast<std::ptrdiff_t>(scene.random().Below(records.size()));
+          const absl::Time before = absl::FromUnixSeconds(
+              std::next(records.begin(), chosen)->second.arrival_s);
+          scene.set_expired_before(before);
+          const auto trimmed = scene.Call<absl::Time>(
+              scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
+                broker.retention().Trim({stream.address(), before},
+                                        kCallTimeout, std::move(done));
+              });
+          if (!trimmed.ok()) {
+            scene.BackOff(actor, trimmed.status());
+            continue;
+          }
+          stream.AcknowledgeTrim(*trimmed, scene.now());
+          scene.Count("trims");
+        }
+      });
 }
 
 void StartCellOperator(Scene& scene, bool awaits_expiry,

@@ -4,6 +4,7 @@
 #ifndef TRIREME_TESTS_SIM_NODE_SCENE_H_
 #define TRIREME_TESTS_SIM_NODE_SCENE_H_
 
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <list>
@@ -52,7 +53,9 @@ class Scene {
   bool is_finishing() const { return phase_ == Phase::kFinishing; }
   // Whether any record can have outlived its retention period.
   bool has_expired() const { return expired_before_ != absl::InfinitePast(); }
-  void set_expired_before(absl::Time time) { expired_before_ = time; }
+  void set_expired_before(absl::Time time) {
+    expired_before_ = std::max(expired_before_, time);
+  }
 
   // For a while, readers start more often, and all of them on this node.
   // The puts of aging streams go to it too.

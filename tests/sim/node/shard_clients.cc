@@ -66,7 +66,7 @@ absl::StatusOr<Page> GetPage(Scene& scene, int node,
           done(Page{std::move(got->records),
                     std::move(got->next_shard_iterator),
                     got->millis_behind_latest, std::move(got->child_shards),
-                    got->log_time_ms});
+                    got->log_time_ms, got->skipped_expired});
         });
   });
 }
@@ -100,7 +100,10 @@ class Subscriber::Sink : public SubscriptionSink,
     is_writing_ = true;
     Page page{std::move(written.records),
               std::move(written.continuation_sequence_number),
-              written.millis_behind_latest, std::move(written.child_shards)};
+              written.millis_behind_latest,
+              std::move(written.child_shards),
+              std::nullopt,
+              written.skipped_expired};
     scene_->machine().After(kWireDelay, [self = shared_from_this(),
                                          page = std::move(page)]() mutable {
       self->event = std::move(page);

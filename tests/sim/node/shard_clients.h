@@ -19,6 +19,7 @@ struct Page {
   int64_t millis_behind = 0;
   std::vector<ChildShard> children;  // Only at the end of the shard.
   std::optional<int64_t> log_time_ms = std::nullopt;
+  bool follows_skip = false;
 };
 
 // Calls `take` with each record of the page.

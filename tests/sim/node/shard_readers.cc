@@ -103,7 +103,7 @@ class ShardFollower {
           GetPage(scene_, plan_.node, iterator_, plan_.limit,
                   plan_.options.asks_log_time && ++polls_ % 4 == 0);
       if (!page.ok()) return page.status();
-      Take(*page, "records polled");
+      Take(*page, asked_at, "records polled");
       iterator_ = page->next;
       if (page->log_time_ms && page->records.record_count == 0 &&
           page->millis_behind == 0) {
@@ -138,7 +138,7 @@ class ShardFollower {
       if (!event.ok()) return event.status();
       if (!event->has_value()) continue;
       NotePosition();
-      Take(**event, "records pushed");
+      Take(**event, asked_at, "records pushed");
       if ((*event)->millis_behind == 0) CheckIsFresh(asked_at);
       if (!has_ended_) ResumeAfter(*SequenceNumber::Parse((*event)->next));
       if (scene_.has_faults()) scene_.Sleep(1, plan_.pause_max);
@@ -146,8 +146,18 @@ class ShardFollower {
     return absl::OkStatus();
   }
 
-  void Take(const Page& page, const std::string& counted) {
-    ForEachRecord(page, [this](const EncodedRecord& record) {
+  void Take(const Page& page, Micros asked_at, const std::string& counted) {
+    receipts_.is_told |= page.follows_skip;
+    if (page.follows_skip) scene_.Count("skips reported");
+    const int64_t trimmed_before_ms =
+        plan_.options.reads_are_fresh ? stream_.TrimmedBeforeMs(asked_at) : 0;
+    ForEachRecord(page, [&](const EncodedRecord& record) {
+      if (record.arrival_ms < trimmed_before_ms) {
+        scene_.Fail("trimmed",
+                    absl::StrCat(actor_.name, " got record ",
+                                 record.data.substr(0, 20), " from node ",
+                                 plan_.node + 1, " after it was trimmed"));
+      }
       ResumeAfter(stream_.Receive(receipts_, record));
       if (record.arrival_ms < complete_until_ms_ &&
           !scene_.cluster().clocks_have_jumped()) {
