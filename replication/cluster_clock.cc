@@ -63,9 +63,9 @@ std::optional<absl::Time> ClusterClock::ArrivalNow() const {
   constexpr absl::Duration kDisagreementMax = absl::Hours(4 * 24);
   absl::MutexLock lock(&mu_);
   const ClockReading clocks = Step();
-  if (time_.is_steady()) return time_.now();
+  if (time_.is_steady()) return std::max(time_.now(), time_.reached());
   if (clocks.later - clocks.earlier > kDisagreementMax) return std::nullopt;
-  return clocks.later;
+  return std::max(clocks.later, time_.reached());
 }
 
 std::optional<absl::Duration> ClusterClock::OffsetOf(NodeId peer) const {

@@ -6,7 +6,7 @@
 // of most clocks.
 //
 // Owned by a GroupLoop, which tells it what peers say in every envelope.
-// Thread-safe. Nothing survives a crash.
+// Thread-safe. What survives a crash is the last ReportToSave that was saved.
 #ifndef TRIREME_REPLICATION_CLUSTER_CLOCK_H_
 #define TRIREME_REPLICATION_CLUSTER_CLOCK_H_
 
@@ -54,7 +54,9 @@ class ClusterClock final : public Clock {
   // The arrival time of new records. Until the time is steady, it is the later
   // of two clocks, which also keeps records longer. Nothing if the two are days
   // apart: the earlier one might lose the records, and the later one would
-  // distort the times of all that follow, because those never decrease.
+  // distort the times of all that follow, because those never decrease. It does
+  // not follow a jump back, or the records would look old once the clocks
+  // return.
   std::optional<absl::Time> ArrivalNow() const;
   // How far a peer's clock, or our own, is ahead of WallNow. Nothing for a peer
   // that has not spoken.

@@ -29,6 +29,15 @@ absl::Time MedianNear(absl::Time expected, const ClockReading& clocks) {
   return is_later ? clocks.later : clocks.earlier;
 }
 
+// The start of the first span that cluster time has returned into or before.
+int64_t FirstUndoneMs(const SkippedTime& skipped, int64_t now_ms) {
+  for (const TimeSpan& span : skipped.spans()) {
+    if (absl::Milliseconds(span.until_ms - now_ms) > kClockTolerance)
+      return span.from_ms;
+  }
+  return INT64_MAX;
+}
+
 std::string WholeSecondsText(absl::Duration duration) {
   return absl::FormatDuration(
       absl::Trunc(absl::AbsDuration(duration), absl::Seconds(1)));
@@ -48,8 +57,9 @@ SteadyTime::SteadyTime(const ClockReading& clocks)
       confirmed_ms_(absl::ToUnixMillis(clocks.earlier)) {}
 
 void SteadyTime::Resume(const TimeReport& saved) {
-  confirmed_ms_ = saved.confirmed_ms;
-  skipped_ = saved.skipped;
+  confirmed_ms_ = reached_ms_ = saved.confirmed_ms;
+  skipped_ = interrupted_ = saved.skipped;
+  skipped_.KeepWithin({0, confirmed_ms_});
   BeginProbation();
   Publish();
 }
@@ -70,10 +80,10 @@ void SteadyTime::Hear(const ClockReading& clocks,
   const bool is_peer_steady = peer.has_value() && peer->is_steady;
   const absl::Time theirs = absl::FromUnixMillis(peer ? peer->now_ms : 0);
   if (!is_steady_) {
-    if (is_peer_steady) LeapTo(theirs);
+    if (is_peer_steady) Join(theirs);
     is_steady_ = is_peer_steady || AreClose(clocks.earlier, clocks.later);
     Step(clocks);
-  } else if (jump_.has_value() && is_peer_steady &&
+  } else if (jump_.has_value() && jump_->is_logged && is_peer_steady &&
              AreClose(theirs, jump_->median)) {
     // What the peer has skipped itself is in its report.
     Adopt(jump_->median, std::max(NowMs(), peer->confirmed_ms));
@@ -95,6 +105,14 @@ void SteadyTime::LeapTo(absl::Time time) {
   if (!is_ahead) return;
   BeginProbation();
   Publish();
+}
+
+void SteadyTime::Join(absl::Time peer_time) {
+  LeapTo(peer_time);
+  // The clocks returned from that jump while this node was down.
+  const int64_t undone_ms = FirstUndoneMs(skipped_, NowMs());
+  skipped_.KeepWithin({0, undone_ms});
+  reached_ms_ = std::min(reached_ms_, undone_ms);
 }
 
 void SteadyTime::Follow(absl::Time median, absl::Duration passed) {
@@ -145,6 +163,7 @@ void SteadyTime::Confirm(bool has_peers) {
     const int64_t downtime_ms = probation_->until_ms - confirmed_ms_;
     if (!has_passed && downtime_ms > kExpirySlackMs) return;
     if (has_passed) {
+      skipped_.Add(interrupted_);
       LogInfo(absl::StrCat("the cluster was down for ",
                            WholeSecondsText(absl::Milliseconds(downtime_ms)),
                            ", and that time now counts toward retention"));
@@ -153,11 +172,15 @@ void SteadyTime::Confirm(bool has_peers) {
     Publish();
   }
   confirmed_ms_ = is_steady_ ? NowMs() : std::max(confirmed_ms_, NowMs());
+  if (!is_steady_) return;
+  reached_ms_ = std::max(reached_ms_, confirmed_ms_);
+  interrupted_ = {};
 }
 
 void SteadyTime::Publish() {
   // The time after a step back is yet to elapse, so it counts again.
   if (is_steady_) {
+    reached_ms_ = std::min(reached_ms_, FirstUndoneMs(skipped_, NowMs()));
     skipped_.KeepWithin({0, NowMs()});
     if (probation_.has_value())
       probation_->until_ms = std::min(probation_->until_ms, NowMs());
@@ -182,7 +205,8 @@ TimeReport SteadyTime::Report() const {
 
 TimeReport SteadyTime::ReportToSave() const {
   TimeReport report = Report();
-  report.confirmed_ms = confirmed_ms_;
+  report.confirmed_ms = std::max(confirmed_ms_, reached_ms_);
+  report.skipped.Add(interrupted_);
   if (jump_.has_value())
     report.skipped.Add({NowMs(), absl::ToUnixMillis(jump_->median)});
   return report;

@@ -21,8 +21,8 @@ namespace trireme {
 inline constexpr absl::Duration kClockTolerance = absl::Seconds(5);
 // Cluster time follows a jump once it has lasted this long.
 inline constexpr absl::Duration kClockJumpHold = absl::Minutes(2);
-// The time in which no node ran counts once the clocks have stood by it for
-// this long. That gives NTP time to correct a machine that has just booted.
+// The time in which no node ran counts once the clocks have agreed with it
+// for this long. That gives NTP time to correct a machine that has just booted.
 inline constexpr absl::Duration kDowntimeProbation = absl::Minutes(5);
 
 // The nodes' wall clocks at one moment.
@@ -49,6 +49,9 @@ class SteadyTime {
   // Until then, cluster time is the earlier of the middle clocks, whatever that
   // does.
   bool is_steady() const { return is_steady_; }
+  // Cluster time has been here, although it may have followed a jump back
+  // since.
+  absl::Time reached() const { return absl::FromUnixMillis(reached_ms_); }
   ExpiryTime Expiry() const { return {NowMs(), uncounted_}; }
   TimeReport Report() const;
   // The same, but a jump that is being held counts as skipped, so that a
@@ -61,6 +64,7 @@ class SteadyTime {
   // For a node that is not steady: the time since `confirmed_ms_` may then be
   // downtime.
   void LeapTo(absl::Time time);
+  void Join(absl::Time peer_time);
   void Follow(absl::Time median, absl::Duration passed);
   // The time from `skipped_from_ms` on has not elapsed.
   void Adopt(absl::Time median, int64_t skipped_from_ms);
@@ -83,6 +87,7 @@ class SteadyTime {
 
   // The time before this has elapsed, unless it is in `skipped_`.
   int64_t confirmed_ms_;
+  int64_t reached_ms_ = 0;
   // The time from `confirmed_ms_` to `until_ms` may not have elapsed.
   struct Probation {
     absl::Duration since;  // Elapsed.
@@ -90,6 +95,9 @@ class SteadyTime {
   };
   std::optional<Probation> probation_;
   SkippedTime skipped_;
+  // A jump was being held when this node last ran. It counts as skipped unless
+  // a peer knows what became of it.
+  SkippedTime interrupted_;
   // `skipped_` and the time on probation. Null: there is none.
   std::shared_ptr<const SkippedTime> uncounted_;
 };

@@ -257,6 +257,9 @@ absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
     for (const BlockView& block : blocks) {
       const auto feed = feeds.find(block.id.shard.shard);
       if (block.id.shard.stream != kept_->id || feed == feeds.end()) continue;
+      // A salvaged log may know of a trim that the catalog lacks.
+      horizon_ms_ = std::max(horizon_ms_,
+                             backup.RecordOf(block.id.shard).trimmed_until_ms);
       RETURN_IF_ERROR(TakeBlock(block, &feed->second));
     }
     RETURN_IF_ERROR(BoundFeeds(&feeds));

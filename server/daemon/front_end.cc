@@ -280,11 +280,14 @@ void FrontEnd::RunEverySecond(uint64_t second) {
 
 void FrontEnd::ExpireItems() {
   admin_pool_.Schedule([this] { broker_->data_keys().RemoveOutlived(); });
+  // Time that the clocks have jumped over counts only a day later.
+  constexpr absl::Duration kDay = absl::Hours(24);
+  const absl::Time now =
+      broker_->clock()->ExpiryNow().Before(kDay).now() + kDay;
   for (dynamodb::TablePtr& table :
        dynamodb::TablesWithTimeToLive(&broker_->tables())) {
-    admin_pool_.Schedule([this, table = std::move(table)] {
-      dynamodb::DeleteExpiredItems(&broker_->tables(), *table,
-                                   broker_->clock()->WallNow());
+    admin_pool_.Schedule([this, now, table = std::move(table)] {
+      dynamodb::DeleteExpiredItems(&broker_->tables(), *table, now);
     });
   }
 }

@@ -160,6 +160,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
                           "; recovering from the other nodes"));
     RETURN_IF_ERROR(BeginNewLife(options.data_directory, &identity));
   }
+  const auto last_run_ms = LastRunMs(identity, *node->state_);
   if (!identity.started) {
     RETURN_IF_ERROR(MarkStarted(options.data_directory, *node->state_,
                                 &identity, node->log_.get(), &replay));
@@ -180,9 +181,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const NodeOptions& options,
       node->LoopOptionsFor(identity), node->machine_.clock(), node->log_.get(),
       replay, node->state_.get(), node->applier_.get(), node->writer_.get(),
       node->catch_up_.get(), transport, on_fatal);
-  RETURN_IF_ERROR(node->time_file_.Resume(
-      &node->loop_->cluster_clock(),
-      node->state_->created() && (identity.rejoined || identity.cell != 0)));
+  RETURN_IF_ERROR(
+      node->time_file_.Resume(&node->loop_->cluster_clock(), last_run_ms));
   node->tiering_ = std::make_unique<Tiering>(
       node->state_.get(), node->loop_.get(), &node->loop_->cluster_clock(),
       TierClaim::Disk{options.data_directory, identity.rejoined},
@@ -378,11 +378,8 @@ void Node::ForgetDroppedLogs() {
 // The copies bound the number of partitions. That grows only with new entries,
 // so their time counts, and an idle node rewrites nothing.
 absl::StatusOr<bool> Node::KeepRaised() {
-  int64_t newest_ms = 0;
-  for (uint32_t i = 0; i < state_->catalog().group_count(); ++i)
-    newest_ms = std::max(newest_ms, state_->Applied(GroupId(i)).stamp_ms);
-  const auto time =
-      ExpiryTime::Earlier(newest_ms - kExpirySlackMs, RemovalTime());
+  const auto time = ExpiryTime::Earlier(NewestStampMs(*state_) - kExpirySlackMs,
+                                        RemovalTime());
   const uint64_t free = LookAtDisk().value_or(FolderLimit::Room()).free;
   if (!state_->HasRaised(time, free)) return false;
   const std::optional<ExpiryTime> confirmed = ConfirmedRemovalTime();

@@ -1,5 +1,6 @@
 #include "server/daemon/time_file.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "storage/base/crc32c.h"
 #include "storage/base/fixed_ints.h"
 #include "storage/base/logging.h"
+#include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
 
@@ -50,10 +52,28 @@ std::string EncodeTimeFile(const TimeReport& report) {
 
 }  // namespace
 
-absl::Status TimeFile::Resume(ClusterClock* clock, bool is_newcomer) {
+int64_t NewestStampMs(const StateMachine& state) {
+  int64_t newest_ms = 0;
+  for (uint32_t i = 0; i < state.catalog().group_count(); ++i)
+    newest_ms = std::max(newest_ms, state.Applied(GroupId(i)).stamp_ms);
+  return newest_ms;
+}
+
+std::optional<int64_t> LastRunMs(const Identity& identity,
+                                 const StateMachine& state) {
+  if (state.created() && (identity.rejoined || identity.cell != 0)) return 0;
+  const int64_t newest_ms = NewestStampMs(state);
+  if (!identity.started || newest_ms == 0) return std::nullopt;
+  // A wrong clock may have left a stamp in the future.
+  return std::min(newest_ms,
+                  absl::ToUnixMillis(Machine::Current().clock()->WallNow()));
+}
+
+absl::Status TimeFile::Resume(ClusterClock* clock,
+                              std::optional<int64_t> last_run_ms) {
   absl::StatusOr<std::unique_ptr<File>> opened = files_->OpenFile(path_);
   if (absl::IsNotFound(opened.status())) {
-    if (is_newcomer) clock->Resume({});
+    if (last_run_ms.has_value()) clock->Resume({.confirmed_ms = *last_run_ms});
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(file_, std::move(opened));
@@ -64,6 +84,7 @@ absl::Status TimeFile::Resume(ClusterClock* clock, bool is_newcomer) {
 
 void TimeFile::Save(const ClusterClock& clock) {
   const TimeReport report = clock.ReportToSave();
+  if (!report.is_steady) return;
   if (saved_.has_value() && saved_->skipped == report.skipped &&
       std::abs(report.confirmed_ms - saved_->confirmed_ms) < kTimeSavePeriodMs)
     return;

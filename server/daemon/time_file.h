@@ -6,15 +6,25 @@
 #ifndef TRIREME_SERVER_DAEMON_TIME_FILE_H_
 #define TRIREME_SERVER_DAEMON_TIME_FILE_H_
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "replication/cluster_clock.h"
+#include "replication/identity.h"
 #include "storage/base/file_system.h"
+#include "storage/state/state_machine.h"
 
 namespace trireme {
+
+int64_t NewestStampMs(const StateMachine& state);
+
+// When a node that has no time file last ran: as late as its state shows, or
+// never for a new node of an existing cluster. Nothing for a new cluster.
+std::optional<int64_t> LastRunMs(const Identity& identity,
+                                 const StateMachine& state);
 
 class TimeFile {
  public:
@@ -22,12 +32,13 @@ class TimeFile {
   TimeFile(FileSystem* files, const std::string& data_directory)
       : files_(files), path_(data_directory + "/TIME") {}
 
-  // Without a file, a node takes its clock as it is, unless it is a new node of
-  // an existing cluster. That one relies on its peers, as does any node whose
-  // file is corrupt.
-  absl::Status Resume(ClusterClock* clock, bool is_newcomer);
-  // Writes the file if it is out of date. Once the file exists, that needs no
-  // free space. It logs a failure, after which the peers still know the time.
+  // Without a file, the time since `last_run_ms` counts as downtime; without
+  // that too, the node takes its clock as it is. A node whose file is corrupt
+  // relies on its peers.
+  absl::Status Resume(ClusterClock* clock, std::optional<int64_t> last_run_ms);
+  // Writes the file if it is out of date and the time is steady. Once the file
+  // exists, that needs no free space. It logs a failure, after which the peers
+  // still know the time.
   void Save(const ClusterClock& clock);
 
  private:

@@ -352,16 +352,19 @@ absl::StatusOr<QueueState> KeptQueues::Begin(const Queue& queue) const {
                         ? static_cast<QueueStartKind>(queue.row.start().kind())
                         : QueueStartKind::kAtTimestamp;
   if (stream == nullptr) return state;
+  const bool is_trimmed =
+      stream->trimmed_until_ms >
+      HorizonOf(stream->retention, parts_.keeper.clock->ExpiryNow());
   ShardPositions positions;
   if (kind == QueueStartKind::kLatest && queue.row.has_start_positions()) {
     positions = PositionsIn(queue.row.start_positions());
-  } else {
+  } else if (kind != QueueStartKind::kTrimHorizon || is_trimmed) {
     RETURN_IF_ERROR(StepsOf(queue).AwaitFresh(LogsOf(*stream)));
     const absl::Time since =
         kind == QueueStartKind::kLatest
             ? EarliestCreation(queue.row.created_ms())
             : absl::FromUnixMillis(queue.row.start().timestamp_ms());
-    // Records that had expired before the queue existed are not its loss.
+    // Records that were trimmed before the queue existed are not its loss.
     const absl::Time horizon = parts_.keeper.reader->ExpiredBefore(*stream);
     ASSIGN_OR_RETURN(positions, PositionsAt(*parts_.keeper.reader, *stream,
                                             std::max(since, horizon)));

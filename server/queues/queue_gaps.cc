@@ -14,28 +14,6 @@ constexpr size_t kGapCountBytesMax = size_t{64} << 20;
 // Reading a block costs about this much, however small it is.
 constexpr size_t kGapBlockCostBytes = 256;
 
-absl::StatusOr<std::optional<QueueGap>> FindGap(const ShardReader& reader,
-                                                const Stream& stream,
-                                                const Shard& shard,
-                                                Counter from) {
-  // The index shows that nothing is missing, without a download.
-  ASSIGN_OR_RETURN(
-      const std::optional<TieredBacklog> tiered,
-      FindTieredBacklog(reader.logs(), stream.id, shard, from,
-                        absl::ToUnixMillis(reader.ExpiredBefore(stream))));
-  if (tiered.has_value() &&
-      absl::FromUnixMillis(tiered->oldest_ms) > reader.ExpiredBefore(stream) &&
-      !tiered->has_missed)
-    return std::optional<QueueGap>();
-  ASSIGN_OR_RETURN(const ShardRead read,
-                   reader.Read(stream, shard, from, {1, 1}));
-  if (read.outcome == ReadOutcome::kNotHereYet)
-    return NotHereYet(stream, shard);
-  if (!read.skipped_expired) return std::optional<QueueGap>();
-  return std::optional(
-      QueueGap{shard.index, from, read.run.next - read.run.record_count});
-}
-
 uint64_t CountStored(const ShardLogs& logs, StreamId stream, const Shard& shard,
                      const QueueGap& gap, size_t* bytes_left) {
   uint64_t records = 0;
@@ -67,16 +45,47 @@ Counter ExpectedPosition(const QueueState& state, const Shard& shard,
   return EndedBefore(queue_created_ms, shard.created_s) ? 0 : kFirstPosition;
 }
 
-std::vector<QueueGap> FindQueueGaps(
-    const ShardReader& reader, const Stream& stream,
-    const std::map<ShardIndex, Counter>& positions, bool* is_complete) {
+absl::StatusOr<std::optional<QueueGap>> QueueGapFinder::FindIn(
+    const Stream& stream, const Shard& shard, Counter from, Next* next) const {
+  const int64_t horizon_ms = absl::ToUnixMillis(reader_->ExpiredBefore(stream));
+  if (next->from == from && next->arrival_ms >= horizon_ms)
+    return std::optional<QueueGap>();
+  // The index shows that nothing is missing, without a download.
+  ASSIGN_OR_RETURN(
+      const std::optional<TieredBacklog> tiered,
+      FindTieredBacklog(reader_->logs(), stream.id, shard, from, horizon_ms));
+  if (tiered.has_value() && tiered->oldest_ms > horizon_ms &&
+      !tiered->has_missed) {
+    *next = {from, tiered->oldest_ms};
+    return std::optional<QueueGap>();
+  }
+  ASSIGN_OR_RETURN(const ShardRead read,
+                   reader_->ReadLog(stream, shard, from, {1, 1}));
+  if (read.outcome == ReadOutcome::kNotHereYet)
+    return NotHereYet(stream, shard);
+  if (read.skipped_expired)
+    return std::optional(
+        QueueGap{shard.index, from, read.run.next - read.run.record_count});
+  if (read.run.record_count > 0) *next = {from, read.run.last_arrival_ms};
+  return std::optional<QueueGap>();
+}
+
+std::vector<QueueGap> QueueGapFinder::Find(
+    const Stream& stream, const std::map<ShardIndex, Counter>& positions,
+    bool* is_complete) {
+  std::erase_if(next_, [&](const auto& known) {
+    return !positions.contains(known.first);
+  });
   std::vector<QueueGap> gaps;
   for (const auto& [index, from] : positions) {
     const Shard* const shard = stream.FindShard(index);
     if (shard == nullptr || from == 0) continue;
     // Each further read of a cell that is down would wait for its timeout.
-    if (!*is_complete && reader.IsElsewhere(*shard, from)) continue;
-    const auto gap = FindGap(reader, stream, *shard, from);
+    if (reader_->IsElsewhere(*shard, from)
+            ? !*is_complete
+            : from >= reader_->StateOf(stream, *shard).next)
+      continue;
+    const auto gap = FindIn(stream, *shard, from, &next_[index]);
     if (!gap.ok()) {
       *is_complete = false;
     } else if (const std::optional<QueueGap>& found = *gap) {

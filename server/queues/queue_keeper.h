@@ -152,6 +152,7 @@ class QueueKeeper : public std::enable_shared_from_this<QueueKeeper> {
   // Set at construction.
   const QueueKeeperParts parts_;
   const QueueLookup lookup_;
+  QueueGapFinder gap_finder_;  // Used while `is_looking_for_gaps_`.
   const StreamId stream_;
   const std::string name_;
   const int64_t created_ms_;

@@ -1,5 +1,6 @@
 #include "storage/backup/backup_prune.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
@@ -23,6 +24,7 @@ using Trims = std::map<StreamId, int64_t>;  // Stream::trimmed_until_ms.
 // records.
 absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
                                      GroupId group, const Trims& trims,
+                                     absl::Time now,
                                      const std::string& directory) {
   const BackupRun& run = backup.index.runs[base];
   BackupPart part = run.groups[group.value()];
@@ -37,7 +39,9 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
   };
   ChunkStream chunks(group, header.position(), write);
   chunks.AddRowsOf(header);
-  const int64_t now_ms = absl::ToUnixMillis(run.expiry_time()) - kExpirySlackMs;
+  // The clocks may have been ahead during the run.
+  const int64_t now_ms =
+      absl::ToUnixMillis(std::min(run.expiry_time(), now)) - kExpirySlackMs;
   RETURN_IF_ERROR(
       ReadBlocksUpTo(backup, base, group, [&](const BlockView& block) {
         const ShardRecord log = header.RecordOf(block.id.shard);
@@ -96,7 +100,7 @@ absl::Status PruneBackup(OpenedBackup* backup, size_t count, absl::Time now) {
     for (uint32_t group = 1; group < base.groups.size(); ++group) {
       ASSIGN_OR_RETURN(
           base.groups[group],
-          FoldGroup(*backup, count, GroupId(group), trims, directory));
+          FoldGroup(*backup, count, GroupId(group), trims, now, directory));
     }
   }
   for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {

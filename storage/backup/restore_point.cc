@@ -5,6 +5,8 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "storage/backup/queue_progress.h"
+#include "storage/base/clock.h"
+#include "storage/base/machine.h"
 #include "storage/base/record.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/shard_id.h"
@@ -112,7 +114,11 @@ AppliedPosition RestorePoint::PositionOf(GroupId group) const {
 }
 
 absl::Status RestorePoint::PrepareCluster(uint32_t formed_groups) {
-  skips_expired_ = true;
+  // If the clocks were ahead during the run, only trimmed records are left out.
+  const bool was_ahead = run().expiry_time() >
+                         Machine::Current().clock()->WallNow() + kExpirySlack;
+  skips_expired_by_ =
+      was_ahead ? ExpiryTime() : ExpiryTime(run().expiry_time());
   catalog_.account.format_level = kFormatLevel;
   catalog_.account.added_groups.clear();
   if (group_count() > formed_groups)
@@ -155,14 +161,15 @@ absl::Status RestorePoint::SendRecords(GroupId group, const DivertBlock& divert,
   ASSIGN_OR_RETURN(
       const GroupInstall header,
       ReadPartHeader(*backup_, run(), run().groups[group.value()]));
-  const ExpiryTime now(run().expiry_time());
+  const auto is_skipped = [this](const Stream& stream, int64_t arrival_ms) {
+    return skips_expired_by_.has_value() &&
+           arrival_ms < stream.TrimHorizonMs(*skips_expired_by_);
+  };
   for (const auto& [key, log] : logs) {
     const ShardRecord found = header.RecordOf(key);
     // The receiver learns from the blocks where the log ends. If all have
     // expired, only that end tells a reader that it has missed some.
-    const bool has_no_blocks =
-        skips_expired_ &&
-        found.last_arrival_ms < log.stream->TrimHorizonMs(now);
+    const bool has_no_blocks = is_skipped(*log.stream, found.last_arrival_ms);
     chunks->Next().AddShard(
         {key,
          {.created_s = log.shard->created_s,
@@ -175,7 +182,8 @@ absl::Status RestorePoint::SendRecords(GroupId group, const DivertBlock& divert,
               log.stream->retention_next.value_or(absl::ZeroDuration())),
           .retention_change = log.stream->retention_change,
           .restored = found.restored,
-          .imported = found.imported}});
+          .imported = found.imported,
+          .trimmed_until_ms = found.trimmed_until_ms}});
   }
   for (const PlacedProducerRow& producer : header.producers()) {
     if (!logs.contains(producer.shard)) continue;
@@ -189,8 +197,7 @@ absl::Status RestorePoint::SendRecords(GroupId group, const DivertBlock& divert,
         const auto log = logs.find(block.id.shard);
         if (log == logs.end()) return absl::OkStatus();
         const Stream& stream = *log->second.stream;
-        if (skips_expired_ && block.arrival_ms < stream.TrimHorizonMs(now))
-          return absl::OkStatus();
+        if (is_skipped(stream, block.arrival_ms)) return absl::OkStatus();
         // Readers would wait for that key forever. CheckGroup reports the loss.
         for (const uint32_t key : DataKeysOf(block)) {
           if (!HasDataKey(stream.id, key)) return absl::OkStatus();

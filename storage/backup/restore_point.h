@@ -106,7 +106,7 @@ class RestorePoint {
   std::map<GroupId, Logs> logs_;  // They point into the catalog's streams.
   LogIndex index_ = 0;
   ExpiryTime time_;  // The run's newest stamp.
-  bool skips_expired_ = false;
+  std::optional<ExpiryTime> skips_expired_by_;
 
   std::vector<std::string> losses_;
   std::vector<std::string> warnings_;

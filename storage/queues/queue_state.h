@@ -42,6 +42,11 @@ struct OpenRecord {
   friend bool operator==(const OpenRecord&, const OpenRecord&) = default;
 };
 
+inline void AddPlace(const QueuePlace& place, v1::QueueChange* change) {
+  change->add_shards(place.shard.value());
+  change->add_counters(place.counter);
+}
+
 struct QueueCounts {
   size_t in_flight = 0;  // In somebody's hands.
   size_t to_give_again = 0;

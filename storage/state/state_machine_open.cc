@@ -16,7 +16,8 @@
 namespace trireme {
 namespace {
 
-// Version 2 writes no time rows. Releases that need them must not open it.
+// Version 2 writes no time rows, and version 3 has blocks with exact links.
+// Earlier releases must not open either.
 constexpr uint32_t kFormatVersion = 3;
 
 // Calls `row` with key and value of each row of `kind`.

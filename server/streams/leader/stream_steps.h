@@ -25,7 +25,6 @@ using ShardEnds = std::map<ShardIndex, v1::ShardEnd>;
 bool IsMoving(const Stream& stream);
 
 // The command that takes expired shards out of the stream, if there are any.
-// `now` is a hint: the meta group goes by its own stamp.
 std::optional<v1::Command> ForgetExpired(const Stream& stream,
                                          const ExpiryTime& now);
 

@@ -134,7 +134,8 @@ absl::StatusOr<std::optional<ShardRead>> ShardReader::ReadMemory(
   // Expired records of a quiet shard may still be in memory: let the log,
   // which skips what is expired, find the first that is not.
   if (found.blocks.front()->arrival_ms() <
-      std::max(horizons_.Of(stream).likely_ms, state.trimmed_until_ms)) {
+      std::max(stream.TrimHorizonMs(clock_->ExpiryNow()),
+               state.trimmed_until_ms)) {
     return std::nullopt;
   }
   for (const std::shared_ptr<TailBlock>& block : found.blocks) {
@@ -270,10 +271,10 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
       read.log.next > extent.InLog(from) && CounterPosition(read.log.next) != 0;
   if (passes_records &&
       read.log.last_arrival_ms >=
-          std::max(horizon.likely_ms, read.log.trimmed_until_ms)) {
+          std::max(horizon.possible_ms, read.log.trimmed_until_ms)) {
     // The horizon may have jumped during the read.
     if (horizon.is_recent &&
-        read.log.last_arrival_ms >= horizons_.Of(stream).likely_ms)
+        read.log.last_arrival_ms >= horizons_.Of(stream).possible_ms)
       return ReportGap(stream, shard, from);
     read.is_in_doubt = true;
     return read;

@@ -8,42 +8,43 @@ namespace {
 constexpr absl::Duration kConfirmationLife = absl::Seconds(5);
 constexpr absl::Duration kConfirmationTimeout = absl::Seconds(2);
 
-bool IsShortlyBefore(const ExpiryTime& confirmed, const ExpiryTime& now) {
-  return absl::AbsDuration(now.now() - confirmed.now()) <= kConfirmationLife;
-}
-
 }  // namespace
 
-ExpiryTime TrimHorizons::confirmed() const {
+TrimHorizons::Confirmation TrimHorizons::confirmed() const {
   absl::MutexLock lock(&mu_);
   return confirmed_;
 }
 
-bool TrimHorizons::IsRecent() const {
-  return IsShortlyBefore(confirmed(), clock_->ExpiryNow());
+bool TrimHorizons::IsRecent() const { return IsRecent(confirmed()); }
+
+bool TrimHorizons::IsRecent(const Confirmation& confirmation) const {
+  return clock_->ElapsedNow() - confirmation.elapsed <= kConfirmationLife &&
+         absl::AbsDuration(clock_->WallNow() - confirmation.time.now()) <=
+             kConfirmationLife;
 }
 
 TrimHorizon TrimHorizons::Of(const Stream& stream) const {
   // Before the catalog, which is then at least as new.
-  const ExpiryTime then = confirmed();
+  const Confirmation then = confirmed();
   const auto found = catalog_->Find(stream.id);
   const Stream& newest = found != nullptr ? *found : stream;
   const ExpiryTime now = clock_->ExpiryNow();
   const int64_t likely_ms = newest.TrimHorizonMs(now);
-  return {std::min(newest.TrimHorizonMs(then), likely_ms), likely_ms,
-          IsShortlyBefore(then, now)};
+  return {std::min(newest.TrimHorizonMs(then.time), likely_ms), likely_ms,
+          IsRecent(then), newest.TrimHorizonMs(now.now_ms())};
 }
 
 void TrimHorizons::Confirm() const {
   if (is_confirming_.exchange(true)) return;
   replicas_->ReadBarrier(
       {kMetaGroup, kConfirmationTimeout,
-       [this, began = clock_->ExpiryNow()](const absl::Status& fresh) {
+       [this, began = clock_->ExpiryNow(),
+        elapsed = clock_->ElapsedNow()](const absl::Status& fresh) {
          // The barrier has also brought a second clock, in case ours was ahead.
          if (fresh.ok()) {
            const auto time = ExpiryTime::Earlier(began, clock_->ExpiryNow());
            absl::MutexLock lock(&mu_);
-           confirmed_ = time;
+           confirmed_ = {time, elapsed};
          }
          is_confirming_ = false;
        }});

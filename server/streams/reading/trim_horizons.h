@@ -29,6 +29,9 @@ struct TrimHorizon {
   // The catalog was current a few seconds ago. The records between the two
   // horizons can then be delivered.
   bool is_recent = false;
+  // Those that arrived before this may be gone already, because another node
+  // has counted time that this one counts as skipped.
+  int64_t possible_ms = 0;
 };
 
 class TrimHorizons {
@@ -45,7 +48,12 @@ class TrimHorizons {
   void Confirm() const;
 
  private:
-  ExpiryTime confirmed() const;
+  struct Confirmation {
+    ExpiryTime time;
+    absl::Duration elapsed = -absl::InfiniteDuration();  // Clock::ElapsedNow.
+  };
+  Confirmation confirmed() const;
+  bool IsRecent(const Confirmation& confirmation) const;
 
   // Set at construction.
   const Catalog* const catalog_;
@@ -54,7 +62,7 @@ class TrimHorizons {
 
   mutable absl::Mutex mu_;
   // When the last barrier that succeeded began.
-  mutable ExpiryTime confirmed_ ABSL_GUARDED_BY(mu_);
+  mutable Confirmation confirmed_ ABSL_GUARDED_BY(mu_);
   mutable std::atomic<bool> is_confirming_ = false;
 };
 

@@ -130,7 +130,7 @@ TEST_F(SteadyTimeTest, ManySmallStepsAreAJump) {
   EXPECT_EQ(Expired(), 0);
 }
 
-TEST_F(SteadyTimeTest, DowntimeCountsOnceTheClocksHaveStoodByIt) {
+TEST_F(SteadyTimeTest, DowntimeCountsOnceTheClocksHaveAgreedWithIt) {
   RestartAllAfter(3 * kDay);
   EXPECT_EQ(OffsetOf(0), absl::ZeroDuration());
   Pass(kDowntimeProbation - absl::Seconds(1));
@@ -180,6 +180,45 @@ TEST_F(SteadyTimeTest, ANodeThatWasAwayLearnsWhatHasElapsed) {
   Pass(absl::Minutes(10));
   EXPECT_EQ(Expired(), 0);
   Stop(members_[2]);
+  Pass(kDay);
+  Start(members_[2]);
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(Expired(), 3);
+}
+
+TEST_F(SteadyTimeTest, ArrivalTimesDoNotFollowAJumpBack) {
+  JumpAll(-2 * kDay);
+  Pass(absl::Minutes(10));
+  RestartAllAfter(absl::Seconds(5));
+  Pass(absl::Seconds(2));
+  EXPECT_EQ(OffsetOf(0), absl::ZeroDuration());
+  put_ms_ = absl::ToUnixMillis(
+      members_[0].clock->ArrivalNow().value_or(absl::UnixEpoch()));
+  RestartAllAfter(2 * kDay);  // The operator corrects the clocks.
+  Pass(absl::Minutes(10));
+  EXPECT_EQ(Expired(), 0);
+  Pass(kDay);
+  EXPECT_EQ(Expired(), 3);
+}
+
+TEST_F(SteadyTimeTest, ArrivalTimesReturnFromAJumpForward) {
+  JumpAll(2 * kDay);
+  Pass(absl::Minutes(10));
+  Stop(members_[2]);
+  JumpAll(-2 * kDay);
+  Pass(absl::Minutes(10));
+  Start(members_[2]);
+  Pass(absl::Seconds(1));
+  for (const Member& member : members_)
+    EXPECT_EQ(member.clock->ArrivalNow(), member.machine.WallNow());
+}
+
+TEST_F(SteadyTimeTest, AJumpThatEndedWhileANodeWasAwayDelaysNoExpiry) {
+  JumpAll(2 * kDay);
+  Pass(absl::Seconds(10));
+  Stop(members_[2]);
+  JumpAll(-2 * kDay);
+  Pass(absl::Seconds(10));
   Pass(kDay);
   Start(members_[2]);
   Pass(absl::Seconds(1));
