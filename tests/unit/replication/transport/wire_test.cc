@@ -48,6 +48,7 @@ class EveryField {
         return reflection->SetInt32(message, field,
                                     static_cast<int32_t>(number));
       case FieldDescriptor::CPPTYPE_INT64:
+        if (repeated) return reflection->AddInt64(message, field, number);
         return reflection->SetInt64(message, field, number);
       case FieldDescriptor::CPPTYPE_UINT32:
         if (repeated) return reflection->AddUInt32(message, field, number);
