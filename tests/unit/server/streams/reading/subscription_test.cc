@@ -284,12 +284,25 @@ TEST_F(SubscriptionTest, ErrorsNameTheMembersOfThisOperation) {
 
 TEST_F(SubscriptionTest, AGroupWithoutLeaderStillServesKnownPositions) {
   Put("a");
-  node_.replicas.barrier_status = MakeError(ErrorReason::kNoLeader, "none");
+  node_.replicas.at_barrier = [this](GroupId group) {
+    node_.replicas.barrier_status =
+        group == kMetaGroup ? absl::OkStatus()
+                            : MakeError(ErrorReason::kNoLeader, "none");
+  };
   Subscribe(ShardIteratorType::kTrimHorizon);
   ASSERT_EQ(sink_.events.size(), 1u);
   EXPECT_THAT(DataOf(sink_.events[0]), ElementsAre("a"));
   EXPECT_GT(sink_.events[0].millis_behind_latest, 0);
   Written();
+  ASSERT_TRUE(sink_.finished.has_value());
+  EXPECT_EQ(ReasonOf(*sink_.finished), ErrorReason::kNoLeader);
+}
+
+TEST_F(SubscriptionTest, ANodeThatCannotKnowOfATrimServesNothing) {
+  Put("a");
+  node_.replicas.barrier_status = MakeError(ErrorReason::kNoLeader, "none");
+  Subscribe(ShardIteratorType::kTrimHorizon);
+  EXPECT_TRUE(sink_.events.empty());
   ASSERT_TRUE(sink_.finished.has_value());
   EXPECT_EQ(ReasonOf(*sink_.finished), ErrorReason::kNoLeader);
 }
