@@ -42,8 +42,7 @@ class TrimsTest(BackupTestCase):
 
         for node in self.cluster.nodes:
             node.kill()
-        for node in self.cluster.nodes:
-            node.start()
+        self.cluster.start()
         wait_for("a new owner", lambda: self.missed(queue))
         new = self.put(queue, events(20, 500))
         receiver = self.user(roles=[f"receive:{queue}"])
