@@ -241,6 +241,16 @@ void ProblemFinder::CheckReplicas(const v1::GroupStatus& group,
 }
 
 void ProblemFinder::CheckCluster() {
+  // All replicas of a shard report the same, so one of them is enough.
+  for (const v1::NodeStatus& node : status_.nodes()) {
+    if (node.rejects_producers_of().empty() || node.health() == v1::UNREACHABLE)
+      continue;
+    Add(errors_, kProducersProblem, 0, "a shard of stream '",
+        node.rejects_producers_of(),
+        "' rejects exactly-once puts, because it tracks too many producers; "
+        "finish the upgrade of all nodes, or use fewer producer IDs");
+    break;
+  }
   if (status_.lets_strangers_in()) {
     Add(warnings_, "authentication_disabled", status_.answered_by(),
         "authentication is disabled, so anyone who can reach node ",

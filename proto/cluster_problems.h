@@ -19,6 +19,7 @@ inline constexpr uint64_t kReplicaLagMax = 100'000;  // In log entries.
 inline constexpr char kReplicaLagProblem[] = "replica_lag";
 inline constexpr char kConnectionProblem[] = "connection_lost";
 inline constexpr char kClockProblem[] = "clock_skew";
+inline constexpr char kProducersProblem[] = "producers_rejected";
 
 v1::ProblemList FindProblems(const v1::GetClusterStatusResponse& status,
                              absl::Time now, uint64_t lag_max = kReplicaLagMax);

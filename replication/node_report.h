@@ -138,6 +138,8 @@ struct NodeReport {
   std::vector<MovedNode> moved_nodes;
   // For how long it has been unable to free disk space.
   absl::Duration reclaim_blocked;
+  // A stream that has recently had too many producers for a put. Empty: none.
+  std::string rejects_producers_of;
   // For how long the current write of its log has been running.
   absl::Duration log_write_pending;
   std::vector<QueueReport> queues;

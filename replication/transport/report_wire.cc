@@ -88,6 +88,7 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
   wire->set_master_key_id(report.keys.master_key_id);
   wire->set_locked_secrets(report.keys.locked_secrets);
   wire->set_locked_data_keys(report.keys.locked_data_keys);
+  wire->set_rejects_producers_of(report.rejects_producers_of);
   wire->set_reclaim_blocked_ms(
       absl::ToInt64Milliseconds(report.reclaim_blocked));
   wire->set_log_write_pending_ms(
@@ -154,6 +155,7 @@ NodeReport DecodeReport(const v1::NodeReport& wire) {
   report.keys.master_key_id = wire.master_key_id();
   report.keys.locked_secrets = wire.locked_secrets();
   report.keys.locked_data_keys = wire.locked_data_keys();
+  report.rejects_producers_of = wire.rejects_producers_of();
   report.reclaim_blocked = absl::Milliseconds(wire.reclaim_blocked_ms());
   report.log_write_pending = absl::Milliseconds(wire.log_write_pending_ms());
   report.repair = {wire.repair_obstacle(), wire.repair_request(),

@@ -243,13 +243,15 @@ void EncodeFate(const RecordFate& fate, v1::RecordFate* wire) {
   wire->set_counter(fate.number.counter);
   wire->set_record_s(fate.number.record_s);
   wire->set_duplicate(fate.duplicate);
+  wire->set_is_of_same_epoch(fate.is_of_same_epoch);
 }
 
 RecordFate DecodeFate(const v1::RecordFate& wire) {
   return {wire.has_status() ? DecodeStatus(wire.status()) : absl::OkStatus(),
           {wire.shard_created_s(), ShardIndex(wire.shard()), wire.counter(),
            wire.record_s()},
-          wire.duplicate()};
+          wire.duplicate(),
+          wire.is_of_same_epoch()};
 }
 
 void EncodeOutcome(const ForwardedOutcome& forwarded,

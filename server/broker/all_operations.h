@@ -48,6 +48,7 @@
 #include "server/streams/tables/data_key_operations.h"
 #include "server/streams/tables/outlet_labels.h"
 #include "server/streams/tables/table_operations.h"
+#include "server/streams/writing/producer_releases.h"
 #include "server/streams/writing/put_operations.h"
 
 namespace trireme {
@@ -99,6 +100,7 @@ struct Broker::Operations : BrokerCore {
   ReusedNumbers reused_numbers;
   DictionaryTrainer trainer;
   PutOperations puts;
+  ProducerReleases producer_releases;
   ReadOperations reads;
   ReshardOperations reshards;
   SettingsOperations settings;

@@ -33,6 +33,9 @@ AccountOperations& Broker::account_settings() {
   return operations_->account_settings;
 }
 PutOperations& Broker::puts() { return operations_->puts; }
+ProducerReleases& Broker::producer_releases() {
+  return operations_->producer_releases;
+}
 ReadOperations& Broker::reads() { return operations_->reads; }
 SubscribeOperations& Broker::subscriptions() { return operations_->subscribes; }
 Subscriptions& Broker::open_subscriptions() { return operations_->pushed; }

@@ -49,6 +49,7 @@ class KeptChannels;
 class KeptQueues;
 class NodeCalls;
 class NodeOperations;
+class ProducerReleases;
 class PutOperations;
 class QueueOperations;
 class ReadOperations;
@@ -197,6 +198,7 @@ class Broker {
   ResourceOperations& resources();
   AccountOperations& account_settings();
   PutOperations& puts();
+  ProducerReleases& producer_releases();
   ReadOperations& reads();
   SubscribeOperations& subscriptions();
   Subscriptions& open_subscriptions();

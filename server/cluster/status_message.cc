@@ -50,6 +50,7 @@ void EncodeStatus(const NodeStatus& node, v1::NodeStatus* message) {
   message->set_log_write_pending_ms(
       absl::ToInt64Milliseconds(node.report.log_write_pending));
   message->set_repair_obstacle(ToUtf8(node.report.repair.obstacle));
+  message->set_rejects_producers_of(node.report.rejects_producers_of);
   message->set_reclaim_blocked_ms(
       absl::ToInt64Milliseconds(node.report.reclaim_blocked));
   if (node.report.tier)

@@ -61,6 +61,7 @@ void LimitMemory(const MemoryShares& shares, NodeOptions* options) {
   options->state.memtable_bytes_max = shares.memtables;
   options->state.cache_bytes = shares.block_cache;
   options->state.cache_holds_indexes = true;
+  options->producer_bytes_max = shares.producers;
   options->loop.waiting_bytes_max = shares.proposals;
   options->loop.apply_bytes_max = shares.applying;
   options->loop.cached_payload_bytes = shares.payloads;

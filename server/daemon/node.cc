@@ -329,6 +329,7 @@ void Node::RunUpkeep() {
   while (PauseUpkeep()) {
     ReplaceDamagedStore();
     DescribeDisk();
+    producer_sweeper_.Sweep(*state_, *loop_, ExpiryTimeMs());
     const absl::Duration now = machine_.clock()->MonotonicNow();
     if (now < next_expiry) continue;
     next_expiry = now + kExpiryPeriod;
@@ -552,6 +553,8 @@ void Node::DescribeDisk() {
   report.format_level = kFormatLevel;
   report.repair = repair_turn_.report();
   report.tier = tiering_->Report();
+  report.rejects_producers_of = producer_sweeper_.RejectingStream(
+      *state_, machine_.clock()->MonotonicNow());
   report.waiting_nodes = transport_->WaitingNodes();
   report.moved_nodes = transport_->MovedNodes();
   const absl::StatusOr<FolderLimit::Room> disk = LookAtDisk();

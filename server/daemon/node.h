@@ -26,6 +26,7 @@
 #include "replication/repair_turn.h"
 #include "replication/transport.h"
 #include "server/base/limits/limits_profile.h"
+#include "server/streams/writing/producer_sweeper.h"
 #include "storage/base/clock.h"
 #include "storage/base/folder_limit.h"
 #include "storage/base/machine.h"
@@ -55,6 +56,7 @@ struct NodeOptions {
   // What the data directory may take of its disk altogether; 0: all there is.
   uint64_t disk_bytes_max = 0;
   // Bounds of what is held in memory; the rest of it is Open's.
+  uint64_t producer_bytes_max = 128U << 20U;
   GroupLoopOptions loop;
   StateMachineOptions state;
   SegmentLogOptions log;
@@ -176,6 +178,7 @@ class Node : private AppliedObserver {
 
   // Upkeep thread only.
   RepairTurn repair_turn_{self_, OwnCell(), machine_.RandomBits()};
+  ProducerSweeper producer_sweeper_{options_.producer_bytes_max};
   std::atomic<bool> has_new_trims_ = false;  // For the reclaimer.
   absl::Mutex obstacle_mu_;
   // Both are monotonic.

@@ -36,6 +36,9 @@ struct ProducerStamp {
   std::vector<uint64_t> numbers;  // One a record.
   // By position. Most stamps have one at most. Since format level 4.
   absl::InlinedVector<Predecessor, 1> predecessors = {};
+  // The cluster has format level 5, so the shard's idle producers get archived.
+  // Otherwise they count against its limits until this put evicts them.
+  bool archives_idle = false;
 };
 
 inline constexpr size_t kProducerIdBytesMax = 128;

@@ -90,6 +90,8 @@ inline constexpr uint32_t kCompressionFormatLevel = 3;
 inline constexpr uint32_t kRetentionFormatLevel = 4;
 // It also has bundles of encrypted records, and their compression.
 inline constexpr uint32_t kBundleFormatLevel = 4;
+// From this level on, exactly-once producers are archived and released.
+inline constexpr uint32_t kProducerArchiveFormatLevel = 5;
 
 struct AccountSettings {
   uint32_t format_level = 1;  // That all nodes read, for good.

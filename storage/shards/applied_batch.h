@@ -18,6 +18,8 @@ struct RecordFate {
   absl::Status status = absl::OkStatus();
   SequenceNumber number = {};  // Where it stands.
   bool duplicate = false;      // An earlier try of its producer wrote it there.
+  // That attempt is known to have had the same epoch as this one.
+  bool is_of_same_epoch = false;
 };
 
 // What became of a shard batch of an entry.

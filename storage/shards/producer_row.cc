@@ -30,7 +30,8 @@ template <typename Known>
 absl::StatusOr<ProducerRow> Decode(const Known& known,
                                    const v1::ProducerRow& message) {
   if (message.numbers_size() != message.positions_size() ||
-      known.producer().empty() || known.producer().size() > kProducerIdBytesMax)
+      known.producer().empty() == message.archive().empty() ||
+      known.producer().size() > kProducerIdBytesMax)
     return absl::DataLossError("malformed producer row");
   ProducerRow row;
   row.producer = known.producer();
@@ -40,6 +41,9 @@ absl::StatusOr<ProducerRow> Decode(const Known& known,
   row.shard = ShardIndex(message.shard());
   row.shard_created_s = message.shard_created_s();
   row.index = message.index();
+  row.is_of_one_epoch = message.is_of_one_epoch();
+  row.is_released = message.is_released();
+  row.archive = message.archive();
   row.records.reserve(static_cast<size_t>(message.numbers_size()));
   for (int i = 0; i < message.numbers_size(); ++i) {
     if (message.positions(i) >= kEntryPositionsMax)
@@ -58,6 +62,9 @@ std::string EncodeProducerRow(const ProducerRow& row) {
   message.set_producer(row.producer);
   message.set_epoch(row.epoch);
   message.set_oldest_number(row.oldest_number);
+  message.set_is_of_one_epoch(row.is_of_one_epoch);
+  message.set_is_released(row.is_released);
+  if (row.is_archive()) message.set_archive(row.archive);
   Encode(row, &message);
   return message.SerializeAsString();
 }
@@ -108,10 +115,30 @@ absl::StatusOr<std::vector<PlacedProducerRow>> DecodeImport(
     for (const v1::ProducerRow& encoded : known.rows()) {
       ASSIGN_OR_RETURN(ProducerRow row, Decode(known, encoded));
       const auto ordinal = static_cast<uint32_t>(rows.size());
-      rows.push_back({shard, {index, ordinal}, std::move(row)});
+      rows.push_back(
+          {shard, {index, ordinal}, std::move(row), /*evicts_idle=*/true});
     }
   }
   return rows;
+}
+
+void AddArchiveToImport(const ProducerRow& archive,
+                        v1::ImportProducersCommand* command) {
+  v1::ProducerRow& message = *command->add_archives();
+  message.set_stamp_ms(archive.stamp_ms);
+  message.set_is_released(archive.is_released);
+  message.set_archive(archive.archive);
+}
+
+absl::StatusOr<std::vector<ProducerRow>> ArchivesOfImport(
+    const v1::ImportProducersCommand& command) {
+  std::vector<ProducerRow> archives;
+  for (const v1::ProducerRow& message : command.archives()) {
+    if (message.archive().empty())
+      return absl::DataLossError("an archive of producers is empty");
+    ASSIGN_OR_RETURN(archives.emplace_back(), Decode(message, message));
+  }
+  return archives;
 }
 
 }  // namespace trireme

@@ -38,7 +38,14 @@ struct ProducerRow {
   uint64_t shard_created_s = 0;
   LogIndex index = 0;  // Of the entry, in the group of that shard.
   std::vector<NumberedRecord> records = {};
+  // The rest needs format level 5.
+  bool is_of_one_epoch = false;  // `epoch` wrote all of `records`.
+  bool is_released = false;      // No record of the producer is accepted.
+  // The rows of many producers (producer_archive.h). Of the other fields, an
+  // archive has only `stamp_ms` and `is_released`.
+  std::string archive = {};
 
+  bool is_archive() const { return !archive.empty(); }
   friend bool operator==(const ProducerRow&, const ProducerRow&) = default;
 };
 
@@ -47,6 +54,8 @@ struct PlacedProducerRow {
   ShardKey shard;
   ProducerRowId id;
   ProducerRow row;
+  // It comes from an entry below format level 5 (Producers::Apply).
+  bool evicts_idle = false;
 };
 
 std::string EncodeProducerRow(const ProducerRow& row);
@@ -61,6 +70,12 @@ void EncodeImport(std::vector<ProducerRow> rows,
 // no such command.
 absl::StatusOr<std::vector<PlacedProducerRow>> DecodeImport(
     const v1::ImportProducersCommand& command, LogIndex index);
+
+// The same for the command's archives, one at a time.
+void AddArchiveToImport(const ProducerRow& archive,
+                        v1::ImportProducersCommand* command);
+absl::StatusOr<std::vector<ProducerRow>> ArchivesOfImport(
+    const v1::ImportProducersCommand& command);
 
 }  // namespace trireme
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -10,6 +11,7 @@
 #include "storage/base/clock.h"
 #include "storage/base/errors.h"
 #include "storage/base/record.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -30,6 +32,14 @@ absl::Status Stale(const ProducerStamp& stamp, uint64_t number,
                    "' is below the oldest_number that it has already sent (",
                    oldest_number,
                    "); this attempt wrote nothing, and must not be retried"));
+}
+
+absl::Status Released(const ProducerStamp& stamp) {
+  return MakeError(
+      ErrorReason::kStaleProducerNumber,
+      absl::StrCat("producer '", stamp.producer,
+                   "' has been released; this attempt wrote nothing, so use a "
+                   "new producer ID for new records"));
 }
 
 absl::Status OutOfOrder(const ProducerStamp& stamp, uint64_t predecessor) {
@@ -73,11 +83,12 @@ SequenceNumber Producers::Row::NumberAt(uint32_t position) const {
 // Goes through one batch from front to back.
 class Producers::BatchDecider {
  public:
-  BatchDecider(const Shard* shard, const ShardBatch& batch,
-               const BatchPlace& place)
-      : shard_(shard), batch_(batch), place_(place) {}
+  // `revived` has the producers that `changes` take from the archives.
+  BatchDecider(const Shard* shard, const Shard* revived,
+               const ShardBatch& batch, const EntryPlace& place)
+      : shard_(shard), revived_(revived), batch_(batch), place_(place) {}
 
-  Decision Decide() && {
+  Decision Decide(Changes changes) && {
     for (const StampedRecords& stamped : batch_.stamped) {
       WriteUpTo(stamped.first);
       Add(*stamped.stamp);
@@ -89,10 +100,15 @@ class Producers::BatchDecider {
       const bool stays_unknown =
           made.known == nullptr && made.row.records.empty();
       if (!made.is_news || stays_unknown) continue;
-      const auto ordinal = static_cast<uint32_t>(decision.rows.size());
-      decision.rows.push_back(
-          {batch_.shard, {place_.index, ordinal}, std::move(made.row)});
+      made.row.is_of_one_epoch = made.archives_idle && !made.has_two_epochs;
+      const auto ordinal = static_cast<uint32_t>(changes.rows.size());
+      changes.rows.push_back({batch_.shard,
+                              {place_.index, ordinal},
+                              std::move(made.row),
+                              /*evicts_idle=*/!made.archives_idle});
     }
+    decision.changes = std::move(changes);
+    decision.is_full = is_full_;
     decision.batch.written = {batch_.shard,
                               batch_.record_count,
                               batch_.batch,
@@ -114,6 +130,8 @@ class Producers::BatchDecider {
     absl::flat_hash_map<uint64_t, uint32_t> positions = {};
     uint64_t highest = 0;  // Of the row's numbers.
     bool is_news = false;  // It says what is not known yet.
+    bool archives_idle = false;   // As any of its stamps says.
+    bool has_two_epochs = false;  // An older epoch wrote some of its records.
   };
 
   SequenceNumber NumberAt(uint32_t position) const {
@@ -147,13 +165,17 @@ class Producers::BatchDecider {
 
   void Add(const ProducerStamp& stamp) {
     NewRow& made = RowOf(stamp);
-    if (stamp.epoch < made.row.epoch) {
-      const absl::Status fenced = Fenced(stamp, made.row.epoch);
+    made.archives_idle |= stamp.archives_idle;
+    const bool is_released = made.known != nullptr && made.known->is_released;
+    if (is_released || stamp.epoch < made.row.epoch) {
+      const absl::Status rejected =
+          is_released ? Released(stamp) : Fenced(stamp, made.row.epoch);
       for (size_t i = 0; i < stamp.numbers.size(); ++i)
-        Skip({fenced, {}, false});
+        Skip({rejected, {}, false});
       return;
     }
     ProducerRow& row = made.row;
+    made.has_two_epochs |= stamp.epoch > row.epoch && !row.records.empty();
     made.is_news |=
         stamp.epoch > row.epoch || stamp.oldest_number > row.oldest_number;
     row.epoch = stamp.epoch;
@@ -196,7 +218,7 @@ class Producers::BatchDecider {
       return;
     }
     if (const auto before = FindWritten(made, number)) {
-      Skip({absl::OkStatus(), *before, true});
+      Skip(*before);
       return;
     }
     if (!order.ok()) {
@@ -204,7 +226,8 @@ class Producers::BatchDecider {
       return;
     }
     if (IsFull(made)) {
-      Skip({Full(batch_.shard, *shard_), {}, false});
+      is_full_ = true;
+      Skip({Full(made), {}, false});
       return;
     }
     WriteNumber(number, made);
@@ -217,11 +240,14 @@ class Producers::BatchDecider {
     Write();
   }
 
-  std::optional<SequenceNumber> FindWritten(NewRow& made,
-                                            uint64_t number) const {
+  // The fate of a duplicate.
+  std::optional<RecordFate> FindWritten(NewRow& made, uint64_t number) const {
     if (made.known != nullptr) {
-      if (const auto* const place = made.known->numbers.Find(number))
-        return made.known->rows.at(place->row).NumberAt(place->position);
+      if (const auto* const place = made.known->numbers.Find(number)) {
+        const Row& row = made.known->rows.at(place->row);
+        return RecordFate{absl::OkStatus(), row.NumberAt(place->position), true,
+                          row.is_of_one_epoch && row.epoch == made.row.epoch};
+      }
     }
     if (number > made.highest) return std::nullopt;
     for (size_t i = made.positions.size(); i < made.row.records.size(); ++i) {
@@ -230,7 +256,8 @@ class Producers::BatchDecider {
     }
     const auto here = made.positions.find(number);
     if (here == made.positions.end()) return std::nullopt;
-    return NumberAt(here->second);
+    return RecordFate{absl::OkStatus(), NumberAt(here->second), true,
+                      !made.has_two_epochs};
   }
 
   NewRow& RowOf(const ProducerStamp& stamp) {
@@ -246,20 +273,23 @@ class Producers::BatchDecider {
     made.row.shard = batch_.shard.shard;
     made.row.shard_created_s = place_.shard_created_s;
     made.row.index = place_.index;
-    if (shard_ == nullptr) return made;
-    const auto known = shard_->producers.find(stamp.producer);
-    if (known == shard_->producers.end()) return made;
-    made.known = &known->second;
-    made.row.epoch = known->second.epoch;
-    made.row.oldest_number = known->second.oldest_number;
+    made.known = FindProducer(shard_, stamp.producer);
+    if (made.known == nullptr)
+      made.known = FindProducer(revived_, stamp.producer);
+    if (made.known == nullptr) return made;
+    made.row.epoch = made.known->epoch;
+    made.row.oldest_number = made.known->oldest_number;
     return made;
   }
 
   // Whether one more number of the producer would be too much. What is known
   // already never is: else nobody could settle anything in a full shard.
   bool IsFull(const NewRow& made) const {
-    if (shard_ == nullptr || shard_->by_newest_row.empty()) return false;
+    if (shard_ == nullptr) return false;
     const bool is_new = made.known == nullptr;
+    if (made.archives_idle)
+      return is_new && shard_->archive_bytes >= kShardArchiveBytesMax;
+    if (shard_->by_newest_row.empty()) return false;
     if (shard_->numbers < kShardNumbersMax &&
         (!is_new || shard_->producers.size() < kShardProducersMax))
       return false;
@@ -270,21 +300,30 @@ class Producers::BatchDecider {
     return idle_ms <= kProducerIdleMinMs;
   }
 
-  static absl::Status Full(ShardKey shard, const Shard& known) {
+  absl::Status Full(const NewRow& made) const {
+    const std::string shard =
+        absl::StrCat("shard ", batch_.shard.shard.value(), " of stream number ",
+                     batch_.shard.stream.value());
     return MakeError(
         ErrorReason::kLimitExceeded,
-        absl::StrCat(
-            "shard ", shard.shard.value(), " of stream number ",
-            shard.stream.value(), " tracks ", known.producers.size(),
-            " active producers (limit ", kShardProducersMax, ") and ",
-            known.numbers, " unsettled record numbers (limit ",
-            kShardNumbersMax,
-            "); reuse producer IDs, advance oldest_number, or add shards"));
+        made.archives_idle
+            ? absl::StrCat(shard, " tracks ", shard_->archive_bytes,
+                           " bytes of recent producers (limit ",
+                           kShardArchiveBytesMax,
+                           "); reuse producers, or retry in a few minutes")
+            : absl::StrCat(shard, " tracks ", shard_->producers.size(),
+                           " active producers (limit ", kShardProducersMax,
+                           ") and ", shard_->numbers,
+                           " unsettled record numbers (limit ",
+                           kShardNumbersMax,
+                           "); upgrade all nodes to remove these limits"));
   }
 
-  const Shard* const shard_;  // Null: it knows no producers.
+  const Shard* const shard_;    // Null: it knows no producers.
+  const Shard* const revived_;  // Null: there are none.
   const ShardBatch& batch_;
-  const BatchPlace place_;
+  const EntryPlace place_;
+  bool is_full_ = false;
   bool all_written_ = true;
   std::vector<RecordFate>
       fates_;             // Of the records up to here, if not all were.
@@ -294,9 +333,31 @@ class Producers::BatchDecider {
   absl::flat_hash_map<absl::string_view, size_t> row_of_;  // Of the others.
 };
 
-Producers::Decision Producers::Decide(const ShardBatch& batch,
-                                      const BatchPlace& place) const {
-  return BatchDecider(FindShard(batch.shard), batch, place).Decide();
+void Producers::Changes::Append(Changes more) {
+  removed.insert(removed.end(), more.removed.begin(), more.removed.end());
+  std::ranges::move(more.rows, std::back_inserter(rows));
+}
+
+absl::StatusOr<Producers::Decision> Producers::Decide(const ShardBatch& batch,
+                                                      const EntryPlace& place,
+                                                      ReadRow read) const {
+  const Shard* const shard = FindShard(batch.shard);
+  std::vector<absl::string_view> inactive;
+  if (shard != nullptr && !shard->archives.empty()) {
+    for (const StampedRecords& stamped : batch.stamped) {
+      if (!shard->producers.contains(stamped.stamp->producer))
+        inactive.push_back(stamped.stamp->producer);
+    }
+  }
+  if (inactive.empty())
+    return BatchDecider(shard, nullptr, batch, place).Decide({});
+  ASSIGN_OR_RETURN(Changes changes, Revive(batch.shard, inactive, place, read));
+  Producers revived;
+  for (const PlacedProducerRow& row : changes.rows) {
+    if (!row.row.is_archive()) RETURN_IF_ERROR(revived.Restore(row));
+  }
+  return BatchDecider(shard, revived.FindShard(batch.shard), batch, place)
+      .Decide(std::move(changes));
 }
 
 const Producers::Shard* Producers::FindShard(ShardKey shard) const {
@@ -304,27 +365,51 @@ const Producers::Shard* Producers::FindShard(ShardKey shard) const {
   return found == shards_.end() ? nullptr : &found->second;
 }
 
-void Producers::Add(PlacedProducerRow placed) {
-  const ShardKey shard = placed.shard;
-  const int64_t now_ms = placed.row.stamp_ms;
-  Restore(std::move(placed));
-  Evict(shard, shards_[shard], now_ms);
+const Producers::Producer* Producers::FindProducer(const Shard* shard,
+                                                   absl::string_view name) {
+  if (shard == nullptr) return nullptr;
+  const auto found = shard->producers.find(name);
+  return found == shard->producers.end() ? nullptr : &found->second;
 }
 
-void Producers::Restore(PlacedProducerRow placed) {
+absl::Status Producers::Apply(Changes changes) {
+  for (const RowPlace& place : changes.removed) Remove(place);
+  for (PlacedProducerRow& placed : changes.rows) {
+    const ShardKey shard = placed.shard;
+    const int64_t now_ms = placed.row.stamp_ms;
+    const bool evicts = placed.evicts_idle;
+    RETURN_IF_ERROR(Restore(std::move(placed)));
+    if (evicts) Evict(shard, shards_[shard], now_ms);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Producers::Restore(PlacedProducerRow placed) {
   ProducerRow& row = placed.row;
+  if (row.is_archive()) {
+    ASSIGN_OR_RETURN(ArchiveSummary summary, ArchiveSummary::Of(row));
+    Shard& shard = shards_[placed.shard];
+    shard.archive_bytes += summary.bytes;
+    shard.summary_bytes += summary.memory_bytes();
+    shard.archives.emplace(placed.id, std::move(summary));
+    return absl::OkStatus();
+  }
   Shard& shard = shards_[placed.shard];
   Producer& producer = shard.producers[row.producer];
   if (!producer.rows.empty())
     shard.by_newest_row.erase(producer.rows.rbegin()->first);
   producer.epoch = std::max(producer.epoch, row.epoch);
   producer.oldest_number = std::max(producer.oldest_number, row.oldest_number);
+  if (row.is_released && !std::exchange(producer.is_released, true))
+    ++shard.released;
   const size_t added = producer.numbers.Add(placed.id, row.records);
-  producer.rows[placed.id] = {row.stamp_ms, row.shard, row.shard_created_s,
-                              row.index, added};
+  producer.rows[placed.id] = {
+      row.stamp_ms, row.shard, row.shard_created_s, row.index,
+      added,        row.epoch, row.is_of_one_epoch};
   shard.numbers += added;
   Trim(placed.shard, shard, producer);
   shard.by_newest_row.emplace(placed.id, std::move(row.producer));
+  return absl::OkStatus();
 }
 
 void Producers::Trim(ShardKey key, Shard& shard, Producer& producer) {
@@ -352,20 +437,42 @@ void Producers::Trim(ShardKey key, Shard& shard, Producer& producer) {
 }
 
 void Producers::Evict(ShardKey key, Shard& shard, int64_t now_ms) {
-  while (!shard.by_newest_row.empty()) {
-    const auto idlest = shard.by_newest_row.begin();
-    const auto producer = shard.producers.find(idlest->second);
+  // The producer whose row has just been added stays, and so does `shard`.
+  while (true) {
+    const auto& [id, name] = *shard.by_newest_row.begin();
     const int64_t idle_ms =
-        now_ms - producer->second.rows.at(idlest->first).stamp_ms;
+        now_ms - shard.producers.at(name).rows.at(id).stamp_ms;
     const bool is_full = shard.producers.size() > kShardProducersMax ||
                          shard.numbers > kShardNumbersMax;
     if (idle_ms <= (is_full ? kProducerIdleMinMs : kProducerIdleMaxMs)) return;
-    for (const auto& [id, row] : producer->second.rows)
-      dead_.push_back({key, id});
-    shard.numbers -= producer->second.numbers.size();
-    shard.producers.erase(producer);
-    shard.by_newest_row.erase(idlest);
+    Remove({key, id});
   }
+}
+
+void Producers::Remove(const RowPlace& place) {
+  Shard& shard = shards_.at(place.shard);
+  if (const auto archive = shard.archives.find(place.id);
+      archive != shard.archives.end()) {
+    shard.archive_bytes -= archive->second.bytes;
+    shard.summary_bytes -= archive->second.memory_bytes();
+    shard.archives.erase(archive);
+    dead_.push_back(place);
+  } else {
+    const auto newest = shard.by_newest_row.find(place.id);
+    CHECK(newest != shard.by_newest_row.end(), "no producer has that row");
+    const auto producer = shard.producers.find(newest->second);
+    for (const auto& [id, row] : producer->second.rows)
+      dead_.push_back({place.shard, id});
+    shard.numbers -= producer->second.numbers.size();
+    if (producer->second.is_released) --shard.released;
+    shard.producers.erase(producer);
+    shard.by_newest_row.erase(newest);
+    // A hash table keeps its largest size otherwise.
+    if (shard.producers.capacity() > 8 * (shard.producers.size() + 1))
+      shard.producers.rehash(0);
+  }
+  if (shard.producers.empty() && shard.archives.empty())
+    shards_.erase(place.shard);
 }
 
 void Producers::Drop(ShardKey key) {
@@ -374,10 +481,12 @@ void Producers::Drop(ShardKey key) {
   for (const auto& [name, producer] : found->second.producers) {
     for (const auto& [id, row] : producer.rows) dead_.push_back({key, id});
   }
+  for (const auto& [id, summary] : found->second.archives)
+    dead_.push_back({key, id});
   shards_.erase(found);
 }
 
-std::vector<Producers::DeadRow> Producers::TakeDead() {
+std::vector<Producers::RowPlace> Producers::TakeDead() {
   return std::exchange(dead_, {});
 }
 

@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
+#include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
 #include "trireme/internal/command.pb.h"
 
@@ -103,6 +104,21 @@ ShardDecision Seal(const ShardTable& shards, const Producers& producers,
   return decision;
 }
 
+absl::StatusOr<Producers::Changes> ChangesOfImport(
+    const Producers& producers, ShardKey key, LogIndex index,
+    const v1::ImportProducersCommand& command) {
+  if (!command.archives().empty()) {
+    ASSIGN_OR_RETURN(std::vector<ProducerRow> archives,
+                     ArchivesOfImport(command));
+    return producers.ImportArchives(key, std::move(archives), index);
+  }
+  // Come again: it knows more by now. Nothing is put to it before it is told.
+  Producers::Changes changes;
+  if (producers.Knows(key)) return changes;
+  ASSIGN_OR_RETURN(changes.rows, DecodeImport(command, index));
+  return changes;
+}
+
 ShardDecision ImportProducers(const ShardTable& shards,
                               const Producers& producers, GroupId group,
                               LogIndex index,
@@ -115,10 +131,8 @@ ShardDecision ImportProducers(const ShardTable& shards,
     decision.status = ShardNotOpen(key);
     return decision;
   }
-  // Come again: it knows more by now. Nothing is put to it before it is told,
-  // and once it knows any producer it always knows one.
-  if (record->dropped || producers.Knows(key)) return decision;
-  auto rows = DecodeImport(command, index);
+  if (record->dropped) return decision;
+  auto rows = ChangesOfImport(producers, key, index, command);
   if (rows.ok()) {
     decision.producers = *std::move(rows);
   } else {
@@ -145,6 +159,8 @@ bool IsShardCommand(const v1::Command& command) {
     case v1::Command::kSetRetention:
     case v1::Command::kClaimShards:
     case v1::Command::kImportProducers:
+    case v1::Command::kReleaseProducer:
+    case v1::Command::kSweepProducers:
     case v1::Command::kRestoreShard:
     case v1::Command::kForgetLogs:
     case v1::Command::kRegisterTierObject:
@@ -180,6 +196,51 @@ ShardDecision DecideShardCommand(const ShardTable& shards,
       return decision;
     }
   }
+}
+
+absl::StatusOr<Producers::Changes> DecideProducerCommand(
+    const Producers& producers, const Producers::EntryPlace& place,
+    const v1::Command& command, Producers::ReadRow read) {
+  Producers::Changes all;
+  // Each decision is about the state before the entry, so a shard gets one.
+  absl::flat_hash_set<ShardKey> seen;
+  const v1::ReleaseProducerCommand& release = command.release_producer();
+  for (const uint32_t shard : release.shards()) {
+    const ShardKey key{StreamId(release.stream_id()), ShardIndex(shard)};
+    if (!seen.insert(key).second) continue;
+    ASSIGN_OR_RETURN(Producers::Changes changes,
+                     producers.Release(key, release.producer(), release.epoch(),
+                                       place, read));
+    all.Append(std::move(changes));
+  }
+  for (const auto& encoded : command.sweep_producers().sweeps()) {
+    const Producers::Sweep sweep = {
+        {StreamId(encoded.stream_id()), ShardIndex(encoded.shard())},
+        encoded.archives_through(),
+        encoded.forgets_idle_before_ms(),
+        encoded.forgets_released_before_ms(),
+        encoded.forgets_all()};
+    if (!seen.insert(sweep.shard).second) continue;
+    ASSIGN_OR_RETURN(Producers::Changes changes,
+                     producers.DecideSweep(sweep, place.index, read));
+    all.Append(std::move(changes));
+  }
+  return all;
+}
+
+v1::Command SweepCommandOf(std::span<const Producers::Sweep> sweeps) {
+  v1::Command command;
+  v1::SweepProducersCommand& all = *command.mutable_sweep_producers();
+  for (const Producers::Sweep& sweep : sweeps) {
+    v1::SweepProducersCommand::Sweep& encoded = *all.add_sweeps();
+    encoded.set_stream_id(sweep.shard.stream.value());
+    encoded.set_shard(sweep.shard.shard.value());
+    encoded.set_archives_through(sweep.archives_through);
+    encoded.set_forgets_idle_before_ms(sweep.forgets_idle_before_ms);
+    encoded.set_forgets_released_before_ms(sweep.forgets_released_before_ms);
+    encoded.set_forgets_all(sweep.forgets_all);
+  }
+  return command;
 }
 
 }  // namespace trireme

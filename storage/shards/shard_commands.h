@@ -4,6 +4,7 @@
 #ifndef TRIREME_STORAGE_SHARDS_SHARD_COMMANDS_H_
 #define TRIREME_STORAGE_SHARDS_SHARD_COMMANDS_H_
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,7 @@ struct ShardDecision {
   absl::Status status;  // Not OK: nothing changes.
   std::string reply;
   std::vector<ShardChange> changes;
-  std::vector<PlacedProducerRow> producers;  // Rows to add.
+  Producers::Changes producers;
 };
 
 // ResourceNotFound.
@@ -31,12 +32,20 @@ absl::Status ShardNotOpen(const ShardKey& shard);
 // True for commands to the group of the shards.
 bool IsShardCommand(const v1::Command& command);
 // All of them but ClaimShards, which touches no shard (claims.h), RestoreShard,
-// which brings records, and the registration of an object. `index` is the
-// command's place in the group's log: the end of what it seals.
+// which brings records, the registration of an object, and those of the next
+// function. `index` is the command's place in the group's log: the end of what
+// it seals.
 ShardDecision DecideShardCommand(const ShardTable& shards,
                                  const Producers& producers, GroupId group,
                                  LogIndex index, int64_t stamp_ms,
                                  const v1::Command& command);
+// For ReleaseProducer and SweepProducers, which read archives instead of the
+// shard table. It fails only if one cannot be read.
+absl::StatusOr<Producers::Changes> DecideProducerCommand(
+    const Producers& producers, const Producers::EntryPlace& place,
+    const v1::Command& command, Producers::ReadRow read);
+// The command that makes these sweeps.
+v1::Command SweepCommandOf(std::span<const Producers::Sweep> sweeps);
 
 }  // namespace trireme
 

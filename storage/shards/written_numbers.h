@@ -36,6 +36,9 @@ class WrittenNumbers {
   std::span<const Place> Below(uint64_t number) const;
   void ForgetLowest(size_t count);
 
+  std::span<const Place> all() const {
+    return std::span(places_).subspan(forgotten_);
+  }
   size_t size() const { return all().size(); }
   // 0: there is none.
   uint64_t highest() const { return size() == 0 ? 0 : places_.back().number; }
@@ -45,9 +48,6 @@ class WrittenNumbers {
   }
 
  private:
-  std::span<const Place> all() const {
-    return std::span(places_).subspan(forgotten_);
-  }
   // Sorts the last `count` in among the others.
   void MergeLast(size_t count);
 

@@ -89,7 +89,8 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
       result.batches.push_back({record.status(), {batch.shard}});
       continue;
     }
-    result.batches.push_back(Decide(entry, batch, *record, stamp_ms));
+    ASSIGN_OR_RETURN(result.batches.emplace_back(),
+                     Decide(entry, batch, *record, stamp_ms));
     const ShardBatch& written = result.batches.back().written;
     const Counter first = MakeCounter(entry.index, 0);
     result.batches.back().follows = std::min(record->next, first);
@@ -107,16 +108,6 @@ absl::StatusOr<ApplyResult> StateMachine::ApplyRecords(
         PutBatches(entry, retention, admitted[PlaceOf(retention)], stamp_ms));
   }
   return result;
-}
-
-AppliedBatch StateMachine::Decide(const CommittedEntry& entry,
-                                  const ShardBatch& batch,
-                                  const ShardRecord& shard, int64_t stamp_ms) {
-  if (batch.stamped.empty()) return {absl::OkStatus(), batch};
-  Producers::Decision decision = producers_[entry.group.value()].Decide(
-      batch, {entry.index, stamp_ms, shard.created_s});
-  PutProducers(entry.group, std::move(decision.rows));
-  return std::move(decision.batch);
 }
 
 absl::Status StateMachine::PutBatches(
@@ -188,6 +179,9 @@ absl::StatusOr<ApplyResult> StateMachine::Execute(const CommittedEntry& entry,
     return RestoreShard(entry, command.restore_shard(), stamp_ms);
   if (command.has_register_tier_object() && !is_meta)
     return RegisterTierObject(entry, command.register_tier_object());
+  if ((command.has_release_producer() || command.has_sweep_producers()) &&
+      !is_meta)
+    return ApplyToProducers(entry, command, stamp_ms);
   if (IsShardCommand(command) && !is_meta)
     return ApplyToShards(entry, command, stamp_ms);
   ApplyResult result;
@@ -264,7 +258,7 @@ void StateMachine::BeginBatch() {
   put_streams_.clear();
   removed_streams_.clear();
   put_claims_.reset();
-  put_producers_.clear();
+  put_producers_ = {};
   replaces_producers_ = false;
   put_account_.reset();
   consumer_group_changes_.clear();
@@ -323,7 +317,7 @@ void StateMachine::PutPosition(GroupId group, const AppliedPosition& position) {
 
 absl::Status StateMachine::WriteBatch(GroupId group) {
   // Nothing fails from here on but what stops the node.
-  ApplyProducers(group);
+  RETURN_IF_ERROR(ApplyProducers(group));
   RETURN_IF_ERROR(store_->Write(&batch_));
   unflushed_bytes_.fetch_add(batch_.bytes(), std::memory_order_relaxed);
   shards_.Publish(group, shard_changes_);

@@ -133,6 +133,12 @@ class StateMachine : public ReplicatedState {
   // What is known of those who put to the shard exactly once. Reads the store.
   absl::StatusOr<std::vector<ProducerRow>> ProducersOf(GroupId group,
                                                        ShardKey shard) const;
+  // Looks at the producers of a group, between two entries.
+  void InspectProducers(GroupId group,
+                        absl::FunctionRef<void(const Producers&)> inspect);
+  // The last stream of which a shard has had too many producers for a put, if
+  // there has been one since the last call.
+  std::optional<StreamId> TakeProducerRejection();
 
   // Drops time partitions whose every record is older than its stream's
   // retention at `now_ms`, and the rows of such objects in the tier. Called now
@@ -232,10 +238,6 @@ class StateMachine : public ReplicatedState {
   // The shard that a batch of the entry at `index` may be written to.
   absl::StatusOr<ShardRecord> Admit(GroupId group, const ShardKey& shard,
                                     LogIndex index) const;
-  // What is to be written of a batch, after its producers were heard.
-  AppliedBatch Decide(const CommittedEntry& entry, const ShardBatch& batch,
-                      const ShardRecord& shard, int64_t stamp_ms)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   void PutShard(GroupId group, const ShardChange& change)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   void PutStream(std::shared_ptr<const Stream> stream)
@@ -256,14 +258,27 @@ class StateMachine : public ReplicatedState {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
 
   // --- state_machine_producers.cc ---
-  void PutProducers(GroupId group, std::vector<PlacedProducerRow> rows)
+  // What is to be written of a batch, after its producers were heard.
+  absl::StatusOr<AppliedBatch> Decide(const CommittedEntry& entry,
+                                      const ShardBatch& batch,
+                                      const ShardRecord& shard,
+                                      int64_t stamp_ms)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  absl::StatusOr<ApplyResult> ApplyToProducers(const CommittedEntry& entry,
+                                               const v1::Command& command,
+                                               int64_t stamp_ms)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  absl::StatusOr<ProducerRow> ReadProducerRow(
+      const ProducerRowPlace& place) const;
+  void PutProducers(GroupId group, Producers::Changes changes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   // Adds to batch_ what makes the rows of the group go.
   absl::Status DeleteProducers(GroupId group)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
   // Makes what is in batch_ known, and adds to it that rows which mean nothing
   // any more go: a start finds what is known now, and not more.
-  void ApplyProducers(GroupId group) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
+  absl::Status ApplyProducers(GroupId group)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
 
   // --- state_machine_consumer_groups.cc ---
   ApplyResult ApplyToConsumerGroups(LogIndex index,
@@ -375,7 +390,8 @@ class StateMachine : public ReplicatedState {
   std::optional<Claims> put_claims_ ABSL_GUARDED_BY(write_mu_);
   // By group; what is published of them.
   std::vector<Claims> claims_ ABSL_GUARDED_BY(write_mu_);
-  std::vector<PlacedProducerRow> put_producers_ ABSL_GUARDED_BY(write_mu_);
+  Producers::Changes put_producers_ ABSL_GUARDED_BY(write_mu_);
+  std::atomic<uint32_t> rejecting_stream_ = 0;  // 0: none.
   bool replaces_producers_ ABSL_GUARDED_BY(write_mu_) = false;
   // By group. The writer's alone.
   std::vector<Producers> producers_ ABSL_GUARDED_BY(write_mu_);

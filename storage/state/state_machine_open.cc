@@ -201,9 +201,8 @@ absl::Status StateMachine::LoadProducers() {
     if (!place || place->group.value() >= kGroupCountMax)
       return absl::DataLossError("malformed key of a producer");
     ASSIGN_OR_RETURN(ProducerRow row, DecodeProducerRow(value));
-    producers_[place->group.value()].Restore(
+    return producers_[place->group.value()].Restore(
         {place->shard, place->row, std::move(row)});
-    return absl::OkStatus();
   };
   return ForEachRow(*store_, KeyKind::kProducer, load);
 }

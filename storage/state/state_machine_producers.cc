@@ -3,20 +3,59 @@
 #include <utility>
 
 #include "storage/base/status_macros.h"
+#include "storage/shards/shard_commands.h"
 #include "storage/state/state_machine.h"
 
 namespace trireme {
 
-void StateMachine::PutProducers(GroupId group,
-                                std::vector<PlacedProducerRow> rows) {
-  for (PlacedProducerRow& row : rows) {
+absl::StatusOr<AppliedBatch> StateMachine::Decide(const CommittedEntry& entry,
+                                                  const ShardBatch& batch,
+                                                  const ShardRecord& shard,
+                                                  int64_t stamp_ms) {
+  if (batch.stamped.empty()) return AppliedBatch{absl::OkStatus(), batch};
+  const auto read = [&](ShardKey key, ProducerRowId id) {
+    return ReadProducerRow({entry.group, key, id});
+  };
+  ASSIGN_OR_RETURN(Producers::Decision decision,
+                   producers_[entry.group.value()].Decide(
+                       batch, {entry.index, stamp_ms, shard.created_s}, read));
+  if (decision.is_full) rejecting_stream_ = batch.shard.stream.value();
+  PutProducers(entry.group, std::move(decision.changes));
+  return std::move(decision.batch);
+}
+
+absl::StatusOr<ApplyResult> StateMachine::ApplyToProducers(
+    const CommittedEntry& entry, const v1::Command& command, int64_t stamp_ms) {
+  const auto read = [&](ShardKey key, ProducerRowId id) {
+    return ReadProducerRow({entry.group, key, id});
+  };
+  ASSIGN_OR_RETURN(
+      Producers::Changes changes,
+      DecideProducerCommand(producers_[entry.group.value()],
+                            {entry.index, stamp_ms}, command, read));
+  PutProducers(entry.group, std::move(changes));
+  return ApplyResult();
+}
+
+absl::StatusOr<ProducerRow> StateMachine::ReadProducerRow(
+    const ProducerRowPlace& place) const {
+  const absl::StatusOr<std::optional<std::string>> row =
+      store_->Get(*store_->tables(), ProducerKey(place).view());
+  RETURN_IF_ERROR(store_->NoteRead(row.status()));
+  if (!row->has_value())
+    return absl::DataLossError("an archive of producers is missing");
+  return DecodeProducerRow(**row);
+}
+
+void StateMachine::PutProducers(GroupId group, Producers::Changes changes) {
+  for (const PlacedProducerRow& row : changes.rows) {
     // Its id is of the entry that is being applied, or the group's rows have
     // just gone.
     batch_.PutNew(*store_->tables(),
                   ProducerKey({group, row.shard, row.id}).view(),
                   EncodeProducerRow(row.row));
-    put_producers_.push_back(std::move(row));
   }
+  put_producers_.Append(std::move(changes));
 }
 
 absl::Status StateMachine::DeleteProducers(GroupId group) {
@@ -28,21 +67,28 @@ absl::Status StateMachine::DeleteProducers(GroupId group) {
   return rows->status();
 }
 
-void StateMachine::ApplyProducers(GroupId group) {
+absl::Status StateMachine::ApplyProducers(GroupId group) {
   Producers& producers = producers_[group.value()];
   if (replaces_producers_) producers = Producers();
-  for (PlacedProducerRow& row : put_producers_) {
-    if (replaces_producers_) {
-      producers.Restore(std::move(row));
-    } else {
-      producers.Add(std::move(row));
-    }
-  }
+  RETURN_IF_ERROR(producers.Apply(std::exchange(put_producers_, {})));
   for (const ShardChange& change : shard_changes_) {
     if (change.record.dropped) producers.Drop(change.shard);
   }
   for (const auto& [shard, id] : producers.TakeDead())
     batch_.Delete(*store_->tables(), ProducerKey({group, shard, id}).view());
+  return absl::OkStatus();
+}
+
+void StateMachine::InspectProducers(
+    GroupId group, absl::FunctionRef<void(const Producers&)> inspect) {
+  absl::MutexLock lock(&write_mu_);
+  inspect(producers_[group.value()]);
+}
+
+std::optional<StreamId> StateMachine::TakeProducerRejection() {
+  const uint32_t stream = rejecting_stream_.exchange(0);
+  if (stream == 0) return std::nullopt;
+  return StreamId(stream);
 }
 
 absl::StatusOr<std::vector<ProducerRow>> StateMachine::ProducersOf(

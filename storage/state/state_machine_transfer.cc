@@ -218,7 +218,8 @@ absl::Status StateMachine::InstallShards(GroupId group,
   }
   PutClaims(group, install.claims());
   RETURN_IF_ERROR(DeleteProducers(group));
-  PutProducers(group, {install.producers().begin(), install.producers().end()});
+  PutProducers(group, {.rows = {install.producers().begin(),
+                                install.producers().end()}});
   return absl::OkStatus();
 }
 

@@ -76,6 +76,7 @@ CASES = [
     lasting("DiskFailing", problem("disk_stalled", 3) | BEHIND),
     lasting("DiskFailing", problem("store_corrupt", 3)),
     lasting("ReclaimBlocked", problem("reclaim_blocked", 3)),
+    lasting("ProducersRejected", problem("producers_rejected")),
     lasting("TierUnreadable", problem("tier_unreadable", 3)),
     lasting("TierFailing", problem("tier_failing", 3)),
     lasting("TierUploadLag", problem("tier_upload_lag", 3)),

@@ -103,7 +103,7 @@ def all_routes():
     for method, (_, full_name) in surface.rpcs().items():
         service, name = method.split("/")
         if full_name.startswith("trireme."):
-            operation = name.replace("RecordsStream", "Records")
+            operation = re.sub("PutRecordsStream|ReleaseProducer", "PutRecords", name)
             action = f"{PREFIXES.get(service, 'trireme')}:{operation}"
             routes.append(Route("grpc", action, method))
             if name not in STREAMING:

@@ -117,7 +117,7 @@ class ProducerTest(ProductionTest):
                     node.signal(signal.SIGCONT)
                 self.cluster.wait_until_healthy()
 
-    def test_a_reused_number_is_reported_and_rejected_on_request(self):
+    def test_a_reused_number_is_rejected_unless_the_first_copy_is_kept(self):
         stream = self.new_stream("reused")
         user = self.producer_of(stream)
 
@@ -143,23 +143,39 @@ class ProducerTest(ProductionTest):
         self.cluster.wait_until_healthy()
         mixed = first[:50] + events(50, 100)
         self.assertEqual(
-            [(one["duplicate"], one["content_differs"]) for one in put(2, mixed)],
+            [
+                (one["duplicate"], one["content_differs"])
+                for one in put(2, mixed, keep_first_copy=True)
+            ],
             [(True, False)] * 50 + [(True, True)] * 50,
         )
         self.assertEqual(
-            [one["error_code"] for one in put(3, mixed, reject_reused_numbers=True)],
+            [one["error_code"] for one in put(3, mixed)],
             [""] * 50 + ["ReusedProducerNumberException"] * 50,
         )
         self.assertCountEqual(self.stored(stream), first)
         self.assertEqual(self.total("reused_numbers", stream), 100)
 
-        # Records that are gone cannot be compared, so they may differ.
+        with self.assertRaisesRegex(CallError, "^ReusedProducerNumberException"):
+            user.api(
+                "Records/PutRecord",
+                stream_name=stream,
+                producer={"producer_id": "p", "epoch": 3, "oldest_number": 1},
+                partition_key="k0",
+                data=encoded("other"),
+                number=1,
+            )
+
+        # Records that are gone cannot be compared, so those of other runs may differ.
+        put(3, first + events(1, 100))
         self.root.text("stream trim", stream, "--before", "now")
         wait_for("the trim", lambda: not self.stored(stream))
         new = events(100, 200)
-        self.assertTrue(all(one["content_differs"] for one in put(4, new)))
+        self.assertTrue(put(3, first + events(1, 100))[-1]["duplicate"])
+        kept = put(4, new, keep_first_copy=True)
+        self.assertTrue(all(one["content_differs"] for one in kept))
         self.assertEqual(
-            [one["error_code"] for one in put(5, new, reject_reused_numbers=True)],
+            [one["error_code"] for one in put(5, new)],
             ["ReusedProducerNumberException"] * 100,
         )
 

@@ -45,6 +45,7 @@ GRPC_VALUES = {
     "policy": RESOURCE_POLICY,
     "group_name": "group",
     "worker_id": "intruder",
+    "producer_id": "intruder",
     "queue_name": "another",
     "channel_name": "another",
     "receipt_handles": ["handle"],

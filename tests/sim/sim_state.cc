@@ -77,10 +77,16 @@ AppliedBatch SimState::FollowStamped(const ShardBatch& batch, LogIndex index,
                     ? std::make_shared<SimTables>()
                     : std::make_shared<SimTables>(*item->tables);
   const auto shard = tables->shards.find(batch.shard);
-  Producers::Decision decision = tables->producers.Decide(
-      batch, {index, item->stamp_ms,
-              shard == tables->shards.end() ? 0 : shard->second.created_s});
-  tables->AddProducers(std::move(decision.rows));
+  const auto read = [&](ShardKey key,
+                        ProducerRowId id) -> absl::StatusOr<ProducerRow> {
+    return tables->rows.at({key, id});
+  };
+  const uint64_t created_s =
+      shard == tables->shards.end() ? 0 : shard->second.created_s;
+  Producers::Decision decision =
+      tables->producers.Decide(batch, {index, item->stamp_ms, created_s}, read)
+          .value();
+  tables->AddProducers(std::move(decision.changes));
   if (shard != tables->shards.end() && decision.batch.written.record_count > 0)
     shard->second.next =
         MakeCounter(index, decision.batch.written.record_count);

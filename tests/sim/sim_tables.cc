@@ -99,21 +99,21 @@ void ApplyToShards(const SimEntryPlace& place, const v1::Command& command,
 
 }  // namespace
 
-void SimTables::AddProducers(std::vector<PlacedProducerRow> added) {
-  for (PlacedProducerRow& row : added) {
+void SimTables::AddProducers(Producers::Changes changes) {
+  for (PlacedProducerRow& row : changes.rows) {
     // By the bytes it is stored as, so that what they cannot hold is missed.
     const auto decoded = DecodeProducerRow(EncodeProducerRow(row.row));
     CHECK(decoded.ok(), decoded.status().ToString());
-    rows[{row.shard, row.id}] = *decoded;
-    producers.Add({row.shard, row.id, *decoded});
+    row.row = rows[{row.shard, row.id}] = *decoded;
   }
+  CHECK(producers.Apply(std::move(changes)).ok());
   for (const auto& [shard, id] : producers.TakeDead()) rows.erase({shard, id});
   // A start must find the same. Of every entry would take most of the time.
   constexpr uint32_t kCheckEvery = 16;
   if (++added_since_check % kCheckEvery != 0) return;
   Producers restored;
   for (const auto& [place, row] : rows)
-    restored.Restore({place.first, place.second, row});
+    CHECK(restored.Restore({place.first, place.second, row}).ok());
   CHECK(restored == producers, "rows of producers are not all there is");
 }
 

@@ -38,7 +38,7 @@ struct SimTables {
   ItemTables items;
   uint32_t added_since_check = 0;  // Batches of them; see AddProducers.
 
-  void AddProducers(std::vector<PlacedProducerRow> added);
+  void AddProducers(Producers::Changes changes);
   void ChangeGroups(const std::vector<ConsumerGroupChange>& changes);
   void ChangeItems(const std::vector<TableChange>& changes);
 

@@ -270,8 +270,10 @@ int Status(Session& session, const StatusOptions& options) {
                    : AwaitedCluster{(*client)->GetClusterStatus(), ""};
   if (!status.ok()) return session.Fail(status.status());
   Console& console = session.console();
-  const std::vector<v1::Problem> problems = ProblemsOf(*status, options.scope);
-  std::vector<std::string> troubles = ClusterTroubles(*status, options.scope);
+  const HealthScope scope =
+      options.wait ? options.scope.Awaited() : options.scope;
+  const std::vector<v1::Problem> problems = ProblemsOf(*status, scope);
+  std::vector<std::string> troubles = ClusterTroubles(*status, scope);
   if (troubles.empty() && !missing.empty()) troubles.push_back(missing);
   if (session.json()) {
     PrintJson(*status, troubles, problems, console);

@@ -24,6 +24,12 @@ std::vector<v1::Problem> ProblemsOf(const v1::GetClusterStatusResponse& status,
     if (problem.kind() == kReplicaLagProblem || !status.has_problems())
       problems.push_back(problem);
   }
+  // Such a check must not hold up the upgrade that ends this problem.
+  if (scope.only_answering || scope.only_nodes) {
+    std::erase_if(problems, [](const v1::Problem& problem) {
+      return problem.kind() == kProducersProblem;
+    });
+  }
   if (!scope.only_answering) return problems;
   std::erase_if(problems, [&](const v1::Problem& problem) {
     // Either node may be the cause of these two.
@@ -51,7 +57,8 @@ std::vector<std::string> ClusterTroubles(
 
 std::string FindUnhealthy(const v1::GetClusterStatusResponse& status,
                           absl::Duration waited, const HealthScope& scope) {
-  const std::vector<std::string> troubles = ClusterTroubles(status, scope);
+  const std::vector<std::string> troubles =
+      ClusterTroubles(status, scope.Awaited());
   if (!troubles.empty()) return troubles.front();
   if (scope.only_answering) return "";
   for (const v1::NodeStatus& node : status.nodes()) {

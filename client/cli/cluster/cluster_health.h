@@ -21,6 +21,10 @@ namespace trireme::cli {
 struct HealthScope {
   uint64_t lag_max = kReplicaLagMax;  // Entries that a replica may lack.
   bool only_answering = false;  // Only the node that was asked, and leaders.
+  bool only_nodes = false;      // Not the limits of streams.
+
+  // What a command can wait for.
+  HealthScope Awaited() const { return {lag_max, only_answering, true}; }
 };
 
 std::vector<v1::Problem> ProblemsOf(const v1::GetClusterStatusResponse& status,

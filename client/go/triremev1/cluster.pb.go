@@ -2361,6 +2361,9 @@ type NodeStatus struct {
 	RepairObstacle string `protobuf:"bytes,20,opt,name=repair_obstacle,json=repairObstacle,proto3" json:"repair_obstacle,omitempty"`
 	// How long it has been unable to free the space of expired records.
 	ReclaimBlockedMs int64 `protobuf:"varint,21,opt,name=reclaim_blocked_ms,json=reclaimBlockedMs,proto3" json:"reclaim_blocked_ms,omitempty"`
+	// A stream of which a shard has rejected exactly-once puts within the last
+	// minute, because it tracks too many producers. It is usually empty.
+	RejectsProducersOf string `protobuf:"bytes,26,opt,name=rejects_producers_of,json=rejectsProducersOf,proto3" json:"rejects_producers_of,omitempty"`
 	// The number of data keys whose master key it lacks.
 	LockedDataKeyCount uint64 `protobuf:"varint,22,opt,name=locked_data_key_count,json=lockedDataKeyCount,proto3" json:"locked_data_key_count,omitempty"`
 	// It is absent if the node has no tier and knows of no records in one.
@@ -2544,6 +2547,13 @@ func (x *NodeStatus) GetReclaimBlockedMs() int64 {
 		return x.ReclaimBlockedMs
 	}
 	return 0
+}
+
+func (x *NodeStatus) GetRejectsProducersOf() string {
+	if x != nil {
+		return x.RejectsProducersOf
+	}
+	return ""
 }
 
 func (x *NodeStatus) GetLockedDataKeyCount() uint64 {
@@ -3530,7 +3540,7 @@ const file_trireme_v1_cluster_proto_rawDesc = "" +
 	"\x11WaitingNodeStatus\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\rR\x06nodeId\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12!\n" +
-	"\fpeer_address\x18\x03 \x01(\tR\vpeerAddress\"\xb6\a\n" +
+	"\fpeer_address\x18\x03 \x01(\tR\vpeerAddress\"\xe8\a\n" +
 	"\n" +
 	"NodeStatus\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\rR\x06nodeId\x12\x12\n" +
@@ -3555,7 +3565,8 @@ const file_trireme_v1_cluster_proto_rawDesc = "" +
 	"\x13stale_replica_count\x18\x12 \x01(\rR\x11staleReplicaCount\x12/\n" +
 	"\x14log_write_pending_ms\x18\x13 \x01(\x03R\x11logWritePendingMs\x12'\n" +
 	"\x0frepair_obstacle\x18\x14 \x01(\tR\x0erepairObstacle\x12,\n" +
-	"\x12reclaim_blocked_ms\x18\x15 \x01(\x03R\x10reclaimBlockedMs\x121\n" +
+	"\x12reclaim_blocked_ms\x18\x15 \x01(\x03R\x10reclaimBlockedMs\x120\n" +
+	"\x14rejects_producers_of\x18\x1a \x01(\tR\x12rejectsProducersOf\x121\n" +
 	"\x15locked_data_key_count\x18\x16 \x01(\x04R\x12lockedDataKeyCount\x12*\n" +
 	"\x04tier\x18\x17 \x01(\v2\x16.trireme.v1.TierStatusR\x04tierB\x12\n" +
 	"\x10_clock_offset_ms\"\xe2\x01\n" +

@@ -182,11 +182,15 @@ type Producer struct {
 	// Records below it are sent no more: their outcomes are known, or they are
 	// given up. Never decreases.
 	OldestNumber uint64 `protobuf:"varint,3,opt,name=oldest_number,json=oldestNumber,proto3" json:"oldest_number,omitempty"`
-	// A duplicate whose key or data differ from the stored record gets
-	// `ReusedProducerNumberException`, instead of `content_differs`.
+	// It overrides `keep_first_copy`. Nodes of release 0.4 reject a reused number
+	// only if it is set.
 	RejectReusedNumbers bool `protobuf:"varint,4,opt,name=reject_reused_numbers,json=rejectReusedNumbers,proto3" json:"reject_reused_numbers,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// A duplicate whose key or data differ from the stored record succeeds with
+	// `content_differs` and is not written, instead of failing with
+	// `ReusedProducerNumberException`.
+	KeepFirstCopy bool `protobuf:"varint,5,opt,name=keep_first_copy,json=keepFirstCopy,proto3" json:"keep_first_copy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Producer) Reset() {
@@ -247,6 +251,132 @@ func (x *Producer) GetRejectReusedNumbers() bool {
 	return false
 }
 
+func (x *Producer) GetKeepFirstCopy() bool {
+	if x != nil {
+		return x.KeepFirstCopy
+	}
+	return false
+}
+
+// Names a stream and a producer.
+type ReleaseProducerRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The stream's name. Set this, `stream_arn` or `stream_id`.
+	StreamName string `protobuf:"bytes,1,opt,name=stream_name,json=streamName,proto3" json:"stream_name,omitempty"`
+	// The stream's ARN.
+	StreamArn string `protobuf:"bytes,2,opt,name=stream_arn,json=streamArn,proto3" json:"stream_arn,omitempty"`
+	// The stream's ID.
+	StreamId string `protobuf:"bytes,3,opt,name=stream_id,json=streamId,proto3" json:"stream_id,omitempty"`
+	// The ID that the producer's puts had.
+	ProducerId string `protobuf:"bytes,4,opt,name=producer_id,json=producerId,proto3" json:"producer_id,omitempty"`
+	// Its epoch. A shard that knows a newer one does not release the producer.
+	Epoch         uint64 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseProducerRequest) Reset() {
+	*x = ReleaseProducerRequest{}
+	mi := &file_trireme_v1_records_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseProducerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseProducerRequest) ProtoMessage() {}
+
+func (x *ReleaseProducerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_records_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseProducerRequest.ProtoReflect.Descriptor instead.
+func (*ReleaseProducerRequest) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ReleaseProducerRequest) GetStreamName() string {
+	if x != nil {
+		return x.StreamName
+	}
+	return ""
+}
+
+func (x *ReleaseProducerRequest) GetStreamArn() string {
+	if x != nil {
+		return x.StreamArn
+	}
+	return ""
+}
+
+func (x *ReleaseProducerRequest) GetStreamId() string {
+	if x != nil {
+		return x.StreamId
+	}
+	return ""
+}
+
+func (x *ReleaseProducerRequest) GetProducerId() string {
+	if x != nil {
+		return x.ProducerId
+	}
+	return ""
+}
+
+func (x *ReleaseProducerRequest) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+// It is empty.
+type ReleaseProducerResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseProducerResponse) Reset() {
+	*x = ReleaseProducerResponse{}
+	mi := &file_trireme_v1_records_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseProducerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseProducerResponse) ProtoMessage() {}
+
+func (x *ReleaseProducerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_records_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseProducerResponse.ProtoReflect.Descriptor instead.
+func (*ReleaseProducerResponse) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{3}
+}
+
 type PutRecordRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of stream_name, stream_arn and stream_id, or more if they agree.
@@ -283,7 +413,7 @@ type PutRecordRequest struct {
 
 func (x *PutRecordRequest) Reset() {
 	*x = PutRecordRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[2]
+	mi := &file_trireme_v1_records_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -295,7 +425,7 @@ func (x *PutRecordRequest) String() string {
 func (*PutRecordRequest) ProtoMessage() {}
 
 func (x *PutRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[2]
+	mi := &file_trireme_v1_records_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -308,7 +438,7 @@ func (x *PutRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordRequest.ProtoReflect.Descriptor instead.
 func (*PutRecordRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{2}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PutRecordRequest) GetStreamName() string {
@@ -394,8 +524,9 @@ type PutRecordResponse struct {
 	SequenceNumber string                 `protobuf:"bytes,2,opt,name=sequence_number,json=sequenceNumber,proto3" json:"sequence_number,omitempty"`
 	// An earlier call wrote it: shard and sequence number are of then.
 	Duplicate bool `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
-	// The duplicate's key or data differ from the stored record, or that record
-	// has expired. This record is not in the stream.
+	// Only with `keep_first_copy`: the duplicate's key or data differ from the
+	// stored record, or may differ because that record has expired. This record
+	// is not in the stream.
 	ContentDiffers bool `protobuf:"varint,4,opt,name=content_differs,json=contentDiffers,proto3" json:"content_differs,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -403,7 +534,7 @@ type PutRecordResponse struct {
 
 func (x *PutRecordResponse) Reset() {
 	*x = PutRecordResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[3]
+	mi := &file_trireme_v1_records_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -415,7 +546,7 @@ func (x *PutRecordResponse) String() string {
 func (*PutRecordResponse) ProtoMessage() {}
 
 func (x *PutRecordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[3]
+	mi := &file_trireme_v1_records_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -428,7 +559,7 @@ func (x *PutRecordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordResponse.ProtoReflect.Descriptor instead.
 func (*PutRecordResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{3}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PutRecordResponse) GetShardId() string {
@@ -481,7 +612,7 @@ type PutRecordsRequest struct {
 
 func (x *PutRecordsRequest) Reset() {
 	*x = PutRecordsRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[4]
+	mi := &file_trireme_v1_records_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -493,7 +624,7 @@ func (x *PutRecordsRequest) String() string {
 func (*PutRecordsRequest) ProtoMessage() {}
 
 func (x *PutRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[4]
+	mi := &file_trireme_v1_records_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -506,7 +637,7 @@ func (x *PutRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordsRequest.ProtoReflect.Descriptor instead.
 func (*PutRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{4}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PutRecordsRequest) GetStreamName() string {
@@ -596,7 +727,7 @@ type RecordBatch struct {
 
 func (x *RecordBatch) Reset() {
 	*x = RecordBatch{}
-	mi := &file_trireme_v1_records_proto_msgTypes[5]
+	mi := &file_trireme_v1_records_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +739,7 @@ func (x *RecordBatch) String() string {
 func (*RecordBatch) ProtoMessage() {}
 
 func (x *RecordBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[5]
+	mi := &file_trireme_v1_records_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +752,7 @@ func (x *RecordBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBatch.ProtoReflect.Descriptor instead.
 func (*RecordBatch) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{5}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RecordBatch) GetShardId() string {
@@ -699,7 +830,7 @@ type PutRecordsEntry struct {
 
 func (x *PutRecordsEntry) Reset() {
 	*x = PutRecordsEntry{}
-	mi := &file_trireme_v1_records_proto_msgTypes[6]
+	mi := &file_trireme_v1_records_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +842,7 @@ func (x *PutRecordsEntry) String() string {
 func (*PutRecordsEntry) ProtoMessage() {}
 
 func (x *PutRecordsEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[6]
+	mi := &file_trireme_v1_records_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +855,7 @@ func (x *PutRecordsEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordsEntry.ProtoReflect.Descriptor instead.
 func (*PutRecordsEntry) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{6}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PutRecordsEntry) GetData() []byte {
@@ -793,7 +924,7 @@ type PutRecordsResponse struct {
 
 func (x *PutRecordsResponse) Reset() {
 	*x = PutRecordsResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[7]
+	mi := &file_trireme_v1_records_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +936,7 @@ func (x *PutRecordsResponse) String() string {
 func (*PutRecordsResponse) ProtoMessage() {}
 
 func (x *PutRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[7]
+	mi := &file_trireme_v1_records_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +949,7 @@ func (x *PutRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordsResponse.ProtoReflect.Descriptor instead.
 func (*PutRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{7}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PutRecordsResponse) GetRecords() []*PutRecordsResult {
@@ -866,7 +997,7 @@ type RecordBatchResult struct {
 
 func (x *RecordBatchResult) Reset() {
 	*x = RecordBatchResult{}
-	mi := &file_trireme_v1_records_proto_msgTypes[8]
+	mi := &file_trireme_v1_records_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +1009,7 @@ func (x *RecordBatchResult) String() string {
 func (*RecordBatchResult) ProtoMessage() {}
 
 func (x *RecordBatchResult) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[8]
+	mi := &file_trireme_v1_records_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1022,7 @@ func (x *RecordBatchResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBatchResult.ProtoReflect.Descriptor instead.
 func (*RecordBatchResult) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{8}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RecordBatchResult) GetShardId() string {
@@ -925,8 +1056,7 @@ type PutRecordsResult struct {
 	ErrorCode    string `protobuf:"bytes,3,opt,name=error_code,json=errorCode,proto3" json:"error_code,omitempty"`
 	ErrorMessage string `protobuf:"bytes,4,opt,name=error_message,json=errorMessage,proto3" json:"error_message,omitempty"`
 	Duplicate    bool   `protobuf:"varint,5,opt,name=duplicate,proto3" json:"duplicate,omitempty"` // As of PutRecordResponse.
-	// The duplicate's key or data differ from the stored record, or that record
-	// has expired.
+	// As in [PutRecordResponse].
 	ContentDiffers bool `protobuf:"varint,6,opt,name=content_differs,json=contentDiffers,proto3" json:"content_differs,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -934,7 +1064,7 @@ type PutRecordsResult struct {
 
 func (x *PutRecordsResult) Reset() {
 	*x = PutRecordsResult{}
-	mi := &file_trireme_v1_records_proto_msgTypes[9]
+	mi := &file_trireme_v1_records_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -946,7 +1076,7 @@ func (x *PutRecordsResult) String() string {
 func (*PutRecordsResult) ProtoMessage() {}
 
 func (x *PutRecordsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[9]
+	mi := &file_trireme_v1_records_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -959,7 +1089,7 @@ func (x *PutRecordsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRecordsResult.ProtoReflect.Descriptor instead.
 func (*PutRecordsResult) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{9}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PutRecordsResult) GetShardId() string {
@@ -1026,7 +1156,7 @@ type GetShardIteratorRequest struct {
 
 func (x *GetShardIteratorRequest) Reset() {
 	*x = GetShardIteratorRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[10]
+	mi := &file_trireme_v1_records_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1168,7 @@ func (x *GetShardIteratorRequest) String() string {
 func (*GetShardIteratorRequest) ProtoMessage() {}
 
 func (x *GetShardIteratorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[10]
+	mi := &file_trireme_v1_records_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1181,7 @@ func (x *GetShardIteratorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetShardIteratorRequest.ProtoReflect.Descriptor instead.
 func (*GetShardIteratorRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{10}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetShardIteratorRequest) GetStreamName() string {
@@ -1126,7 +1256,7 @@ type GetShardIteratorResponse struct {
 
 func (x *GetShardIteratorResponse) Reset() {
 	*x = GetShardIteratorResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[11]
+	mi := &file_trireme_v1_records_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1268,7 @@ func (x *GetShardIteratorResponse) String() string {
 func (*GetShardIteratorResponse) ProtoMessage() {}
 
 func (x *GetShardIteratorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[11]
+	mi := &file_trireme_v1_records_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1281,7 @@ func (x *GetShardIteratorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetShardIteratorResponse.ProtoReflect.Descriptor instead.
 func (*GetShardIteratorResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{11}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetShardIteratorResponse) GetShardIterator() string {
@@ -1183,7 +1313,7 @@ type GetRecordsRequest struct {
 
 func (x *GetRecordsRequest) Reset() {
 	*x = GetRecordsRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[12]
+	mi := &file_trireme_v1_records_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1195,7 +1325,7 @@ func (x *GetRecordsRequest) String() string {
 func (*GetRecordsRequest) ProtoMessage() {}
 
 func (x *GetRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[12]
+	mi := &file_trireme_v1_records_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1208,7 +1338,7 @@ func (x *GetRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordsRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{12}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetRecordsRequest) GetShardIterator() string {
@@ -1288,7 +1418,7 @@ type GetRecordsResponse struct {
 
 func (x *GetRecordsResponse) Reset() {
 	*x = GetRecordsResponse{}
-	mi := &file_trireme_v1_records_proto_msgTypes[13]
+	mi := &file_trireme_v1_records_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1430,7 @@ func (x *GetRecordsResponse) String() string {
 func (*GetRecordsResponse) ProtoMessage() {}
 
 func (x *GetRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[13]
+	mi := &file_trireme_v1_records_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1443,7 @@ func (x *GetRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordsResponse.ProtoReflect.Descriptor instead.
 func (*GetRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{13}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetRecordsResponse) GetRecords() []*Record {
@@ -1375,7 +1505,7 @@ type HashKeyRange struct {
 
 func (x *HashKeyRange) Reset() {
 	*x = HashKeyRange{}
-	mi := &file_trireme_v1_records_proto_msgTypes[14]
+	mi := &file_trireme_v1_records_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1387,7 +1517,7 @@ func (x *HashKeyRange) String() string {
 func (*HashKeyRange) ProtoMessage() {}
 
 func (x *HashKeyRange) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[14]
+	mi := &file_trireme_v1_records_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1400,7 +1530,7 @@ func (x *HashKeyRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashKeyRange.ProtoReflect.Descriptor instead.
 func (*HashKeyRange) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{14}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HashKeyRange) GetStartingHashKey() string {
@@ -1428,7 +1558,7 @@ type ChildShard struct {
 
 func (x *ChildShard) Reset() {
 	*x = ChildShard{}
-	mi := &file_trireme_v1_records_proto_msgTypes[15]
+	mi := &file_trireme_v1_records_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1440,7 +1570,7 @@ func (x *ChildShard) String() string {
 func (*ChildShard) ProtoMessage() {}
 
 func (x *ChildShard) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[15]
+	mi := &file_trireme_v1_records_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1453,7 +1583,7 @@ func (x *ChildShard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildShard.ProtoReflect.Descriptor instead.
 func (*ChildShard) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{15}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ChildShard) GetShardId() string {
@@ -1491,7 +1621,7 @@ type StartingPosition struct {
 
 func (x *StartingPosition) Reset() {
 	*x = StartingPosition{}
-	mi := &file_trireme_v1_records_proto_msgTypes[16]
+	mi := &file_trireme_v1_records_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1503,7 +1633,7 @@ func (x *StartingPosition) String() string {
 func (*StartingPosition) ProtoMessage() {}
 
 func (x *StartingPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[16]
+	mi := &file_trireme_v1_records_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,7 +1646,7 @@ func (x *StartingPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartingPosition.ProtoReflect.Descriptor instead.
 func (*StartingPosition) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{16}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StartingPosition) GetType() ShardIteratorType {
@@ -1566,7 +1696,7 @@ type SubscribeToShardRequest struct {
 
 func (x *SubscribeToShardRequest) Reset() {
 	*x = SubscribeToShardRequest{}
-	mi := &file_trireme_v1_records_proto_msgTypes[17]
+	mi := &file_trireme_v1_records_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1578,7 +1708,7 @@ func (x *SubscribeToShardRequest) String() string {
 func (*SubscribeToShardRequest) ProtoMessage() {}
 
 func (x *SubscribeToShardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[17]
+	mi := &file_trireme_v1_records_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +1721,7 @@ func (x *SubscribeToShardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeToShardRequest.ProtoReflect.Descriptor instead.
 func (*SubscribeToShardRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{17}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SubscribeToShardRequest) GetStreamName() string {
@@ -1670,7 +1800,7 @@ type SubscribeToShardEvent struct {
 
 func (x *SubscribeToShardEvent) Reset() {
 	*x = SubscribeToShardEvent{}
-	mi := &file_trireme_v1_records_proto_msgTypes[18]
+	mi := &file_trireme_v1_records_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1812,7 @@ func (x *SubscribeToShardEvent) String() string {
 func (*SubscribeToShardEvent) ProtoMessage() {}
 
 func (x *SubscribeToShardEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_records_proto_msgTypes[18]
+	mi := &file_trireme_v1_records_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1825,7 @@ func (x *SubscribeToShardEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeToShardEvent.ProtoReflect.Descriptor instead.
 func (*SubscribeToShardEvent) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_records_proto_rawDescGZIP(), []int{18}
+	return file_trireme_v1_records_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SubscribeToShardEvent) GetRecords() []*Record {
@@ -1743,13 +1873,24 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\x0fsequence_number\x18\x01 \x01(\tR\x0esequenceNumber\x12^\n" +
 	"\x1dapproximate_arrival_timestamp\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x1bapproximateArrivalTimestamp\x12#\n" +
 	"\rpartition_key\x18\x03 \x01(\tR\fpartitionKey\x12\x12\n" +
-	"\x04data\x18\x04 \x01(\fR\x04data\"\x9a\x01\n" +
+	"\x04data\x18\x04 \x01(\fR\x04data\"\xc2\x01\n" +
 	"\bProducer\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\tR\n" +
 	"producerId\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12#\n" +
 	"\roldest_number\x18\x03 \x01(\x04R\foldestNumber\x122\n" +
-	"\x15reject_reused_numbers\x18\x04 \x01(\bR\x13rejectReusedNumbers\"\x9b\x03\n" +
+	"\x15reject_reused_numbers\x18\x04 \x01(\bR\x13rejectReusedNumbers\x12&\n" +
+	"\x0fkeep_first_copy\x18\x05 \x01(\bR\rkeepFirstCopy\"\xac\x01\n" +
+	"\x16ReleaseProducerRequest\x12\x1f\n" +
+	"\vstream_name\x18\x01 \x01(\tR\n" +
+	"streamName\x12\x1d\n" +
+	"\n" +
+	"stream_arn\x18\x02 \x01(\tR\tstreamArn\x12\x1b\n" +
+	"\tstream_id\x18\x03 \x01(\tR\bstreamId\x12\x1f\n" +
+	"\vproducer_id\x18\x04 \x01(\tR\n" +
+	"producerId\x12\x14\n" +
+	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\"\x19\n" +
+	"\x17ReleaseProducerResponse\"\x9b\x03\n" +
 	"\x10PutRecordRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12\x1d\n" +
@@ -1884,12 +2025,13 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\fTRIM_HORIZON\x10\x03\x12\n" +
 	"\n" +
 	"\x06LATEST\x10\x04\x12\x10\n" +
-	"\fAT_TIMESTAMP\x10\x052\x81\x04\n" +
+	"\fAT_TIMESTAMP\x10\x052\xdd\x04\n" +
 	"\aRecords\x12H\n" +
 	"\tPutRecord\x12\x1c.trireme.v1.PutRecordRequest\x1a\x1d.trireme.v1.PutRecordResponse\x12K\n" +
 	"\n" +
 	"PutRecords\x12\x1d.trireme.v1.PutRecordsRequest\x1a\x1e.trireme.v1.PutRecordsResponse\x12U\n" +
-	"\x10PutRecordsStream\x12\x1d.trireme.v1.PutRecordsRequest\x1a\x1e.trireme.v1.PutRecordsResponse(\x010\x01\x12]\n" +
+	"\x10PutRecordsStream\x12\x1d.trireme.v1.PutRecordsRequest\x1a\x1e.trireme.v1.PutRecordsResponse(\x010\x01\x12Z\n" +
+	"\x0fReleaseProducer\x12\".trireme.v1.ReleaseProducerRequest\x1a#.trireme.v1.ReleaseProducerResponse\x12]\n" +
 	"\x10GetShardIterator\x12#.trireme.v1.GetShardIteratorRequest\x1a$.trireme.v1.GetShardIteratorResponse\x12K\n" +
 	"\n" +
 	"GetRecords\x12\x1d.trireme.v1.GetRecordsRequest\x1a\x1e.trireme.v1.GetRecordsResponse\x12\\\n" +
@@ -1909,64 +2051,68 @@ func file_trireme_v1_records_proto_rawDescGZIP() []byte {
 }
 
 var file_trireme_v1_records_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_trireme_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_trireme_v1_records_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_trireme_v1_records_proto_goTypes = []any{
 	(ShardIteratorType)(0),           // 0: trireme.v1.ShardIteratorType
 	(*Record)(nil),                   // 1: trireme.v1.Record
 	(*Producer)(nil),                 // 2: trireme.v1.Producer
-	(*PutRecordRequest)(nil),         // 3: trireme.v1.PutRecordRequest
-	(*PutRecordResponse)(nil),        // 4: trireme.v1.PutRecordResponse
-	(*PutRecordsRequest)(nil),        // 5: trireme.v1.PutRecordsRequest
-	(*RecordBatch)(nil),              // 6: trireme.v1.RecordBatch
-	(*PutRecordsEntry)(nil),          // 7: trireme.v1.PutRecordsEntry
-	(*PutRecordsResponse)(nil),       // 8: trireme.v1.PutRecordsResponse
-	(*RecordBatchResult)(nil),        // 9: trireme.v1.RecordBatchResult
-	(*PutRecordsResult)(nil),         // 10: trireme.v1.PutRecordsResult
-	(*GetShardIteratorRequest)(nil),  // 11: trireme.v1.GetShardIteratorRequest
-	(*GetShardIteratorResponse)(nil), // 12: trireme.v1.GetShardIteratorResponse
-	(*GetRecordsRequest)(nil),        // 13: trireme.v1.GetRecordsRequest
-	(*GetRecordsResponse)(nil),       // 14: trireme.v1.GetRecordsResponse
-	(*HashKeyRange)(nil),             // 15: trireme.v1.HashKeyRange
-	(*ChildShard)(nil),               // 16: trireme.v1.ChildShard
-	(*StartingPosition)(nil),         // 17: trireme.v1.StartingPosition
-	(*SubscribeToShardRequest)(nil),  // 18: trireme.v1.SubscribeToShardRequest
-	(*SubscribeToShardEvent)(nil),    // 19: trireme.v1.SubscribeToShardEvent
-	(*timestamppb.Timestamp)(nil),    // 20: google.protobuf.Timestamp
+	(*ReleaseProducerRequest)(nil),   // 3: trireme.v1.ReleaseProducerRequest
+	(*ReleaseProducerResponse)(nil),  // 4: trireme.v1.ReleaseProducerResponse
+	(*PutRecordRequest)(nil),         // 5: trireme.v1.PutRecordRequest
+	(*PutRecordResponse)(nil),        // 6: trireme.v1.PutRecordResponse
+	(*PutRecordsRequest)(nil),        // 7: trireme.v1.PutRecordsRequest
+	(*RecordBatch)(nil),              // 8: trireme.v1.RecordBatch
+	(*PutRecordsEntry)(nil),          // 9: trireme.v1.PutRecordsEntry
+	(*PutRecordsResponse)(nil),       // 10: trireme.v1.PutRecordsResponse
+	(*RecordBatchResult)(nil),        // 11: trireme.v1.RecordBatchResult
+	(*PutRecordsResult)(nil),         // 12: trireme.v1.PutRecordsResult
+	(*GetShardIteratorRequest)(nil),  // 13: trireme.v1.GetShardIteratorRequest
+	(*GetShardIteratorResponse)(nil), // 14: trireme.v1.GetShardIteratorResponse
+	(*GetRecordsRequest)(nil),        // 15: trireme.v1.GetRecordsRequest
+	(*GetRecordsResponse)(nil),       // 16: trireme.v1.GetRecordsResponse
+	(*HashKeyRange)(nil),             // 17: trireme.v1.HashKeyRange
+	(*ChildShard)(nil),               // 18: trireme.v1.ChildShard
+	(*StartingPosition)(nil),         // 19: trireme.v1.StartingPosition
+	(*SubscribeToShardRequest)(nil),  // 20: trireme.v1.SubscribeToShardRequest
+	(*SubscribeToShardEvent)(nil),    // 21: trireme.v1.SubscribeToShardEvent
+	(*timestamppb.Timestamp)(nil),    // 22: google.protobuf.Timestamp
 }
 var file_trireme_v1_records_proto_depIdxs = []int32{
-	20, // 0: trireme.v1.Record.approximate_arrival_timestamp:type_name -> google.protobuf.Timestamp
+	22, // 0: trireme.v1.Record.approximate_arrival_timestamp:type_name -> google.protobuf.Timestamp
 	2,  // 1: trireme.v1.PutRecordRequest.producer:type_name -> trireme.v1.Producer
-	7,  // 2: trireme.v1.PutRecordsRequest.records:type_name -> trireme.v1.PutRecordsEntry
+	9,  // 2: trireme.v1.PutRecordsRequest.records:type_name -> trireme.v1.PutRecordsEntry
 	2,  // 3: trireme.v1.PutRecordsRequest.producer:type_name -> trireme.v1.Producer
-	6,  // 4: trireme.v1.PutRecordsRequest.batches:type_name -> trireme.v1.RecordBatch
-	10, // 5: trireme.v1.PutRecordsResponse.records:type_name -> trireme.v1.PutRecordsResult
-	9,  // 6: trireme.v1.PutRecordsResponse.batches:type_name -> trireme.v1.RecordBatchResult
-	10, // 7: trireme.v1.RecordBatchResult.records:type_name -> trireme.v1.PutRecordsResult
+	8,  // 4: trireme.v1.PutRecordsRequest.batches:type_name -> trireme.v1.RecordBatch
+	12, // 5: trireme.v1.PutRecordsResponse.records:type_name -> trireme.v1.PutRecordsResult
+	11, // 6: trireme.v1.PutRecordsResponse.batches:type_name -> trireme.v1.RecordBatchResult
+	12, // 7: trireme.v1.RecordBatchResult.records:type_name -> trireme.v1.PutRecordsResult
 	0,  // 8: trireme.v1.GetShardIteratorRequest.shard_iterator_type:type_name -> trireme.v1.ShardIteratorType
-	20, // 9: trireme.v1.GetShardIteratorRequest.timestamp:type_name -> google.protobuf.Timestamp
+	22, // 9: trireme.v1.GetShardIteratorRequest.timestamp:type_name -> google.protobuf.Timestamp
 	1,  // 10: trireme.v1.GetRecordsResponse.records:type_name -> trireme.v1.Record
-	16, // 11: trireme.v1.GetRecordsResponse.child_shards:type_name -> trireme.v1.ChildShard
-	20, // 12: trireme.v1.GetRecordsResponse.log_time:type_name -> google.protobuf.Timestamp
-	15, // 13: trireme.v1.ChildShard.hash_key_range:type_name -> trireme.v1.HashKeyRange
+	18, // 11: trireme.v1.GetRecordsResponse.child_shards:type_name -> trireme.v1.ChildShard
+	22, // 12: trireme.v1.GetRecordsResponse.log_time:type_name -> google.protobuf.Timestamp
+	17, // 13: trireme.v1.ChildShard.hash_key_range:type_name -> trireme.v1.HashKeyRange
 	0,  // 14: trireme.v1.StartingPosition.type:type_name -> trireme.v1.ShardIteratorType
-	20, // 15: trireme.v1.StartingPosition.timestamp:type_name -> google.protobuf.Timestamp
-	17, // 16: trireme.v1.SubscribeToShardRequest.starting_position:type_name -> trireme.v1.StartingPosition
+	22, // 15: trireme.v1.StartingPosition.timestamp:type_name -> google.protobuf.Timestamp
+	19, // 16: trireme.v1.SubscribeToShardRequest.starting_position:type_name -> trireme.v1.StartingPosition
 	1,  // 17: trireme.v1.SubscribeToShardEvent.records:type_name -> trireme.v1.Record
-	16, // 18: trireme.v1.SubscribeToShardEvent.child_shards:type_name -> trireme.v1.ChildShard
-	3,  // 19: trireme.v1.Records.PutRecord:input_type -> trireme.v1.PutRecordRequest
-	5,  // 20: trireme.v1.Records.PutRecords:input_type -> trireme.v1.PutRecordsRequest
-	5,  // 21: trireme.v1.Records.PutRecordsStream:input_type -> trireme.v1.PutRecordsRequest
-	11, // 22: trireme.v1.Records.GetShardIterator:input_type -> trireme.v1.GetShardIteratorRequest
-	13, // 23: trireme.v1.Records.GetRecords:input_type -> trireme.v1.GetRecordsRequest
-	18, // 24: trireme.v1.Records.SubscribeToShard:input_type -> trireme.v1.SubscribeToShardRequest
-	4,  // 25: trireme.v1.Records.PutRecord:output_type -> trireme.v1.PutRecordResponse
-	8,  // 26: trireme.v1.Records.PutRecords:output_type -> trireme.v1.PutRecordsResponse
-	8,  // 27: trireme.v1.Records.PutRecordsStream:output_type -> trireme.v1.PutRecordsResponse
-	12, // 28: trireme.v1.Records.GetShardIterator:output_type -> trireme.v1.GetShardIteratorResponse
-	14, // 29: trireme.v1.Records.GetRecords:output_type -> trireme.v1.GetRecordsResponse
-	19, // 30: trireme.v1.Records.SubscribeToShard:output_type -> trireme.v1.SubscribeToShardEvent
-	25, // [25:31] is the sub-list for method output_type
-	19, // [19:25] is the sub-list for method input_type
+	18, // 18: trireme.v1.SubscribeToShardEvent.child_shards:type_name -> trireme.v1.ChildShard
+	5,  // 19: trireme.v1.Records.PutRecord:input_type -> trireme.v1.PutRecordRequest
+	7,  // 20: trireme.v1.Records.PutRecords:input_type -> trireme.v1.PutRecordsRequest
+	7,  // 21: trireme.v1.Records.PutRecordsStream:input_type -> trireme.v1.PutRecordsRequest
+	3,  // 22: trireme.v1.Records.ReleaseProducer:input_type -> trireme.v1.ReleaseProducerRequest
+	13, // 23: trireme.v1.Records.GetShardIterator:input_type -> trireme.v1.GetShardIteratorRequest
+	15, // 24: trireme.v1.Records.GetRecords:input_type -> trireme.v1.GetRecordsRequest
+	20, // 25: trireme.v1.Records.SubscribeToShard:input_type -> trireme.v1.SubscribeToShardRequest
+	6,  // 26: trireme.v1.Records.PutRecord:output_type -> trireme.v1.PutRecordResponse
+	10, // 27: trireme.v1.Records.PutRecords:output_type -> trireme.v1.PutRecordsResponse
+	10, // 28: trireme.v1.Records.PutRecordsStream:output_type -> trireme.v1.PutRecordsResponse
+	4,  // 29: trireme.v1.Records.ReleaseProducer:output_type -> trireme.v1.ReleaseProducerResponse
+	14, // 30: trireme.v1.Records.GetShardIterator:output_type -> trireme.v1.GetShardIteratorResponse
+	16, // 31: trireme.v1.Records.GetRecords:output_type -> trireme.v1.GetRecordsResponse
+	21, // 32: trireme.v1.Records.SubscribeToShard:output_type -> trireme.v1.SubscribeToShardEvent
+	26, // [26:33] is the sub-list for method output_type
+	19, // [19:26] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
 	19, // [19:19] is the sub-list for extension extendee
 	0,  // [0:19] is the sub-list for field type_name
@@ -1983,7 +2129,7 @@ func file_trireme_v1_records_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_trireme_v1_records_proto_rawDesc), len(file_trireme_v1_records_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

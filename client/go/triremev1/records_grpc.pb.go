@@ -33,6 +33,7 @@ const (
 	Records_PutRecord_FullMethodName        = "/trireme.v1.Records/PutRecord"
 	Records_PutRecords_FullMethodName       = "/trireme.v1.Records/PutRecords"
 	Records_PutRecordsStream_FullMethodName = "/trireme.v1.Records/PutRecordsStream"
+	Records_ReleaseProducer_FullMethodName  = "/trireme.v1.Records/ReleaseProducer"
 	Records_GetShardIterator_FullMethodName = "/trireme.v1.Records/GetShardIterator"
 	Records_GetRecords_FullMethodName       = "/trireme.v1.Records/GetRecords"
 	Records_SubscribeToShard_FullMethodName = "/trireme.v1.Records/SubscribeToShard"
@@ -55,6 +56,12 @@ type RecordsClient interface {
 	// after the answers of the requests before it. The server stops reading while
 	// more than 16 MiB of one stream is unanswered.
 	PutRecordsStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[PutRecordsRequest, PutRecordsResponse], error)
+	// Frees what the shards remember of a [Producer] whose ID you will never use
+	// again. Call it only if each of the producer's requests has had a response,
+	// because the shards then reject a delayed request for only 10 minutes. It is
+	// optional and safe to repeat. Until all nodes are upgraded, it fails with
+	// `ResourceInUseException`.
+	ReleaseProducer(ctx context.Context, in *ReleaseProducerRequest, opts ...grpc.CallOption) (*ReleaseProducerResponse, error)
 	// A position in a shard, for GetRecords. Valid for 300 seconds.
 	GetShardIterator(ctx context.Context, in *GetShardIteratorRequest, opts ...grpc.CallOption) (*GetShardIteratorResponse, error)
 	// Records from an iterator's position on, oldest first: up to `limit`
@@ -117,6 +124,16 @@ func (c *recordsClient) PutRecordsStream(ctx context.Context, opts ...grpc.CallO
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Records_PutRecordsStreamClient = grpc.BidiStreamingClient[PutRecordsRequest, PutRecordsResponse]
 
+func (c *recordsClient) ReleaseProducer(ctx context.Context, in *ReleaseProducerRequest, opts ...grpc.CallOption) (*ReleaseProducerResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReleaseProducerResponse)
+	err := c.cc.Invoke(ctx, Records_ReleaseProducer_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *recordsClient) GetShardIterator(ctx context.Context, in *GetShardIteratorRequest, opts ...grpc.CallOption) (*GetShardIteratorResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(GetShardIteratorResponse)
@@ -173,6 +190,12 @@ type RecordsServer interface {
 	// after the answers of the requests before it. The server stops reading while
 	// more than 16 MiB of one stream is unanswered.
 	PutRecordsStream(grpc.BidiStreamingServer[PutRecordsRequest, PutRecordsResponse]) error
+	// Frees what the shards remember of a [Producer] whose ID you will never use
+	// again. Call it only if each of the producer's requests has had a response,
+	// because the shards then reject a delayed request for only 10 minutes. It is
+	// optional and safe to repeat. Until all nodes are upgraded, it fails with
+	// `ResourceInUseException`.
+	ReleaseProducer(context.Context, *ReleaseProducerRequest) (*ReleaseProducerResponse, error)
 	// A position in a shard, for GetRecords. Valid for 300 seconds.
 	GetShardIterator(context.Context, *GetShardIteratorRequest) (*GetShardIteratorResponse, error)
 	// Records from an iterator's position on, oldest first: up to `limit`
@@ -210,6 +233,9 @@ func (UnimplementedRecordsServer) PutRecords(context.Context, *PutRecordsRequest
 }
 func (UnimplementedRecordsServer) PutRecordsStream(grpc.BidiStreamingServer[PutRecordsRequest, PutRecordsResponse]) error {
 	return status.Error(codes.Unimplemented, "method PutRecordsStream not implemented")
+}
+func (UnimplementedRecordsServer) ReleaseProducer(context.Context, *ReleaseProducerRequest) (*ReleaseProducerResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReleaseProducer not implemented")
 }
 func (UnimplementedRecordsServer) GetShardIterator(context.Context, *GetShardIteratorRequest) (*GetShardIteratorResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetShardIterator not implemented")
@@ -284,6 +310,24 @@ func _Records_PutRecordsStream_Handler(srv interface{}, stream grpc.ServerStream
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Records_PutRecordsStreamServer = grpc.BidiStreamingServer[PutRecordsRequest, PutRecordsResponse]
 
+func _Records_ReleaseProducer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReleaseProducerRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RecordsServer).ReleaseProducer(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Records_ReleaseProducer_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RecordsServer).ReleaseProducer(ctx, req.(*ReleaseProducerRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Records_GetShardIterator_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(GetShardIteratorRequest)
 	if err := dec(in); err != nil {
@@ -345,6 +389,10 @@ var Records_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "PutRecords",
 			Handler:    _Records_PutRecords_Handler,
+		},
+		{
+			MethodName: "ReleaseProducer",
+			Handler:    _Records_ReleaseProducer_Handler,
 		},
 		{
 			MethodName: "GetShardIterator",

@@ -58,7 +58,7 @@ ACTION_PREFIXES = {
     **dict.fromkeys(("Records", "Streams", "Queues", "Channels"), "kinesis"),
     "Schemas": "glue",
 }
-SAME_ACTION = {"PutRecordsStream": "PutRecords"}
+SAME_ACTION = dict.fromkeys(("PutRecordsStream", "ReleaseProducer"), "PutRecords")
 # The values of ActsOn in server/access/api_operations.h.
 RESOURCES = {
     "kCluster": "`*`",

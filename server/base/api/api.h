@@ -57,7 +57,7 @@ struct PutProducer {
   absl::string_view id;
   uint64_t epoch = 0;
   uint64_t oldest_number = 0;
-  bool rejects_reused_numbers = false;
+  bool keeps_first_copy = false;  // A reused number is no error.
 };
 struct PutRecordRequest {
   StreamAddress stream;
@@ -80,6 +80,11 @@ struct PutRecordsRequest {
   bool dry_run = false;
   std::optional<PutProducer> producer = {};
 };
+struct ReleaseProducerRequest {
+  StreamAddress stream;
+  absl::string_view producer_id;
+  uint64_t epoch = 0;
+};
 // Where one record came to stand, or why it is not known to stand anywhere.
 struct PutResult {
   absl::Status status;
@@ -87,6 +92,7 @@ struct PutResult {
   bool duplicate = false;  // An earlier put of its producer wrote it there.
   bool encrypted = false;  // Of PutRecord: as below.
   bool content_differs = false;  // From that of the earlier put.
+  bool is_of_same_epoch = false;  // As that put, for certain.
 };
 struct PutRecordsResponse {
   std::vector<PutResult> records;  // As many as were sent, in order.

@@ -24,7 +24,8 @@ MemoryShares ShareOutMemory(uint64_t memory) {
   shares.http_bodies = 4 * part;
   shares.operations_bodies = part;
   shares.tails = 2 * part;
-  shares.memtables = std::min(12 * part, 256 * kMiB);
+  shares.memtables = std::min(9 * part, 256 * kMiB);
+  shares.producers = std::min(3 * part, 128 * kMiB);
   shares.block_cache = 4 * part;
   shares.proposals = std::min(2 * part, 64 * kMiB);
   shares.applying = std::min(2 * part, 64 * kMiB);

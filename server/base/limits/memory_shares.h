@@ -25,6 +25,8 @@ struct MemoryShares {
   // The store: what is applied and not flushed yet, and what was read.
   uint64_t memtables = 0;
   uint64_t block_cache = 0;
+  // The state of exactly-once producers.
+  uint64_t producers = 0;
   // Replication: proposals that wait, committed entries that wait for the
   // applier, payloads kept for peers, all that waits for one peer, what one
   // group has proposed and not committed, what it has sent to one peer without

@@ -50,6 +50,8 @@ void HearOfCaller(const grpc::ServerContextBase& context, Caller* caller) {
 
 const ApiOperation& OperationOf(absl::string_view service,
                                 absl::string_view method) {
+  // A key that may only put must be able to close its producers.
+  if (method == "ReleaseProducer") method = "PutRecords";
   const bool is_of_kinesis = absl::EndsWith(service, ".Records") ||
                              absl::EndsWith(service, ".Streams") ||
                              absl::EndsWith(service, ".Queues") ||

@@ -56,9 +56,9 @@ template <typename Message>
 std::optional<PutProducer> ProducerIn(const Message& message) {
   if (!message.has_producer()) return std::nullopt;
   const v1::Producer& producer = message.producer();
-  return PutProducer{producer.producer_id(), producer.epoch(),
-                     producer.oldest_number(),
-                     producer.reject_reused_numbers()};
+  return PutProducer{
+      producer.producer_id(), producer.epoch(), producer.oldest_number(),
+      producer.keep_first_copy() && !producer.reject_reused_numbers()};
 }
 
 grpc::Slice SharedSlice(const EncodedSpan& span) {
@@ -90,6 +90,10 @@ grpc::ByteBuffer Assemble(const RecordRun& records, const std::string& rest) {
 absl::Time TimeOf(const google::protobuf::Timestamp& timestamp) {
   return absl::FromUnixSeconds(timestamp.seconds()) +
          absl::Nanoseconds(timestamp.nanos());
+}
+
+ReleaseProducerRequest FromMessage(const v1::ReleaseProducerRequest& message) {
+  return {AddressIn(message), message.producer_id(), message.epoch()};
 }
 
 PutRecordRequest FromMessage(const v1::PutRecordRequest& message) {

@@ -8,6 +8,7 @@
 #include "server/grpc/records/put_records_stream.h"
 #include "server/grpc/records/subscribe_call.h"
 #include "server/streams/reading/read_operations.h"
+#include "server/streams/writing/producer_releases.h"
 #include "server/streams/writing/put_operations.h"
 #include "trireme/v1/records.pb.h"
 
@@ -27,6 +28,8 @@ const RecordOperations& Declared() {
 
 using PutRecordCall = UnaryCall<v1::PutRecordRequest, v1::PutRecordResponse>;
 using PutRecordsCall = UnaryCall<v1::PutRecordsRequest, v1::PutRecordsResponse>;
+using ReleaseProducerCall =
+    UnaryCall<v1::ReleaseProducerRequest, v1::ReleaseProducerResponse>;
 using IteratorCall =
     UnaryCall<v1::GetShardIteratorRequest, v1::GetShardIteratorResponse>;
 
@@ -48,6 +51,16 @@ void OnPutRecords(std::unique_ptr<PutRecordsCall> call,
       [call = std::move(call)](absl::StatusOr<PutRecordsResponse> put) {
         if (!put.ok()) return call->Reply(put.status());
         call->Reply(ToMessage(*put, call->request()));
+      });
+}
+
+void OnReleaseProducer(std::unique_ptr<ReleaseProducerCall> call,
+                       absl::Duration timeout) {
+  const v1::ReleaseProducerRequest& message = call->request();
+  call->broker().producer_releases().Release(
+      FromMessage(message), timeout,
+      [call = std::move(call)](const absl::Status& status) {
+        call->Acknowledge(status);
       });
 }
 
@@ -141,6 +154,7 @@ RecordsService::RecordsService(const ServedBroker* served)
               [served](grpc::CallbackServerContext* context) {
                 return StartPutRecordsStream(*served, context);
               });
+  Serve("ReleaseProducer", OnReleaseProducer);
   Serve("GetShardIterator", OnGetShardIterator);
   AddUnary("GetRecords", [served, metrics = served->calls().Of("GetRecords")](
                              grpc::CallbackServerContext* context,

@@ -41,23 +41,24 @@ class ProducerHandover {
   };
   using Done = absl::AnyInvocable<void(Outcome)>;
   // `parents` of the stream's reshards, which are sealed and have producers.
-  // `done` is called once, on any thread.
+  // `may_archive`: the cluster has format level 5. `done` is called once, on
+  // any thread.
   void Run(std::shared_ptr<const Stream> stream, const ShardSet& parents,
-           Done done);
+           bool may_archive, Done done);
 
  private:
   struct Call;
   using CallPtr = std::shared_ptr<Call>;
 
-  // Once this replica has applied the seals: one reshard after the other, as
-  // many at a time as may be.
+  // Once this replica has applied the seals: one reshard after the other, with
+  // as many commands at a time as may be.
   void Tell(const CallPtr& call);
   void TellSoon(const CallPtr& call);
   // All that the parents of a reshard know.
   absl::StatusOr<std::vector<ProducerRow>> ReadParents(
       const Stream& stream, const Reshard& reshard) const;
-  void TellChildren(const CallPtr& call, const Reshard& reshard,
-                    const std::vector<ProducerRow>& rows);
+  // Queues the commands for the children of a reshard.
+  absl::Status Prepare(Call& call, const Reshard& reshard) const;
   void OnAnswer(const CallPtr& call, const Reshard& reshard,
                 const absl::Status& status, uint64_t bytes);
 

@@ -310,6 +310,7 @@ void StreamLifecycle::HandOver(const RoundPtr& round) {
     return FinishWhenAllKnow(round, clock_->MonotonicNow() + kStepTimeout);
   }
   handover_.Run(round->stream, parents,
+                catalog_->format_level() >= kProducerArchiveFormatLevel,
                 [this, round](const ProducerHandover::Outcome& outcome) {
                   OnHandedOver(round, outcome);
                 });

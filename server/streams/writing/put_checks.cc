@@ -65,15 +65,7 @@ absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
     return absl::OkStatus();
   }
   const absl::string_view id = producer->id;
-  if (id.empty() || id.size() > kProducerIdBytesMax ||
-      !std::all_of(id.begin(), id.end(), IsProducerIdCharacter)) {
-    return MakeError(
-        ErrorReason::kInvalidArgument,
-        absl::StrCat("invalid producer_id '",
-                     Utf8Prefix(id, kProducerIdBytesMax), "' (", id.size(),
-                     " bytes); use 1 to ", kProducerIdBytesMax,
-                     " characters from [a-zA-Z0-9_.:-]"));
-  }
+  RETURN_IF_ERROR(CheckProducerId(id));
   std::bitset<kProducerWindow> numbers;  // From the oldest on.
   for (const PutEntry& record : records) {
     const uint64_t oldest = producer->oldest_number;
@@ -105,6 +97,19 @@ absl::Status CheckNumbers(const std::optional<PutProducer>& producer,
 }
 
 }  // namespace
+
+absl::Status CheckProducerId(absl::string_view id) {
+  if (id.empty() || id.size() > kProducerIdBytesMax ||
+      !std::all_of(id.begin(), id.end(), IsProducerIdCharacter)) {
+    return MakeError(
+        ErrorReason::kInvalidArgument,
+        absl::StrCat("invalid producer_id '",
+                     Utf8Prefix(id, kProducerIdBytesMax), "' (", id.size(),
+                     " bytes); use 1 to ", kProducerIdBytesMax,
+                     " characters from [a-zA-Z0-9_.:-]"));
+  }
+  return absl::OkStatus();
+}
 
 absl::Status CheckPutRecordShape(const PutRecordRequest& request) {
   Violations violations;

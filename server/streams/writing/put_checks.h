@@ -15,6 +15,7 @@
 
 namespace trireme {
 
+absl::Status CheckProducerId(absl::string_view id);
 absl::Status CheckPutRecordShape(const PutRecordRequest& request);
 absl::Status CheckPutRecordsShape(const PutRecordsRequest& request);
 

@@ -88,6 +88,7 @@ struct PutOperations::Call : std::enable_shared_from_this<Call> {
   bool is_batch = false;  // A PutRecords.
   bool dry_run = false;
   bool enforces_order = false;
+  bool archives_idle = false;             // As in ProducerStamp.
   std::shared_ptr<PutSequence> sequence;  // Null: none.
   std::optional<uint64_t> number;         // In the sequence.
   Ticket ticket;
@@ -183,7 +184,8 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
       plan.body->puts[i].record_count =
           static_cast<uint32_t>(plan.records[i].size());
       if (!producer.has_value()) continue;
-      const BatchRoute route{plan.shards[i], names_shards, enforces_order};
+      const BatchRoute route{plan.shards[i], names_shards, enforces_order,
+                             archives_idle};
       plan.body->puts[i].stamp =
           StampOf(*producer, records, plan.records[i], route);
     }
@@ -289,8 +291,9 @@ bool PutOperations::PutRecords(const PutRecordsRequest& request,
 // True when the call went all the way to Propose, or ended.
 bool PutOperations::Begin(CallPtr call) {
   call->operations = this;
-  call->enforces_order =
-      router_->catalog().format_level() >= kRetentionFormatLevel;
+  const uint32_t level = router_->catalog().format_level();
+  call->enforces_order = level >= kRetentionFormatLevel;
+  call->archives_idle = level >= kProducerArchiveFormatLevel;
   if (call->sequence != nullptr) call->number = call->sequence->Enter();
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(call->address, router_->account());
@@ -502,6 +505,7 @@ void PutOperations::OnOutcome(const CallPtr& call, size_t plan_at,
         const RecordFate& fate = place.fates[i];
         result = {fate.status, NumberInShard(shard, extent, fate.number),
                   fate.duplicate};
+        result.is_of_same_epoch = fate.is_of_same_epoch;
         if (!fate.status.ok() && IsInWrongShard(entry, shard) &&
             ReasonOf(fate.status) == ErrorReason::kOutOfOrderProducerNumber)
           result.status = WrongShard(entry, *call->stream);

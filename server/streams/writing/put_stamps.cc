@@ -34,6 +34,7 @@ std::shared_ptr<const ProducerStamp> StampOf(const PutProducer& producer,
   stamp->producer = std::string(producer.id);
   stamp->epoch = producer.epoch;
   stamp->oldest_number = producer.oldest_number;
+  stamp->archives_idle = route.archives_idle;
   stamp->numbers.reserve(batch.size());
   uint64_t previous = 0;
   for (uint32_t i = 0; i < batch.size(); ++i) {

@@ -18,6 +18,7 @@ struct BatchRoute {
   const Shard* shard = nullptr;
   bool names_shards = false;  // PutEntry::shard is of this stream.
   bool enforces_order = false;
+  bool archives_idle = false;  // As in ProducerStamp.
 };
 
 // `batch` has the places in `records` of those that go to the shard.

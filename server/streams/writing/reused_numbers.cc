@@ -17,7 +17,6 @@ namespace {
 constexpr size_t kComparedBytesMax = 1U << 20;  // In one read.
 // A producer that only wants a report is not kept waiting for a leader.
 constexpr absl::Duration kReportWaitMax = absl::Seconds(1);
-constexpr char kExpiredRecord[] = "an expired or trimmed record";
 
 absl::Status NotCompared(const absl::Status& why) {
   return MakeError(
@@ -36,7 +35,7 @@ struct ReusedNumbers::Comparison {
   std::atomic<uint64_t>* failures = nullptr;
 
   void End(const Duplicates& duplicates, const absl::Status& status) {
-    if (!status.ok() && !put.producer.rejects_reused_numbers &&
+    if (!status.ok() && put.producer.keeps_first_copy &&
         std::has_single_bit(++*failures)) {
       LogWarning(absl::StrCat("cannot check whether producer '",
                               put.producer.id, "' reuses numbers in stream '",
@@ -44,7 +43,7 @@ struct ReusedNumbers::Comparison {
     }
     for (const size_t place : duplicates) {
       PutResult& result = put.results[place];
-      if (!status.ok() && put.producer.rejects_reused_numbers)
+      if (!status.ok() && !put.producer.keeps_first_copy)
         result.status.Update(NotCompared(status));
     }
     if (--shards_left == 0) put.done();
@@ -59,7 +58,7 @@ void ReusedNumbers::Check(Put put, absl::Duration timeout) {
       by_shard[result.sequence_number.shard].push_back(i);
   }
   if (by_shard.empty()) return put.done();
-  if (!put.producer.rejects_reused_numbers)
+  if (put.producer.keeps_first_copy)
     timeout = std::min(timeout, kReportWaitMax);
   const auto all =
       std::make_shared<Comparison>(std::move(put), by_shard.size(), &failures_);
@@ -108,7 +107,7 @@ absl::Status ReusedNumbers::Compare(const Put& put, const Stream& stream,
           const bool differs = entry.partition_key != stored.partition_key ||
                                entry.data != stored.data;
           if (number_at(next).counter < number.counter) {
-            Report(put, duplicates[next], kExpiredRecord);
+            ReportExpired(put, duplicates[next]);
           } else if (differs) {
             Report(put, duplicates[next], "a different record");
           }
@@ -116,9 +115,15 @@ absl::Status ReusedNumbers::Compare(const Put& put, const Stream& stream,
       }
     }
   }
-  for (; next < duplicates.size(); ++next)
-    Report(put, duplicates[next], kExpiredRecord);
+  for (; next < duplicates.size(); ++next) ReportExpired(put, duplicates[next]);
   return absl::OkStatus();
+}
+
+// Within an epoch, a number is one record. An error would make the producer put
+// a record again that readers have had.
+void ReusedNumbers::ReportExpired(const Put& put, size_t place) {
+  if (put.results[place].is_of_same_epoch) return;
+  Report(put, place, "an expired or trimmed record, which may be different");
 }
 
 void ReusedNumbers::Report(const Put& put, size_t place,
@@ -131,13 +136,13 @@ void ReusedNumbers::Report(const Put& put, size_t place,
     return absl::StrCat(
         "record number ", put.records[place].number, " of producer '",
         put.producer.id, "' was not written to stream '", put.stream->name,
-        "', because that number names ", stored,
-        " there; continue the numbers of the previous epoch, or use a new "
-        "producer ID");
+        "', where that number names ", stored,
+        "; continue the numbers of the previous epoch, use a new producer ID, "
+        "or set keep_first_copy");
   };
   // The log gets the 1st, 2nd, 4th, 8th... of these.
   if (std::has_single_bit(++count_)) LogWarning(message());
-  if (put.producer.rejects_reused_numbers)
+  if (!put.producer.keeps_first_copy)
     result.status = MakeError(ErrorReason::kReusedProducerNumber, message());
 }
 

@@ -44,10 +44,11 @@ class ReusedNumbers {
         traffic_(traffic),
         pool_(pool) {}
 
-  // Marks or rejects the results, as the producer asks. A duplicate whose
-  // record has expired counts as different, because it may be. One whose record
-  // cannot be read now is only logged, unless the producer rejects reused
-  // numbers.
+  // Rejects the results that differ, or marks them if the producer keeps first
+  // copies. A record that has expired cannot be compared. Its duplicate is a
+  // retry if the same epoch wrote it, and otherwise counts as different. One
+  // that cannot be read now has an unknown outcome, unless the producer keeps
+  // first copies.
   void Check(Put put, absl::Duration timeout);
 
  private:
@@ -58,6 +59,7 @@ class ReusedNumbers {
   absl::Status Compare(const Put& put, const Stream& stream,
                        const Duplicates& duplicates);
   void Report(const Put& put, size_t place, absl::string_view stored);
+  void ReportExpired(const Put& put, size_t place);
 
   // Set at construction.
   FreshShards* const fresh_shards_;

@@ -17,6 +17,9 @@ namespace trireme::sim {
 void StartProducer(Scene& scene, StreamLedger& stream, const std::string& key);
 // The same, but it puts many records within a few seconds and then stops.
 void StartBurst(Scene& scene, StreamLedger& stream, const std::string& key);
+// Runs short-lived producers, which are released or killed, and delivers late
+// copies of their puts.
+void StartShortJobs(Scene& scene, StreamLedger& stream);
 
 // --- shard_readers.cc ---
 

@@ -18,6 +18,8 @@ namespace {
 // A channel waits for up to 160 seconds after its bucket has failed.
 constexpr Micros kProgressLimit = 240 * kSecond;
 
+bool HasShortJobs(uint64_t seed) { return seed % 4 < 2; }
+
 // Small limits, so that logs are trimmed, states are transferred, tails drop
 // blocks and events wait for room within a few seconds.
 WholeClusterOptions ClusterFor(uint64_t seed, bool trace, Random& random) {
@@ -35,6 +37,7 @@ WholeClusterOptions ClusterFor(uint64_t seed, bool trace, Random& random) {
   if (seed % 3 == 0) node.node.loop.packing.compressed_batch_bytes_min = 64;
   if (seed % 4 == 0) node.node.loop.packing.worker_bytes_min = 64;
   if (seed % 5 == 0) node.node.loop.gather_proposals_min = 1;
+  if (HasShortJobs(seed)) node.node.producer_bytes_max = 4U << 10U;
   node.node.loop.disk_free_bytes_min = 512u << 10;
   node.node.log.segment_bytes = 64u << 10;
   node.node.state.cache_bytes = 256u << 10;
@@ -54,6 +57,7 @@ class Story {
  public:
   Story(uint64_t seed, bool trace)
       : choices_(seed ^ 0x5EED),
+        has_short_jobs_(HasShortJobs(seed)),
         channel_kind_(seed % 2 == 0   ? ChannelKind::kChannel
                       : seed % 4 == 1 ? ChannelKind::kHandlerToBucket
                                       : ChannelKind::kHandlerToEndpoint),
@@ -132,6 +136,7 @@ class Story {
   void StartActors(Micros duration) {
     for (uint64_t key = choices_.Between(2, 4); key > 0; --key)
       StartProducer(scene_, *stream_, absl::StrCat("key", key));
+    if (has_short_jobs_) StartShortJobs(scene_, *stream_);
     StartShardReaders(scene_, *stream_, readers_);
     if (choices_.Chance(0.9)) StartResharder(scene_, *stream_);
     Maybe(0.4, duration,
@@ -250,6 +255,7 @@ class Story {
   }
 
   Random choices_;
+  const bool has_short_jobs_;
   const ChannelKind channel_kind_;
   SimBuckets buckets_;
   SimTier tier_;

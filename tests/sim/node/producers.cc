@@ -1,8 +1,11 @@
 #include <limits>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/streams/writing/producer_releases.h"
 #include "server/streams/writing/put_operations.h"
+#include "storage/base/errors.h"
 #include "tests/sim/node/actors.h"
 
 namespace trireme::sim {
@@ -51,7 +54,95 @@ void Produce(Scene& scene, Scene::Actor& actor, StreamLedger& stream,
   }
 }
 
+// A producer that never advances its oldest number.
+struct ShortJob {
+  std::string id;
+  std::vector<SequenceNumber> acknowledged = {};  // By number, from 1 on.
+  bool may_be_released = false;
+
+  // It is also the record's partition key.
+  std::string DataOf(uint64_t number) const {
+    return absl::StrCat(id, "-", number);
+  }
+};
+
+absl::StatusOr<PutResult> TryJobPut(Scene& scene, const StreamLedger& stream,
+                                    const ShortJob& job, uint64_t number) {
+  const std::string data = job.DataOf(number);
+  PutRecordRequest request;
+  request.stream = stream.address();
+  request.record = {.data = data, .partition_key = data, .number = number};
+  request.producer = PutProducer{job.id, /*epoch=*/1, /*oldest_number=*/1};
+  return scene.Call<PutResult>(
+      scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
+        broker.puts().PutRecord(request, kCallTimeout, std::move(done));
+      });
+}
+
+void PutNextOfJob(Scene& scene, Scene::Actor& actor, StreamLedger& stream,
+                  ShortJob& job) {
+  const uint64_t number = job.acknowledged.size() + 1;
+  const Micros put_at = scene.now();
+  absl::StatusOr<PutResult> put;
+  while (!(put = TryJobPut(scene, stream, job, number)).ok())
+    scene.BackOff(actor, put.status());
+  stream.Acknowledge(put->sequence_number, job.DataOf(number), put_at,
+                     scene.now());
+  job.acknowledged.push_back(put->sequence_number);
+}
+
+void PutLateCopy(Scene& scene, const StreamLedger& stream,
+                 const ShortJob& job) {
+  const uint64_t number = scene.random().Between(1, job.acknowledged.size());
+  const auto put = TryJobPut(scene, stream, job, number);
+  // After a day, the shard may have forgotten the job.
+  if (scene.has_expired()) return;
+  const ErrorReason reason = ReasonOf(put.status());
+  const bool is_stale = reason == ErrorReason::kStaleProducerNumber;
+  if (put.ok() || is_stale)
+    scene.Count(is_stale ? "late copies rejected" : "late copies recognized");
+  const bool is_wrong =
+      put.ok() ? put->sequence_number != job.acknowledged[number - 1]
+               : (is_stale && !job.may_be_released) ||
+                     reason == ErrorReason::kReusedProducerNumber;
+  if (!is_wrong) return;
+  scene.Fail("exactly_once",
+             absl::StrCat("a late copy of ", job.DataOf(number),
+                          " was not recognized: ", put.status().ToString()));
+}
+
+void RunShortJobs(Scene& scene, Scene::Actor& actor, StreamLedger& stream) {
+  Random& random = scene.random();
+  std::vector<ShortJob> jobs;
+  while (scene.has_faults() && !scene.has_expired()) {
+    jobs.push_back({absl::StrCat("job", jobs.size())});
+    PutNextOfJob(scene, actor, stream, jobs.back());
+    // An earlier job goes on after its pause, or ends.
+    ShortJob& job = jobs[random.Below(jobs.size())];
+    if (!job.may_be_released && random.Chance(0.6)) {
+      PutNextOfJob(scene, actor, stream, job);
+    } else {
+      job.may_be_released = true;
+      const absl::Status released =
+          scene.Do(scene.cluster().AnyMember(), [&](Broker& broker, auto done) {
+            broker.producer_releases().Release({stream.address(), job.id, 1},
+                                               kCallTimeout, std::move(done));
+          });
+      if (released.ok()) scene.Count("producers released");
+    }
+    PutLateCopy(scene, stream, jobs[random.Below(jobs.size())]);
+    scene.Sleep(1, 200 * kMillisecond);
+  }
+}
+
 }  // namespace
+
+void StartShortJobs(Scene& scene, StreamLedger& stream) {
+  scene.Spawn("short jobs", Scene::Role::kWriter,
+              [&scene, &stream](Scene::Actor& actor) {
+                RunShortJobs(scene, actor, stream);
+              });
+}
 
 void StartProducer(Scene& scene, StreamLedger& stream, const std::string& key) {
   scene.Spawn(absl::StrCat("producer ", key), Scene::Role::kWriter,

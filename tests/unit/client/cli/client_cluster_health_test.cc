@@ -105,6 +105,17 @@ TEST(ClusterHealthTest, WarningsLeaveTheClusterHealthy) {
   EXPECT_THAT(ClusterTroubles(status), IsEmpty());
 }
 
+TEST(ClusterHealthTest, RejectedProducersFailACheckButHoldUpNoUpgrade) {
+  v1::GetClusterStatusResponse status = Well();
+  status.set_answered_by(1);
+  for (v1::NodeStatus& node : *status.mutable_nodes())
+    node.set_rejects_producers_of("orders");
+  EXPECT_THAT(ClusterTroubles(status),
+              ElementsAre(::testing::HasSubstr("'orders' rejects")));
+  EXPECT_THAT(ClusterTroubles(status, {.only_answering = true}), IsEmpty());
+  EXPECT_EQ(FindUnhealthy(status, absl::InfiniteDuration()), "");
+}
+
 TEST(ClusterHealthTest, TheServersListCountsExceptForTheLagLimit) {
   v1::GetClusterStatusResponse status = Well();
   status.mutable_groups(0)->mutable_replicas(2)->set_match_index(0);

@@ -7,86 +7,14 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage/base/errors.h"
-#include "tests/unit/storage/state/state_fixture.h"
-#include "tests/unit/storage/state/test_time.h"
+#include "tests/unit/storage/shards/producers_fixture.h"
 
-namespace trireme {
+namespace trireme::producer_tests {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
-
-const ShardKey kShard = ShardOf(7, 0);
-
-ProducerStamp Stamp(std::vector<uint64_t> numbers, uint64_t oldest = 1,
-                    uint64_t epoch = 1, std::string producer = "p") {
-  return {std::move(producer), epoch, oldest, std::move(numbers)};
-}
-
-// Records of one shard whose data are their numbers; without a stamp "plain".
-struct Piece {
-  std::optional<ProducerStamp> stamp;
-  ShardKey shard = kShard;
-};
-Payload Records(int64_t stamp_ms, const std::vector<Piece>& pieces) {
-  std::vector<std::string> batches;
-  batches.reserve(pieces.size());
-  std::vector<ShardBatch> encoded;
-  for (const Piece& piece : pieces) {
-    std::string& batch = batches.emplace_back();
-    ShardBatch& one = encoded.emplace_back(ShardBatch{piece.shard, 1, {}});
-    if (piece.stamp.has_value()) {
-      for (const uint64_t number : piece.stamp->numbers)
-        AppendRecord({"key", std::to_string(number)}, &batch);
-      one.record_count = static_cast<uint32_t>(piece.stamp->numbers.size());
-      one.stamped.push_back(
-          {0, std::make_shared<const ProducerStamp>(*piece.stamp)});
-    } else {
-      AppendRecord({"key", "plain"}, &batch);
-    }
-    one.batch = batch;
-  }
-  return MakePayload(EncodeRecordsPayload(stamp_ms, encoded));
-}
-
-// A replica with one open shard: what it has of it, and how it answers.
-class ProducersTest : public ::testing::Test {
- protected:
-  ProducersTest() { replica_.Command(1, OpenShards(7, {0, 1, 2}), kStart); }
-
-  AppliedBatch Put(const ProducerStamp& stamp, int64_t stamp_ms = kStart) {
-    return replica_.Apply(1, Records(stamp_ms, {{stamp}})).batches.at(0);
-  }
-  // Where each record stands: its counter, negative for a duplicate; 0: it was
-  // refused.
-  std::vector<int64_t> Places(const AppliedBatch& batch) {
-    std::vector<int64_t> places;
-    for (const RecordFate& fate : batch.fates) {
-      const auto counter = static_cast<int64_t>(fate.number.counter);
-      places.push_back(!fate.status.ok() ? 0
-                       : fate.duplicate  ? -counter
-                                         : counter);
-    }
-    return places;
-  }
-  static int64_t At(LogIndex index, uint32_t position) {
-    return static_cast<int64_t>(MakeCounter(index, position));
-  }
-  std::vector<std::string> Data(ShardKey shard = kShard) {
-    std::vector<std::string> data;
-    for (const std::string& record : replica_.ReadAll(1, shard))
-      data.push_back(record.substr(record.find(':') + 1));
-    return data;
-  }
-  size_t StoredRows(ShardKey shard = kShard) {
-    const auto rows = replica_.state().ProducersOf(GroupId(1), shard);
-    EXPECT_OK(rows);
-    return rows.ok() ? rows->size() : 0;
-  }
-
-  Replica replica_;
-};
 
 TEST_F(ProducersTest, ARecordThatIsSentAgainIsWrittenOnce) {
   EXPECT_THAT(Put(Stamp({1, 2})).fates, IsEmpty());
@@ -252,14 +180,17 @@ TEST_F(ProducersTest, RowsThatAreLeftMakeTheSameAgain) {
     const auto stamp = std::make_shared<const ProducerStamp>(
         Stamp(numbers, oldest[name], random() % 2, name));
     const ShardBatch put = {kShard, count, batch, {{0, stamp}}};
-    for (PlacedProducerRow& row :
-         producers.Decide(put, {index, now_ms, 1}).rows) {
-      rows[row.id] = row.row;
-      producers.Add(std::move(row));
-    }
+    const auto read = [](ShardKey, ProducerRowId) {
+      return absl::StatusOr<ProducerRow>(absl::NotFoundError("no archives"));
+    };
+    Producers::Changes changes =
+        producers.Decide(put, {index, now_ms, 1}, read).value().changes;
+    for (const PlacedProducerRow& row : changes.rows) rows[row.id] = row.row;
+    ASSERT_OK(producers.Apply(std::move(changes)));
     for (const auto& [shard, id] : producers.TakeDead()) rows.erase(id);
     Producers restored;
-    for (const auto& [id, row] : rows) restored.Restore({kShard, id, row});
+    for (const auto& [id, row] : rows)
+      ASSERT_OK(restored.Restore({kShard, id, row}));
     ASSERT_TRUE(restored == producers) << "after entry " << index;
   }
   EXPECT_LT(rows.size(), 400u);
@@ -424,4 +355,4 @@ TEST_F(ProducersTest, AReplicaThatCatchesUpLearnsThem) {
 }
 
 }  // namespace
-}  // namespace trireme
+}  // namespace trireme::producer_tests

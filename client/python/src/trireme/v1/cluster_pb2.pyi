@@ -258,7 +258,7 @@ class MovedShard(_message.Message):
     def __init__(self, stream_name: _Optional[str] = ..., shard_id: _Optional[str] = ..., from_group_id: _Optional[int] = ..., to_group_id: _Optional[int] = ..., load: _Optional[int] = ..., moved_at_ms: _Optional[int] = ...) -> None: ...
 
 class NodeStatus(_message.Message):
-    __slots__ = ["address", "cell", "certificates", "clock_offset_ms", "disk_free_bytes", "disk_full", "disk_used_bytes", "drained", "groups_led", "health", "last_report_age_ms", "locked_data_key_count", "locked_secret_count", "log_write_pending_ms", "node_id", "reclaim_blocked_ms", "repair_obstacle", "stale_replica_count", "tier", "unreachable_peers", "uptime_ms", "version", "zone"]
+    __slots__ = ["address", "cell", "certificates", "clock_offset_ms", "disk_free_bytes", "disk_full", "disk_used_bytes", "drained", "groups_led", "health", "last_report_age_ms", "locked_data_key_count", "locked_secret_count", "log_write_pending_ms", "node_id", "reclaim_blocked_ms", "rejects_producers_of", "repair_obstacle", "stale_replica_count", "tier", "unreachable_peers", "uptime_ms", "version", "zone"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     CELL_FIELD_NUMBER: _ClassVar[int]
     CERTIFICATES_FIELD_NUMBER: _ClassVar[int]
@@ -275,6 +275,7 @@ class NodeStatus(_message.Message):
     LOG_WRITE_PENDING_MS_FIELD_NUMBER: _ClassVar[int]
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
     RECLAIM_BLOCKED_MS_FIELD_NUMBER: _ClassVar[int]
+    REJECTS_PRODUCERS_OF_FIELD_NUMBER: _ClassVar[int]
     REPAIR_OBSTACLE_FIELD_NUMBER: _ClassVar[int]
     STALE_REPLICA_COUNT_FIELD_NUMBER: _ClassVar[int]
     TIER_FIELD_NUMBER: _ClassVar[int]
@@ -298,6 +299,7 @@ class NodeStatus(_message.Message):
     log_write_pending_ms: int
     node_id: int
     reclaim_blocked_ms: int
+    rejects_producers_of: str
     repair_obstacle: str
     stale_replica_count: int
     tier: TierStatus
@@ -305,7 +307,7 @@ class NodeStatus(_message.Message):
     uptime_ms: int
     version: str
     zone: str
-    def __init__(self, node_id: _Optional[int] = ..., zone: _Optional[str] = ..., address: _Optional[str] = ..., health: _Optional[_Union[NodeHealth, str]] = ..., last_report_age_ms: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., disk_free_bytes: _Optional[int] = ..., disk_used_bytes: _Optional[int] = ..., groups_led: _Optional[int] = ..., version: _Optional[str] = ..., disk_full: bool = ..., unreachable_peers: _Optional[_Iterable[_Union[UnreachablePeer, _Mapping]]] = ..., drained: bool = ..., cell: _Optional[int] = ..., certificates: _Optional[_Iterable[_Union[CertificateStatus, _Mapping]]] = ..., locked_secret_count: _Optional[int] = ..., clock_offset_ms: _Optional[int] = ..., stale_replica_count: _Optional[int] = ..., log_write_pending_ms: _Optional[int] = ..., repair_obstacle: _Optional[str] = ..., reclaim_blocked_ms: _Optional[int] = ..., locked_data_key_count: _Optional[int] = ..., tier: _Optional[_Union[TierStatus, _Mapping]] = ...) -> None: ...
+    def __init__(self, node_id: _Optional[int] = ..., zone: _Optional[str] = ..., address: _Optional[str] = ..., health: _Optional[_Union[NodeHealth, str]] = ..., last_report_age_ms: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., disk_free_bytes: _Optional[int] = ..., disk_used_bytes: _Optional[int] = ..., groups_led: _Optional[int] = ..., version: _Optional[str] = ..., disk_full: bool = ..., unreachable_peers: _Optional[_Iterable[_Union[UnreachablePeer, _Mapping]]] = ..., drained: bool = ..., cell: _Optional[int] = ..., certificates: _Optional[_Iterable[_Union[CertificateStatus, _Mapping]]] = ..., locked_secret_count: _Optional[int] = ..., clock_offset_ms: _Optional[int] = ..., stale_replica_count: _Optional[int] = ..., log_write_pending_ms: _Optional[int] = ..., repair_obstacle: _Optional[str] = ..., reclaim_blocked_ms: _Optional[int] = ..., rejects_producers_of: _Optional[str] = ..., locked_data_key_count: _Optional[int] = ..., tier: _Optional[_Union[TierStatus, _Mapping]] = ...) -> None: ...
 
 class Problem(_message.Message):
     __slots__ = ["count", "kind", "message", "node_id", "warning"]

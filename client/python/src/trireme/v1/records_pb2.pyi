@@ -96,16 +96,18 @@ class HashKeyRange(_message.Message):
     def __init__(self, starting_hash_key: _Optional[str] = ..., ending_hash_key: _Optional[str] = ...) -> None: ...
 
 class Producer(_message.Message):
-    __slots__ = ["epoch", "oldest_number", "producer_id", "reject_reused_numbers"]
+    __slots__ = ["epoch", "keep_first_copy", "oldest_number", "producer_id", "reject_reused_numbers"]
     EPOCH_FIELD_NUMBER: _ClassVar[int]
+    KEEP_FIRST_COPY_FIELD_NUMBER: _ClassVar[int]
     OLDEST_NUMBER_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
     REJECT_REUSED_NUMBERS_FIELD_NUMBER: _ClassVar[int]
     epoch: int
+    keep_first_copy: bool
     oldest_number: int
     producer_id: str
     reject_reused_numbers: bool
-    def __init__(self, producer_id: _Optional[str] = ..., epoch: _Optional[int] = ..., oldest_number: _Optional[int] = ..., reject_reused_numbers: bool = ...) -> None: ...
+    def __init__(self, producer_id: _Optional[str] = ..., epoch: _Optional[int] = ..., oldest_number: _Optional[int] = ..., reject_reused_numbers: bool = ..., keep_first_copy: bool = ...) -> None: ...
 
 class PutRecordRequest(_message.Message):
     __slots__ = ["after_number", "data", "dry_run", "explicit_hash_key", "number", "partition_key", "producer", "sequence_number_for_ordering", "stream_arn", "stream_id", "stream_name"]
@@ -252,6 +254,24 @@ class RecordBatchResult(_message.Message):
     records: _containers.RepeatedCompositeFieldContainer[PutRecordsResult]
     shard_id: str
     def __init__(self, shard_id: _Optional[str] = ..., first_sequence_number: _Optional[str] = ..., records: _Optional[_Iterable[_Union[PutRecordsResult, _Mapping]]] = ...) -> None: ...
+
+class ReleaseProducerRequest(_message.Message):
+    __slots__ = ["epoch", "producer_id", "stream_arn", "stream_id", "stream_name"]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
+    STREAM_ARN_FIELD_NUMBER: _ClassVar[int]
+    STREAM_ID_FIELD_NUMBER: _ClassVar[int]
+    STREAM_NAME_FIELD_NUMBER: _ClassVar[int]
+    epoch: int
+    producer_id: str
+    stream_arn: str
+    stream_id: str
+    stream_name: str
+    def __init__(self, stream_name: _Optional[str] = ..., stream_arn: _Optional[str] = ..., stream_id: _Optional[str] = ..., producer_id: _Optional[str] = ..., epoch: _Optional[int] = ...) -> None: ...
+
+class ReleaseProducerResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
 
 class StartingPosition(_message.Message):
     __slots__ = ["is_checkpoint", "sequence_number", "timestamp", "type"]

@@ -29,6 +29,11 @@ class RecordsStub(object):
                 request_serializer=trireme_dot_v1_dot_records__pb2.PutRecordsRequest.SerializeToString,
                 response_deserializer=trireme_dot_v1_dot_records__pb2.PutRecordsResponse.FromString,
                 )
+        self.ReleaseProducer = channel.unary_unary(
+                '/trireme.v1.Records/ReleaseProducer',
+                request_serializer=trireme_dot_v1_dot_records__pb2.ReleaseProducerRequest.SerializeToString,
+                response_deserializer=trireme_dot_v1_dot_records__pb2.ReleaseProducerResponse.FromString,
+                )
         self.GetShardIterator = channel.unary_unary(
                 '/trireme.v1.Records/GetShardIterator',
                 request_serializer=trireme_dot_v1_dot_records__pb2.GetShardIteratorRequest.SerializeToString,
@@ -72,6 +77,17 @@ class RecordsServicer(object):
         those after it may be. A malformed request ends the stream with its error,
         after the answers of the requests before it. The server stops reading while
         more than 16 MiB of one stream is unanswered.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ReleaseProducer(self, request, context):
+        """Frees what the shards remember of a [Producer] whose ID you will never use
+        again. Call it only if each of the producer's requests has had a response,
+        because the shards then reject a delayed request for only 10 minutes. It is
+        optional and safe to repeat. Until all nodes are upgraded, it fails with
+        `ResourceInUseException`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -128,6 +144,11 @@ def add_RecordsServicer_to_server(servicer, server):
                     servicer.PutRecordsStream,
                     request_deserializer=trireme_dot_v1_dot_records__pb2.PutRecordsRequest.FromString,
                     response_serializer=trireme_dot_v1_dot_records__pb2.PutRecordsResponse.SerializeToString,
+            ),
+            'ReleaseProducer': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReleaseProducer,
+                    request_deserializer=trireme_dot_v1_dot_records__pb2.ReleaseProducerRequest.FromString,
+                    response_serializer=trireme_dot_v1_dot_records__pb2.ReleaseProducerResponse.SerializeToString,
             ),
             'GetShardIterator': grpc.unary_unary_rpc_method_handler(
                     servicer.GetShardIterator,
@@ -202,6 +223,23 @@ class Records(object):
         return grpc.experimental.stream_stream(request_iterator, target, '/trireme.v1.Records/PutRecordsStream',
             trireme_dot_v1_dot_records__pb2.PutRecordsRequest.SerializeToString,
             trireme_dot_v1_dot_records__pb2.PutRecordsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ReleaseProducer(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/trireme.v1.Records/ReleaseProducer',
+            trireme_dot_v1_dot_records__pb2.ReleaseProducerRequest.SerializeToString,
+            trireme_dot_v1_dot_records__pb2.ReleaseProducerResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -18,7 +18,8 @@ uint64_t SumOf(const MemoryShares& shares) {
   return 2 * shares.puts + shares.reads + shares.events + shares.grpc_buffers +
          shares.http_bodies + shares.operations_bodies + shares.tails +
          shares.memtables + shares.block_cache + shares.proposals +
-         shares.payloads + shares.log_kept / 2 + shares.background;
+         shares.payloads + shares.log_kept / 2 + shares.background +
+         shares.producers;
 }
 
 TEST(MemorySharesTest, AllPartsTogetherLeaveRoomForTheProgram) {

@@ -2,6 +2,8 @@
 #include "gmock/gmock.h"
 #include "server/base/api/range_digest.h"
 #include "server/base/limits/limits.h"
+#include "server/streams/writing/producer_releases.h"
+#include "server/streams/writing/producer_sweeper.h"
 #include "server/streams/writing/put_operations.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
@@ -272,6 +274,130 @@ TEST_F(ExactlyOnceTest, AnAggregateForAnUnknownShardIsRejectedAfterABarrier) {
   node_.replicas.barrier_status = absl::UnavailableError("no leader");
   EXPECT_EQ(Put({aggregated}, producer_).status().code(),
             absl::StatusCode::kUnavailable);
+}
+
+TEST_F(ExactlyOnceTest, AReusedNumberIsAnErrorUnlessTheFirstCopyIsKept) {
+  ASSERT_OK(PutOne({"one", "a", "", 1}, producer_));
+  EXPECT_EQ(ReasonOf(PutOne({"other", "a", "", 1}, producer_).status()),
+            ErrorReason::kReusedProducerNumber);
+  PutProducer next = {"orders-1", 2, 1};
+  EXPECT_EQ(ReasonOf(PutOne({"other", "a", "", 1}, next).status()),
+            ErrorReason::kReusedProducerNumber);
+  EXPECT_TRUE(PutOne({"one", "a", "", 1}, next).value().duplicate);
+  next.keeps_first_copy = true;
+  EXPECT_TRUE(PutOne({"other", "a", "", 1}, next).value().content_differs);
+}
+
+TEST_F(ExactlyOnceTest, ATrimmedRecordHasDuplicatesOnlyInItsOwnEpoch) {
+  node_.FinishUpgrade();
+  ASSERT_OK(PutOne({"one", "a", "", 1}, producer_));
+  node_.Advance(absl::Seconds(5));
+  ASSERT_OK(node_.Trim("s", node_.clock.WallNow()));
+  const auto retry = PutOne({"one", "a", "", 1}, producer_);
+  ASSERT_OK(retry);
+  EXPECT_TRUE(retry->duplicate);
+  EXPECT_FALSE(retry->content_differs);
+  EXPECT_EQ(ReasonOf(PutOne({"one", "a", "", 1}, {"orders-1", 2, 1}).status()),
+            ErrorReason::kReusedProducerNumber);
+}
+
+class ShortLivedProducersTest : public ExactlyOnceTest {
+ protected:
+  absl::Status Release(absl::string_view producer) {
+    absl::Status status = absl::InternalError("not answered");
+    node_.broker.producer_releases().Release(
+        {{"s"}, producer, 1}, TestNode::kTimeout,
+        [&](const absl::Status& got) { status = got; });
+    node_.Settle();
+    return status;
+  }
+  void Sweep(uint64_t bytes_max) {
+    ProducerSweeper(bytes_max).Sweep(node_.replica.state(), node_.replicas,
+                                     absl::ToUnixMillis(node_.clock.WallNow()));
+    node_.Settle();
+  }
+  void FinishReshard() {
+    node_.Advance(absl::Seconds(1));
+    node_.lifecycle.RunOnce();
+    node_.Settle();
+    ASSERT_EQ(stream()->status, StreamStatus::kActive);
+  }
+  void Merge(absl::string_view shard, absl::string_view adjacent) {
+    node_.broker.reshards().MergeShards(
+        {{"s", ""}, shard, adjacent}, TestNode::kTimeout,
+        [](const absl::Status& status) { EXPECT_OK(status); });
+    node_.Settle();
+    FinishReshard();
+  }
+  StreamPtr stream() { return node_.replica.state().catalog().Find("s"); }
+  std::vector<ProducerRow> RowsOf(uint32_t index) {
+    const Shard& shard = *stream()->FindShard(ShardIndex(index));
+    return node_.replica.state()
+        .ProducersOf(shard.group, {stream()->id, shard.index})
+        .value();
+  }
+  size_t ArchivedRowsOf(uint32_t index) {
+    size_t count = 0;
+    for (const ProducerRow& row : RowsOf(index))
+      count += ReadArchive(row).value().size();
+    return count;
+  }
+
+  static constexpr char kInSecondShard[] =
+      "200000000000000000000000000000000000000";
+};
+
+TEST_F(ShortLivedProducersTest, AReleaseOutlastsAReshard) {
+  node_.FinishUpgrade();
+  ASSERT_OK(PutOne({"one", "a", "0", 1}, producer_));
+  EXPECT_EQ(ReasonOf(Release("no spaces")), ErrorReason::kInvalidArgument);
+  ASSERT_OK(Release("orders-1"));
+  ASSERT_OK(node_.Split("s", "0", "5"));
+  FinishReshard();
+  EXPECT_EQ(ReasonOf(PutOne({"one", "a", "0", 1}, producer_).status()),
+            ErrorReason::kStaleProducerNumber);
+}
+
+TEST_F(ShortLivedProducersTest, NothingIsArchivedWhileANodeRunsRelease04) {
+  node_.replicas.known[2].report.format_level = 4;
+  ASSERT_OK(PutOne({"one", "a", "0", 1}, producer_));
+  EXPECT_EQ(ReasonOf(Release("orders-1")), ErrorReason::kResourceInUse);
+  Sweep(/*bytes_max=*/1);
+  ASSERT_OK(node_.Split("s", "0", "5"));
+  FinishReshard();
+  for (const uint32_t shard : {0, 2, 3}) {
+    ASSERT_EQ(RowsOf(shard).size(), 1U);
+    EXPECT_FALSE(RowsOf(shard)[0].is_archive());
+    EXPECT_FALSE(RowsOf(shard)[0].is_of_one_epoch);
+  }
+}
+
+TEST_F(ShortLivedProducersTest, AMergeUnitesArchivedAndActiveRows) {
+  node_.FinishUpgrade();
+  const PutEntry low = {"low", "a", "0", 1};
+  const PutEntry high = {"high", "b", kInSecondShard, 2};
+  const PutResult first = PutOne(low, producer_).value();
+  Sweep(/*bytes_max=*/1 << 20);
+  EXPECT_EQ(ArchivedRowsOf(0), 0U);
+  Sweep(/*bytes_max=*/1);
+  EXPECT_EQ(ArchivedRowsOf(0), 1U);
+  const PutResult second = PutOne(high, producer_).value();
+  Merge("0", "1");
+  Sweep(/*bytes_max=*/1 << 20);
+  EXPECT_TRUE(RowsOf(0).empty() && RowsOf(1).empty());
+  EXPECT_EQ(PutOne(low, producer_).value().sequence_number,
+            first.sequence_number);
+  EXPECT_EQ(PutOne(high, producer_).value().sequence_number,
+            second.sequence_number);
+}
+
+TEST_F(ShortLivedProducersTest, ASplitAndAMergeDoNotDoubleTheArchives) {
+  node_.FinishUpgrade();
+  ASSERT_OK(PutOne({"one", "a", "0", 1}, producer_));
+  ASSERT_OK(node_.Split("s", "0", "5"));
+  FinishReshard();
+  Merge("2", "3");
+  EXPECT_EQ(ArchivedRowsOf(4), 1U);
 }
 
 TEST_F(ExactlyOnceTest, WhatIsRefusedIsTheRecordsOwn) {
