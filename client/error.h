@@ -33,7 +33,7 @@ inline constexpr char kRecordsSkippedText[] =
 // A processor has made no progress for ReadingOptions::stall_warning or
 // stall_timeout.
 inline constexpr char kProcessorStalled[] = "ProcessorStalled";
-// The server's, if ProducerIdentity::reject_reused_numbers is set.
+// The server's, unless ProducerIdentity::reject_reused_numbers is false.
 inline constexpr char kReusedNumber[] = "ReusedProducerNumberException";
 // The server's, of a node that has left its cluster for good.
 inline constexpr char kNodeRetired[] = "NodeRetired";

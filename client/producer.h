@@ -80,6 +80,8 @@ class Producer {
   void Flush();
 
   // Refuses what is put from now on, delivers the rest, then ends the calls.
+  // Without an identity, it also lets the cluster forget the producer, which
+  // takes one more request and at most 2 seconds.
   void Close();
 
  private:

@@ -31,8 +31,9 @@ struct ProducerIdentity {
   // put again. Such as the position in a file to read on from.
   uint64_t first_number = 0;
   // A record whose number names a different one fails with kReusedNumber
-  // (error.h), instead of succeeding with PutOutcome::content_differs.
-  bool reject_reused_numbers = false;
+  // (error.h). If false, the first copy is kept, and the record succeeds with
+  // PutOutcome::content_differs without being written.
+  bool reject_reused_numbers = true;
 };
 
 // User records of one shard travel and are stored as one record, an aggregate

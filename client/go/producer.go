@@ -59,6 +59,8 @@ type Producer struct {
 	wake    chan struct{} // For the sender, when there is a new wave.
 	abort   context.CancelFunc
 	ended   chan struct{}
+	sender  *sender
+	release sync.Once
 
 	mu       sync.Mutex
 	waves    []*wave
@@ -99,9 +101,10 @@ func (c *Client) NewProducer(stream string, options *ProducerOptions) *Producer 
 	}
 	p.options.BufferBytes = cmp.Or(p.options.BufferBytes, 32<<20)
 	p.options.DeliveryTimeout = cmp.Or(p.options.DeliveryTimeout, 2*time.Minute)
+	p.sender = newSender(p)
 	go func() {
 		defer close(p.ended)
-		newSender(p).run(ctx)
+		p.sender.run(ctx)
 	}()
 	return p
 }
@@ -182,7 +185,8 @@ func (p *Producer) Flush(ctx context.Context) error {
 	return p.takeFailures()
 }
 
-// Close flushes, and gives up the records that are left when ctx ends.
+// Close flushes, and gives up the records that are left when ctx ends. It then
+// lets the cluster forget the producer, which takes at most 2 seconds.
 func (p *Producer) Close(ctx context.Context) error {
 	p.mu.Lock()
 	p.isClosed = true
@@ -190,6 +194,9 @@ func (p *Producer) Close(ctx context.Context) error {
 	p.wait(ctx)
 	p.abort()
 	<-p.ended
+	if ctx.Err() == nil {
+		p.release.Do(func() { p.sender.release(ctx) })
+	}
 	return p.takeFailures()
 }
 

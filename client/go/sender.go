@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	inFlightMax  = 16
-	shardsPeriod = time.Minute
-	putTimeout   = 10 * time.Second
-	putCallLife  = 5 * time.Minute // Far less than the life of its token.
+	inFlightMax    = 16
+	shardsPeriod   = time.Minute
+	putTimeout     = 10 * time.Second
+	releaseTimeout = 2 * time.Second
+	putCallLife    = 5 * time.Minute // Far less than the life of its token.
 )
 
 // sender sends a producer's batches (docs/internals/client-libraries.md#the-producer).
@@ -28,6 +29,8 @@ type sender struct {
 	retries    *retries
 	progressAt time.Time
 	lastError  *Error // Since the last progress.
+	// A request had no clear outcome, so it may still arrive at any time.
+	hasLostRequest bool
 
 	isBusy, isResharded chan struct{}
 	layout              atomic.Pointer[layout]
@@ -133,9 +136,24 @@ func (s *sender) run(ctx context.Context) {
 	}
 }
 
+// release lets the cluster forget the producer, once run has returned. Otherwise
+// the producer costs it a few bytes for a day, so a failure is not reported. That
+// day protects against a lost request, too.
+func (s *sender) release(ctx context.Context) {
+	if s.hasLostRequest || s.progressAt.IsZero() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
+	defer cancel()
+	request := &pb.ReleaseProducerRequest{StreamName: s.producer.stream, ProducerId: s.id, Epoch: 1}
+	_ = s.producer.client.attempt(ctx, releaseTimeout,
+		pb.Records_ReleaseProducer_FullMethodName, request, &pb.ReleaseProducerResponse{})
+}
+
 func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
 	before := len(b.records)
 	failure := b.settle(response)
+	s.hasLostRequest = s.hasLostRequest || b.mayBeWritten
 	if len(b.records) < before {
 		s.progressAt, s.lastError = time.Now(), nil
 		s.retries.reset()
@@ -164,6 +182,7 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 		}
 	}
 	b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
+	s.hasLostRequest = s.hasLostRequest || b.mayBeWritten
 	if ctx.Err() != nil {
 		return false
 	}
@@ -226,6 +245,7 @@ func (s *sender) sendMany(ctx context.Context) {
 		case <-s.producer.wake:
 		case response, isOpen := <-responses:
 			if !isOpen {
+				s.hasLostRequest = true
 				for _, b := range inFlight {
 					b.mayBeWritten = true
 				}

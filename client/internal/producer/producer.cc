@@ -31,6 +31,7 @@ constexpr int kLanesMax = 1'000;
 constexpr int kRequestsInFlightMax = 10'000;
 constexpr absl::Duration kWatchInterval = absl::Seconds(1);
 constexpr absl::Duration kProbeTimeout = absl::Seconds(2);
+constexpr absl::Duration kReleaseTimeout = absl::Seconds(2);
 // How long Put waits for a moment at which no record is under way, unless
 // shards have changed, and how much later again.
 constexpr absl::Duration kQuietWait = absl::Seconds(1);
@@ -206,7 +207,7 @@ UserPut MakePut(ProducerRecord& moved, PutCallback& done, ByteBudget::Half half,
 Producer::Core::Core(Client& client, ProducerOptions options)
     : options_status_(CheckOptions(options)),
       client_(client),
-      shared_(Completed(std::move(options))) {
+      shared_(Completed(options), options.identity.has_value()) {
   watch_ = std::thread([this] { Watch(); });
   on_cancel_.emplace(client.cancellation(), [this] { Abort(); });
 }
@@ -516,6 +517,28 @@ void Producer::Core::Close() {
   shared_.budget.Close();
   Flush();
   for (ProducerLane* const lane : AllLanes()) lane->Close();
+  Release();
+}
+
+// A producer that is not released costs the cluster a few bytes for a day, so a
+// failure is not reported. That day protects against a lost request, too.
+void Producer::Core::Release() {
+  if (!shared_.is_numbered() || shared_.is_named || shared_.has_lost_request ||
+      shared_.counters.Sum().container_records_put == 0)
+    return;
+  v1::ReleaseProducerRequest request;
+  request.set_stream_name(shared_.options.stream_name);
+  request.set_producer_id(shared_.options.identity->id);
+  request.set_epoch(shared_.options.identity->epoch);
+  // The given endpoint may have failed while the lanes used the leaders.
+  const Endpoint& endpoint = AllLanes().front()->Destination();
+  grpc::ClientContext context;
+  endpoint.Identify(&context);
+  context.set_deadline(absl::ToChronoTime(absl::Now() + kReleaseTimeout));
+  const Cancellation::Hook on_cancel(client_.cancellation(),
+                                     [&context] { context.TryCancel(); });
+  v1::ReleaseProducerResponse response;
+  endpoint.records->ReleaseProducer(&context, request, &response);
 }
 
 Producer::Producer(Client& client, ProducerOptions options)

@@ -45,6 +45,7 @@ class Producer::Core {
   void Watch();
   void LeaveSilentNodes();
   void Abort();
+  void Release();
   absl::Status Check(const ProducerRecord& record) const;
   // Its bytes are acquired.
   absl::Status Enqueue(ProducerRecord& record, PutCallback& done,

@@ -441,8 +441,10 @@ void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
     producer.set_producer_id(options_.identity->id);
     producer.set_epoch(options_.identity->epoch);
     producer.set_oldest_number(shared_.numbers.oldest());
-    producer.set_reject_reused_numbers(
-        options_.identity->reject_reused_numbers);
+    // Nodes of release 0.4 reject a reused number only on request.
+    const bool rejects = options_.identity->reject_reused_numbers;
+    producer.set_reject_reused_numbers(rejects && shared_.is_named);
+    producer.set_keep_first_copy(!rejects);
   }
   Compressor* const compressor =
       compressor_.has_value() ? &*compressor_ : nullptr;

@@ -73,6 +73,9 @@ class ProducerLane {
   // Breaks the call if it goes to `endpoint` and has had no answer since
   // `since`. The next call goes to another node.
   void Leave(const Endpoint& endpoint, absl::Time since);
+  const Endpoint& Destination() const {
+    return client_.endpoints().LeaderOf(home_);
+  }
 
  private:
   // A request. Once it is gathered it has containers or packs, not both.
@@ -110,9 +113,6 @@ class ProducerLane {
   // Seals what is due meanwhile. False when records have expired.
   bool AwaitOrExpire(Condition holds) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeRequest(v1::PutRecordsRequest& request);
-  const Endpoint& Destination() const {
-    return client_.endpoints().LeaderOf(home_);
-  }
   void FillRequest(Sent& sent, v1::PutRecordsRequest& request);
   void NamePredecessors(const Sent& sent, v1::PutRecordsRequest& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

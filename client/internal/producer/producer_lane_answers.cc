@@ -112,6 +112,7 @@ void ProducerLane::OnAnswered(const Sent& sent) {
 
 void ProducerLane::OnUnknown(Strand& strand, Container& container,
                              const absl::Status& status, Outcomes& outcomes) {
+  shared_.has_lost_request = true;
   container.last_error = AsOutcomeUnknown(status);
   container.may_be_written = true;
   outcomes.AddError(container.last_error);

@@ -19,9 +19,10 @@ namespace trireme::client {
 inline constexpr char kPutStreamCall[] = "PutRecordsStream";
 
 struct ProducerShared {
-  // The options have an identity.
-  explicit ProducerShared(ProducerOptions with)
+  // The options have an identity. `named`: it is the user's.
+  explicit ProducerShared(ProducerOptions with, bool named = false)
       : options(std::move(with)),
+        is_named(named),
         budget(options.unanswered_bytes_max, options.unanswered_records_max),
         numbers(std::max<uint64_t>(options.identity->first_number, 1)) {}
 
@@ -31,6 +32,7 @@ struct ProducerShared {
   bool is_ordered() const { return is_numbered() && options.ordered; }
 
   const ProducerOptions options;
+  const bool is_named;
   ByteBudget budget;
   NumberWindow numbers;
   ProducerCounters counters;
@@ -40,6 +42,8 @@ struct ProducerShared {
   std::atomic<int> waiting = 0;
   // Records were written to other shards than they were sent for.
   std::atomic<bool> shards_changed = false;
+  // A request had no clear outcome, so it may still arrive at any time.
+  std::atomic<bool> has_lost_request = false;
 };
 
 // While it lives, somebody waits (ProducerShared::waiting).

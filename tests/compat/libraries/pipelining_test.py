@@ -80,6 +80,28 @@ class PipeliningTest(unittest.TestCase):
         self.produce(Lagging())
         self.assertEqual(set(streamed), {True})
 
+    def test_a_producer_is_released_unless_an_attempt_may_still_arrive(self):
+        class Releasing(Node):
+            def __init__(self, *errors):
+                self.errors, self.releases = list(errors), 0
+
+            def PutRecords(self, request, context):
+                return response_to(request, self.errors.pop() if self.errors else "")
+
+            def PutRecordsStream(self, requests, context):
+                return map(response_to, requests)
+
+            def ReleaseProducer(self, request, context):
+                self.releases += 1
+                return records_pb2.ReleaseProducerResponse()
+
+        for error, releases in (
+            ("ProvisionedThroughputExceededException", 1),
+            ("InternalFailure", 0),
+        ):
+            self.produce(node := Releasing(error))
+            self.assertEqual(node.releases, releases, error)
+
     def test_a_compact_batch_is_sent_again_only_alone(self):
         rejected, repeated = [], []
 

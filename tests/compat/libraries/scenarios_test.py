@@ -87,6 +87,25 @@ class NodeFaultsTest(DriverTest):
             self.finish(*producers.values())
         self.assertEqual(by_key(self.stored_pairs(stream)), by_key(rounds(1, 900)))
 
+    def test_closing_releases_a_producer_that_may_only_put(self):
+        def releases():
+            labels = 'api="grpc",operation="ReleaseProducer"'
+            pages = [self.root.through(node).metrics() for node in self.cluster.nodes]
+            return sum(
+                page.get(f"trireme_call_seconds_count{{{labels}}}", 0)
+                - sum(
+                    n for name, n in page.items() if f"errors_total{{{labels}" in name
+                )
+                for page in pages
+            )
+
+        stream = self.new_stream("short")
+        before = releases()
+        producers = self.start_producers(stream, self.allowed(stream, "PutRecords"))
+        self.feed(producers, 1, 2)
+        self.finish(*producers.values())
+        self.assertEqual(releases() - before, len(producers))
+
     def test_a_frozen_node(self):
         stream = self.new_stream("frozen")
         workers = self.start_workers(stream)

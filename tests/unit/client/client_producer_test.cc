@@ -155,6 +155,19 @@ TEST_F(ProducerTest, ABrokenCallIsRepeatedAndWrittenOnce) {
   EXPECT_EQ(fake_.calls("PutRecordsStream"), 2);
 }
 
+TEST_F(ProducerTest, CloseReleasesOnlyAProducerThatCannotComeBack) {
+  fake_.BreakPutStreamAt(3, /*written=*/true);
+  EXPECT_TRUE(PutAll(Options(), 300, 3).empty());
+  EXPECT_EQ(fake_.calls("ReleaseProducer"), 0) << "a request was lost";
+  ProducerOptions named = Options();
+  named.identity = {"orders", 1, 1};
+  EXPECT_TRUE(PutAll(named, 30, 3).empty());
+  EXPECT_TRUE(PutAll(Options(), 0, 3).empty());
+  EXPECT_EQ(fake_.calls("ReleaseProducer"), 0);
+  EXPECT_TRUE(PutAll(Options(), 30, 3).empty());
+  EXPECT_EQ(fake_.calls("ReleaseProducer"), 1);
+}
+
 TEST_F(ProducerTest, ARunThatGoesOnWithItsNumbersFindsWhatIsWritten) {
   ProducerOptions options = Options();
   options.identity = {"orders", 1, 1};

@@ -36,6 +36,13 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
     return Status::OK;
   }
 
+  Status ReleaseProducer(grpc::ServerContext*,
+                         const v1::ReleaseProducerRequest*,
+                         v1::ReleaseProducerResponse*) override {
+    absl::MutexLock lock(&fake_.mu_);
+    return fake_.Enter("ReleaseProducer");
+  }
+
   Status PutRecords(grpc::ServerContext*, const v1::PutRecordsRequest* in,
                     v1::PutRecordsResponse* out) override {
     absl::MutexLock lock(&fake_.mu_);

@@ -9,6 +9,7 @@ import collections
 import contextlib
 import functools
 import itertools
+import math
 import time
 import uuid
 from typing import Any
@@ -32,9 +33,11 @@ from trireme._put_buffer import PutBuffer
 from trireme.v1 import records_pb2 as pb
 
 _PUT = "/trireme.v1.Records/PutRecords"
+_RELEASE = "/trireme.v1.Records/ReleaseProducer"
 _IN_FLIGHT_MAX = 16
 _ATTEMPT_SECONDS = 10
 _QUIET_SECONDS = 3
+_RELEASE_SECONDS = 2
 _SHARDS_SECONDS = 60
 _STREAM_SECONDS = 300  # Far less than the life of its token.
 
@@ -59,6 +62,8 @@ class Sender:
         self._retries = Retries(f"a put to {stream}")
         self._progress_at = 0.0
         self._last_error: Error | None = None  # Since the last progress.
+        # A request without a clear outcome may still arrive at any time.
+        self._may_release = True
         self._is_busy = asyncio.Event()
         self._is_resharded = asyncio.Event()
         self._tasks: list[asyncio.Task[None]] = []
@@ -83,6 +88,7 @@ class Sender:
 
     async def close(self, timeout: float | None = None) -> None:
         self.buffer.close()
+        ends_at = time.monotonic() + (math.inf if timeout is None else timeout)
         try:
             patience = _QUIET_SECONDS if timeout is None else timeout
             if not await self.buffer.wait(patience) and timeout is None:
@@ -91,7 +97,20 @@ class Sender:
                 await self.buffer.wait(None)
         finally:
             await _loop.cancel(*self._tasks)
+        await self._release(min(_RELEASE_SECONDS, ends_at - time.monotonic()))
         self.buffer.raise_failures()
+
+    async def _release(self, seconds: float) -> None:
+        """Without it, the producer only costs the cluster a few bytes for a day."""
+        if not (self._may_release and self._progress_at and seconds > 0):
+            return
+        self._may_release = False
+        request = pb.ReleaseProducerRequest(
+            stream_name=self._stream, producer_id=self._id, epoch=1
+        )
+        with contextlib.suppress(Error, TimeoutError):
+            async with asyncio.timeout(seconds):
+                await self._connection.attempt(_RELEASE, request, bytes, seconds)
 
     async def _learn_shards(self) -> None:
         """Only the speed depends on them, so the key need not allow it."""
@@ -114,7 +133,9 @@ class Sender:
 
     def _remove_settled(self) -> None:
         while self._batches and not self._batches[0].entries:
-            if self._batches.popleft().ends_wave:
+            batch = self._batches.popleft()
+            self._may_release &= not batch.may_be_written
+            if batch.ends_wave:
                 self.buffer.finish_oldest()
 
     def _oldest_number(self) -> int | None:
