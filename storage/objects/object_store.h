@@ -39,7 +39,8 @@ struct SmallObject {
   std::string version;  // Of these bytes, for Replace.
 };
 
-inline constexpr size_t kPartBytesDefault = 16U << 20;
+// S3 takes 10,000 parts, so this allows objects of 1.3 TB.
+inline constexpr size_t kPartBytesDefault = 128U << 20;
 
 // Prints a warning to standard error.
 void WarnOfRetry(const absl::Status& failure);
@@ -52,7 +53,7 @@ struct ObjectStoreOptions {
   // A folder that is not there is an error: what should be mounted there is
   // not.
   bool must_exist = false;
-  // What an upload to S3 holds in memory, at first. At least 5 MiB.
+  // What an upload to S3 holds in memory at most. At least 5 MiB.
   size_t part_bytes = kPartBytesDefault;
   // Polled at least every 50 ms while a call waits or retries. Once it returns
   // true, the call returns Cancelled. It may be null.

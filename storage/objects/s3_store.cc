@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "storage/objects/s3_upload.h"
 #include "storage/objects/xml_text.h"
 
@@ -41,14 +42,14 @@ absl::StatusOr<SmallObject> S3Store::Get(const std::string& name) {
   }
 }
 
-absl::Status S3Store::Replace(const std::string& name,
-                              const std::string& version,
-                              absl::string_view bytes) {
-  S3Request put = {.method = "PUT",
-                   .name = name,
-                   .headers = {version.empty() ? "if-none-match: *"
-                                               : "if-match: " + version},
-                   .body = bytes};
+absl::Status S3Store::PutIf(const std::string& name, absl::string_view version,
+                            absl::string_view bytes) {
+  S3Request put = {
+      .method = "PUT",
+      .name = name,
+      .headers = {version.empty() ? "if-none-match: *"
+                                  : absl::StrCat("if-match: ", version)},
+      .body = bytes};
   absl::Status replaced = client_.Ask(put).status();
   if (absl::IsUnimplemented(replaced)) {
     put.headers.clear();
@@ -56,16 +57,33 @@ absl::Status S3Store::Replace(const std::string& name,
   }
   // S3 responds to If-Match with 404 if the object was deleted.
   if (absl::IsNotFound(replaced)) return absl::AbortedError(replaced.message());
-  if (absl::IsAborted(replaced)) {
-    // The other writer may be our own earlier attempt, whose response was lost.
-    // libcurl silently repeats a request if a reused connection closes.
+  return replaced;
+}
+
+// R2 needs the quotes of an ETag, as HTTP specifies, but Ceph compares them too
+// and so never finds a match. Such a service rejects an unchanged version.
+absl::Status S3Store::Replace(const std::string& name,
+                              const std::string& version,
+                              absl::string_view bytes) {
+  const absl::string_view bare =
+      absl::StripSuffix(absl::StripPrefix(version, "\""), "\"");
+  for (bool is_bare = needs_bare_etags_;; is_bare = true) {
+    absl::Status replaced = PutIf(name, is_bare ? bare : version, bytes);
+    if (replaced.ok()) needs_bare_etags_ = is_bare;
+    if (!absl::IsAborted(replaced)) return replaced;
     const absl::StatusOr<SmallObject> stored = Get(name);
     if (!stored.ok()) return stored.status();
-    if (!stored->version.empty() && stored->bytes == bytes) {
-      return absl::OkStatus();
+    if (stored->version.empty()) return replaced;
+    // The other writer may be our own earlier attempt, whose response was lost.
+    // libcurl silently repeats a request if a reused connection closes.
+    if (stored->bytes == bytes) return absl::OkStatus();
+    if (stored->version != version) return replaced;
+    if (is_bare) {
+      return BadResponse(name,
+                         "rejects the object's own ETag in If-Match; use a "
+                         "service that supports conditional writes");
     }
   }
-  return replaced;
 }
 
 absl::Status S3Store::Read(const std::string& name, TakeBytes take) {

@@ -1,5 +1,5 @@
 // S3Store keeps objects in a bucket of S3, or of what speaks its language. A
-// large object is sent in parts that grow, 1 TB of it at most.
+// large object is sent in up to 10,000 parts of one size.
 #ifndef TRIREME_STORAGE_OBJECTS_S3_STORE_H_
 #define TRIREME_STORAGE_OBJECTS_S3_STORE_H_
 
@@ -38,6 +38,9 @@ class S3Store : public ObjectStore {
   std::string PathOf(const std::string& name) const override;
 
  private:
+  // Aborted unless the object has that version. Empty: it must not exist.
+  absl::Status PutIf(const std::string& name, absl::string_view version,
+                     absl::string_view bytes);
   // Also returns the ETag. Aborted if the object is replaced during the read.
   absl::Status Read(const std::string& name, TakeBytes take, std::string* etag);
   absl::StatusOr<S3Answer> GetRange(const std::string& name, uint64_t offset,
@@ -50,6 +53,7 @@ class S3Store : public ObjectStore {
 
   S3Client client_;
   const size_t part_bytes_;
+  bool needs_bare_etags_ = false;
 };
 
 }  // namespace trireme

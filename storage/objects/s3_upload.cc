@@ -12,7 +12,9 @@ namespace {
 
 // S3 takes 10,000 parts of an object, of 5 MiB at least but for the last.
 constexpr size_t kPartsMax = 10'000;
-constexpr size_t kPartsOfOneSize = 2000;
+// For an object that ends before its first part is full, so that a retry
+// repeats less.
+constexpr size_t kSmallPartBytes = 16U << 20;
 // A completion can take minutes. S3 sends whitespace meanwhile, but other
 // services and buffering proxies are silent.
 constexpr absl::Duration kCompletionIdleTimeout = absl::Minutes(15);
@@ -38,21 +40,21 @@ S3Upload::~S3Upload() {
 
 absl::Status S3Upload::Write(absl::string_view bytes) {
   while (status_.ok() && !bytes.empty()) {
-    const size_t wanted = first_part_bytes_
-                          << (etags_.size() / kPartsOfOneSize);
-    const size_t taken = std::min(bytes.size(), wanted - part_.size());
+    const size_t taken = std::min(bytes.size(), part_bytes_ - part_.size());
     // Growing by doubling would take up to three times the part.
-    if (part_.size() + taken > wanted / 8) part_.reserve(wanted);
+    if (part_.size() + taken > part_bytes_ / 8) part_.reserve(part_bytes_);
     part_.append(bytes.data(), taken);
     bytes.remove_prefix(taken);
-    if (part_.size() == wanted) status_ = SendPart();
+    if (part_.size() < part_bytes_) break;
+    status_ = SendPart(part_);
+    part_.clear();
   }
   return status_;
 }
 
 absl::Status S3Upload::Finish() {
   if (!status_.ok()) return status_;
-  if (upload_id_.empty()) {
+  if (upload_id_.empty() && part_.size() < kSmallPartBytes) {
     return client_
         .Ask({.method = "PUT",
               .name = name_,
@@ -60,7 +62,9 @@ absl::Status S3Upload::Finish() {
               .body = part_})
         .status();
   }
-  if (!part_.empty()) status_ = SendPart();
+  const size_t step = upload_id_.empty() ? kSmallPartBytes : part_bytes_;
+  for (size_t at = 0; status_.ok() && at < part_.size(); at += step)
+    status_ = SendPart(absl::string_view(part_).substr(at, step));
   if (status_.ok()) status_ = Complete();
   if (status_.ok()) upload_id_.clear();
   return status_;
@@ -84,7 +88,7 @@ absl::Status S3Upload::Begin() {
       absl::StrCat(Path(), ": the service returned an empty UploadId"));
 }
 
-absl::Status S3Upload::SendPart() {
+absl::Status S3Upload::SendPart(absl::string_view bytes) {
   if (etags_.size() == kPartsMax) {
     return absl::ResourceExhaustedError(absl::StrCat(
         Path(), " is too large: S3 accepts at most ", kPartsMax, " parts"));
@@ -98,10 +102,9 @@ absl::Status S3Upload::SendPart() {
                    .name = name_,
                    .query = absl::StrCat("partNumber=", etags_.size() + 1, "&",
                                          UploadQuery()),
-                   .body = part_});
+                   .body = bytes});
   if (!sent.ok()) return sent.status();
   etags_.push_back(sent->Header("etag"));
-  part_.clear();
   return absl::OkStatus();
 }
 

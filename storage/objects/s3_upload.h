@@ -1,6 +1,7 @@
-// S3Upload writes one object: with a single PUT if it fits into one part, and
-// otherwise as a multipart upload. It holds one part in memory. The destructor
-// aborts an upload that is not finished.
+// S3Upload writes one object: with a single PUT if it is small, and otherwise
+// as a multipart upload. All parts but the last have the same size, which R2
+// requires. It holds one part in memory. The destructor aborts an upload that
+// is not finished.
 //
 // One owner, one thread. The client must outlive it.
 #ifndef TRIREME_STORAGE_OBJECTS_S3_UPLOAD_H_
@@ -17,10 +18,8 @@ namespace trireme {
 
 class S3Upload : public ObjectWriter {
  public:
-  S3Upload(S3Client& client, std::string name, size_t first_part_bytes)
-      : client_(client),
-        name_(std::move(name)),
-        first_part_bytes_(first_part_bytes) {}
+  S3Upload(S3Client& client, std::string name, size_t part_bytes)
+      : client_(client), name_(std::move(name)), part_bytes_(part_bytes) {}
   ~S3Upload() override;
 
   absl::Status Write(absl::string_view bytes) override;
@@ -28,7 +27,7 @@ class S3Upload : public ObjectWriter {
 
  private:
   absl::Status Begin();
-  absl::Status SendPart();
+  absl::Status SendPart(absl::string_view bytes);
   absl::Status Complete();
   // Whether the object in the bucket is the result of this upload.
   bool IsStored();
@@ -37,7 +36,7 @@ class S3Upload : public ObjectWriter {
 
   S3Client& client_;
   const std::string name_;
-  const size_t first_part_bytes_;
+  const size_t part_bytes_;
   std::string part_;
   std::string upload_id_;  // Empty before the first part and after completion.
   std::string marker_;     // A random value in the object's metadata.

@@ -102,6 +102,8 @@ class MockS3(http.server.ThreadingHTTPServer):
         self.completion_seconds = 0
         self.throttles_every_part_once = False
         self.throttled_parts = set()
+        # "ceph" matches only an ETag without quotes, and "r2" rejects such an ETag.
+        self.dialect = "aws"
         # Responses that replace the next calls of an operation.
         self.faults = collections.defaultdict(list)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -167,6 +169,12 @@ class MockS3(http.server.ThreadingHTTPServer):
     def on_put(self, request):
         stored = self.objects.get(request.key)
         expected = request.headers["if-match"]
+        if self.dialect == "r2" and expected and not expected.startswith('"'):
+            return error(400, "InvalidArgument")
+        if expected and self.dialect == "aws":
+            expected = expected.strip('"')
+        if expected and self.dialect != "r2":
+            expected = f'"{expected}"'
         if (request.headers["if-none-match"] and stored is not None) or (
             expected and expected != etag_of(stored or b"")
         ):
@@ -221,6 +229,9 @@ class MockS3(http.server.ThreadingHTTPServer):
     def on_complete(self, request):
         parts = self.uploads.pop(request.query["uploadId"])
         etags = re.findall("<ETag>(.*?)</ETag>", request.body.decode())
+        sizes = [len(parts[etag]) for etag in etags]
+        if self.dialect == "r2" and any(size != max(sizes) for size in sizes[:-1]):
+            return error(400, "InvalidPart")
         self.objects[request.key] = b"".join(parts[etag] for etag in etags)
         etag = element("ETag", etag_of(self.objects[request.key]))
         return 200, "  \n" + element("CompleteMultipartUploadResult", etag), {}

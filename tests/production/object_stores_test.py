@@ -100,6 +100,24 @@ class ObjectStoresTest(ProductionTest):
         operator.text("backup restore", place, "large", "--as", "restored")
         self.assertTrue(sorted(self.stored("restored")) == sorted(lines))
 
+    def test_backups_work_with_each_service_s_rules_for_etags_and_parts(self):
+        operator = self.operator()
+        operator.log_in(self.root.key)
+        self.root.text("stream create", "wide", "--shards", 1, "--wait")
+        self.addCleanup(self.root.text, "stream delete", "wide")
+        self.addCleanup(setattr, self.s3, "dialect", "aws")
+        for dialect, count in (("ceph", 1), ("r2", 480)):
+            self.s3.dialect, place = dialect, f"s3://{BUCKET}/{dialect}"
+            # For R2, the group's object has three parts.
+            lines = [
+                base64.b64encode(os.urandom(75_000)).decode() for _ in range(count)
+            ]
+            self.put("wide", lines)
+            for _ in range(3):
+                operator.text("backup create", place)
+            operator.text("backup prune", place, "--keep", "1ms")
+            self.assertEqual(operator.cli("backup verify", place)["Runs"], 1)
+
     def test_an_unknown_authority_is_explained(self):
         with self.assertRaisesRegex(CallError, "ca-certificates or set AWS_CA_BUNDLE"):
             self.operator(AWS_CA_BUNDLE="").local("backup list", f"s3://{BUCKET}/any")

@@ -39,11 +39,35 @@ TEST_F(S3StoreTest, ReplacesWhatItHasRead) {
   const SmallObject object = store().Get("one").value();
   EXPECT_EQ(object.bytes, "bytes");
   s3_.Add(412, S3Error("PreconditionFailed"));
-  AddRange("0-4/5", "other");
+  AddRange("0-4/5", "other", "\"newer\"");
   EXPECT_TRUE(absl::IsAborted(store().Replace("one", object.version, "2")));
   EXPECT_EQ(s3_.header(3, "if-match"), "\"tag\"");
   s3_.Add(404, S3Error("NoSuchKey"));
+  s3_.Add(404, S3Error("NoSuchKey"));
   EXPECT_TRUE(absl::IsAborted(store().Replace("one", object.version, "2")));
+}
+
+TEST_F(S3StoreTest, DropsTheQuotesForAServiceThatRejectsAnUnchangedETag) {
+  s3_.Add(412, S3Error("PreconditionFailed"));
+  AddRange("0-2/3", "old");
+  s3_.AddStored();
+  EXPECT_EQ(store().Replace("one", "\"tag\"", "2"), absl::OkStatus());
+  EXPECT_EQ(s3_.header(0, "if-match"), "\"tag\"");
+  EXPECT_EQ(s3_.header(2, "if-match"), "tag");
+
+  s3_.Add(412, S3Error("PreconditionFailed"));
+  AddRange("0-4/5", "other", "\"newer\"");
+  EXPECT_TRUE(absl::IsAborted(store().Replace("one", "\"next\"", "3")));
+  EXPECT_EQ(s3_.header(3, "if-match"), "next");
+}
+
+TEST_F(S3StoreTest, AServiceThatRejectsBothFormsOfAnETagIsNoConflict) {
+  for (int form = 0; form < 2; ++form) {
+    s3_.Add(412, S3Error("PreconditionFailed"));
+    AddRange("0-2/3", "old");
+  }
+  EXPECT_THAT(store().Replace("one", "\"tag\"", "2"),
+              FailsWith(StatusCode::kFailedPrecondition, "If-Match"));
 }
 
 TEST_F(S3StoreTest, ReplacesUnconditionallyIfConditionsAreNotImplemented) {

@@ -48,6 +48,17 @@ TEST_F(S3UploadTest, SendsALargeObjectInPartsWithChecksums) {
                         "<Part><PartNumber>2</PartNumber><ETag>\"b\"</ETag>"));
 }
 
+TEST_F(S3UploadTest, AllOfThousandsOfPartsButTheLastHaveOneSize) {
+  constexpr size_t kParts = 2010;
+  for (size_t i = 2; i < kParts; ++i) s3_.Add(200, "", {{"etag", "\"c\""}});
+  s3_.Add(200, kUploadCompleted);
+  store_ = Open(/*part_bytes=*/10);
+  ASSERT_EQ(Put(std::string(10 * kParts - 3, 'x')), absl::OkStatus());
+  for (size_t i = 1; i < kParts; ++i)
+    ASSERT_THAT(s3_.request(i).body, SizeIs(10)) << i;
+  EXPECT_THAT(s3_.request(kParts).body, SizeIs(7));
+}
+
 TEST_F(S3UploadTest, ACompletionWithoutAResultIsNoSuccess) {
   for (int i = 0; i < 40; ++i) s3_.Add(200, "  \n");
   EXPECT_THAT(Put(two_parts_),
@@ -136,6 +147,7 @@ TEST_F(S3UploadTest, ACancelledUploadIsAborted) {
 }
 
 TEST_F(S3UploadTest, CannotBeFinishedAfterAFailedWrite) {
+  store_ = Open(/*part_bytes=*/16U << 20);
   const auto writer = store().Create("one").value();
   is_cancelled_ = true;
   const absl::Status failure = writer->Write(two_parts_);

@@ -188,7 +188,7 @@ class ScriptedS3Fixture : public AwsSettingsFixture {
     setenv("no_proxy", "127.0.0.1", 1);
   }
 
-  std::unique_ptr<S3Store> Open() {
+  std::unique_ptr<S3Store> Open(size_t part_bytes = kPartBytesDefault) {
     S3Retries retries;
     retries.stops = [this] {
       if (on_poll_) on_poll_();
@@ -198,7 +198,8 @@ class ScriptedS3Fixture : public AwsSettingsFixture {
       reported_.push_back(failure);
     };
     retries.clock = &clock_;
-    return std::make_unique<S3Store>(Parse().value(), std::move(retries));
+    return std::make_unique<S3Store>(Parse().value(), std::move(retries),
+                                     part_bytes);
   }
   S3Store& store() {
     if (store_ == nullptr) store_ = Open();
