@@ -21,14 +21,13 @@
 #include "server/streams/tables/table_operations.h"
 #include "storage/base/ids.h"
 #include "storage/tables/item_table_set.h"
+#include "storage/tables/system_tables.h"
 
 namespace trireme {
 
 namespace v1 {
 class NodeRow;
 }
-
-inline constexpr absl::string_view kNodeTable = "trireme.nodes";
 
 struct KeptNode {
   std::string peer_address;  // Empty: where the configurations say.

@@ -44,8 +44,9 @@ absl::Status CopyTieredBlocks(const TierReader& tier, TierSpan span,
       wants_more = wants_more && *has_read;
       continue;
     }
-    const std::optional<TierFrame> lost = tier.DamagedFrameOf(span);
-    if (!lost.has_value()) return has_read.status();
+    const std::optional<TierCache::Failure> damage = tier.DamagedFrameOf(span);
+    if (!damage.has_value()) return has_read.status();
+    const TierFrame* const lost = &damage->frame.frame;
     if (!std::exchange(is_in_gap, true))
       gaps->push_back({span.place.log, span.from, lost->first_ms});
     gaps->back().until_ms = lost->last_ms;

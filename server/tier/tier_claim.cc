@@ -62,6 +62,11 @@ absl::Status TierClaim::Renew(absl::Time now) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> TierClaim::WasRenewed() {
+  if (file_ == nullptr) RETURN_IF_ERROR(Load());
+  return pending_ > 0;
+}
+
 absl::Status TierClaim::AddWait(absl::Duration wait) {
   waited_ms_ += static_cast<uint64_t>(absl::ToInt64Milliseconds(wait));
   return Save();

@@ -33,6 +33,8 @@ class TierClaim {
   absl::Status Check() { return CheckedVersion().status(); }
   // The same, and then no other copy passes the check.
   absl::Status Renew(absl::Time now);
+  // Whether this disk has ever renewed or adopted a claim, in any store.
+  absl::StatusOr<bool> WasRenewed();
 
   // For how long this node has run since it passed the check without renewing.
   // It is on the disk, so that a node which keeps restarting still gets to

@@ -1,6 +1,8 @@
 #include "server/tier/tier_filler.h"
 
 #include <algorithm>
+#include <set>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/logging.h"
@@ -87,6 +89,7 @@ absl::Status TierFiller::WriteFrame() {
 absl::Status TierFiller::FinishObject() {
   if (!writer_.has_value()) return absl::OkStatus();
   RETURN_IF_ERROR(writer_->Finish());
+  RETURN_IF_ERROR(writer_->ReadBack());
   TierObject& object = writer_->object();
   object.index = position_;
   // All slices are complete before anything reads them.
@@ -102,8 +105,35 @@ absl::Status TierFiller::FinishObject() {
 absl::Status TierFiller::Finish() {
   if (object_count_ == 0) return absl::OkStatus();
   const std::string digest = rows_.Finish().substr(0, kTierMarkerBytes);
-  if (uploads_) RETURN_IF_ERROR(store_.CreateMarker(digest));
-  return AwaitUploader(digest);
+  if (uploads_) {
+    RETURN_IF_ERROR(CheckObjectsExist());
+    RETURN_IF_ERROR(store_.CreateMarker(digest));
+  }
+  RETURN_IF_ERROR(AwaitUploader(digest));
+  return CheckObjectsExist();
+}
+
+// There is no marker during the uploads, so some may have gone to a directory
+// that was in the tier's place for a while.
+absl::Status TierFiller::CheckObjectsExist() {
+  const TierIndex& index = state_->tier().index();
+  for (const auto& [place, totals] : index.totals()) {
+    ASSIGN_OR_RETURN(const std::vector<TierObjectId> ids, index.List(place));
+    ASSIGN_OR_RETURN(const std::vector<std::string> listing,
+                     store_.List(TierDirectoryOf(place)));
+    std::set<TierObjectId> missing(ids.begin(), ids.end());
+    for (const std::string& listed : listing) {
+      if (const auto name = TierObjectName::Parse(listed))
+        missing.erase(name->id);
+    }
+    if (missing.empty()) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the tier lacks ", missing.size(), " of the restored objects in ",
+        options_->tier.cluster_id, "/", TierDirectoryOf(place),
+        "; check that the store is mounted and start this node again, or else "
+        "empty all data directories and restore again"));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status TierFiller::AwaitUploader(const std::string& digest) {

@@ -57,6 +57,7 @@ class TierFiller {
   absl::Status BeginObject();
   absl::Status WriteFrame();
   absl::Status FinishObject();
+  absl::Status CheckObjectsExist();
   absl::Status AwaitUploader(const std::string& digest);
 
   // Set at construction.

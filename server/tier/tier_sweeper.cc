@@ -26,8 +26,10 @@ std::optional<TierObjectName> ParseListedName(const std::string& listed) {
 
 absl::StatusOr<std::set<StreamPlace>> TierSweeper::ListStreams(
     GroupId group) const {
+  RETURN_IF_ERROR(store_->CheckMarker());
   ASSIGN_OR_RETURN(const std::vector<std::string> directories,
                    store_->List(TierDirectoryOf(group)));
+  RETURN_IF_ERROR(store_->CheckMarker());
   std::set<StreamPlace> places;
   for (const std::string& directory : directories) {
     if (const auto place = ParseTierDirectory(directory)) places.insert(*place);
@@ -39,6 +41,7 @@ absl::StatusOr<std::set<StreamPlace>> TierSweeper::ListStreams(
 }
 
 absl::Status TierSweeper::Sweep(const StreamPlace& place) const {
+  RETURN_IF_ERROR(store_->CheckMarker());
   // In this order, the listing has all of these objects, and the catalog knows
   // the stream of any object in the listing.
   ASSIGN_OR_RETURN(const std::vector<TierObjectId> registered,
@@ -57,6 +60,8 @@ absl::Status TierSweeper::Sweep(const StreamPlace& place) const {
     if (absl::IsUnavailable(removed) || absl::IsCancelled(removed)) break;
   }
   RETURN_IF_ERROR(removed);
+  // An empty store lists nothing and accepts every deletion.
+  RETURN_IF_ERROR(store_->CheckMarker());
   return CheckUnlisted(unlisted, horizon_ms);
 }
 

@@ -67,6 +67,7 @@ class TierUploader::Slice {
     if (writer_.has_value() && writer_->is_full())
       RETURN_IF_ERROR(FinishObject());
     if (!writer_.has_value()) {
+      RETURN_IF_ERROR(uploader_.store_->CheckMarker());
       writer_.emplace(
           uploader_.store_,
           TierObjectId{place_, end_ms_, Machine::Current().RandomBits()},
@@ -77,6 +78,10 @@ class TierUploader::Slice {
 
   absl::Status FinishObject() {
     RETURN_IF_ERROR(writer_->Finish());
+    // The object may have gone to another store that was in the tier's place
+    // for a while, so it is read back between two checks.
+    RETURN_IF_ERROR(uploader_.store_->CheckMarker());
+    RETURN_IF_ERROR(writer_->ReadBack());
     RETURN_IF_ERROR(uploader_.store_->CheckMarker());
     v1::Command command;
     command.set_register_tier_object(writer_->object().Encode());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "storage/base/errors.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
 
@@ -20,12 +21,15 @@ constexpr absl::Duration kTierSweepPeriod = absl::Hours(24);
 constexpr absl::Duration kTierBackoffMax = absl::Minutes(5);
 // A directory on a server that is gone can block a call without limit.
 constexpr absl::Duration kTierStepMax = absl::Minutes(10);
-constexpr size_t kLocationChecksMax = 16;
 constexpr absl::Duration kProbeBackoffMax = absl::Seconds(10);
 
 // The wall clock may also be set back.
 bool HasPassed(absl::Duration period, absl::Time since, absl::Time now) {
   return absl::AbsDuration(now - since) >= period;
+}
+
+bool LacksMarker(const absl::Status& status) {
+  return ReasonOf(status) == ErrorReason::kTierUnavailable;
 }
 
 }  // namespace
@@ -43,6 +47,7 @@ Tiering::Tiering(StateMachine* state, Replicas* replicas, const Clock* clock,
           [this] { return stop_.WaitFor(absl::ZeroDuration()); },
           [this](const absl::Status& failure) { Note(task_, failure); }),
       claim_(&store_, replicas->self(), std::move(disk)),
+      store_marker_(state, replicas, &stop_, &store_, &claim_),
       uploader_(state, {replicas, &stop_}, &store_),
       sweeper_(state, {replicas, &stop_}, clock, &store_),
       next_probe_(started_),
@@ -70,7 +75,8 @@ absl::Duration Tiering::RunRound() {
   if (clock_->MonotonicNow() >= next_probe_ && MayRun(Task::kProbe)) Probe();
   RecheckDownloads();
   const bool has_store = !IsFailing(Task::kProbe);
-  Note(Task::kAgree, has_store ? CheckNodesAgree() : absl::OkStatus());
+  task_ = Task::kAgree;
+  Note(Task::kAgree, has_store ? AgreeOnStore() : absl::OkStatus());
   const bool is_ready = has_store && !IsFailing(Task::kAgree);
   const std::set<GroupId> led = LedGroups();
   const absl::Time now = clock_->WallNow();
@@ -91,8 +97,11 @@ absl::Duration Tiering::RunRound() {
   task_ = Task::kSweep;
   if (has_store && !renewal_.has_value()) AwaitClaim(is_ready);
   if (has_store) RenewClaim();
-  if (is_ready && renewal_.has_value() && MayRun(Task::kSweep))
-    Note(Task::kSweep, renewal_->ok() ? SweepDue(led) : *renewal_);
+  if (is_ready && renewal_.has_value() && MayRun(Task::kSweep)) {
+    const absl::Status swept = renewal_->ok() ? SweepDue(led) : *renewal_;
+    Note(Task::kSweep, swept);
+    if (LacksMarker(swept)) next_probe_ = started_;
+  }
   return has_more ? absl::ZeroDuration() : kTierRoundPeriod;
 }
 
@@ -109,15 +118,14 @@ bool Tiering::IsSurveyDue(absl::Time now) const {
 void Tiering::Probe() {
   task_ = Task::kProbe;
   const bool was_failing = IsFailing(Task::kProbe);
-  const absl::Status located =
-      has_located_ ? absl::OkStatus() : CheckLocation();
-  const absl::StatusOr<std::string> marker =
-      located.ok() ? store_.ReadMarker() : located;
+  const absl::StatusOr<std::string> marker = store_marker_.Read();
   const absl::Status checked = marker.ok() ? claim_.Check() : marker.status();
   Note(Task::kProbe, checked);
   if (absl::IsFailedPrecondition(checked)) {
     waited_until_.reset();
     renewal_.reset();
+  }
+  if (absl::IsFailedPrecondition(checked) || LacksMarker(checked)) {
     // Without this node's marker, the other nodes stop too.
     absl::MutexLock lock(&mu_);
     marker_.clear();
@@ -136,34 +144,8 @@ void Tiering::Probe() {
   absl::MutexLock lock(&mu_);
   marker_ = *marker;
   if (!was_failing) return;
+  renewed_at_ = absl::InfinitePast();
   for (auto& [task, failure] : failures_) failure.retry_at = started_;
-}
-
-// After a mistake in `tier`, uploads would split the records between two
-// places.
-absl::Status Tiering::CheckLocation() {
-  size_t missing = 0;
-  for (const auto& [place, totals] : state_->tier().index().totals()) {
-    for (const ShardChange& log : state_->shards().List(place.group)) {
-      const Counter until = log.record.tiered_until;
-      if (log.shard.stream != place.stream || until == 0) continue;
-      ASSIGN_OR_RETURN(const std::vector<PlacedFrame> newest,
-                       state_->tier().index().FramesOf(
-                           {{place.group, log.shard}, until - 1, until}, 1));
-      if (newest.empty()) continue;
-      const absl::Status read =
-          store_.Download(newest.front().object, newest.front().frame).status();
-      if (!absl::IsNotFound(read))
-        return absl::IsDataLoss(read) ? absl::OkStatus() : read;
-      ++missing;
-      break;
-    }
-    if (missing == kLocationChecksMax) break;
-  }
-  if (missing == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "the newest objects of this cluster are not in the store, so no records "
-      "move; correct `tier`, or trim the streams whose objects are lost");
 }
 
 std::string Tiering::DescribeDamage(const TierCache::Failure& failure) const {
@@ -192,13 +174,20 @@ void Tiering::RecheckDownloads() {
   cache.ReadAhead(frames, /*depth=*/0);
 }
 
-// A node that does not share the store could not read what the others upload.
-absl::Status Tiering::CheckNodesAgree() const {
+absl::Status Tiering::AgreeOnStore() {
   std::string marker;
   {
     absl::MutexLock lock(&mu_);
     marker = marker_;
   }
+  RETURN_IF_ERROR(CheckNodesAgree(marker));
+  absl::Status recorded = store_marker_.Record(marker);
+  if (!recorded.ok()) next_probe_ = started_;
+  return recorded;
+}
+
+// A node that does not share the store could not read what the others upload.
+absl::Status Tiering::CheckNodesAgree(const std::string& marker) const {
   bool has_peer = false;
   for (const KnownNode& node : replicas_->KnownNodes()) {
     if (node.report.node == replicas_->self() || node.age > kSilenceMax)

@@ -21,6 +21,7 @@
 #include "replication/node_report.h"
 #include "replication/replicas.h"
 #include "server/tier/tier_claim.h"
+#include "server/tier/tier_marker.h"
 #include "server/tier/tier_sweeper.h"
 #include "server/tier/tier_uploader.h"
 #include "storage/base/clock.h"
@@ -57,10 +58,10 @@ class Tiering {
   absl::Duration RunRound();
   bool IsSurveyDue(absl::Time now) const;
   void Probe();
-  absl::Status CheckLocation();
   std::string DescribeDamage(const TierCache::Failure& failure) const;
   void RecheckDownloads();
-  absl::Status CheckNodesAgree() const;
+  absl::Status CheckNodesAgree(const std::string& marker) const;
+  absl::Status AgreeOnStore();
   // Measures the lag, and uploads a slice of each due stream if it may. Returns
   // whether any was due, so that the next survey follows immediately.
   absl::StatusOr<bool> UploadDue(const std::set<GroupId>& led, bool may_upload);
@@ -93,6 +94,7 @@ class Tiering {
   Task task_ = Task::kProbe;  // To which the store's retries belong.
   TierStore store_;
   TierClaim claim_;
+  TierMarker store_marker_;
   // Monotonic. Nothing until the claim has passed a check.
   std::optional<absl::Duration> waited_until_;
   // The last attempt to renew it. Objects are deleted only after a success.

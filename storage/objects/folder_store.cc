@@ -113,8 +113,16 @@ absl::Status CreateDirectories(const fs::path& path, bool for_group) {
 
 }  // namespace
 
+absl::Status FolderStore::CheckExists() const {
+  std::error_code error;
+  if (!must_exist_ || fs::is_directory(folder_, error)) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      "directory ", folder_, " does not exist; create or mount it"));
+}
+
 absl::StatusOr<std::unique_ptr<ObjectWriter>> FolderStore::Create(
     const std::string& name) {
+  if (absl::Status found = CheckExists(); !found.ok()) return found;
   std::string path = PathOf(name);
   std::error_code error;
   absl::Status created =
@@ -149,6 +157,7 @@ absl::StatusOr<SmallObject> FolderStore::Get(const std::string& name) {
 absl::Status FolderStore::Replace(const std::string& name,
                                   const std::string& version,
                                   absl::string_view bytes) {
+  if (absl::Status found = CheckExists(); !found.ok()) return found;
   std::error_code ignored;  // Told by what follows.
   fs::create_directories(folder_, ignored);
   const OpenFile lock(std::fopen(PathOf(".lock").c_str(), "ae"));

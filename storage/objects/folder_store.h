@@ -13,8 +13,15 @@ namespace trireme {
 
 class FolderStore : public ObjectStore {
  public:
-  explicit FolderStore(std::string folder, bool for_group = false)
-      : folder_(std::move(folder)), for_group_(for_group) {}
+  explicit FolderStore(std::string folder, bool for_group = false,
+                       bool must_exist = false)
+      : folder_(std::move(folder)),
+        for_group_(for_group),
+        must_exist_(must_exist) {}
+
+  // Unavailable if the directory must exist and does not. Writes fail in the
+  // same way, and so never create it.
+  absl::Status CheckExists() const;
 
   // AlreadyExists for a name that is taken.
   absl::StatusOr<std::unique_ptr<ObjectWriter>> Create(
@@ -35,6 +42,7 @@ class FolderStore : public ObjectStore {
  private:
   const std::string folder_;
   const bool for_group_;
+  const bool must_exist_;
 };
 
 }  // namespace trireme

@@ -1,7 +1,6 @@
 #include "storage/objects/object_store.h"
 
 #include <cstdio>
-#include <filesystem>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -29,12 +28,10 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> ObjectStore::Open(
         return absl::InvalidArgumentError(absl::StrCat(
             "directory ", place, " cannot encrypt with a KMS key; use S3"));
       }
-      std::error_code error;
-      if (options.must_exist && !std::filesystem::is_directory(place, error)) {
-        return absl::UnavailableError(absl::StrCat(
-            "directory ", place, " does not exist; create or mount it"));
-      }
-      return std::make_unique<FolderStore>(place, options.for_group);
+      auto store = std::make_unique<FolderStore>(place, options.for_group,
+                                                 options.must_exist);
+      if (absl::Status found = store->CheckExists(); !found.ok()) return found;
+      return store;
     }
     return absl::InvalidArgumentError(
         absl::StrCat("unsupported location '", place,

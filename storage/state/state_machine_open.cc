@@ -10,8 +10,10 @@
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/state/state_machine.h"
 #include "storage/store/keys.h"
+#include "storage/tables/system_tables.h"
 #include "storage/tables/table_rows.h"
 #include "trireme/internal/command.pb.h"
+#include "trireme/internal/node_rows.pb.h"
 
 namespace trireme {
 namespace {
@@ -29,11 +31,28 @@ absl::Status ForEachRow(const Store& store, KeyKind kind, Row row) {
   return rows->status();
 }
 
+StateMachineOptions WithRecordedMarker(StateMachineOptions options,
+                                       const ItemTableSet* tables) {
+  options.tier.recorded_marker = [tables, cluster = options.tier.cluster_id] {
+    v1::TierMarkerRow row;
+    bool is_ours = false;
+    tables->Read([&](const ItemTables& all) {
+      const auto* const table = all.Find(kNodeTable);
+      if (table == nullptr) return;
+      const StoredItem* const item = FindItem(table->second, kTierMarkerKey);
+      is_ours = item != nullptr && row.ParseFromString(*item->bytes) &&
+                row.cluster_id() == cluster;
+    });
+    return is_ours ? row.marker() : std::string();
+  };
+  return options;
+}
+
 }  // namespace
 
 StateMachine::StateMachine(std::unique_ptr<Store> store,
                            const StateMachineOptions& options)
-    : options_(options),
+    : options_(WithRecordedMarker(options, &tables_)),
       store_(std::move(store)),
       claims_(kGroupCountMax),
       producers_(kGroupCountMax),

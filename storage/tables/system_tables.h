@@ -15,10 +15,12 @@ namespace trireme {
 inline constexpr absl::string_view kAccessTable = "trireme.access";
 inline constexpr absl::string_view kChannelTable = "trireme.channels";
 inline constexpr absl::string_view kDataKeyTable = "trireme.data-keys";
+inline constexpr absl::string_view kNodeTable = "trireme.nodes";
 inline constexpr absl::string_view kQueueTable = "trireme.queues";
 
 inline constexpr absl::string_view kChannelRowPrefix = "channel/";
 inline constexpr absl::string_view kQueueRowPrefix = "queue/";
+inline constexpr absl::string_view kTierMarkerKey = "tier-marker";
 
 // The rows of a stream's data keys stand together, by number.
 inline std::string DataKeyRowPrefix(StreamId stream) {

@@ -30,10 +30,11 @@ absl::Status TierObjectWriter::Add(ShardIndex log, TierFrameBuilder* frame) {
 }
 
 absl::Status TierObjectWriter::Finish() {
+  return store_ == nullptr ? absl::OkStatus() : writer_->Finish();
+}
+
+absl::Status TierObjectWriter::ReadBack() {
   if (store_ == nullptr) return absl::OkStatus();
-  RETURN_IF_ERROR(writer_->Finish());
-  // The object becomes the only copy. A policy, for example, may let the nodes
-  // write objects but not read them.
   return store_->Download(object_.name(), object_.ranges.back().frames.back())
       .status();
 }

@@ -28,8 +28,11 @@ class TierObjectWriter {
   bool is_full() const;
   // Logs must be added in ascending order.
   absl::Status Add(ShardIndex log, TierFrameBuilder* frame);
-  // Completes the object and reads its last frame back. It needs a frame.
+  // Completes the object. It needs a frame.
   absl::Status Finish();
+  // Downloads the last frame, because the object becomes the only copy. A
+  // policy, for example, may let the nodes write objects but not read them.
+  absl::Status ReadBack();
   TierObject& object() { return object_; }
 
  private:

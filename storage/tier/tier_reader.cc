@@ -57,6 +57,8 @@ absl::StatusOr<TierCache::Blocks> TierReader::Await(const PlacedFrame& frame,
       return TierUnavailable(DescribeTierDamage(frame.object, blocks.status()));
     // The store's own error may name hosts and keys, which are not a client's
     // concern.
+    if (ReasonOf(blocks.status()) == ErrorReason::kTierUnavailable)
+      return TierUnavailable("the store lacks this cluster's marker");
     if (!is_patient || !absl::IsUnavailable(blocks.status()) ||
         clock.MonotonicNow() >= deadline)
       return TierUnavailable("the store fails or is too slow");
@@ -64,7 +66,7 @@ absl::StatusOr<TierCache::Blocks> TierReader::Await(const PlacedFrame& frame,
   }
 }
 
-std::optional<TierFrame> TierReader::DamagedFrameOf(
+std::optional<TierCache::Failure> TierReader::DamagedFrameOf(
     const TierSpan& span) const {
   const auto frames = index_->FramesOf(span, 1);
   if (cache_ == nullptr || !frames.ok() || frames->empty()) return std::nullopt;
@@ -72,7 +74,7 @@ std::optional<TierFrame> TierReader::DamagedFrameOf(
       cache_->Await(frames->front(), kScanDownloadWait, /*is_patient=*/true)
           .status();
   if (!IsTierDamage(why)) return std::nullopt;
-  return frames->front().frame;
+  return TierCache::Failure{frames->front(), why};
 }
 
 void TierReader::ReadAhead(std::span<const PlacedFrame> frames) const {

@@ -45,7 +45,7 @@ class TierReader {
   absl::Status Verify(const PlacedFrame& frame) const;
 
   // The span's first frame, if a download shows that it is missing or corrupt.
-  std::optional<TierFrame> DamagedFrameOf(const TierSpan& span) const;
+  std::optional<TierCache::Failure> DamagedFrameOf(const TierSpan& span) const;
 
   const TierIndex& index() const { return *index_; }
   // Null if no tier is configured.

@@ -1,10 +1,12 @@
 #include "storage/tier/tier_store.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "storage/base/clock.h"
+#include "storage/base/errors.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
 #include "storage/tier/tier_frame.h"
@@ -66,11 +68,23 @@ auto TierStore::WithDeadline(Call call) {
   return decltype(result)(last_failure_);
 }
 
-absl::StatusOr<SmallObject> TierStore::GetSidecar(
+absl::StatusOr<SmallObject> TierStore::GetUnchecked(
     const std::string& extension) {
   RETURN_IF_ERROR(Open());
   return WithDeadline(
       [&] { return store_->Get(options_->cluster_id + extension); });
+}
+
+// The right store may have come back just before the check, so an absence
+// counts only between two checks.
+absl::StatusOr<SmallObject> TierStore::GetSidecar(
+    const std::string& extension) {
+  ASSIGN_OR_RETURN(SmallObject object, GetUnchecked(extension));
+  RETURN_IF_ERROR(CheckMarker());
+  if (!object.version.empty()) return object;
+  ASSIGN_OR_RETURN(object, GetUnchecked(extension));
+  RETURN_IF_ERROR(CheckMarker());
+  return object;
 }
 
 absl::Status TierStore::ReplaceSidecar(const std::string& extension,
@@ -90,11 +104,9 @@ std::string TierStore::PathOfSidecar(const std::string& extension) const {
 }
 
 absl::StatusOr<std::string> TierStore::FindMarker() {
-  ASSIGN_OR_RETURN(const SmallObject marker, GetSidecar(kMarkerExtension));
-  if (marker.version.empty() || marker.bytes.size() == kTierMarkerBytes)
-    return marker.bytes;
-  return absl::DataLossError(
-      absl::StrCat(PathOfSidecar(kMarkerExtension), " is corrupt; delete it"));
+  ASSIGN_OR_RETURN(const SmallObject marker, GetUnchecked(kMarkerExtension));
+  // One that an operator has written may end with a newline.
+  return std::string(absl::StripAsciiWhitespace(marker.bytes));
 }
 
 absl::Status TierStore::CreateMarker(const std::string& text) {
@@ -103,25 +115,18 @@ absl::Status TierStore::CreateMarker(const std::string& text) {
 }
 
 absl::StatusOr<std::string> TierStore::ReadMarker() {
-  // Opening the store again shows that a directory is still there.
-  store_.reset();
   ASSIGN_OR_RETURN(std::string marker, FindMarker());
-  if (marker.empty()) {
-    RETURN_IF_ERROR(CreateMarker(
-        absl::StrFormat("%016x", Machine::Current().RandomBits())));
-    ASSIGN_OR_RETURN(marker, FindMarker());
-  }
-  if (!marker.empty()) return marker_ = marker;
-  return absl::UnavailableError(absl::StrCat(
-      PathOfSidecar(kMarkerExtension), " is missing after it was written"));
-}
-
-absl::Status TierStore::CheckMarker() {
-  ASSIGN_OR_RETURN(const std::string marker, FindMarker());
-  if (!marker_.empty() && marker == marker_) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat(PathOfSidecar(kMarkerExtension),
-                   " has changed or is gone; check that the store is mounted"));
+  const std::string recorded = options_->recorded_marker();
+  if (marker.size() == kTierMarkerBytes &&
+      (recorded.empty() || marker == recorded || marker == kReplacementMarker))
+    return marker;
+  return MakeError(
+      ErrorReason::kTierUnavailable,
+      absl::StrCat("the store is not this cluster's tier, because the marker ",
+                   PathOfSidecar(kMarkerExtension),
+                   marker.empty() ? " is missing" : " has changed",
+                   "; mount the store or correct `tier`, and if it is lost for "
+                   "good, see docs/operate/tiering.md#replace-a-lost-tier"));
 }
 
 absl::StatusOr<std::unique_ptr<ObjectWriter>> TierStore::Create(
@@ -135,7 +140,22 @@ absl::StatusOr<std::string> TierStore::Download(const TierObjectName& name,
   return std::move(DownloadAdjacent(name, {&frame, 1}).front());
 }
 
+// As in GetSidecar, damage counts only between two checks.
 std::vector<absl::StatusOr<std::string>> TierStore::DownloadAdjacent(
+    const TierObjectName& name, std::span<const TierFrame> frames) {
+  const auto is_damaged = [](const absl::StatusOr<std::string>& blocks) {
+    return IsTierDamage(blocks.status());
+  };
+  for (bool is_repeated = false;; is_repeated = true) {
+    auto results = DownloadUnchecked(name, frames);
+    if (std::ranges::none_of(results, is_damaged)) return results;
+    const absl::Status checked = CheckMarker();
+    if (!checked.ok()) std::ranges::replace_if(results, is_damaged, checked);
+    if (!checked.ok() || is_repeated) return results;
+  }
+}
+
+std::vector<absl::StatusOr<std::string>> TierStore::DownloadUnchecked(
     const TierObjectName& name, std::span<const TierFrame> frames) {
   using Results = std::vector<absl::StatusOr<std::string>>;
   if (const absl::Status opened = Open(); !opened.ok())

@@ -1,5 +1,7 @@
 // TierStore is this cluster's directory in the object store that is its tier.
-// It opens that store when it is first needed.
+// It opens that store when it is first needed. An unmounted directory looks
+// like an empty store, so only one with the cluster's marker can say that
+// something is missing (docs/internals/storage-format.md#the-marker).
 //
 // One owner, one thread. Calls block.
 #ifndef TRIREME_STORAGE_TIER_TIER_STORE_H_
@@ -14,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "storage/objects/object_store.h"
 #include "storage/tier/tier_object.h"
@@ -24,6 +27,8 @@ namespace trireme {
 inline constexpr uint64_t kTierUploadBytes = 12U << 20;
 
 inline constexpr size_t kTierMarkerBytes = 16;
+// An operator gives this marker to the store that replaces a lost one.
+inline constexpr absl::string_view kReplacementMarker = "replaces-the-old";
 
 struct TierOptions {
   // For a directory or s3://BUCKET/PREFIX. The directory must exist, because an
@@ -36,6 +41,9 @@ struct TierOptions {
       ObjectStoreOptions)>
       open = nullptr;
   std::string cluster_id = {};
+  // The marker that the cluster has recorded, or an empty string. Thread-safe.
+  // The StateMachine sets it.
+  std::function<std::string()> recorded_marker = [] { return std::string(); };
   // Older records move to the tier.
   absl::Duration local_retention = absl::Hours(24);
   uint64_t object_bytes_max = 256U << 20;
@@ -54,19 +62,18 @@ class TierStore {
   TierStore(const TierOptions* options, std::function<bool()> stops,
             std::function<void(const absl::Status&)> on_retry);
 
-  // A random text that is stored in the tier, which it creates if there is
-  // none. Nodes that read the same one share their tier.
-  absl::StatusOr<std::string> ReadMarker();
-  // The two halves of that. The marker is empty if there is none, and one that
-  // exists is kept.
+  // A random text that is stored in the tier, and empty if there is none.
   absl::StatusOr<std::string> FindMarker();
+  // A marker that exists is kept.
   absl::Status CreateMarker(const std::string& text);
-  // An error unless the marker is still the one that was read last. An
-  // unmounted directory, for example, accepts objects but has no marker.
-  absl::Status CheckMarker();
+  // The marker, if it is this cluster's. Any marker may be, until one has been
+  // recorded. Errors: kTierUnavailable if it is not, and those of the store.
+  absl::StatusOr<std::string> ReadMarker();
+  absl::Status CheckMarker() { return ReadMarker().status(); }
 
   // As Get, Replace and PathOf of ObjectStore, for the small objects that are
-  // named like the cluster's directory with an extension.
+  // named like the cluster's directory with an extension. The first also checks
+  // the marker.
   absl::StatusOr<SmallObject> GetSidecar(const std::string& extension);
   absl::Status ReplaceSidecar(const std::string& extension,
                               const std::string& version,
@@ -77,7 +84,7 @@ class TierStore {
   absl::StatusOr<std::unique_ptr<ObjectWriter>> Create(
       const TierObjectName& name);
   // Returns the frame's blocks. Errors: NotFound if the object is missing, and
-  // DataLoss if it is corrupt.
+  // DataLoss if it is corrupt. Both come only from a store with the marker.
   absl::StatusOr<std::string> Download(const TierObjectName& name,
                                        const TierFrame& frame);
   // The same for each of some frames that follow one another, in one request.
@@ -91,6 +98,9 @@ class TierStore {
  private:
   absl::Status Open();
   std::string NameInStore(absl::string_view name) const;
+  absl::StatusOr<SmallObject> GetUnchecked(const std::string& extension);
+  std::vector<absl::StatusOr<std::string>> DownloadUnchecked(
+      const TierObjectName& name, std::span<const TierFrame> frames);
   // Runs `call`, and cancels it if it takes too long.
   template <typename Call>
   auto WithDeadline(Call call);
@@ -101,7 +111,6 @@ class TierStore {
   const std::function<void(const absl::Status&)> on_retry_;
 
   std::unique_ptr<ObjectStore> store_;
-  std::string marker_;
   absl::Duration deadline_ = absl::InfiniteDuration();  // Monotonic.
   absl::Status last_failure_;                           // Of the current call.
 };

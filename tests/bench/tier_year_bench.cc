@@ -122,7 +122,7 @@ class TieredYear : public Replicas, public Clock {
     options_.tier.open = [this](const ObjectStoreOptions&) {
       return std::make_unique<CountingStore>(&bucket_);
     };
-    Must(store_.ReadMarker().status());
+    Must(store_.CreateMarker(std::string(kTierMarkerBytes, '0')));
     Open();
   }
 

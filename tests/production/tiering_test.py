@@ -28,6 +28,7 @@ class TieringTest(BackupTestCase):
         certificate = cluster.certificates / "node-1.crt"
         cls.s3 = MockS3(certificate, certificate.with_suffix(".key"))
         cls.addClassCleanup(cls.s3.close)
+        cls.s3.dialect = "ceph"
         cls.s3.objects[FOREIGN] = b"theirs"
         key = cls.s3.new_key()
         cls.environment = {
@@ -227,6 +228,25 @@ class TieringTest(BackupTestCase):
         self.root.text("stream trim", stream, "--before", before)
         wait_for("the object to be deleted", lambda: name not in self.tiered())
         self.assertEqual(self.stored(stream), ["new"])
+        self.delete(stream)
+        wait_for("the objects to be deleted", lambda: not self.tiered())
+
+    def test_an_empty_bucket_is_not_taken_for_a_new_tier(self):
+        stream = self.new_stream("emptied")
+        lines = self.put(stream, events(500))
+        self.wait_until_tiered()
+        with self.s3.lock:
+            objects, self.s3.objects = self.s3.objects, {}
+        lines += self.put(stream, events(500, len(lines)))
+        wait_for(
+            "each node's error",
+            lambda: all(".marker is missing" in one["Error"] for one in self.tiers()),
+        )
+        with self.s3.lock:
+            strays, self.s3.objects = self.s3.objects, objects
+        self.assertEqual([name for name in strays if name.endswith(".marker")], [])
+        lines.append(self.outlast_local_retention(stream))
+        self.assertCountEqual(self.stored(stream), lines)
         self.delete(stream)
         wait_for("the objects to be deleted", lambda: not self.tiered())
 

@@ -57,6 +57,7 @@ class Story {
         channel_kind_(seed % 2 == 0   ? ChannelKind::kChannel
                       : seed % 4 == 1 ? ChannelKind::kHandlerToBucket
                                       : ChannelKind::kHandlerToEndpoint),
+        unmounts_tier_(seed % 10 == 7),
         buckets_(seed),
         tier_(seed),
         cluster_(OptionsFor(seed, trace)),
@@ -69,6 +70,8 @@ class Story {
     if (Await(Scene::Role::kWriter)) Live();
     if (is_well() && Await(Scene::Role::kWriter)) Finish();
     for (const StreamLedger& stream : scene_.streams()) stream.CheckReaders();
+    if (tier_.HasStrayMarker())
+      scene_.Fail("tier_marker", "an empty store was taken for a new tier");
     if (tier_.requests() > 0)
       scene_.Count("requests to the tier", tier_.requests());
     scene_.Count("virtual seconds",
@@ -165,6 +168,21 @@ class Story {
     faults_.Start();
   }
 
+  // For a few requests of an upload or a sweep, or for seconds.
+  void MaybeUnmountTier() {
+    if (!unmounts_tier_ || !scene_.has_faults() ||
+        scene_.now() < next_unmount_ || !scene_.random().Chance(0.1) ||
+        !tier_.HasRecords())
+      return;
+    const Micros duration = scene_.random().Chance(0.6)
+                                ? scene_.Between(20, 60) * kMillisecond
+                                : scene_.Between(kSecond, 6 * kSecond);
+    next_unmount_ = scene_.now() + duration + kSecond;
+    tier_.set_mounted(false);
+    cluster_.events().After(duration, [this] { tier_.set_mounted(true); });
+    scene_.Count("unmounts of the tier");
+  }
+
   void Live() {
     const auto duration =
         static_cast<Micros>(choices_.Between(8 * kSecond, 20 * kSecond));
@@ -178,6 +196,7 @@ class Story {
     StartCellOperator(scene_, expires, readers_);
     tier_.set_failure_chance(0.05);
     tier_.OnStep([this] {
+      MaybeUnmountTier();
       if (!scene_.has_faults() || scene_.now() < quiet_until_ ||
           !scene_.random().Chance(0.02))
         return;
@@ -251,6 +270,7 @@ class Story {
 
   Random choices_;
   const ChannelKind channel_kind_;
+  const bool unmounts_tier_;
   SimBuckets buckets_;
   SimTier tier_;
   ReaderOptions readers_;
@@ -260,6 +280,7 @@ class Story {
   StreamLedger* stream_ = nullptr;
   uint64_t strays_ = 0;
   Micros quiet_until_ = 0;
+  Micros next_unmount_ = 0;
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "tests/sim/node/sim_tier.h"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <vector>
@@ -22,7 +23,7 @@ class SimTier::Writer : public ObjectWriter {
   }
   absl::Status Finish() override {
     return tier_->Request(/*is_step=*/true, [this] {
-      tier_->objects_[name_] = bytes_;
+      tier_->visible()[name_] = bytes_;
       return absl::OkStatus();
     });
   }
@@ -35,7 +36,7 @@ class SimTier::Writer : public ObjectWriter {
 
 class SimTier::Connection : public ObjectStore {
  public:
-  explicit Connection(SimTier* tier) : tier_(tier), objects_(tier->objects_) {}
+  explicit Connection(SimTier* tier) : tier_(tier) {}
 
   absl::StatusOr<std::unique_ptr<ObjectWriter>> Create(
       const std::string& name) override {
@@ -45,7 +46,7 @@ class SimTier::Connection : public ObjectStore {
   absl::StatusOr<SmallObject> Get(const std::string& name) override {
     SmallObject object;
     RETURN_IF_ERROR(tier_->Request(/*is_step=*/false, [&] {
-      if (objects_.contains(name)) object = {objects_[name], objects_[name]};
+      if (objects().contains(name)) object = {objects()[name], objects()[name]};
       return absl::OkStatus();
     }));
     return object;
@@ -53,9 +54,9 @@ class SimTier::Connection : public ObjectStore {
   absl::Status Replace(const std::string& name, const std::string& version,
                        absl::string_view bytes) override {
     return tier_->Request(/*is_step=*/true, [&] {
-      if (objects_[name] != version)
+      if ((objects().contains(name) ? objects()[name] : "") != version)
         return absl::AbortedError("it has changed");
-      objects_[name] = std::string(bytes);
+      objects()[name] = std::string(bytes);
       return absl::OkStatus();
     });
   }
@@ -63,17 +64,17 @@ class SimTier::Connection : public ObjectStore {
                                         uint64_t offset, size_t size) override {
     std::string bytes;
     RETURN_IF_ERROR(tier_->Request(has_written_, [&] {
-      if (!objects_.contains(name)) return absl::NotFoundError(name);
-      if (objects_[name].size() < offset + size)
+      if (!objects().contains(name)) return absl::NotFoundError(name);
+      if (objects()[name].size() < offset + size)
         return EndsBefore(name, offset + size);
-      bytes = objects_[name].substr(offset, size);
+      bytes = objects()[name].substr(offset, size);
       return absl::OkStatus();
     }));
     return bytes;
   }
   absl::Status Remove(const std::string& name) override {
     return tier_->Request(/*is_step=*/true, [&] {
-      objects_.erase(name);
+      objects().erase(name);
       return absl::OkStatus();
     });
   }
@@ -81,8 +82,8 @@ class SimTier::Connection : public ObjectStore {
       const std::string& directory) override {
     std::set<std::string> names;
     RETURN_IF_ERROR(tier_->Request(/*is_step=*/true, [&] {
-      for (auto at = objects_.lower_bound(directory);
-           at != objects_.end() && absl::StartsWith(at->first, directory);
+      for (auto at = objects().lower_bound(directory);
+           at != objects().end() && absl::StartsWith(at->first, directory);
            ++at) {
         const size_t slash = at->first.find('/', directory.size());
         names.insert(slash == std::string::npos
@@ -102,12 +103,12 @@ class SimTier::Connection : public ObjectStore {
   }
 
  private:
+  std::map<std::string, std::string>& objects() { return tier_->visible(); }
   static absl::Status Unused() {
     return absl::UnimplementedError("the tier makes no such request");
   }
 
   SimTier* const tier_;
-  std::map<std::string, std::string>& objects_;
   bool has_written_ = false;  // Then it is an uploader's.
 };
 
@@ -122,6 +123,18 @@ TierOptions SimTier::Options(absl::Duration local_retention) {
           .object_bytes_max = 8U << 10,
           .cache_bytes = 256U << 10,
           .download_threads = 3};
+}
+
+bool SimTier::HasStrayMarker() const {
+  return std::ranges::any_of(strays_, [](const auto& object) {
+    return absl::EndsWith(object.first, ".marker");
+  });
+}
+
+bool SimTier::HasRecords() const {
+  return std::ranges::any_of(objects_, [](const auto& object) {
+    return absl::StrContains(object.first, "/stream-");
+  });
 }
 
 absl::Status SimTier::Request(bool is_step,

@@ -29,6 +29,13 @@ class SimTier {
     on_step_ = std::move(on_step);
   }
 
+  // While it is not mounted, an empty store is in its place.
+  void set_mounted(bool is_mounted) { is_mounted_ = is_mounted; }
+  // Whether a node has taken that empty store for a new tier.
+  bool HasStrayMarker() const;
+  // Until the first upload, nothing says which store is the tier.
+  bool HasRecords() const;
+
   // By name.
   std::map<std::string, std::string>& objects() { return objects_; }
   uint64_t requests() const { return requests_; }
@@ -37,12 +44,17 @@ class SimTier {
   class Connection;
   class Writer;
 
+  std::map<std::string, std::string>& visible() {
+    return is_mounted_ ? objects_ : strays_;
+  }
   absl::Status Request(bool is_step, absl::FunctionRef<absl::Status()> effect);
 
   Random random_;
   double failure_chance_ = 0;
   absl::AnyInvocable<void()> on_step_;
   std::map<std::string, std::string> objects_;
+  bool is_mounted_ = true;
+  std::map<std::string, std::string> strays_;  // In the empty store.
   uint64_t requests_ = 0;
 };
 

@@ -17,6 +17,7 @@ class TierClaimTest : public testing::Test {
   TierClaimTest() {
     options_.cluster_id = "cluster";
     fs::create_directories(top_ / "tier");
+    EXPECT_TRUE(store_.CreateMarker("0123456789abcdef").ok());
   }
 
   // As after a start of node 1 on that disk.
@@ -49,6 +50,19 @@ TEST_F(TierClaimTest, ACopyIsFencedOnceTheOriginalRenewsWhateverItsClockSays) {
   fs::remove(top_ / "tier/cluster.node-1");
   ASSERT_TRUE(Open("copy").Renew(absl::FromUnixSeconds(20)).ok());
   EXPECT_TRUE(IsFenced(Open("original")));
+}
+
+TEST_F(TierClaimTest, ACopyCannotTakeOverWhileTheStoreIsNotMounted) {
+  ASSERT_TRUE(Open("original").Renew(absl::FromUnixSeconds(1)).ok());
+  Copy("original", "copy");
+  ASSERT_TRUE(Open("original").Renew(absl::FromUnixSeconds(2)).ok());
+  fs::rename(top_ / "tier", top_ / "unmounted");
+  fs::create_directory(top_ / "tier");
+  EXPECT_TRUE(
+      absl::IsUnavailable(Open("copy").Renew(absl::FromUnixSeconds(3))));
+  EXPECT_TRUE(fs::is_empty(top_ / "tier"));
+  fs::rename(top_ / "unmounted", top_ / "tier");
+  EXPECT_TRUE(IsFenced(Open("copy")));
 }
 
 TEST_F(TierClaimTest, OnlyAReplacementAdoptsAClaimAndOnlyOnce) {

@@ -126,5 +126,15 @@ TEST_F(FolderStoreTest, ErrorsNameThePath) {
       << written;
 }
 
+TEST_F(FolderStoreTest, ADirectoryThatMustExistIsNotCreatedAgain) {
+  const std::string place = folder_ + "/mounted";
+  fs::create_directory(place);
+  const auto store = ObjectStore::Open(place, {.must_exist = true}).value();
+  fs::remove(place);
+  EXPECT_TRUE(absl::IsUnavailable(store->Create("run/one").status()));
+  EXPECT_TRUE(absl::IsUnavailable(store->Replace("two", "", "2")));
+  EXPECT_FALSE(fs::exists(place));
+}
+
 }  // namespace
 }  // namespace trireme

@@ -23,6 +23,7 @@ class TieredStateTest : public ::testing::Test {
 
   // Entries 2 to 5 have the records "a" to "d", a second apart.
   TieredStateTest() {
+    std::ofstream(tier_.path() + "/cluster.marker") << "0123456789abcdef";
     replica_.Command(1, OpenShards(1, {0}), kStartMs);
     int64_t time_ms = kStartMs;
     for (const char* data : {"a", "b", "c", "d"})
@@ -167,6 +168,7 @@ TEST(TierCacheTest, ACorruptFrameDoesNotAffectTheOthersOfItsRequest) {
   const TemporaryDirectory directory;
   TierOptions options = TierOptions::At(directory.path());
   options.cluster_id = "cluster";
+  std::ofstream(directory.path() + "/cluster.marker") << "0123456789abcdef";
   constexpr uint32_t kLogs = 8;
   constexpr uint32_t kCorruptLog = 3;
   std::vector<PlacedFrame> frames;
@@ -251,16 +253,6 @@ TEST_F(TieredStateTest, ATrimInsideAnObjectLowersItsSize) {
   EXPECT_EQ(share_since(1000), 1);
   EXPECT_NEAR(share_since(2500), 0.5, 0.02);
   EXPECT_EQ(share_since(4001), 0);
-}
-
-TEST_F(TieredStateTest, ADirectoryWithoutItsMarkerIsAnotherStore) {
-  const TierOptions options = Options().tier;
-  TierStore store(
-      &options, [] { return false; }, /*on_retry=*/nullptr);
-  ASSERT_TRUE(store.ReadMarker().ok());
-  EXPECT_EQ(store.CheckMarker(), absl::OkStatus());
-  std::filesystem::remove(tier_.path() + "/cluster.marker");
-  EXPECT_THAT(store.CheckMarker().message(), HasSubstr("is gone"));
 }
 
 TEST_F(TieredStateTest, ANewReplicaCopiesOnlyLocalRecords) {
