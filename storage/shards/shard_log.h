@@ -41,6 +41,7 @@ struct ShardState {
   Counter next = 0;             // One beyond the newest record's counter.
   int64_t last_arrival_ms = 0;  // Of the newest record; 0 when there is none.
   std::optional<Counter> end;   // Set once sealed: no record is at or beyond.
+  Counter lost_until = 0;       // See ShardRecord.
 };
 
 class ShardTable;

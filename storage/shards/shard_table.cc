@@ -56,6 +56,7 @@ std::string EncodeShardRecord(const ShardRecord& record) {
   row.set_imported(record.imported);
   row.set_tiered_until(record.tiered_until);
   row.set_local_from(record.local_from);
+  row.set_lost_until(record.lost_until);
   row.set_not_opened(!record.opened);
   row.set_newest_in(static_cast<uint32_t>(record.newest_in));
   for (const ShardPlace& place : record.elsewhere) {
@@ -84,6 +85,7 @@ absl::StatusOr<ShardRecord> DecodeShardRecord(absl::string_view bytes) {
   record.imported = row.imported();
   record.tiered_until = row.tiered_until();
   record.local_from = row.local_from();
+  record.lost_until = row.lost_until();
   record.opened = !row.not_opened();
   // Written by a version that knew one class only: 0.
   const auto newest_in = ToRetentionClass(
@@ -117,6 +119,7 @@ ShardState ShardTable::State(GroupId group, ShardKey shard) const {
   state.next = record->next;
   state.last_arrival_ms = record->last_arrival_ms;
   state.end = record->end;
+  state.lost_until = record->lost_until;
   return state;
 }
 

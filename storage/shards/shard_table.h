@@ -63,6 +63,8 @@ struct ShardRecord {
   // This node reads those before this counter from the tier. It is higher while
   // an unfinished snapshot transfer has left out records for that reason.
   Counter local_from = 0;
+  // Its restore has lacked the last records before this counter.
+  Counter lost_until = 0;
 
   bool exists() const { return opened && !dropped; }
   // How long this node keeps the blocks of the log, unless it is dropped.

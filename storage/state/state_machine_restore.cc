@@ -32,6 +32,7 @@ absl::Status CheckBlocks(const v1::RestoreShardCommand& command, LogIndex index,
   const Counter limit =
       command.imported() ? kCounterMax : MakeCounter(index, 0);
   const Counter end = command.has_end_counter() ? command.end_counter() : limit;
+  if (command.lost_until() > std::min(end, limit)) return CountedFurther();
   Counter next = 0;
   int64_t arrival_ms = 0;
   for (const v1::RestoredBlock& block : command.blocks()) {
@@ -135,6 +136,8 @@ absl::StatusOr<ApplyResult> StateMachine::RestoreShard(
     record.next = blocks.back().last() + 1;
     record.last_arrival_ms = block.arrival_ms();
   }
+  if (command.lost_until() > record.next)
+    record.next = record.lost_until = command.lost_until();
   // First, for PutBlocks to know that it is restored.
   PutShard(entry.group, {shard, std::move(record)});
   std::vector<const BlockView*> all;

@@ -33,6 +33,7 @@ void ToMessage(const ShardState& state, v1::LogState* message) {
   message->set_next(state.next);
   message->set_last_arrival_ms(state.last_arrival_ms);
   if (state.end.has_value()) message->set_end(*state.end);
+  message->set_lost_until(state.lost_until);
 }
 
 }  // namespace

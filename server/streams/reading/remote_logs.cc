@@ -23,7 +23,7 @@ constexpr uint64_t kPollBytes = 1u << 20;
 
 ShardState FromMessage(const v1::LogState& message) {
   ShardState state{message.exists(), message.next(), message.last_arrival_ms(),
-                   std::nullopt};
+                   std::nullopt, message.lost_until()};
   if (message.has_end()) state.end = message.end();
   return state;
 }

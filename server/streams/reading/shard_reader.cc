@@ -239,6 +239,10 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
     read.is_in_doubt =
         !horizon.is_recent && block.arrival_ms < horizon.likely_ms;
     if (read.is_in_doubt) return false;
+    // The next read reports a gap that a restore has left between two blocks.
+    if (read.run.record_count > 0 &&
+        block.LeavesGapAfter(extent.InLog(read.run.next)))
+      return false;
     if (!std::exchange(is_any, true))
       read.skipped_expired = block.LeavesGapAfter(extent.InLog(from));
     const Counter first = extent.InShard(block.id.first);
@@ -263,7 +267,8 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
   // catch-up may leave `next` at the start of an entry instead of at a record.
   const bool passes_records =
       read.log.next > extent.InLog(from) && CounterPosition(read.log.next) != 0;
-  if (passes_records && read.log.last_arrival_ms >= horizon.likely_ms) {
+  if (passes_records && read.log.last_arrival_ms >= horizon.likely_ms &&
+      read.log.next != read.log.lost_until) {
     // The horizon may have jumped during the read.
     if (horizon.is_recent &&
         read.log.last_arrival_ms >= horizons_.Of(stream).likely_ms)
