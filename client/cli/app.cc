@@ -30,7 +30,7 @@ Exit codes:
   2    The command line or one of its values is invalid.
   3    The stream, shard or other resource does not exist.
   4    No node responded in time.
-  5    Only some records were written, or a restore was incomplete.
+  5    Only some records were written, or a backup or restore is incomplete.
   130  The command was interrupted.
 
 Examples:

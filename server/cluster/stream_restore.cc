@@ -264,6 +264,12 @@ absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
     return absl::DataLossError(
         absl::StrCat("group ", group.value(), " of the backup is incomplete"));
   }
+  for (auto& [log, feed] : feeds) {
+    const Counter lost_until = backup.LostUntil({kept_->id, log});
+    if (lost_until <= feed.imported.next) continue;
+    feed.imported.next = lost_until;
+    if (gate_->HasReached(/*level=*/5)) feed.shard().set_lost_until(lost_until);
+  }
   // Only now, or a lagging replica would show its readers the end of a log
   // without its records.
   return layout_.has_value() ? SealImported(backup.position().index, &feeds)

@@ -20,12 +20,14 @@
 #include "server/daemon/intact_records.h"
 #include "server/daemon/retirement.h"
 #include "server/grpc/peer_transport.h"
+#include "server/tier/tier_marker.h"
 #include "storage/backup/backup_check.h"
 #include "storage/backup/run_writer.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/status_macros.h"
 #include "storage/log/segment_log.h"
 #include "storage/state/state_machine.h"
+#include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {
@@ -129,6 +131,24 @@ class Survivor {
                         : is_before(tail.back());
   }
 
+  // Whether any records have moved to the tier, also by the log's tails.
+  absl::StatusOr<bool> NeedsTier() const {
+    if (!state_->tier().index().totals().empty()) return true;
+    for (const auto& [group, replayed] : replay_.groups) {
+      for (const raft::Entry& entry : TailOf(group)) {
+        if (!HasPayload(entry)) continue;
+        ASSIGN_OR_RETURN(const Payload payload, log_->Read(group, entry.index));
+        ASSIGN_OR_RETURN(const DecodedPayload decoded, DecodePayload(*payload));
+        v1::Command command;
+        if (decoded.kind == PayloadKind::kCommand &&
+            command.ParseFromString(std::string(decoded.command)) &&
+            command.command_case() == v1::Command::kRegisterTierObject)
+          return true;
+      }
+    }
+    return false;
+  }
+
   bool has_retired() const { return has_retired_; }
 
   // Then it applies the tails of its log. Any entry may have been acknowledged
@@ -212,6 +232,27 @@ absl::Status CheckBackupIsOlder(ObjectStore& store, const Survivor& survivor) {
     }
   }
   return absl::OkStatus();
+}
+
+// Otherwise the copying would fail only after the node has retired.
+absl::Status CheckTierIsThere(Survivor& survivor) {
+  ASSIGN_OR_RETURN(const bool needs_tier, survivor.NeedsTier());
+  if (!needs_tier) return absl::OkStatus();
+  const TierOptions& options = survivor.state().tier_options();
+  absl::Status checked = absl::FailedPreconditionError(
+      "this node has no `tier` in its configuration; add it");
+  if (options.is_configured()) {
+    TierStore store(
+        &options, [] { return false; }, WarnOfRetry);
+    checked = options.recorded_marker().empty()
+                  ? CheckTierLocation(survivor.state(), &store)
+                  : store.CheckMarker();
+  }
+  if (checked.ok()) return checked;
+  return {checked.code(),
+          absl::StrCat("cannot salvage the records that have moved to the "
+                       "tier: ",
+                       checked.message())};
 }
 
 absl::Status DescribeRisk(const Survivor& survivor, const std::string& place) {
@@ -303,6 +344,8 @@ absl::Status DescribeResult(const std::string& place, const AddedRun& added) {
   ASSIGN_OR_RETURN(const std::vector<RunCheck> checks, CheckBackup(backup));
   for (const std::string& loss : checks.back().losses)
     std::cout << "Lost: " << loss << "\n";
+  for (const std::string& hole : checks.back().holes)
+    std::cout << "Lost: " << hole << "\n";
   for (const std::string& warning : checks.back().warnings)
     std::cout << warning << "\n";
   std::cout << "Run " << added.run.name
@@ -331,6 +374,8 @@ absl::Status Salvage(const NodeConfig& config, const DaemonFlags& flags) {
   };
   const absl::Status is_older = CheckBackupIsOlder(*store, survivor);
   if (!is_older.ok()) return explain(is_older);
+  const absl::Status has_tier = CheckTierIsThere(survivor);
+  if (!has_tier.ok()) return explain(has_tier);
   RETURN_IF_ERROR(DescribeRisk(survivor, flags.salvage));
   RETURN_IF_ERROR(Confirm(config.cluster, flags.confirm));
   const absl::StatusOr<AddedRun> added =

@@ -16,6 +16,7 @@ struct RunCheck {
   std::vector<std::string> losses;  // See RestorePoint.
   std::vector<std::string> warnings;
   NeededMasterKeys master_keys;
+  std::vector<std::string> holes;  // See DescribeHoles.
 };
 
 // One result for each run. Errors: DataLoss for the first damaged object.

@@ -16,6 +16,8 @@ using Json = nlohmann::json;
 
 constexpr int kOldestFormat = 1;  // Of release 0.2.
 constexpr int kFormat = 2;
+// Release 0.4 would ignore holes, and prune their fills.
+constexpr int kFormatWithHoles = 3;
 constexpr char kTimeFormat[] = "%Y%m%dT%H%M%E3SZ";
 constexpr size_t kRandomDigits = 8;
 constexpr char kName[] = "backup.json";
@@ -84,7 +86,20 @@ bool ReadGap(const Json& json, LogGap* gap) {
   return members.ok();
 }
 
-bool ReadPart(const Json& json, BackupPart* part) {
+bool ReadHole(const Json& json, LogHole* hole) {
+  Members members(json);
+  *hole = {{StreamId(members.Count<uint32_t>("stream")),
+            ShardIndex(members.Count<uint32_t>("log"))},
+           members.Count<Counter>("from"),
+           members.Count<Counter>("until"),
+           members.Count<int64_t>("first_ms"),
+           members.Count<int64_t>("last_ms"),
+           members.Count<uint32_t>("object_count"),
+           members.Text("first_object")};
+  return members.ok();
+}
+
+bool ReadPartWithoutFills(const Json& json, BackupPart* part) {
   Members members(json);
   part->file = members.Text("file");
   part->bytes = members.Count<uint64_t>("bytes");
@@ -98,9 +113,23 @@ bool ReadPart(const Json& json, BackupPart* part) {
   for (const Json& gap : members.Find("gaps")) {
     if (!ReadGap(gap, &part->gaps.emplace_back())) return false;
   }
+  for (const Json& hole : members.Find("holes")) {
+    if (!ReadHole(hole, &part->holes.emplace_back())) return false;
+  }
   return members.ok() && IsPlainName(part->file) &&
          (part->directory.empty() || IsPlainName(part->directory)) &&
          part->group < kGroupCountMax;
+}
+
+bool ReadPart(const Json& json, BackupPart* part) {
+  const Members members(json);
+  for (const Json& one : members.Find("fills")) {
+    BackupPart& fill = part->fills.emplace_back();
+    if (!ReadPartWithoutFills(one, &fill) ||
+        !ReadHole(Members(one).Find("filled"), &fill.filled.emplace()))
+      return false;
+  }
+  return ReadPartWithoutFills(json, part);
 }
 
 bool ReadParts(Members& members, const char* name,
@@ -128,6 +157,17 @@ bool ReadRun(const Json& json, BackupRun* run) {
          run->groups.size() <= kGroupCountMax;
 }
 
+Json JsonOf(const LogHole& hole) {
+  return {{"stream", hole.log.stream.value()},
+          {"log", hole.log.shard.value()},
+          {"from", hole.from},
+          {"until", hole.until},
+          {"first_ms", hole.first_ms},
+          {"last_ms", hole.last_ms},
+          {"object_count", hole.object_count},
+          {"first_object", hole.first_object}};
+}
+
 Json JsonOf(const BackupPart& part) {
   Json json = {
       {"file", part.file},         {"group", part.group},
@@ -143,6 +183,10 @@ Json JsonOf(const BackupPart& part) {
                             {"until_ms", gap.until_ms},
                             {"at_end", gap.is_at_end}});
   }
+  for (const LogHole& hole : part.holes) json["holes"].push_back(JsonOf(hole));
+  for (const BackupPart& fill : part.fills)
+    json["fills"].push_back(JsonOf(fill));
+  if (part.filled.has_value()) json["filled"] = JsonOf(*part.filled);
   return json;
 }
 
@@ -218,7 +262,10 @@ absl::Time BackupRun::newest_stamp() const {
 std::vector<const BackupPart*> BackupRun::AllParts() const {
   std::vector<const BackupPart*> all;
   for (const std::vector<BackupPart>* parts : {&journals, &resumed, &groups}) {
-    for (const BackupPart& part : *parts) all.push_back(&part);
+    for (const BackupPart& part : *parts) {
+      all.push_back(&part);
+      for (const BackupPart& fill : part.fills) all.push_back(&fill);
+    }
   }
   if (meta_after.has_value()) all.push_back(&*meta_after);
   return all;
@@ -264,7 +311,7 @@ absl::StatusOr<BackupIndex> BackupIndex::Read(ObjectStore& store) {
 absl::StatusOr<BackupIndex> BackupIndex::Parse(absl::string_view text) {
   const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
   const int format = Members(json).Count<int>("format");
-  if (format < kOldestFormat || format > kFormat) {
+  if (format < kOldestFormat || format > kFormatWithHoles) {
     return absl::InvalidArgumentError(
         "is not a backup index that this version can read");
   }
@@ -295,7 +342,13 @@ std::string BackupIndex::Text() const {
                {"cluster_id", cluster_id},
                {"runs", Json::array()}};
   if (!prune_id.empty()) json["prune_id"] = prune_id;
-  for (const BackupRun& run : runs) json["runs"].push_back(JsonOf(run));
+  for (const BackupRun& run : runs) {
+    json["runs"].push_back(JsonOf(run));
+    for (const BackupPart* part : run.AllParts()) {
+      if (!part->holes.empty() || !part->fills.empty())
+        json["format"] = kFormatWithHoles;
+    }
+  }
   return TextOf(json);
 }
 

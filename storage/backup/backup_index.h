@@ -17,6 +17,7 @@
 #include "absl/time/time.h"
 #include "storage/base/ids.h"
 #include "storage/objects/object_store.h"
+#include "storage/state/group_install.h"
 
 namespace trireme {
 
@@ -45,6 +46,11 @@ struct BackupPart {
   std::string directory;  // Empty: the run's own.
   // Including those of the parts that it continues.
   std::vector<LogGap> gaps;
+  // The same. Unlike a gap, a hole is filled once its objects are back.
+  std::vector<LogHole> holes;
+  // Further objects, each with records from a hole of the earlier parts.
+  std::vector<BackupPart> fills;
+  std::optional<LogHole> filled;  // Only of such a fill.
 };
 
 struct BackupRun {

@@ -1,9 +1,13 @@
 #include "storage/backup/backup_parts.h"
 
+#include <algorithm>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -34,6 +38,64 @@ absl::StatusOr<GroupInstall> ReadState(const OpenedBackup& backup,
   return DamagedObjectError(*backup.store, name, "it is truncated");
 }
 
+struct PartOfRun {
+  const BackupRun* run = nullptr;
+  const BackupPart* part = nullptr;
+};
+
+// Passes each log's blocks on once and in order, so it reads a later run's fill
+// when it comes to the hole.
+class OrderedBlocks {
+ public:
+  OrderedBlocks(const OpenedBackup* backup, TakeBlock take)
+      : backup_(*backup), take_(take) {}
+
+  // `parts` are of one group, oldest first.
+  absl::Status Read(const std::vector<PartOfRun>& parts) {
+    for (const auto& [run, part] : parts) {
+      for (const BackupPart& fill : part->fills) {
+        const LogHole hole = fill.filled.value_or(LogHole());
+        fills_.insert({{hole.log, hole.from}, {run, &fill}});
+      }
+    }
+    const auto take = [this](const BlockView& block) { return Take(block); };
+    for (const auto& [run, part] : parts)
+      RETURN_IF_ERROR(ReadPart(backup_, *run, *part, take).status());
+    while (!fills_.empty())
+      RETURN_IF_ERROR(FillUpTo(fills_.begin()->first.first, kCounterMax));
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status Take(const BlockView& block) {
+    RETURN_IF_ERROR(FillUpTo(block.id.shard, block.id.first));
+    Counter& expected = next_[block.id.shard];
+    if (block.id.first < expected) return absl::OkStatus();
+    expected = block.last() + 1;
+    return take_(block);
+  }
+
+  // A fill may have holes itself, which later ones fill.
+  absl::Status FillUpTo(ShardKey log, Counter counter) {
+    while (true) {
+      const auto first = fills_.lower_bound({log, 0});
+      if (first == fills_.end() || first->first.first != log ||
+          std::min(first->first.second, kCounterMax) > counter)
+        return absl::OkStatus();
+      const PartOfRun fill = fills_.extract(first).mapped();
+      RETURN_IF_ERROR(
+          ReadFill(backup_, *fill.run, *fill.part,
+                   [this](const BlockView& block) { return Take(block); }));
+    }
+  }
+
+  const OpenedBackup& backup_;
+  const TakeBlock take_;
+  // By where their holes begin, and then oldest first.
+  std::multimap<std::pair<ShardKey, Counter>, PartOfRun> fills_;
+  absl::flat_hash_map<ShardKey, Counter> next_;
+};
+
 }  // namespace
 
 absl::StatusOr<GroupInstall> ReadPart(const OpenedBackup& backup,
@@ -49,21 +111,27 @@ absl::StatusOr<GroupInstall> ReadPartHeader(const OpenedBackup& backup,
                    [](const BlockView&) { return absl::OkStatus(); });
 }
 
+absl::Status ReadFill(const OpenedBackup& backup, const BackupRun& run,
+                      const BackupPart& fill, TakeBlock take) {
+  return ReadPart(backup, run, fill,
+                  [&](const BlockView& block) {
+                    const bool is_wanted = fill.filled.has_value() &&
+                                           block.id.shard == fill.filled->log &&
+                                           block.id.first < fill.filled->until;
+                    return is_wanted ? take(block) : absl::OkStatus();
+                  })
+      .status();
+}
+
 absl::Status ReadBlocksUpTo(const OpenedBackup& backup, size_t last_run,
                             GroupId group, TakeBlock take) {
-  absl::flat_hash_map<ShardKey, Counter> next;
-  const auto take_new = [&](const BlockView& block) {
-    Counter& expected = next[block.id.shard];
-    if (block.id.first < expected) return absl::OkStatus();
-    expected = block.last() + 1;
-    return take(block);
-  };
+  std::vector<PartOfRun> parts;
   for (size_t i = 0; i <= last_run; ++i) {
     const BackupRun& run = backup.index.runs[i];
     for (const BackupPart* part : run.PartsOf(group.value()))
-      RETURN_IF_ERROR(ReadPart(backup, run, *part, take_new).status());
+      parts.push_back({&run, part});
   }
-  return absl::OkStatus();
+  return OrderedBlocks(&backup, take).Read(parts);
 }
 
 ChunkStream::ChunkStream(GroupId group, const AppliedPosition& position,

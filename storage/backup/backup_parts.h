@@ -27,6 +27,9 @@ absl::StatusOr<GroupInstall> ReadPart(const OpenedBackup& backup,
 absl::StatusOr<GroupInstall> ReadPartHeader(const OpenedBackup& backup,
                                             const BackupRun& run,
                                             const BackupPart& part);
+// Reads the blocks with which `fill` fills its hole.
+absl::Status ReadFill(const OpenedBackup& backup, const BackupRun& run,
+                      const BackupPart& fill, TakeBlock take);
 // Reads a data group's blocks in all runs up to and including `last_run`. Each
 // log's blocks come once and in order.
 absl::Status ReadBlocksUpTo(const OpenedBackup& backup, size_t last_run,

@@ -29,6 +29,7 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
   ASSIGN_OR_RETURN(const GroupInstall header,
                    ReadPartHeader(backup, run, part));
   part.directory = directory;
+  part.fills.clear();
   ASSIGN_OR_RETURN(std::unique_ptr<ObjectWriter> object,
                    backup.store->Create(run.NameOf(part)));
   ChunkWriter writer(std::move(object));

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "proto/common/crypto/sha256.h"
+#include "storage/backup/backup_holes.h"
 #include "storage/backup/backup_leftovers.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
@@ -73,6 +74,16 @@ std::string HeldWithout(const std::vector<LogGap>& gaps,
   return EncodeHeld(logs);
 }
 
+// Claims to hold every record but those of the hole.
+std::string HoldingAllBut(const LogHole& hole, const GroupInstall& state) {
+  std::vector<ShardChange> logs;
+  for (const ShardChange& log : state.shards()) {
+    logs.push_back(
+        {log.shard, {.next = log.shard == hole.log ? hole.from : kCounterMax}});
+  }
+  return AcceptingHoles(EncodeHeld(logs), hole.until);
+}
+
 class RunWriter {
  public:
   RunWriter(ObjectStore& store, const BackupSource& source, BackupIndex index,
@@ -94,6 +105,7 @@ class RunWriter {
     if (written.ok()) written = Commit(&attempts);
     if (!written.ok()) RETURN_IF_ERROR(Explain(written));
     added.run = run_;
+    added.holes = DescribeHoles(run_, streams_);
     added.cleanup = RemoveUnnamed(store_, index_, attempts);
     return added;
   }
@@ -131,9 +143,11 @@ class RunWriter {
         return std::vector<BackupPart>();
       parts.insert(parts.end(), progress->parts.begin(), progress->parts.end());
     }
-    for (const BackupPart& part : parts) {
+    BackupRun earlier;
+    earlier.resumed = parts;
+    for (const BackupPart* part : earlier.AllParts()) {
       const absl::Status present =
-          CheckPresent(store_, run_.NameOf(part), part);
+          CheckPresent(store_, run_.NameOf(*part), *part);
       if (absl::IsFailedPrecondition(present)) return std::vector<BackupPart>();
       RETURN_IF_ERROR(present);
     }
@@ -152,7 +166,9 @@ class RunWriter {
   absl::Status WriteProgress(absl::string_view file,
                              std::vector<BackupPart> parts) {
     for (BackupPart& part : parts) {
-      if (part.directory.empty()) part.directory = run_.name;
+      if (!part.directory.empty()) continue;
+      part.directory = run_.name;
+      for (BackupPart& fill : part.fills) fill.directory = run_.name;
     }
     ASSIGN_OR_RETURN(const std::unique_ptr<ObjectWriter> object,
                      store_.Create(absl::StrCat(run_.name, "/", file)));
@@ -183,9 +199,15 @@ class RunWriter {
       count = std::max(count, added.until);
     for (uint32_t group = 1; group < count; ++group)
       RETURN_IF_ERROR(CopyRecords(GroupId(group), missing));
-    if (run_.is_salvaged) return absl::OkStatus();
-    return Copy(kMetaGroup, "group-0-after", "", &run_.meta_after.emplace(),
-                &meta);
+    if (!run_.is_salvaged) {
+      RETURN_IF_ERROR(Copy(kMetaGroup, "group-0-after", "",
+                           &run_.meta_after.emplace(), &meta));
+    }
+    for (const auto& stream : meta.streams()) {
+      if (stream->status != StreamStatus::kDeleting)
+        streams_[stream->id] = stream;
+    }
+    return absl::OkStatus();
   }
 
   absl::Status CopyJournals() {
@@ -225,12 +247,41 @@ class RunWriter {
     }
     GroupInstall state;
     RETURN_IF_ERROR(Copy(group, absl::StrCat("group-", group.value()),
-                         before.held, &part, &state));
+                         AcceptingHoles(before.held, kCounterMax), &part,
+                         &state));
     // A gap at the end of a log was not held, so it has been read again.
     for (const LogGap& gap : before.gaps) {
       if (!gap.is_at_end) part.gaps.push_back(gap);
     }
+    for (size_t i = 0; i < before.holes.size(); ++i)
+      RETURN_IF_ERROR(Refill(before.holes[i], i, state, &part));
     return WriteProgress(absl::StrCat(part.file, kProgressSuffix), {part});
+  }
+
+  // Asks for the records of an earlier hole again, and gives `part` what is
+  // left of the hole. A fill that the part does not name becomes a leftover.
+  absl::Status Refill(const LogHole& hole, size_t number,
+                      const GroupInstall& state, BackupPart* part) {
+    if (!state.RecordOf(hole.log).exists()) return absl::OkStatus();
+    BackupPart fill;
+    GroupInstall ignored;
+    RETURN_IF_ERROR(Copy(GroupId(part->group),
+                         absl::StrCat(part->file, "-fill-", number),
+                         HoldingAllBut(hole, state), &fill, &ignored));
+    const bool is_unchanged = fill.holes.size() == 1 &&
+                              fill.holes.front().from == hole.from &&
+                              fill.holes.front().until == hole.until;
+    if (is_unchanged || !fill.gaps.empty()) {
+      part->holes.push_back(hole);
+      return absl::OkStatus();
+    }
+    for (LogHole& left : std::exchange(fill.holes, {})) {
+      if (left.log == hole.log) part->holes.push_back(std::move(left));
+    }
+    fill.held.clear();
+    fill.filled = hole;
+    part->fills.push_back(std::move(fill));
+    return absl::OkStatus();
   }
 
   // Without a `part`, the state is only read.
@@ -259,8 +310,10 @@ class RunWriter {
     *state = GroupInstall();
     const auto take = [&](absl::string_view chunk) {
       std::vector<BlockView> blocks;
+      // The holes, which follow the end, go to the index instead.
+      const bool is_stored = chunks.has_value() && !state->complete();
       RETURN_IF_ERROR(state->Add(group, chunk, &blocks));
-      return chunks.has_value() ? chunks->Add(chunk) : absl::OkStatus();
+      return is_stored ? chunks->Add(chunk) : absl::OkStatus();
     };
     std::vector<LogGap> gaps;
     if (only_intact) {
@@ -280,7 +333,8 @@ class RunWriter {
              .stamp_ms = state->position().stamp_ms,
              .held = HeldWithout(gaps, *state),
              .group = group.value(),
-             .gaps = gaps};
+             .gaps = gaps,
+             .holes = state->holes()};
     return chunks->Finish(part);
   }
 
@@ -312,6 +366,7 @@ class RunWriter {
   BackupIndex index_;
   BackupRun run_;
   std::string basis_;
+  StreamsById streams_;  // At the end of the run.
 };
 
 }  // namespace

@@ -49,6 +49,7 @@ struct AddedRun {
   // Groups that another node has yet to salvage. Unless it is empty, the run is
   // not in the index.
   std::vector<GroupId> missing_groups;
+  std::vector<std::string> holes;  // See DescribeHoles.
   absl::Status cleanup;  // Its failure does not harm the run.
 };
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "storage/base/crc32c.h"
+#include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/catalog_tables.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
@@ -64,6 +65,14 @@ absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held) {
   return shards;
 }
 
+std::string AcceptingHoles(absl::string_view held, Counter until) {
+  const ShardChange entry{kHeldAcceptsHoles, {.next = until}};
+  std::string accepting = EncodeHeld({&entry, 1});
+  if (!held.empty())
+    accepting.replace(0, sizeof(kTransferVersion), held.data(), held.size());
+  return accepting;
+}
+
 absl::Status GroupInstall::Add(GroupId group, absl::string_view chunk,
                                std::vector<BlockView>* blocks) {
   ByteCursor cursor(chunk);
@@ -89,7 +98,9 @@ absl::Status GroupInstall::AddItem(GroupId group, bool is_first,
   chunk->TakeLittle(&item);
   if (static_cast<TransferItem>(item) == TransferItem::kBegin && is_first)
     return Begin(chunk);
-  if (!begun_ || complete_) return MalformedTransfer("it is out of order");
+  const bool is_hole = static_cast<TransferItem>(item) == TransferItem::kHole;
+  if (!begun_ || complete_ != is_hole)
+    return MalformedTransfer("it is out of order");
   switch (static_cast<TransferItem>(item)) {
     case TransferItem::kShard:
       return AddShard(chunk);
@@ -113,6 +124,8 @@ absl::Status GroupInstall::AddItem(GroupId group, bool is_first,
       return AddItemTable(chunk);
     case TransferItem::kTierObject:
       return AddTierObject(group, chunk);
+    case TransferItem::kHole:
+      return AddHole(chunk);
     case TransferItem::kEnd:
       complete_ = true;
       return absl::OkStatus();
@@ -218,6 +231,29 @@ absl::Status GroupInstall::AddTierObject(GroupId group, ByteCursor* chunk) {
   ASSIGN_OR_RETURN(TierObject object, TierObject::Decode(group, row));
   tier_objects_.push_back(std::move(object));
   return absl::OkStatus();
+}
+
+absl::Status GroupInstall::AddHole(ByteCursor* chunk) {
+  LogHole hole;
+  absl::string_view object;
+  if (!TakeShard(chunk, &hole.log) || !chunk->TakeLittle(&hole.from) ||
+      !chunk->TakeLittle(&hole.until) || !chunk->TakeLittle(&hole.first_ms) ||
+      !chunk->TakeLittle(&hole.last_ms) ||
+      !chunk->TakeLittle(&hole.object_count) || !TakeSized(chunk, &object))
+    return MalformedTransfer("it is truncated");
+  if (hole.from >= hole.until || hole.until > kCounterMax)
+    return MalformedTransfer("a hole has invalid counters");
+  hole.first_object = std::string(object);
+  holes_.push_back(std::move(hole));
+  return absl::OkStatus();
+}
+
+Counter GroupInstall::LostUntil(ShardKey log) const {
+  Counter until = 0;
+  for (const LogHole& hole : holes_) {
+    if (hole.log == log) until = std::max(until, hole.until);
+  }
+  return until;
 }
 
 absl::Status GroupInstall::AddItemTable(ByteCursor* chunk) {

@@ -32,8 +32,23 @@ using HeldShards = absl::flat_hash_map<ShardKey, Counter>;
 // the rows of the tier's objects. A backup has no such entry, and gets their
 // blocks instead.
 inline constexpr ShardKey kHeldObjects{StreamId(0), ShardIndex(0)};
+// With this entry, a backup accepts holes. Its counter is the one before which
+// the backup wants the records of any log in the tier.
+inline constexpr ShardKey kHeldAcceptsHoles{StreamId(0), ShardIndex(1)};
 std::string EncodeHeld(std::span<const ShardChange> shards);
 absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held);
+std::string AcceptingHoles(absl::string_view held, Counter until);
+
+// Records of a log whose objects in the tier are missing or corrupt.
+struct LogHole {
+  ShardKey log;
+  Counter from = 0;
+  Counter until = 0;     // One beyond its last record.
+  int64_t first_ms = 0;  // Arrival times.
+  int64_t last_ms = 0;
+  uint32_t object_count = 0;
+  std::string first_object;  // Its name below the cluster's directory.
+};
 
 // The receiving side of one pull: keeps what becomes the group's state only at
 // the end, hands out what can be stored at once. Lost in a crash; the next
@@ -60,6 +75,10 @@ class GroupInstall {
   const AccountSettings& account() const { return account_; }
   const ConsumerGroups& groups() const { return groups_; }
   const ItemTables& tables() const { return tables_; }
+  // They follow the end, in chunks of their own.
+  const std::vector<LogHole>& holes() const { return holes_; }
+  // Where the log's last hole ends, or 0.
+  Counter LostUntil(ShardKey log) const;
   // Only those of the last chunk.
   std::span<const TierObject> tier_objects() const { return tier_objects_; }
 
@@ -77,6 +96,7 @@ class GroupInstall {
   absl::Status AddConsumerGroup(ByteCursor* chunk);
   absl::Status AddItemTable(ByteCursor* chunk);
   absl::Status AddTierObject(GroupId group, ByteCursor* chunk);
+  absl::Status AddHole(ByteCursor* chunk);
 
   bool begun_ = false;
   bool complete_ = false;
@@ -90,6 +110,7 @@ class GroupInstall {
   ConsumerGroups groups_;
   ItemTables tables_;
   std::vector<TierObject> tier_objects_;
+  std::vector<LogHole> holes_;
 };
 
 }  // namespace trireme

@@ -79,6 +79,7 @@ absl::StatusOr<std::unique_ptr<StateSource>> StateMachine::OpenSource(
   ShardSourceParts parts;
   parts.store = store_.get();
   parts.log = shard_log_.get();
+  if (!options_.tier.recorded_marker().empty()) parts.tier = &tier_reader_;
   parts.shards = shards_.List(group);
   parts.claims = claims_[group.value()];
   HideBlocksBeyond(position.index, &parts.shards);
@@ -214,6 +215,9 @@ absl::Status StateMachine::InstallShards(GroupId group,
       merged.record.newest_in = held->newest_in;
       merged.record.elsewhere = held->elsewhere;
     }
+    const Counter lost_until = install.LostUntil(shard.shard);
+    if (lost_until > merged.record.next)
+      merged.record.next = merged.record.lost_until = lost_until;
     PutShard(group, merged);
   }
   PutClaims(group, install.claims());

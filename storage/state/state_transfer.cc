@@ -5,7 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "storage/base/errors.h"
+#include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
+#include "storage/state/hole_finder.h"
 #include "storage/state/transfer_chunk.h"
 
 namespace trireme {
@@ -22,6 +25,13 @@ class ShardSource : public StateSource {
     if (const auto objects = held.find(kHeldObjects); objects != held.end())
       objects_after_ = objects->second;
     const bool is_for_replica = objects_after_.has_value();
+    Counter until = kCounterMax;
+    if (const auto entry = held.find(kHeldAcceptsHoles); entry != held.end()) {
+      until = entry->second;
+      if (parts_.tier != nullptr) holes_.emplace(group, parts_.tier);
+    }
+    // A backup that asks for the records of a hole has the producers.
+    producers_ended_ = until < kCounterMax;
     for (ShardChange& shard : parts_.shards) {
       const auto found = held.find(shard.shard);
       Counter from = found == held.end() ? 0 : found->second;
@@ -35,7 +45,8 @@ class ShardSource : public StateSource {
       if (shard.record.dropped || from >= shard.record.next) continue;
       if (shard.record.imported) imported_[shard.shard] = shard.record.next;
       if (!shard.record.elsewhere.empty() || from < local_from) {
-        merged_.push_back({shard.shard, from});
+        merged_.push_back(
+            {shard.shard, from, std::min(until, shard.record.next)});
         continue;
       }
       wanted_[shard.shard] = from;
@@ -49,7 +60,7 @@ class ShardSource : public StateSource {
   AppliedPosition position() const override { return position_; }
 
   absl::StatusOr<std::string> Next() override {
-    if (ended_) return std::string();
+    if (ended_) return holes_.has_value() ? holes_->NextChunk() : std::string();
     TransferChunk chunk(group_);
     if (!begun_) {
       chunk.Begin(position_);
@@ -70,8 +81,13 @@ class ShardSource : public StateSource {
       parts_.snapshot.reset();
       parts_.partitions.clear();
     }
-    while (!merged_.empty() && !chunk.full())
-      RETURN_IF_ERROR(AddMerged(&chunk));
+    while (!merged_.empty() && !chunk.full()) {
+      const absl::Status added = AddMerged(&chunk);
+      if (added.ok()) continue;
+      RETURN_IF_ERROR(SkipLostFrame(added));
+      // The receiver would time out if many lost frames made no chunk.
+      return chunk.Take();
+    }
     if (!chunk.full()) {
       chunk.End();
       ended_ = true;
@@ -80,6 +96,13 @@ class ShardSource : public StateSource {
   }
 
  private:
+  // What is left to send of a log.
+  struct MergedLog {
+    ShardKey shard;
+    Counter from = 0;
+    Counter until = 0;
+  };
+
   // Adds rows of producers until the chunk is full or there are no more.
   absl::Status AddProducers(TransferChunk* chunk) {
     const Key group_key = GroupProducersKey(group_);
@@ -155,12 +178,22 @@ class ShardSource : public StateSource {
   // The next blocks of the last of the shards whose blocks must be merged, or
   // read from the tier.
   absl::Status AddMerged(TransferChunk* chunk) {
-    auto& [shard, from] = merged_.back();
+    auto& [shard, from, until] = merged_.back();
+    if (from >= until) {
+      merged_.pop_back();
+      return absl::OkStatus();
+    }
+    if (holes_.has_value()) {
+      ASSIGN_OR_RETURN(const std::optional<Counter> after,
+                       holes_->SkipKnown(TieredPartOf(merged_.back()), until));
+      from = after.value_or(from);
+      if (after.has_value()) return absl::OkStatus();
+    }
     ASSIGN_OR_RETURN(
         const std::vector<Block> blocks,
         parts_.log->Read(group_, shard, from, chunk->room(), /*horizon_ms=*/0));
     for (const Block& block : blocks) {
-      if (IsLater(shard, block.first)) break;
+      if (IsLater(shard, block.first) || block.first >= until) break;
       const BlockId id = {group_, shard, block.first};
       const auto header = MakeBlockHeader(
           BlockKey(id).view(), block.record_count, block.arrival_ms,
@@ -170,9 +203,28 @@ class ShardSource : public StateSource {
       chunk->AddBlock({id, block.record_count, block.arrival_ms, {}, value});
       from = block.last() + 1;
     }
-    const bool ended = blocks.empty() || IsLater(shard, blocks.back().first);
+    const bool ended = blocks.empty() || IsLater(shard, blocks.back().first) ||
+                       blocks.back().first >= until;
     if (ended) merged_.pop_back();
     return absl::OkStatus();
+  }
+
+  // Returns `failure`, which is of AddMerged, unless a lost frame explains it.
+  absl::Status SkipLostFrame(const absl::Status& failure) {
+    if (!holes_.has_value() ||
+        ReasonOf(failure) != ErrorReason::kTierUnavailable)
+      return failure;
+    MergedLog& log = merged_.back();
+    const auto after = holes_->SkipIfLost(TieredPartOf(log), log.until);
+    if (!after.has_value()) return failure;
+    log.from = *after;
+    return absl::OkStatus();
+  }
+
+  TierSpan TieredPartOf(const MergedLog& log) const {
+    return {{group_, log.shard},
+            log.from,
+            parts_.log->LocalFrom(group_, log.shard)};
   }
 
   // Whether the block came after the moment that this source shows.
@@ -191,7 +243,8 @@ class ShardSource : public StateSource {
   const AppliedPosition position_;
   ShardSourceParts parts_;
   HeldShards wanted_;  // Where to begin; shards that are not here are skipped.
-  std::vector<std::pair<ShardKey, Counter>> merged_;  // The same, of others.
+  std::vector<MergedLog> merged_;    // The same, of others.
+  std::optional<HoleFinder> holes_;  // If the receiver accepts them.
   HeldShards imported_;  // Where the imported ones among them end.
   bool begun_ = false;
   bool ended_ = false;

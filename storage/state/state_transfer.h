@@ -37,6 +37,8 @@ namespace trireme {
 struct ShardSourceParts {
   const Store* store = nullptr;
   const ShardLog* log = nullptr;  // For shards with blocks in several classes.
+  // Null unless it can tell a lost object from the wrong store.
+  const TierReader* tier = nullptr;
   std::unique_ptr<Store::Snapshot> snapshot;
   std::vector<PartitionView> partitions;  // Class by class, oldest first.
   std::vector<ShardChange> shards;

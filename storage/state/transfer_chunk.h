@@ -14,6 +14,7 @@
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/shards/claims.h"
 #include "storage/shards/shard_table.h"
+#include "storage/state/group_install.h"
 #include "storage/state/replicated_state.h"
 #include "storage/store/block.h"
 
@@ -39,6 +40,9 @@ enum class TransferItem : uint8_t {
   // bytes
   kItemTable = 11,
   kTierObject = 12,  // size u32 | TierObjectRow
+  // stream u32 | shard u32 | from u64 | until u64 | first_ms i64 | last_ms i64
+  // | object_count u32 | size u32 | first_object
+  kHole = 13,
 };
 
 class TransferChunk {
@@ -109,6 +113,16 @@ class TransferChunk {
   void AddTierObject(absl::string_view row) {
     Start(TransferItem::kTierObject);
     AppendSized(row);
+  }
+  void AddHole(const LogHole& hole) {
+    Start(TransferItem::kHole);
+    AppendShard(hole.log);
+    AppendLittle(hole.from, &bytes_);
+    AppendLittle(hole.until, &bytes_);
+    AppendLittle(hole.first_ms, &bytes_);
+    AppendLittle(hole.last_ms, &bytes_);
+    AppendLittle(hole.object_count, &bytes_);
+    AppendSized(hole.first_object);
   }
   void End() { Start(TransferItem::kEnd); }
 

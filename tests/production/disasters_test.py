@@ -208,6 +208,16 @@ class TieredSurvivorTest(SalvageTestCase):
         objects = [self.put_and_tier(text, i + 1) for i, text in enumerate(texts)]
         for node in self.cluster.nodes:
             node.kill()
+        volume = self.tier.rename(self.tier.with_name("volume"))
+        self.tier.mkdir()
+        unmounted = self.salvage(self.cluster.nodes[0], "production")
+        self.assertNotEqual(unmounted.returncode, 0)
+        self.assertRegex(unmounted.stdout, "(?s)marker is missing.*node is unchanged")
+        self.assertFalse((self.cluster.directory / "salvage").exists())
+        volume.rename(self.tier)
+        whole = self.salvage(self.cluster.nodes[0], "production", place="whole")
+        self.assertEqual(whole.returncode, 0, whole.stdout)
+        self.assertNotRegex(whole.stdout, "Lost:|already retired")
         objects[1].unlink()
         objects[3].write_bytes(b"x")
 
@@ -223,6 +233,9 @@ class TieredSurvivorTest(SalvageTestCase):
             lambda: len(list(self.tier.glob("*/group-*"))) == 2,
         )
         self.assertEqual(self.stored("orders"), ["first", "third"])
+        place = self.cluster.directory / "whole"
+        self.root.text("backup restore", place, "orders", "--as", "whole")
+        self.assertEqual(self.stored("whole"), texts)
 
 
 class TwoZonesOfTwoCellsTest(SalvageTestCase):

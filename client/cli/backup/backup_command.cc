@@ -13,6 +13,16 @@
 namespace trireme::cli {
 namespace {
 
+int ReportHoles(Session& session, const AddedRun& added) {
+  for (const std::string& hole : added.holes) Warn(session, hole);
+  session.Fail(absl::FailedPreconditionError(absl::StrCat(
+      "run ", added.run.name, " has ", Counted(added.holes.size(), "hole"),
+      ", because objects in the tier are missing or corrupt; it has all other "
+      "records; put the objects back and run this command again, or trim the "
+      "lost records")));
+  return kExitPartial;
+}
+
 int CreateBackup(Session& session, client::Client& client,
                  const std::string& place) {
   const auto store = ObjectStore::Open(place);
@@ -51,18 +61,21 @@ int CreateBackup(Session& session, client::Client& client,
     Warn(session,
          absl::StrCat("cannot remove leftover objects from the backup: ",
                       added->cleanup.message()));
-  if (const absl::Status recorded = client.RecordBackup(run.name);
-      !recorded.ok()) {
+  // The status shows the last run that was complete.
+  const absl::Status recorded =
+      added->holes.empty() ? client.RecordBackup(run.name) : absl::OkStatus();
+  if (!recorded.ok()) {
     Warn(session, absl::StrCat("the run is complete, but cannot be recorded in "
                                "the cluster's status and metrics: ",
                                recorded.message()));
   }
-  return Conclude(
+  const int code = Conclude(
       session, absl::OkStatus(),
       {{"Backup", run.name},
        {"Bytes", run.bytes()},
        {"IsIncremental", added->is_incremental},
-       {"ResumedBytes", added->resumed_bytes}},
+       {"ResumedBytes", added->resumed_bytes},
+       {"Holes", added->holes}},
       absl::StrCat(
           "backed up ", FormatBytes(run.bytes()), " to ",
           (*store)->PathOf(run.name),
@@ -72,6 +85,7 @@ int CreateBackup(Session& session, client::Client& client,
               ? ""
               : absl::StrCat("; an interrupted run had already copied ",
                              FormatBytes(added->resumed_bytes))));
+  return added->holes.empty() ? code : ReportHoles(session, *added);
 }
 
 }  // namespace
@@ -103,6 +117,10 @@ Examples:
       "create", "Back up everything that is new since the last run");
   create->footer(R"(
 If the previous run was interrupted, the command resumes it.
+
+Exit code 5 means that the run has holes, because objects in the tier are missing
+or corrupt. It has all other records. Once the objects are back, the next run
+fills the holes.
 
 Examples:
   trireme backup create /mnt/backup

@@ -51,6 +51,15 @@ struct BackupFindings {
     for (const std::string& loss : check.losses)
       (run.is_salvaged ? warnings : problems)
           .push_back(absl::StrCat(name, " is incomplete: ", loss));
+    // The same holds for holes, which most runs share with the one before.
+    if (is_newest) {
+      for (const std::string& hole : check.holes)
+        warnings.push_back(absl::StrCat(name, " is incomplete: ", hole));
+    } else if (!check.holes.empty()) {
+      warnings.push_back(absl::StrCat(name, " has ",
+                                      Counted(check.holes.size(), "hole"),
+                                      " where the tier had lost records"));
+    }
     warnings.insert(warnings.end(), check.warnings.begin(),
                     check.warnings.end());
     if (available == nullptr) return;
@@ -133,6 +142,7 @@ int VerifyBackup(Session& session, const std::string& place) {
       session, FailureOf(findings.problems),
       {{"Runs", runs.size()},
        {"Bytes", bytes},
+       {"Holes", checks->back().holes},
        {"MasterKeyIds", needed},
        {"MasterKeysChecked", available.ok()}},
       absl::StrCat(
