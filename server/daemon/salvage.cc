@@ -304,6 +304,8 @@ BackupSource SourceOf(Survivor* survivor) {
       .cluster_id = ClusterIdOf(survivor->identity()),
       .open = [survivor]() -> absl::StatusOr<uint32_t> {
         RETURN_IF_ERROR(survivor->Retire());
+        // Only now does it know the objects and the marker of its log's tails.
+        RETURN_IF_ERROR(CheckTierIsThere(*survivor));
         return survivor->state().catalog().group_count();
       },
       .read = [survivor](GroupId group, absl::string_view held,
