@@ -118,9 +118,9 @@ Examples:
   create->footer(R"(
 If the previous run was interrupted, the command resumes it.
 
-Exit code 5 means that the run has holes, because objects in the tier are missing
-or corrupt. It has all other records. Once the objects are back, the next run
-fills the holes.
+Exit code 5 means that the run has holes, because objects in the tier are
+missing or corrupt. It has all other records. Once the objects are back, the
+next run fills the holes.
 
 Examples:
   trireme backup create /mnt/backup

@@ -60,7 +60,7 @@ TEST(BackupIndexTest, AStampFromTheFutureExpiresNothing) {
 TEST(BackupIndexTest, TellsOtherFormatsFromDamage) {
   const std::string text = MakeIndex().Text();
   for (const char* other :
-       {"", "[]", "{}", R"({"format": 3, "runs": []})", R"({"format": "1"})"}) {
+       {"", "[]", "{}", R"({"format": 4, "runs": []})", R"({"format": "1"})"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(BackupIndex::Parse(other).status()))
         << other;
   }
