@@ -57,6 +57,8 @@ set_tests_properties(node_sim_years node_sim_tiered_years PROPERTIES
                      TIMEOUT 900 COST 80)
 # An empty store takes the tier's place for seconds, while records are due.
 add_test(NAME node_sim_seed_37 COMMAND node_swarm --seed 37 --seeds 1)
+# It does so only while an object is written and read back.
+add_test(NAME node_sim_seed_137 COMMAND node_swarm --seed 137 --seeds 1)
 # A queue starts from a cluster clock that runs late, and is then taken over.
 add_test(NAME node_sim_seed_358 COMMAND node_swarm --seed 358 --seeds 1)
 # A deleted stream has lost its objects, but not yet its later local records.
