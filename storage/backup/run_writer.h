@@ -50,7 +50,7 @@ struct AddedRun {
   // not in the index.
   std::vector<GroupId> missing_groups;
   std::vector<std::string> holes;  // See DescribeHoles.
-  absl::Status cleanup;  // Its failure does not harm the run.
+  absl::Status cleanup;            // Its failure does not harm the run.
 };
 
 // Errors: InvalidArgument for the place of another cluster, FailedPrecondition

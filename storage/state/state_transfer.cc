@@ -245,7 +245,7 @@ class ShardSource : public StateSource {
   HeldShards wanted_;  // Where to begin; shards that are not here are skipped.
   std::vector<MergedLog> merged_;    // The same, of others.
   std::optional<HoleFinder> holes_;  // If the receiver accepts them.
-  HeldShards imported_;  // Where the imported ones among them end.
+  HeldShards imported_;              // Where the imported ones among them end.
   bool begun_ = false;
   bool ended_ = false;
   size_t shard_ = 0;
