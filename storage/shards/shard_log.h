@@ -42,6 +42,7 @@ struct ShardState {
   int64_t last_arrival_ms = 0;  // Of the newest record; 0 when there is none.
   std::optional<Counter> end;   // Set once sealed: no record is at or beyond.
   int64_t trimmed_until_ms = 0;  // See ShardRecord.
+  Counter lost_until = 0;        // See ShardRecord.
 };
 
 class ShardTable;

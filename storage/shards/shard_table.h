@@ -66,6 +66,8 @@ struct ShardRecord {
   Counter local_from = 0;
   // A copy of Stream::trimmed_until_ms, for readers whose catalog lags.
   int64_t trimmed_until_ms = 0;
+  // Its restore has lacked the last records before this counter.
+  Counter lost_until = 0;
 
   bool exists() const { return opened && !dropped; }
   // How long this node keeps the blocks of the log, unless it is dropped.

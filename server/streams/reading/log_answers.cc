@@ -34,6 +34,7 @@ void ToMessage(const ShardState& state, v1::LogState* message) {
   message->set_last_arrival_ms(state.last_arrival_ms);
   if (state.end.has_value()) message->set_end(*state.end);
   message->set_trimmed_until_ms(state.trimmed_until_ms);
+  message->set_lost_until(state.lost_until);
 }
 
 }  // namespace

@@ -22,8 +22,9 @@ constexpr absl::Duration kKnownLife = absl::Minutes(1);
 constexpr uint64_t kPollBytes = 1u << 20;
 
 ShardState FromMessage(const v1::LogState& message) {
-  ShardState state{message.exists(), message.next(), message.last_arrival_ms(),
-                   std::nullopt, message.trimmed_until_ms()};
+  ShardState state{message.exists(),           message.next(),
+                   message.last_arrival_ms(),  std::nullopt,
+                   message.trimmed_until_ms(), message.lost_until()};
   if (message.has_end()) state.end = message.end();
   return state;
 }

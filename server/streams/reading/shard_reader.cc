@@ -269,7 +269,7 @@ absl::StatusOr<ShardReader::ExtentRead> ShardReader::ReadExtent(
   // catch-up may leave `next` at the start of an entry instead of at a record.
   const bool passes_records =
       read.log.next > extent.InLog(from) && CounterPosition(read.log.next) != 0;
-  if (passes_records &&
+  if (passes_records && read.log.next != read.log.lost_until &&
       read.log.last_arrival_ms >=
           std::max(horizon.possible_ms, read.log.trimmed_until_ms)) {
     // The horizon may have jumped during the read.
