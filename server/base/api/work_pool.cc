@@ -27,11 +27,18 @@ bool WorkPool::TrySchedule(Job& job) {
   return true;
 }
 
+bool WorkPool::TryScheduleBulk(Job& job) {
+  absl::MutexLock lock(&mu_);
+  if (stopping_ || bulk_queue_.size() >= queue_max_) return false;
+  bulk_queue_.push_back(std::move(job));
+  return true;
+}
+
 bool WorkPool::RunOne() {
   Job job;
   {
     absl::MutexLock lock(&mu_);
-    if (queue_.empty()) return false;
+    if (queue_.empty() && bulk_queue_.empty()) return false;
     job = TakeFirst();
   }
   job();
@@ -39,17 +46,21 @@ bool WorkPool::RunOne() {
 }
 
 WorkPool::Job WorkPool::TakeFirst() {
-  Job job = std::move(queue_.front());
-  queue_.pop_front();
+  last_was_bulk_ = queue_.empty() || (!last_was_bulk_ && !bulk_queue_.empty());
+  std::deque<Job>& queue = last_was_bulk_ ? bulk_queue_ : queue_;
+  Job job = std::move(queue.front());
+  queue.pop_front();
   return job;
 }
 
 void WorkPool::Stop() {
   std::deque<Job> dropped;  // Destroyed without the lock.
+  std::deque<Job> dropped_bulk;
   {
     absl::MutexLock lock(&mu_);
     stopping_ = true;
     dropped.swap(queue_);
+    dropped_bulk.swap(bulk_queue_);
   }
   threads_.clear();
 }
@@ -60,7 +71,7 @@ void WorkPool::Work() {
     {
       absl::MutexLock lock(&mu_);
       const auto ready = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-        return stopping_ || !queue_.empty();
+        return stopping_ || !queue_.empty() || !bulk_queue_.empty();
       };
       Machine::Current().Await(mu_, absl::Condition(&ready));
       if (stopping_) return;

@@ -25,7 +25,7 @@ class WorkPool {
   using Job = absl::AnyInvocable<void()>;
 
   // With `threads` == 0 nothing runs but in RunOne: for tests that want to say
-  // when. `queue_max` bounds TrySchedule only.
+  // when. `queue_max` does not bound Schedule.
   WorkPool(const std::string& name, int threads, size_t queue_max);
   // Drops the jobs that have not begun.
   ~WorkPool();
@@ -37,6 +37,9 @@ class WorkPool {
   void Schedule(Job job);
   // False, and `job` untouched, when too many wait already.
   [[nodiscard]] bool TrySchedule(Job& job);
+  // The same for jobs of which one client can have thousands. They wait in a
+  // queue of their own, and the two queues take turns.
+  [[nodiscard]] bool TryScheduleBulk(Job& job);
 
   // Runs one job on the calling thread; false when there is none.
   bool RunOne();
@@ -53,6 +56,8 @@ class WorkPool {
 
   absl::Mutex mu_;
   std::deque<Job> queue_ ABSL_GUARDED_BY(mu_);
+  std::deque<Job> bulk_queue_ ABSL_GUARDED_BY(mu_);
+  bool last_was_bulk_ ABSL_GUARDED_BY(mu_) = true;
   bool stopping_ ABSL_GUARDED_BY(mu_) = false;
 };
 

@@ -307,7 +307,7 @@ void Subscription::StartLogRead() {
   WorkPool* const pool = context_.reader->PoolFor(
       position_->stream->id, *position_->shard, position_->next,
       context_.read_pool, context_.far_pool);
-  if (pool->TrySchedule(job)) return;
+  if (pool->TryScheduleBulk(job)) return;
   // Too many reads wait: this one tries again a little later.
   reading_ = false;
   StepAgainAfter(kReadRetry);
