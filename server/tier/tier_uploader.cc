@@ -78,6 +78,9 @@ class TierUploader::Slice {
   absl::Status FinishObject() {
     RETURN_IF_ERROR(writer_->Finish());
     RETURN_IF_ERROR(uploader_.store_->CheckMarker());
+    // A node of release 0.4 would store the row without them.
+    if (uploader_.state_->catalog().format_level() < kTierStepsFormatLevel)
+      writer_->object().steps.clear();
     v1::Command command;
     command.set_register_tier_object(writer_->object().Encode());
     writer_.reset();

@@ -358,7 +358,8 @@ class StateMachine : public ReplicatedState {
   Catalog catalog_;
   LeaseTable leases_;
   ItemTableSet tables_;
-  TierIndex tier_index_{store_.get()};
+  TierIndex tier_index_{store_.get(),
+                        options_.tier.cache_bytes / kTierMemoShare};
   const TierReader tier_reader_{&options_.tier, &tier_index_};
   std::unique_ptr<ShardLog> shard_log_;        // Set by Open.
   std::unique_ptr<StreamSizes> stream_sizes_;  // Set by Open.

@@ -95,8 +95,9 @@ absl::Status StateMachine::Load() {
   ResumePartitions();
   shard_log_ = std::make_unique<ShardLog>(store_.get(), partitions_.get(),
                                           &shards_, &tier_reader_);
-  stream_sizes_ = std::make_unique<StreamSizes>(store_.get(), partitions_.get(),
-                                                &tier_index_);
+  stream_sizes_ = std::make_unique<StreamSizes>(
+      store_.get(), partitions_.get(), &tier_reader_,
+      options_.tier.cache_bytes / kTierMemoShare);
   reclaimer_ = std::make_unique<Reclaimer>(
       store_.get(), partitions_.get(),
       [this](int64_t now_ms) { return HorizonsAt(now_ms); });

@@ -3,7 +3,6 @@
 #include <rocksdb/table_properties.h>
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <vector>
 
@@ -22,9 +21,7 @@ namespace {
 constexpr char kBlockSharesProperty[] = "trireme.block.shares";
 // Written by release 0.3: a list of (stream u32, group u32, bytes u64).
 constexpr char kBlockSizesProperty[] = "trireme.block.sizes";
-// A step has at most this fraction of the newer steps' bytes, unless it is tiny
-// or a single block.
-constexpr uint64_t kStepShare = 32;
+// Release 0.4 merged blocks up to this size, whatever the newer steps had.
 constexpr uint64_t kTinyStepBytes = 2048;
 
 // Blocks come sorted by group and stream, so it collects one share at a time.
@@ -50,8 +47,7 @@ class BlockCounter : public rocksdb::TablePropertiesCollector {
     }
     SplitRow(ToView(key), ToView(value), &in_row_);
     for (const RowBlock& one : in_row_)
-      blocks_.emplace_back(ArrivalOfBlock(one.value),
-                           ExpandedBlockBytes(one.value));
+      steps_.Add(ArrivalOfBlock(one.value), ExpandedBlockBytes(one.value));
     if (unwritten_.empty() || unwritten_.back().first != share_)
       unwritten_.emplace_back(share_, 0);
     unwritten_.back().second += key.size() + value.size();
@@ -89,29 +85,22 @@ class BlockCounter : public rocksdb::TablePropertiesCollector {
   }
 
   void EndShare() {
-    if (blocks_.empty()) return;
-    std::ranges::sort(blocks_, std::greater());
-    int64_t previous_ms = blocks_.front().first;
+    const std::vector<SizeStep> steps = steps_.Take();
+    if (steps.empty()) return;
+    int64_t previous_ms = steps.front().last_ms;
     share_->set_last_ms(previous_ms);
-    uint64_t newer = 0;
-    for (auto block = blocks_.begin(); block != blocks_.end();) {
-      const uint64_t bytes_max = std::max(kTinyStepBytes, newer / kStepShare);
-      auto [step_ms, bytes] = *block++;
-      for (; block != blocks_.end() && bytes + block->second <= bytes_max;
-           ++block)
-        bytes += block->second;
-      share_->add_steps(static_cast<uint64_t>(previous_ms - step_ms));
-      share_->add_steps(bytes);
-      previous_ms = step_ms;
-      newer += bytes;
+    for (const SizeStep& step : steps) {
+      share_->add_steps(static_cast<uint64_t>(previous_ms - step.last_ms));
+      share_->add_steps(step.bytes);
+      share_->add_spans_ms(static_cast<uint64_t>(step.last_ms - step.first_ms));
+      previous_ms = step.last_ms;
     }
-    blocks_.clear();
   }
 
   v1::BlockSizesRow row_;
   Share* share_ = nullptr;
   std::vector<RowBlock> in_row_;
-  std::vector<std::pair<int64_t, uint64_t>> blocks_;  // Arrivals and sizes.
+  SizeStepsBuilder steps_;
   uint64_t file_size_ = 0;
   std::vector<std::pair<Share*, uint64_t>> unwritten_;
 };
@@ -154,7 +143,36 @@ bool ReadShares(const std::map<std::string, std::string>& properties,
   return list != properties.end() && ReadListOfSizes(list->second, row);
 }
 
+std::vector<SizeStep> StepsOfShare(const v1::BlockSizesRow::Share& share) {
+  std::vector<SizeStep> steps;
+  int64_t last_ms = share.last_ms();
+  uint64_t newer = 0;
+  for (int at = 0; at + 1 < share.steps_size(); at += 2) {
+    last_ms -= static_cast<int64_t>(share.steps(at));
+    SizeStep step{last_ms, last_ms, share.steps(at + 1)};
+    if (at / 2 < share.spans_ms_size()) {
+      step.first_ms -= static_cast<int64_t>(share.spans_ms(at / 2));
+    } else if (last_ms == BlockSizes::kUntimedMs ||
+               step.bytes <= std::max(kTinyStepBytes, newer / kSizeStepShare)) {
+      // It may have several blocks, which reach back to the next step.
+      step.first_ms = at + 2 < share.steps_size()
+                          ? last_ms - static_cast<int64_t>(share.steps(at + 2))
+                          : 0;
+    }
+    newer += step.bytes;
+    steps.push_back(step);
+  }
+  return steps;
+}
+
 }  // namespace
+
+void BlockSizes::Share::Add(const SizeStep& step, int64_t horizon_ms) {
+  bytes += step.Since(horizon_ms);
+  first_ms = std::min(first_ms, step.first_ms);
+  last_ms = std::max(last_ms, step.last_ms);
+  known_ms = std::min(known_ms, step.last_ms);
+}
 
 void BlockSizes::AddFile(const std::map<std::string, std::string>& properties,
                          uint64_t file_bytes, const Horizons& horizons) {
@@ -172,14 +190,8 @@ void BlockSizes::AddFile(const std::map<std::string, std::string>& properties,
     sum.disk_bytes +=
         static_cast<uint64_t>(absl::uint128(file_bytes) * share.disk_bytes() /
                               std::max<uint64_t>(counted, 1));
-    int64_t step_ms = share.last_ms();
-    sum.last_ms = std::max(sum.last_ms, step_ms);
-    for (int at = 0; at + 1 < share.steps_size(); at += 2) {
-      step_ms -= static_cast<int64_t>(share.steps(at));
-      if (horizon == horizons.end() || step_ms >= horizon->second)
-        sum.bytes += share.steps(at + 1);
-    }
-    sum.first_ms = std::min(sum.first_ms, step_ms);
+    for (const SizeStep& step : StepsOfShare(share))
+      sum.Add(step, horizon == horizons.end() ? 0 : horizon->second);
   }
 }
 

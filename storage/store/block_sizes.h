@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "storage/base/ids.h"
+#include "storage/base/size_steps.h"
 
 namespace rocksdb {
 class TablePropertiesCollectorFactory;
@@ -25,18 +26,21 @@ struct BlockSizes {
   static constexpr int64_t kUntimedMs = std::numeric_limits<int64_t>::max();
 
   struct Share {
-    uint64_t bytes = 0;       // Expanded, and not before the horizon.
+    void Add(const SizeStep& step, int64_t horizon_ms);
+
+    SizeBounds bytes;         // Expanded, and not before the horizon.
     uint64_t disk_bytes = 0;  // Of all its blocks.
     // A horizon up to the first leaves out nothing, and one after the second
     // leaves out everything.
     int64_t first_ms = std::numeric_limits<int64_t>::max();
     int64_t last_ms = 0;
+    // The earliest time at which one of its blocks is known to have arrived.
+    int64_t known_ms = std::numeric_limits<int64_t>::max();
   };
   // In Unix milliseconds. Other streams have none.
   using Horizons = std::map<StreamId, int64_t>;
 
-  // Adds one file, given its user-collected properties and its size. Blocks
-  // before the horizon may count, for up to a 32nd of the bytes after it.
+  // Adds one file, given its user-collected properties and its size.
   void AddFile(const std::map<std::string, std::string>& properties,
                uint64_t file_bytes, const Horizons& horizons = {});
 

@@ -11,7 +11,7 @@ namespace trireme {
 void TierFrameBuilder::Reset(Counter from) {
   frame_ = {.from = from, .until = from};
   blocks_.clear();
-  counted_bytes_ = 0;
+  steps_.clear();
 }
 
 void TierFrameBuilder::Add(const BlockView& block) {
@@ -19,7 +19,8 @@ void TierFrameBuilder::Add(const BlockView& block) {
   frame_.last_ms = block.arrival_ms;
   frame_.until = block.last() + 1;
   frame_.record_count += block.record_count;
-  counted_bytes_ += ExpandedBlockBytes(block.value);
+  steps_.push_back(
+      {block.arrival_ms, block.arrival_ms, ExpandedBlockBytes(block.value)});
   AppendLittle(block.id.first, &blocks_);
   AppendLittle(static_cast<uint32_t>(block.value.size()), &blocks_);
   blocks_.append(block.value.data(), block.value.size());

@@ -3,7 +3,9 @@
 #define TRIREME_STORAGE_TIER_TIER_FRAME_H_
 
 #include <cstdint>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -24,8 +26,8 @@ class TierFrameBuilder {
 
   bool empty() const { return blocks_.empty(); }
   bool is_full() const { return blocks_.size() >= kTierFrameBytes; }
-  // As the sizes of streams count them.
-  uint64_t counted_bytes() const { return counted_bytes_; }
+  // One for each block, with its bytes as the sizes of streams count them.
+  std::span<const SizeStep> steps() const { return steps_; }
   // Its place and its stored form are known only after Finish.
   const TierFrame& frame() const { return frame_; }
 
@@ -35,7 +37,7 @@ class TierFrameBuilder {
  private:
   TierFrame frame_;
   std::string blocks_;
-  uint64_t counted_bytes_ = 0;
+  std::vector<SizeStep> steps_;
   Compressor compressor_;
   std::string compressed_;
 };

@@ -1,11 +1,13 @@
 #include "storage/tier/tier_index.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <utility>
 
 #include "storage/base/fixed_ints.h"
 #include "storage/base/status_macros.h"
+#include "storage/tier/tier_object_writer.h"
 #include "trireme/internal/tier_rows.pb.h"
 
 namespace trireme {
@@ -13,6 +15,8 @@ namespace {
 
 // Puts wait while they are removed.
 constexpr size_t kRemovedRangesMax = 16'384;
+// A search in a row decodes fewer frames of other logs than this.
+constexpr size_t kFramesPerMark = 16;
 
 struct FoundRange {
   Counter until = 0;
@@ -50,32 +54,12 @@ absl::StatusOr<std::optional<FoundRange>> SeekUnexpiredRange(
   return SeekRange(rows, span.place, low);
 }
 
-absl::StatusOr<std::optional<TierObject>> SeekObject(Store::Iterator& rows,
-                                                     const TierObjectId& id) {
+// Whether the object has a row, at which `rows` then stands.
+absl::StatusOr<bool> SeekObject(Store::Iterator& rows, const TierObjectId& id) {
   const Key key = TierObjectKey(id);
   rows.Seek(key.view());
   RETURN_IF_ERROR(rows.status());
-  if (!rows.Valid() || rows.key() != key.view()) return std::nullopt;
-  return TierObject::Decode(id.place.group, rows.value());
-}
-
-// A frame's records are assumed to be evenly spread over its time.
-uint64_t BytesBefore(const TierObject& object, int64_t time_ms) {
-  if (object.id.end_ms <= time_ms) return object.bytes;
-  double all = 0;
-  double before = 0;
-  for (const TierRange& range : object.ranges) {
-    for (const TierFrame& frame : range.frames) {
-      const int64_t span_ms = frame.last_ms + 1 - frame.first_ms;
-      const int64_t before_ms =
-          std::clamp<int64_t>(time_ms - frame.first_ms, 0, span_ms);
-      all += frame.expanded_bytes;
-      before += frame.expanded_bytes * static_cast<double>(before_ms) /
-                static_cast<double>(span_ms);
-    }
-  }
-  return static_cast<uint64_t>(before / all *
-                               static_cast<double>(object.bytes));
+  return rows.Valid() && rows.key() == key.view();
 }
 
 }  // namespace
@@ -106,8 +90,13 @@ absl::Status TierIndex::Load() {
     v1::TierTotalsRow row;
     if (!place || !row.ParseFromString(std::string(rows->value())))
       return absl::DataLossError("malformed row of the tier's totals");
-    totals_[*place] = {row.objects(), row.bytes(), row.stored_bytes(),
-                       row.first_end_ms(), row.complete_ms()};
+    totals_[*place] = {
+        row.objects(),
+        row.bytes(),
+        row.stored_bytes(),
+        row.first_end_ms(),
+        row.complete_ms(),
+        row.span_ms_max() == 0 ? kTierSliceMsMax : row.span_ms_max()};
   }
   return rows->status();
 }
@@ -129,6 +118,7 @@ void TierIndex::PutTotals(const StreamPlace& place, const TierTotals& totals,
   row.set_stored_bytes(totals.stored_bytes);
   row.set_first_end_ms(totals.first_end_ms);
   row.set_complete_ms(totals.complete_ms);
+  row.set_span_ms_max(totals.span_ms_max);
   batch->Put(*store_->tables(), key.view(), row.SerializeAsString());
 }
 
@@ -148,6 +138,8 @@ absl::Status TierIndex::Add(const TierObject& object, Store::Batch* batch) {
   totals.bytes += object.bytes;
   totals.stored_bytes += object.stored_bytes();
   totals.first_end_ms = std::min(totals.first_end_ms, id.end_ms);
+  totals.span_ms_max =
+      std::max(totals.span_ms_max, id.end_ms - object.AsOneStep().first_ms);
   if (object.ends_slice)
     totals.complete_ms = std::max(totals.complete_ms, id.end_ms);
   PutTotals(id.place, totals, batch);
@@ -216,35 +208,84 @@ absl::Status TierIndex::AddFrames(const TierSpan& span, size_t count_max,
       TierRangeKey({span.place, span.until}).PrefixEnd());
   ASSIGN_OR_RETURN(auto found, SeekUnexpiredRange(*rows, span));
   while (found.has_value()) {
-    ASSIGN_OR_RETURN(
-        const std::optional<TierObject> object,
-        SeekObject(*rows, {{span.place.group, span.place.log.stream},
-                           found->row.end_ms,
-                           found->row.nonce}));
-    if (!object.has_value())
+    const TierObjectId id{{span.place.group, span.place.log.stream},
+                          found->row.end_ms,
+                          found->row.nonce};
+    ASSIGN_OR_RETURN(const bool has_row, SeekObject(*rows, id));
+    if (!has_row)
       return absl::DataLossError("a range in the tier has no object");
-    for (const TierRange& range : object->ranges) {
-      if (range.log != span.place.log.shard) continue;
-      for (const TierFrame& frame : range.frames) {
-        if (frame.until <= span.from || frame.last_ms < span.horizon_ms)
-          continue;
-        frames->push_back({object->name(), range.log, frame});
-        if (frames->size() >= count_max) return absl::OkStatus();
-      }
-    }
-    if (found->until >= span.until) break;
+    RETURN_IF_ERROR(AddFramesOfRow(id, rows->value(), span, count_max, frames));
+    if (frames->size() >= count_max || found->until >= span.until) break;
     ASSIGN_OR_RETURN(found, SeekRange(*rows, span.place, found->until + 1));
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::shared_ptr<const TierIndex::RowOutline>>
+TierIndex::OutlineOf(const TierObjectId& id, absl::string_view row) const {
+  if (auto known = outlines_.Find(id)) return known;
+  const auto outline = std::make_shared<RowOutline>();
+  std::vector<TierRowMark>& marks = outline->marks;
+  size_t frame_count = 0;  // Since the last mark.
+  const auto add = [&](const TierRowMark& mark, const TierRange& range) {
+    ++decoded_range_count_;
+    if (marks.empty()) outline->name = {id, range.log, range.from()};
+    if (marks.empty() || frame_count >= kFramesPerMark) {
+      marks.push_back(mark);
+      frame_count = 0;
+    }
+    frame_count += range.frames.size();
+    return true;
+  };
+  RETURN_IF_ERROR(ForEachRangeInRow(row, id.end_ms, {}, add));
+  marks.shrink_to_fit();
+  outlines_.Put(id, outline, marks.size() * sizeof(TierRowMark));
+  return std::shared_ptr<const RowOutline>(outline);
+}
+
+absl::Status TierIndex::AddFramesOfRow(const TierObjectId& id,
+                                       absl::string_view row,
+                                       const TierSpan& span, size_t count_max,
+                                       std::vector<PlacedFrame>* frames) const {
+  ASSIGN_OR_RETURN(const auto outline, OutlineOf(id, row));
+  const ShardIndex log = span.place.log.shard;
+  bool is_found = false;
+  const auto add = [&](const TierRowMark& /*mark*/, const TierRange& range) {
+    ++decoded_range_count_;
+    if (range.log != log) return range.log < log;
+    is_found = true;
+    for (const TierFrame& frame : range.frames) {
+      if (frame.until <= span.from || frame.last_ms < span.horizon_ms) continue;
+      frames->push_back({outline->name, log, frame});
+      if (frames->size() >= count_max) break;
+    }
+    return false;
+  };
+  const auto after =
+      std::ranges::upper_bound(outline->marks, log, {}, &TierRowMark::log);
+  if (after != outline->marks.begin())
+    RETURN_IF_ERROR(ForEachRangeInRow(row, id.end_ms, *std::prev(after), add));
+  if (is_found) return absl::OkStatus();
+  return absl::DataLossError("a range in the tier is not in its object");
+}
+
+absl::StatusOr<TierObject> TierIndex::Decode(GroupId group,
+                                             absl::string_view row) const {
+  absl::StatusOr<TierObject> object = TierObject::Decode(group, row);
+  if (object.ok()) decoded_range_count_ += object->ranges.size();
+  return object;
 }
 
 absl::StatusOr<std::optional<TierObject>> TierIndex::Find(
     const TierObjectId& id) const {
   const auto rows =
       store_->NewUnbufferedIterator(TierObjectKey(id).PrefixEnd());
-  auto object = SeekObject(*rows, id);
+  const absl::StatusOr<bool> has_row = SeekObject(*rows, id);
+  RETURN_IF_ERROR(store_->NoteRead(has_row.status()));
+  if (!*has_row) return std::nullopt;
+  absl::StatusOr<TierObject> object = Decode(id.place.group, rows->value());
   RETURN_IF_ERROR(store_->NoteRead(object.status()));
-  return object;
+  return std::optional<TierObject>(*std::move(object));
 }
 
 absl::Status TierIndex::ForEach(
@@ -254,7 +295,7 @@ absl::Status TierIndex::ForEach(
       store_->NewUnbufferedIterator(StreamObjectsKey(place).PrefixEnd());
   for (rows->Seek(TierObjectKey({place, from_ms}).view()); rows->Valid();
        rows->Next()) {
-    const auto object = TierObject::Decode(place.group, rows->value());
+    const auto object = Decode(place.group, rows->value());
     RETURN_IF_ERROR(store_->NoteRead(object.status()));
     if (!take(*object)) break;
   }
@@ -301,30 +342,41 @@ std::optional<TierTotals> TierIndex::TotalsOf(const StreamPlace& place) const {
 
 // Few objects have expired, or belong to an unfinished slice, so it subtracts
 // those.
-absl::StatusOr<uint64_t> TierIndex::BytesSince(const StreamPlace& place,
-                                               const TierTotals& totals,
-                                               int64_t horizon_ms) const {
-  if (totals.complete_ms <= horizon_ms) return 0;
-  uint64_t left_out = 0;
-  // The objects after the slice that spans the horizon have only later records.
-  int64_t until_ms = totals.complete_ms;
-  RETURN_IF_ERROR(
-      ForEach(place, totals.first_end_ms, [&](const TierObject& object) {
-        if (object.id.end_ms > until_ms) return false;
-        if (object.ends_slice && object.id.end_ms > horizon_ms)
-          until_ms = object.id.end_ms;
-        left_out += BytesBefore(object, horizon_ms);
-        return true;
-      }));
+absl::StatusOr<TierBytes> TierIndex::BytesSince(const StreamPlace& place,
+                                                const TierTotals& totals,
+                                                int64_t horizon_ms) const {
+  TierBytes found;
+  if (totals.complete_ms <= horizon_ms) return found;
+  uint64_t seen_bytes = 0;
+  // Slices can overlap, because a restore brings old records log by log.
+  const int64_t until_ms =
+      std::min(totals.complete_ms, horizon_ms + totals.span_ms_max);
+  const auto count = [&](const TierObject& object) {
+    if (object.id.end_ms > until_ms) return false;
+    seen_bytes += object.bytes;
+    const SizeBounds whole = object.AsOneStep().Since(horizon_ms);
+    if (whole.min == whole.max) {
+      found.counted += whole;
+    } else if (object.steps.empty()) {
+      found.uncounted.push_back({object.id, object.bytes});
+    } else {
+      found.counted += BytesOfStepsSince(object.steps, horizon_ms);
+    }
+    return true;
+  };
+  if (totals.first_end_ms <= until_ms)
+    RETURN_IF_ERROR(ForEach(place, totals.first_end_ms, count));
   RETURN_IF_ERROR(
       ForEach(place, totals.complete_ms + 1, [&](const TierObject& object) {
-        left_out += object.bytes;
+        seen_bytes += object.bytes;
         return true;
       }));
   const std::optional<TierTotals> now = TotalsOf(place);
   if (!now || now->bytes != totals.bytes || now->objects != totals.objects)
     return absl::AbortedError("the stream's objects in the tier have changed");
-  return totals.bytes - std::min(totals.bytes, left_out);
+  const uint64_t rest = totals.bytes - std::min(totals.bytes, seen_bytes);
+  found.counted += {rest, rest};
+  return found;
 }
 
 }  // namespace trireme

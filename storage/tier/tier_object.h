@@ -10,9 +10,12 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "storage/base/ids.h"
+#include "storage/base/size_steps.h"
 #include "storage/store/keys.h"
 
 namespace trireme {
@@ -21,6 +24,9 @@ namespace trireme {
 inline constexpr size_t kTierFrameBytes = 1U << 20;
 // That block may be as large as any request.
 inline constexpr size_t kTierFrameBytesMax = 40U << 20;
+
+// From this format level on, the rows of objects have steps.
+inline constexpr uint32_t kTierStepsFormatLevel = 5;
 
 // Consecutive blocks of one log, which are compressed and read together.
 struct TierFrame {
@@ -83,6 +89,8 @@ struct TierObject {
     return {id.place.group, {id.place.stream, range.log}};
   }
   uint64_t stored_bytes() const;
+  // The arrivals of its oldest and its newest block, and its bytes.
+  SizeStep AsOneStep() const;
 
   TierObjectId id;
   LogIndex index = 0;  // Of the entry that has registered it.
@@ -90,9 +98,24 @@ struct TierObject {
   // With it, the tier has all records of its place from before `id.end_ms`.
   bool ends_slice = false;
   std::vector<TierRange> ranges;  // At least one, in the order of their logs.
+  // They add up to `bytes`. There are none before kTierStepsFormatLevel.
+  std::vector<SizeStep> steps = {};
 
   friend bool operator==(const TierObject&, const TierObject&) = default;
 };
+
+// A place in an object's row from which its ranges can be decoded.
+struct TierRowMark {
+  ShardIndex log;       // Of the next range.
+  uint32_t row_at = 0;  // In bytes.
+  uint64_t offset = 0;  // Of the next frame, in the object.
+};
+
+// Gives the ranges from `from` on to `take`, each with its own mark, until that
+// returns false. `end_ms` is that of the object. Errors: DataLoss.
+absl::Status ForEachRangeInRow(
+    absl::string_view row, int64_t end_ms, TierRowMark from,
+    absl::FunctionRef<bool(const TierRowMark&, const TierRange&)> take);
 
 }  // namespace trireme
 

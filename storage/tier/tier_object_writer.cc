@@ -19,7 +19,10 @@ absl::Status TierObjectWriter::Add(ShardIndex log, TierFrameBuilder* frame) {
   if (object_.ranges.empty() || object_.ranges.back().log != log)
     object_.ranges.push_back({log, {}});
   object_.ranges.back().frames.push_back(frame->frame());
-  object_.bytes += frame->counted_bytes();
+  for (const SizeStep& block : frame->steps()) {
+    object_.bytes += block.bytes;
+    steps_.Add(block.last_ms, block.bytes);
+  }
   stored_bytes_ += stored.size();
   ++frame_count_;
   if (store_ == nullptr) return absl::OkStatus();
@@ -30,6 +33,7 @@ absl::Status TierObjectWriter::Add(ShardIndex log, TierFrameBuilder* frame) {
 }
 
 absl::Status TierObjectWriter::Finish() {
+  object_.steps = steps_.Take();
   if (store_ == nullptr) return absl::OkStatus();
   RETURN_IF_ERROR(writer_->Finish());
   // The object becomes the only copy. A policy, for example, may let the nodes

@@ -38,6 +38,7 @@ class TierObjectWriter {
   const uint64_t bytes_max_;
 
   TierObject object_;
+  SizeStepsBuilder steps_;
   std::unique_ptr<ObjectWriter> writer_;  // Null before the first frame.
   uint64_t stored_bytes_ = 0;
   size_t frame_count_ = 0;

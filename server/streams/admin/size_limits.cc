@@ -18,9 +18,14 @@ namespace {
 constexpr absl::Duration kSizeRoundPeriod = absl::Seconds(1);
 // For what the estimate misses: expiry, and puts to other cells.
 constexpr absl::Duration kSizeMeasurementLife = absl::Seconds(5);
-// Then records may have expired, so only what can be measured counts.
+// A put is rejected only by a measurement that is younger than this.
+constexpr absl::Duration kRejectingSizeLife = absl::Seconds(2);
+// After this time without a complete measurement, only what can be measured
+// counts.
 constexpr absl::Duration kStaleSizeLife = absl::Minutes(1);
 constexpr absl::Duration kSizeCallTimeout = absl::Seconds(4);
+// Each may have taken that long, and the other streams wait meanwhile.
+constexpr int kUnknownProbesMax = 3;
 // Trimmed records take seconds to leave the disk. With less free space than
 // this, a stream may not run further ahead of that than its limit and a margin.
 constexpr uint64_t kLowDiskFreeBytes = uint64_t{1} << 30;
@@ -40,11 +45,13 @@ void SizeLimits::Start() {
 std::optional<absl::Status> SizeLimits::CheckPut(const Stream& stream) const {
   const std::optional<Estimate> estimate = EstimateOf(stream.id);
   if (!estimate.has_value()) return std::nullopt;
-  if (stream.rejects_when_full && estimate->bytes >= stream.size_limit_bytes) {
+  if (stream.rejects_when_full &&
+      estimate->bytes_min >= stream.size_limit_bytes) {
+    if (IsOutdated(stream, *estimate)) return std::nullopt;
     return MakeError(
         ErrorReason::kLimitExceeded,
         absl::StrCat("stream '", stream.name, "' is full: it has ",
-                     estimate->bytes, " bytes, and its size limit is ",
+                     estimate->bytes_min, " bytes, and its size limit is ",
                      stream.size_limit_bytes,
                      "; wait for records to expire, trim the stream, or raise "
                      "the limit"));
@@ -65,7 +72,7 @@ void SizeLimits::MeasureFirst(StreamPtr stream,
                               absl::AnyInvocable<void()> done) {
   parts_.pool->Schedule(
       [this, stream = std::move(stream), done = std::move(done)]() mutable {
-        if (!EstimateOf(stream->id).has_value()) Measure({stream});
+        if (!CheckPut(*stream).has_value()) Measure({stream});
         done();
       });
 }
@@ -101,8 +108,7 @@ void SizeLimits::RunRound() {
   if (parts_.replicas->LeaderOf(kMetaGroup) != parts_.replicas->self()) return;
   for (const StreamPtr& stream : due) {
     if (!stream->drops_oldest() || stream->status == StreamStatus::kCreating ||
-        stream->status == StreamStatus::kDeleting ||
-        SizeOf(stream->id).value_or(0) <= stream->size_limit_bytes)
+        stream->status == StreamStatus::kDeleting)
       continue;
     const absl::Status trimmed = DropOldest(*stream);
     if (trimmed.ok()) continue;
@@ -126,6 +132,7 @@ std::optional<SizeLimits::Estimate> SizeLimits::EstimateOf(
   const uint64_t written = parts_.written->TotalBytesOf(stream);
   const uint64_t added = written - std::min(written, estimate.written);
   estimate.bytes += added;
+  estimate.bytes_min += added;
   estimate.disk_bytes += added;
   estimate.written = written;
   return estimate;
@@ -139,29 +146,50 @@ bool SizeLimits::IsDue(const Stream& stream) const {
              kSizeMeasurementLife;
 }
 
+bool SizeLimits::IsOutdated(const Stream& stream,
+                            const Estimate& estimate) const {
+  return stream.trimmed_until_ms > estimate.trimmed_until_ms ||
+         stream.retention < estimate.retention ||
+         parts_.clock->MonotonicNow() - estimate.measured > kRejectingSizeLife;
+}
+
+bool SizeLimits::StillHolds(const Stream& stream,
+                            const Estimate& estimate) const {
+  const int64_t oldest_ms =
+      std::max(estimate.known_horizon_ms, absl::ToUnixMillis(stream.created));
+  return stream.trimmed_until_ms <= estimate.known_horizon_ms &&
+         stream.TrimHorizonMs(parts_.clock->WallNow() - kRejectingSizeLife) <=
+             oldest_ms &&
+         parts_.clock->MonotonicNow() - estimate.last_known <= kStaleSizeLife;
+}
+
 void SizeLimits::Measure(const StreamUsageMeter::Streams& streams) {
-  // Before the measurement, so that a concurrent put counts at least once.
-  std::vector<Estimate> estimates;
-  for (const StreamPtr& stream : streams) {
-    Estimate first;
-    if (parts_.written != nullptr)
-      first.written = parts_.written->TotalBytesOf(stream->id);
-    estimates.push_back(EstimateOf(stream->id).value_or(first));
-  }
-  const absl::Duration now = parts_.clock->MonotonicNow();
-  const std::vector<StreamUsage> usages =
-      parts_.usage->MeasureUntil(streams, now + kSizeCallTimeout);
-  absl::MutexLock lock(&mu_);
+  const absl::Time begun = parts_.clock->WallNow();
+  const std::vector<StreamUsage> usages = parts_.usage->MeasureUntil(
+      streams, parts_.clock->MonotonicNow() + kSizeCallTimeout);
   for (size_t i = 0; i < streams.size(); ++i) {
-    Estimate& estimate = estimates[i];
-    estimate.measured = now;
-    estimate.is_known = usages[i].size_bytes.has_value();
-    if (estimate.is_known) estimate.last_known = now;
-    if (estimate.is_known || now - estimate.last_known > kStaleSizeLife) {
-      estimate.bytes = usages[i].size_bytes_min;
-      estimate.disk_bytes = usages[i].disk_bytes.value_or(0);
+    const Stream& stream = *streams[i];
+    const StreamUsage& usage = usages[i];
+    Estimate estimate = EstimateOf(stream.id).value_or(Estimate());
+    // After the measurement, so that a concurrent put does not count twice.
+    if (parts_.written != nullptr)
+      estimate.written = parts_.written->TotalBytesOf(stream.id);
+    estimate.is_known = usage.size_bytes.has_value();
+    if (estimate.is_known || !StillHolds(stream, estimate) ||
+        estimate.bytes_min < usage.size_bytes_min) {
+      estimate.bytes = usage.size_bytes.value_or(usage.size_bytes_min);
+      estimate.bytes_min = usage.size_bytes_min;
+      estimate.disk_bytes = usage.disk_bytes.value_or(0);
     }
-    measured_[streams[i]->id] = estimate;
+    estimate.measured = parts_.clock->MonotonicNow();
+    estimate.trimmed_until_ms = stream.trimmed_until_ms;
+    estimate.retention = stream.retention;
+    if (estimate.is_known) {
+      estimate.last_known = estimate.measured;
+      estimate.known_horizon_ms = stream.TrimHorizonMs(begun);
+    }
+    const absl::MutexLock lock(&mu_);
+    measured_[stream.id] = estimate;
   }
 }
 
@@ -171,8 +199,7 @@ bool SizeLimits::CrowdsDisk(const Stream& stream,
                              2 * stream.size_limit_bytes + kTrimmedMarginBytes;
 }
 
-std::optional<uint64_t> SizeLimits::SizeFrom(const Stream& stream,
-                                             int64_t time_ms) const {
+StreamUsage SizeLimits::UsageFrom(const Stream& stream, int64_t time_ms) const {
   const auto trimmed = std::make_shared<Stream>();
   trimmed->id = stream.id;
   trimmed->created = stream.created;
@@ -180,35 +207,38 @@ std::optional<uint64_t> SizeLimits::SizeFrom(const Stream& stream,
   trimmed->trimmed_until_ms = time_ms;
   return parts_.usage
       ->MeasureUntil({trimmed}, parts_.clock->MonotonicNow() + kSizeCallTimeout)
-      .front()
-      .size_bytes;
+      .front();
 }
 
 // A bisection. It never returns a time that leaves too little, so the newest
 // records stay even if they alone exceed the limit.
 std::optional<int64_t> SizeLimits::FindCut(const Stream& stream) const {
+  const uint64_t size_min =
+      EstimateOf(stream.id).value_or(Estimate()).bytes_min;
+  if (size_min <= stream.size_limit_bytes) return std::nullopt;
   const absl::Time now = parts_.clock->WallNow();
   // No trim can reach what a wrong clock has stamped in the future, and the
   // other records must not pay for that.
   const std::optional<uint64_t> ahead =
-      SizeFrom(stream, absl::ToUnixMillis(now) + kExpirySlackMs);
-  if (!ahead.has_value() ||
-      SizeOf(stream.id).value_or(0) <= *ahead + stream.size_limit_bytes)
+      UsageFrom(stream, absl::ToUnixMillis(now) + kExpirySlackMs).size_bytes;
+  if (!ahead.has_value() || size_min <= *ahead + stream.size_limit_bytes)
     return std::nullopt;
   const uint64_t bytes_min = *ahead + stream.size_limit_bytes / 10 * 9;
   const uint64_t bytes_max = *ahead + stream.size_limit_bytes / 20 * 19;
   std::optional<int64_t> cut_ms;
+  int unknown_count = 0;
   int64_t low_ms = stream.TrimHorizonMs(now);
   for (int64_t high_ms = absl::ToUnixMillis(now); high_ms - low_ms > 1;) {
     const int64_t middle_ms = low_ms + (high_ms - low_ms) / 2;
-    const std::optional<uint64_t> bytes = SizeFrom(stream, middle_ms);
-    if (!bytes.has_value()) break;
-    if (*bytes < bytes_min) {
+    const StreamUsage left = UsageFrom(stream, middle_ms);
+    if (left.size_bytes_min < bytes_min) {
+      if (!left.size_bytes.has_value() && ++unknown_count > kUnknownProbesMax)
+        break;
       high_ms = middle_ms;
       continue;
     }
     cut_ms = low_ms = middle_ms;
-    if (*bytes <= bytes_max) break;
+    if (left.size_bytes.has_value() && *left.size_bytes <= bytes_max) break;
   }
   return cut_ms;
 }

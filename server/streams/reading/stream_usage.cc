@@ -28,7 +28,8 @@ void AddUsageOfGroups(const StateMachine& state, const WriteMeter* written,
   for (const v1::UsageCall::Stream& one : call.streams()) {
     const StreamId stream(one.stream());
     v1::CellUsage& usage = *reply->add_usage();
-    if (sizes.ok() && sizes->contains(stream)) {
+    if (sizes.ok()) usage.set_size_bytes_min(sizes->at(stream).bytes_min);
+    if (sizes.ok() && sizes->at(stream).is_known) {
       usage.set_size_bytes(sizes->at(stream).bytes);
       usage.set_disk_bytes(sizes->at(stream).disk_bytes);
     }
@@ -38,15 +39,23 @@ void AddUsageOfGroups(const StateMachine& state, const WriteMeter* written,
   }
 }
 
+// Release 0.4 reports no lower bound. Its size can be too high by a step, and
+// by any amount if there is a tier.
+uint64_t LeastSizeOf(const v1::CellUsage& part, bool has_tier) {
+  if (part.has_size_bytes_min()) return part.size_bytes_min();
+  if (has_tier) return 0;
+  return part.size_bytes() / (kSizeStepShare + 1) * kSizeStepShare;
+}
+
 // A reply without entries is from a cell that is down or runs release 0.2.
-void AddUsageOfCell(const v1::NodeReply& reply,
+void AddUsageOfCell(const v1::NodeReply& reply, bool has_tier,
                     std::vector<StreamUsage>* sums) {
   int next = 0;
   for (StreamUsage& sum : *sums) {
     const v1::CellUsage& part = next < reply.usage_size()
                                     ? reply.usage(next++)
                                     : v1::CellUsage::default_instance();
-    sum.size_bytes_min += part.size_bytes();
+    sum.size_bytes_min += LeastSizeOf(part, has_tier);
     if (!part.has_size_bytes()) sum.size_bytes.reset();
     if (sum.size_bytes) *sum.size_bytes += part.size_bytes();
     if (!part.has_disk_bytes()) sum.disk_bytes.reset();
@@ -108,22 +117,23 @@ std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
   std::vector<StreamUsage> sums(
       streams.size(),
       StreamUsage{uint64_t{0}, uint64_t{0}, WriteMeter::Rate()});
+  const bool has_tier = parts_.state->tier_options().is_configured();
   v1::NodeReply own;
   usage.set_time_limit_ms(absl::ToInt64Milliseconds(left() / 2));
   AddUsageOfGroups(*parts_.state, parts_.written, clock,
                    GroupsByCell(cells, others, /*of_these_cells=*/false), usage,
                    &own);
-  AddUsageOfCell(own, &sums);
+  AddUsageOfCell(own, has_tier, &sums);
   for (const GroupId group : others) {
     const absl::Duration time = left();
     if (time <= absl::ZeroDuration()) {
-      AddUsageOfCell({}, &sums);
+      AddUsageOfCell({}, has_tier, &sums);
       break;
     }
     call.set_group(group.value());
     usage.set_time_limit_ms(absl::ToInt64Milliseconds(time / 2));
     AddUsageOfCell(parts_.remote->Ask(call, time).value_or(v1::NodeReply()),
-                   &sums);
+                   has_tier, &sums);
   }
   return sums;
 }

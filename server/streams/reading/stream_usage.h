@@ -28,7 +28,9 @@ struct StreamUsage {
   std::optional<uint64_t> size_bytes;  // Of one replica.
   std::optional<uint64_t> disk_bytes;  // The same. See StreamSizes.
   std::optional<WriteMeter::Rate> write_rate;
-  uint64_t size_bytes_min = 0;  // The sum of the parts that were reported.
+  // Unlike `size_bytes`, it is never too high. It is the sum of the parts that
+  // were reported.
+  uint64_t size_bytes_min = 0;
 };
 
 // All must outlive the meter.

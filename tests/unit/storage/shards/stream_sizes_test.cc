@@ -10,6 +10,7 @@
 #include "tests/unit/storage/sample_bytes.h"
 #include "tests/unit/storage/state/state_fixture.h"
 #include "tests/unit/storage/state/test_time.h"
+#include "trireme/internal/partition_rows.pb.h"
 
 namespace trireme {
 namespace {
@@ -45,6 +46,15 @@ class StreamSizesTest : public ::testing::Test {
         .value()
         .at(StreamId(stream))
         .bytes;
+  }
+
+  StreamSizes::Size Measure(int64_t horizon_ms) {
+    return replica_.state()
+        .stream_sizes()
+        .Measure({{StreamId(1), {0, horizon_ms}}}, {GroupId(1)},
+                 [] { return true; })
+        .value()
+        .at(StreamId(1));
   }
 
   Replica replica_;
@@ -89,7 +99,19 @@ TEST_F(StreamSizesTest, AHorizonInsideAFileOverstatesTheSizeOnlySlightly) {
   for (const uint64_t left : {1, 10, 600, 999}) {
     const uint64_t size = SizeOf(1, kStart + 1000 - static_cast<int64_t>(left));
     EXPECT_GE(size, left * Stored(1000));
-    EXPECT_LE(size, left * Stored(1000) * 33 / 32 + 2048);
+    EXPECT_LE(size, left * Stored(1000) * 33 / 32);
+  }
+}
+
+TEST_F(StreamSizesTest, TheLowerBoundIsNeverTooHighAndNeverFarTooLow) {
+  for (int i = 0; i < 1000; ++i) Put(1, 1, 10, kStart + i);
+  ASSERT_TRUE(replica_.state().Flush().ok());
+  for (int64_t left = 0; left <= 1000; ++left) {
+    const uint64_t bytes = static_cast<uint64_t>(left) * Stored(10);
+    const StreamSizes::Size size = Measure(kStart + 1000 - left);
+    ASSERT_LE(size.bytes_min, bytes);
+    ASSERT_GE(size.bytes, bytes);
+    ASSERT_LE(size.bytes - size.bytes_min, bytes / 32);
   }
 }
 
@@ -135,6 +157,55 @@ TEST_F(StreamSizesTest, BlocksThatAreCopiedMeanwhileAreNotCountedTwice) {
       [&] { return state.KeepRaised(now_ms).ok(); });
   EXPECT_TRUE(absl::IsAborted(sizes.status())) << sizes.status();
   EXPECT_EQ(SizeOf(1), Stored(10) + Stored(20));
+}
+
+TEST(InterruptedCopyTest, BlocksInTwoPartitionsDoNotCountTwice) {
+  const TemporaryDirectory directory;
+  const auto store = Store::Open(directory.path() + "/store", {}).value();
+  const auto partitions = PartitionTable::Open(store.get(), {}).value();
+  const TierOptions no_tier;
+  const TierIndex index(store.get(), /*memo_bytes=*/0);
+  const TierReader tier(&no_tier, &index);
+  const StreamSizes sizes(store.get(), partitions.get(), &tier, 0);
+  const auto add_block_to = [&](RetentionClass retention) {
+    Store::Batch batch;
+    const Arrival arrival{GroupId(1), 1, 1, kStart, kStart, 100};
+    const auto family = partitions->of(retention).Place(arrival, &batch);
+    const Key key = BlockKey({GroupId(1), ShardOf(1, 0), MakeCounter(1, 0)});
+    std::string records;
+    AppendRecord({"key", "data"}, &records);
+    const auto header = MakeBlockHeader(key.view(), 1, kStart, records);
+    batch.Put(*family.value(), key.view(),
+              std::string(header.data(), header.size()) + records);
+    EXPECT_OK(store->Write(&batch));
+    return sizes.Measure({{StreamId(1), {}}}, {GroupId(1)}, [] { return true; })
+        .value()
+        .at(StreamId(1));
+  };
+  const StreamSizes::Size once = add_block_to(RetentionClass::kDay);
+  EXPECT_TRUE(once.is_known);
+  EXPECT_GT(once.bytes_min, 0U);
+  const StreamSizes::Size twice = add_block_to(RetentionClass::kKeptOfDay);
+  EXPECT_FALSE(twice.is_known);
+  EXPECT_EQ(twice.bytes_min, once.bytes_min);
+}
+
+TEST(BlockSizesTest, AStepWithoutASpanMayReachBackToTheNextOne) {
+  v1::BlockSizesRow row;
+  v1::BlockSizesRow::Share& share = *row.add_shares();
+  share.set_last_ms(1000);
+  // The second step is too large to have more than one block.
+  for (const uint64_t number : {0, 2000, 100, 50'000, 100, 1500})
+    share.add_steps(number);
+  const auto since = [&](int64_t horizon_ms) {
+    BlockSizes sizes;
+    sizes.AddFile({{"trireme.block.shares", row.SerializeAsString()}}, 0,
+                  {{StreamId(0), horizon_ms}});
+    return sizes.shares.begin()->second.bytes;
+  };
+  EXPECT_EQ(since(950), (SizeBounds{0, 2000}));
+  EXPECT_EQ(since(850), (SizeBounds{52'000, 52'000}));
+  EXPECT_EQ(since(700), (SizeBounds{52'000, 53'500}));
 }
 
 TEST(BlockSizesTest, AFileWithoutValidCountsMakesTheSumIncomplete) {

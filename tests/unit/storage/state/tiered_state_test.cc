@@ -51,7 +51,7 @@ class TieredStateTest : public ::testing::Test {
     const std::string stored(frame.Finish(0));
     TierObject object{
         .id = {{kGroup, log_.stream}, frame.frame().last_ms + 1, ++nonce_},
-        .bytes = frame.counted_bytes(),
+        .bytes = BytesOfStepsSince(frame.steps(), 0).max,
         .ends_slice = true,
         .ranges = {{log_.shard, {frame.frame()}}}};
     std::filesystem::create_directories(PathOf(object).parent_path());
@@ -233,24 +233,6 @@ TEST_F(TieredStateTest, ADamagedObjectIsAnErrorUntilItIsBack) {
   std::filesystem::rename(kept, path);
   EXPECT_THAT(replica_.ReadAll(1, log_), AllRecords());
   EXPECT_TRUE(replica_.state().tier().cache()->failures().empty());
-}
-
-TEST_F(TieredStateTest, ATrimInsideAnObjectLowersItsSize) {
-  const TierObject object = Upload(4);
-  ASSERT_EQ(Register(object), absl::OkStatus());
-  const TierIndex& index = replica_.state().tier().index();
-  const auto share_since = [&](int64_t after_ms) {
-    const StreamPlace& place = object.id.place;
-    return static_cast<double>(index
-                                   .BytesSince(place,
-                                               index.TotalsOf(place).value(),
-                                               kStartMs + after_ms)
-                                   .value()) /
-           static_cast<double>(object.bytes);
-  };
-  EXPECT_EQ(share_since(1000), 1);
-  EXPECT_NEAR(share_since(2500), 0.5, 0.02);
-  EXPECT_EQ(share_since(4001), 0);
 }
 
 TEST_F(TieredStateTest, ADirectoryWithoutItsMarkerIsAnotherStore) {

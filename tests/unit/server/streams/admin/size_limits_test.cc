@@ -49,6 +49,12 @@ class SizeLimitsTest : public ::testing::Test {
     const std::jthread second(run);
     run();
   }
+  void Trim(absl::Time before) {
+    TestNode::Answer<absl::Time> answer;
+    node_.broker.retention().Trim({{"s"}, before}, TestNode::kTimeout,
+                                  answer.Callback());
+    ASSERT_OK(node_.Take(answer));
+  }
   // Fails unless the stream has the newest records, without a gap.
   int CountStored() {
     const std::vector<std::string> data = DataOf(
@@ -78,6 +84,58 @@ TEST_F(SizeLimitsTest, AFullStreamRejectsPutsUntilItHasRoomAgain) {
   ASSERT_OK(node_.UpdateRetention({.stream = {"s"}, .size_limit_bytes = 0}));
   PutMany(10);
   EXPECT_EQ(CountStored(), 110);
+}
+
+TEST_F(SizeLimitsTest, ATrimMakesRoomBeforeTheNextRound) {
+  Start(/*rejects=*/true);
+  PutMany(60);
+  const absl::Time cut = node_.clock.WallNow();
+  PutMany(40);
+  ASSERT_FALSE(Put().ok());
+  Trim(cut);
+  PutMany(60);
+  EXPECT_EQ(ReasonOf(Put()), ErrorReason::kLimitExceeded);
+}
+
+TEST_F(SizeLimitsTest, ExpiryMakesRoomEvenIfNoRoundHasRun) {
+  Start(/*rejects=*/true);
+  PutMany(100);
+  ASSERT_FALSE(Put().ok());
+  node_.clock.Advance(absl::Hours(25));
+  PutMany(100);
+}
+
+// The trims fall on each record of a step, which has several in the old part
+// of a file.
+TEST_F(SizeLimitsTest, TrimmedRecordsOfAFileNeverCauseARejection) {
+  Start(/*rejects=*/true);
+  const absl::Time start = node_.clock.WallNow();
+  PutMany(100);
+  for (int trimmed = 1; trimmed <= 6; ++trimmed) {
+    ASSERT_OK(node_.replica.state().Flush());
+    Trim(start + absl::Milliseconds(trimmed));
+    Advance(absl::Seconds(1));
+    for (int i = 0; i < 10 && Put().ok();) ++i;
+    EXPECT_THAT(CountStored(),
+                ::testing::AllOf(::testing::Ge(100), ::testing::Le(103)));
+  }
+}
+
+TEST_F(SizeLimitsTest, TrimmedRecordsOfAFileNeverCauseADrop) {
+  node_.CreateActive("s", 1);
+  const absl::Time start = node_.clock.WallNow();
+  PutMany(120);
+  ASSERT_OK(node_.replica.state().Flush());
+  node_.broker.size_limits().Start();
+  for (int left = 110; left >= 105; --left) {
+    Trim(start + absl::Milliseconds(120 - left));
+    // It has room for those records, and not for one more.
+    const uint64_t limit = static_cast<uint64_t>(left) * (padding_.size() + 40);
+    ASSERT_OK(
+        node_.UpdateRetention({.stream = {"s"}, .size_limit_bytes = limit}));
+    Advance(absl::Seconds(10));
+    EXPECT_EQ(CountStored(), left);
+  }
 }
 
 TEST_F(SizeLimitsTest, ALimitAppliesToWhatIsStoredAlready) {
