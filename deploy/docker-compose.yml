@@ -11,6 +11,7 @@
 # Grafana on 3000. If you stop one node with `docker kill`, the other two keep
 # serving, and it catches up after a restart. docker-compose.tls.yml adds TLS
 # and authentication, and docker-compose.node.yml runs one node per machine.
+# Each node may use a quarter of the machine's memory (docs/operate/sizing.md).
 
 x-node: &node
   image: trireme

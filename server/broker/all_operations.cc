@@ -7,11 +7,6 @@
 namespace trireme {
 namespace {
 
-std::optional<EventRoom> EventRoomFor(const BrokerOptions& options) {
-  if (options.event_bytes_total_max == 0) return std::nullopt;
-  return std::make_optional<EventRoom>(options.event_bytes_total_max);
-}
-
 WorkPool* OrReadPool(WorkPool* pool, const BrokerParts& parts) {
   return pool == nullptr ? parts.read_pool : pool;
 }
@@ -168,10 +163,10 @@ Broker::Operations::Operations(const BrokerOptions& options,
                        &gate}),
       access(parts.access, &tables, &gate),
       user_removal(&access, &tables, parts.replicas, &gate),
-      event_room(EventRoomFor(options)),
+      event_room(options.event_bytes_total_max),
       pushed({&parts.state->catalog(), &reader, parts.tails, parts.read_pool,
               far_pool, parts.timers, parts.clock, parts.replicas, &rates,
-              &traffic, event_room.has_value() ? &*event_room : nullptr},
+              &traffic, &event_room},
              options.subscriptions_max),
       subscribes(&router, &reads, &pushed, parts.claims, parts.replicas, &rates,
                  parts.clock),

@@ -107,7 +107,7 @@ struct Broker::Operations : BrokerCore {
   ConsumerGroupOperations consumer_groups;
   AccessOperations access;
   const UserRemoval user_removal;
-  std::optional<EventRoom> event_room;
+  EventRoom event_room;
   Subscriptions pushed;
   SubscribeOperations subscribes;
   KeptQueues kept_queues;

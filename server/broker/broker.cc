@@ -74,17 +74,17 @@ std::unique_ptr<StreamRestore> Broker::NewRestore() {
 }
 
 BrokerLoad Broker::load() const {
-  const std::optional<EventRoom>& room = operations_->event_room;
+  const EventRoom& room = operations_->event_room;
   const MemoryBudget::Usage background = operations_->background_memory.usage();
   return {operations_->puts_admission.calls(),
           operations_->puts_admission.bytes(),
           operations_->reads_admission.calls(),
           operations_->reads_admission.bytes(),
           operations_->pushed.count(),
-          room ? room->held_bytes() : 0,
+          room.held_bytes(),
           operations_->reader.not_here_yet_count(),
           operations_->reader.gap_count(),
-          room ? room->eviction_count() : 0,
+          room.eviction_count(),
           background.bytes,
           background.waiting};
 }

@@ -98,14 +98,14 @@ struct BrokerOptions {
   bool lets_strangers_in = false;
   std::vector<std::string> token_issuers;  // Those of `oidc_issuers`.
 
+  uint64_t memory_bytes = 0;  // The node's limit, only to report it.
   // What a node holds for its callers at most; beyond it they are refused.
   uint64_t put_calls_max = 20'000;
   uint64_t put_bytes_max = 128u << 20;
   uint64_t read_calls_max = 4'096;  // Being read or sent at a time.
   uint64_t read_bytes_max = 256u << 20;
   size_t subscriptions_max = 10'000;
-  // Of events on their way; 0: no bound.
-  uint64_t event_bytes_total_max = 0;
+  uint64_t event_bytes_total_max = 128U << 20;  // Of events on their way.
   // Of deliveries and searches, which wait for their share.
   uint64_t background_bytes_max = uint64_t{2} << 30;
 
@@ -162,7 +162,7 @@ struct BrokerLoad {
   uint64_t read_calls = 0;
   uint64_t read_bytes = 0;
   size_t subscriptions = 0;
-  uint64_t event_bytes = 0;  // Counted only where they are bounded.
+  uint64_t event_bytes = 0;
   // Since the node started; see ShardReader and EventRoom.
   uint64_t reads_not_here_yet = 0;
   uint64_t read_gaps = 0;
@@ -182,6 +182,7 @@ class Broker {
   ~Broker();
 
   const Account& account() const { return options_.account; }
+  uint64_t memory_bytes() const { return options_.memory_bytes; }
   const std::vector<std::string>& token_issuers() const {
     return options_.token_issuers;
   }

@@ -17,6 +17,7 @@
 #include "server/daemon/certificate_watch.h"
 #include "server/daemon/daemon_options.h"
 #include "server/daemon/file_modes.h"
+#include "server/daemon/memory_watch.h"
 #include "server/daemon/retirement.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
@@ -122,8 +123,8 @@ std::string SummaryOf(const NodeConfig& config, bool is_member) {
       ", peers on ", DescribePort(config.peer_listen, config.peer_advertise),
       is_member ? ", existing" : ", new", " data directory ",
       std::filesystem::absolute(config.data_dir, error).string());
-  if (config.memory > 0)
-    absl::StrAppend(&summary, ", memory limit ", config.memory >> 20, " MiB");
+  absl::StrAppend(&summary, ", memory limit ",
+                  DescribeMemoryLimit(config.memory, config.memory_is_default));
   return summary;
 }
 

@@ -391,11 +391,7 @@ void BlockSignals() {
 }
 
 absl::Status RunNode(const NodeConfig& config, const DaemonFlags& flags) {
-  std::optional<MemoryWatch> memory;
-  if (config.memory > 0) {
-    memory.emplace(config.memory);
-    LogInfo(absl::StrCat("the memory limit is ", config.memory >> 20, " MiB"));
-  }
+  const MemoryWatch memory(config.memory, config.memory_is_default);
   MakeDataPrivate(config.data_dir, config.channels.buckets);
   ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
                    DirectoryLock::Acquire(config.data_dir));
@@ -417,6 +413,7 @@ absl::Status RunNode(const NodeConfig& config, const DaemonFlags& flags) {
 }
 
 absl::Status RunDevCluster(const DaemonFlags& flags) {
+  const MemoryWatch memory(flags.memory, flags.memory_is_default);
   const std::string buckets =
       flags.channels.empty() ? flags.data_dir + "/buckets" : flags.channels;
   MakeDataPrivate(flags.data_dir, buckets);
@@ -437,9 +434,8 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
   options.data_directory = flags.data_dir;
   options.client_address = flags.listen;
   options.group_count = front_options.broker.group_count;
+  options.node = NodeOptionsFor(flags);
   options.node.limits = front_options.broker.limits;
-  options.node.state.stop_opening = StopIsPending;
-  options.node.state.tier = TierOptionsFor(flags.tier, /*memory=*/0);
   if (!flags.tier.location.empty() &&
       !absl::StrContains(flags.tier.location, "://"))
     RETURN_IF_ERROR(

@@ -12,6 +12,7 @@
 #include "server/daemon/open_files.h"
 #include "server/daemon/secret_sources.h"
 #include "storage/base/status_macros.h"
+#include "storage/tier/tier_object_memo.h"
 
 namespace trireme {
 namespace {
@@ -42,7 +43,9 @@ absl::StatusOr<std::optional<AwsServerOptions>> KinesisFor(
   return options;
 }
 
-void LimitMemory(const MemoryShares& shares, FrontEndOptions* options) {
+void LimitMemory(uint64_t memory, FrontEndOptions* options) {
+  const MemoryShares shares = ShareOutMemory(memory);
+  options->broker.memory_bytes = memory;
   options->broker.put_bytes_max = shares.puts;
   options->broker.read_bytes_max = shares.reads;
   options->broker.event_bytes_total_max = shares.events;
@@ -57,10 +60,10 @@ void LimitMemory(const MemoryShares& shares, FrontEndOptions* options) {
   }
 }
 
-void LimitMemory(const MemoryShares& shares, NodeOptions* options) {
+void LimitMemory(uint64_t memory, NodeOptions* options) {
+  const MemoryShares shares = ShareOutMemory(memory);
   options->state.memtable_bytes_max = shares.memtables;
   options->state.cache_bytes = shares.block_cache;
-  options->state.cache_holds_indexes = true;
   options->loop.waiting_bytes_max = shares.proposals;
   options->loop.apply_bytes_max = shares.applying;
   options->loop.cached_payload_bytes = shares.payloads;
@@ -130,11 +133,10 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
   options.access.closed = !config.access_keys.empty();
   ASSIGN_OR_RETURN(options.master_keys,
                    LoadMasterKeys(config.master_keys, StopIsPending));
-  if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
+  LimitMemory(config.memory, &options);
   if (config.tier.location.empty()) return options;
   options.tier_threads = kTierReadThreads;
-  if (config.memory > 0)
-    options.broker.background_bytes_max -= ShareOutMemory(config.memory).tier;
+  options.broker.background_bytes_max -= ShareOutMemory(config.memory).tier;
   return options;
 }
 
@@ -151,8 +153,7 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
   options.grpc.address = flags.listen;
   ASSIGN_OR_RETURN(options.access.file_keys, LoadAccessKeys(flags.access_keys));
   ASSIGN_OR_RETURN(options.kinesis, KinesisFor(flags));
-  SetThreads(ThreadCounts::For(AvailableCores(), /*memory=*/0), &options);
-  if (!flags.tier.location.empty()) options.tier_threads = kTierReadThreads;
+  SetThreads(ThreadCounts::For(AvailableCores(), flags.memory), &options);
   // Another cluster of this machine may have the usual port.
   options.operations_must_listen = !flags.operations_listen.empty();
   if (flags.operations_listen != "none") {
@@ -173,6 +174,13 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
     options.broker.members.push_back(
         {NodeId(static_cast<uint32_t>(i) + 1), DevCluster::ZoneName(i)});
   }
+  // The three nodes have only this one front end.
+  LimitMemory(flags.memory, &options);
+  if (flags.tier.location.empty()) return options;
+  options.tier_threads = kTierReadThreads;
+  options.broker.background_bytes_max -=
+      DevCluster::kNodes *
+      ShareOutMemory(flags.memory / DevCluster::kNodes).tier;
   return options;
 }
 
@@ -180,8 +188,8 @@ TierOptions TierOptionsFor(const TierConfig& config, uint64_t memory) {
   if (config.location.empty()) return {};
   TierOptions options = TierOptions::At(config.location);
   options.local_retention = config.local_retention;
-  if (memory > 0)
-    options.cache_bytes = ShareOutMemory(memory).tier - kTierUploadBytes;
+  options.cache_bytes = (ShareOutMemory(memory).tier - kTierUploadBytes) /
+                        (kTierMemoShare + 2) * kTierMemoShare;
   return options;
 }
 
@@ -195,11 +203,20 @@ NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity) {
   if (identity.cell > 0) options.cell = CellOf(identity);
   options.limits = config.limits;
   options.worker_count = config.threads.workers;
-  if (config.memory > 0) LimitMemory(ShareOutMemory(config.memory), &options);
+  LimitMemory(config.memory, &options);
   if (config.disk > 0) LimitDisk(config.disk, &options);
   options.state.compresses = config.compresses;
   options.state.stop_opening = StopIsPending;
   options.state.tier = TierOptionsFor(config.tier, config.memory);
+  return options;
+}
+
+NodeOptions NodeOptionsFor(const DaemonFlags& flags) {
+  const uint64_t memory = flags.memory / DevCluster::kNodes;
+  NodeOptions options;
+  LimitMemory(memory, &options);
+  options.state.stop_opening = StopIsPending;
+  options.state.tier = TierOptionsFor(flags.tier, memory);
   return options;
 }
 

@@ -25,9 +25,11 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
 absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
                                             const std::string& buckets);
 
-// `memory` is the node's limit, or 0.
+// `memory` is the node's limit.
 TierOptions TierOptionsFor(const TierConfig& config, uint64_t memory);
 NodeOptions NodeOptionsFor(const NodeConfig& config, const Identity& identity);
+// For each node of --dev.
+NodeOptions NodeOptionsFor(const DaemonFlags& flags);
 
 // The identity that the data directory must have.
 Identity ExpectedIdentity(const NodeConfig& config);

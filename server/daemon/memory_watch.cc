@@ -6,8 +6,11 @@
 #include <algorithm>
 #include <fstream>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "server/base/config/machine_memory.h"
 #include "storage/base/clock.h"
+#include "storage/base/logging.h"
 
 namespace trireme {
 namespace {
@@ -29,7 +32,21 @@ uint64_t ResidentBytes() {
 
 }  // namespace
 
-MemoryWatch::MemoryWatch(uint64_t bytes_max) : bytes_max_(bytes_max) {
+std::string DescribeMemoryLimit(uint64_t bytes, bool is_default) {
+  return absl::StrCat(bytes >> 20, " MiB", is_default ? " (the default)" : "");
+}
+
+MemoryWatch::MemoryWatch(uint64_t bytes_max, bool is_default)
+    : bytes_max_(bytes_max) {
+  LogInfo("the memory limit is " + DescribeMemoryLimit(bytes_max, is_default));
+  if (const uint64_t available = MachineMemoryBytes(); available < bytes_max) {
+    LogWarning(absl::StrCat(
+        "the memory limit of ", bytes_max >> 20, " MiB exceeds the ",
+        available >> 20,
+        " MiB of this machine or container, so the kernel may kill the process "
+        "under load; give it more memory",
+        is_default ? "" : ", or lower the limit"));
+  }
   ::mallopt(M_ARENA_MAX,
             static_cast<int>(std::min(bytes_max / kBytesPerArena, kArenasMax)));
   thread_ = Machine::Current().StartThread("memory", [this] { Run(); });

@@ -8,16 +8,21 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "storage/base/machine.h"
 #include "storage/base/monotonic_event.h"
 
 namespace trireme {
 
+// For the log and for --check-config: "2048 MiB (the default)".
+std::string DescribeMemoryLimit(uint64_t bytes, bool is_default);
+
 class MemoryWatch {
  public:
-  // Before other threads are started, which then share their free memory.
-  explicit MemoryWatch(uint64_t bytes_max);
+  // Before other threads are started, which then share their free memory. It
+  // logs the limit.
+  MemoryWatch(uint64_t bytes_max, bool is_default);
   ~MemoryWatch();
   MemoryWatch(const MemoryWatch&) = delete;
 

@@ -36,9 +36,7 @@ absl::StatusOr<std::unique_ptr<PeerTransport>> StartPeerTransport(
   options.on_retired = std::move(on_retired);
   for (const auto& [node, peer] : formation->Describe().peers)
     options.peers->Set(node, peer.address);
-  if (config.memory > 0) {
-    options.queued_bytes_max = ShareOutMemory(config.memory).peer_queue;
-  }
+  options.queued_bytes_max = ShareOutMemory(config.memory).peer_queue;
   if (config.peer_links) {
     options.links =
         config.peer_tls.has_value() ? LinkKind::kTls : LinkKind::kBare;

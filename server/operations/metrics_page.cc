@@ -466,10 +466,13 @@ void AddLoad(const MetricSources& sources, MetricText* text) {
   text->Begin(
       "trireme_waiting_bytes", Kind::kGauge,
       "Memory held by calls in flight, in bytes. `kind` is puts, reads or "
-      "events (for subscribers; counted only if `memory` is configured).");
+      "events (for subscribers).");
   text->Add({{"kind", "puts"}}, double(load.put_bytes));
   text->Add({{"kind", "reads"}}, double(load.read_bytes));
   text->Add({{"kind", "events"}}, double(load.event_bytes));
+  text->Single("trireme_memory_limit_bytes", Kind::kGauge,
+               "The value of `memory`, as configured or by default, in bytes.",
+               static_cast<double>(sources.broker->memory_bytes()));
   text->Single("trireme_background_memory_bytes", Kind::kGauge,
                "Memory that is granted to deliveries, their Parquet writers "
                "and searches, in bytes.",

@@ -65,7 +65,6 @@ struct StateMachineOptions {
   // is being flushed and what arrives meanwhile fit.
   uint64_t memtable_bytes_max = 256u << 20;
   uint64_t cache_bytes = 64u << 20;
-  bool cache_holds_indexes = false;                  // See StoreOptions.
   bool compresses = true;                            // The same.
   bool opens_corrupt_files = false;                  // The same.
   std::shared_ptr<FolderLimit> folder_limit;         // The same.

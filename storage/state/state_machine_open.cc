@@ -50,7 +50,6 @@ absl::StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(
   // call Flush() does not.
   store_options.write_buffer_bytes = options.memtable_bytes_max / 4 * 3;
   store_options.cache_bytes = options.cache_bytes;
-  store_options.cache_holds_indexes = options.cache_holds_indexes;
   store_options.compresses = options.compresses;
   store_options.opens_corrupt_files = options.opens_corrupt_files;
   store_options.folder_limit = options.folder_limit;

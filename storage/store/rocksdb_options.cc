@@ -98,7 +98,8 @@ rocksdb::ColumnFamilyOptions PartitionOptions(uint64_t write_buffer_bytes,
 TableFactoryRef MakeTableFactory(const StoreOptions& options) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = rocksdb::NewLRUCache(options.cache_bytes);
-  table.cache_index_and_filter_blocks = options.cache_holds_indexes;
+  // So that the size of the cache bounds the indexes of files too.
+  table.cache_index_and_filter_blocks = true;
   // Our blocks are as large as an entry's share of a shard, often 64 KiB: a
   // RocksDB block holds one of them, or many small ones.
   table.block_size = 32 << 10;

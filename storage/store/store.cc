@@ -202,8 +202,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(
 absl::Status Store::OpenDatabase(const StoreOptions& options) {
   write_buffer_bytes_ = options.write_buffer_bytes;
   compresses_ = options.compresses;
-  if (options.cache_holds_indexes)
-    chargeable_cache_bytes_ = options.cache_bytes;
+  cache_bytes_ = options.cache_bytes;
   table_factory_ = MakeTableFactory(options);
   filters_ = std::make_shared<DeadBlockFilters>();
   files_ =

@@ -57,9 +57,6 @@ struct StoreOptions {
   // of which writers wait. The owner is expected to Flush() well before.
   uint64_t write_buffer_bytes = 192u << 20;
   uint64_t cache_bytes = 64u << 20;
-  // Indexes of files are in the cache as well, so that its size bounds them.
-  // Else they stand beside it, and never have to be read again.
-  bool cache_holds_indexes = false;
   // Whether the files of time partitions are compressed with zstd.
   bool compresses = true;
   // For a salvage: a table file that cannot be opened fails only its readers.
@@ -216,8 +213,8 @@ class Store {
   // The size of the largest result that fits even on a full disk.
   uint64_t reserve_for_rewrites() const;
   bool HasSnapshots() const;
-  // With StoreOptions::cache_holds_indexes, shrinks the cache by this much
-  // memory that its owner needs for indexes, down to a quarter of its size.
+  // Shrinks the cache by this much memory that its owner needs for indexes,
+  // down to a quarter of its size.
   void ChargeCache(uint64_t bytes);
 
   // The batch is to be cleared before it is written again.
@@ -300,7 +297,7 @@ class Store {
   std::shared_ptr<StoreFiles> files_;
   uint64_t write_buffer_bytes_ = 0;
   bool compresses_ = false;
-  uint64_t chargeable_cache_bytes_ = 0;
+  uint64_t cache_bytes_ = 0;
   std::shared_ptr<rocksdb::TableFactory> table_factory_;
   std::shared_ptr<DeadBlockFilters> filters_;
   std::shared_ptr<FlushWatch> flush_watch_;

@@ -78,8 +78,7 @@ uint64_t Store::reserve_for_rewrites() const {
 }
 
 void Store::ChargeCache(uint64_t bytes) {
-  const uint64_t whole = chargeable_cache_bytes_;
-  if (whole == 0) return;
+  const uint64_t whole = cache_bytes_;
   table_factory_->GetOptions<rocksdb::BlockBasedTableOptions>()
       ->block_cache->SetCapacity(whole - std::min(bytes, whole / 4 * 3));
 }

@@ -96,6 +96,11 @@ class CheckConfigTest(ProductionTest):
         self.assert_valid(f"existing data directory {self.node.data}")
         self.assertIsNone(self.node.process.poll())
 
+    def test_the_memory_limit_is_shown_whether_it_is_set_or_not(self):
+        self.assert_valid(" MiB (the default)", memory=None)
+        self.assertEqual(self.root.metrics()["trireme_memory_limit_bytes"], 512 << 20)
+        self.assertIn("the memory limit is 512 MiB\n", self.node.log.read_text())
+
     def test_it_creates_no_file_and_runs_no_command(self):
         warnings = self.assert_valid(
             f"new data directory {self.scratch.resolve()}/a/data",

@@ -45,6 +45,7 @@ SECTIONS = {
         "trireme_call_seconds": "api operation",
         "trireme_call_errors_total": "api operation error",
         "trireme_waiting_*": "kind",
+        "trireme_memory_limit_bytes": "",
         "trireme_subscri*": "",
         "trireme_read*": "",
         "trireme_quota_*": "quota",

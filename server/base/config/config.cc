@@ -340,6 +340,8 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.memory = section->ByteSizeOrZero(
       "memory", kMemoryBytesMin,
       ConfigSection::Whole{MachineMemoryBytes(), "the available memory"});
+  config.memory_is_default = config.memory == 0;
+  if (config.memory_is_default) config.memory = DefaultMemoryBytes();
   config.disk = section->ByteSizeOrZero("disk", kDiskBytesMin);
   config.threads = ReadThreads(section, config.memory);
   config.read = section->Choice("read", {"leader", "nearest"}) == "nearest"

@@ -20,6 +20,7 @@
 #include "server/base/config/tier_config.h"
 #include "server/base/config/tls_files.h"
 #include "server/base/limits/limits_profile.h"
+#include "server/base/limits/memory_shares.h"
 #include "storage/base/ids.h"
 
 namespace trireme {
@@ -74,9 +75,10 @@ struct NodeConfig {
   LimitsOptions limits;
   ChannelPlaces channels;
   TierConfig tier;
-  uint64_t memory = 0;  // Bytes; 0: each bound is as it is by itself.
+  uint64_t memory = kMemoryBytesMin;  // In bytes.
+  bool memory_is_default = true;
   uint64_t disk = 0;    // Bytes of data_dir; 0: all there is.
-  ThreadCounts threads = ThreadCounts::For(/*cores=*/1, /*memory=*/0);
+  ThreadCounts threads = ThreadCounts::For(/*cores=*/1, kMemoryBytesMin);
   Account account;
   std::string iterator_secret;  // The same on every node; may be empty.
   std::string log_level = "info";

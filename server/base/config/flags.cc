@@ -1,15 +1,19 @@
 #include "server/base/config/flags.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "proto/common/text/byte_size.h"
 #include "proto/common/text/help_formatter.h"
 #include "proto/common/text/time_text.h"
 #include "server/base/api/resource_names.h"
 #include "server/base/config/endpoint_url.h"
+#include "server/base/config/machine_memory.h"
 #include "server/base/config/user_path.h"
+#include "server/base/limits/memory_shares.h"
 
 namespace trireme {
 namespace {
@@ -100,6 +104,28 @@ void AddDevOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
   add("--limits", "PROFILE", flags->limits,
       "Rate limits to enforce; kinesis throttles as Kinesis does")
       ->check(CLI::IsMember({"none", "kinesis"}));
+}
+
+void AddMemoryOption(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
+  static constexpr uint64_t kBytesMin = 3 * kMemoryBytesMin;
+  flags->memory = std::max(DefaultMemoryBytes(), kBytesMin);
+  app.add_option_function<std::string>(
+         "--memory",
+         [flags](const std::string& text) {
+           flags->memory_is_default = false;
+           flags->memory =
+               ParseByteSizeOrPart(text, MachineMemoryBytes()).value_or(0);
+           if (flags->memory >= kBytesMin) return;
+           throw CLI::ValidationError(absl::StrCat(
+               "--memory is '", text,
+               "'; it must be a size like 4GiB or a percentage like 50%, and "
+               "three nodes need at least ",
+               ByteSizeText(kBytesMin)));
+         },
+         "Memory for the three nodes together, such as 4GiB or 50% [default: a "
+         "quarter of the machine, or half of the container if that is less]")
+      ->type_name("SIZE")
+      ->needs(dev);
 }
 
 void AddTierOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
@@ -231,6 +257,7 @@ std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
       ->type_name("LEVEL")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}));
   AddDevOptions(app, dev, &flags);
+  AddMemoryOption(app, dev, &flags);
   AddTierOptions(app, dev, &flags);
   AddRecoveryOptions(app, config, check, &flags);
   try {

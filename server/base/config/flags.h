@@ -2,6 +2,7 @@
 #ifndef TRIREME_SERVER_BASE_CONFIG_FLAGS_H_
 #define TRIREME_SERVER_BASE_CONFIG_FLAGS_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <variant>
@@ -32,6 +33,8 @@ struct DaemonFlags {
   std::vector<std::string> http_endpoints;
   TierConfig tier;              // With --dev.
   std::string limits = "none";  // With --dev; or kinesis.
+  uint64_t memory = 0;          // With --dev, for all three nodes together.
+  bool memory_is_default = true;
   bool insecure = false;        // Plaintext beyond this machine.
   std::string restore;          // Where a backup is; empty: none.
   std::string restore_run;      // Empty: chosen by time.

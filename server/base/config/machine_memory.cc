@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "server/base/limits/memory_shares.h"
 
 namespace trireme {
 
@@ -49,13 +50,37 @@ std::optional<uint64_t> LowestCgroupLimit(
   return lowest;
 }
 
+// In cgroup v1, it includes the ancestors that a container cannot see.
+uint64_t HierarchicalLimit(const std::string& directory) {
+  std::ifstream statistics(directory + "/memory.stat");
+  std::string name;
+  for (uint64_t value = 0; statistics >> name >> value;) {
+    if (name == "hierarchical_memory_limit") return value;
+  }
+  return 0;
+}
+
+// Above `MemoryHigh` of systemd, the kernel throttles a process.
+std::optional<uint64_t> CgroupThrottlingLimit(const std::string& root) {
+  return LowestCgroupLimit(root, "memory", [](const std::string& directory) {
+    uint64_t limit = 0;
+    std::ifstream(directory + "/memory.high") >> limit;
+    return limit;
+  });
+}
+
+uint64_t PhysicalMemoryBytes() {
+  const auto pages = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES));
+  return pages * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
 }  // namespace
 
 std::optional<uint64_t> CgroupMemoryLimit(const std::string& root) {
   return LowestCgroupLimit(root, "memory", [](const std::string& directory) {
     // Without a limit the file has "max", or a number far above any memory.
-    uint64_t limit = 0;
-    if (!(std::ifstream(directory + "/memory.max") >> limit))
+    uint64_t limit = HierarchicalLimit(directory);
+    if (limit == 0 && !(std::ifstream(directory + "/memory.max") >> limit))
       std::ifstream(directory + "/memory.limit_in_bytes") >> limit;
     return limit;
   });
@@ -79,9 +104,22 @@ std::optional<uint32_t> CgroupCoreLimit(const std::string& root) {
 }
 
 uint64_t MachineMemoryBytes() {
-  const auto pages = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES));
-  const uint64_t bytes = pages * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  const uint64_t bytes = PhysicalMemoryBytes();
   return std::min(bytes, CgroupMemoryLimit(/*root=*/"").value_or(bytes));
+}
+
+uint64_t DefaultMemoryBytes(uint64_t physical_bytes, const std::string& root) {
+  uint64_t bytes = physical_bytes / 4;
+  // The page cache, transformers and handlers count against these too.
+  for (const std::optional<uint64_t>& limit :
+       {CgroupMemoryLimit(root), CgroupThrottlingLimit(root)}) {
+    if (limit.has_value()) bytes = std::min(bytes, *limit / 2);
+  }
+  return std::max(bytes >> 20 << 20, kMemoryBytesMin);
+}
+
+uint64_t DefaultMemoryBytes() {
+  return DefaultMemoryBytes(PhysicalMemoryBytes(), /*root=*/"");
 }
 
 }  // namespace trireme

@@ -18,6 +18,12 @@ std::optional<uint32_t> CgroupCoreLimit(const std::string& root);
 // or service is given, if that is less. 0: the system does not say.
 uint64_t MachineMemoryBytes();
 
+// What a node takes unless `memory` is set (docs/operate/sizing.md#memory): a
+// quarter of the machine, which three nodes may share, but at most half of a
+// limit of its cgroup, and at least kMemoryBytesMin.
+uint64_t DefaultMemoryBytes(uint64_t physical_bytes, const std::string& root);
+uint64_t DefaultMemoryBytes();
+
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_BASE_CONFIG_MACHINE_MEMORY_H_

@@ -19,10 +19,8 @@ constexpr uint64_t kMemoryBytesPerCore = 128U << 20;
 }  // namespace
 
 ThreadCounts ThreadCounts::For(uint32_t cores, uint64_t memory) {
-  if (memory > 0) {
-    cores = static_cast<uint32_t>(
-        std::min<uint64_t>(cores, memory / kMemoryBytesPerCore));
-  }
+  cores = static_cast<uint32_t>(
+      std::min<uint64_t>(cores, memory / kMemoryBytesPerCore));
   return {.http = std::clamp(cores, 2U, 32U),
           .read = std::clamp(cores / 2, 4U, 32U),
           .wake = std::clamp(cores / 4, 2U, 16U),

@@ -10,7 +10,7 @@ namespace trireme {
 struct ThreadCounts {
   static constexpr uint32_t kMax = 64;  // Of each kind.
 
-  // `memory` is the node's limit in bytes, or 0. A small one lowers the counts,
+  // `memory` is the node's limit in bytes. A small one lowers the counts,
   // because each thread has buffers of its own.
   static ThreadCounts For(uint32_t cores, uint64_t memory);
 

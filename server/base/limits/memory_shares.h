@@ -47,8 +47,8 @@ struct MemoryShares {
 // Below this a node has no room for the largest requests.
 inline constexpr uint64_t kMemoryBytesMin = 512u << 20;
 
-// Of `memory`, at least kMemoryBytesMin. What makes puts fast grows no further
-// than without the setting; what serves more callers and readers does.
+// Of `memory`, at least kMemoryBytesMin. What makes puts fast stops growing at
+// about 3.2 GiB; what serves more callers and readers does not.
 MemoryShares ShareOutMemory(uint64_t memory);
 
 }  // namespace trireme

@@ -240,14 +240,12 @@ void Subscription::FollowGroup() {
 }
 
 RunLimits Subscription::EventLimits() const {
-  return {kGetRecordsMax, context_.room == nullptr
-                              ? kEventBytesMax
-                              : context_.room->EventBytes()};
+  return {kGetRecordsMax, context_.room->EventBytes()};
 }
 
 bool Subscription::TakeRoom(RecordRun* run) {
   EventRoom::Share reservation = std::move(reservation_);
-  if (context_.room == nullptr || run->record_count == 0) return true;
+  if (run->record_count == 0) return true;
   auto granted = [pool = context_.read_pool,
                   weak = weak_from_this()](EventRoom::Share share) {
     // Not on the thread of the subscription that has made room.

@@ -72,7 +72,7 @@ struct SubscriptionContext {
   // Null: events are pushed as fast as they are taken.
   const RateLimits* rates = nullptr;
   TrafficMetrics* traffic = nullptr;  // Null: nobody counts.
-  EventRoom* room = nullptr;  // Null: events are as large as they may be.
+  EventRoom* room = nullptr;
 };
 
 class Subscription : public TailWaiter,

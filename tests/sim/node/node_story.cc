@@ -46,7 +46,8 @@ WholeClusterOptions ClusterFor(uint64_t seed, bool trace, Random& random) {
   front_end.broker.group_count = static_cast<uint32_t>(random.Between(3, 4));
   front_end.broker.read_from =
       random.Chance(0.7) ? ReadFrom::kLeader : ReadFrom::kNearest;
-  front_end.broker.event_bytes_total_max = random.Chance(0.7) ? 0 : 8u << 10;
+  front_end.broker.event_bytes_total_max =
+      random.Chance(0.7) ? 16U << 20 : 8U << 10;
   return options;
 }
 

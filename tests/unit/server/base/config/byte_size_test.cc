@@ -114,6 +114,33 @@ TEST_F(CgroupMemoryTest, Version1UsesThePathOfTheMemoryController) {
   EXPECT_EQ(Limit(), 2000u);
 }
 
+TEST_F(CgroupMemoryTest, Version1TellsTheLimitsOfHiddenAncestors) {
+  Write("/proc/self/cgroup", "4:memory:/task/abc");
+  Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
+  Write("/sys/fs/cgroup/memory/memory.stat",
+        "cache 5\nhierarchical_memory_limit 2000\ntotal_rss 7");
+  EXPECT_EQ(Limit(), 2000U);
+}
+
+TEST_F(CgroupMemoryTest, TheDefaultIsAQuarterOfTheMachineOrHalfOfALimit) {
+  const auto default_mib = [this](uint64_t machine_mib) {
+    return DefaultMemoryBytes(machine_mib << 20, root_.path()) >> 20;
+  };
+  const std::string slice = "/sys/fs/cgroup/system.slice";
+  Write("/proc/self/cgroup", "0::/system.slice/triremed.service");
+  Write(slice + "/triremed.service/memory.max", "max");
+  Write(slice + "/triremed.service/memory.high", "max");
+  EXPECT_EQ(default_mib(16'384), 4096U);
+  EXPECT_EQ(default_mib(1024), 512U);
+  Write(slice + "/memory.max", "6442450944");
+  EXPECT_EQ(default_mib(16'384), 3072U);
+  EXPECT_EQ(default_mib(8192), 2048U);
+  Write(slice + "/triremed.service/memory.high", "2147483648");
+  EXPECT_EQ(default_mib(16'384), 1024U);
+  Write(slice + "/triremed.service/memory.max", "300000000");
+  EXPECT_EQ(default_mib(16'384), 512U);
+}
+
 TEST_F(CgroupMemoryTest, AVersion1ContainerSeesOnlyItsOwnCgroup) {
   Write("/proc/self/cgroup", "4:memory:/docker/abc");
   Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "2000");

@@ -55,8 +55,8 @@ TEST(ConfigTest, ThreadsFollowTheCoresAndTheMemoryUnlessTheyAreSet) {
     return std::vector{threads.http, threads.read, threads.wake,
                        threads.workers};
   };
-  EXPECT_THAT(counts(1, 0), testing::ElementsAre(2, 4, 2, 2));
-  EXPECT_THAT(counts(32, 0), testing::ElementsAre(32, 16, 8, 8));
+  EXPECT_THAT(counts(1, 64ULL << 30), testing::ElementsAre(2, 4, 2, 2));
+  EXPECT_THAT(counts(32, 64ULL << 30), testing::ElementsAre(32, 16, 8, 8));
   EXPECT_THAT(counts(32, 1 << 30), testing::ElementsAre(8, 4, 2, 2));
 
   const auto config = ParseNodeConfig(
@@ -285,12 +285,14 @@ TEST(ConfigTest, WrongValuesAreNamedWithWhatIsAllowed) {
 TEST(ConfigTest, MemoryAndDiskAreSizes) {
   const auto neither = ParseNodeConfig(kGood, "a.yaml");
   ASSERT_TRUE(neither.ok());
-  EXPECT_EQ(neither->memory, 0u);
+  EXPECT_EQ(neither->memory, DefaultMemoryBytes());
+  EXPECT_TRUE(neither->memory_is_default);
   EXPECT_EQ(neither->disk, 0u);
   const auto both = ParseNodeConfig(
       std::string(kGood) + "memory: 2GiB\ndisk: 500GB\n", "a.yaml");
   ASSERT_TRUE(both.ok()) << both.status();
   EXPECT_EQ(both->memory, 2ull << 30);
+  EXPECT_FALSE(both->memory_is_default);
   EXPECT_EQ(both->disk, 500'000'000'000u);
   const auto all = ParseNodeConfig(std::string(kGood) + "memory: 100%\n", "");
   ASSERT_TRUE(all.ok()) << all.status();

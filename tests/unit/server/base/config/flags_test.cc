@@ -39,6 +39,14 @@ TEST(FlagsTest, WhatIsNoRegionOrAccountIsRefused) {
             2);
 }
 
+TEST(FlagsTest, ADevClusterHasMemoryForThreeNodes) {
+  EXPECT_GE(std::get<DaemonFlags>(Parse({"--dev"})).memory, 1536ULL << 20);
+  EXPECT_EQ(std::get<DaemonFlags>(Parse({"--dev", "--memory", "2GiB"})).memory,
+            2ULL << 30);
+  for (const char* const memory : {"", "much", "1GiB", "0%"})
+    EXPECT_EQ(std::get<int>(Parse({"--dev", "--memory", memory})), 2) << memory;
+}
+
 TEST(FlagsTest, EveryPathHasItsTildeExpanded) {
   const ScratchHome home;
   const std::string file = home.path() + "/file";
