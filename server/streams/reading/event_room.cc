@@ -10,6 +10,8 @@ namespace {
 
 constexpr size_t kEventBytesLeast = 4u << 10;
 constexpr uint64_t kSmallEventBytesMax = 4 * kEventBytesLeast;
+// A flow-control window takes some bytes even if the subscriber reads nothing.
+constexpr uint64_t kPromptBytesPerEventByte = 8;
 
 // Replaces the buffers of which the run uses less than half.
 void Compact(RecordRun* run) {
@@ -34,11 +36,17 @@ EventRoom::Share::~Share() {
 }
 
 // Events shrink to their least size while half of the room is still free, which
-// leaves space for thousands of subscribers that have stopped reading.
-size_t EventRoom::EventBytes() const {
-  const uint64_t half = bytes_max_ / 2;
-  const uint64_t free = half - std::min(held_.load(), half);
-  return std::clamp<size_t>(free / 4, kEventBytesLeast, kEventBytesMax);
+// leaves space for thousands of subscribers that have stopped reading. Those
+// that keep reading may also use the third quarter, and so stay fast.
+size_t EventRoom::EventBytes(uint64_t prompt_bytes) const {
+  const uint64_t held = held_;
+  const auto part_below = [held](uint64_t limit) {
+    return (limit - std::min(held, limit)) / 4;
+  };
+  const uint64_t earned = std::min(prompt_bytes / kPromptBytesPerEventByte,
+                                   part_below(large_bytes_max()));
+  return std::clamp<size_t>(std::max(part_below(bytes_max_ / 2), earned),
+                            kEventBytesLeast, kEventBytesMax);
 }
 
 EventRoom::Share EventRoom::Hold(RecordRun* run, Request request) {
@@ -97,9 +105,12 @@ void EventRoom::Return(const Share& share) {
     for (; waiter_count_ > 0 && held_ <= large_bytes_max(); --waiter_count_) {
       if (!lines_[!last_line_].empty()) last_line_ = !last_line_;
       std::deque<Waiter>& line = lines_[last_line_];
-      Share reservation = Take(line.front().bytes);
-      grants.emplace_back(std::move(line.front()), std::move(reservation));
-      line.pop_front();
+      const bool is_newest =
+          !last_line_ && std::exchange(serves_newest_, !serves_newest_);
+      const auto next = is_newest ? line.end() - 1 : line.begin();
+      Share reservation = Take(next->bytes);
+      grants.emplace_back(std::move(*next), std::move(reservation));
+      line.erase(next);
     }
   }
   for (auto& [waiter, reservation] : grants)

@@ -60,8 +60,9 @@ class EventRoom {
   // The room is exceeded by one event at most.
   explicit EventRoom(uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // How many bytes of records the next event should have.
-  size_t EventBytes() const;
+  // How many bytes of records the next event should have, for a subscriber that
+  // has read `prompt_bytes` without a delay.
+  size_t EventBytes(uint64_t prompt_bytes = 0) const;
   // Charges the memory that `run` keeps alive; it may give the run smaller
   // buffers. An empty share means that there is no room: drop the run, and read
   // it again once `request.granted` has been called.
@@ -102,6 +103,9 @@ class EventRoom {
   // By Request::is_proven. The two lines take turns.
   std::array<std::deque<Waiter>, 2> lines_ ABSL_GUARDED_BY(mu_);
   bool last_line_ ABSL_GUARDED_BY(mu_) = false;
+  // The line of new subscribers is served from both ends in turn, so that a
+  // crowd that never reads does not keep out those that come after it.
+  bool serves_newest_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace trireme

@@ -22,6 +22,7 @@ constexpr absl::Duration kReadRetry = absl::Milliseconds(100);
 constexpr absl::Duration kStuckLife = absl::Seconds(30);
 // How long an event may hold room that other subscriptions wait for.
 constexpr absl::Duration kStallMax = absl::Seconds(2);
+constexpr absl::Duration kPromptWriteMax = absl::Seconds(1);
 // How long a subscription waits for a lagging replica before it sends its
 // subscriber to another node.
 constexpr absl::Duration kLagMax = absl::Seconds(10);
@@ -126,6 +127,8 @@ bool Subscription::Absorb(Happened& happened) {
     writing_ = false;
     has_taken_records_ |= static_cast<bool>(held_);
     held_ = {};
+    if (context_.clock->MonotonicNow() - last_sent_at_ > kPromptWriteMax)
+      prompt_bytes_ = 0;
   }
   if (happened.reservation) {
     reservation_ = std::move(happened.reservation);
@@ -240,7 +243,7 @@ void Subscription::FollowGroup() {
 }
 
 RunLimits Subscription::EventLimits() const {
-  return {kGetRecordsMax, context_.room->EventBytes()};
+  return {kGetRecordsMax, context_.room->EventBytes(prompt_bytes_)};
 }
 
 bool Subscription::TakeRoom(RecordRun* run) {
@@ -410,6 +413,7 @@ void Subscription::Send(ShardRead read, std::vector<ChildShard> children) {
                               absl::Milliseconds(read.millis_behind_latest),
                               context_.clock->WallNow());
   }
+  prompt_bytes_ += read.run.bytes;
   event.records = std::move(read.run);
   event.child_shards = std::move(children);
   event.encrypted = IsEncrypted(*position_->stream);

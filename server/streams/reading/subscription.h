@@ -164,6 +164,7 @@ class Subscription : public TailWaiter,
   bool writing_ = false;
   EventRoom::Share held_;         // By the event that is being written.
   EventRoom::Share reservation_;  // For the next event.
+  uint64_t prompt_bytes_ = 0;     // Sent since the last slow write.
   bool waits_for_room_ = false;
   bool has_taken_records_ = false;  // The subscriber has read an event of some.
   bool watches_stall_ = false;      // The timer of WatchForStall is set.

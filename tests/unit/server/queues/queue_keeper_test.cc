@@ -30,7 +30,9 @@ class QueueKeeperTest : public ::testing::Test {
         reader_(&logs_, &node_.tails, &node_.clock),
         subscriptions_(
             {&node_.replica.state().catalog(), &reader_, &node_.tails,
-             &node_.read_pool, &node_.read_pool, &node_.timers, &node_.clock},
+             &node_.read_pool, &node_.read_pool, &node_.timers, &node_.clock,
+             /*replicas=*/nullptr, /*rates=*/nullptr, /*traffic=*/nullptr,
+             &room_},
             100) {
     absl::Notification created;
     node_.broker.streams().CreateStream({"s", 2}, kTimeout,
@@ -124,6 +126,7 @@ class QueueKeeperTest : public ::testing::Test {
 
   static constexpr absl::Duration kTimeout = absl::Seconds(10);
 
+  EventRoom room_{BrokerOptions().event_bytes_total_max};
   TestNode node_;
   QueueTable queues_;
   ShardLogs logs_;

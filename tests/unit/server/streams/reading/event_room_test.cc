@@ -58,6 +58,20 @@ TEST_F(EventRoomTest, EventsAreSmallerTheLessIsFreeAndNeverNone) {
   EXPECT_EQ(room_.EventBytes(), kEventBytesMax);
 }
 
+TEST_F(EventRoomTest,
+       ASubscriberThatKeepsReadingHasLargeEventsBesideStalledOnes) {
+  const auto stall = [this](uint64_t prompt_bytes) {
+    const size_t bytes = room_.EventBytes(prompt_bytes);
+    return static_cast<bool>(
+        stalled_.emplace_back(Hold(RunInBuffer(bytes, bytes))));
+  };
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(stall(64 << 10));
+  EXPECT_EQ(room_.EventBytes(), 4U << 10);
+  EXPECT_GE(room_.EventBytes(8 * kMegabyte), kEventBytesMax / 2);
+  // If such subscribers stall too, there is still room for the others.
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(stall(8 * kMegabyte));
+}
+
 TEST_F(EventRoomTest, ABufferIsChargedWholeAndOnce) {
   const RecordRun run = RunInBuffer(kMegabyte, 100);
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(stalled_.emplace_back(Hold(run)));
@@ -97,7 +111,8 @@ TEST_F(EventRoomTest, LargeEventsWaitAndProvenSubscribersTakeTurnsWithNewOnes) {
   EXPECT_THAT(granted_, ::testing::ElementsAre("proven", "new 1"));
   EXPECT_EQ(room_.held_bytes(), full);
   stalled_.clear();
-  EXPECT_EQ(granted_.size(), 4u);
+  EXPECT_THAT(granted_,
+              ::testing::ElementsAre("proven", "new 1", "new 3", "new 2"));
   EXPECT_FALSE(room_.has_waiters());
 }
 
