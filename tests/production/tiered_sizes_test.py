@@ -25,12 +25,16 @@ def noise(count, first=0):
 class TieredSizesTest(ProductionTest):
     @classmethod
     def setUpClass(cls):
-        cluster = cls.cluster = cls.new_cluster()
-        cls.tier = cluster.directory / "tier"
-        cls.tier.mkdir()
+        """Each test has a cluster of its own, whose objects are all its own."""
+
+    def setUp(self):
+        cluster = self.cluster = self.new_cluster()
+        self.tier = cluster.directory / "tier"
+        self.tier.mkdir()
         # A quiet stream's object then has the records of three seconds.
-        cluster.settings = {"tier": str(cls.tier), "local_retention": "6s"}
+        cluster.settings = {"tier": str(self.tier), "local_retention": "6s"}
         cluster.start()
+        super().setUp()
 
     def size_of(self, stream, node):
         def size():
@@ -41,31 +45,24 @@ class TieredSizesTest(ProductionTest):
 
         return wait_for(f"the size of {stream}", size)
 
-    def fill_and_trim(self, stream):
-        """Leaves one line, which shares its object with most of a MiB."""
-        earlier = set(self.tier.glob("*/group-*/stream-*"))
-        self.put_to(stream, LAST_HASH_KEY, *noise(80))
-        cut = datetime.datetime.now(datetime.UTC).isoformat()
-        kept = noise(1, 80)
-        self.put_to(stream, LAST_HASH_KEY, *kept)
-
+    def wait_until_tiered(self):
         def is_registered():
-            places = set(self.tier.glob("*/group-*/stream-*")) - earlier
             count = len(list(self.tier.glob("*/group-*/stream-*/[0-9]*")))
             nodes = self.root.cli("cluster status")["Nodes"]
-            return any(list(place.glob("[0-9]*")) for place in places) and all(
-                node["Tier"]["ObjectCount"] == count for node in nodes
-            )
+            return count and all(one["Tier"]["ObjectCount"] == count for one in nodes)
 
         wait_for("the stream's object", is_registered)
-        self.root.text("stream trim", stream, "--before", cut)
-        return kept
 
     def test_a_trim_inside_an_object_frees_its_part_of_the_limit(self):
         stream = self.new_stream("rejecting")
         limit = "--max-size", "1MiB", "--when-full", "reject"
         self.root.text("stream update-retention", stream, *limit)
-        kept = self.fill_and_trim(stream)
+        self.put_to(stream, LAST_HASH_KEY, *noise(80))
+        cut = datetime.datetime.now(datetime.UTC).isoformat()
+        kept = noise(1, 80)
+        self.put_to(stream, LAST_HASH_KEY, *kept)
+        self.wait_until_tiered()
+        self.root.text("stream trim", stream, "--before", cut)
         for node in self.cluster.nodes:
             self.assertAlmostEqual(self.size_of(stream, node), LINE_BYTES, delta=500)
         for first in range(100, 200, 10):
@@ -89,18 +86,19 @@ class TieredSizesTest(ProductionTest):
         wait_for("a rejected put", is_rejected)
         self.assertLess(self.size_of(stream, self.cluster.nodes[0]), 1.1 * MIB)
 
-    def test_trimmed_records_in_an_object_do_not_push_out_newer_ones(self):
+    def test_a_burst_in_an_object_is_dropped_only_down_to_nine_tenths(self):
         stream = self.new_stream("dropping")
+        burst = [noise(10, first) for first in range(0, 80, 10)]
+        trickle = [[str(number)] for number in range(30)]
+        lines = []
+        for batch in [*burst, *trickle, noise(30, 80)]:
+            self.put_to(stream, LAST_HASH_KEY, *batch)
+            lines += batch
+        self.wait_until_tiered()
         self.root.text("stream update-retention", stream, "--max-size", "1MiB")
-        lines = self.fill_and_trim(stream)
-        for first in range(100, 210, 2):
-            lines += noise(2, first)
-            self.put_to(stream, "0", *lines[-2:])
         node = self.cluster.nodes[0]
         wait_for("a trim", lambda: self.size_of(stream, node) <= MIB)
-        stored = self.stored(stream)
-        self.assertGreaterEqual(len(stored), 92)
-        self.assertCountEqual(stored, lines[-len(stored) :])
+        self.assertEqual(self.stored(stream), lines[10:])
 
 
 if __name__ == "__main__":
