@@ -109,7 +109,7 @@ struct Broker::Operations : BrokerCore {
   ConsumerGroupOperations consumer_groups;
   AccessOperations access;
   const UserRemoval user_removal;
-  std::optional<EventRoom> event_room;
+  EventRoom event_room;
   Subscriptions pushed;
   SubscribeOperations subscribes;
   KeptQueues kept_queues;

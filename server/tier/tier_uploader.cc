@@ -86,6 +86,9 @@ class TierUploader::Slice {
     RETURN_IF_ERROR(uploader_.store_->CheckMarker());
     RETURN_IF_ERROR(writer_->ReadBack());
     RETURN_IF_ERROR(uploader_.store_->CheckMarker());
+    // A node of release 0.4 would store the row without them.
+    if (uploader_.state_->catalog().format_level() < kTierStepsFormatLevel)
+      writer_->object().steps.clear();
     v1::Command command;
     command.set_register_tier_object(writer_->object().Encode());
     writer_.reset();

@@ -39,7 +39,7 @@ const Shard* ShardWithLog(const Stream& stream, ShardIndex log) {
 
 std::vector<std::string> DescribeHoles(const BackupRun& run,
                                        const StreamsById& streams) {
-  const absl::Time now = run.expiry_time();
+  const ExpiryTime now(run.expiry_time());
   std::vector<std::string> lines;
   for (const BackupPart& part : run.groups) {
     for (const LogHole& hole : part.holes) {

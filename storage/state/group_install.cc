@@ -47,14 +47,6 @@ std::string EncodeHeld(std::span<const ShardChange> shards) {
   return held;
 }
 
-std::string WithExactLinks(absl::string_view held) {
-  const ShardChange mark{kHeldExactLinks};
-  std::string marked = EncodeHeld({&mark, 1});
-  return held.empty()
-             ? marked
-             : absl::StrCat(held, marked.substr(sizeof(kTransferVersion)));
-}
-
 absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held) {
   HeldShards shards;
   if (held.empty()) return shards;  // Nothing is held.
@@ -73,12 +65,23 @@ absl::StatusOr<HeldShards> DecodeHeld(absl::string_view held) {
   return shards;
 }
 
-std::string AcceptingHoles(absl::string_view held, Counter until) {
-  const ShardChange entry{kHeldAcceptsHoles, {.next = until}};
-  std::string accepting = EncodeHeld({&entry, 1});
+namespace {
+
+std::string WithEntry(absl::string_view held, const ShardChange& entry) {
+  std::string extended = EncodeHeld({&entry, 1});
   if (!held.empty())
-    accepting.replace(0, sizeof(kTransferVersion), held.data(), held.size());
-  return accepting;
+    extended.replace(0, sizeof(kTransferVersion), held.data(), held.size());
+  return extended;
+}
+
+}  // namespace
+
+std::string WithExactLinks(absl::string_view held) {
+  return WithEntry(held, {kHeldExactLinks});
+}
+
+std::string AcceptingHoles(absl::string_view held, Counter until) {
+  return WithEntry(held, {kHeldAcceptsHoles, {.next = until}});
 }
 
 absl::Status GroupInstall::Add(GroupId group, absl::string_view chunk,

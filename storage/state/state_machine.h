@@ -65,7 +65,6 @@ struct StateMachineOptions {
   // is being flushed and what arrives meanwhile fit.
   uint64_t memtable_bytes_max = 256u << 20;
   uint64_t cache_bytes = 64u << 20;
-  bool cache_holds_indexes = false;                  // See StoreOptions.
   bool compresses = true;                            // The same.
   bool opens_corrupt_files = false;                  // The same.
   std::shared_ptr<FolderLimit> folder_limit;         // The same.
@@ -374,7 +373,8 @@ class StateMachine : public ReplicatedState {
   Catalog catalog_;
   LeaseTable leases_;
   ItemTableSet tables_;
-  TierIndex tier_index_{store_.get()};
+  TierIndex tier_index_{store_.get(),
+                        options_.tier.cache_bytes / kTierMemoShare};
   const TierReader tier_reader_{&options_.tier, &tier_index_};
   std::unique_ptr<ShardLog> shard_log_;        // Set by Open.
   std::unique_ptr<StreamSizes> stream_sizes_;  // Set by Open.

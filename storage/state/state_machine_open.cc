@@ -70,7 +70,6 @@ absl::StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(
   // call Flush() does not.
   store_options.write_buffer_bytes = options.memtable_bytes_max / 4 * 3;
   store_options.cache_bytes = options.cache_bytes;
-  store_options.cache_holds_indexes = options.cache_holds_indexes;
   store_options.compresses = options.compresses;
   store_options.opens_corrupt_files = options.opens_corrupt_files;
   store_options.folder_limit = options.folder_limit;
@@ -115,8 +114,9 @@ absl::Status StateMachine::Load() {
   ResumePartitions();
   shard_log_ = std::make_unique<ShardLog>(store_.get(), partitions_.get(),
                                           &shards_, &tier_reader_);
-  stream_sizes_ = std::make_unique<StreamSizes>(store_.get(), partitions_.get(),
-                                                &tier_index_);
+  stream_sizes_ = std::make_unique<StreamSizes>(
+      store_.get(), partitions_.get(), &tier_reader_,
+      options_.tier.cache_bytes / kTierMemoShare);
   reclaimer_ = std::make_unique<Reclaimer>(
       store_.get(), partitions_.get(),
       [this](const ExpiryTime& now) { return HorizonsAt(now); });

@@ -22,6 +22,7 @@ constexpr absl::Duration kReadRetry = absl::Milliseconds(100);
 constexpr absl::Duration kStuckLife = absl::Seconds(30);
 // How long an event may hold room that other subscriptions wait for.
 constexpr absl::Duration kStallMax = absl::Seconds(2);
+constexpr absl::Duration kPromptWriteMax = absl::Seconds(1);
 // How long a subscription waits for a lagging replica before it sends its
 // subscriber to another node.
 constexpr absl::Duration kLagMax = absl::Seconds(10);
@@ -126,6 +127,8 @@ bool Subscription::Absorb(Happened& happened) {
     writing_ = false;
     has_taken_records_ |= static_cast<bool>(held_);
     held_ = {};
+    if (context_.clock->MonotonicNow() - last_sent_at_ > kPromptWriteMax)
+      prompt_bytes_ = 0;
   }
   if (happened.reservation) {
     reservation_ = std::move(happened.reservation);
@@ -240,14 +243,12 @@ void Subscription::FollowGroup() {
 }
 
 RunLimits Subscription::EventLimits() const {
-  return {kGetRecordsMax, context_.room == nullptr
-                              ? kEventBytesMax
-                              : context_.room->EventBytes()};
+  return {kGetRecordsMax, context_.room->EventBytes(prompt_bytes_)};
 }
 
 bool Subscription::TakeRoom(RecordRun* run) {
   EventRoom::Share reservation = std::move(reservation_);
-  if (context_.room == nullptr || run->record_count == 0) return true;
+  if (run->record_count == 0) return true;
   auto granted = [pool = context_.read_pool,
                   weak = weak_from_this()](EventRoom::Share share) {
     // Not on the thread of the subscription that has made room.
@@ -307,7 +308,7 @@ void Subscription::StartLogRead() {
   WorkPool* const pool = context_.reader->PoolFor(
       position_->stream->id, *position_->shard, position_->next,
       context_.read_pool, context_.far_pool);
-  if (pool->TrySchedule(job)) return;
+  if (pool->TryScheduleBulk(job)) return;
   // Too many reads wait: this one tries again a little later.
   reading_ = false;
   StepAgainAfter(kReadRetry);
@@ -417,6 +418,7 @@ void Subscription::Send(ShardRead read, std::vector<ChildShard> children) {
                               absl::Milliseconds(read.millis_behind_latest),
                               context_.clock->WallNow());
   }
+  prompt_bytes_ += read.run.bytes;
   event.records = std::move(read.run);
   event.child_shards = std::move(children);
   event.encrypted = IsEncrypted(*position_->stream);

@@ -72,7 +72,7 @@ struct SubscriptionContext {
   // Null: events are pushed as fast as they are taken.
   const RateLimits* rates = nullptr;
   TrafficMetrics* traffic = nullptr;  // Null: nobody counts.
-  EventRoom* room = nullptr;  // Null: events are as large as they may be.
+  EventRoom* room = nullptr;
 };
 
 class Subscription : public TailWaiter,
@@ -164,6 +164,7 @@ class Subscription : public TailWaiter,
   bool writing_ = false;
   EventRoom::Share held_;         // By the event that is being written.
   EventRoom::Share reservation_;  // For the next event.
+  uint64_t prompt_bytes_ = 0;     // Sent since the last slow write.
   bool waits_for_room_ = false;
   bool has_taken_records_ = false;  // The subscriber has read an event of some.
   bool watches_stall_ = false;      // The timer of WatchForStall is set.
