@@ -1,7 +1,6 @@
 // A producer archive holds the state of many idle producers of one shard in one
 // row of a few KiB (docs/internals/decisions/0009). Only its summary stays in
-// memory. The bytes are specified in
-// docs/internals/storage-format.md#producer-archives.
+// memory. The bytes are specified in docs/internals/storage-format.md.
 #ifndef TRIREME_STORAGE_SHARDS_PRODUCER_ARCHIVE_H_
 #define TRIREME_STORAGE_SHARDS_PRODUCER_ARCHIVE_H_
 
