@@ -95,6 +95,7 @@ trireme_seldom_called(trireme_cluster_problems)
 # What entries hold; all that storage needs.
 trireme_protos(trireme_command_proto FILES
   trireme/internal/command.proto
+  trireme/internal/log_rows.proto
   trireme/internal/cluster_commands.proto
   trireme/internal/group_commands.proto
   trireme/internal/node_calls.proto

@@ -1,6 +1,7 @@
 #include "storage/shards/claims.h"
 
 #include "trireme/internal/command.pb.h"
+#include "trireme/internal/log_rows.pb.h"
 
 namespace trireme {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "storage/shards/retention.h"
-#include "trireme/internal/command.pb.h"
+#include "trireme/internal/log_rows.pb.h"
 
 namespace trireme {
 

@@ -14,7 +14,7 @@
 #include "storage/shards/producer_row.h"
 #include "storage/shards/retention.h"
 #include "storage/tables/table_rows.h"
-#include "trireme/internal/command.pb.h"
+#include "trireme/internal/log_rows.pb.h"
 
 namespace trireme {
 namespace {

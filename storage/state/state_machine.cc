@@ -16,6 +16,7 @@
 #include "storage/shards/retention.h"
 #include "storage/shards/shard_commands.h"
 #include "trireme/internal/command.pb.h"
+#include "trireme/internal/log_rows.pb.h"
 
 namespace trireme {
 

@@ -13,6 +13,7 @@
 #include "storage/tables/system_tables.h"
 #include "storage/tables/table_rows.h"
 #include "trireme/internal/command.pb.h"
+#include "trireme/internal/log_rows.pb.h"
 #include "trireme/internal/node_rows.pb.h"
 
 namespace trireme {
