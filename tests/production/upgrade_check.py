@@ -54,6 +54,11 @@ def create_trimmed_stream(client, name):
     client.text("stream trim", name, "--before", "now")
 
 
+def create_stream_and_release_producer(client, name):
+    client.text("stream create", name, "--wait")
+    client.rpc("Records/ReleaseProducer", stream_name=name, producer_id="job", epoch=1)
+
+
 def list_streams(client):
     return client.text("stream list")
 
@@ -85,6 +90,12 @@ GATED_FEATURES = (
         create_trimmed_stream,
         list_streams,
         "trim streams.*upgrade that|UNIMPLEMENTED",
+    ),
+    (
+        5,
+        create_stream_and_release_producer,
+        list_streams,
+        "release producers.*upgrade that|UNIMPLEMENTED",
     ),
 )
 

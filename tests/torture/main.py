@@ -62,8 +62,6 @@ def parse_arguments():
         if (scenario in DOUBLE_FAULTS) == arguments.two_faults
         and (arguments.tier or scenario is not tier_outage)
     ]
-    if arguments.tier and arguments.upgrade:
-        parser.error("no release has a tier, so --tier excludes --upgrade")
     if tier_outage.__name__ in arguments.only and not arguments.tier:
         parser.error("tier_outage needs --tier")
     return arguments
