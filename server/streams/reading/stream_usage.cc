@@ -135,6 +135,14 @@ std::vector<StreamUsage> StreamUsageMeter::MeasureUntil(
     AddUsageOfCell(parts_.remote->Ask(call, time).value_or(v1::NodeReply()),
                    has_tier, &sums);
   }
+  // The true size is anywhere between the bounds. A stream that is not known to
+  // exceed its limit is not trimmed, so it must not appear to exceed it either.
+  for (size_t i = 0; i < sums.size(); ++i) {
+    const uint64_t limit = streams[i]->size_limit_bytes;
+    std::optional<uint64_t>& size = sums[i].size_bytes;
+    if (limit != 0 && size.has_value() && sums[i].size_bytes_min <= limit)
+      size = std::min(*size, limit);
+  }
   return sums;
 }
 

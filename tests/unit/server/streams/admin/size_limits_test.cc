@@ -135,6 +135,8 @@ TEST_F(SizeLimitsTest, TrimmedRecordsOfAFileNeverCauseADrop) {
         node_.UpdateRetention({.stream = {"s"}, .size_limit_bytes = limit}));
     Advance(absl::Seconds(10));
     EXPECT_EQ(CountStored(), left);
+    const StreamId id = node_.replica.state().catalog().Find("s")->id;
+    EXPECT_LE(node_.broker.size_limits().SizeOf(id).value(), limit);
   }
 }
 
