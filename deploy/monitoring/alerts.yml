@@ -86,12 +86,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The clock of node {{ $labels.node }} differs from the time of the cluster; check NTP on all nodes'
-      # A stream that drops its oldest records reaches its limit only briefly.
       - alert: TriremeProducersRejected
         expr: max(trireme_problems{kind="producers_rejected"})
         labels: {severity: critical}
         annotations:
           summary: 'A shard rejects exactly-once puts, because it tracks too many producers; run `trireme cluster status`'
+      # A stream that drops its oldest records reaches its limit only briefly.
       - alert: TriremeStreamFull
         expr: >
           max by (stream) (avg_over_time(

@@ -351,10 +351,15 @@ absl::Status DescribeResult(const std::string& place, const AddedRun& added) {
     std::cout << "Lost: " << hole << "\n";
   for (const std::string& warning : checks.back().warnings)
     std::cout << warning << "\n";
+  const bool has_holes = !checks.back().holes.empty();
   std::cout << "Run " << added.run.name
-            << " is complete. Start three nodes with empty "
+            << (has_holes ? " has holes." : " is complete.")
+            << " Start three nodes with empty "
             << "data directories and `--restore " << place << "`.\n";
-  return absl::OkStatus();
+  if (!has_holes) return absl::OkStatus();
+  return absl::DataLossError(
+      "the run can be restored, but lacks the records of lost objects; if you "
+      "have them, put them back into the tier and salvage again first");
 }
 
 }  // namespace

@@ -41,7 +41,7 @@ MarkerRowPlace FindMarkerRow(const ItemTableSet& tables) {
 // created while the right one was not mounted.
 absl::Status CheckTierLocation(const StateMachine& state, TierStore* store) {
   ASSIGN_OR_RETURN(const std::string marker, store->ReadMarker());
-  if (marker == kReplacementMarker) return absl::OkStatus();
+  if (IsReplacementMarker(marker)) return absl::OkStatus();
   size_t missing = 0;
   for (const auto& [place, totals] : state.tier().index().totals()) {
     for (const ShardChange& log : state.shards().List(place.group)) {
@@ -61,10 +61,12 @@ absl::Status CheckTierLocation(const StateMachine& state, TierStore* store) {
     if (missing == kLocationChecksMax) break;
   }
   if (missing == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(
+  return absl::FailedPreconditionError(absl::StrCat(
       "the newest objects of this cluster are not in the store; mount it or "
-      "correct `tier`, and if they are lost for good, see "
-      "docs/operate/tiering.md#replace-a-lost-tier");
+      "correct `tier`, and if they are lost for good, trim their streams or "
+      "see "
+      "docs/operate/tiering.md#replace-a-lost-tier (replacement marker: ",
+      ReplacementMarkerFor(state.tier_options().recorded_marker()), ")"));
 }
 
 absl::StatusOr<std::string> TierMarker::Read() {
@@ -115,7 +117,7 @@ bool TierMarker::AnyNodeHasObjects() const {
          });
 }
 
-// Only the reports of a cell's nodes tell of its objects. One of them may have
+// Only a cell's own nodes report its objects. One of them may have
 // a new disk.
 absl::Status TierMarker::CheckAllCellsRespond() const {
   const std::vector<KnownNode> known = replicas_->KnownNodes();
@@ -140,7 +142,7 @@ absl::Status TierMarker::Record(const std::string& marker) {
   if (recorded() == marker) return absl::OkStatus();
   RETURN_IF_ERROR(CatchUpWithLocalGroups());
   if (recorded() == marker) return absl::OkStatus();
-  if (marker != kReplacementMarker) {
+  if (!IsReplacementMarker(marker)) {
     RETURN_IF_ERROR(CheckAllCellsRespond());
     if (state_->tier().index().totals().empty() && AnyNodeHasObjects()) {
       return absl::UnavailableError(
@@ -169,7 +171,7 @@ absl::Status TierMarker::WriteRow(const std::string& marker) const {
   }
   // In this order, it never overwrites a marker that it has not seen.
   const MarkerRowPlace place = FindMarkerRow(state_->tables());
-  if (!recorded().empty() && marker != kReplacementMarker)
+  if (!recorded().empty() && marker != ReplacementMarkerFor(recorded()))
     return absl::OkStatus();
   v1::TierMarkerRow row;
   row.set_cluster_id(state_->tier_options().cluster_id);

@@ -183,7 +183,8 @@ absl::Status RestorePoint::SendRecords(GroupId group, const DivertBlock& divert,
           .retention_change = log.stream->retention_change,
           .restored = found.restored,
           .imported = found.imported,
-          .trimmed_until_ms = found.trimmed_until_ms}});
+          .trimmed_until_ms = found.trimmed_until_ms,
+          .lost_until = found.lost_until}});
   }
   for (const PlacedProducerRow& producer : header.producers()) {
     if (!logs.contains(producer.shard)) continue;

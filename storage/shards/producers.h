@@ -103,12 +103,11 @@ class Producers {
     LogIndex archives_through = 0;
     int64_t forgets_idle_before_ms = 0;
     int64_t forgets_released_before_ms = 0;
-    bool forgets_all = false;
 
     bool Forgets(const ArchiveSummary& archive) const {
-      return forgets_all || archive.stamp_ms < (archive.is_released
-                                                    ? forgets_released_before_ms
-                                                    : forgets_idle_before_ms);
+      return archive.stamp_ms < (archive.is_released
+                                     ? forgets_released_before_ms
+                                     : forgets_idle_before_ms);
     }
   };
   absl::StatusOr<Changes> DecideSweep(const Sweep& sweep, LogIndex index,
@@ -127,10 +126,10 @@ class Producers {
     double summary_share = 1;
   };
   // The sweeps that are due, as many as one entry should have.
-  // `is_handed_over`: the shard is sealed, and its children have its producers.
+  // It leaves out the shards whose producers are being handed over.
   std::vector<Sweep> PlanSweeps(
       const SweepRules& rules,
-      absl::FunctionRef<bool(ShardKey)> is_handed_over) const;
+      absl::FunctionRef<bool(ShardKey)> is_in_handover) const;
 
   // After a row with `evicts_idle`, whoever has been idle for too long, by that
   // row's stamp, is forgotten. Both fail only for a malformed archive.

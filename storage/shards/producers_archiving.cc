@@ -169,12 +169,9 @@ absl::StatusOr<Producers::Changes> Producers::DecideSweep(const Sweep& sweep,
   std::vector<ProducerRow> rows;
   for (const auto& [id, name] : shard->by_newest_row) {
     const Producer& producer = shard->producers.at(name);
-    if (!sweep.forgets_all && !producer.is_released &&
-        id.index > sweep.archives_through)
-      continue;
+    if (!producer.is_released && id.index > sweep.archives_through) continue;
     changes.removed.push_back({sweep.shard, id});
-    if (!sweep.forgets_all)
-      std::ranges::move(RowsOf(name, producer), std::back_inserter(rows));
+    std::ranges::move(RowsOf(name, producer), std::back_inserter(rows));
   }
   // One small archive of each kind is filled up, so that few of them are small.
   bool fills_idle = std::ranges::any_of(
@@ -278,14 +275,11 @@ bool Producers::PlanForgetting(const Shard& shard, const SweepRules& rules,
 
 std::vector<Producers::Sweep> Producers::PlanSweeps(
     const SweepRules& rules,
-    absl::FunctionRef<bool(ShardKey)> is_handed_over) const {
+    absl::FunctionRef<bool(ShardKey)> is_in_handover) const {
   std::vector<std::pair<Sweep, size_t>> due;  // With the number of producers.
   for (const auto& [key, shard] : shards_) {
-    Sweep sweep = {.shard = key, .forgets_all = is_handed_over(key)};
-    if (sweep.forgets_all) {
-      due.emplace_back(sweep, shard.producers.size());
-      continue;
-    }
+    if (is_in_handover(key)) continue;
+    Sweep sweep = {.shard = key};
     const size_t count = PlanArchiving(shard, rules, &sweep);
     if (PlanForgetting(shard, rules, &sweep) || count > 0)
       due.emplace_back(sweep, count);

@@ -236,8 +236,7 @@ absl::StatusOr<Producers::Changes> DecideProducerCommand(
         {StreamId(encoded.stream_id()), ShardIndex(encoded.shard())},
         encoded.archives_through(),
         encoded.forgets_idle_before_ms(),
-        encoded.forgets_released_before_ms(),
-        encoded.forgets_all()};
+        encoded.forgets_released_before_ms()};
     if (!seen.insert(sweep.shard).second) continue;
     ASSIGN_OR_RETURN(Producers::Changes changes,
                      producers.DecideSweep(sweep, place.index, read));
@@ -256,7 +255,6 @@ v1::Command SweepCommandOf(std::span<const Producers::Sweep> sweeps) {
     encoded.set_archives_through(sweep.archives_through);
     encoded.set_forgets_idle_before_ms(sweep.forgets_idle_before_ms);
     encoded.set_forgets_released_before_ms(sweep.forgets_released_before_ms);
-    encoded.set_forgets_all(sweep.forgets_all);
   }
   return command;
 }

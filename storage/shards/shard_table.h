@@ -66,7 +66,7 @@ struct ShardRecord {
   Counter local_from = 0;
   // A copy of Stream::trimmed_until_ms, for readers whose catalog lags.
   int64_t trimmed_until_ms = 0;
-  // Its restore has lacked the last records before this counter.
+  // The backup that it was restored from ended with a hole, up to this counter.
   Counter lost_until = 0;
 
   bool exists() const { return opened && !dropped; }

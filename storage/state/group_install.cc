@@ -260,7 +260,7 @@ absl::Status GroupInstall::AddHole(ByteCursor* chunk) {
 }
 
 Counter GroupInstall::LostUntil(ShardKey log) const {
-  Counter until = 0;
+  Counter until = RecordOf(log).lost_until;
   for (const LogHole& hole : holes_) {
     if (hole.log == log) until = std::max(until, hole.until);
   }

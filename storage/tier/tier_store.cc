@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "storage/base/clock.h"
+#include "storage/base/crc32c.h"
 #include "storage/base/errors.h"
 #include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
@@ -15,6 +18,7 @@ namespace trireme {
 namespace {
 
 constexpr char kMarkerExtension[] = ".marker";
+constexpr absl::string_view kReplacementPrefix = "replace-";
 constexpr size_t kTierPartBytes = 8U << 20;
 // For a frame or the marker, including the retries.
 constexpr absl::Duration kTierCallTimeout = absl::Seconds(20);
@@ -114,11 +118,20 @@ absl::Status TierStore::CreateMarker(const std::string& text) {
   return absl::IsAborted(created) ? absl::OkStatus() : created;
 }
 
+std::string ReplacementMarkerFor(absl::string_view recorded) {
+  return absl::StrFormat("%s%08x", kReplacementPrefix, Crc32c(recorded));
+}
+
+bool IsReplacementMarker(absl::string_view marker) {
+  return absl::StartsWith(marker, kReplacementPrefix);
+}
+
 absl::StatusOr<std::string> TierStore::ReadMarker() {
   ASSIGN_OR_RETURN(std::string marker, FindMarker());
   const std::string recorded = options_->recorded_marker();
   if (marker.size() == kTierMarkerBytes &&
-      (recorded.empty() || marker == recorded || marker == kReplacementMarker))
+      (recorded.empty() || marker == recorded ||
+       marker == ReplacementMarkerFor(recorded)))
     return marker;
   return MakeError(
       ErrorReason::kTierUnavailable,
@@ -126,7 +139,9 @@ absl::StatusOr<std::string> TierStore::ReadMarker() {
                    PathOfSidecar(kMarkerExtension),
                    marker.empty() ? " is missing" : " has changed",
                    "; mount the store or correct `tier`, and if it is lost for "
-                   "good, see docs/operate/tiering.md#replace-a-lost-tier"));
+                   "good, see docs/operate/tiering.md#replace-a-lost-tier "
+                   "(replacement marker: ",
+                   ReplacementMarkerFor(recorded), ")"));
 }
 
 absl::StatusOr<std::unique_ptr<ObjectWriter>> TierStore::Create(
@@ -140,7 +155,7 @@ absl::StatusOr<std::string> TierStore::Download(const TierObjectName& name,
   return std::move(DownloadAdjacent(name, {&frame, 1}).front());
 }
 
-// As in GetSidecar, damage counts only between two checks.
+// As in GetSidecar, corruption counts only between two checks.
 std::vector<absl::StatusOr<std::string>> TierStore::DownloadAdjacent(
     const TierObjectName& name, std::span<const TierFrame> frames) {
   const auto is_damaged = [](const absl::StatusOr<std::string>& blocks) {

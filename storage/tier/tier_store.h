@@ -27,8 +27,10 @@ namespace trireme {
 inline constexpr uint64_t kTierUploadBytes = 12U << 20;
 
 inline constexpr size_t kTierMarkerBytes = 16;
-// An operator gives this marker to the store that replaces a lost one.
-inline constexpr absl::string_view kReplacementMarker = "replaces-the-old";
+// An operator gives such a marker to the store that replaces a lost one. It
+// follows from the recorded marker, so no two of a cluster's stores share one.
+std::string ReplacementMarkerFor(absl::string_view recorded);
+bool IsReplacementMarker(absl::string_view marker);
 
 struct TierOptions {
   // For a directory or s3://BUCKET/PREFIX. The directory must exist, because an

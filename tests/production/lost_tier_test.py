@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import shutil
 import unittest
 
@@ -89,7 +90,8 @@ class UnmountedTierTest(LostTierTestCase):
         lost = self.tier.rename(self.tier.with_name("lost"))
         self.tier.mkdir()
         self.wait_for_errors(".marker is missing")
-        marker.write_text("replaces-the-old\n")
+        status = str(self.root.rpc("Cluster/GetClusterStatus"))
+        marker.write_text(re.search("replace-[0-9a-f]{8}", status)[0] + "\n")
         self.root.text("stream trim", stream, "--before", "now")
         self.put_and_tier(stream, "after")
         self.assertEqual(self.stored(stream), ["after"])

@@ -75,7 +75,7 @@ void ProducerSweeper::Sweep(StateMachine& state, Replicas& replicas,
     state.InspectProducers(group, [&](const Producers& producers) {
       sweeps = producers.PlanSweeps(rules, [&](ShardKey log) {
         return state.GetShardState(group, log).end.has_value() &&
-               HasEndedInCatalog(catalog, log);
+               !HasEndedInCatalog(catalog, log);
       });
     });
     if (sweeps.empty()) continue;

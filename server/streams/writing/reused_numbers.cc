@@ -123,6 +123,10 @@ absl::Status ReusedNumbers::Compare(const Put& put, const Stream& stream,
 // a record again that readers have had.
 void ReusedNumbers::ReportExpired(const Put& put, size_t place) {
   if (put.results[place].is_of_same_epoch) return;
+  // Below this level, shards do not record which epoch wrote a number.
+  if (put.producer.epoch <= 1 &&
+      reader_->logs().catalog().format_level() < kProducerArchiveFormatLevel)
+    return;
   Report(put, place, "an expired or trimmed record, which may be different");
 }
 

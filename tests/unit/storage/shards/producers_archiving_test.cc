@@ -49,12 +49,12 @@ class ArchivedProducersTest : public ProducersTest {
     EXPECT_OK(replica_.Command(1, command, kStart).status);
   }
   // Until nothing is due.
-  void Sweep(const Producers::SweepRules& rules, bool is_handed_over = false) {
+  void Sweep(const Producers::SweepRules& rules, bool is_in_handover = false) {
     while (true) {
       std::vector<Producers::Sweep> sweeps;
       replica_.state().InspectProducers(GroupId(1), [&](const Producers& all) {
         sweeps =
-            all.PlanSweeps(rules, [&](ShardKey) { return is_handed_over; });
+            all.PlanSweeps(rules, [&](ShardKey) { return is_in_handover; });
       });
       if (sweeps.empty()) return;
       ASSERT_OK(replica_.Command(1, SweepCommandOf(sweeps), rules.now.now_ms())
@@ -226,12 +226,10 @@ TEST_F(ArchivedProducersTest, AtTheLimitOnlyUnknownProducersAreRejected) {
   EXPECT_THAT(PutAs("new", {1}).fates, IsEmpty());
 }
 
-TEST_F(ArchivedProducersTest, AShardThatIsHandedOverForgetsAll) {
-  PutAs("archived", {1});
-  ArchiveAll();
+TEST_F(ArchivedProducersTest, NothingIsSweptDuringAHandover) {
   PutAs("active", {1});
-  Sweep({.now = kStart}, /*is_handed_over=*/true);
-  EXPECT_EQ(StoredRows(), 0U);
+  Sweep({.now = kStart + kProducerIdleMaxMs + 1}, /*is_in_handover=*/true);
+  EXPECT_GT(Memory().active_bytes, 0U);
 }
 
 TEST_F(ArchivedProducersTest, AMalformedArchiveIsNotImported) {

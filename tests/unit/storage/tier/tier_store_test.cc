@@ -58,11 +58,15 @@ TEST_F(TierStoreTest, AcceptsOnlyTheRecordedMarkerOrThatOfAReplacement) {
   EXPECT_THAT(store_.CheckMarker().message(),
               HasSubstr("cluster.marker is missing"));
   EXPECT_TRUE(std::filesystem::is_empty(directory_.path()));
-  for (const char* other : {"fedcba9876543210", "short"}) {
+  const std::string recorded = "0123456789abcdef";
+  const std::string replacement = ReplacementMarkerFor(recorded);
+  for (const std::string& other :
+       {std::string("fedcba9876543210"), std::string("short"),
+        ReplacementMarkerFor(replacement)}) {
     WriteMarker(other);
     EXPECT_THAT(store_.CheckMarker().message(), HasSubstr("has changed"));
   }
-  for (const char* accepted : {"0123456789abcdef", "replaces-the-old\n"}) {
+  for (const std::string& accepted : {recorded, replacement + "\n"}) {
     WriteMarker(accepted);
     EXPECT_OK(store_.CheckMarker());
   }

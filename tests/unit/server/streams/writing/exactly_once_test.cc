@@ -384,7 +384,8 @@ TEST_F(ShortLivedProducersTest, AMergeUnitesArchivedAndActiveRows) {
   const PutResult second = PutOne(high, producer_).value();
   Merge("0", "1");
   Sweep(/*bytes_max=*/1 << 20);
-  EXPECT_TRUE(RowsOf(0).empty() && RowsOf(1).empty());
+  // The restore of a backup that began before the merge needs them.
+  EXPECT_FALSE(RowsOf(0).empty() || RowsOf(1).empty());
   EXPECT_EQ(PutOne(low, producer_).value().sequence_number,
             first.sequence_number);
   EXPECT_EQ(PutOne(high, producer_).value().sequence_number,
