@@ -60,6 +60,7 @@ SECTIONS = {
         "trireme_disk_*": "",
         "trireme_tier_*": "",
         "trireme_clock_*": "",
+        "trireme_expiry_*": "",
         "trireme_last_backup_*": "",
     },
     "Security": {
