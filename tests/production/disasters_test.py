@@ -222,7 +222,8 @@ class TieredSurvivorTest(SalvageTestCase):
         objects[3].write_bytes(b"x")
 
         done = self.salvage(self.cluster.nodes[0], "production")
-        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        self.assertIn("the run can be restored", done.stdout)
         self.assertEqual(done.stdout.count("corrupt records that"), 2, done.stdout)
         for node in self.cluster.nodes:
             node.wipe()
