@@ -31,6 +31,12 @@ void QueueKeeper::Expire() {
   const bool was_trimmed =
       std::exchange(trimmed_until_ms_, stream->trimmed_until_ms) !=
       stream->trimmed_until_ms;
+  // A source would notice the trim only at the next receive. A size limit trims
+  // too often to read everything again.
+  if (was_trimmed && waiting_[0].empty() && !stream->drops_oldest()) {
+    wanted_at_ = -absl::InfiniteDuration();
+    StopReading();
+  }
   const bool is_due =
       was_trimmed ||
       now - expired_at_ >= std::min(kExpiryPeriod, stream->retention / 20);
