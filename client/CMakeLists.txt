@@ -23,6 +23,7 @@ set(moved_headers
   batch/batch_lane batch/done_positions batch/event_filter batch/event_pattern
   batch/shard_batches batch/tumbling_window batch/value_test
   consumer/lease_clock consumer/record_source consumer/shard_consumer
+  consumer/shard_consumer_source
   format/aggregation format/compression format/utf8 producer/byte_budget
   producer/container producer/gathering producer/number_window
   producer/open_containers producer/outcomes producer/pack

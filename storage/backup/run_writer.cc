@@ -14,6 +14,7 @@
 #include "storage/backup/backup_leftovers.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
+#include "storage/catalog/account_settings.h"
 #include "storage/state/group_install.h"
 #include "storage/tables/system_tables.h"
 #include "trireme/internal/queue_rows.pb.h"
@@ -370,6 +371,8 @@ class RunWriter {
 };
 
 }  // namespace
+
+uint32_t BackupFormatLevel() { return kFormatLevel; }
 
 absl::StatusOr<AddedRun> AddRun(ObjectStore& store, const BackupSource& source,
                                 absl::Time now) {

@@ -20,6 +20,9 @@
 
 namespace trireme {
 
+// The newest format level whose chunks a run can store.
+uint32_t BackupFormatLevel();
+
 struct BackupSource {
   std::string cluster;
   std::string cluster_id;

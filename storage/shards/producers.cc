@@ -128,8 +128,8 @@ class Producers::BatchDecider {
     ProducerRow row;
     // Where the row's numbers stand, once they come out of order.
     absl::flat_hash_map<uint64_t, uint32_t> positions = {};
-    uint64_t highest = 0;         // Of the row's numbers.
-    bool is_news = false;         // It says what is not known yet.
+    uint64_t highest = 0;  // Of the row's numbers.
+    bool is_news = false;  // It says what is not known yet.
     bool archives_idle = false;   // As any of its stamps says.
     bool has_two_epochs = false;  // An older epoch wrote some of its records.
   };

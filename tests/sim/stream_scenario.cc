@@ -106,6 +106,9 @@ std::string StreamScenario::RunLine(const Words& words) {
         .clock()
         .JumpWall(absl::Hours(back ? -static_cast<int>(hours)
                                    : static_cast<int>(hours)));
+  } else if (verb == "suspend") {
+    for (int i = 0; i < sim_->cluster().node_count(); ++i)
+      sim_->cluster().node(i).clock().Suspend(absl::Hours(Number(words[1])));
   } else if (verb == "run") {
     sim_->cluster().Run(Duration(words[1]));
   } else if (verb == "settle") {

@@ -9,6 +9,7 @@
 //   workers 3                so many of a consumer group read
 //   pause worker 0 5s | kill worker 0 | leave worker 0
 //   jump 2 1h | jump 2 -1h   a node's wall clock
+//   suspend 27               so many hours pass for all nodes at once
 //   run 500ms                time passes; also 2s
 //   split 0 [at 25%] | merge 0 1 | move 0 [to 5] | count 4 | retention 100
 //   mode on-demand | encrypt KEY | decrypt | delete

@@ -8,7 +8,6 @@
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
 #include "storage/backup/run_writer.h"
-#include "storage/catalog/account_settings.h"
 #include "storage/objects/object_store.h"
 
 namespace trireme::cli {
@@ -52,7 +51,7 @@ int CreateBackup(Session& session, client::Client& client,
               progress.Update(copied, FormatBytes(copied));
               return taken.ok();
             },
-            kFormatLevel);
+            BackupFormatLevel());
         failure = taken.ok() ? end.status() : taken;
         return failure;
       }};

@@ -186,9 +186,9 @@ struct ProducerHandover::Call {
   std::vector<const Reshard*> waiting;  // Set at construction.
 
   absl::Mutex mu;
-  size_t next ABSL_GUARDED_BY(mu) = 0;             // Of `waiting`.
-  int due ABSL_GUARDED_BY(mu) = 0;                 // Answers.
-  uint64_t bytes ABSL_GUARDED_BY(mu) = 0;          // Told and not answered.
+  size_t next ABSL_GUARDED_BY(mu) = 0;     // Of `waiting`.
+  int due ABSL_GUARDED_BY(mu) = 0;         // Answers.
+  uint64_t bytes ABSL_GUARDED_BY(mu) = 0;  // Told and not answered.
   std::deque<Import> imports ABSL_GUARDED_BY(mu);  // Not told yet.
   Outcome outcome ABSL_GUARDED_BY(mu);
 };

@@ -130,9 +130,12 @@ TEST_F(GrpcAccessTest, NoMethodServesStrangersNorThoseWhoMayNot) {
     EXPECT_EQ(denied.error_code(), grpc::StatusCode::PERMISSION_DENIED)
         << method->full_name() << ": " << denied.error_message();
     EXPECT_EQ(ReasonIn(denied), "AccessDeniedException");
-    if (method->name() == "PutRecordsStream") continue;  // kinesis:PutRecords.
-    EXPECT_THAT(denied.error_message(),
-                HasSubstr(absl::StrCat(":", method->name(), " on resource")));
+    const bool puts = method->name() == "PutRecordsStream" ||
+                      method->name() == "ReleaseProducer";
+    EXPECT_THAT(
+        denied.error_message(),
+        HasSubstr(absl::StrCat(":", puts ? "PutRecords" : method->name(),
+                               " on resource")));
   }
 }
 

@@ -131,8 +131,10 @@ TEST_F(S3CredentialsTest, AnUploadOutlastsItsKey) {
   s3_.Add(200, "<Result><UploadId>u</UploadId></Result>");
   s3_.AddStored();
   s3_.Add(200, "<Result><ETag>tag</ETag></Result>");
+  constexpr size_t kPartBytes = 16u << 20;
+  store_ = Open(kPartBytes);
   const auto writer = store().Create("one").value();
-  ASSERT_EQ(writer->Write(std::string(16u << 20, 'x')), absl::OkStatus());
+  ASSERT_EQ(writer->Write(std::string(kPartBytes, 'x')), absl::OkStatus());
   clock_.Sleep(absl::Hours(2));
   issuer_.Add(200, StsKey("b"));
   EXPECT_EQ(writer->Finish(), absl::OkStatus());

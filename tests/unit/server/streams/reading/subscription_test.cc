@@ -284,6 +284,7 @@ TEST_F(SubscriptionTest, ErrorsNameTheMembersOfThisOperation) {
 
 TEST_F(SubscriptionTest, AGroupWithoutLeaderStillServesKnownPositions) {
   Put("a");
+  node_.broker.reader().ConfirmHorizons();
   node_.replicas.at_barrier = [this](GroupId group) {
     node_.replicas.barrier_status =
         group == kMetaGroup ? absl::OkStatus()
