@@ -77,7 +77,7 @@ struct NodeConfig {
   TierConfig tier;
   uint64_t memory = kMemoryBytesMin;  // In bytes.
   bool memory_is_default = true;
-  uint64_t disk = 0;    // Bytes of data_dir; 0: all there is.
+  uint64_t disk = 0;  // Bytes of data_dir; 0: all there is.
   ThreadCounts threads = ThreadCounts::For(/*cores=*/1, kMemoryBytesMin);
   Account account;
   std::string iterator_secret;  // The same on every node; may be empty.
