@@ -13,8 +13,9 @@ namespace {
 
 // Twice the rate at which NTP corrects a clock.
 constexpr int kAnchorSlewDivisor = 1'000;
-// Delayed messages look like a jump, but only for a moment.
-constexpr absl::Duration kClockJumpLogDelay = absl::Seconds(3);
+// Delayed messages look like a jump, but only for a moment. Those that were in
+// flight when the machine was suspended are late by the whole suspension.
+constexpr absl::Duration kClockJumpSettling = absl::Seconds(3);
 // Longer than anything is kept, the dictionaries of encrypted streams included.
 constexpr absl::Duration kSkippedTimeLife = absl::Hours(410 * 24);
 
@@ -83,7 +84,7 @@ void SteadyTime::Hear(const ClockReading& clocks,
     if (is_peer_steady) Join(theirs);
     is_steady_ = is_peer_steady || AreClose(clocks.earlier, clocks.later);
     Step(clocks);
-  } else if (jump_.has_value() && jump_->is_logged && is_peer_steady &&
+  } else if (HasSettledJump() && is_peer_steady &&
              AreClose(theirs, jump_->median)) {
     // What the peer has skipped itself is in its report.
     Adopt(jump_->median, std::max(NowMs(), peer->confirmed_ms));
@@ -125,16 +126,24 @@ void SteadyTime::Follow(absl::Time median, absl::Duration passed) {
     epoch_ = median - elapsed_;
     return;
   }
-  if (!jump_.has_value()) jump_ = Jump{.since = elapsed_};
+  if (!jump_.has_value()) {
+    jump_ = Jump{.since = elapsed_, .changed = elapsed_};
+  } else if (!AreClose(median, jump_->median + passed)) {
+    jump_->changed = elapsed_;
+  }
   jump_->median = median;
   const absl::Duration held = elapsed_ - jump_->since;
-  if (held >= kClockJumpHold) return Adopt(median, NowMs());
-  if (held < kClockJumpLogDelay || std::exchange(jump_->is_logged, true))
+  if (held >= kClockJumpHold && HasSettledJump()) return Adopt(median, NowMs());
+  if (held < kClockJumpSettling || std::exchange(jump_->is_logged, true))
     return;
   LogWarning(absl::StrCat(
       "most nodes' clocks have jumped ", JumpText(median - now()),
       "; the cluster's time follows them unless they return within ",
       WholeSecondsText(kClockJumpHold)));
+}
+
+bool SteadyTime::HasSettledJump() const {
+  return jump_.has_value() && elapsed_ - jump_->changed >= kClockJumpSettling;
 }
 
 void SteadyTime::Adopt(absl::Time median, int64_t skipped_from_ms) {

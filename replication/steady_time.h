@@ -66,6 +66,7 @@ class SteadyTime {
   void LeapTo(absl::Time time);
   void Join(absl::Time peer_time);
   void Follow(absl::Time median, absl::Duration passed);
+  bool HasSettledJump() const;
   // The time from `skipped_from_ms` on has not elapsed.
   void Adopt(absl::Time median, int64_t skipped_from_ms);
   void BeginProbation();
@@ -79,7 +80,9 @@ class SteadyTime {
   bool is_steady_ = false;
 
   struct Jump {
-    absl::Duration since;  // Elapsed.
+    // Both are elapsed. The second is when the size of the jump last changed.
+    absl::Duration since;
+    absl::Duration changed;
     absl::Time median;
     bool is_logged = false;
   };

@@ -238,7 +238,12 @@ class Cluster:
                     for flag in ("--check", "--wait")
                 )
 
-            wait_for(f"node {node.number} to report a healthy cluster", is_healthy)
+            try:
+                wait_for(f"node {node.number} to report a healthy cluster", is_healthy)
+            except TimeoutError as error:
+                status = client.attempt("cluster status", timeout="2s")
+                why = status.stderr or json.loads(status.stdout)["Troubles"]
+                raise TimeoutError(f"{error}: {why}") from None
 
     def wait_until_unreachable(self, gone):
         for node in self.running():

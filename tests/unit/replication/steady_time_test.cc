@@ -111,6 +111,20 @@ TEST_F(SteadyTimeTest, AfterALastingJumpRecordsExpireByTheElapsedTime) {
   EXPECT_EQ(now.Before(absl::Hours(1)).now(), now.now() - absl::Hours(1));
 }
 
+TEST_F(SteadyTimeTest, MessagesFromBeforeASuspensionSetNoTime) {
+  JumpAll(2 * kDay);
+  Pass(absl::Seconds(30));
+  const absl::Time sent = members_[0].machine.WallNow();
+  for (Member& member : members_) member.machine.Suspend(absl::Minutes(10));
+  for (uint32_t to = 0; to < members_.size(); ++to) {
+    for (const uint32_t step : {1, 2})
+      members_[to].clock->OnPeerTime(NodeId((to + step) % 3), sent);
+    EXPECT_EQ(OffsetOf(to), 2 * kDay);
+  }
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(OffsetOf(0), absl::ZeroDuration());
+}
+
 TEST_F(SteadyTimeTest, TimeThatWasSkippedCountsWhenItElapsesAfterAll) {
   JumpAll(3'000 * kDay);
   Pass(absl::Minutes(10));
