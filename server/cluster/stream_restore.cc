@@ -272,7 +272,8 @@ absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
     const Counter lost_until = backup.LostUntil({kept_->id, log});
     if (lost_until <= feed.imported.next) continue;
     feed.imported.next = lost_until;
-    if (gate_->HasReached(/*level=*/5)) feed.shard().set_lost_until(lost_until);
+    if (gate_->HasReached(kLostEndFormatLevel))
+      feed.shard().set_lost_until(lost_until);
   }
   // Only now, or a lagging replica would show its readers the end of a log
   // without its records.

@@ -13,7 +13,6 @@
 #include "proto/common/crypto/sha256.h"
 #include "proto/common/text/quantity.h"
 #include "server/daemon/daemon_options.h"
-#include "storage/backup/backup_holes.h"
 #include "storage/backup/restored_index.h"
 #include "storage/backup/run_choice.h"
 #include "storage/base/logging.h"
@@ -160,8 +159,6 @@ absl::Status FillStore(RestorePoint* point, const std::string& directory,
       return state->InstallChunk(group, chunk);
     };
     RETURN_IF_ERROR(point->Send(group, install, divert));
-    RETURN_IF_ERROR(
-        SendHoles(point->run(), point->catalog().streams, group, install));
     if (tier.has_value()) RETURN_IF_ERROR(tier->FinishGroup());
     RETURN_IF_ERROR(state->FinishInstall(group, point->PositionOf(group)));
     LogInfo(absl::StrCat("restored ", number + 1, " of ", count,
@@ -170,8 +167,7 @@ absl::Status FillStore(RestorePoint* point, const std::string& directory,
   }
   for (const std::string& loss : point->losses())
     LogWarning(absl::StrCat("the backup is incomplete: ", loss));
-  for (const std::string& hole :
-       DescribeHoles(point->run(), point->catalog().streams))
+  for (const std::string& hole : point->holes())
     LogWarning(absl::StrCat("the backup is incomplete: ", hole));
   return tier.has_value() ? tier->Finish() : absl::OkStatus();
 }

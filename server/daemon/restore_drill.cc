@@ -15,7 +15,6 @@
 #include "server/base/encryption/record_encryption.h"
 #include "server/daemon/restore_backup.h"
 #include "server/daemon/secret_sources.h"
-#include "storage/backup/backup_holes.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/error_context.h"
 #include "storage/base/logging.h"
@@ -140,8 +139,7 @@ absl::Status RunRestoreDrill(const NodeConfig& config, const DaemonFlags& flags,
         "the drill has failed: it restored ",
         Quantity(point.records_sent(), "record"), " but read ", total));
   }
-  if (!point.losses().empty() ||
-      !DescribeHoles(point.run(), point.catalog().streams).empty()) {
+  if (!point.losses().empty() || !point.holes().empty()) {
     return absl::DataLossError(
         "the drill has failed: the backup is incomplete; the warnings above "
         "list what is missing");

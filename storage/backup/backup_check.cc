@@ -4,7 +4,6 @@
 #include <map>
 #include <utility>
 
-#include "storage/backup/backup_holes.h"
 #include "storage/backup/backup_parts.h"
 #include "storage/backup/restore_point.h"
 #include "storage/base/status_macros.h"
@@ -64,7 +63,7 @@ absl::StatusOr<std::vector<RunCheck>> CheckBackup(const OpenedBackup& backup) {
       RETURN_IF_ERROR(point.PrepareCluster(point.group_count()));
     checks.push_back({point.losses(), point.warnings(),
                       NeededMasterKeys::Of(point.catalog().tables),
-                      DescribeHoles(run, point.catalog().streams)});
+                      point.holes()});
   }
   return checks;
 }

@@ -3,8 +3,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "storage/base/shard_id.h"
-#include "storage/base/status_macros.h"
-#include "storage/state/transfer_chunk.h"
 
 namespace trireme {
 namespace {
@@ -25,21 +23,11 @@ std::string DescribeHole(const LogHole& hole, const Stream& stream,
           : "");
 }
 
-// Null if the stream has forgotten the log.
-const Shard* ShardWithLog(const Stream& stream, ShardIndex log) {
-  for (const Shard& shard : stream.shards) {
-    for (const Extent& extent : shard.Extents()) {
-      if (extent.log == log) return &shard;
-    }
-  }
-  return nullptr;
-}
-
 }  // namespace
 
 std::vector<std::string> DescribeHoles(const BackupRun& run,
-                                       const StreamsById& streams) {
-  const ExpiryTime now(run.expiry_time());
+                                       const StreamsById& streams,
+                                       const ExpiryTime& now) {
   std::vector<std::string> lines;
   for (const BackupPart& part : run.groups) {
     for (const LogHole& hole : part.holes) {
@@ -47,23 +35,11 @@ std::vector<std::string> DescribeHoles(const BackupRun& run,
       if (found == streams.end()) continue;
       const Stream& stream = *found->second;
       if (hole.last_ms < stream.TrimHorizonMs(now)) continue;
-      if (const Shard* const shard = ShardWithLog(stream, hole.log.shard))
+      if (const Shard* const shard = stream.FindLog(hole.log.shard))
         lines.push_back(DescribeHole(hole, stream, *shard));
     }
   }
   return lines;
-}
-
-absl::Status SendHoles(const BackupRun& run, const StreamsById& streams,
-                       GroupId group, TakeChunk take) {
-  if (group.value() >= run.groups.size()) return absl::OkStatus();
-  for (const LogHole& hole : run.groups[group.value()].holes) {
-    if (!streams.contains(hole.log.stream)) continue;
-    TransferChunk chunk(group);
-    chunk.AddHole(hole);
-    RETURN_IF_ERROR(take(chunk.Take()));
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace trireme

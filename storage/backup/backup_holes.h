@@ -8,8 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/status.h"
-#include "storage/backup/backup_chunks.h"
 #include "storage/backup/backup_index.h"
 #include "storage/catalog/catalog.h"
 
@@ -17,15 +15,11 @@ namespace trireme {
 
 using StreamsById = std::map<StreamId, std::shared_ptr<const Stream>>;
 
-// One line for each hole in these streams, unless it had expired or was
-// trimmed.
+// One line for each hole in these streams, unless it was trimmed or has
+// expired by `now`.
 std::vector<std::string> DescribeHoles(const BackupRun& run,
-                                       const StreamsById& streams);
-
-// Gives the group's holes in these streams to a restore, after the group's last
-// chunk. No block's link can tell readers of a hole at the end of a log.
-absl::Status SendHoles(const BackupRun& run, const StreamsById& streams,
-                       GroupId group, TakeChunk take);
+                                       const StreamsById& streams,
+                                       const ExpiryTime& now);
 
 }  // namespace trireme
 

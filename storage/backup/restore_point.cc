@@ -4,6 +4,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
+#include "storage/backup/backup_holes.h"
 #include "storage/backup/queue_progress.h"
 #include "storage/base/clock.h"
 #include "storage/base/machine.h"
@@ -12,6 +13,7 @@
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
 #include "storage/shards/retention.h"
+#include "storage/state/transfer_chunk.h"
 #include "storage/tables/system_tables.h"
 
 namespace trireme {
@@ -113,12 +115,19 @@ AppliedPosition RestorePoint::PositionOf(GroupId group) const {
   return position;
 }
 
-absl::Status RestorePoint::PrepareCluster(uint32_t formed_groups) {
-  // If the clocks were ahead during the run, only trimmed records are left out.
+// If the clocks were ahead during the run, only trimmed records count as gone.
+ExpiryTime RestorePoint::ExpiryAtEnd() const {
   const bool was_ahead = run().expiry_time() >
                          Machine::Current().clock()->WallNow() + kExpirySlack;
-  skips_expired_by_ =
-      was_ahead ? ExpiryTime() : ExpiryTime(run().expiry_time());
+  return was_ahead ? ExpiryTime() : ExpiryTime(run().expiry_time());
+}
+
+std::vector<std::string> RestorePoint::holes() const {
+  return DescribeHoles(run(), catalog_.streams, ExpiryAtEnd());
+}
+
+absl::Status RestorePoint::PrepareCluster(uint32_t formed_groups) {
+  skips_expired_by_ = ExpiryAtEnd();
   catalog_.account.format_level = kFormatLevel;
   catalog_.account.added_groups.clear();
   if (group_count() > formed_groups)
@@ -151,7 +160,20 @@ absl::Status RestorePoint::Send(GroupId group, TakeChunk take,
   } else if (group.value() < group_count()) {
     RETURN_IF_ERROR(SendRecords(group, divert, &chunks));
   }
-  return chunks.Finish();
+  RETURN_IF_ERROR(chunks.Finish());
+  return SendHoles(group, take);
+}
+
+// No block's link can tell readers of a hole at the end of a log.
+absl::Status RestorePoint::SendHoles(GroupId group, TakeChunk take) const {
+  if (group.value() >= group_count()) return absl::OkStatus();
+  for (const LogHole& hole : run().groups[group.value()].holes) {
+    if (!catalog_.streams.contains(hole.log.stream)) continue;
+    TransferChunk chunk(group);
+    chunk.AddHole(hole);
+    RETURN_IF_ERROR(take(chunk.Take()));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RestorePoint::SendRecords(GroupId group, const DivertBlock& divert,
@@ -237,8 +259,7 @@ void RestorePoint::CheckGroup(GroupId group, const GroupInstall& header,
     }
     const auto log = logs.find(gap.log);
     if (log != logs.end() &&
-        gap.until_ms >=
-            log->second.stream->TrimHorizonMs(ExpiryTime(run().expiry_time())))
+        gap.until_ms >= log->second.stream->TrimHorizonMs(ExpiryAtEnd()))
       report(log->second, DescribeGap(gap));
   }
   for (const auto& [key, log] : logs) {

@@ -74,6 +74,8 @@ class RestorePoint {
 
   // What the run should have and lacks, in the groups checked so far.
   const std::vector<std::string>& losses() const { return losses_; }
+  // What the run lacks because the tier had lost it.
+  std::vector<std::string> holes() const;
   // What an operator should know, although no record is lost.
   const std::vector<std::string>& warnings() const { return warnings_; }
   uint64_t records_sent() const { return records_sent_; }
@@ -91,10 +93,12 @@ class RestorePoint {
   RestorePoint(const OpenedBackup* backup, size_t run, RestoredCatalog catalog)
       : backup_(backup), run_(run), catalog_(std::move(catalog)) {}
 
+  ExpiryTime ExpiryAtEnd() const;
   absl::Status ListLogs();
   absl::Status LoadQueues();
   absl::Status SendRecords(GroupId group, const DivertBlock& divert,
                            ChunkStream* chunks);
+  absl::Status SendHoles(GroupId group, TakeChunk take) const;
   bool HasDataKey(StreamId stream, uint32_t number) const;
   // Empty if the log is whole.
   std::string LossOf(const Log& log, const ShardRecord& record,

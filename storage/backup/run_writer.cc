@@ -106,7 +106,7 @@ class RunWriter {
     if (written.ok()) written = Commit(&attempts);
     if (!written.ok()) RETURN_IF_ERROR(Explain(written));
     added.run = run_;
-    added.holes = DescribeHoles(run_, streams_);
+    added.holes = DescribeHoles(run_, streams_, ExpiryTime(run_.expiry_time()));
     added.cleanup = RemoveUnnamed(store_, index_, attempts);
     return added;
   }

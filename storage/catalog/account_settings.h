@@ -94,6 +94,8 @@ inline constexpr uint32_t kBundleFormatLevel = 4;
 inline constexpr uint32_t kHorizonFormatLevel = 5;
 // It also has blocks with exact links outside the store.
 inline constexpr uint32_t kExactLinkFormatLevel = 5;
+// It also has logs that end with lost records.
+inline constexpr uint32_t kLostEndFormatLevel = 5;
 // From this level on, exactly-once producers are archived and released.
 inline constexpr uint32_t kProducerArchiveFormatLevel = 5;
 

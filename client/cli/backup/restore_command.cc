@@ -12,7 +12,6 @@
 #include "client/cli/session/conclude.h"
 #include "client/status_macros.h"
 #include "proto/common/text/time_text.h"
-#include "storage/backup/backup_holes.h"
 #include "storage/backup/restore_point.h"
 #include "storage/backup/run_choice.h"
 
@@ -44,9 +43,7 @@ absl::Status SendGroup(RestorePoint& point, GroupId group,
     has_ended = !take(chunk);
     return has_ended ? absl::CancelledError() : absl::OkStatus();
   };
-  absl::Status sent = point.Send(group, send);
-  if (sent.ok())
-    sent = SendHoles(point.run(), point.catalog().streams, group, send);
+  const absl::Status sent = point.Send(group, send);
   // The call's own status says why it has ended.
   return has_ended ? absl::OkStatus() : sent;
 }
@@ -85,8 +82,7 @@ absl::Status CheckRestoreIsComplete(const v1::RestoreStreamRequest& request,
                                     const RestorePoint& point,
                                     const v1::RestoredStream& restored) {
   std::vector<std::string> gaps;
-  if (!point.losses().empty() ||
-      !DescribeHoles(point.run(), point.catalog().streams).empty())
+  if (!point.losses().empty() || !point.holes().empty())
     gaps.push_back(
         absl::StrCat("run ", point.run().name, " is missing records"));
   const auto add_failed = [&gaps](absl::string_view kind,
@@ -116,8 +112,7 @@ void WarnOfRestore(Session& session, const BackupIndex& index,
                    const v1::RestoredStream& restored) {
   for (const std::string& loss : point.losses())
     Warn(session, absl::StrCat("the backup is incomplete: ", loss));
-  for (const std::string& hole :
-       DescribeHoles(point.run(), point.catalog().streams))
+  for (const std::string& hole : point.holes())
     Warn(session, absl::StrCat("the backup is incomplete: ", hole));
   for (const std::string& warning : point.warnings()) Warn(session, warning);
   if (IgnoredReaders(point, restored))

@@ -19,16 +19,9 @@ constexpr double kSummaryShareMax = 0.75;
 bool HasEndedInCatalog(const Catalog& catalog, ShardKey log) {
   const auto stream = catalog.Find(log.stream);
   if (stream == nullptr) return false;
-  const auto has_ended = [&log](const Shard& shard) {
-    return (shard.end.has_value() && shard.NewestExtent().log == log.shard) ||
-           std::ranges::any_of(shard.earlier, [&log](const Extent& extent) {
-             return extent.log == log.shard;
-           });
-  };
-  // Only the log of a moved shard has a number of its own.
-  const Shard* const shard = stream->FindShard(log.shard);
-  return shard != nullptr ? has_ended(*shard)
-                          : std::ranges::any_of(stream->shards, has_ended);
+  const Shard* const shard = stream->FindLog(log.shard);
+  return shard != nullptr &&
+         (shard->end.has_value() || shard->NewestExtent().log != log.shard);
 }
 
 Producers::SweepRules SweepRulesFor(const Producers::Memory& memory,

@@ -141,8 +141,6 @@ class BackupHolesTest : public ::testing::Test {
       };
       RETURN_IF_ERROR(point.Send(group, install));
       RETURN_IF_ERROR(
-          SendHoles(point.run(), point.catalog().streams, group, install));
-      RETURN_IF_ERROR(
           target.state().FinishInstall(group, point.PositionOf(group)));
     }
     return absl::OkStatus();
