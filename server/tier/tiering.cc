@@ -327,7 +327,8 @@ void Tiering::Note(Task task, const absl::Status& outcome) {
   const auto known = failures_.find(task);
   if (outcome.ok()) {
     if (known == failures_.end()) return;
-    if (known->second.is_logged) LogInfo("tier: the failure is over");
+    if (known->second.is_logged)
+      LogInfo("tier: recovered from an earlier failure");
     failures_.erase(known);
     return;
   }

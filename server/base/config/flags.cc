@@ -122,7 +122,8 @@ void AddMemoryOption(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
                "three nodes need at least ",
                ByteSizeText(kBytesMin)));
          },
-         "Memory for the three nodes together, such as 4GiB or 50% [default: a "
+         "Memory for the three nodes together, such as 4GiB or 50%, and at "
+         "least 1.5GiB [default: a "
          "quarter of the machine, or half of the container if that is less]")
       ->type_name("SIZE")
       ->needs(dev);
