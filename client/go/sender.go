@@ -91,7 +91,7 @@ func (s *sender) oldestNumber() uint64 {
 }
 
 func (s *sender) newRequest() *pb.PutRecordsRequest {
-	producer := &pb.Producer{ProducerId: s.id, Epoch: 1, OldestNumber: s.oldestNumber()}
+	producer := &pb.Producer{ProducerId: s.id, Epoch: 1, OldestNumber: s.oldestNumber(), IsTransient: true}
 	return &pb.PutRecordsRequest{StreamName: s.producer.stream, Producer: producer}
 }
 

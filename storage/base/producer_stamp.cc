@@ -13,6 +13,7 @@ void EncodeStamp(const ProducerStamp& stamp, v1::ProducerStamp* message) {
   message->set_oldest_number(stamp.oldest_number);
   message->mutable_numbers()->Add(stamp.numbers.begin(), stamp.numbers.end());
   message->set_archives_idle(stamp.archives_idle);
+  message->set_is_transient(stamp.is_transient);
   for (const Predecessor& predecessor : stamp.predecessors) {
     message->add_predecessor_positions(predecessor.position);
     message->add_predecessor_numbers(predecessor.number);
@@ -25,6 +26,7 @@ ProducerStamp DecodeStamp(v1::ProducerStamp* message) {
                       message->oldest_number(),
                       {message->numbers().begin(), message->numbers().end()}};
   stamp.archives_idle = message->archives_idle();
+  stamp.is_transient = message->is_transient();
   const int count = std::min(message->predecessor_positions_size(),
                              message->predecessor_numbers_size());
   for (int i = 0; i < count; ++i) {

@@ -39,6 +39,7 @@ struct ProducerStamp {
   // The cluster has format level 5, so the shard's idle producers get archived.
   // Otherwise they count against its limits until this put evicts them.
   bool archives_idle = false;
+  bool is_transient = false;  // No later run resumes it. Format level 5.
 };
 
 inline constexpr size_t kProducerIdBytesMax = 128;

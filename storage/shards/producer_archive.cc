@@ -103,6 +103,7 @@ absl::StatusOr<std::vector<ArchivedRow>> ReadArchive(
   for (ByteCursor cursor(archive.archive); !cursor.empty();) {
     ArchivedRow& row = rows.emplace_back();
     row.is_released = archive.is_released;
+    row.is_transient = archive.is_transient;
     if (!TakeArchivedRow(&cursor, &row)) return MalformedArchive();
   }
   return rows;
@@ -120,6 +121,7 @@ absl::StatusOr<ProducerRow> ExpandArchivedRow(const ArchivedRow& archived,
   row.index = archived.index;
   row.is_of_one_epoch = archived.is_of_one_epoch;
   row.is_released = archived.is_released;
+  row.is_transient = archived.is_transient;
   uint64_t number = archived.oldest_number;
   uint64_t position = 0;
   for (ByteCursor cursor(archived.runs); !cursor.empty();) {
@@ -139,8 +141,10 @@ absl::StatusOr<ProducerRow> ExpandArchivedRow(const ArchivedRow& archived,
 }
 
 void ArchiveWriter::Add(const ArchivedRow& row, int64_t active_ms) {
-  ProducerRow& archive = row.is_released ? released_ : idle_;
-  archive.is_released = row.is_released;
+  const ArchiveKind kind = ArchiveKindOf(row);
+  ProducerRow& archive = open_[kind];
+  archive.is_released = kind == ArchiveKind::kReleased;
+  archive.is_transient = kind == ArchiveKind::kTransient;
   archive.stamp_ms = std::max(archive.stamp_ms, active_ms);
   AppendArchivedRow(row, &archive.archive);
   if (archive.archive.size() >= kProducerArchiveBytes)
@@ -152,6 +156,7 @@ void ArchiveWriter::AddProducers(std::span<const ProducerRow> rows) {
     uint64_t oldest_number = 0;
     int64_t stamp_ms = 0;
     bool is_released = false;
+    bool is_transient = true;
   };
   absl::flat_hash_map<absl::string_view, Newest> producers;
   for (const ProducerRow& row : rows) {
@@ -159,12 +164,14 @@ void ArchiveWriter::AddProducers(std::span<const ProducerRow> rows) {
     newest.oldest_number = std::max(newest.oldest_number, row.oldest_number);
     newest.stamp_ms = std::max(newest.stamp_ms, row.stamp_ms);
     newest.is_released |= row.is_released;
+    newest.is_transient &= row.is_transient;
   }
   for (const ProducerRow& row : rows) {
     const Newest& newest = producers[row.producer];
     const std::string runs = EncodeRuns(row.records, newest.oldest_number);
     Add({.fingerprint = ProducerFingerprint(row.producer),
          .is_released = newest.is_released,
+         .is_transient = newest.is_transient,
          .is_of_one_epoch = row.is_of_one_epoch,
          .epoch = row.epoch,
          .oldest_number = newest.oldest_number,
@@ -178,8 +185,9 @@ void ArchiveWriter::AddProducers(std::span<const ProducerRow> rows) {
 }
 
 std::vector<ProducerRow> ArchiveWriter::Finish() && {
-  if (idle_.is_archive()) full_.push_back(std::move(idle_));
-  if (released_.is_archive()) full_.push_back(std::move(released_));
+  for (auto& [kind, archive] : open_) {
+    if (archive.is_archive()) full_.push_back(std::move(archive));
+  }
   return std::move(full_);
 }
 
@@ -196,7 +204,7 @@ absl::StatusOr<ArchiveSummary> ArchiveSummary::Of(const ProducerRow& archive) {
   summary.digest = ProducerFingerprint(archive.archive);
   summary.bytes = archive.archive.size();
   summary.stamp_ms = archive.stamp_ms;
-  summary.is_released = archive.is_released;
+  summary.kind = ArchiveKindOf(archive);
   return summary;
 }
 

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -20,6 +21,15 @@ namespace trireme {
 // An archive takes no more rows once it has this size.
 inline constexpr size_t kProducerArchiveBytes = 4096;
 
+// An archive is forgotten as a whole, and each kind has its own rule for that.
+enum class ArchiveKind : uint8_t { kResumable, kTransient, kReleased };
+
+template <typename Row>
+ArchiveKind ArchiveKindOf(const Row& row) {
+  if (row.is_released) return ArchiveKind::kReleased;
+  return row.is_transient ? ArchiveKind::kTransient : ArchiveKind::kResumable;
+}
+
 // It stands for a producer's ID in archives.
 uint64_t ProducerFingerprint(absl::string_view producer);
 
@@ -28,6 +38,7 @@ uint64_t ProducerFingerprint(absl::string_view producer);
 struct ArchivedRow {
   uint64_t fingerprint = 0;
   bool is_released = false;
+  bool is_transient = false;
   bool is_of_one_epoch = false;
   uint64_t epoch = 0;
   uint64_t oldest_number = 0;
@@ -51,8 +62,7 @@ absl::StatusOr<std::vector<ArchivedRow>> ReadArchive(
 absl::StatusOr<ProducerRow> ExpandArchivedRow(const ArchivedRow& archived,
                                               absl::string_view producer);
 
-// Fills archives in the order of the calls. Released producers get archives of
-// their own, because those expire sooner.
+// Fills archives of each kind in the order of the calls.
 class ArchiveWriter {
  public:
   // `active_ms` is not before the producer's last put.
@@ -62,8 +72,7 @@ class ArchiveWriter {
   std::vector<ProducerRow> Finish() &&;
 
  private:
-  ProducerRow idle_;
-  ProducerRow released_;
+  std::map<ArchiveKind, ProducerRow> open_;
   std::vector<ProducerRow> full_;
 };
 
@@ -79,7 +88,7 @@ struct ArchiveSummary {
   uint64_t digest = 0;                       // Of the archive's bytes.
   size_t bytes = 0;
   int64_t stamp_ms = 0;  // None of its producers has put since.
-  bool is_released = false;
+  ArchiveKind kind = ArchiveKind::kResumable;
 
   friend bool operator==(const ArchiveSummary&,
                          const ArchiveSummary&) = default;

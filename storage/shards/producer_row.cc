@@ -43,6 +43,7 @@ absl::StatusOr<ProducerRow> Decode(const Known& known,
   row.index = message.index();
   row.is_of_one_epoch = message.is_of_one_epoch();
   row.is_released = message.is_released();
+  row.is_transient = message.is_transient();
   row.archive = message.archive();
   row.records.reserve(static_cast<size_t>(message.numbers_size()));
   for (int i = 0; i < message.numbers_size(); ++i) {
@@ -64,6 +65,7 @@ std::string EncodeProducerRow(const ProducerRow& row) {
   message.set_oldest_number(row.oldest_number);
   message.set_is_of_one_epoch(row.is_of_one_epoch);
   message.set_is_released(row.is_released);
+  message.set_is_transient(row.is_transient);
   if (row.is_archive()) message.set_archive(row.archive);
   Encode(row, &message);
   return message.SerializeAsString();
@@ -127,6 +129,7 @@ void AddArchiveToImport(const ProducerRow& archive,
   v1::ProducerRow& message = *command->add_archives();
   message.set_stamp_ms(archive.stamp_ms);
   message.set_is_released(archive.is_released);
+  message.set_is_transient(archive.is_transient);
   message.set_archive(archive.archive);
 }
 

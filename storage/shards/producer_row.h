@@ -41,8 +41,9 @@ struct ProducerRow {
   // The rest needs format level 5.
   bool is_of_one_epoch = false;  // `epoch` wrote all of `records`.
   bool is_released = false;      // No record of the producer is accepted.
+  bool is_transient = false;     // As in ProducerStamp.
   // The rows of many producers (producer_archive.h). Of the other fields, an
-  // archive has only `stamp_ms` and `is_released`.
+  // archive has only `stamp_ms`, `is_released` and `is_transient`.
   std::string archive = {};
 
   bool is_archive() const { return !archive.empty(); }

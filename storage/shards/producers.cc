@@ -179,6 +179,7 @@ class Producers::BatchDecider {
     made.is_news |=
         stamp.epoch > row.epoch || stamp.oldest_number > row.oldest_number;
     row.epoch = stamp.epoch;
+    row.is_transient = stamp.is_transient;
     row.oldest_number = std::max(row.oldest_number, stamp.oldest_number);
     if (row.records.empty()) row.records.reserve(stamp.numbers.size());
     const bool are_new = AreAllNew(stamp.numbers, made) && !IsFull(made);
@@ -400,6 +401,7 @@ absl::Status Producers::Restore(PlacedProducerRow placed) {
     shard.by_newest_row.erase(producer.rows.rbegin()->first);
   producer.epoch = std::max(producer.epoch, row.epoch);
   producer.oldest_number = std::max(producer.oldest_number, row.oldest_number);
+  producer.is_transient = row.is_transient;
   if (row.is_released && !std::exchange(producer.is_released, true))
     ++shard.released;
   const size_t added = producer.numbers.Add(placed.id, row.records);

@@ -45,8 +45,8 @@ inline constexpr size_t kShardNumbersMax = 262'144;
 inline constexpr int64_t kProducerIdleMinMs = 10 * 60'000;
 // A producer that is idle for longer may be forgotten.
 inline constexpr int64_t kProducerIdleMaxMs = 24 * 3'600'000;
-// A shard with more in its archives forgets the oldest ones early, because a
-// reshard has to copy them.
+// A shard with more in its archives of one kind forgets the oldest of them
+// early, because a reshard has to copy them.
 inline constexpr size_t kShardArchiveBytes = 8U << 20U;
 // With this much, it rejects producers that it does not know.
 inline constexpr size_t kShardArchiveBytesMax = 64U << 20U;
@@ -103,12 +103,9 @@ class Producers {
     LogIndex archives_through = 0;
     int64_t forgets_idle_before_ms = 0;
     int64_t forgets_released_before_ms = 0;
+    int64_t forgets_transient_before_ms = 0;
 
-    bool Forgets(const ArchiveSummary& archive) const {
-      return archive.stamp_ms < (archive.is_released
-                                     ? forgets_released_before_ms
-                                     : forgets_idle_before_ms);
-    }
+    bool Forgets(const ArchiveSummary& archive) const;
   };
   absl::StatusOr<Changes> DecideSweep(const Sweep& sweep, LogIndex index,
                                       ReadRow read) const;
@@ -164,6 +161,7 @@ class Producers {
     absl::btree_map<ProducerRowId, Row> rows;  // Never empty.
     WrittenNumbers numbers;                    // From oldest_number on.
     bool is_released = false;
+    bool is_transient = false;  // As its newest row says.
 
     friend bool operator==(const Producer&, const Producer&) = default;
   };
@@ -204,6 +202,9 @@ class Producers {
                               Sweep* sweep);
   static bool PlanForgetting(const Shard& shard, const SweepRules& rules,
                              Sweep* sweep);
+  // The time before which the idle producers of that kind are forgotten.
+  static int64_t ForgettingHorizonMs(const Shard& shard, ArchiveKind kind,
+                                     const SweepRules& rules);
 
   absl::flat_hash_map<ShardKey, Shard> shards_;
   std::vector<RowPlace> dead_;

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -67,6 +68,14 @@ absl::StatusOr<std::optional<std::vector<ProducerRow>>> TakeFromArchive(
 
 }  // namespace
 
+bool Producers::Sweep::Forgets(const ArchiveSummary& archive) const {
+  if (archive.kind == ArchiveKind::kReleased)
+    return archive.stamp_ms < forgets_released_before_ms;
+  return archive.stamp_ms < (archive.kind == ArchiveKind::kTransient
+                                 ? forgets_transient_before_ms
+                                 : forgets_idle_before_ms);
+}
+
 absl::StatusOr<Producers::Changes> Producers::Revive(
     ShardKey key, std::span<const absl::string_view> producers,
     const EntryPlace& place, ReadRow read) const {
@@ -95,6 +104,8 @@ absl::StatusOr<Producers::Changes> Producers::Revive(
       newest.oldest_number = std::max(newest.oldest_number, row.oldest_number);
       newest.is_released |= row.is_released;
     }
+    newest.is_transient =
+        std::ranges::all_of(taken.rows, &ProducerRow::is_transient);
     taken.rows.push_back(std::move(newest));
     PlaceRows(std::move(taken.rows), key, place.index, &changes);
   }
@@ -155,7 +166,8 @@ std::vector<ProducerRow> Producers::RowsOf(const std::string& name,
                     .index = row.index,
                     .records = std::move(records[id]),
                     .is_of_one_epoch = row.is_of_one_epoch,
-                    .is_released = producer.is_released});
+                    .is_released = producer.is_released,
+                    .is_transient = producer.is_transient});
   }
   return rows;
 }
@@ -174,17 +186,15 @@ absl::StatusOr<Producers::Changes> Producers::DecideSweep(const Sweep& sweep,
     std::ranges::move(RowsOf(name, producer), std::back_inserter(rows));
   }
   // One small archive of each kind is filled up, so that few of them are small.
-  bool fills_idle = std::ranges::any_of(
-      rows, [](const ProducerRow& row) { return !row.is_released; });
-  bool fills_released = std::ranges::any_of(rows, &ProducerRow::is_released);
+  std::set<ArchiveKind> unfilled;
+  for (const ProducerRow& row : rows) unfilled.insert(ArchiveKindOf(row));
   ArchiveWriter writer;
   for (auto at = shard->archives.rbegin(); at != shard->archives.rend(); ++at) {
     const auto& [id, summary] = *at;
-    bool& fills = summary.is_released ? fills_released : fills_idle;
     if (sweep.Forgets(summary)) {
       changes.removed.push_back({sweep.shard, id});
     } else if (summary.bytes < kProducerArchiveBytes / 2 &&
-               std::exchange(fills, false)) {
+               unfilled.erase(summary.kind) > 0) {
       ASSIGN_OR_RETURN(const ProducerRow archive, read(sweep.shard, id));
       ASSIGN_OR_RETURN(const std::vector<ArchivedRow> kept,
                        ReadArchive(archive));
@@ -235,39 +245,48 @@ size_t Producers::PlanArchiving(const Shard& shard, const SweepRules& rules,
   return sweeps ? count + shard.released : 0;
 }
 
+int64_t Producers::ForgettingHorizonMs(const Shard& shard, ArchiveKind kind,
+                                       const SweepRules& rules) {
+  int64_t horizon_ms =
+      rules.now.HorizonMs(absl::Milliseconds(kProducerIdleMaxMs));
+  if (shard.archive_bytes <= kShardArchiveBytes && rules.summary_share >= 1)
+    return horizon_ms;
+  std::vector<const ArchiveSummary*> idle;
+  size_t bytes = 0;
+  size_t producers = 0;
+  for (const auto& [id, summary] : shard.archives) {
+    if (summary.kind != kind) continue;
+    idle.push_back(&summary);
+    bytes += summary.bytes;
+    producers += summary.short_fingerprints.size();
+  }
+  // A crowded stream must not make a quiet one forget anything.
+  const size_t producers_max =
+      std::max(kShardProducersMax + kProducersPerArchiveMax,
+               static_cast<size_t>(rules.summary_share *
+                                   static_cast<double>(producers)));
+  const int64_t recent_ms =
+      rules.now.HorizonMs(absl::Milliseconds(kProducerIdleMinMs));
+  std::ranges::sort(idle, {}, &ArchiveSummary::stamp_ms);
+  for (const ArchiveSummary* oldest : idle) {
+    if ((bytes <= kShardArchiveBytes && producers <= producers_max) ||
+        oldest->stamp_ms >= recent_ms)
+      break;
+    horizon_ms = std::max(horizon_ms, oldest->stamp_ms + 1);
+    bytes -= oldest->bytes;
+    producers -= oldest->short_fingerprints.size();
+  }
+  return horizon_ms;
+}
+
 bool Producers::PlanForgetting(const Shard& shard, const SweepRules& rules,
                                Sweep* sweep) {
   sweep->forgets_released_before_ms =
       rules.now.HorizonMs(absl::Milliseconds(kProducerIdleMinMs));
   sweep->forgets_idle_before_ms =
-      rules.now.HorizonMs(absl::Milliseconds(kProducerIdleMaxMs));
-  if (shard.archive_bytes > kShardArchiveBytes || rules.summary_share < 1) {
-    // Released producers push out no others.
-    std::vector<const ArchiveSummary*> idle;
-    size_t bytes = 0;
-    size_t producers = 0;
-    for (const auto& [id, summary] : shard.archives) {
-      if (summary.is_released) continue;
-      idle.push_back(&summary);
-      bytes += summary.bytes;
-      producers += summary.short_fingerprints.size();
-    }
-    // A crowded stream must not make a quiet one forget anything.
-    const size_t producers_max =
-        std::max(kShardProducersMax + kProducersPerArchiveMax,
-                 static_cast<size_t>(rules.summary_share *
-                                     static_cast<double>(producers)));
-    std::ranges::sort(idle, {}, &ArchiveSummary::stamp_ms);
-    for (const ArchiveSummary* oldest : idle) {
-      if ((bytes <= kShardArchiveBytes && producers <= producers_max) ||
-          oldest->stamp_ms >= sweep->forgets_released_before_ms)
-        break;
-      sweep->forgets_idle_before_ms =
-          std::max(sweep->forgets_idle_before_ms, oldest->stamp_ms + 1);
-      bytes -= oldest->bytes;
-      producers -= oldest->short_fingerprints.size();
-    }
-  }
+      ForgettingHorizonMs(shard, ArchiveKind::kResumable, rules);
+  sweep->forgets_transient_before_ms =
+      ForgettingHorizonMs(shard, ArchiveKind::kTransient, rules);
   return std::ranges::any_of(shard.archives, [sweep](const auto& archive) {
     return sweep->Forgets(archive.second);
   });

@@ -236,7 +236,8 @@ absl::StatusOr<Producers::Changes> DecideProducerCommand(
         {StreamId(encoded.stream_id()), ShardIndex(encoded.shard())},
         encoded.archives_through(),
         encoded.forgets_idle_before_ms(),
-        encoded.forgets_released_before_ms()};
+        encoded.forgets_released_before_ms(),
+        encoded.forgets_transient_before_ms()};
     if (!seen.insert(sweep.shard).second) continue;
     ASSIGN_OR_RETURN(Producers::Changes changes,
                      producers.DecideSweep(sweep, place.index, read));
@@ -255,6 +256,7 @@ v1::Command SweepCommandOf(std::span<const Producers::Sweep> sweeps) {
     encoded.set_archives_through(sweep.archives_through);
     encoded.set_forgets_idle_before_ms(sweep.forgets_idle_before_ms);
     encoded.set_forgets_released_before_ms(sweep.forgets_released_before_ms);
+    encoded.set_forgets_transient_before_ms(sweep.forgets_transient_before_ms);
   }
   return command;
 }

@@ -189,6 +189,9 @@ type Producer struct {
 	// `content_differs` and is not written, instead of failing with
 	// `ReusedProducerNumberException`.
 	KeepFirstCopy bool `protobuf:"varint,5,opt,name=keep_first_copy,json=keepFirstCopy,proto3" json:"keep_first_copy,omitempty"`
+	// The ID ends with this process, so no later run resumes it. A crowded shard
+	// forgets such producers without forgetting any others.
+	IsTransient   bool `protobuf:"varint,6,opt,name=is_transient,json=isTransient,proto3" json:"is_transient,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -254,6 +257,13 @@ func (x *Producer) GetRejectReusedNumbers() bool {
 func (x *Producer) GetKeepFirstCopy() bool {
 	if x != nil {
 		return x.KeepFirstCopy
+	}
+	return false
+}
+
+func (x *Producer) GetIsTransient() bool {
+	if x != nil {
+		return x.IsTransient
 	}
 	return false
 }
@@ -1873,14 +1883,15 @@ const file_trireme_v1_records_proto_rawDesc = "" +
 	"\x0fsequence_number\x18\x01 \x01(\tR\x0esequenceNumber\x12^\n" +
 	"\x1dapproximate_arrival_timestamp\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x1bapproximateArrivalTimestamp\x12#\n" +
 	"\rpartition_key\x18\x03 \x01(\tR\fpartitionKey\x12\x12\n" +
-	"\x04data\x18\x04 \x01(\fR\x04data\"\xc2\x01\n" +
+	"\x04data\x18\x04 \x01(\fR\x04data\"\xe5\x01\n" +
 	"\bProducer\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\tR\n" +
 	"producerId\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12#\n" +
 	"\roldest_number\x18\x03 \x01(\x04R\foldestNumber\x122\n" +
 	"\x15reject_reused_numbers\x18\x04 \x01(\bR\x13rejectReusedNumbers\x12&\n" +
-	"\x0fkeep_first_copy\x18\x05 \x01(\bR\rkeepFirstCopy\"\xac\x01\n" +
+	"\x0fkeep_first_copy\x18\x05 \x01(\bR\rkeepFirstCopy\x12!\n" +
+	"\fis_transient\x18\x06 \x01(\bR\visTransient\"\xac\x01\n" +
 	"\x16ReleaseProducerRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12\x1d\n" +

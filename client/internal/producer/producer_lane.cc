@@ -445,6 +445,7 @@ void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
     const bool rejects = options_.identity->reject_reused_numbers;
     producer.set_reject_reused_numbers(rejects && shared_.is_named);
     producer.set_keep_first_copy(!rejects);
+    producer.set_is_transient(!shared_.is_named);
   }
   Compressor* const compressor =
       compressor_.has_value() ? &*compressor_ : nullptr;

@@ -58,6 +58,7 @@ struct PutProducer {
   uint64_t epoch = 0;
   uint64_t oldest_number = 0;
   bool keeps_first_copy = false;  // A reused number is no error.
+  bool is_transient = false;
 };
 struct PutRecordRequest {
   StreamAddress stream;

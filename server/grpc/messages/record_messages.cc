@@ -58,7 +58,8 @@ std::optional<PutProducer> ProducerIn(const Message& message) {
   const v1::Producer& producer = message.producer();
   return PutProducer{
       producer.producer_id(), producer.epoch(), producer.oldest_number(),
-      producer.keep_first_copy() && !producer.reject_reused_numbers()};
+      producer.keep_first_copy() && !producer.reject_reused_numbers(),
+      producer.is_transient()};
 }
 
 grpc::Slice SharedSlice(const EncodedSpan& span) {

@@ -35,6 +35,7 @@ std::shared_ptr<const ProducerStamp> StampOf(const PutProducer& producer,
   stamp->epoch = producer.epoch;
   stamp->oldest_number = producer.oldest_number;
   stamp->archives_idle = route.archives_idle;
+  stamp->is_transient = route.archives_idle && producer.is_transient;
   stamp->numbers.reserve(batch.size());
   uint64_t previous = 0;
   for (uint32_t i = 0; i < batch.size(); ++i) {

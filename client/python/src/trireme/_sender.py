@@ -143,7 +143,9 @@ class Sender:
 
     def _new_request(self) -> pb.PutRecordsRequest:
         oldest = self._oldest_number()
-        producer = pb.Producer(producer_id=self._id, epoch=1, oldest_number=oldest)
+        producer = pb.Producer(
+            producer_id=self._id, epoch=1, oldest_number=oldest, is_transient=True
+        )
         return pb.PutRecordsRequest(stream_name=self._stream, producer=producer)
 
     def _batch_at(self, place: int, *, only_if_full: bool = False) -> PutBatch | None:

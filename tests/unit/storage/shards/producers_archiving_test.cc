@@ -73,11 +73,12 @@ class ArchivedProducersTest : public ProducersTest {
   }
   Producers::Memory Memory() { return Copy().memory(); }
   // They take at least so many bytes, and no producer of theirs has a name.
-  void ImportFiller(size_t bytes, int64_t stamp_ms) {
+  void ImportFiller(size_t bytes, int64_t stamp_ms, bool is_transient = false) {
     const std::string runs(1U << 20U, '\0');
     ArchiveWriter writer;
     for (uint64_t i = 0; i * runs.size() < bytes; ++i)
-      writer.Add({.fingerprint = i, .runs = runs}, stamp_ms);
+      writer.Add({.fingerprint = i, .is_transient = is_transient, .runs = runs},
+                 stamp_ms);
     for (const ProducerRow& archive : std::move(writer).Finish()) {
       v1::Command command;
       command.mutable_import_producers()->set_stream_id(7);
@@ -194,6 +195,21 @@ TEST_F(ArchivedProducersTest, ACrowdedShardForgetsOnlyItsOldestProducers) {
   Sweep({.now = kStart + kHour});
   EXPECT_EQ(StoredRows(), 1U);
   EXPECT_TRUE(IsKnown("p"));
+}
+
+TEST_F(ArchivedProducersTest, KilledJobsPushOutNoProducerThatCanResume) {
+  PutAs("named", {1});
+  ProducerStamp job = Archiving(Stamp({1}, 1, 1, "job"));
+  job.is_transient = true;
+  Put(job);
+  ArchiveAll();
+  ImportFiller(2 * kShardArchiveBytes, kStart + 1, /*is_transient=*/true);
+  ASSERT_OK(replica_.state().Flush());
+  replica_.Crash();
+  Sweep({.now = kStart + kHour, .summary_share = 0});
+  EXPECT_EQ(StoredRows(), 1U);
+  EXPECT_TRUE(IsKnown("named"));
+  EXPECT_FALSE(IsKnown("job"));
 }
 
 TEST_F(ArchivedProducersTest, ANodeThatIsShortOfMemoryKeepsTenThousandAShard) {

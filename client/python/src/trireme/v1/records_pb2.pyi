@@ -96,18 +96,20 @@ class HashKeyRange(_message.Message):
     def __init__(self, starting_hash_key: _Optional[str] = ..., ending_hash_key: _Optional[str] = ...) -> None: ...
 
 class Producer(_message.Message):
-    __slots__ = ["epoch", "keep_first_copy", "oldest_number", "producer_id", "reject_reused_numbers"]
+    __slots__ = ["epoch", "is_transient", "keep_first_copy", "oldest_number", "producer_id", "reject_reused_numbers"]
     EPOCH_FIELD_NUMBER: _ClassVar[int]
+    IS_TRANSIENT_FIELD_NUMBER: _ClassVar[int]
     KEEP_FIRST_COPY_FIELD_NUMBER: _ClassVar[int]
     OLDEST_NUMBER_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
     REJECT_REUSED_NUMBERS_FIELD_NUMBER: _ClassVar[int]
     epoch: int
+    is_transient: bool
     keep_first_copy: bool
     oldest_number: int
     producer_id: str
     reject_reused_numbers: bool
-    def __init__(self, producer_id: _Optional[str] = ..., epoch: _Optional[int] = ..., oldest_number: _Optional[int] = ..., reject_reused_numbers: bool = ..., keep_first_copy: bool = ...) -> None: ...
+    def __init__(self, producer_id: _Optional[str] = ..., epoch: _Optional[int] = ..., oldest_number: _Optional[int] = ..., reject_reused_numbers: bool = ..., keep_first_copy: bool = ..., is_transient: bool = ...) -> None: ...
 
 class PutRecordRequest(_message.Message):
     __slots__ = ["after_number", "data", "dry_run", "explicit_hash_key", "number", "partition_key", "producer", "sequence_number_for_ordering", "stream_arn", "stream_id", "stream_name"]
