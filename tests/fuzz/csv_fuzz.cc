@@ -1,5 +1,5 @@
 // CSV of any bytes. The rows do not depend on how the input is cut into pieces,
-// only line endings are left out, and any fields survive being written as CSV
+// only blank lines are left out, and any fields survive being written as CSV
 // and read back. The first byte chooses the size of the pieces.
 #include <cstdint>
 #include <optional>
@@ -61,18 +61,23 @@ std::string ToCsvAlphabet(const std::string& bytes) {
   return text;
 }
 
-void CheckOnlyLineEndingsAreLeftOut(const std::string& text) {
+void CheckOnlyBlankLinesAreLeftOut(const std::string& text) {
   absl::string_view rest = text;
-  const auto skip_line_endings = [&] {
-    while (absl::StartsWith(rest, "\r") || absl::StartsWith(rest, "\n"))
-      rest.remove_prefix(1);
+  // A row of tabs looks blank too.
+  const auto skip_blank_lines = [&](absl::string_view row) {
+    while (!rest.empty()) {
+      const absl::string_view line = rest.substr(0, rest.find_first_of("\r\n"));
+      if (line == row || line.find_first_not_of(" \t") != std::string::npos)
+        return;
+      rest.remove_prefix(line.empty() ? 1 : line.size());
+    }
   };
   const CsvReading reading = ReadCsv(text, 7, text.size());
   for (const std::string& row : reading.texts) {
-    skip_line_endings();
+    skip_blank_lines(row);
     CHECK(absl::ConsumePrefix(&rest, row));
   }
-  skip_line_endings();
+  skip_blank_lines("no row");
   CHECK(rest.empty());
 }
 
@@ -102,7 +107,7 @@ void Fuzz(const uint8_t* data, size_t size) {
     CHECK(ReadCsv(text, piece_bytes, 200) ==
           ReadCsv(text, text.size() + 1, 200));
   }
-  CheckOnlyLineEndingsAreLeftOut(dense);
+  CheckOnlyBlankLinesAreLeftOut(dense);
   CheckRoundTrip(dense);
 }
 

@@ -76,6 +76,26 @@ class CliRecordsTest(ProductionTest):
         self.assertIn("Ctrl-D", done.stderr)
         self.assertEqual(self.stored(stream), ["typed"])
 
+    def test_a_read_error_is_not_the_end_of_standard_input(self):
+        stream = self.new_stream("unreadable")
+        # Once this pipe is empty, reading it fails.
+        source, sink = os.pipe2(os.O_NONBLOCK)
+        self.addCleanup(os.close, source)
+        self.addCleanup(os.close, sink)
+        os.write(sink, b"whole\nfragm")
+        done = subprocess.run(
+            [self.root.program, *self.root.connection_flags("30s"), "put", stream],
+            stdin=source,
+            env=self.root.environment(),
+            capture_output=True,
+            text=True,
+            timeout=COMMAND_SECONDS,
+            check=False,
+        )
+        self.assertEqual(done.returncode, 5, done.stderr)
+        self.assertIn("line 2: cannot read the rest of the input", done.stderr)
+        self.assertEqual(self.stored(stream), ["whole"])
+
     def test_json_keeps_its_numbers_in_keys_and_in_the_output(self):
         stream = self.new_stream("numbers")
         line = '{"customer": {"id": 9007199254740993}, "price": 1.10}'

@@ -1,6 +1,7 @@
 // trireme put: one record, or a record for each line or CSV row of the input.
 #include <unistd.h>
 
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -21,7 +22,6 @@
 #include "client/cli/records/put_options.h"
 #include "client/cli/records/put_tally.h"
 #include "client/cli/session/commands.h"
-#include "client/cli/session/conclude.h"
 #include "client/cli/session/line_source.h"
 #include "client/cli/session/open_file.h"
 #include "client/error.h"
@@ -40,6 +40,12 @@ const std::map<std::string, client::Delivery> kDeliveries = {
 constexpr char kDryRunSucceeded[] = "DryRunOperationException";
 
 int PutOne(Session& session, const PutOptions& options) {
+  if (!options.force && (absl::StartsWith(options.data, "file://") ||
+                         absl::StartsWith(options.data, "fileb://"))) {
+    return session.FailUsage(
+        "--data does not read files; use --data-file FILE to write the "
+        "contents of a file, or add --force to write this text itself");
+  }
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
   v1::PutRecordRequest request;
@@ -51,11 +57,6 @@ int PutOne(Session& session, const PutOptions& options) {
     if (!data.ok())
       return session.FailUsage(std::string(data.status().message()));
     request.set_data(*data);
-  } else if (absl::StartsWith(options.data, "file://") ||
-             absl::StartsWith(options.data, "fileb://")) {
-    Warn(session,
-         "--data writes this text itself; to write the contents of a file, use "
-         "--data-file FILE");
   }
   request.set_explicit_hash_key(options.hash_key);
   request.set_dry_run(options.dry_run);
@@ -162,18 +163,31 @@ class InputPut {
     }
     if (options_.input != PutOptions::Input::kCsv) {
       LineInput lines(source, options_, tally_);
-      return PutAll(client, delivery, lines);
+      const absl::Status first_line = lines.ReadFirstLine();
+      return first_line.ok() ? PutAll(client, delivery, lines)
+                             : Reject(first_line);
     }
     CsvInput rows(source, options_, tally_);
     const absl::Status header = rows.ReadHeader();
-    if (session_.interrupt().cancelled()) {
-      return session_.Fail(absl::CancelledError());
-    }
-    if (!header.ok()) return session_.FailUsage(std::string(header.message()));
-    return PutAll(client, delivery, rows);
+    return header.ok() ? PutAll(client, delivery, rows) : Reject(header);
   }
 
  private:
+  // Ctrl-C or a read error may have cut off what was rejected.
+  int Reject(const absl::Status& why) {
+    if (session_.interrupt().cancelled() || HasReadError())
+      return session_.Fail(absl::DataLossError("cannot read the input"));
+    return session_.FailUsage(
+        absl::StrCat("nothing was written: ", why.message()));
+  }
+
+  // std::cin reports an error as the end of the input. Ctrl-C causes one too.
+  bool HasReadError() const {
+    return in_.bad() ||
+           (&in_ == &std::cin && in_.eof() && std::ferror(stdin) != 0 &&
+            !session_.interrupt().cancelled());
+  }
+
   template <typename Input>
   int PutAll(client::Client& client, client::Delivery delivery, Input& input) {
     const absl::Time start = absl::Now();
@@ -190,15 +204,15 @@ class InputPut {
     uint64_t line = 0;
     while (!session_.interrupt().cancelled() && !tally_.ends()) {
       std::optional<InputRecord> next = input.Next();
-      // What Ctrl-C cut off is no line.
-      if (!next || session_.interrupt().cancelled()) break;
+      // What Ctrl-C or a read error cut off is no line.
+      if (!next || HasReadError() || session_.interrupt().cancelled()) break;
       line = next->position.line;
       Send(producer, *std::move(next));
       // The bar would overwrite what the user types.
       if (is_typed_) continue;
       progress_.Update(bytes_read_, FormatCount(tally_.written()) + " written");
     }
-    if (in_.bad()) {
+    if (HasReadError()) {
       tally_.Add({line + 1}, 0,
                  absl::DataLossError("cannot read the rest of the input"));
     }
@@ -311,6 +325,11 @@ line endings. A line or row that cannot become a record is reported with its
 line number and skipped. The others are written, and the exit code is 5.
 Blank lines at the end are skipped, and so are final CSV rows such as ",,,".
 
+If the start of the input suggests a mistake, nothing is written, the exit code
+is 2, and the error names the option to use. That applies to indented JSON
+without --json, JSON with --key-field, --data file://PATH, and a CSV header that
+is empty, has an ambiguous delimiter or has fewer fields than the first row.
+
 Records read from the input are retried and written exactly once within one run
 (at least once on an AUTO stream). Running the command again writes them again.
 A record whose retries end without a response is counted as unknown: it may have
@@ -388,10 +407,20 @@ PutInputOptions AddPutInputOptions(CLI::App& put, PutOptions& options) {
          "header]")
       ->type_name("CHARACTER")
       ->needs(csv);
+  put.add_option("--header-line", options.header_line,
+                 "Line of the CSV file that names the columns. Earlier lines "
+                 "are skipped [default: the first that is not blank]")
+      ->type_name("NUMBER")
+      ->check(InRange(1))
+      ->needs(csv);
   put.add_flag("--as-json", options.as_json,
                "Write each CSV row as a JSON object of strings, not as it is "
                "in the file")
       ->needs(csv);
+  put.add_flag("--force", options.force,
+               "Accept input that looks like a mistake: lines of indented "
+               "JSON, JSON with --key-field, --data file://PATH, or CSV rows "
+               "that end with additional empty fields");
   return {data, lines, csv, json, data_file};
 }
 
@@ -422,7 +451,8 @@ void AddPutKeyOptions(CLI::App& put, const PutInputOptions& input,
   put.add_option_function<std::string>(
          "--key-column",
          [&options](const std::string& name) { options.key_column = name; },
-         "Take the key from the CSV column with this name")
+         "Take the key from the CSV column with this name. Case is ignored if "
+         "no name matches exactly")
       ->type_name("NAME")
       ->needs(input.csv);
   put.add_flag("--random-key", options.random_key,

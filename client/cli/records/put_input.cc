@@ -25,6 +25,22 @@ constexpr char kConvertToUtf8[] =
     "convert the file, for example with `iconv -f WINDOWS-1252 -t UTF-8`, or "
     "save it from Excel as \"CSV UTF-8\"";
 
+constexpr char kSplitsJson[] =
+    "is JSON, but --key-field splits lines at white space; use --key-json PATH "
+    "to take the partition key from a JSON field, or add --force to split it";
+constexpr char kHeaderHint[] = " (is --delimiter or --header-line needed?)";
+// Bounds the memory for the blank lines that precede the first text.
+constexpr size_t kHeldBlankBytesMax = 16 << 20;
+
+bool IsBlankText(absl::string_view text) {
+  return absl::StripLeadingAsciiWhitespace(text).empty();
+}
+
+std::string DelimiterOption(char delimiter) {
+  return delimiter == '\t' ? "--delimiter tab"
+                           : absl::StrFormat("--delimiter '%c'", delimiter);
+}
+
 // The first characters of a line, as a key. What is no character, in a line
 // that is not UTF-8, becomes U+FFFD: the key says where lines go, the line
 // itself is written as it is.
@@ -80,6 +96,19 @@ absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
   return CheckedKey(key, absl::StrCat("field '", path, "'"));
 }
 
+// Whether the line closes the object that it begins with, and has no second
+// one. The object need not be valid: it may have NaN, or text in an old code
+// page.
+bool HasOneJsonObject(absl::string_view line) {
+  JsonSplitter values(
+      [line]() mutable { return std::exchange(line, absl::string_view()); },
+      kRecordBytesMax);
+  std::string value;
+  if (!values.Next(&value)) return false;
+  return values.Next(&value) ? !absl::StartsWith(value, "{")
+                             : values.status().ok();
+}
+
 // Whether the line begins an indented JSON document or array.
 // Lines of logs often begin with a bracket too, but not with these sequences.
 bool BeginsJsonDocument(absl::string_view line) {
@@ -93,7 +122,7 @@ bool BeginsJsonDocument(absl::string_view line) {
   if (!take("{"))
     return is_array && (rest.empty() || IsJsonText(absl::StrCat(line, " 0]")));
   return rest.empty() ||
-         (rest.front() == '"' && (is_array || !IsJsonText(line)));
+         (rest.front() == '"' && (is_array || !HasOneJsonObject(line)));
 }
 
 InputRecord UnreadableInput(InputPosition position,
@@ -110,17 +139,37 @@ std::string RandomKey() {
   return absl::StrFormat("%016x", absl::Uniform<uint64_t>(random));
 }
 
+absl::Status LineInput::ReadFirstLine() {
+  size_t held_bytes = 0;
+  while (!options_.force && held_bytes < kHeldBlankBytesMax) {
+    absl::string_view line;
+    std::optional<InputRecord> next = ReadRecord(&line);
+    if (next) held_.push_back(*std::move(next));
+    if (ended_ || lines_.dropped_bytes() > 0) break;
+    if (!IsBlankText(line)) return CheckFirstLine(line);
+    held_bytes += sizeof(InputRecord) + line.size();
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LineInput::CheckFirstLine(absl::string_view line) const {
+  // A path that finds a key in this line was written for lines.
+  const bool has_json_key = options_.key_json && held_.back().record.ok();
+  if (!has_json_key && BeginsJsonDocument(line)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "line ", lines_.number(),
+        " begins indented JSON or a JSON array; use --json FILE (- for "
+        "standard input) to write each value or element as a record, or add "
+        "--force to write each line as a record"));
+  }
+  if (!SplitsJson(line)) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("line ", lines_.number(), " ", kSplitsJson));
+}
+
 bool LineInput::NextLine(absl::string_view* line) {
   while (lines_.Next(line)) {
-    const bool is_blank = lines_.dropped_bytes() == 0 &&
-                          absl::StripLeadingAsciiWhitespace(*line).empty();
-    if (!is_blank && !std::exchange(has_seen_text_, true) &&
-        lines_.dropped_bytes() == 0 && BeginsJsonDocument(*line)) {
-      tally_.Warn(
-          "the input looks like indented JSON or a JSON array, but each line "
-          "becomes a record; use --json FILE to write each value or element as "
-          "a record");
-    }
+    const bool is_blank = lines_.dropped_bytes() == 0 && IsBlankText(*line);
     if (!is_blank || !options_.key_json) return true;
     ++blank_lines_;
   }
@@ -130,9 +179,16 @@ bool LineInput::NextLine(absl::string_view* line) {
 }
 
 std::optional<InputRecord> LineInput::Next() {
-  if (ended_) return std::nullopt;
   absl::string_view line;
-  if (!NextLine(&line)) {
+  if (held_.empty()) return ReadRecord(&line);
+  InputRecord next = std::move(held_.front());
+  held_.pop_front();
+  return next;
+}
+
+std::optional<InputRecord> LineInput::ReadRecord(absl::string_view* line) {
+  if (ended_) return std::nullopt;
+  if (!NextLine(line)) {
     ended_ = true;
     if (lines_.status().ok()) return std::nullopt;
     return UnreadableInput({lines_.number()}, lines_.status());
@@ -141,38 +197,34 @@ std::optional<InputRecord> LineInput::Next() {
     return InputRecord{
         {lines_.number()},
         absl::InvalidArgumentError(
-            absl::StrCat("the line is ", lines_.dropped_bytes() + line.size(),
+            absl::StrCat("the line is ", lines_.dropped_bytes() + line->size(),
                          " bytes; the limit is ", kRecordBytesMax,
                          " (to split a JSON array into records, use --json)"))};
   }
-  absl::StatusOr<std::string> key = KeyOf(line);
+  absl::StatusOr<std::string> key = KeyOf(*line);
   if (!key.ok()) return InputRecord{{lines_.number()}, key.status()};
   return InputRecord{{lines_.number()},
-                     client::ProducerRecord{*std::move(key), std::string(line),
+                     client::ProducerRecord{*std::move(key), std::string(*line),
                                             options_.hash_key}};
 }
 
-absl::StatusOr<std::string> LineInput::KeyOf(absl::string_view line) {
+absl::StatusOr<std::string> LineInput::KeyOf(absl::string_view line) const {
   if (!options_.key.empty() || options_.no_key || options_.random_key) {
     return KeyOfOptions(options_);
   }
   if (options_.key_json) return KeyOfJson(line, *options_.key_json);
   if (options_.key_field == 0) return line.empty() ? "-" : KeyOfWhole(line);
-  MaybeWarnOfJson(line);
+  if (SplitsJson(line))
+    return absl::InvalidArgumentError(absl::StrCat("the line ", kSplitsJson));
   return KeyOfField(line, options_.key_field);
 }
 
-void LineInput::MaybeWarnOfJson(absl::string_view line) {
-  if (warned_of_json_) return;
+bool LineInput::SplitsJson(absl::string_view line) const {
+  if (options_.key_field == 0 || options_.no_key || options_.force)
+    return false;
   const absl::string_view text = absl::StripLeadingAsciiWhitespace(line);
-  const bool is_container =
-      absl::StartsWith(text, "{") || absl::StartsWith(text, "[");
-  if (!is_container || !IsJsonText(text)) return;
-  warned_of_json_ = true;
-  tally_.Warn(absl::StrCat(
-      "line ", lines_.number(),
-      " is JSON, but --key-field splits lines at white space; use --key-json "
-      "PATH to take the partition key from a JSON field"));
+  return (absl::StartsWith(text, "{") || absl::StartsWith(text, "[")) &&
+         IsJsonText(text);
 }
 
 std::optional<InputRecord> JsonInput::Next() {
@@ -198,10 +250,18 @@ CsvInput::CsvInput(LineReader::Source source, const PutOptions& options,
                    PutTally& tally)
     : options_(options),
       tally_(tally),
-      rows_(std::move(source), options.delimiter, kRecordBytesMax) {}
+      rows_(std::move(source), options.delimiter, kRecordBytesMax,
+            options.header_line) {}
 
 absl::Status CsvInput::ReadHeader() {
-  if (!rows_.Next(&row_)) {
+  const bool has_row = rows_.Next(&row_);
+  if (options_.header_line > 0 && rows_.status().ok() &&
+      (!has_row || row_.first_line != options_.header_line)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--header-line is ", options_.header_line,
+                     ", but no CSV row begins on that line"));
+  }
+  if (!has_row) {
     return absl::InvalidArgumentError(absl::StrCat(
         "cannot read the CSV header: the input ",
         rows_.status().ok() ? "is empty" : rows_.status().message()));
@@ -211,18 +271,7 @@ absl::Status CsvInput::ReadHeader() {
         absl::StrCat("cannot read the CSV header: ", row_.status.message()));
   }
   columns_ = row_.fields;
-  if (const std::optional<char> other = rows_.other_delimiter()) {
-    const std::string text =
-        *other == '\t' ? "tab" : std::string{'\'', *other, '\''};
-    tally_.Warn(absl::StrCat("reading the columns '",
-                             absl::StrJoin(columns_, "', '"),
-                             "'; if that is wrong, use --delimiter ", text));
-  }
-  if (std::ranges::all_of(columns_, &std::string::empty)) {
-    tally_.Warn(
-        "the first row is empty, so the columns have no names and the next row "
-        "becomes a record; if that is the header, delete the empty row");
-  }
+  CLIENT_RETURN_IF_ERROR(CheckHeader());
   named_columns_ = columns_.size();
   while (named_columns_ > 1 && columns_[named_columns_ - 1].empty())
     --named_columns_;
@@ -231,27 +280,62 @@ absl::Status CsvInput::ReadHeader() {
   if (options_.key_column) {
     CLIENT_RETURN_IF_ERROR(FindKeyColumn(*options_.key_column));
   }
-  return options_.as_json ? CheckJsonColumns() : absl::OkStatus();
+  if (options_.as_json) CLIENT_RETURN_IF_ERROR(CheckJsonColumns());
+  return ReadFirstRow();
+}
+
+absl::Status CsvInput::CheckHeader() const {
+  std::optional<uint64_t> empty_row = rows_.skipped_empty_row();
+  if (!empty_row && std::ranges::all_of(columns_, IsBlankText))
+    empty_row = row_.first_line;
+  if (empty_row && options_.header_line == 0) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the first row is empty, so the columns have no names; use "
+        "--header-line NUMBER to give the line that has the names, or "
+        "--header-line ",
+        *empty_row, " to write all rows below the empty one"));
+  }
+  const std::optional<char> other = rows_.other_delimiter();
+  if (!other) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the delimiter of the CSV header '", row_.text, "' is ambiguous; use ",
+      DelimiterOption(rows_.delimiter()), " or ", DelimiterOption(*other)));
+}
+
+absl::Status CsvInput::ReadFirstRow() {
+  next_ = ReadPastEmptyRows();
+  if (options_.force || fields_max_.value_or(0) <= columns_.size())
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "line ", row_.first_line, " has ", Counted(row_.fields.size(), "field"),
+      ", but the header has ", columns_.size(),
+      "; quote the values that contain the delimiter, or add --force to ignore "
+      "the empty fields at the end of each row"));
 }
 
 absl::Status CsvInput::FindKeyColumn(const std::string& name) {
-  const bool is_exact = std::ranges::count(columns_, name) > 0;
-  const auto matches = [&](absl::string_view column) {
-    return is_exact ? column == name
-                    : absl::StripAsciiWhitespace(column) ==
-                          absl::StripAsciiWhitespace(name);
+  // The closest match wins.
+  const auto distance = [&name](absl::string_view column) {
+    if (column == name) return 0;
+    column = absl::StripAsciiWhitespace(column);
+    const absl::string_view wanted = absl::StripAsciiWhitespace(name);
+    if (column == wanted) return 1;
+    return absl::EqualsIgnoreCase(column, wanted) ? 2 : 3;
   };
-  const auto found = std::ranges::find_if(columns_, matches);
-  if (found == columns_.end()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the CSV header has no column '", name, "'; its columns are '",
-        absl::StrJoin(columns_, "', '"), "'",
-        columns_.size() == 1 ? " (is --delimiter needed?)" : ""));
-  }
-  if (std::count_if(found, columns_.end(), matches) > 1) {
+  const auto found = std::ranges::min_element(columns_, {}, distance);
+  if (distance(*found) == 3) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the CSV header has more than one column '", name,
-                     "', so --key-column is ambiguous; rename one of them"));
+        absl::StrCat("the CSV header has no column '", name,
+                     "'; its columns are '", absl::StrJoin(columns_, "', '"),
+                     "'", named_columns_ == 1 ? kHeaderHint : ""));
+  }
+  const auto rival =
+      std::ranges::find(found + 1, columns_.end(), distance(*found), distance);
+  if (rival != columns_.end()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--key-column '", name, "' is ambiguous: the CSV header has '", *found,
+        "' and '", *rival, "'; ",
+        *found == *rival ? "rename one of them" : "give the exact name"));
   }
   key_column_ = static_cast<size_t>(found - columns_.begin());
   return absl::OkStatus();
@@ -362,10 +446,6 @@ void CsvInput::NoteFirstRow() {
           [](const std::string& field) { return field.empty(); }))
     return;
   fields_max_ = row_.fields.size();
-  tally_.Warn(absl::StrCat(
-      "line ", row_.first_line, " has ", Counted(row_.fields.size(), "field"),
-      ", but the header has ", columns_.size(),
-      "; ignoring the empty fields at the end of each row"));
 }
 
 // Empty fields after the named columns do not count.
@@ -377,7 +457,8 @@ absl::Status CsvInput::CheckFieldCount(const CsvRow& row) const {
       key_column_.value_or(0) >= row.fields.size()) {
     return absl::InvalidArgumentError(
         absl::StrCat("the row has ", Counted(row.fields.size(), "field"),
-                     ", but the header has ", columns_.size()));
+                     ", but the header has ", columns_.size(),
+                     columns_.size() == 1 ? kHeaderHint : ""));
   }
   // The JSON name of an unnamed column is "", which can occur only once.
   if (options_.as_json && count > named_columns_ &&

@@ -34,27 +34,31 @@ std::string RandomKey();
 // Each line is a record.
 class LineInput {
  public:
-  // `options` and `tally` must outlive it. Notes and warnings go to `tally`.
+  // `options` and `tally` must outlive it. Notes go to `tally`.
   LineInput(LineReader::Source source, const PutOptions& options,
             PutTally& tally)
       : options_(options),
         tally_(tally),
         lines_(std::move(source), kRecordBytesMax) {}
 
+  // Call it first. It waits for the first line that is not blank. Errors:
+  // InvalidArgument if that line suggests that the options are a mistake.
+  absl::Status ReadFirstLine();
   // Empty at the end. Unreadable input yields one last entry with the error.
   std::optional<InputRecord> Next();
 
  private:
-  absl::StatusOr<std::string> KeyOf(absl::string_view line);
-  void MaybeWarnOfJson(absl::string_view line);
+  std::optional<InputRecord> ReadRecord(absl::string_view* line);
+  absl::Status CheckFirstLine(absl::string_view line) const;
+  absl::StatusOr<std::string> KeyOf(absl::string_view line) const;
+  bool SplitsJson(absl::string_view line) const;
   bool NextLine(absl::string_view* line);
 
   const PutOptions& options_;
   PutTally& tally_;
   LineReader lines_;
   bool ended_ = false;
-  bool warned_of_json_ = false;
-  bool has_seen_text_ = false;
+  std::deque<InputRecord> held_;  // By ReadFirstLine.
   uint64_t blank_lines_ = 0;  // Skipped before the end, because of --key-json.
 };
 
@@ -82,8 +86,9 @@ class CsvInput {
   CsvInput(LineReader::Source source, const PutOptions& options,
            PutTally& tally);
 
-  // Call it first. Errors: InvalidArgument if there is no valid header, or if
-  // the header does not fit the options.
+  // Call it first. It also waits for the first row. Errors: InvalidArgument if
+  // there is no valid header, if it is ambiguous, or if it does not fit the
+  // options or the first row.
   absl::Status ReadHeader();
   // As LineInput::Next.
   std::optional<InputRecord> Next();
@@ -96,6 +101,8 @@ class CsvInput {
     uint64_t count = 0;
   };
 
+  absl::Status CheckHeader() const;
+  absl::Status ReadFirstRow();
   absl::Status FindKeyColumn(const std::string& name);
   absl::Status CheckJsonColumns() const;
   // Reads the next row that is not empty, and holds the empty ones before it.

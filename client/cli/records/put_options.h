@@ -3,6 +3,7 @@
 #define TRIREME_CLIENT_CLI_RECORDS_PUT_OPTIONS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -37,7 +38,9 @@ struct PutOptions {
   std::string hash_key;
 
   std::optional<char> delimiter;  // Empty: detected in the header.
+  uint64_t header_line = 0;       // 0: the first line that is not blank.
   bool as_json = false;
+  bool force = false;
 
   std::string delivery;  // A key of kDeliveries, or empty.
   bool dry_run = false;

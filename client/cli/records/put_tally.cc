@@ -5,7 +5,6 @@
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/table.h"
-#include "client/cli/session/conclude.h"
 #include "client/error.h"
 
 namespace trireme::cli {
@@ -51,11 +50,6 @@ void PutTally::LeaveOut(uint64_t count, absl::string_view kind, bool at_end) {
   left_out_at_end_ = at_end;
 }
 
-void PutTally::Warn(absl::string_view warning) {
-  absl::MutexLock lock(&mu_);
-  cli::Warn(session_, warning);
-}
-
 bool PutTally::ends() const {
   absl::MutexLock lock(&mu_);
   return ends_;
@@ -80,9 +74,11 @@ int PutTally::Report(absl::Duration took) const {
   if (session_.interrupt().cancelled()) {
     return session_.Fail(absl::CancelledError());
   }
-  if (failed_ + unknown_ == 0) return kExitOk;
-  console_.err << "trireme: " << FormatCount(failed_) << " of "
-               << Counted(failed_ + unknown_ + written_, unit_) << " failed";
+  // Without Ctrl-C, a canceled record has failed like any other.
+  const uint64_t failed = failed_ + not_sent_;
+  if (failed + unknown_ == 0) return kExitOk;
+  console_.err << "trireme: " << FormatCount(failed) << " of "
+               << Counted(failed + unknown_ + written_, unit_) << " failed";
   if (unknown_ > 0) {
     console_.err << "; " << Counted(unknown_, unit_)
                  << " may or may not have been written";

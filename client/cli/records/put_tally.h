@@ -36,8 +36,6 @@ class PutTally {
   // Notes what was skipped, by default at the end of the input. `kind` is a
   // literal, such as "blank line".
   void LeaveOut(uint64_t count, absl::string_view kind, bool at_end = true);
-  // Prints a warning without mixing it into the report of a failure.
-  void Warn(absl::string_view warning);
 
   // Whether no line to come can be written.
   bool ends() const;

@@ -101,6 +101,9 @@ bool CsvReader::ReadFirstRow(CsvRow* row) {
     if (!delimiter_) delimiter_ = separator;
     if (!ReadRow(row)) return false;
   }
+  while (row->first_line < header_line_) {
+    if (!ReadRow(row)) return false;
+  }
   if (!delimiter_) {
     delimiter_ = LikeliestDelimiter(row->text);
     other_delimiter_ = RivalDelimiter(row->text, *delimiter_);
@@ -129,6 +132,18 @@ void CsvReader::EndField(State state, CsvRow* row) const {
 }
 
 bool CsvReader::ReadRow(CsvRow* row) {
+  while (ReadRowOrBlank(row)) {
+    if (row->text.find_first_not_of(" \t") != std::string::npos ||
+        (delimiter_ && absl::StrContains(row->text, *delimiter_)))
+      return true;
+    if (!absl::StrContains(row->text, '\t')) continue;
+    if (row->first_line == header_line_) return true;
+    if (!line_of_tabs_) line_of_tabs_ = row->first_line;
+  }
+  return false;
+}
+
+bool CsvReader::ReadRowOrBlank(CsvRow* row) {
   row->first_line = line_;
   row->text.clear();
   row->fields.assign(1, std::string());

@@ -1,6 +1,7 @@
 // CsvReader splits CSV (RFC 4180) into rows and fields. A quoted field may hold
 // delimiters, line breaks and doubled quotes. A row ends with LF, CR LF or CR,
-// and blank lines are skipped. A quote inside an unquoted field is an ordinary
+// and blank lines are skipped. A blank line may have spaces and tabs, unless
+// they are delimiters. A quote inside an unquoted field is an ordinary
 // character. The input may have a byte-order mark or be UTF-16 (TextDecoder).
 //
 // One owner, one thread.
@@ -35,11 +36,12 @@ class CsvReader {
   // likeliest one in the first row. If a space follows every delimiter there,
   // spaces before a field are no part of it, and if one precedes each too, nor
   // are those after it. `row_bytes_max` bounds the memory that an unclosed
-  // quote can take.
+  // quote can take. Rows that begin before `header_line` are skipped.
   CsvReader(TextSource source, std::optional<char> delimiter,
-            size_t row_bytes_max)
+            size_t row_bytes_max, uint64_t header_line = 0)
       : source_(std::move(source)),
         row_bytes_max_(row_bytes_max),
+        header_line_(header_line),
         delimiter_(delimiter) {}
 
   CsvReader(const CsvReader&) = delete;
@@ -55,6 +57,13 @@ class CsvReader {
   const absl::Status& status() const { return source_.status(); }
   // A spreadsheet does not show the line "sep=;" as a row.
   bool had_separator_line() const { return had_separator_line_; }
+  // Call it after the first row has been read.
+  char delimiter() const { return delimiter_.value_or(','); }
+  // A line before the first row that was skipped as blank, although its tabs
+  // have turned out to be delimiters.
+  std::optional<uint64_t> skipped_empty_row() const {
+    return delimiter_ == '\t' ? line_of_tabs_ : std::nullopt;
+  }
   // One that the first row has at least as often as the one that was detected.
   std::optional<char> other_delimiter() const { return other_delimiter_; }
 
@@ -63,6 +72,7 @@ class CsvReader {
 
   void EndField(State state, CsvRow* row) const;
   bool ReadRow(CsvRow* row);
+  bool ReadRowOrBlank(CsvRow* row);
   bool ReadFirstRow(CsvRow* row);
   // Returns false when there is no more input.
   bool Fill();
@@ -72,8 +82,10 @@ class CsvReader {
 
   DecodedSource source_;
   const size_t row_bytes_max_;
+  const uint64_t header_line_;
   std::optional<char> delimiter_;
   std::optional<char> other_delimiter_;
+  std::optional<uint64_t> line_of_tabs_;  // The first that was skipped.
   bool skips_spaces_ = false;  // Before a field.
   bool trims_spaces_ = false;  // After it.
   bool had_separator_line_ = false;

@@ -92,14 +92,6 @@ TEST_F(PutInputTest, LinesWithoutAJsonKeyAreReportedAndSkipped) {
                                     R"(z={"c":{"id":"z"}})"));
 }
 
-TEST_F(PutInputTest, KeyFieldWarnsOnceOfJsonLines) {
-  ASSERT_EQ(RunPut({"--key-field", "1"}, "[info] a\n{\"id\": 1}\n{\"id\": 2}"),
-            kExitOk);
-  EXPECT_THAT(err_, ::testing::MatchesRegex(
-                        "warning: line 2 is JSON[^\n]*--key-json[^\n]*\n"));
-  EXPECT_EQ(Stored().back(), R"({"id":={"id": 2})");
-}
-
 TEST_F(PutInputTest, ACsvRowIsWrittenAsItIsWithItsColumnAsKey) {
   const std::string path = TemporaryFile(
       "\xEF\xBB\xBFname,note\r\n\"Doe, J\",\"a \"\"b\"\"\r\nc\"\r\nRoe,\r\n");

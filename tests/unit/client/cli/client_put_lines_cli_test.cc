@@ -193,6 +193,21 @@ TEST_F(CliTest, LinesEndWhenTheStreamIsGone) {
   EXPECT_FALSE(read_all);
 }
 
+TEST_F(CliTest, TheFirstRecordIsSentBeforeMoreInputArrives) {
+  for (const char* input_option : {"--lines", "--csv"}) {
+    trireme::testing::FakeTrireme node;
+    ASSERT_EQ(RunAnywhere({"--endpoint", node.address(), "stream", "create",
+                           "s", "--wait"}),
+              kExitOk);
+    EventfulInput input(
+        input_option == "--csv"s ? "id\n1\n" : "{\"id\": 1}\n", [] {},
+        [&] { EXPECT_TRUE(node.AwaitCall("PutRecordsStream request")); });
+    EXPECT_EQ(RunReading(input, {"--endpoint", node.address(), "put", "s",
+                                 input_option, "-"}),
+              kExitOk);
+  }
+}
+
 TEST_F(CliTest, UnknownOutcomesOfLinesAreReportedAtMostOnce) {
   MakeStream(1);
   fake_.BreakPutStreamAt(0, /*written=*/true);
