@@ -235,7 +235,9 @@ class ChannelDeliveryTest(ProductionTest):
         fixed = {**line, "data": base64.b64encode(b'"fixed"').decode()}
         path.write_text(f"{json.dumps(line)}\r\n{json.dumps(fixed)}")
 
-        result = self.owner.cli("channel redeliver", "again")["Redelivery"]
+        done = self.owner.attempt("channel redeliver", "again")
+        self.assertEqual(done.returncode, 5, done.stderr)
+        result = json.loads(done.stdout)["Redelivery"]
         self.assertEqual(
             (result["DeliveredRecords"], result["RejectedRecords"]), (1, 1)
         )
@@ -247,6 +249,13 @@ class ChannelDeliveryTest(ProductionTest):
         wait_for("its end", lambda: not self.describe("again")["Redelivery"]["Running"])
         self.assertEqual(self.delivered("again", 1), ['"fixed"'])
         self.assertEqual(len(self.objects("again-errors")), 1)
+
+        with self.assertRaisesRegex(CallError, "(?s)exit code 1.*1 record again"):
+            self.owner.text("channel redeliver", "again")
+        (path,) = self.objects("again-errors")
+        path.write_text(json.dumps(fixed))
+        self.owner.text("channel redeliver", "again")
+        self.assertEqual(self.delivered("again", 1), ['"fixed"'] * 2)
 
 
 if __name__ == "__main__":

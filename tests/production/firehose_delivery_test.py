@@ -3,6 +3,7 @@
 import base64
 import datetime
 import gzip
+import json
 import pathlib
 import sys
 import time
@@ -305,14 +306,16 @@ class FirehoseDeliveryTest(FirehoseTestCase):
         self.failed(name, 400, "e/")
 
         def redeliver():
-            result = self.root.cli("channel redeliver", name)["Redelivery"]
-            return result["DeliveredRecords"], result["RejectedRecords"]
+            done = self.root.attempt("channel redeliver", name)
+            result = json.loads(done.stdout)["Redelivery"]
+            counts = result["DeliveredRecords"], result["RejectedRecords"]
+            return done.returncode, *counts
 
         self.update(name, **processing(transform("again")))
-        self.assertEqual(redeliver(), (200, 200))
+        self.assertEqual(redeliver(), (5, 200, 200))
         self.assert_delivered(name, upper(plain), "ok/")
         self.update(name, ProcessingConfiguration={"Enabled": False})
-        self.assertEqual(redeliver(), (200, 0))
+        self.assertEqual(redeliver(), (0, 200, 0))
         self.assert_delivered(name, upper(plain) + failing, "ok/")
         self.assertEqual(self.keys(name, "e/"), [])
 

@@ -139,7 +139,9 @@ class SecrecyTest(FirehoseTestCase):
             )
 
         wait_for("every delivery to fail", have_failed)
-        self.root.text("channel redeliver", "columns")
+        redelivered = self.root.attempt("channel redeliver", "columns")
+        self.assertIn("records again", redelivered.stderr)
+        shown += [redelivered.stdout, redelivered.stderr]
         have_failed()
         shown += [viewer.attempt("cluster status").stdout, self.logs()]
         shown += [str(viewer.through(node).metrics()) for node in self.cluster.nodes]

@@ -245,8 +245,14 @@ int Redeliver(Session& session, client::Client& client,
   if (!channel.ok()) return session.Fail(channel.status());
   const v1::ChannelRedelivery& result = channel->redelivery();
   Conclude(session, absl::OkStatus(), JsonOf(*channel), ProgressText(result));
-  if (result.problem().empty()) return kExitOk;
-  return session.Fail(absl::FailedPreconditionError(result.problem()));
+  if (!result.problem().empty())
+    return session.Fail(absl::FailedPreconditionError(result.problem()));
+  if (result.rejected_records() == 0) return kExitOk;
+  session.Fail(absl::FailedPreconditionError(absl::StrCat(
+      "the channel rejected ", Counted(result.rejected_records(), "record"),
+      " again; read the reasons in the error bucket, fix the cause, and "
+      "redeliver again")));
+  return result.delivered_records() > 0 ? kExitPartial : kExitFailed;
 }
 
 int Delete(Session& session, client::Client& client,
@@ -370,6 +376,9 @@ Examples:
 )";
 constexpr char kChannelRedeliverFooter[] = R"(
 Fix the cause first. Records that are rejected again go to new error objects.
+The exit code is then 5, or 1 if no record was delivered. It is also 1 if an
+error object could not be processed.
+
 The redelivery continues if you interrupt this command.
 
 Examples:
