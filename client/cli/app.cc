@@ -61,7 +61,8 @@ void AddGlobalOptions(CLI::App& app, Session& session) {
         ->check(CLI::ExistingFile);
   };
   add_file("--tls-ca", session.tls_files.ca,
-           "Connect with TLS, and verify the nodes with this CA certificate");
+           "Connect with TLS, and verify the nodes with this CA certificate "
+           "[default: the context's CA, or else $TRIREME_TLS_CA]");
   add_file("--tls-cert", session.tls_files.certificate,
            "Client certificate, for nodes that require mutual TLS");
   add_file("--tls-key", session.tls_files.key,
@@ -336,7 +337,8 @@ int RunTrireme(std::vector<std::string> arguments, Console& console,
     return session.FailUsage(ExplainUsageError(app, error));
   }
   session.command_name = ParsedCommandName(app);
-  return CheckOutput(session, session.command());
+  const int code = CheckOutput(session, session.command());
+  return code == kExitOk && session.cleanup_failed ? kExitFailed : code;
 }
 
 }  // namespace trireme::cli

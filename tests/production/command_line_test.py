@@ -62,6 +62,44 @@ class CommandLineTest(ProductionTest):
         self.assertIn("add --context prod", run("stream", "list", *node).stderr)
         run("stream", "list", *node, "--context", "prod").check_returncode()
 
+    def test_the_ca_comes_from_the_option_the_context_or_the_variable(self):
+        directory = self.cluster.directory / "other-ca"
+        self.root.local("cert ca", "--dir", directory)
+        right, wrong = self.cluster.authority, directory / "ca.crt"
+        environment = self.root.environment()
+        environment["TRIREME_CONTEXTS"] = str(directory / "contexts.json")
+        # The variable alone enables TLS.
+        nodes = "--endpoint", ", ".join(one.address for one in self.cluster.nodes)
+
+        def run(ca, *words, stdin="", code=0):
+            done = subprocess.run(
+                [self.root.program, *words],
+                env={**environment, "TRIREME_TLS_CA": str(ca)},
+                input=stdin,
+                capture_output=True,
+                text=True,
+                check=False,
+            )
+            self.assertEqual(done.returncode, code, done.stderr)
+            return done.stderr
+
+        run(right, "whoami", *nodes)
+        run(wrong, "whoami", *nodes, code=4)
+        run(wrong, "whoami", *nodes, "--tls-ca", right)
+        missing = directory / "missing"
+        self.assertIn("TRIREME_TLS_CA", run(missing, "whoami", *nodes, code=2))
+
+        run(right, "context", "save", "saved", *nodes)
+        run(wrong, "whoami")
+        run(right, "whoami", "--tls-ca", wrong, code=4)
+        # A client certificate does not displace the saved CA.
+        self.root.local("cert client", "ann", "--dir", directory)
+        own = "--tls-cert", directory / "ann.crt", "--tls-key", directory / "ann.key"
+        run("", "whoami", *own)
+
+        run(right, "login", *nodes, stdin=f"{self.root.key.id} {self.root.key.secret}")
+        run("", "whoami", "--context", "default")
+
     @covers("version")
     def test_version_lists_the_nodes(self):
         user = self.user(allow("trireme:GetClusterStatus"))

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -92,8 +93,10 @@ client::AccessKey AskForKey(Console& console) {
 }
 
 // The files are to be found from every folder.
-client::TlsOptions Located(client::TlsOptions tls) {
-  for (std::string* const path : {&tls.ca, &tls.certificate, &tls.key}) {
+std::optional<client::TlsOptions> Located(
+    std::optional<client::TlsOptions> tls) {
+  if (!tls.has_value()) return tls;
+  for (std::string* const path : {&tls->ca, &tls->certificate, &tls->key}) {
     if (!path->empty()) *path = std::filesystem::absolute(*path).string();
   }
   return tls;
@@ -105,7 +108,13 @@ int SaveContext(Session& session, const std::string& name) {
   if (!contexts.ok()) return session.Fail(contexts.status());
   ClusterContext& context = contexts->all[name];
   if (!session.endpoints.empty()) context.endpoints = session.endpoints;
-  if (session.tls().has_value()) context.tls = Located(*session.tls());
+  // Options replace all saved files, so that a certificate can be removed.
+  const client::TlsOptions& given = session.tls_files;
+  if (!given.ca.empty() || !given.certificate.empty() || !given.key.empty())
+    context.tls.reset();
+  const auto tls = session.FindTls(context.tls);
+  if (!tls.ok()) return session.Fail(tls.status());
+  context.tls = Located(*tls);
   if (context.endpoints.empty()) {
     return session.FailUsage("a new context needs --endpoint HOST:PORT");
   }
@@ -191,7 +200,7 @@ int Login(Session& session) {
   if (name.empty()) name = kDefaultContext;
   ClusterContext& context = contexts->all[name];
   context.endpoints = session.EndpointsInUse();
-  if (session.tls().has_value()) context.tls = Located(*session.tls());
+  context.tls = Located(session.tls_in_use());
   context.access_key = key;
   contexts->selected = name;
   return Conclude(

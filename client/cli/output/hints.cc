@@ -41,11 +41,13 @@ constexpr char kDiskSpaceHint[] =
 
 const Hint kHints[] = {
     {client::kNotConnected, "",
-     "the node does not use TLS; remove https:// and --tls-ca",
+     "the node does not use TLS; remove https:// and --tls-ca, and unset "
+     "TRIREME_TLS_CA",
      "wrong version number"},
     {client::kNotConnected, "",
      "--tls-ca must be the CA certificate that signed the node's certificate "
-     "(ca.crt of `trireme cert ca`), and neither may have expired",
+     "(ca.crt of `trireme cert ca`), and neither may have expired; without "
+     "that option, the context's CA is used, or else TRIREME_TLS_CA",
      "certificate verify failed"},
     {client::kNotConnected, "",
      "the node's certificate does not cover this host; connect to a host that "

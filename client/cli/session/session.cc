@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <fstream>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -11,6 +13,7 @@
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/hints.h"
+#include "client/cli/session/open_file.h"
 #include "client/error.h"
 #include "client/status_macros.h"
 #include "proto/common/text/control_characters.h"
@@ -51,12 +54,24 @@ absl::Status CheckNoPartialKey() {
 
 }  // namespace
 
-std::optional<client::TlsOptions> Session::tls() const {
-  if (tls_files.ca.empty() && tls_files.certificate.empty() &&
-      tls_files.key.empty()) {
-    return std::nullopt;
+absl::StatusOr<std::optional<client::TlsOptions>> Session::FindTls(
+    std::optional<client::TlsOptions> saved) const {
+  client::TlsOptions tls = saved.value_or(client::TlsOptions());
+  if (!tls_files.ca.empty()) tls.ca = tls_files.ca;
+  if (!tls_files.certificate.empty()) tls.certificate = tls_files.certificate;
+  if (!tls_files.key.empty()) tls.key = tls_files.key;
+  const char* const ca = std::getenv("TRIREME_TLS_CA");
+  if (tls.ca.empty() && ca != nullptr && *ca != '\0') {
+    tls.ca = ca;
+    std::ifstream file;
+    if (const absl::Status opened = OpenFile(tls.ca, file); !opened.ok()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("TRIREME_TLS_CA: ", opened.message()));
+    }
   }
-  return tls_files;
+  if (!tls.ca.empty() || !tls.certificate.empty() || !tls.key.empty())
+    saved = std::move(tls);
+  return saved;
 }
 
 absl::StatusOr<ClusterContext> Session::FindCluster() const {
@@ -77,7 +92,9 @@ absl::StatusOr<ClusterContext> Session::FindCluster() const {
   if (found.endpoints.empty()) {
     found.endpoints = client::ClientOptions().endpoints;
   }
-  if (tls().has_value()) found.tls = tls();
+  for (std::string& endpoint : found.endpoints)
+    absl::StripAsciiWhitespace(&endpoint);
+  CLIENT_ASSIGN_OR_RETURN(found.tls, FindTls(found.tls));
   if (access_key.has_value()) {
     found.access_key = access_key;
   } else if (context.empty() || !found.access_key.has_value()) {

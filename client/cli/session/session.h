@@ -41,8 +41,15 @@ class Session {
   client::Cancellation& interrupt() { return interrupt_; }
   bool json() const { return output == "json"; }
 
-  // What was said of TLS; nothing: nothing.
-  std::optional<client::TlsOptions> tls() const;
+  // Each file comes from its option, or else from `saved`. The last choice for
+  // the CA is TRIREME_TLS_CA, as in the Python and Go libraries. The result is
+  // empty if nothing asks for TLS. Errors: InvalidArgument.
+  absl::StatusOr<std::optional<client::TlsOptions>> FindTls(
+      std::optional<client::TlsOptions> saved) const;
+  // The TLS files of client().
+  const std::optional<client::TlsOptions>& tls_in_use() const {
+    return used_.tls;
+  }
   // Where client() connects.
   std::vector<std::string> EndpointsInUse() const {
     return client_ == nullptr ? endpoints : used_.endpoints;
@@ -59,6 +66,9 @@ class Session {
   std::string command_name = "trireme";  // Such as "trireme stream list".
   std::vector<std::string> program;      // Behind `--`.
   std::function<int()> command;          // What to do; gives the exit code.
+
+  // Makes the command fail, whatever it returns. The cause has been printed.
+  bool cleanup_failed = false;
 
  private:
   // From the command line, the environment and the context.

@@ -22,7 +22,8 @@ class StreamRemover {
     const auto client = session_.NewClient();
     const absl::Status status =
         client.ok() ? (*client)->DeleteStream(stream_) : client.status();
-    if (status.ok()) return;
+    if (status.ok() || absl::IsNotFound(status)) return;
+    session_.cleanup_failed = true;
     session_.console().err << "trireme: cannot delete the temporary stream "
                            << stream_ << ": " << std::string(status.message())
                            << "\n";
