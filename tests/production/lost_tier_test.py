@@ -162,7 +162,9 @@ class LostObjectTest(LostTierTestCase):
                 self.assertIn(path.name, done.stderr)
         self.assertIn(f"{shard_id(SHARDS - 1)} of stream orders", done.stderr)
         with_holes = "--run", json.loads(done.stdout)["Backup"]
-        self.assertEqual(len(self.root.cli("backup verify", self.place)["Holes"]), 3)
+        verified = self.root.attempt("backup verify", self.place)
+        self.assertEqual(verified.returncode, 5, verified.stderr)
+        self.assertEqual(len(json.loads(verified.stdout)["Holes"]), 3)
         for path, content in contents.items():
             path.write_bytes(content)
         self.back_up()

@@ -120,6 +120,8 @@ int VerifyBackup(Session& session, const std::string& place) {
   const absl::StatusOr<std::vector<std::string>> available =
       needed.empty() ? std::vector<std::string>()
                      : MasterKeysOfCluster(session, backup->index.cluster);
+  if (!available.ok() && session.interrupt().cancelled())
+    return session.Fail(available.status());
   BackupFindings findings;
   for (size_t i = 0; i < runs.size(); ++i)
     findings.Add(runs[i], (*checks)[i], i + 1 == runs.size(),
@@ -138,7 +140,7 @@ int VerifyBackup(Session& session, const std::string& place) {
                      "DIRECTORY` checks them without a cluster"));
   }
   for (const std::string& warning : findings.warnings) Warn(session, warning);
-  return Conclude(
+  const int code = Conclude(
       session, FailureOf(findings.problems),
       {{"Runs", runs.size()},
        {"Bytes", bytes},
@@ -151,6 +153,13 @@ int VerifyBackup(Session& session, const std::string& place) {
           needed.empty() ? ""
                          : absl::StrCat("\nmaster keys that a restore needs: ",
                                         absl::StrJoin(needed, ", "))));
+  const size_t holes = checks->back().holes.size();
+  if (code != kExitOk || holes == 0) return code;
+  session.Fail(absl::FailedPreconditionError(absl::StrCat(
+      "the newest run has ", Counted(holes, "hole"),
+      "; put the tier's objects back or trim the lost records, and run "
+      "`trireme backup create` again")));
+  return kExitPartial;
 }
 
 }  // namespace
@@ -162,6 +171,8 @@ void AddBackupVerifyCommand(CLI::App& backup, Session& session) {
 The command reads every object, verifies its checksum, and checks that each run
 has the logs and data keys of its streams. If the backup needs master keys, it
 asks the cluster whether it still has them.
+
+Exit code 5 means that the backup is intact, but that its newest run has holes.
 
 Examples:
   trireme backup verify /mnt/backup

@@ -55,10 +55,11 @@ Json DescribeGroups(client::Client& client, const std::string& stream) {
 }
 
 int Debug(Session& session, client::Client& client) {
+  const auto cluster = client.GetClusterStatus();
   Json report{{"time", absl::FormatTime(absl::RFC3339_sec, absl::Now(),
                                         absl::UTCTimeZone())},
               {"client_version", TRIREME_VERSION},
-              {"cluster", Answer(client.GetClusterStatus())},
+              {"cluster", Answer(cluster)},
               {"streams", Json::array()}};
   const auto streams = client.ListStreams();
   if (!streams.ok()) report["streams"] = Answer(streams);
@@ -76,7 +77,10 @@ int Debug(Session& session, client::Client& client) {
     report["streams_left_out"] = streams->size() - count;
   }
   session.console().out << Dump(report, true) << "\n";
-  return kExitOk;
+  if (session.interrupt().cancelled())
+    return session.Fail(absl::CancelledError());
+  return cluster.ok() || streams.ok() ? kExitOk
+                                      : session.Fail(cluster.status());
 }
 
 }  // namespace
@@ -88,6 +92,9 @@ void AddDebugCommand(CLI::App& app, Session& session) {
 The report describes the cluster, its streams, shards and consumer groups. It
 contains no records, tags or keys. Attach the nodes' logs too, which contain no
 secrets either.
+
+A part that cannot be read is replaced by its error. The command fails if no
+part can be read.
 
 Examples:
   trireme debug > report.json
