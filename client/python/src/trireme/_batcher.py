@@ -34,7 +34,7 @@ def _shards_of(messages: list[Message], layout: Layout) -> list[int]:
             if hash_key is None
             else int(hash_key).to_bytes(16),
         )
-        for _, key, hash_key, _ in messages
+        for _, key, hash_key, _, _ in messages
     ]
 
 
@@ -55,7 +55,7 @@ class Batcher:
         last_numbers, number = self._last_numbers, self._last_number
         self._last_number += len(messages)
         for place in sorted(range(len(messages)), key=shards.__getitem__):
-            data, key, hash_key, size = messages[place]
+            data, key, hash_key, size, _ = messages[place]
             is_full = len(batch.entries) == BATCH_RECORDS_MAX
             if is_full or (batch.size and batch.size + size > BATCH_BYTES_MAX):
                 batches.append(batch := PutBatch(wave, layout))

@@ -1,6 +1,5 @@
 """The blocking interface. It has the same classes and methods as `trireme.aio`."""
 
-import concurrent.futures
 import time
 from collections.abc import Iterator, Sequence
 from typing import Generic, Self, TypeVar, Unpack, cast
@@ -11,7 +10,6 @@ from trireme import _streams
 from trireme._config import ClientOptions
 from trireme._errors import BufferFullError
 from trireme._follower import Follower, SubscriberOptions
-from trireme._loop import run
 from trireme._put_buffer import Delivery
 from trireme._records import Record
 from trireme._sender import Sender
@@ -45,21 +43,23 @@ class Producer:
             if isinstance(added, Delivery):
                 return added
             left = None if deadline is None else deadline - time.monotonic()
-            if not concurrent.futures.wait([added], left).done:
+            if not added.wait(left):
                 raise BufferFullError("ProducerFull", "the producer's buffer is full")
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits for all earlier records, and raises `DeliveryError` if any failed."""
-        run(self._sender.flush(timeout))
+        with self._session.flushing(self._sender):
+            self._session.run(self._sender.flush(timeout))
 
     def close(self, timeout: float | None = None) -> None:
         """Flushes, and gives up the records that are left after `timeout`."""
-        run(self._session.close_sender(self._sender, timeout))
+        with self._session.closing(self._sender):
+            self._session.run(self._sender.close(timeout))
 
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, exception: object, *_: object) -> None:
+    def __exit__(self, _type: object, exception: object, *_: object) -> None:
         with keeping(exception):
             self.close()
 
@@ -68,11 +68,12 @@ class _Reader(Generic[_Core]):
     def __init__(self, session: Session, core: _Core) -> None:
         self._session = session
         self._core: _Core = core
-        run(session.open_reader(core))
+        self._session.run(session.open_reader(core))
 
     def _take(self, count: int) -> list[Record]:
+        self._session.origin.check()
         while (batch := self._core.take(count)) is None:
-            if not run(self._core.wait()):
+            if not self._session.run(self._core.wait()):
                 return []
         return batch
 
@@ -95,15 +96,16 @@ class _Reader(Generic[_Core]):
 
     def stop(self) -> None:
         """Ends the iteration. Call it from any thread or from a signal handler."""
+        self._session.origin.check()
         self._core.stop()
 
     def close(self) -> None:
-        run(self._session.close_reader(self._core))
+        self._session.run(self._session.close_reader(self._core))
 
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, exception: object, *_: object) -> None:
+    def __exit__(self, _type: object, exception: object, *_: object) -> None:
         with keeping(exception):
             self.close()
 
@@ -117,11 +119,12 @@ class Consumer(_Reader[Worker]):
 
     def holds_lease(self) -> bool:
         """Whether this worker still owns the shard of the current record."""
+        self._session.origin.check()
         return self._core.holds_current()
 
     def checkpoint(self) -> None:
         """Marks the current record as processed, and stores all checkpoints now."""
-        run(self._core.checkpoint(self._core.finish_current()))
+        self._session.run(self._core.checkpoint(self._core.finish_current()))
 
 
 class Subscriber(_Reader[Follower]):
@@ -130,7 +133,7 @@ class Subscriber(_Reader[Follower]):
     def positions(self) -> dict[str, str]:
         """Where to resume after the records that it has returned so far."""
         self._core.finish_current()
-        return run(self._core.positions())
+        return self._session.run(self._core.positions())
 
 
 class Client:
@@ -151,7 +154,7 @@ class Client:
     @property
     def channel(self) -> grpc.Channel:
         """For the generated stubs, as in `QueuesStub(client.channel)`."""
-        return cast(grpc.Channel, StubChannel(self._connection, is_async=False))
+        return cast(grpc.Channel, StubChannel(self._session, is_async=False))
 
     def producer(
         self,
@@ -180,25 +183,26 @@ class Client:
         self, name: str, shards: int = 1, *, exist_ok: bool = False
     ) -> None:
         """Returns once the stream accepts records."""
-        run(_streams.create(self._connection, name, shards, exist_ok))
+        self._session.run(_streams.create(self._connection, name, shards, exist_ok))
 
     def describe_stream(self, name: str) -> StreamDescriptionSummary:
-        return run(_streams.describe(self._connection, name))
+        return self._session.run(_streams.describe(self._connection, name))
 
     def list_streams(self) -> list[str]:
-        return run(_streams.list_names(self._connection))
+        return self._session.run(_streams.list_names(self._connection))
 
     def delete_stream(self, name: str, *, missing_ok: bool = False) -> None:
         """Returns once the stream is gone."""
-        run(_streams.delete(self._connection, name, missing_ok))
+        self._session.run(_streams.delete(self._connection, name, missing_ok))
 
     def close(self) -> None:
         """It first closes the producers, consumers and subscribers that are open."""
-        run(self._session.close())
+        with self._session.closing():
+            self._session.run(self._session.close())
 
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, exception: object, *_: object) -> None:
+    def __exit__(self, _type: object, exception: object, *_: object) -> None:
         with keeping(exception):
             self.close()

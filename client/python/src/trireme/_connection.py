@@ -10,12 +10,13 @@ import contextlib
 import math
 import random
 import time
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any, TypeVar
 
 import grpc
 from google.protobuf.message import Message
 
+from trireme import _fork
 from trireme._config import Config
 from trireme._errors import (
     ClosedError,
@@ -29,6 +30,8 @@ from trireme._errors import (
 )
 
 T = TypeVar("T")
+LARGE_BYTES = 32 << 10  # Such a request is an upload.
+_HEALTH = "/grpc.health.v1.Health/Check"
 _NOT_CONNECTED = "NotConnected"
 _CONNECT_SECONDS = 2
 _AVOID_SECONDS = 20
@@ -38,10 +41,6 @@ _WARNING_SECONDS = 5
 _STREAMS_PER_CHANNEL = 64
 _CHANNEL_OPTIONS = [
     ("grpc.max_receive_message_length", 32 << 20),
-    ("grpc.keepalive_time_ms", 10_000),
-    ("grpc.keepalive_timeout_ms", 5_000),
-    ("grpc.http2.ping_timeout_ms", 5_000),
-    ("grpc.http2.max_pings_without_data", 0),
     ("grpc.initial_reconnect_backoff_ms", 200),
     ("grpc.max_reconnect_backoff_ms", 2_000),
     # Otherwise gRPC buffers many megabytes for each shard of a slow reader.
@@ -49,6 +48,26 @@ _CHANNEL_OPTIONS = [
     ("grpc.http2.lookahead_bytes", 64 << 10),
     ("grpc.use_local_subchannel_pool", 1),
 ]
+_KEEPALIVE_OPTIONS = [
+    ("grpc.keepalive_time_ms", 10_000),
+    ("grpc.keepalive_timeout_ms", 5_000),
+    ("grpc.http2.ping_timeout_ms", 5_000),
+    ("grpc.http2.max_pings_without_data", 0),
+]
+# On a slow link, a ping waits behind the records for minutes.
+_UPLOAD_OPTIONS = [
+    ("grpc.http2.ping_timeout_ms", 3_600_000),
+    ("grpc.http2.settings_timeout", 3_600_000),
+]
+
+
+async def without_frames(work: Awaitable[T]) -> T:
+    """An error that the user keeps must not keep gRPC running until the next fork."""
+    try:
+        return await work
+    except Error as error:
+        error.__context__ = None
+        raise error.with_traceback(None) from None
 
 
 class Retries:
@@ -86,14 +105,25 @@ class Connection:
         self._current = 0
         self._avoided_until = [0.0] * len(config.addresses)
         self._is_closed = False
-        # By node and slot. Unary calls use slot 0, and streams the others.
+        # By node and slot. Unary calls use slot 0, streams the slots above it, and
+        # uploads a slot below it.
         self._channels: dict[tuple[int, int], grpc.aio.Channel] = {}
         self._streams = collections.Counter[tuple[int, int]]()
+        self._upload_slots = [-1] * len(config.addresses)
 
     async def close(self) -> None:
         self._is_closed = True
+        await self.disconnect()
+
+    async def disconnect(self) -> None:
         while self._channels:
             await self._channels.popitem()[1].close(None)
+
+    def is_busy(self) -> bool:
+        return any(self._streams.values())
+
+    def is_reading(self) -> bool:
+        return any(count for (_, slot), count in self._streams.items() if slot > 0)
 
     def metadata(self) -> grpc.aio.Metadata:
         metadata = grpc.aio.Metadata()
@@ -105,21 +135,33 @@ class Connection:
 
     @contextlib.asynccontextmanager
     async def channel(self, *, for_stream: bool) -> AsyncIterator[grpc.aio.Channel]:
+        async with self.borrow(for_stream=for_stream) as (_, channel):
+            yield channel
+
+    @contextlib.asynccontextmanager
+    async def borrow(
+        self, *, for_stream: bool = False, for_upload: bool = False
+    ) -> AsyncIterator[tuple[int, grpc.aio.Channel]]:
         """Lends a connection to the current node, and leaves that node if it fails.
 
         The block's errors of gRPC and its timeouts come out as `Error`.
         """
-        node, slot = self._current, int(for_stream)
+        await _fork.admit(self)
+        node = self._current
+        slot = self._upload_slots[node] if for_upload else int(for_stream)
         while for_stream and self._streams[node, slot] >= _STREAMS_PER_CHANNEL:
             slot += 1
         address = self._config.addresses[node]
         self._streams[node, slot] += 1
         try:
             try:
-                yield await self._connect(node, slot)
+                yield node, await self._connect(node, slot)
             except grpc.aio.AioRpcError as failure:
+                if failure.code() == grpc.StatusCode.DEADLINE_EXCEEDED:
+                    self._retire(node, slot)
                 raise decode(failure, address) from None
             except TimeoutError:
+                self._retire(node, slot)
                 raise unknown(f"{address} has stopped responding") from None
         except Error as error:
             if isinstance(error, OutcomeUnknownError) or error.reason == _NOT_CONNECTED:
@@ -129,6 +171,15 @@ class Connection:
             raise
         finally:
             self._streams[node, slot] -= 1
+            if self._upload_slots[node] < slot < 0 and not self._streams[node, slot]:
+                del self._streams[node, slot]
+                if retired := self._channels.pop((node, slot), None):
+                    await retired.close(None)
+
+    def _retire(self, node: int, slot: int) -> None:
+        """Without keepalive, nothing else finds out that a connection is dead."""
+        if slot == self._upload_slots[node]:
+            self._upload_slots[node] -= 1
 
     def leave(self) -> None:
         """Moves on to the next node, and prefers those that have not failed lately."""
@@ -136,21 +187,39 @@ class Connection:
         order = [(self._current + step + 1) % count for step in range(count)]
         self._current = min(order, key=lambda one: max(now, self._avoided_until[one]))
 
+    def nodes_except(self, node: int) -> list[int]:
+        return [one for one in range(len(self._avoided_until)) if one != node]
+
+    async def responds(self, node: int, seconds: float) -> bool:
+        """It uses a new connection. A node that rejects it has responded too."""
+        async with self._open(node, []) as channel:
+            probe: Any = channel.unary_unary(_HEALTH)
+            try:
+                await probe(b"", timeout=seconds)
+            except grpc.aio.AioRpcError as failure:
+                return failure.code() != grpc.StatusCode.DEADLINE_EXCEEDED
+        return True
+
+    def _open(self, node: int, options: list[tuple[str, int]]) -> grpc.aio.Channel:
+        address, tls = self._config.addresses[node], self._config.credentials
+        options = _CHANNEL_OPTIONS + options
+        with _fork.starting_grpc():
+            if tls:
+                return _fork.track(grpc.aio.secure_channel(address, tls, options))
+            return _fork.track(grpc.aio.insecure_channel(address, options))
+
     async def _connect(self, node: int, slot: int) -> grpc.aio.Channel:
         if self._is_closed:
             raise ClosedError("Cancelled", "the client is closed")
-        address, tls = self._config.addresses[node], self._config.credentials
+        address = self._config.addresses[node]
         if (node, slot) not in self._channels:
-            self._channels[node, slot] = (
-                grpc.aio.secure_channel(address, tls, _CHANNEL_OPTIONS)
-                if tls
-                else grpc.aio.insecure_channel(address, _CHANNEL_OPTIONS)
-            )
+            options = _UPLOAD_OPTIONS if slot < 0 else _KEEPALIVE_OPTIONS
+            self._channels[node, slot] = self._open(node, options)
         channel = self._channels[node, slot]
         if channel.get_state() == grpc.ChannelConnectivity.READY:
             return channel
         # A harmless call tells a failure to connect from an unknown outcome.
-        probe: Any = channel.unary_unary("/grpc.health.v1.Health/Check")
+        probe: Any = channel.unary_unary(_HEALTH)
         try:
             await probe(b"", timeout=_CONNECT_SECONDS)
         except grpc.aio.AioRpcError as failure:
@@ -169,10 +238,13 @@ class Connection:
     async def attempt(
         self, method: str, request: Message, parse: Callable[[bytes], T], seconds: float
     ) -> T:
-        async with self.channel(for_stream=False) as channel:
+        data = request.SerializeToString()
+        return parse(await without_frames(self._send(method, data, seconds)))
+
+    async def _send(self, method: str, data: bytes, seconds: float) -> Any:
+        async with self.borrow(for_upload=len(data) >= LARGE_BYTES) as (_, channel):
             call: Any = channel.unary_unary(method)
-            data = request.SerializeToString()
-            return parse(await call(data, timeout=seconds, metadata=self.metadata()))
+            return await call(data, timeout=seconds, metadata=self.metadata())
 
     async def call(
         self,

@@ -1,13 +1,12 @@
 """The library's exceptions, and how gRPC's errors become those."""
 
-import logging
 from typing import Self
 
 import grpc
 from google.protobuf.message import DecodeError
 from google.rpc import error_details_pb2, status_pb2
 
-log = logging.getLogger("trireme")
+from trireme._log import log as log
 
 
 class Error(Exception):
@@ -75,7 +74,7 @@ class BufferFullError(Error):
 
 
 class DeliveryError(Error):
-    """Records have failed since the last flush. `first` is the first one's error."""
+    """Records have failed. `first` is the first one's error."""
 
     def __init__(self, count: int, first: Error) -> None:
         message = f"{count} of the records failed; the first: {first.message}"

@@ -10,7 +10,6 @@ import contextlib
 import functools
 import itertools
 import math
-import threading
 import time
 from collections.abc import Callable, Coroutine, Iterator
 from typing import Any, TypedDict
@@ -84,7 +83,7 @@ class Reader:
         self._renewed = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
 
-        self._lock = threading.Lock()
+        # Both threads use it without a lock, which a signal handler could block.
         self._ready = collections.deque[Shard | Callable[[], object]]()
 
         # The user's own.
@@ -99,10 +98,10 @@ class Reader:
         self.finish_current()
         while self._failure is None and not self._is_stopped:
             if self._held is None:
-                with self._lock:
-                    if not self._ready:
-                        return None
+                try:
                     item = self._ready.popleft()
+                except IndexError:
+                    return None
                 if not isinstance(item, Shard):
                     item()
                     continue
@@ -193,8 +192,7 @@ class Reader:
         return task
 
     def _offer(self, item: Shard | Callable[[], object]) -> None:
-        with self._lock:
-            self._ready.append(item)
+        self._ready.append(item)
         self._changed.set()
 
     def _notify(
@@ -206,10 +204,9 @@ class Reader:
 
     def _revoke(self, shard: Shard) -> None:
         shard.is_revoked = True
-        with self._lock:
-            if shard in self._ready:
-                self._ready.remove(shard)
-                shard.is_idle.set()
+        with contextlib.suppress(ValueError):
+            self._ready.remove(shard)
+            shard.is_idle.set()
 
     async def _read(self, shard: Shard) -> list[pb.ChildShard]:
         """Returns the shard's children once the user has processed all of it."""

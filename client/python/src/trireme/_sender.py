@@ -16,7 +16,7 @@ from typing import Any
 
 import grpc
 
-from trireme import _loop, _streams
+from trireme import _fork, _loop, _streams
 from trireme._batcher import BATCH_BYTES_MAX, BATCH_RECORDS_MAX, Batcher, layout_of
 from trireme._connection import Connection, Retries
 from trireme._errors import (
@@ -30,12 +30,12 @@ from trireme._errors import (
 )
 from trireme._put_batch import OUT_OF_ORDER, PutBatch
 from trireme._put_buffer import PutBuffer
+from trireme._uplink import Uplink
 from trireme.v1 import records_pb2 as pb
 
 _PUT = "/trireme.v1.Records/PutRecords"
 _RELEASE = "/trireme.v1.Records/ReleaseProducer"
 _IN_FLIGHT_MAX = 16
-_ATTEMPT_SECONDS = 10
 _QUIET_SECONDS = 3
 _RELEASE_SECONDS = 2
 _SHARDS_SECONDS = 60
@@ -49,6 +49,7 @@ class Sender:
         if buffer_bytes <= 0 or timeout <= 0:
             raise invalid("buffer_bytes and delivery_timeout must be greater than 0")
         self._connection = connection
+        self._uplink = Uplink(connection, timeout)
         self._timeout = timeout
         self._changed = asyncio.Event()
         wake = functools.partial(_loop.post, self._changed.set)
@@ -84,7 +85,6 @@ class Sender:
     async def flush(self, timeout: float | None) -> None:
         if not await self.buffer.wait(timeout):
             raise TimeoutError("some records have no outcome yet")
-        self.buffer.raise_failures()
 
     async def close(self, timeout: float | None = None) -> None:
         self.buffer.close()
@@ -95,10 +95,13 @@ class Sender:
                 if time.monotonic() > self._progress_at + _QUIET_SECONDS:
                     log.warning("closing waits for the records for %s", self._stream)
                 await self.buffer.wait(None)
+        except asyncio.CancelledError:
+            # The end of asyncio.run cancels tasks that are closing a healthy producer.
+            await self.buffer.wait(min(_QUIET_SECONDS, ends_at - time.monotonic()))
+            raise
         finally:
             await _loop.cancel(*self._tasks)
         await self._release(min(_RELEASE_SECONDS, ends_at - time.monotonic()))
-        self.buffer.raise_failures()
 
     async def _release(self, seconds: float) -> None:
         """Without it, the producer only costs the cluster a few bytes for a day."""
@@ -110,7 +113,7 @@ class Sender:
         )
         with contextlib.suppress(Error, TimeoutError):
             async with asyncio.timeout(seconds):
-                await self._connection.attempt(_RELEASE, request, bytes, seconds)
+                await self._uplink.call(_RELEASE, request)
 
     async def _learn_shards(self) -> None:
         """Only the speed depends on them, so the key need not allow it."""
@@ -190,12 +193,8 @@ class Sender:
             was_unknown = batch.may_be_written
             batch.may_be_written = True  # If the producer is closed meanwhile.
             try:
-                response = await self._connection.attempt(
-                    _PUT,
-                    batch.fill(self._new_request()),
-                    pb.PutRecordsResponse.FromString,
-                    min(_ATTEMPT_SECONDS, self._timeout),
-                )
+                data = await self._uplink.call(_PUT, batch.fill(self._new_request()))
+                response = pb.PutRecordsResponse.FromString(data)
                 batch.may_be_written = was_unknown
                 if not (error := self._settle(batch, response)):
                     return response.enforces_order
@@ -213,6 +212,8 @@ class Sender:
     def _next_for_stream(self) -> PutBatch | None:
         if self._in_flight == (_IN_FLIGHT_MAX if self._is_ordered else 1):
             return None
+        if _fork.is_pending():  # It waits for the calls in flight.
+            return None
         batch = self._batch_at(self._in_flight, only_if_full=self._in_flight != 1)
         # A record above its stream's limit would fail the whole call.
         if not (batch and batch.size <= BATCH_BYTES_MAX and batch.entries):
@@ -227,7 +228,7 @@ class Sender:
 
     async def _send_many(self) -> None:
         """Returns once nothing is in flight. After a failure, it sends no more."""
-        sent = asyncio.Queue[tuple[PutBatch, bool]]()
+        sent = asyncio.Queue[tuple[PutBatch, bool, int]]()
         ends_at = time.monotonic() + _STREAM_SECONDS
         last_numbers: dict[str, int] = {}
         failure: Error | None = None
@@ -238,24 +239,25 @@ class Sender:
                 if not (batch := self._next_for_stream()):
                     await self._changed.wait()
                     continue
-                sent.put_nowait((batch, batch.may_be_written))
+                request = batch.fill_compactly(self._new_request(), last_numbers)
+                data = request.SerializeToString()
+                sent.put_nowait((batch, batch.may_be_written, len(data)))
                 batch.may_be_written = True
                 self._in_flight += 1
-                request = batch.fill_compactly(self._new_request(), last_numbers)
-                await call.write(request.SerializeToString())
+                await call.write(data)
 
-        async with self._connection.channel(for_stream=True) as channel:
+        async with self._connection.borrow(for_upload=True) as (node, channel):
             start: Any = channel.stream_stream(_PUT + "Stream")
             call = start(metadata=self._connection.metadata())
             writer = asyncio.create_task(write(call))
             try:
                 await asyncio.sleep(0)  # The writer takes its first batch.
                 while not sent.empty():
-                    async with asyncio.timeout(_ATTEMPT_SECONDS):
+                    batch, was_unknown, size = sent.get_nowait()
+                    async with self._uplink.awaiting(node, size):
                         data = await call.read()
                     if data is grpc.aio.EOF:
                         raise unknown("the node has ended the call")
-                    batch, was_unknown = sent.get_nowait()
                     batch.may_be_written = was_unknown
                     self._in_flight -= 1
                     response = pb.PutRecordsResponse.FromString(data)

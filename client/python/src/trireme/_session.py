@@ -1,20 +1,20 @@
 """What a client owns: its connection, and the producers and readers that are open."""
 
 import asyncio
-import atexit
 import contextlib
-import multiprocessing.util
-from collections.abc import Sequence
+from collections.abc import Coroutine, Iterator, Sequence
 from typing import Any, TypeVar
 
-from trireme import _loop
+from trireme import _exit, _fork, _loop
 from trireme._config import ClientOptions, resolve
 from trireme._connection import Connection
-from trireme._errors import Error
+from trireme._errors import DeliveryError, Error
+from trireme._failures import Report, error_of
 from trireme._follower import Follower
 from trireme._sender import Sender
 from trireme._worker import Worker
 
+T = TypeVar("T")
 _Reader = TypeVar("_Reader", Follower, Worker)
 
 
@@ -26,9 +26,29 @@ def check_options(given: Any, known: type) -> None:
         del given[name]
 
 
-def keeping(exception: object) -> contextlib.AbstractContextManager[None]:
-    """For the end of a block. Failed records are logged, so the user's error wins."""
-    return contextlib.suppress(Error) if exception else contextlib.nullcontext()
+@contextlib.contextmanager
+def keeping(exception: object) -> Iterator[None]:
+    """For the end of a block. The user's error wins, but must not hide lost records."""
+    try:
+        yield
+    except _fork.ForkError:
+        pass  # The parent leaves the same block.
+    except DeliveryError as error:
+        is_exit = isinstance(exception, SystemExit)
+        if exception is None or (is_exit and not getattr(exception, "code", 0)):
+            raise
+        is_same = isinstance(exception, Error) and exception.reason == error.reason
+        if not (is_exit or is_same):
+            _exit.fail(error)
+    except Error:
+        if exception is None:
+            raise
+
+
+def _raise_failures(*reports: Report) -> None:
+    if error := error_of(one for report in reports for one in report.take()):
+        _exit.fail_if_exiting(error)
+        raise error
 
 
 class Session:
@@ -36,22 +56,67 @@ class Session:
         self, endpoints: str | Sequence[str] | None, options: ClientOptions
     ) -> None:
         check_options(options, ClientOptions)
+        _loop.check_threads()
+        _fork.check_grpc()
+        self.origin = _fork.Origin()
         self.connection = Connection(resolve(endpoints, options))
-        self._open: set[Sender | Follower | Worker] = set()
-        # A program that forgets to close must not lose its last records.
-        atexit.register(self._close_at_exit)
-        # A process that multiprocessing has forked does not run those functions.
-        self._at_child_exit = multiprocessing.parent_process() and (
-            multiprocessing.util.Finalize(None, self._close_at_exit, exitpriority=0)
-        )
+        self._readers: set[Follower | Worker] = set()
+        self._senders: set[Sender] = set()  # Until a close has reported their failures.
+        _exit.watch(self._close_at_exit)
+
+    def run(self, work: Coroutine[Any, Any, T]) -> T:
+        return _loop.run(self._checked(work))
+
+    async def run_async(self, work: Coroutine[Any, Any, T]) -> T:
+        return await _loop.run_async(self._checked(work))
+
+    def _checked(self, work: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
+        try:
+            self.origin.check()
+        except Error:
+            work.close()
+            raise
+        _fork.resume()
+        return work
 
     def new_sender(self, stream: str, buffer_bytes: int, timeout: float) -> Sender:
-        sender = Sender(self.connection, stream, buffer_bytes, timeout)
-        self._open.add(sender)
+        self.origin.check()
+        try:
+            sender = Sender(self.connection, stream, buffer_bytes, timeout)
+        except RuntimeError as error:  # Python 3.12 starts no thread in an exit hook.
+            _exit.fail_if_exiting(error)
+            raise
+        self._senders.add(sender)
+        _exit.watch(self._close_at_exit)
+        _exit.watch_pool_worker()
         return sender
 
+    @contextlib.contextmanager
+    def flushing(self, sender: Sender) -> Iterator[None]:
+        """It reports in the caller's thread, so that no cancellation loses a report."""
+        report = Report(sender.buffer.failures, is_close=False)
+        yield
+        _raise_failures(report)
+
+    @contextlib.contextmanager
+    def closing(self, sender: Sender | None = None) -> Iterator[None]:
+        """For one producer, or for the whole client."""
+        senders = [sender] if sender else list(self._senders)
+        reports = [Report(one.buffer.failures, is_close=True) for one in senders]
+        try:
+            yield
+        except _fork.ForkError:
+            raise
+        except Error:  # Lost records matter more than a reader's error.
+            _raise_failures(*reports)
+            raise
+        self._senders.difference_update(senders)
+        if not (sender or self._senders):
+            _exit.forget(self._close_at_exit)
+        _raise_failures(*reports)
+
     async def open_reader(self, reader: _Reader) -> None:
-        self._open.add(reader)
+        self._readers.add(reader)
         try:
             await reader.open()
         except BaseException:
@@ -59,26 +124,33 @@ class Session:
             raise
 
     async def close_reader(self, reader: Follower | Worker) -> None:
-        self._open.discard(reader)
+        self._readers.discard(reader)
         await reader.close()
 
-    async def close_sender(self, sender: Sender, timeout: float | None) -> None:
-        self._open.discard(sender)
-        await sender.close(timeout)
-
-    async def close(self) -> None:
-        atexit.unregister(self._close_at_exit)
-        if self._at_child_exit:
-            self._at_child_exit.cancel()
-        closing, self._open = self._open, set()
+    async def close(self, timeout: float | None = None) -> None:
+        readers, self._readers = self._readers, set()
         outcomes = await asyncio.gather(
-            *(one.close() for one in closing), return_exceptions=True
+            *(one.close(timeout) for one in list(self._senders)),
+            *(one.close() for one in readers),
+            return_exceptions=True,
         )
         await self.connection.close()
         for outcome in outcomes:
             if outcome is not None:
                 raise outcome
 
-    def _close_at_exit(self) -> None:
-        if _loop.is_usable():
-            _loop.run(self.close())
+    def _close_at_exit(self, timeout: float | None) -> None:
+        """A program that forgets to close must not lose its last records."""
+        if not (self._senders or _loop.is_started()):
+            return
+        reports = [
+            Report(one.buffer.failures, is_close=True) for one in list(self._senders)
+        ]
+        try:
+            self.run(self.close(timeout))
+        except Error as error:
+            if any(one.buffer.last_wave() for one in list(self._senders)):
+                _exit.fail(error)
+        failures = (one for report in reports for one in report.take())
+        if lost := error_of(one for one in failures if not one.is_seen):
+            _exit.fail(lost)

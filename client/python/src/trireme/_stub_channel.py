@@ -2,13 +2,14 @@
 
 import asyncio
 import functools
+import sys
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterator
 from typing import Any
 
 import grpc
 
 from trireme import _loop
-from trireme._connection import Connection
+from trireme._session import Session
 
 _Parse = Callable[[bytes], Any]
 _Responses = AsyncGenerator[Any, None]
@@ -25,20 +26,25 @@ async def _close(responses: _Responses) -> None:
         await responses.aclose()
 
 
-def _iterate(responses: _Responses) -> Iterator[Any]:
-    try:
-        while (response := _loop.run(_next(responses))) is not None:
-            yield response
-    finally:
+def _end(session: Session, responses: _Responses) -> None:
+    if session.origin.is_here() and not sys.is_finalizing():
         _loop.submit(_close(responses))
 
 
-async def _iterate_async(responses: _Responses) -> AsyncIterator[Any]:
+def _iterate(session: Session, responses: _Responses) -> Iterator[Any]:
     try:
-        while (response := await _loop.run_async(_next(responses))) is not None:
+        while (response := session.run(_next(responses))) is not None:
             yield response
     finally:
-        _loop.submit(_close(responses))
+        _end(session, responses)
+
+
+async def _iterate_async(session: Session, responses: _Responses) -> AsyncIterator[Any]:
+    try:
+        while (response := await session.run_async(_next(responses))) is not None:
+            yield response
+    finally:
+        _end(session, responses)
 
 
 async def _serialize(
@@ -61,8 +67,9 @@ async def _serialize(
 class StubChannel:
     """The part of gRPC's Channel that generated stubs use."""
 
-    def __init__(self, connection: Connection, *, is_async: bool) -> None:
-        self._connection = connection
+    def __init__(self, session: Session, *, is_async: bool) -> None:
+        self._session = session
+        self._connection = session.connection
         self._is_async = is_async
 
     def unary_unary(self, method: str, response_deserializer: _Parse, **_: Any) -> Any:
@@ -74,7 +81,8 @@ class StubChannel:
                 is_repeatable=method.rpartition("/")[2].startswith(_READS),
                 timeout=timeout,
             )
-            return _loop.run_async(work) if self._is_async else _loop.run(work)
+            run = self._session.run_async if self._is_async else self._session.run
+            return run(work)
 
         return call
 
@@ -94,6 +102,7 @@ class StubChannel:
         request: Any,
         timeout: float | None = None,
     ) -> Any:
+        self._session.origin.check()
         users_loop = asyncio.get_running_loop() if self._is_async else None
         connection = self._connection
 
@@ -114,4 +123,5 @@ class StubChannel:
                 finally:
                     call.cancel()
 
-        return _iterate_async(responses()) if self._is_async else _iterate(responses())
+        iterate = _iterate_async if self._is_async else _iterate
+        return iterate(self._session, responses())

@@ -11,7 +11,6 @@ from trireme import _streams
 from trireme._config import ClientOptions
 from trireme._errors import BufferFullError
 from trireme._follower import Follower, SubscriberOptions
-from trireme._loop import run_async
 from trireme._put_buffer import Delivery
 from trireme._records import Record
 from trireme._sender import Sender
@@ -48,21 +47,23 @@ class Producer:
             if isinstance(added, Delivery):
                 return added
             left = None if deadline is None else deadline - time.monotonic()
-            if not (await asyncio.wait([asyncio.wrap_future(added)], timeout=left))[0]:
+            if not await added.wait_async(left):
                 raise BufferFullError("ProducerFull", "the producer's buffer is full")
 
     async def flush(self, timeout: float | None = None) -> None:
         """Waits for all earlier records, and raises `DeliveryError` if any failed."""
-        await run_async(self._sender.flush(timeout))
+        with self._session.flushing(self._sender):
+            await self._session.run_async(self._sender.flush(timeout))
 
     async def close(self, timeout: float | None = None) -> None:
         """Flushes, and gives up the records that are left after `timeout`."""
-        await run_async(self._session.close_sender(self._sender, timeout))
+        with self._session.closing(self._sender):
+            await self._session.run_async(self._sender.close(timeout))
 
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(self, exception: object, *_: object) -> None:
+    async def __aexit__(self, _type: object, exception: object, *_: object) -> None:
         with keeping(exception):
             await self.close()
 
@@ -73,17 +74,19 @@ class _Reader(Generic[_Core]):
     def __init__(self, session: Session, core: _Core) -> None:
         self._session = session
         self._core: _Core = core
+        session.origin.check()
         self._is_open = False
         self._yield_at = 0.0
 
     async def _take(self, count: int) -> list[Record]:
+        self._session.origin.check()
         if not self._is_open:
             await self
         if time.monotonic() >= self._yield_at:  # A backlog must not starve other tasks.
             await asyncio.sleep(0)
             self._yield_at = time.monotonic() + _TURN_SECONDS
         while (batch := self._core.take(count)) is None:
-            if not await run_async(self._core.wait()):
+            if not await self._session.run_async(self._core.wait()):
                 return []
         return batch
 
@@ -106,10 +109,11 @@ class _Reader(Generic[_Core]):
 
     def stop(self) -> None:
         """Ends the iteration. Call it from any task, thread or signal handler."""
+        self._session.origin.check()
         self._core.stop()
 
     async def close(self) -> None:
-        await run_async(self._session.close_reader(self._core))
+        await self._session.run_async(self._session.close_reader(self._core))
 
     def __await__(self) -> Generator[Any, None, Self]:
         return self.__aenter__().__await__()
@@ -117,10 +121,10 @@ class _Reader(Generic[_Core]):
     async def __aenter__(self) -> Self:
         if not self._is_open:
             self._is_open = True
-            await run_async(self._session.open_reader(self._core))
+            await self._session.run_async(self._session.open_reader(self._core))
         return self
 
-    async def __aexit__(self, exception: object, *_: object) -> None:
+    async def __aexit__(self, _type: object, exception: object, *_: object) -> None:
         with keeping(exception):
             await self.close()
 
@@ -134,11 +138,14 @@ class Consumer(_Reader[Worker]):
 
     def holds_lease(self) -> bool:
         """Whether this worker still owns the shard of the current record."""
+        self._session.origin.check()
         return self._core.holds_current()
 
     async def checkpoint(self) -> None:
         """Marks the current record as processed, and stores all checkpoints now."""
-        await run_async(self._core.checkpoint(self._core.finish_current()))
+        await self._session.run_async(
+            self._core.checkpoint(self._core.finish_current())
+        )
 
 
 class Subscriber(_Reader[Follower]):
@@ -147,7 +154,7 @@ class Subscriber(_Reader[Follower]):
     async def positions(self) -> dict[str, str]:
         """Where to resume after the records that it has returned so far."""
         self._core.finish_current()
-        return await run_async(self._core.positions())
+        return await self._session.run_async(self._core.positions())
 
 
 class Client:
@@ -168,7 +175,7 @@ class Client:
     @property
     def channel(self) -> grpc.aio.Channel:
         """For the generated stubs, as in `QueuesStub(client.channel)`."""
-        return cast(grpc.aio.Channel, StubChannel(self._connection, is_async=True))
+        return cast(grpc.aio.Channel, StubChannel(self._session, is_async=True))
 
     def producer(
         self,
@@ -197,25 +204,30 @@ class Client:
         self, name: str, shards: int = 1, *, exist_ok: bool = False
     ) -> None:
         """Returns once the stream accepts records."""
-        await run_async(_streams.create(self._connection, name, shards, exist_ok))
+        await self._session.run_async(
+            _streams.create(self._connection, name, shards, exist_ok)
+        )
 
     async def describe_stream(self, name: str) -> StreamDescriptionSummary:
-        return await run_async(_streams.describe(self._connection, name))
+        return await self._session.run_async(_streams.describe(self._connection, name))
 
     async def list_streams(self) -> list[str]:
-        return await run_async(_streams.list_names(self._connection))
+        return await self._session.run_async(_streams.list_names(self._connection))
 
     async def delete_stream(self, name: str, *, missing_ok: bool = False) -> None:
         """Returns once the stream is gone."""
-        await run_async(_streams.delete(self._connection, name, missing_ok))
+        await self._session.run_async(
+            _streams.delete(self._connection, name, missing_ok)
+        )
 
     async def close(self) -> None:
         """It first closes the producers, consumers and subscribers that are open."""
-        await run_async(self._session.close())
+        with self._session.closing():
+            await self._session.run_async(self._session.close())
 
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(self, exception: object, *_: object) -> None:
+    async def __aexit__(self, _type: object, exception: object, *_: object) -> None:
         with keeping(exception):
             await self.close()

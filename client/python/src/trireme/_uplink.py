@@ -1,0 +1,94 @@
+"""Times a producer's requests (docs/internals/client-libraries.md#slow-links).
+
+gRPC does not report the progress of an upload. So a request's time limit grows with its
+size, and probes tell a frozen node from a slow link.
+"""
+
+import asyncio
+import contextlib
+import time
+from collections.abc import AsyncIterator
+from typing import Any
+
+from google.protobuf.message import Message
+
+from trireme._connection import LARGE_BYTES, Connection, without_frames
+
+_BASE_SECONDS = 10
+# The allowance, in seconds for each byte.
+_FIRST_ALLOWANCE = 64e-6
+_ALLOWANCE_MAX = 1e-3
+_FIRST_PROBE_SECONDS = 1
+_PROBE_INTERVAL_SECONDS = 3
+_OWN_PROBE_SECONDS = 2
+_OTHER_PROBE_SECONDS = 5
+
+
+class Uplink:
+    def __init__(self, connection: Connection, delivery_timeout: float) -> None:
+        self._connection = connection
+        self._base = min(_BASE_SECONDS, delivery_timeout)
+        self._allowance = _FIRST_ALLOWANCE
+
+    async def call(self, method: str, request: Message) -> bytes:
+        return await without_frames(self._call(method, request.SerializeToString()))
+
+    async def _call(self, method: str, data: bytes) -> bytes:
+        connection = self._connection
+        async with connection.borrow(for_upload=True) as (node, channel):
+            start: Any = channel.unary_unary(method)
+            async with self.awaiting(node, len(data)) as seconds:
+                # The node's deadline is a little later, so that ours passes first.
+                call = start(data, timeout=seconds + 1, metadata=connection.metadata())
+                response: bytes = await call
+        return response
+
+    @contextlib.asynccontextmanager
+    async def awaiting(self, node: int, size: int) -> AsyncIterator[float]:
+        """Raises TimeoutError if the response to a request is overdue."""
+        began, seconds = time.monotonic(), self._base + size * self._allowance
+        is_large = size >= LARGE_BYTES
+        try:
+            async with asyncio.timeout(seconds) as limit:
+                watch: asyncio.TimerHandle | asyncio.Task[None]
+
+                def begin() -> None:
+                    nonlocal watch
+                    watch = asyncio.create_task(self._watch(node, limit))
+
+                loop = asyncio.get_running_loop()
+                watch = loop.call_later(_FIRST_PROBE_SECONDS, begin)
+                try:
+                    yield seconds
+                finally:
+                    watch.cancel()
+        except TimeoutError:
+            if is_large and time.monotonic() - began >= seconds:
+                self._adjust(max(2 * self._allowance, _FIRST_ALLOWANCE))
+            raise
+        if is_large:
+            self._adjust(
+                max(3 * (time.monotonic() - began) / size, self._allowance / 2)
+            )
+
+    def _adjust(self, allowance: float) -> None:
+        self._allowance = min(allowance, _ALLOWANCE_MAX)
+
+    async def _watch(self, node: int, limit: asyncio.Timeout) -> None:
+        if not (others := self._connection.nodes_except(node)):
+            return
+        while not await self._is_frozen(node, others):
+            await asyncio.sleep(_PROBE_INTERVAL_SECONDS)
+        if not limit.expired():
+            limit.reschedule(0)
+
+    async def _is_frozen(self, node: int, others: list[int]) -> bool:
+        """A full queue on the link delays all probes alike."""
+        responds = self._connection.responds
+        if await responds(node, _OWN_PROBE_SECONDS):
+            return False
+        for other in others:
+            began = time.monotonic()
+            if await responds(other, _OTHER_PROBE_SECONDS):
+                return not await responds(node, 1 + 4 * (time.monotonic() - began))
+        return False
