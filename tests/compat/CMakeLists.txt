@@ -101,6 +101,7 @@ function(trireme_grpc_test name script)
 endfunction()
 trireme_grpc_test(grpc_protos grpc/protos.py)
 trireme_grpc_test(libraries_python libraries/python_test.py)
+trireme_grpc_test(libraries_python_programs libraries/python_programs_test.py)
 trireme_grpc_test(libraries_packages libraries/packages_test.py)
 trireme_grpc_test(libraries_pipelining libraries/pipelining_test.py)
 trireme_grpc_test(libraries_faults libraries/scenarios_test.py
