@@ -98,14 +98,18 @@ func (r *shardReader) read(ctx context.Context) ([]*pb.ChildShard, error) {
 	}
 }
 
+func (r *shardReader) reportSkip() {
+	r.warn("skipping records that have expired, were trimmed or were lost in a restore")
+	if r.onExpired != nil {
+		r.onExpired(r.shardID)
+	}
+}
+
 func (r *shardReader) handle(event *pb.SubscribeToShardEvent) error {
 	// Otherwise the next reader would start later, or report the gap again.
 	mustPass := event.SkippedExpiredRecords || r.start.isLatest && r.done.number == ""
 	if event.SkippedExpiredRecords {
-		r.warn("skipping records that have expired, were trimmed or were lost in a restore")
-		if r.onExpired != nil {
-			r.onExpired(r.shardID)
-		}
+		r.reportSkip()
 	}
 	var batch []Record
 	size := 0

@@ -14,7 +14,10 @@ import (
 
 // A saved position is one of these, or that of a record.
 const (
-	shardEnd   = "end"
+	shardEnd = "end"
+	// A restore can open a shard again, so this is followed by its ending sequence
+	// number, or else by the position from which to find its end again.
+	endPrefix  = "end:"
 	timePrefix = "time:"
 )
 
@@ -38,6 +41,7 @@ type Subscriber struct {
 	positions map[string]string // Those in passed override them.
 	passed    map[string]position
 	known     map[string]bool
+	endings   map[string]string // Of the shards that were closed at the start.
 	waiting   []waitingShard
 	ready     []page
 }
@@ -48,6 +52,7 @@ type page struct {
 	records  []Record
 	passed   position
 	children []*pb.ChildShard
+	isLatest bool // At its end: reading has started at Latest.
 }
 
 type waitingShard struct {
@@ -70,6 +75,7 @@ func (c *Client) Subscribe(ctx context.Context, stream string, options *Subscrib
 		positions: map[string]string{},
 		passed:    map[string]position{},
 		known:     map[string]bool{},
+		endings:   map[string]string{},
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	start := s.options.Start
@@ -79,6 +85,7 @@ func (c *Client) Subscribe(ctx context.Context, stream string, options *Subscrib
 	// All records of a shard that comes later are newer than the start.
 	s.options.Start = TrimHorizon()
 	if err = s.addListed(listed.Shards, start); err == nil {
+		s.reportMissingShards()
 		err = s.begin(ctx, start.isLatest)
 	}
 	if err != nil {
@@ -95,8 +102,17 @@ func (s *Subscriber) addListed(shards []*pb.Shard, start Start) error {
 		// Parents are listed first, and one that is not listed has expired.
 		parents := slices.DeleteFunc([]string{shard.ParentShardId, shard.AdjacentParentShardId},
 			func(parent string) bool { return !s.known[parent] })
-		if saved == shardEnd || start.isLatest && shard.SequenceNumberRange.GetEndingSequenceNumber() != "" {
-			s.known[id], s.positions[id] = true, shardEnd
+		ending := shard.SequenceNumberRange.GetEndingSequenceNumber()
+		s.endings[id] = ending
+		saved, hasEnded := strings.CutPrefix(saved, endPrefix)
+		wasFinished := saved == shardEnd || hasEnded && isDecimal(saved)
+		if wasFinished && (ending == "" || hasEnded && saved != ending) {
+			return invalid("the positions say that %s of %s has ended, but the stream has since been "+
+				"restored from a backup or created again; start without Positions, at a time or "+
+				"at TrimHorizon", id, s.stream)
+		}
+		if wasFinished || start.isLatest && ending != "" {
+			s.known[id], s.positions[id] = true, endPrefix+ending
 			continue
 		}
 		reader := s.add(id, shard.HashKeyRange, parents)
@@ -106,7 +122,7 @@ func (s *Subscriber) addListed(shards []*pb.Shard, start Start) error {
 			reader.start = AtTime(time.UnixMilli(ms))
 		} else if done, isValid := parsePosition(saved); isValid {
 			reader.done, s.passed[id] = done, done
-		} else if isSaved {
+		} else if isSaved && (!hasEnded || saved != "") {
 			return invalid("the position of %s is malformed: %q", id, saved)
 		}
 		if !reader.start.at.IsZero() {
@@ -114,6 +130,16 @@ func (s *Subscriber) addListed(shards []*pb.Shard, start Start) error {
 		}
 	}
 	return nil
+}
+
+// reportMissingShards reports the unfinished shards that have expired, or were
+// lost in a restore.
+func (s *Subscriber) reportMissingShards() {
+	for id, saved := range s.options.Positions {
+		if !s.known[id] && !strings.HasPrefix(saved, shardEnd) {
+			s.client.newShardReader(s.stream, id, nil, &s.options.ReaderOptions).reportSkip()
+		}
+	}
 }
 
 // noteTime keeps the position of a shard until it has one of a record.
@@ -154,7 +180,7 @@ func (s *Subscriber) begin(ctx context.Context, isLatest bool) error {
 }
 
 func (s *Subscriber) startReaders() {
-	isOpen := func(id string) bool { return s.positions[id] != shardEnd }
+	isOpen := func(id string) bool { return !strings.HasPrefix(s.positions[id], shardEnd) }
 	s.waiting = slices.DeleteFunc(s.waiting, func(shard waitingShard) bool {
 		if slices.ContainsFunc(shard.parents, isOpen) {
 			return false
@@ -162,7 +188,7 @@ func (s *Subscriber) startReaders() {
 		go func() {
 			children, err := shard.reader.read(s.ctx)
 			if err == nil {
-				err = s.send(page{shardID: shard.reader.shardID, children: children})
+				err = s.send(page{shardID: shard.reader.shardID, children: children, isLatest: shard.reader.start.isLatest})
 			}
 			if err != nil {
 				s.cancel(err)
@@ -209,8 +235,18 @@ func (s *Subscriber) advance() bool {
 }
 
 func (s *Subscriber) endShard(end page) {
-	delete(s.passed, end.shardID)
-	s.positions[end.shardID] = shardEnd
+	id := end.shardID
+	mark := s.positions[id]
+	if passed, hasPassed := s.passed[id]; hasPassed {
+		mark = passed.String()
+	}
+	mark = cmp.Or(s.endings[id], mark)
+	delete(s.passed, id)
+	s.positions[id] = endPrefix + mark
+	// Without a position, the next run would read what came before the start.
+	if mark == "" && end.isLatest {
+		s.positions[id] = shardEnd
+	}
 	for _, child := range end.children {
 		if !s.known[child.ShardId] {
 			s.add(child.ShardId, child.HashKeyRange, child.ParentShards)

@@ -71,7 +71,8 @@ class NodeFaultsTest(DriverTest):
                 words = "subscribe", stream, positions, limit
                 self.finish(self.start(reader, name, *words, output=output))
             self.assertEqual(by_key(pairs_in(output)), by_key(rounds(1, 90)), name)
-            self.assertEqual(json.loads(positions.read_text())[shard_id(0)], "end")
+            finished = json.loads(positions.read_text())[shard_id(0)]
+            self.assertRegex(finished, r"^end:\d{56}$")
 
     def test_busy_producers_with_outdated_shards_and_a_killed_node(self):
         stream = "busy"

@@ -13,6 +13,8 @@ from trireme._records import hash_keys_of
 from trireme._subscription import Position
 from trireme.v1 import records_pb2 as pb
 
+# A restore can open a shard again, so "end" is followed by a colon and its ending
+# sequence number, or else by the position from which to find its end again.
 _END = "end"
 _TIME = "time:"
 _POLL_SECONDS = 0.005
@@ -40,35 +42,66 @@ def _resume(shard: Shard, text: str) -> None:
         raise invalid(f"the position of {shard.id} is malformed: {text!r}")
 
 
+def _position_text(shard: Shard) -> str:
+    if done := shard.done:
+        return "/".join(map(str, done))
+    if shard.start.type == pb.AT_TIMESTAMP:
+        return f"{_TIME}{max(0, shard.start.timestamp.ToMilliseconds())}"
+    return ""
+
+
 class Follower(Reader):
     def __init__(
         self, connection: Connection, stream: str, options: SubscriberOptions
     ) -> None:
         super().__init__(connection, stream, options)
         self._saved = dict(options.get("positions") or {})
+        for shard_id, saved in self._saved.items():
+            if not isinstance(saved, str):
+                raise invalid(f"the position of {shard_id} is malformed: {saved!r}")
         self._waiting: dict[str, _Waiting] = {}
         self._reading: dict[str, Shard] = {}
-        self._ended: set[str] = set()
+        self._ended: dict[str, str] = {}  # With their positions.
+        self._endings: dict[str, str] = {}  # As listed at the start.
 
     async def open(self) -> None:
         listed = (await _streams.list_shards(self._connection, self._stream)).shards
         known = {one.shard_id for one in listed}
         start = _OLDEST if self._saved else self._start
         for one in listed:
-            saved = self._saved.get(one.shard_id)
-            is_closed = one.sequence_number_range.ending_sequence_number
-            if saved == _END or (is_closed and start.type == pb.LATEST):
-                self._ended.add(one.shard_id)
+            ending = one.sequence_number_range.ending_sequence_number
+            self._endings[one.shard_id] = ending
+            if self._was_finished(one.shard_id) or (ending and start.type == pb.LATEST):
+                self._ended[one.shard_id] = f"{_END}:{ending}"
                 continue
             shard = Shard(one.shard_id, hash_keys_of(one.hash_key_range), start, None)
-            if saved:
-                _resume(shard, saved)
+            if self._saved.get(shard.id, f"{_END}:") != f"{_END}:":
+                _resume(shard, self._saved[shard.id].removeprefix(f"{_END}:"))
             # A parent that is not listed has expired.
             parents = known & {one.parent_shard_id, one.adjacent_parent_shard_id}
             self._waiting[shard.id] = _Waiting(shard, list(parents))
+        for shard_id, saved in self._saved.items():
+            if shard_id not in known and not saved.startswith(_END):
+                self._report_skip(shard_id)
         self._begin_shards()
         if start.type == pb.LATEST:
             await self._wait_until_begun()
+
+    def _was_finished(self, shard_id: str) -> bool:
+        saved, ending = self._saved.get(shard_id, ""), self._endings[shard_id]
+        kind, _, number = saved.partition(":")
+        if saved != _END and not (kind == _END and number.isdecimal()):
+            return False
+        if ending and number in ("", ending):
+            return True
+        raise invalid(
+            f"the positions say that {shard_id} of {self._stream} has ended, but the "
+            "stream has since been restored from a backup or created again; start "
+            "without positions, at a time or at 'trim_horizon'"
+        )
+
+    async def _confirm_caught_up(self) -> None:
+        await self._confirm_shards(self._reading)
 
     async def _wait_until_begun(self) -> None:
         """Records that are put after this are read."""
@@ -87,13 +120,17 @@ class Follower(Reader):
 
     def _begin_shards(self) -> None:
         for shard, parents in list(self._waiting.values()):
-            if self._ended.issuperset(parents):
+            if all(parent in self._ended for parent in parents):
                 self._reading[shard.id] = self._waiting.pop(shard.id).shard
                 self._spawn(self._follow(shard))
 
     async def _follow(self, shard: Shard) -> None:
         children = await self._read(shard)
-        self._ended.add(self._reading.pop(shard.id).id)
+        del self._reading[shard.id]
+        mark = self._endings.get(shard.id) or _position_text(shard)
+        # Without a position, the next run would read what came before the start.
+        is_lost = not mark and shard.start.type == pb.LATEST
+        self._ended[shard.id] = _END if is_lost else f"{_END}:{mark}"
         for child in children:
             known = (self._waiting, self._reading, self._ended)
             if not any(child.shard_id in shards for shards in known):
@@ -103,12 +140,9 @@ class Follower(Reader):
         self._begin_shards()
 
     async def positions(self) -> dict[str, str]:
-        positions = dict.fromkeys(self._ended, _END)
+        positions = dict(self._ended)
         waiting = [one.shard for one in self._waiting.values()]
         for shard in (*waiting, *self._reading.values()):
-            if done := shard.done:
-                positions[shard.id] = "/".join(map(str, done))
-            elif shard.start.type == pb.AT_TIMESTAMP:
-                since_ms = max(0, shard.start.timestamp.ToMilliseconds())
-                positions[shard.id] = f"{_TIME}{since_ms}"
+            if text := _position_text(shard):
+                positions[shard.id] = text
         return positions

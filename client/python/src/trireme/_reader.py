@@ -12,17 +12,25 @@ import itertools
 import math
 import threading
 import time
-from collections.abc import Callable, Coroutine, Iterator
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator, Mapping
 from typing import Any, TypedDict
 
 from trireme import _loop
 from trireme._connection import Connection
-from trireme._errors import ClosedError, log
+from trireme._errors import ClosedError, Error, UnavailableError, invalid, log
 from trireme._records import WHOLE_RECORD, Record, unpack
-from trireme._subscription import Position, Start, position_of, resume_at, subscribe
+from trireme._subscription import (
+    Position,
+    Start,
+    after,
+    position_of,
+    resume_at,
+    subscribe,
+)
 from trireme.v1 import records_pb2 as pb
 
 _BATCH_BYTES_MAX = 4 << 20
+_CHECK_SECONDS = 0.05
 _SKIP_WARNING = (
     "skipping records that have expired, were trimmed or were lost in a restore"
 )
@@ -30,7 +38,7 @@ _SKIP_WARNING = (
 
 class ReaderOptions(TypedDict, total=False):
     start: Start
-    idle_timeout: float
+    idle_timeout: float | None
     on_records_expired: Callable[[str], object]
     decompress_all: bool
 
@@ -39,6 +47,12 @@ def lease_clock() -> float:
     """It also counts the time for which the machine is suspended, on Linux."""
     boot_time = getattr(time, "CLOCK_BOOTTIME", None)
     return time.monotonic() if boot_time is None else time.clock_gettime(boot_time)
+
+
+def seconds_of(name: str, value: object) -> float:
+    if isinstance(value, bool) or not isinstance(value, int | float) or not value >= 0:
+        raise invalid(f"{name} is {value!r}; use a number of seconds, or leave it out")
+    return value
 
 
 class Shard:
@@ -59,6 +73,12 @@ class Shard:
         self.is_idle = asyncio.Event()  # No page is waiting or being processed.
         self.is_idle.set()
         self.has_begun = False
+        # Where the last event has ended, if it is processed and had caught up.
+        self.tip: pb.StartingPosition | None = None
+        self.error: Error | None = None  # Since the last event.
+
+    def note_error(self, error: Error) -> None:
+        self.tip, self.error = None, error
 
 
 def _is_after(record: Record, done: Position) -> bool:
@@ -72,7 +92,9 @@ class Reader:
         self._connection = connection
         self._stream = stream
         self._start = position_of(options.get("start", "trim_horizon"))
-        self._idle_timeout = float(options.get("idle_timeout", math.inf))
+        self._idle_timeout = seconds_of(
+            "idle_timeout", options.get("idle_timeout", math.inf)
+        )
         self._on_expired = options.get("on_records_expired")
         self._decompress_all = options.get("decompress_all", False)
         self._valid_until = math.inf  # By lease_clock.
@@ -96,6 +118,8 @@ class Reader:
 
     def take(self, count: int) -> list[Record] | None:
         """Returns records of one shard. After None, call `wait`."""
+        if not isinstance(count, int) or count < 1:
+            raise invalid(f"records_max is {count!r}; use an integer of at least 1")
         self.finish_current()
         while self._failure is None and not self._is_stopped:
             if self._held is None:
@@ -159,18 +183,70 @@ class Reader:
     async def wait(self) -> bool:
         """Returns whether the iteration continues."""
         self._idle_since = self._idle_since or time.monotonic()
-        left = self._idle_since + self._idle_timeout - time.monotonic()
+        idle = asyncio.create_task(
+            self._await_idleness(self._idle_since + self._idle_timeout)
+        )
+        idle.add_done_callback(lambda _: self._changed.set())
         try:
-            async with asyncio.timeout(None if left == math.inf else left):
-                while not (self._ready or self._is_stopped or self._failure):
-                    self._changed.clear()
-                    await self._changed.wait()
-        except TimeoutError:
-            self._idle_since = None
-            return False
+            while not (self._ready or self._is_stopped or self._failure):
+                if idle.done():
+                    self._idle_since = None
+                    idle.result()
+                    return False
+                self._changed.clear()
+                await self._changed.wait()
+        finally:
+            await _loop.cancel(idle)
         if self._failure:
             raise self._failure
         return not self._is_stopped
+
+    async def _await_idleness(self, deadline: float) -> None:
+        await asyncio.sleep(deadline - time.monotonic())
+        await self._confirm_caught_up()
+
+    async def _confirm_caught_up(self) -> None:
+        """Returns once it is certain that nothing is left to read, or raises."""
+        raise NotImplementedError
+
+    async def _confirm_shards(self, shards: Mapping[str, Shard]) -> None:
+        """`shards` may change meanwhile."""
+        unread: list[Shard] = []
+        try:
+            async with asyncio.timeout(self._connection.timeout):
+                while True:
+                    unread = list(shards.values())
+                    if all(shard.tip for shard in unread):
+                        async with asyncio.TaskGroup() as group:
+                            probes = [group.create_task(self._probe(s)) for s in unread]
+                        is_current = unread == list(shards.values())
+                        if is_current and all(probe.result() for probe in probes):
+                            return
+                    await asyncio.sleep(_CHECK_SECONDS)
+        except TimeoutError:
+            shard = max(unread, key=lambda one: (bool(one.error), not one.tip))
+            cause = shard.error or "the node has not reported the newest record"
+            raise self._not_caught_up(shard.id, cause) from None
+        except ExceptionGroup as errors:
+            raise errors.exceptions[0] from None
+
+    async def _probe(self, shard: Shard) -> bool:
+        """The last event may be old, but a new subscription passes a read barrier."""
+        if not (tip := shard.tip):
+            return False
+        async with contextlib.aclosing(self._subscribe(shard, tip)) as events:
+            event = await anext(events)
+        is_open = event.continuation_sequence_number
+        if event.records or event.millis_behind_latest or not is_open:
+            shard.tip = None  # The shard's next event prompts the next probe.
+        return shard.tip is not None
+
+    def _not_caught_up(self, shard_id: str, cause: object) -> Error:
+        return UnavailableError(
+            "Unavailable",
+            f"{shard_id} of {self._stream} may have unread records, but none has "
+            f"arrived within idle_timeout and the client's timeout: {cause}",
+        )
 
     async def close(self) -> None:
         self.stop()
@@ -198,11 +274,14 @@ class Reader:
         self._changed.set()
 
     def _notify(
-        self, callback: Callable[[str], object] | None, shard: Shard, warning: str
+        self, callback: Callable[[str], object] | None, shard_id: str, warning: str
     ) -> None:
-        log.warning("%s of %s: %s", shard.id, self._stream, warning)
+        log.warning("%s of %s: %s", shard_id, self._stream, warning)
         if callback:
-            self._offer(functools.partial(callback, shard.id))
+            self._offer(functools.partial(callback, shard_id))
+
+    def _report_skip(self, shard_id: str) -> None:
+        self._notify(self._on_expired, shard_id, _SKIP_WARNING)
 
     def _revoke(self, shard: Shard) -> None:
         shard.is_revoked = True
@@ -211,13 +290,21 @@ class Reader:
                 self._ready.remove(shard)
                 shard.is_idle.set()
 
+    def _subscribe(
+        self, shard: Shard, start: pb.StartingPosition
+    ) -> AsyncGenerator[pb.SubscribeToShardEvent, None]:
+        return subscribe(
+            self._connection, self._stream, shard.id, start, shard.note_error
+        )
+
     async def _read(self, shard: Shard) -> list[pb.ChildShard]:
         """Returns the shard's children once the user has processed all of it."""
         start = resume_at(shard.done) if shard.done else shard.start
-        events = subscribe(self._connection, self._stream, shard.id, start)
+        events = self._subscribe(shard, start)
         children: list[pb.ChildShard] = []
         async with contextlib.aclosing(events):
             async for event in events:
+                shard.tip = shard.error = None
                 is_anchor = start.type == pb.LATEST and not shard.done
                 if is_anchor and event.records:
                     shard.start = pb.StartingPosition(
@@ -226,7 +313,7 @@ class Reader:
                     )
                 shard.has_begun = True
                 if event.skipped_expired_records:
-                    self._notify(self._on_expired, shard, _SKIP_WARNING)
+                    self._report_skip(shard.id)
                 if event.records:
                     await self._deliver(shard, event)
                 # Otherwise the next reader would start later, or report the gap again.
@@ -234,6 +321,8 @@ class Reader:
                 if number and (is_anchor or event.skipped_expired_records):
                     passed = Position(int(number), WHOLE_RECORD)
                     shard.done = max(passed, shard.done or passed)
+                if number and not event.millis_behind_latest:
+                    shard.tip = after(event)
                 children = list(event.child_shards)
         return children
 

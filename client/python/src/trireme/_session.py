@@ -19,11 +19,12 @@ _Reader = TypeVar("_Reader", Follower, Worker)
 
 
 def check_options(given: Any, known: type) -> None:
-    """It also removes those that are None, so that their defaults apply."""
+    """It also removes those that are None, unless a user may mean "never" by that."""
     if unexpected := given.keys() - known.__annotations__.keys():
         raise TypeError(f"unexpected keyword argument '{min(unexpected)}'")
     for name in [name for name, value in given.items() if value is None]:
-        del given[name]
+        if name not in ("start", "checkpoint_interval", "lease_duration"):
+            del given[name]
 
 
 def keeping(exception: object) -> contextlib.AbstractContextManager[None]:

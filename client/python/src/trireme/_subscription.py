@@ -2,7 +2,7 @@
 
 import asyncio
 import datetime
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Callable
 from typing import Any, Literal, NamedTuple
 
 import grpc
@@ -41,8 +41,19 @@ def resume_at(done: Position) -> pb.StartingPosition:
     )
 
 
+def after(event: pb.SubscribeToShardEvent) -> pb.StartingPosition:
+    return pb.StartingPosition(
+        type=pb.AFTER_SEQUENCE_NUMBER,
+        sequence_number=event.continuation_sequence_number,
+    )
+
+
 async def subscribe(
-    connection: Connection, stream: str, shard_id: str, start: pb.StartingPosition
+    connection: Connection,
+    stream: str,
+    shard_id: str,
+    start: pb.StartingPosition,
+    on_retry: Callable[[Error], None] | None = None,
 ) -> AsyncGenerator[pb.SubscribeToShardEvent, None]:
     """Ends with the shard, or with an error that a retry cannot fix."""
     request = pb.SubscribeToShardRequest(
@@ -63,18 +74,15 @@ async def subscribe(
                         yield event
                         if not event.continuation_sequence_number:
                             return
-                        request.starting_position.CopyFrom(
-                            pb.StartingPosition(
-                                type=pb.AFTER_SEQUENCE_NUMBER,
-                                sequence_number=event.continuation_sequence_number,
-                            )
-                        )
+                        request.starting_position.CopyFrom(after(event))
                 finally:
                     call.cancel()
             await retries.pause(unknown("the node has ended the call"))
         except Error as error:
             if not is_transient(error):
                 raise
+            if on_retry:
+                on_retry(error)
             await retries.pause(error)
 
 

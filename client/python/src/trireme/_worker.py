@@ -20,7 +20,8 @@ from trireme._errors import (
     log,
     make_error,
 )
-from trireme._reader import Reader, ReaderOptions, Shard, lease_clock
+from trireme._peers import POLL_SECONDS, Peers
+from trireme._reader import Reader, ReaderOptions, Shard, lease_clock, seconds_of
 from trireme._records import hash_keys_of
 from trireme._subscription import Position
 from trireme.v1 import consumer_groups_pb2 as pb
@@ -79,8 +80,12 @@ class Worker(Reader):
     ) -> None:
         super().__init__(connection, stream, options)
         self._on_lost = options.get("on_lease_lost")
-        self._checkpoint_interval = options.get("checkpoint_interval", 1)
-        self._lease_seconds = options.get("lease_duration", 10)
+        self._checkpoint_interval = seconds_of(
+            "checkpoint_interval", options.get("checkpoint_interval", 1)
+        )
+        self._lease_seconds = seconds_of(
+            "lease_duration", options.get("lease_duration", 10)
+        )
         if self._checkpoint_interval <= 0:
             raise invalid("checkpoint_interval must be greater than 0")
         if not 1 <= self._lease_seconds <= 3600:
@@ -148,6 +153,25 @@ class Worker(Reader):
         if isinstance(current, _Lease) and current.checkpointed != current.done:
             message = f"this worker no longer holds the lease on {current.id}"
             raise LeaseLostError("LeaseLostException", message)
+
+    async def _confirm_caught_up(self) -> None:
+        group, lease = self._join_request.group_name, self._lease_seconds
+        peers = Peers(self._connection, self._stream, group, self.id, lease)
+        # A lease can take so long to expire, or to be handed to this worker.
+        patience = 3 * lease + self._hand_off_seconds + self._connection.timeout
+        while True:
+            own, unread = dict(self._leases), None
+            try:
+                async with asyncio.timeout(patience):
+                    while unread := await peers.find_unread(own):
+                        await asyncio.sleep(POLL_SECONDS)
+                        own = dict(self._leases)
+            except TimeoutError:
+                cause = f"no live worker of group {group} is known to read it"
+                raise self._not_caught_up(unread or "a shard", cause) from None
+            await self._confirm_shards(self._leases)
+            if own == self._leases:
+                return
 
     # --- membership ---
 
@@ -228,7 +252,7 @@ class Worker(Reader):
         if lease.is_finished or lease.is_releasing:
             self._beat_now.set()
         else:
-            self._notify(self._on_lost, lease, "this worker has lost the lease")
+            self._notify(self._on_lost, lease.id, "this worker has lost the lease")
 
     async def _process(self, lease: _Lease) -> None:
         retries = Retries(f"the subscription to {lease.id} of {self._stream}")
