@@ -74,9 +74,9 @@ struct ReadingOptions {
   // shards over too, if there are other workers, and takes no new ones until a
   // lease duration after the processor has returned.
   absl::Duration stall_timeout = absl::InfiniteDuration();
-  // Only what a Producer compressed is decompressed. Other zstd frames stay as
-  // they are, and so do single records of a Producer up to release 0.3.
-  bool keeps_other_frames = false;
+  // Also decompresses the zstd frames that no Producer has marked as its own,
+  // such as the unaggregated records of a Producer up to release 0.3.
+  bool decompress_all = false;
 };
 
 struct ConsumerOptions {

@@ -19,8 +19,11 @@ namespace trireme::client {
 absl::Status Unpack(v1::Record record, const HashKeyRange* range,
                     std::vector<UserRecord>* to);
 // The same. It adds the number of user records that it leaves out to `resent`.
+// A zstd frame that no Producer has marked as its own is decompressed only with
+// `decompress_all`.
 absl::Status Unpack(v1::Record record, const HashKeyRange* range,
-                    std::vector<UserRecord>* to, uint64_t* resent);
+                    std::vector<UserRecord>* to, uint64_t* resent,
+                    bool decompress_all = false);
 
 }  // namespace trireme::client
 

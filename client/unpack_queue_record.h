@@ -13,9 +13,9 @@ namespace trireme::client {
 
 // Decompresses and deaggregates `record`; a plain record gives itself. The user
 // records share one receipt handle, so acknowledge it after the last of them.
-// Errors: those of Unpack (client/unpack.h).
+// `decompress_all` and the errors are those of Unpack (client/unpack.h).
 absl::StatusOr<std::vector<UserRecord>> UnpackQueueRecord(
-    const v1::QueueRecord& record);
+    const v1::QueueRecord& record, bool decompress_all = false);
 
 }  // namespace trireme::client
 

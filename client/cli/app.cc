@@ -208,6 +208,12 @@ CLI::Option* AddDeaggregateFlag(CLI::App& app, bool& value) {
                       "their user records");
 }
 
+CLI::Option* AddDecompressAllFlag(CLI::App& app, bool& value) {
+  return app.add_flag("--decompress-all", value,
+                      "Decompress every record that is a zstd frame, not only "
+                      "those that Trireme's producer has marked as its own");
+}
+
 CLI::Option* AddShardOption(CLI::App& app, const std::string& name,
                             std::string& id, const std::string& help) {
   return app

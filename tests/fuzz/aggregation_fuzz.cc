@@ -35,8 +35,10 @@ void ReadBytes(Input& input, std::string data) {
   record.set_data(data);
   const client::HashKeyRange range{input.Number(), absl::Uint128Max() >> 1};
   std::vector<UserRecord> records;
+  uint64_t resent = 0;
   const absl::Status status =
-      client::Unpack(record, input.Mostly(2) ? nullptr : &range, &records);
+      client::Unpack(record, input.Mostly(2) ? nullptr : &range, &records,
+                     &resent, /*decompress_all=*/true);
   CHECK(status.ok() || absl::IsResourceExhausted(status), status.ToString());
   uint64_t bytes = 0;
   for (const UserRecord& user : records) bytes += user.data.size();

@@ -436,6 +436,8 @@ void AddConsumeCommand(CLI::App& app, Session& session) {
   consume->add_flag(
       "--raw", options->raw,
       "Deliver records as stored, without decompressing or deaggregating them");
+  AddDecompressAllFlag(*consume, consumer.reading.decompress_all)
+      ->excludes("--raw");
   AddFunctionFlags(*consume, options->function);
   consume->callback([&session, options] {
     session.command = [&session, options] {

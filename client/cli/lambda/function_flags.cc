@@ -126,10 +126,6 @@ void AddFunctionProcessFlags(CLI::App& app, FunctionWorkerOptions& worker) {
                "Deliver the user records of an aggregated record separately. "
                "Filters and a parallelization factor imply this")
       ->excludes("--raw");
-  app.add_flag("--decompress", worker.decompress,
-               "Decompress every record that is a zstd frame, not only those "
-               "that Trireme's producer compressed")
-      ->excludes("--raw");
   app.add_flag("--shared-tmp", function.shares_tmp,
                "Let the processes use the system's /tmp instead of their own");
   app.add_option_function<std::string>(

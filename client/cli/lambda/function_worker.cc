@@ -76,7 +76,6 @@ void SetReading(FunctionWorkerOptions& options) {
   reading.unpack =
       !options.raw && (options.deaggregate || NeedsUserRecords(batches));
   reading.decompress = !options.raw;
-  reading.keeps_other_frames = !options.decompress;
   reading.consumer_arn = options.mapping.consumer_arn;
   // A shard needs only its next event ready, and there may be many shards.
   reading.buffer_bytes_max = 1;

@@ -21,7 +21,6 @@ struct FunctionWorkerOptions {
   std::optional<PolledServer::Options> metrics;
   int restarts_max = -1;  // After consecutive failed starts; -1: unlimited.
   bool deaggregate = false;
-  bool decompress = false;
   bool raw = false;
 };
 

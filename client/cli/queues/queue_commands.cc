@@ -8,9 +8,11 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "client/cli/output/record_format.h"
 #include "client/cli/output/standard_output.h"
 #include "client/cli/output/table.h"
+#include "client/cli/queues/drained_backlog.h"
 #include "client/cli/queues/queue_worker.h"
 #include "client/cli/session/commands.h"
 #include "client/cli/session/conclude.h"
@@ -33,6 +35,7 @@ struct QueueOptions {
   bool dead_letters = false;
   bool acknowledge = false;
   bool deaggregate = false;
+  bool decompress_all = false;
   std::optional<RecordFormat> format;
   std::vector<std::string> handles;
 
@@ -229,7 +232,7 @@ void PrintJob(Session& session, const v1::QueueRecord& record,
 void PrintReceived(Session& session, const v1::QueueRecord& record,
                    const QueueOptions& options) {
   if (options.deaggregate) {
-    const auto jobs = client::UnpackQueueRecord(record);
+    const auto jobs = client::UnpackQueueRecord(record, options.decompress_all);
     if (jobs.ok()) {
       for (const client::UserRecord& job : *jobs)
         PrintJob(session, record, job, options);
@@ -246,6 +249,24 @@ void PrintReceived(Session& session, const v1::QueueRecord& record,
   PrintJob(session, record, stored, options);
 }
 
+// Returns no records only if none is waiting.
+absl::StatusOr<std::vector<v1::QueueRecord>> ReceiveUnlessDrained(
+    client::Client& client, v1::ReceiveQueueRecordsRequest request,
+    absl::Duration timeout) {
+  const absl::Time deadline =
+      absl::Now() + absl::Seconds(request.wait_time_seconds()) + timeout;
+  while (true) {
+    auto records = client.ReceiveQueueRecords(request);
+    if (!records.ok() || !records->empty()) return records;
+    const absl::Status drained =
+        DrainedBacklog(client, request.queue()).status();
+    if (drained.ok()) return records;
+    if (!absl::IsUnavailable(drained) || absl::Now() >= deadline)
+      return drained;
+    request.set_wait_time_seconds(1);
+  }
+}
+
 int Receive(Session& session, client::Client& client,
             const QueueOptions& options) {
   v1::ReceiveQueueRecordsRequest request;
@@ -254,7 +275,10 @@ int Receive(Session& session, client::Client& client,
   request.set_wait_time_seconds(options.wait_s);
   if (options.visibility_timeout_s)
     request.set_visibility_timeout_seconds(*options.visibility_timeout_s);
-  const auto records = client.ReceiveQueueRecords(request, options.line());
+  const auto records =
+      options.dead_letters
+          ? client.ReceiveQueueRecords(request, options.line())
+          : ReceiveUnlessDrained(client, request, session.timeout);
   if (!records.ok()) return session.Fail(records.status());
   v1::SettleQueueRecordsRequest received;
   received.set_queue(options.name);
@@ -297,9 +321,11 @@ int Restore(Session& session, client::Client& client,
 }
 
 void AddReceiveOptions(CLI::App* receive, QueueOptions* options) {
-  receive->add_option(
-      "--limit", options->limit,
-      "Maximum number of records to receive, from 1 to 10 [default: 10]");
+  receive
+      ->add_option(
+          "--limit", options->limit,
+          "Maximum number of records to receive, from 1 to 10 [default: 10]")
+      ->check(InRange(1, kQueueBatchMax));
   receive->add_option(
       "--wait", options->wait_s,
       "Seconds to wait for the first record, from 0 to 20 [default: 9]");
@@ -309,6 +335,8 @@ void AddReceiveOptions(CLI::App* receive, QueueOptions* options) {
   receive->add_flag("--acknowledge", options->acknowledge,
                     "Acknowledge the records after printing them");
   AddDeaggregateFlag(*receive, options->deaggregate);
+  AddDecompressAllFlag(*receive, options->decompress_all)
+      ->needs("--deaggregate");
   AddFormatOption(*receive, options->format);
 }
 
@@ -355,9 +383,12 @@ void AddQueueWorkCommand(CLI::App& queue, Session& session) {
                     "Time limit for one job. A job that runs longer is stopped "
                     "and counts as failed [default: no limit]");
   AddDurationOption(*work, "--idle-exit", options->idle_exit,
-                    "Exit after this long without a job [default: never]");
+                    "Exit after this long without a job, once the backlog is "
+                    "empty. Fail if that is still unknown after --timeout "
+                    "[default: never]");
   work->add_flag("--raw", options->raw,
                  "Do not decompress or deaggregate records");
+  AddDecompressAllFlag(*work, options->decompress_all)->excludes("--raw");
   work->callback([&session, options] {
     session.command = [&session, options] {
       return RunQueueWorker(session, *options);

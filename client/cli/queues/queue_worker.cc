@@ -15,9 +15,11 @@
 #include "client/cli/output/exit_code.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/standard_output.h"
+#include "client/cli/queues/drained_backlog.h"
 #include "client/cli/queues/job_process.h"
 #include "client/cli/queues/queue_leases.h"
 #include "client/error.h"
+#include "client/status_macros.h"
 #include "client/unpack_queue_record.h"
 #include "proto/queue_limits.h"
 
@@ -39,11 +41,13 @@ class QueueWorker {
   // Cancelling `receiver` stops the worker; `settler` must keep working then.
   QueueWorker(Session& session, const QueueWorkOptions& options,
               std::vector<std::string> command, uint32_t timeout_s,
-              client::Client& receiver, client::Client& settler)
+              absl::Duration others_timeout, client::Client& receiver,
+              client::Client& settler)
       : session_(session),
         options_(options),
         command_(std::move(command)),
         timeout_s_(timeout_s),
+        others_timeout_(others_timeout),
         receiver_(receiver),
         settler_(settler),
         leases_(std::in_place, settler, options.queue, timeout_s,
@@ -90,9 +94,47 @@ class QueueWorker {
                          absl::Condition(this, &QueueWorker::HasFreeThread));
     return options_.concurrency - unfinished_;
   }
-  bool IsIdleForTooLong() {
+  // The time since --idle-exit has passed, which is negative until then.
+  absl::Duration Overtime() {
     absl::MutexLock lock(&mu_);
-    return unfinished_ == 0 && absl::Now() - busy_at_ >= options_.idle_exit;
+    if (unfinished_ > 0) return -absl::InfiniteDuration();
+    return absl::Now() - busy_at_ - options_.idle_exit;
+  }
+
+  // Whether the worker may exit, after a receive without records.
+  absl::StatusOr<bool> IsIdle() {
+    if (Overtime() < absl::ZeroDuration()) return false;
+    const absl::Time now = absl::Now();
+    CLIENT_ASSIGN_OR_RETURN(const v1::QueueBacklog backlog,
+                            DrainedBacklog(receiver_, options_.queue));
+    if (backlog.in_flight_records() <= PendingRetries()) return true;
+    // The records of a receiver that has crashed return within a visibility
+    // timeout. Those that stay in flight for longer have a live receiver.
+    if (!others_live_at_.has_value()) {
+      others_live_at_ = now + others_timeout_ + kReceiveRetryPause;
+      Report(absl::StrCat("waiting up to ",
+                          absl::FormatDuration(others_timeout_),
+                          " for the records that other receivers hold"));
+    }
+    return now >= *others_live_at_;
+  }
+
+  void Retry(const v1::QueueRecord& record) {
+    leases_->Retry(record);
+    absl::MutexLock lock(&mu_);
+    ForgetDueRetries();
+    retries_due_.push_back(
+        absl::Now() +
+        absl::Seconds(options_.retry_delay_s.value_or(timeout_s_)));
+  }
+  size_t PendingRetries() {
+    absl::MutexLock lock(&mu_);
+    ForgetDueRetries();
+    return retries_due_.size();
+  }
+  void ForgetDueRetries() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    while (!retries_due_.empty() && retries_due_.front() <= absl::Now())
+      retries_due_.pop_front();
   }
 
   // Takes no more records than can start, so other workers get the rest.
@@ -111,17 +153,25 @@ class QueueWorker {
           std::min<size_t>(AwaitFreeThreads(), kQueueBatchMax)));
       if (stop.cancelled()) return;
       auto records = receiver_.ReceiveQueueRecords(request);
-      if (records.ok()) {
-        reported.clear();
-        if (records->empty() && IsIdleForTooLong()) return;
+      absl::StatusOr<bool> is_idle = false;
+      if (!records.ok()) {
+        is_idle = records.status();
+      } else if (records->empty()) {
+        is_idle = IsIdle();
+      } else {
+        others_live_at_.reset();
         for (const v1::QueueRecord& record : *records) leases_->Hold(record);
         for (v1::QueueRecord& record : *records) AddJobs(std::move(record));
+      }
+      if (stop.cancelled() || is_idle.value_or(false)) return;
+      if (is_idle.ok()) {
+        reported.clear();
         continue;
       }
-      if (stop.cancelled()) return;
-      if (client::Classify(records.status()) == client::Failure::kRefused)
-        return Abort(records.status());
-      const std::string problem(records.status().message());
+      if (client::Classify(is_idle.status()) == client::Failure::kRefused ||
+          Overtime() >= session_.timeout)
+        return Abort(is_idle.status());
+      const std::string problem(is_idle.status().message());
       if (std::exchange(reported, problem) != problem)
         Report(absl::StrCat("cannot receive records: ", problem, "; retrying"));
       stop.WaitFor(kReceiveRetryPause);
@@ -130,7 +180,8 @@ class QueueWorker {
 
   absl::StatusOr<std::vector<client::UserRecord>> JobsIn(
       const v1::QueueRecord& record) const {
-    if (!options_.raw) return client::UnpackQueueRecord(record);
+    if (!options_.raw)
+      return client::UnpackQueueRecord(record, options_.decompress_all);
     client::UserRecord job;
     job.position.sequence_number = record.sequence_number();
     job.partition_key = record.partition_key();
@@ -145,7 +196,7 @@ class QueueWorker {
     if (!jobs.ok()) {
       Report(absl::StrCat("cannot unpack record ", record.sequence_number(),
                           ": ", jobs.status().message()));
-      leases_->Retry(record);
+      Retry(record);
       absl::MutexLock lock(&mu_);
       ++failed_;
       return;
@@ -219,7 +270,7 @@ class QueueWorker {
       from.has_failed |= !has_succeeded;
       is_last = --from.unfinished == 0;
     }
-    if (is_last && from.has_failed) leases_->Retry(from.record);
+    if (is_last && from.has_failed) Retry(from.record);
     if (is_last && !from.has_failed) Acknowledge(from.record);
     absl::MutexLock lock(&mu_);
     --unfinished_;
@@ -289,8 +340,11 @@ class QueueWorker {
   const QueueWorkOptions& options_;
   const std::vector<std::string> command_;
   const uint32_t timeout_s_;
+  const absl::Duration others_timeout_;  // Presumed of other receivers.
   client::Client& receiver_;
   client::Client& settler_;
+
+  std::optional<absl::Time> others_live_at_;  // The main thread's.
 
   absl::Mutex console_mu_;  // Serializes writes to the console.
 
@@ -299,6 +353,8 @@ class QueueWorker {
   size_t unfinished_ ABSL_GUARDED_BY(mu_) = 0;   // Those, and the running ones.
   bool is_closed_ ABSL_GUARDED_BY(mu_) = false;  // No more jobs will come.
   absl::Time busy_at_ ABSL_GUARDED_BY(mu_) = absl::Now();
+  // When the records whose jobs have failed here are delivered again.
+  std::deque<absl::Time> retries_due_ ABSL_GUARDED_BY(mu_);
   absl::Status error_ ABSL_GUARDED_BY(mu_);
   uint64_t succeeded_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t failed_ ABSL_GUARDED_BY(mu_) = 0;
@@ -330,9 +386,12 @@ int RunQueueWorker(Session& session, const QueueWorkOptions& options) {
   (void)std::signal(SIGPIPE, SIG_IGN);
   const uint32_t timeout_s = options.visibility_timeout_s.value_or(
       std::max(queue->visibility_timeout_seconds(), kQueueTimeoutSecondsMin));
-  const absl::Status status = QueueWorker(session, options, std::move(command),
-                                          timeout_s, **receiver, **settler)
-                                  .Run();
+  const absl::Duration others_timeout =
+      absl::Seconds(std::max(timeout_s, queue->visibility_timeout_seconds()));
+  const absl::Status status =
+      QueueWorker(session, options, std::move(command), timeout_s,
+                  others_timeout, **receiver, **settler)
+          .Run();
   return status.ok() ? static_cast<int>(kExitOk) : session.Fail(status);
 }
 

@@ -20,6 +20,7 @@ struct QueueWorkOptions {
   absl::Duration job_timeout = absl::InfiniteDuration();
   absl::Duration idle_exit = absl::InfiniteDuration();
   bool raw = false;  // A record is one job, as it is stored.
+  bool decompress_all = false;
 };
 
 // Runs `session.program` until Ctrl-C, and returns the exit code.

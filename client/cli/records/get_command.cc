@@ -155,7 +155,7 @@ int Get(Session& session, const GetOptions& options) {
     shards.clear();
     for (const v1::Shard& shard : listed) shards.push_back(shard.shard_id());
   }
-  UserRecords user_records(session.console());
+  UserRecords user_records(session.console(), options.what.decompress_all);
   if (options.what.deaggregate) {
     const absl::Status learned =
         user_records.Learn(**client, options.what.stream, listed);
@@ -193,6 +193,7 @@ Examples:
   AddLimitOption(*get, what.limit, "Exit after this many records");
   AddFormatOption(*get, what.format);
   AddDeaggregateFlag(*get, what.deaggregate);
+  AddDecompressAllFlag(*get, what.decompress_all)->needs("--deaggregate");
   get->add_flag("--follow", options->follow,
                 "Keep printing new records, like `trireme tail`");
   get->callback([&session, options] {

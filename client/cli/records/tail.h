@@ -20,8 +20,9 @@ struct TailOptions {
   std::string from = "latest";
   uint64_t limit = 0;  // 0: none.
   bool deaggregate = false;
+  bool decompress_all = false;
   std::optional<RecordFormat> format;  // Empty: as --output says.
-  // Ends when no record came for so long.
+  // Ends when no record came for so long, and every shard is caught up.
   absl::Duration idle_exit = absl::InfiniteDuration();
 };
 

@@ -1,6 +1,8 @@
 // trireme tail: records of a stream as they are pushed.
 #include <algorithm>
+#include <atomic>
 #include <list>
+#include <map>
 #include <memory>
 #include <set>
 #include <utility>
@@ -51,38 +53,95 @@ class Tail {
     for (const std::string& shard : shards.first) Follow(shard, from);
     for (;;) {
       std::set<std::string> children;
+      Idleness idleness = Idleness::kUnknown;
       {
         absl::MutexLock lock(&mu_);
-        const bool stirred =
-            mu_.AwaitWithDeadline(absl::Condition(this, &Tail::HasWorkOrEnds),
-                                  last_record_ + options_.idle_exit);
+        mu_.AwaitWithDeadline(absl::Condition(this, &Tail::HasWorkOrEnds),
+                              std::max(last_record_ + options_.idle_exit,
+                                       absl::Now() + kIdleCheckPeriod));
         if (ends_ || !error_.ok()) break;
-        const bool idle = absl::Now() >= last_record_ + options_.idle_exit;
-        if (!stirred && idle) break;
         children = std::exchange(to_follow_, {});
-        if (children.empty() && following_ == 0) break;
+        if (children.empty() && cursors_.empty()) break;
+        if (children.empty()) idleness = CheckIdleness();
       }
+      if (idleness == Idleness::kConfirmed) break;
+      if (idleness == Idleness::kReported) Resubscribe();
       for (const std::string& child : children) {
         // A child may also have records from before the starting time.
         Follow(child, from.has_timestamp() ? from : client::FromTrimHorizon());
       }
     }
-    subscribers_.clear();  // No callback runs any more.
+    Unsubscribe();
     absl::MutexLock lock(&mu_);
     return error_;
   }
 
  private:
+  static constexpr absl::Duration kIdleCheckPeriod = absl::Milliseconds(20);
+
+  // A shard that has been opened, and has not ended.
+  struct Cursor {
+    v1::StartingPosition next;
+    bool is_caught_up = false;  // According to its last event.
+    std::string problem = "the node has not reported the newest record";
+  };
+  // The last events of the shards may be old, or from a node that has been cut
+  // off since. A new subscription passes a read barrier, so it confirms them.
+  enum class Idleness : uint8_t { kUnknown, kReported, kConfirmed };
+
   bool HasWorkOrEnds() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return ends_ || !error_.ok() || !to_follow_.empty() || following_ == 0;
+    return ends_ || !error_.ok() || !to_follow_.empty() || cursors_.empty();
+  }
+
+  // Sets the error if a shard has not caught up within the session's timeout.
+  Idleness CheckIdleness() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const absl::Duration quiet = absl::Now() - last_record_;
+    if (quiet < options_.idle_exit) return Idleness::kUnknown;
+    for (const auto& [shard, cursor] : cursors_) {
+      if (cursor.is_caught_up) continue;
+      if (quiet >= options_.idle_exit + session_.timeout) {
+        error_ = absl::UnavailableError(absl::StrCat(
+            shard, " of stream '", options_.stream,
+            "' may have unread records, but none has arrived within "
+            "--idle-exit and --timeout: ",
+            cursor.problem));
+      }
+      return Idleness::kUnknown;
+    }
+    return has_resubscribed_ ? Idleness::kConfirmed : Idleness::kReported;
+  }
+
+  // No callback runs after this.
+  void Unsubscribe() {
+    is_unsubscribing_ = true;
+    for (client::Subscriber& subscriber : subscribers_)
+      subscriber.RequestStop();
+    subscribers_.clear();
+    is_unsubscribing_ = false;
+  }
+
+  void Resubscribe() {
+    Unsubscribe();
+    std::map<std::string, Cursor> cursors;
+    {
+      absl::MutexLock lock(&mu_);
+      for (auto& [shard, cursor] : cursors_) cursor = {.next = cursor.next};
+      cursors = cursors_;
+      has_resubscribed_ = true;
+    }
+    for (const auto& [shard, cursor] : cursors) Subscribe(shard, cursor.next);
   }
 
   void Follow(const std::string& shard, const v1::StartingPosition& from) {
     {
       absl::MutexLock lock(&mu_);
       if (!followed_.insert(shard).second) return;
-      ++following_;
+      cursors_[shard].next = from;
     }
+    Subscribe(shard, from);
+  }
+
+  void Subscribe(const std::string& shard, const v1::StartingPosition& from) {
     client::SubscriberOptions options;
     options.stream_name = options_.stream;
     options.consumer_arn = consumer_arn_;
@@ -94,9 +153,7 @@ class Tail {
     options.on_interruption = [this, shard](const absl::Status& status) {
       OnInterruption(shard, status);
     };
-    options.on_end = [this, shard](const absl::Status& status) {
-      OnEnd(shard, status);
-    };
+    options.on_end = [this](const absl::Status& status) { OnEnd(status); };
     subscribers_.emplace_back(client_, std::move(options));
   }
 
@@ -116,8 +173,20 @@ class Tail {
       }
     }
     error_.Update(printer_.Flush());
-    if (!options_.shard.empty() || event.child_shards().empty()) return;
+    // After the flush, because a slow reader of the output is not idleness.
+    if (!event.records().empty()) {
+      last_record_ = absl::Now();
+      has_resubscribed_ = false;
+    }
+    if (const std::string& number = event.continuation_sequence_number();
+        !number.empty()) {
+      cursors_[shard] = {.next = client::AfterSequenceNumber(number),
+                         .is_caught_up = event.millis_behind_latest() == 0};
+      return;
+    }
+    cursors_.erase(shard);
     ended_.insert(shard);
+    if (!options_.shard.empty()) return;
     for (const v1::ChildShard& child : event.child_shards()) {
       user_records_.Learn(child);
       // Else the end of the other parent will name it again.
@@ -130,7 +199,6 @@ class Tail {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (ends_) return;
     printer_.Print(shard, record);
-    last_record_ = absl::Now();
     ends_ = ++printed_ == options_.limit;
   }
 
@@ -153,6 +221,11 @@ class Tail {
   void OnInterruption(const std::string& shard, const absl::Status& status) {
     if (status.ok()) return;  // After 5 minutes, as planned.
     absl::MutexLock lock(&mu_);
+    cursors_[shard].is_caught_up = false;
+    cursors_[shard].problem = std::string(status.message());
+    // A registered consumer must wait to replace its own subscription.
+    if (has_resubscribed_ && client::Reason(status) == "ResourceInUseException")
+      return;
     if (interrupted_.empty()) {
       session_.console().err
           << "trireme: " << shard
@@ -168,14 +241,10 @@ class Tail {
     session_.console().err << "trireme: subscription restored" << std::endl;
   }
 
-  void OnEnd(const std::string& shard, const absl::Status& status) {
+  void OnEnd(const absl::Status& status) {
+    if (is_unsubscribing_ || session_.interrupt().cancelled()) return;
     absl::MutexLock lock(&mu_);
-    ended_.insert(shard);
-    interrupted_.erase(shard);
-    --following_;
-    if (!status.ok() && !absl::IsCancelled(status) && error_.ok()) {
-      error_ = status;
-    }
+    error_.Update(status);
   }
 
   void Interrupt() {
@@ -194,7 +263,8 @@ class Tail {
   RecordPrinter printer_ ABSL_GUARDED_BY(mu_);
   absl::Time last_record_ ABSL_GUARDED_BY(mu_) = absl::Now();
   uint64_t printed_ ABSL_GUARDED_BY(mu_) = 0;
-  int following_ ABSL_GUARDED_BY(mu_) = 0;  // Subscribers not ended.
+  bool has_resubscribed_ ABSL_GUARDED_BY(mu_) = false;  // Since last_record_.
+  std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
   // Those of the shards at the beginning that are followed sooner or later. Ids
   // are of one length: newer ones are greater.
   std::set<std::string> to_come_ ABSL_GUARDED_BY(mu_);
@@ -207,6 +277,7 @@ class Tail {
   absl::Status error_ ABSL_GUARDED_BY(mu_);
   bool ends_ ABSL_GUARDED_BY(mu_) = false;  // Limit reached or interrupted.
 
+  std::atomic<bool> is_unsubscribing_ = false;
   client::Cancellation::Hook on_interrupt_;
   std::list<client::Subscriber> subscribers_;  // Main thread's.
 };
@@ -261,7 +332,7 @@ int RunTail(Session& session, const TailOptions& options) {
     if (!consumer.ok()) return session.Fail(consumer.status());
     consumer_arn = consumer->consumer_arn();
   }
-  UserRecords user_records(session.console());
+  UserRecords user_records(session.console(), options.decompress_all);
   if (options.deaggregate) {
     const absl::Status learned =
         user_records.Learn(**client, options.stream, listed);
@@ -299,8 +370,11 @@ Examples:
   AddLimitOption(*tail, options->limit, "Exit after this many records");
   AddFormatOption(*tail, options->format);
   AddDeaggregateFlag(*tail, options->deaggregate);
+  AddDecompressAllFlag(*tail, options->decompress_all)->needs("--deaggregate");
   AddDurationOption(*tail, "--idle-exit", options->idle_exit,
-                    "Exit when no record has arrived for this long");
+                    "Exit when no record has arrived for this long and every "
+                    "shard is caught up. Fail if that is still unknown after "
+                    "--timeout");
   tail->callback([&session, options] {
     session.command = [&session, options] {
       return RunTail(session, *options);

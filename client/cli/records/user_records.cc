@@ -38,7 +38,8 @@ std::vector<client::UserRecord> UserRecords::In(const std::string& shard_id,
       known == ranges_.end() ? nullptr : &known->second;
   std::vector<client::UserRecord> records;
   uint64_t resent = 0;
-  const absl::Status status = client::Unpack(record, range, &records, &resent);
+  const absl::Status status =
+      client::Unpack(record, range, &records, &resent, decompress_all_);
   if (resent > 0) {
     console_.err << "trireme: left out " << Counted(resent, "user record")
                  << " of record " << record.sequence_number() << " of "

@@ -19,7 +19,8 @@ namespace trireme::cli {
 
 class UserRecords {
  public:
-  explicit UserRecords(Console& console) : console_(console) {}
+  UserRecords(Console& console, bool decompress_all)
+      : console_(console), decompress_all_(decompress_all) {}
 
   // `shards` of `stream`: user records that were put again are left
   // out (client/internal/format/aggregation.h), unless the stream puts records
@@ -37,7 +38,9 @@ class UserRecords {
  private:
   void Learn(const std::string& shard_id, const v1::HashKeyRange& range);
 
-  Console& console_;  // Set at construction.
+  // Set at construction.
+  Console& console_;
+  const bool decompress_all_;
 
   bool by_hash_key_ = false;  // As the stream's records are put.
 

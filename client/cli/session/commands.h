@@ -83,6 +83,7 @@ CLI::Option* AddFormatOption(CLI::App& app,
 
 // --deaggregate.
 CLI::Option* AddDeaggregateFlag(CLI::App& app, bool& value);
+CLI::Option* AddDecompressAllFlag(CLI::App& app, bool& value);
 
 // A shard's id, of which the number is enough.
 CLI::Option* AddShardOption(CLI::App& app, const std::string& name,

@@ -233,6 +233,12 @@ absl::Status Consumer::Core::Validate() const {
     return refuse(absl::StrCat("records_max is ", reading.records_max,
                                "; it must be 1 to ", kRecordsMax));
   }
+  // The cluster would take 0 ms for its default.
+  if (absl::ToInt64Milliseconds(options_.lease_duration) == 0) {
+    return refuse(absl::StrCat("lease_duration is ",
+                               absl::FormatDuration(options_.lease_duration),
+                               "; it must be 1s to 1h"));
+  }
   if (reading.poll_interval <= absl::ZeroDuration()) {
     return refuse("poll_interval must be greater than zero");
   }

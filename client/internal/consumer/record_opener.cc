@@ -14,9 +14,7 @@ namespace trireme::client {
 
 bool RecordOpener::MayBePacked(const UserRecord& record) const {
   if (!MayBeCompressed(record.data)) return MayBeAggregated(record.data);
-  if (!keeps_other_frames_ || HasProducerMark(record.data)) return true;
-  return record.partition_key == kAggregatePartitionKey &&
-         MayBeAggregated(Decompress(record.data).value_or(""));
+  return decompress_all_ || IsProducerFrame(record.partition_key, record.data);
 }
 
 absl::Status RecordOpener::Add(UserRecord record,
@@ -49,8 +47,9 @@ absl::Status RecordOpener::AddUnpacked(
   stored.set_partition_key(record.partition_key);
   stored.set_data(record.data);
   uint64_t resent = 0;
-  absl::Status status = Unpack(
-      std::move(stored), range_.has_value() ? &*range_ : nullptr, to, &resent);
+  absl::Status status =
+      Unpack(std::move(stored), range_.has_value() ? &*range_ : nullptr, to,
+             &resent, decompress_all_);
   if (unpack_ && record.position > done) resent_records_ += resent;
   // Given as it is: somebody who knows better may read it.
   if (!status.ok()) to->push_back(record);

@@ -19,10 +19,10 @@ class RecordOpener {
  public:
   // The flags are those of ReadingOptions. `range` is the shard's.
   RecordOpener(bool unpack, bool decompress, std::optional<HashKeyRange> range,
-               bool keeps_other_frames = false)
+               bool decompress_all = false)
       : unpack_(unpack),
         decompress_(decompress),
-        keeps_other_frames_(keeps_other_frames),
+        decompress_all_(decompress_all),
         range_(range) {}
 
   // Appends what comes after `done`. After an
@@ -48,7 +48,7 @@ class RecordOpener {
   // Set at construction.
   const bool unpack_;
   const bool decompress_;
-  const bool keeps_other_frames_;
+  const bool decompress_all_;
   const std::optional<HashKeyRange> range_;
 
   // A record that may hold several user records was appended whole.

@@ -59,7 +59,7 @@ ShardConsumer::ShardConsumer(std::shared_ptr<const ShardContext> context,
       skip_to_(PositionOf(start_)),
       opener_(context_->reading.unpack, context_->reading.decompress,
               ParseHashKeyRange(lease.details().hash_key_range()),
-              context_->reading.keeps_other_frames),
+              context_->reading.decompress_all),
       held_until_(held_until),
       checkpointed_(skip_to_),
       load_at_(LeaseNow()) {

@@ -6,6 +6,12 @@
 namespace trireme::client {
 
 absl::StatusOr<v1::GetRecordsResponse> ShardReader::Next(int limit) {
+  // The cluster would take 0 for its default.
+  if (limit == 0) {
+    return MakeError(absl::StatusCode::kInvalidArgument,
+                     "InvalidArgumentException", "GetRecords",
+                     "limit is 0; it must be 1 to 10000");
+  }
   if (iterator_.empty()) {
     CLIENT_ASSIGN_OR_RETURN(iterator_, client_.GetShardIterator(
                                            stream_name_, shard_id_, position_));

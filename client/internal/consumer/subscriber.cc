@@ -116,7 +116,12 @@ absl::Status Subscriber::Wait() {
 void Subscriber::Run() {
   Backoff backoff;
   absl::Status result;
-  while (!at_end_) {
+  if (options_.silence_max <= absl::ZeroDuration()) {
+    result = MakeError(absl::StatusCode::kInvalidArgument,
+                       "InvalidArgumentException", kSubscribeCall,
+                       "silence_max must be greater than zero");
+  }
+  while (result.ok() && !at_end_) {
     const Endpoint& endpoint = Source();
     progressed_ = false;
     const absl::Status status = FollowOnce(endpoint);

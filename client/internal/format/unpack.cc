@@ -16,10 +16,14 @@ absl::Status Unpack(v1::Record record, const HashKeyRange* range,
 }
 
 absl::Status Unpack(v1::Record record, const HashKeyRange* range,
-                    std::vector<UserRecord>* to, uint64_t* resent) {
-  CLIENT_ASSIGN_OR_RETURN(std::string data,
-                          Decompress(std::move(*record.mutable_data())));
-  record.set_data(std::move(data));
+                    std::vector<UserRecord>* to, uint64_t* resent,
+                    bool decompress_all) {
+  if (decompress_all ||
+      IsProducerFrame(record.partition_key(), record.data())) {
+    CLIENT_ASSIGN_OR_RETURN(std::string data,
+                            Decompress(std::move(*record.mutable_data())));
+    record.set_data(std::move(data));
+  }
   *resent += Deaggregate(record, range, to);
   return absl::OkStatus();
 }

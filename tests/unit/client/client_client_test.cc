@@ -183,6 +183,7 @@ TEST_F(ClientTest, AReaderRenewsAnExpiredIteratorWhereItWas) {
     ASSERT_TRUE(client_->PutRecord(Record(absl::StrCat(i))).ok());
   }
   ShardReader reader(*client_, "s", "shardId-000000000000", FromTrimHorizon());
+  EXPECT_EQ(Reason(reader.Next(0).status()), "InvalidArgumentException");
   std::string data;
   while (!reader.caught_up()) {
     const auto page = reader.Next();

@@ -117,6 +117,7 @@ TEST(UnpackTest, DecompressesThenDeaggregates) {
     aggregate.Add({"k", Text(1), absl::StrCat(i)});
   }
   v1::Record record;
+  record.set_partition_key(kAggregatePartitionKey);
   record.set_data(Frame(aggregate.Encode()));
   std::vector<UserRecord> records;
   const HashKeyRange range{0, 99};
@@ -124,7 +125,7 @@ TEST(UnpackTest, DecompressesThenDeaggregates) {
   ASSERT_EQ(records.size(), 100u);
   EXPECT_EQ(records[10].position.sub_sequence_number, 10u);
   EXPECT_EQ(records[0].data, Text(1));
-  record.set_data(Frame(std::string(4 << 20, '\0')));
+  record.set_data(WithProducerMark(Frame(std::string(4 << 20, '\0'))));
   EXPECT_EQ(Reason(Unpack(record, &range, &records)), kDecompressedTooLarge);
   EXPECT_EQ(records.size(), 100u);
 }

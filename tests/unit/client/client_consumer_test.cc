@@ -244,6 +244,9 @@ TEST_F(ConsumerTest, WhatRepeatingDoesNotCureEndsIt) {
   ConsumerOptions of_no_records = Options();
   of_no_records.reading.records_max = 0;
   EXPECT_EQ(end_of(of_no_records), "InvalidArgumentException");
+  ConsumerOptions of_no_lease = Options();
+  of_no_lease.lease_duration = absl::ZeroDuration();
+  EXPECT_EQ(end_of(of_no_lease), "InvalidArgumentException");
   fake_.FailNext("Heartbeat",
                  testing::TypedError(grpc::StatusCode::FAILED_PRECONDITION,
                                      "WorkerReplacedException", "another"));

@@ -66,7 +66,7 @@ TEST(RecordOpenerTest, DecompressingKeepsAnAggregateWhole) {
   EXPECT_EQ(Opened(wrong_shard, packed).at(0).data, AggregateOfThree());
 }
 
-TEST(RecordOpenerTest, AFrameOfTheUserCanStayAsItIs) {
+TEST(RecordOpenerTest, AFrameOfTheUserStaysAsItIs) {
   const auto frame_of = [](const std::string& data) {
     std::string frame(ZSTD_compressBound(data.size()), '\0');
     frame.resize(
@@ -74,13 +74,14 @@ TEST(RecordOpenerTest, AFrameOfTheUserCanStayAsItIs) {
     return frame;
   };
   for (const bool unpack : {false, true}) {
-    RecordOpener opener(unpack, true, std::nullopt,
-                        /*keeps_other_frames=*/true);
+    RecordOpener opener(unpack, true, std::nullopt);
+    RecordOpener all(unpack, true, std::nullopt, /*decompress_all=*/true);
     // The header of a frame has another size for each.
     for (const size_t bytes : {100, 1'000, 100'000, 3'000'000}) {
       std::string text;
       while (text.size() < bytes) absl::StrAppend(&text, "order ", text.size());
       EXPECT_EQ(Opened(opener, frame_of(text)).at(0).data, frame_of(text));
+      EXPECT_EQ(Opened(all, frame_of(text)).at(0).data, text);
       EXPECT_EQ(
           Opened(opener, Compressor(1).Compress(text).value_or("")).at(0).data,
           text);

@@ -113,6 +113,13 @@ TEST_F(SubscriberTest, SurvivesABrokenConnectionAndOverload) {
   EXPECT_GE(interruptions_, 2);
 }
 
+TEST_F(SubscriberTest, RejectsASilenceLimitOfZero) {
+  SubscriberOptions options = Options(FromTrimHorizon());
+  options.silence_max = absl::ZeroDuration();
+  EXPECT_EQ(Reason(Subscriber(*client_, std::move(options)).Wait()),
+            "InvalidArgumentException");
+}
+
 TEST_F(SubscriberTest, GivesUpASilentServer) {
   fake_.SetSilent(true);
   SubscriberOptions options = Options(FromTrimHorizon());

@@ -245,6 +245,14 @@ TEST_F(CliTest, TailEndsWhenNothingComes) {
   EXPECT_EQ(out_, "");
 }
 
+TEST_F(CliTest, TailDoesNotTakeASilentNodeForIdleness) {
+  MakeStream(1);
+  fake_.SetSilent(true);
+  EXPECT_EQ(Run({"tail", "s", "--idle-exit", "10ms", "--timeout", "1s"}),
+            kExitUnavailable);
+  EXPECT_THAT(err_, HasSubstr("may have unread records"));
+}
+
 TEST_F(CliTest, TailGoesOnWithTheChildrenOfAShard) {
   MakeStream(1);
   ASSERT_EQ(Run({"put", "s", "--key", "k", "--data", "parent"}), kExitOk);
