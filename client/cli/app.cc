@@ -210,7 +210,7 @@ CLI::Option* AddDeaggregateFlag(CLI::App& app, bool& value) {
 }
 
 CLI::Option* AddDecompressAllFlag(CLI::App& app, bool& value) {
-  return app.add_flag("--decompress-all", value,
+  return app.add_flag("--decompress", value,
                       "Decompress every record that is a zstd frame, not only "
                       "those that Trireme's producer has marked as its own");
 }

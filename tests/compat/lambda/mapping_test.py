@@ -192,7 +192,7 @@ class BatchTest(RemoteTest):
             self.start({}, "--worker-id", "only", *flags)
             self.assertEqual([one["data"] for one in self.call().records], [frame])
             self.worker.kill()
-        self.start({}, "--worker-id", "only", "--decompress-all")
+        self.start({}, "--worker-id", "only", "--decompress")
         self.expect("c").respond()
 
     def test_a_flag_replaces_the_sqs_destination_of_a_mapping_with_tags(self):

@@ -217,7 +217,7 @@ class ReadersTest(ReaderTestCase, BackupTestCase):
             words = "consume", self.stream, name, 10_000, 1
             self.finish(self.start(self.root, name, *words))
             self.assertEqual(self.file(name).read_bytes(), b"record k %s\n" % frame)
-        for flags, data in (((), frame), (("--decompress-all",), b"ccc")):
+        for flags, data in (((), frame), (("--decompress",), b"ccc")):
             expected = base64.b64encode(data).decode()
             stream, queue = self.stream, f"q{len(flags)}"
             self.new_queue(queue)

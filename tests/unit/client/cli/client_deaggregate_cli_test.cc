@@ -114,9 +114,9 @@ TEST_F(CliTest, ARecordThatWouldFillTheMemoryIsShownAsItIs) {
   // A file that begins so would be refused.
   ASSERT_EQ(Run({"put", "s", "--lines", "-", "--key", "k"}, "text\n" + bomb),
             kExitOk);
-  ASSERT_EQ(Run({"--output", "json", "get", "s", "--deaggregate",
-                 "--decompress-all"}),
-            kExitOk);
+  ASSERT_EQ(
+      Run({"--output", "json", "get", "s", "--deaggregate", "--decompress"}),
+      kExitOk);
   ASSERT_EQ(JsonLines().size(), 2u);
   EXPECT_EQ(DataOf(JsonLines()[1]), bomb);
   EXPECT_THAT(err_, HasSubstr("printed as stored: cannot decompress"));
