@@ -23,6 +23,14 @@ type batch struct {
 	mayBeWritten bool // An attempt had an unknown outcome.
 }
 
+// wireBytes is about the size of its request.
+func (b *batch) wireBytes() (bytes int) {
+	for _, record := range b.records {
+		bytes += len(record.PartitionKey) + len(record.Data) + 16
+	}
+	return bytes
+}
+
 func (b *batch) fill(request *pb.PutRecordsRequest) *pb.PutRecordsRequest {
 	for _, record := range b.records {
 		request.Records = append(request.Records, record.PutRecordsEntry)
@@ -103,7 +111,7 @@ func (b *batch) settle(response *pb.PutRecordsResponse) (first *Error) {
 		failure := newError(result.ErrorCode, result.ErrorMessage)
 		b.mayBeWritten = b.mayBeWritten || failure.isUnknown()
 		if !isRetried(result.ErrorCode) {
-			b.fail(callback, failure)
+			b.fail(b.records[i], failure)
 			continue
 		}
 		kept = append(kept, b.records[i])
@@ -117,18 +125,18 @@ func (b *batch) settle(response *pb.PutRecordsResponse) (first *Error) {
 
 func (b *batch) giveUp(failure *Error) {
 	for _, record := range b.records {
-		b.fail(record.done, failure)
+		b.fail(record, failure)
 	}
 	b.records = nil
 }
 
-func (b *batch) fail(callback Callback, failure *Error) {
+func (b *batch) fail(record pendingRecord, failure *Error) {
 	if b.mayBeWritten && !failure.isUnknown() {
 		failure = unknown("an attempt may have succeeded, and then: %v", failure)
 	}
-	b.wave.failures.add(DeliveryError{1, failure})
-	if callback != nil {
-		callback(PutResult{}, failure)
+	b.wave.fail(record.by, failure)
+	if record.done != nil {
+		record.done(PutResult{}, failure)
 	}
 }
 

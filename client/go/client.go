@@ -4,6 +4,7 @@ package trireme
 
 import (
 	"context"
+	"errors"
 	"io"
 	"path"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
 )
 
 const firstAttemptTimeout = 5 * time.Second
@@ -19,8 +21,9 @@ const firstAttemptTimeout = 5 * time.Second
 // Client is a connection to a cluster, for any number of goroutines. It is also
 // the connection for the generated stubs, as in triremev1.NewQueuesClient(client).
 type Client struct {
-	config Config
-	nodes  *nodes
+	config    Config
+	nodes     *nodes
+	producers sync.Map // Its keys are the open producers.
 }
 
 var _ grpc.ClientConnInterface = (*Client)(nil)
@@ -34,8 +37,24 @@ func NewClient(config Config) (*Client, error) {
 	return &Client{config: config, nodes: newNodes(config.Endpoints, security)}, nil
 }
 
-// Close ends all calls. Close your producers and stop your workers first.
-func (c *Client) Close() { c.nodes.close() }
+// Close closes the open producers, which delivers their records, and returns their
+// errors. It then ends all calls. Stop your workers first.
+func (c *Client) Close() error {
+	var closing sync.WaitGroup
+	var producers []*Producer
+	for key := range c.producers.Range {
+		producer := key.(*Producer)
+		producers = append(producers, producer)
+		closing.Go(func() { producer.end(context.Background()) })
+	}
+	closing.Wait()
+	c.nodes.close()
+	var err error
+	for _, producer := range producers {
+		err = errors.Join(err, producer.remainingFailures())
+	}
+	return err
+}
 
 func (c *Client) newRetries(task string) *retries {
 	return &retries{logger: c.config.Logger, task: task}
@@ -61,7 +80,11 @@ func (c *Client) withTimeout(ctx context.Context) (context.Context, context.Canc
 func (c *Client) attempt(ctx context.Context, timeout time.Duration, method string,
 	request, response any, options ...grpc.CallOption,
 ) (failure *Error) {
-	link, failure := c.nodes.acquire(ctx, false)
+	use := forCalls
+	if message, isProto := request.(proto.Message); isProto && proto.Size(message) >= largeRequestBytes {
+		use = forUploads
+	}
+	link, failure := c.nodes.acquire(ctx, use)
 	if failure != nil {
 		return failure
 	}
@@ -141,7 +164,13 @@ type stream struct {
 func (c *Client) openStream(ctx context.Context, description *grpc.StreamDesc, method string,
 	options ...grpc.CallOption,
 ) (*stream, *Error) {
-	link, failure := c.nodes.acquire(ctx, true)
+	return c.open(ctx, forStreams, description, method, options...)
+}
+
+func (c *Client) open(ctx context.Context, use purpose, description *grpc.StreamDesc, method string,
+	options ...grpc.CallOption,
+) (*stream, *Error) {
+	link, failure := c.nodes.acquire(ctx, use)
 	if failure != nil {
 		return nil, failure
 	}

@@ -87,7 +87,7 @@ func (e *Error) Unwrap() error { return e.cause }
 func (e *Error) isUnknown() bool   { return e.kind == ErrOutcomeUnknown }
 func (e *Error) isTransient() bool { return e.canRetry || e.isUnknown() }
 
-// DeliveryError reports the records that have failed since the last flush.
+// DeliveryError reports records that have failed. See [Producer.Flush].
 type DeliveryError struct {
 	Count int
 	First error

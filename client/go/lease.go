@@ -49,7 +49,7 @@ func newLease(w *worker, granted *pb.WorkerLease) *lease {
 		checkpointed: reader.done,
 	}
 	reader.deliver, reader.pass = l.process, l.advance
-	l.owned, l.lose = context.WithCancelCause(w.alive)
+	l.owned, l.lose = context.WithCancelCause(withHandlerID(w.alive))
 	l.reading, l.revoke = context.WithCancelCause(l.owned)
 	return l
 }

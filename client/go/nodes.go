@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 
 const (
 	notConnected   = "NotConnected"
+	healthCheck    = "/grpc.health.v1.Health/Check"
 	connectTimeout = 2 * time.Second
 	avoidTime      = 20 * time.Second
 	// A proxy allows about 100 concurrent calls on a connection.
@@ -37,14 +39,28 @@ type nodes struct {
 	links        map[linkID]*link // Nil once it is closed.
 }
 
-// Unary calls use slot 0, and streaming calls the others.
-type linkID struct{ node, slot int }
+// purpose is the kind of calls that a connection carries.
+type purpose int
+
+const (
+	forCalls purpose = iota
+	forStreams
+	// It has no keepalive, because on a slow link a ping waits behind the records.
+	forUploads
+)
+
+type linkID struct {
+	node, slot int
+	purpose    purpose
+	retired    *link // Itself, once it takes no more calls.
+}
 
 type link struct {
 	*grpc.ClientConn
 	node    int
 	address string
-	calls   int // Guarded by nodes.mu.
+	id      linkID // Guarded by nodes.mu.
+	calls   int    // Guarded by nodes.mu.
 }
 
 func newNodes(addresses []string, security *tls.Config) *nodes {
@@ -61,7 +77,6 @@ func newNodes(addresses []string, security *tls.Config) *nodes {
 			grpc.WithDisableServiceConfig(),
 			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(32 << 20)),
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: 10 * time.Second}),
-			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 			// Otherwise gRPC buffers many megabytes for each shard of a slow reader.
 			grpc.WithStaticStreamWindowSize(64 << 10),
 			grpc.WithStaticConnWindowSize(16 << 20),
@@ -82,38 +97,42 @@ func (n *nodes) close() {
 	}
 }
 
-func (n *nodes) choose(forStream bool) (*link, *Error) {
+func (n *nodes) choose(use purpose) (*link, *Error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.links == nil {
 		return nil, closed("client")
 	}
-	id := linkID{node: n.current}
-	for forStream && (id.slot == 0 || n.links[id] != nil && n.links[id].calls >= streamsPerLink) {
+	id := linkID{node: n.current, purpose: use}
+	for use != forCalls && n.links[id] != nil && n.links[id].calls >= streamsPerLink {
 		id.slot++
 	}
 	if n.links[id] == nil {
-		address := n.addresses[id.node]
-		conn, err := grpc.NewClient("dns:///"+address, n.options...)
+		address, options := n.addresses[id.node], slices.Clip(n.options)
+		if use != forUploads {
+			pings := keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}
+			options = append(options, grpc.WithKeepaliveParams(pings))
+		}
+		conn, err := grpc.NewClient("dns:///"+address, options...)
 		if err != nil {
 			return nil, invalid("cannot use the endpoint '%s': %v", address, err)
 		}
-		n.links[id] = &link{ClientConn: conn, node: id.node, address: address}
+		n.links[id] = &link{ClientConn: conn, node: id.node, address: address, id: id}
 	}
 	n.links[id].calls++
 	return n.links[id], nil
 }
 
 // acquire returns a connection to the current node. Give it back with release.
-func (n *nodes) acquire(ctx context.Context, forStream bool) (*link, *Error) {
-	link, failure := n.choose(forStream)
+func (n *nodes) acquire(ctx context.Context, use purpose) (*link, *Error) {
+	link, failure := n.choose(use)
 	if failure != nil || link.GetState() == connectivity.Ready {
 		return link, failure
 	}
 	// A harmless call tells a failure to connect from an unknown outcome.
 	probe, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	err := link.Invoke(probe, "/grpc.health.v1.Health/Check", &emptypb.Empty{}, &emptypb.Empty{})
+	err := link.Invoke(probe, healthCheck, &emptypb.Empty{}, &emptypb.Empty{})
 	if err == nil || link.GetState() == connectivity.Ready {
 		return link, nil
 	}
@@ -133,6 +152,7 @@ func (n *nodes) release(ctx context.Context, link *link, failure *Error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	link.calls--
+	n.retireLocked(link, failure != nil && failure.isUnknown())
 	if failure == nil || !failure.isTransient() || ctx.Err() == context.Canceled {
 		return
 	}
@@ -141,6 +161,21 @@ func (n *nodes) release(ctx context.Context, link *link, failure *Error) {
 	}
 	if link.node == n.current {
 		n.leaveLocked()
+	}
+}
+
+// retireLocked replaces a connection for uploads that may be dead, and closes it
+// after its last call.
+func (n *nodes) retireLocked(link *link, hasFailed bool) {
+	if n.links == nil || link.id.purpose != forUploads || !hasFailed && link.id.retired == nil {
+		return
+	}
+	delete(n.links, link.id)
+	link.id.retired = link
+	if link.calls > 0 {
+		n.links[link.id] = link
+	} else {
+		go link.Close() // It can wait for seconds.
 	}
 }
 

@@ -20,6 +20,7 @@ const (
 	recordBytesMax      = 10 << 20
 	recordOverheadBytes = 256
 	keyCharactersMax    = 256
+	closeGrace          = 10 * time.Second
 )
 
 // Message is a record to put.
@@ -38,7 +39,7 @@ type PutResult struct {
 }
 
 // Callback gets the outcome of a record. It runs on the producer's goroutine, so
-// it must be quick, and must not call the producer.
+// it must be quick, and must not call the producer or close its client.
 type Callback func(PutResult, error)
 
 // ProducerOptions has the optional settings of a [Producer].
@@ -67,7 +68,7 @@ type Producer struct {
 	taken    int // The sender has so many of the oldest waves.
 	bytes    int
 	isClosed bool
-	failures DeliveryError
+	failures ledger
 }
 
 // wave is the records that were put while the sender was busy with earlier ones.
@@ -76,13 +77,27 @@ type wave struct {
 	size      int
 	openUntil time.Time // Its timeout counts from then.
 	isSealed  bool
-	failures  DeliveryError
+	failures  []callerFailures
 	done      chan struct{} // It is closed when all callbacks have returned.
+}
+
+// callerFailures is consecutive failures of one caller's records.
+type callerFailures struct {
+	DeliveryError
+	by caller
+}
+
+func (w *wave) fail(by caller, failure *Error) {
+	if len(w.failures) == 0 || w.failures[len(w.failures)-1].by != by {
+		w.failures = append(w.failures, callerFailures{by: by})
+	}
+	w.failures[len(w.failures)-1].add(DeliveryError{1, failure})
 }
 
 type pendingRecord struct {
 	*pb.PutRecordsEntry
 	done  Callback
+	by    caller
 	shard *openShard // By the layout of its batch.
 }
 
@@ -92,16 +107,18 @@ func (r pendingRecord) size() int { return len(r.PartitionKey) + len(r.Data) + r
 func (c *Client) NewProducer(stream string, options *ProducerOptions) *Producer {
 	ctx, abort := context.WithCancel(context.Background())
 	p := &Producer{
-		client:  c,
-		stream:  stream,
-		options: *cmp.Or(options, &ProducerOptions{}),
-		wake:    make(chan struct{}, 1),
-		abort:   abort,
-		ended:   make(chan struct{}),
+		client:   c,
+		stream:   stream,
+		options:  *cmp.Or(options, &ProducerOptions{}),
+		wake:     make(chan struct{}, 1),
+		abort:    abort,
+		ended:    make(chan struct{}),
+		failures: newLedger(),
 	}
 	p.options.BufferBytes = cmp.Or(p.options.BufferBytes, 32<<20)
 	p.options.DeliveryTimeout = cmp.Or(p.options.DeliveryTimeout, 2*time.Minute)
 	p.sender = newSender(p)
+	c.producers.Store(p, nil)
 	go func() {
 		defer close(p.ended)
 		p.sender.run(ctx)
@@ -131,7 +148,7 @@ func (p *Producer) Put(ctx context.Context, message Message, done Callback) erro
 	if failure := message.check(); failure != nil {
 		return failure
 	}
-	record := pendingRecord{done: done}
+	record := pendingRecord{done: done, by: callerOf(ctx)}
 	record.PutRecordsEntry = &pb.PutRecordsEntry{PartitionKey: message.Key, Data: bytes.Clone(message.Data)}
 	if message.Key == "" {
 		record.PartitionKey = strconv.FormatUint(rand.Uint64(), 36)
@@ -177,54 +194,84 @@ func (p *Producer) openWave() *wave {
 }
 
 // Flush waits for the outcomes of all earlier records. It returns a
-// [*DeliveryError] if any record has failed since the last flush.
+// [*DeliveryError] if one of those that it waits for fails, if a failure has not been
+// reported to anybody, or if a record of this caller has failed since its last flush.
+//
+// The caller is this goroutine. With a context from [Client.Consume], it is also the
+// shard's handler, with all goroutines that pass that context to Put.
 func (p *Producer) Flush(ctx context.Context) error {
-	if !p.wait(ctx) {
+	by := callerOf(ctx)
+	p.mu.Lock()
+	failures, newest := p.failures.beginFlush(by), p.newestLocked()
+	p.mu.Unlock()
+	isDone := newest.wait(ctx)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.failures.endFlush(by, failures, isDone)
+	if !isDone {
 		return ctx.Err()
 	}
-	return p.takeFailures()
+	return failures.orNil()
 }
 
-// Close flushes, and gives up the records that are left when ctx ends. It then
-// lets the cluster forget the producer, which takes at most 2 seconds.
+// Close delivers the remaining records. It gives them up at the deadline of ctx, or
+// 10 seconds after ctx is canceled, so a context that a signal has ended will do. It
+// then lets the cluster forget the producer, which takes at most 2 seconds.
+//
+// Each call returns a [*DeliveryError] for the failures that Flush has reported
+// neither to their own caller nor to this goroutine.
 func (p *Producer) Close(ctx context.Context) error {
+	graceful, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		grace := closeGrace
+		if deadline, hasDeadline := ctx.Deadline(); hasDeadline {
+			grace = min(grace, time.Until(deadline))
+		}
+		time.AfterFunc(grace, cancel)
+	})()
+	p.end(graceful)
+	return p.remainingFailures()
+}
+
+func (p *Producer) end(ctx context.Context) {
 	p.mu.Lock()
 	p.isClosed = true
+	newest := p.newestLocked()
 	p.mu.Unlock()
-	p.wait(ctx)
+	newest.wait(ctx)
 	p.abort()
 	<-p.ended
 	if ctx.Err() == nil {
 		p.release.Do(func() { p.sender.release(ctx) })
 	}
-	return p.takeFailures()
+	p.client.producers.Delete(p)
 }
 
-func (p *Producer) wait(ctx context.Context) bool {
+func (p *Producer) remainingFailures() error {
 	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.failures.remaining().orNil()
+}
+
+func (p *Producer) newestLocked() *wave {
 	if len(p.waves) == 0 {
-		p.mu.Unlock()
+		return nil
+	}
+	return p.waves[len(p.waves)-1]
+}
+
+// wait reports whether the wave, which may be nil, has finished before ctx.
+func (w *wave) wait(ctx context.Context) bool {
+	if w == nil {
 		return true
 	}
-	newest := p.waves[len(p.waves)-1].done
-	p.mu.Unlock()
 	select {
-	case <-newest:
+	case <-w.done:
 		return true
 	case <-ctx.Done():
 		return false
 	}
-}
-
-func (p *Producer) takeFailures() error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	failures := p.failures
-	p.failures = DeliveryError{}
-	if failures.Count == 0 {
-		return nil
-	}
-	return &failures
 }
 
 // take gives the next wave to the sender, if there is one.
@@ -246,11 +293,15 @@ func (p *Producer) finishOldest() {
 	p.waves[0], p.waves = nil, p.waves[1:]
 	p.taken--
 	p.bytes -= w.size
-	p.failures.add(w.failures)
+	var failed DeliveryError
+	for _, some := range w.failures {
+		p.failures.add(some.by, some.DeliveryError)
+		failed.add(some.DeliveryError)
+	}
 	p.mu.Unlock()
-	if w.failures.Count > 0 {
+	if failed.Count > 0 {
 		p.client.config.Logger.Error("trireme: records have failed",
-			"stream", p.stream, "count", w.failures.Count, "error", w.failures.First)
+			"stream", p.stream, "count", failed.Count, "error", failed.First)
 	}
 	close(w.done)
 }

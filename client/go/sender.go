@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
+
 	pb "trireme.dev/trireme/triremev1"
 )
 
@@ -27,6 +29,7 @@ type sender struct {
 	batcher    batcher
 	batches    []*batch
 	retries    *retries
+	uploads    uploads
 	progressAt time.Time
 	lastError  *Error // Since the last progress.
 	// A request had no clear outcome, so it may still arrive at any time.
@@ -42,6 +45,7 @@ func newSender(p *Producer) *sender {
 		id:          rand.Text(),
 		batcher:     batcher{lastNumbers: map[route]uint64{}},
 		retries:     p.client.newRetries("a put to " + p.stream),
+		uploads:     uploads{p.client.nodes, min(putTimeout, p.options.DeliveryTimeout), perByteUnknown},
 		isBusy:      make(chan struct{}, 1),
 		isResharded: make(chan struct{}, 1),
 	}
@@ -165,6 +169,19 @@ func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
 	return failure
 }
 
+// putRecords sends no deadline, because a node that is cut off from the others
+// would wait for all of it.
+func (s *sender) putRecords(ctx context.Context, b *batch, response *pb.PutRecordsResponse) *Error {
+	call, failure := s.producer.client.open(ctx, forUploads, &grpc.StreamDesc{},
+		pb.Records_PutRecords_FullMethodName)
+	if failure != nil {
+		return failure
+	}
+	defer call.end(nil)
+	_ = call.SendMsg(b.fill(s.newRequest())) // It does not block, and await gets its error.
+	return s.uploads.await(call, response, b.wireBytes())
+}
+
 // sendAlone reports whether the batch has succeeded, and many may be in flight.
 func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 	timeout := s.producer.options.DeliveryTimeout
@@ -174,8 +191,7 @@ func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
 		return false
 	}
 	var response pb.PutRecordsResponse
-	failure := s.producer.client.attempt(ctx, min(putTimeout, timeout),
-		pb.Records_PutRecords_FullMethodName, b.fill(s.newRequest()), &response)
+	failure := s.putRecords(ctx, b, &response)
 	if failure == nil {
 		if failure = s.settle(b, &response); failure == nil {
 			return response.EnforcesOrder
@@ -218,12 +234,12 @@ func (s *sender) sendMany(ctx context.Context) {
 	if s.nextForStream(0) == nil {
 		return
 	}
-	call, failure := s.producer.client.openStream(ctx, &pb.Records_ServiceDesc.Streams[0],
+	call, failure := s.producer.client.open(ctx, forUploads, &pb.Records_ServiceDesc.Streams[0],
 		pb.Records_PutRecordsStream_FullMethodName)
 	if failure != nil {
 		return
 	}
-	requests, responses := pipeline(call)
+	requests, responses := s.pipeline(call)
 	defer call.end(nil)
 	defer close(requests)
 	var inFlight []*batch
@@ -236,7 +252,7 @@ func (s *sender) sendMany(ctx context.Context) {
 				break
 			}
 			inFlight = append(inFlight, b)
-			requests <- b.fillCompactly(s.newRequest(), lastNumbers)
+			requests <- sizedRequest{b.fillCompactly(s.newRequest(), lastNumbers), b.wireBytes()}
 		}
 		if len(inFlight) == 0 {
 			return
@@ -264,26 +280,31 @@ func (s *sender) sendMany(ctx context.Context) {
 	}
 }
 
+type sizedRequest struct {
+	message *pb.PutRecordsRequest
+	bytes   int
+}
+
 // pipeline sends and receives on goroutines of its own, because a send can block.
 // It closes the responses when the call breaks.
-func pipeline(call *stream) (chan<- *pb.PutRecordsRequest, <-chan *pb.PutRecordsResponse) {
-	requests := make(chan *pb.PutRecordsRequest, inFlightMax)
+func (s *sender) pipeline(call *stream) (chan<- sizedRequest, <-chan *pb.PutRecordsResponse) {
+	requests := make(chan sizedRequest, inFlightMax)
 	responses := make(chan *pb.PutRecordsResponse, inFlightMax)
-	expected := make(chan struct{}, inFlightMax)
+	expected := make(chan int, inFlightMax)
 	go func() {
 		defer close(expected)
 		for request := range requests {
-			expected <- struct{}{}
-			if call.SendMsg(request) != nil {
+			expected <- request.bytes
+			if call.SendMsg(request.message) != nil {
 				return // The receiver gets the error.
 			}
 		}
 	}()
 	go func() {
 		defer close(responses)
-		for range expected {
+		for bytes := range expected {
 			response := new(pb.PutRecordsResponse)
-			if call.receive(response, putTimeout) != nil {
+			if s.uploads.await(call, response, bytes) != nil {
 				return
 			}
 			responses <- response
