@@ -407,10 +407,11 @@ class Client {
   // `group`: goes to its leader; none: to any node.
   absl::Status CallUntil(absl::Time deadline, absl::string_view name,
                          Repeat repeat, Attempt attempt,
-                         std::optional<uint32_t> group = std::nullopt);
+                         std::optional<uint32_t> group = std::nullopt,
+                         uint64_t upload_bytes = 0);
   absl::Status CallOnce(absl::string_view name, Repeat repeat,
                         const Endpoint& endpoint, absl::Time deadline,
-                        Attempt attempt);
+                        Attempt attempt, uint64_t upload_bytes);
   Repeat OfWrites() const {
     return options_.allow_duplicates ? Repeat::kFreely : Repeat::kWhenNotDone;
   }
@@ -423,7 +424,8 @@ class Client {
   // A call that writes, to the leader of the group of a record's keys.
   absl::Status Put(absl::string_view name, absl::string_view stream,
                    absl::string_view partition_key,
-                   absl::string_view explicit_hash_key, Attempt attempt);
+                   absl::string_view explicit_hash_key, uint64_t bytes,
+                   Attempt attempt);
   absl::Time Deadline() const;
 
   // Set at construction.

@@ -25,7 +25,7 @@
 // Bounded by unanswered_bytes_max and unanswered_records_max, and by
 // a window of the stream's records that begins at the oldest unanswered one:
 // Put waits, TryPut refuses. Put and Flush from any thread. Callbacks run on
-// the lanes' threads and must not call Put, Flush or Close.
+// the lanes' threads and must not call Put, Flush, Close or Abandon.
 //
 // Aggregation, compression and all the rest: docs/guides/producing.md.
 #ifndef TRIREME_CLIENT_PRODUCER_H_
@@ -43,6 +43,7 @@
 #include "client/producer_metrics.h"
 #include "client/producer_options.h"
 #include "client/producer_record.h"
+#include "client/producer_results.h"
 
 namespace trireme::client {
 
@@ -50,9 +51,8 @@ class Producer {
  public:
   // Connects nowhere until the first Put. `client` must outlive it.
   Producer(Client& client, ProducerOptions options);
-  // Gives up what is not answered: callbacks get CANCELLED, or
-  // DEADLINE_EXCEEDED/OutcomeUnknown for what was sent. Call Close first to
-  // deliver everything.
+  // Closes it, which waits for the records. If one has failed and the program
+  // has not seen that, this is printed, and the exit code 0 becomes 1.
   ~Producer();
 
   // Waits while the producer is full. `done` is called exactly once if this
@@ -62,7 +62,7 @@ class Producer {
   // out of their ranges or exclude each other), Cancelled after Close or
   // Client::Cancel.
   absl::Status Put(ProducerRecord record, PutCallback done);
-  std::future<absl::StatusOr<PutOutcome>> Put(ProducerRecord record);
+  PutFuture Put(ProducerRecord record);
 
   // The same without waiting for room: ResourceExhausted (ProducerFull). Record
   // and callback are moved from only if this returns OK. About once a minute it
@@ -76,13 +76,20 @@ class Producer {
   ProducerMetrics metrics() const;
 
   // Waits until every record put before has its outcome and its callback has
-  // returned, whatever is put meanwhile.
-  void Flush();
+  // returned, whatever is put meanwhile. It fails if a record has failed that
+  // this thread has put and has not been told of, or that it waits for, or that
+  // no flush has reported yet.
+  FlushStatus Flush();
 
   // Refuses what is put from now on, delivers the rest, then ends the calls.
   // Without an identity, it also lets the cluster forget the producer, which
-  // takes one more request and at most 2 seconds.
-  void Close();
+  // takes one more request and at most 2 seconds. It fails if a flush has
+  // reported a failure neither to the record's thread nor to this one.
+  FlushStatus Close();
+
+  // Closes it without waiting for responses. Callbacks get CANCELLED, or
+  // DEADLINE_EXCEEDED/OutcomeUnknown for records that were sent.
+  void Abandon();
 
  private:
   class Core;

@@ -72,10 +72,11 @@ struct ProducerOptions {
   uint64_t request_bytes_max = 1 << 20;
   // On one lane; 1..10,000.
   int requests_in_flight_max = 8;
-  // From Put until a record that cannot be delivered is given up. What is sent
-  // waits for its answer.
+  // From Put until a record that cannot be delivered is given up, but see
+  // waits_while_progressing. What is sent waits for its answer.
   absl::Duration delivery_timeout = absl::Minutes(2);
-  // A request without an answer for so long breaks its lane's call.
+  // A request without an answer for so long, plus the time that its upload may
+  // take, breaks its lane's call.
   absl::Duration answer_timeout = absl::Seconds(30);
   Delivery delivery = Delivery::kExactlyOnce;
   // For a producer that puts exactly once and goes on after a crash. Without
@@ -93,8 +94,9 @@ struct ProducerOptions {
   // also if some are retried. If false, a retried record may follow later ones.
   bool ordered = true;
   // A record does not expire while the records ahead of it are being written.
-  // It expires once none has been for delivery_timeout. Not with time_to_live.
-  bool waits_while_progressing = false;
+  // It expires once none has been for delivery_timeout. A time_to_live is
+  // never extended.
+  bool waits_while_progressing = true;
 };
 
 }  // namespace trireme::client

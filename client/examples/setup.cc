@@ -61,17 +61,4 @@ client::ConsumerOptions ReadingFromNow(const std::string& stream,
   return options;
 }
 
-client::PutCallback PutErrors::Note() {
-  return [this](absl::StatusOr<client::PutOutcome> outcome) {
-    if (outcome.ok()) return;
-    absl::MutexLock lock(&mu_);
-    first_.Update(outcome.status());
-  };
-}
-
-absl::Status PutErrors::first() {
-  absl::MutexLock lock(&mu_);
-  return first_;
-}
-
 }  // namespace trireme::examples

@@ -7,10 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/synchronization/mutex.h"
 #include "client/client.h"
 #include "client/consumer.h"
 #include "client/producer.h"
@@ -37,17 +35,6 @@ std::string FilterOf(const std::string& run);
 // is for clocks that differ.
 client::ConsumerOptions ReadingFromNow(const std::string& stream,
                                        const std::string& group);
-
-// Keeps the first error that records of a Producer met. Must outlive it.
-class PutErrors {
- public:
-  client::PutCallback Note();
-  absl::Status first();
-
- private:
-  absl::Mutex mu_;
-  absl::Status first_ ABSL_GUARDED_BY(mu_);
-};
 
 }  // namespace trireme::examples
 

@@ -39,6 +39,10 @@ void AddKeepalive(grpc::ServerBuilder* builder) {
   // Clients may ask too, but not so often that it costs.
   builder->AddChannelArgument(
       GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5'000);
+  // On a slow link, the acknowledgments of settings and of bandwidth probes
+  // wait behind a client's records. Newer versions of gRPC allow them a minute.
+  builder->AddChannelArgument("grpc.http2.ping_timeout_ms", 3'600'000);
+  builder->AddChannelArgument("grpc.http2.settings_timeout", 3'600'000);
 }
 
 absl::StatusOr<std::shared_ptr<grpc::ServerCredentials>> MakeCredentials(

@@ -60,7 +60,7 @@ void BenchWriters::PutBatches() {
         });
     if (!accepted.ok()) tally_.OnFailure(accepted);
   }
-  if (!tally_.has_failed()) producer.Close();
+  if (tally_.has_failed()) producer.Abandon();
 }
 
 void BenchWriters::PutSingleRecords() {

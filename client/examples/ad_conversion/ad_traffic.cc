@@ -28,11 +28,11 @@ class AdStream {
       : client_(client), name_(name), producer_(client, OptionsOf(name)) {}
 
   absl::Status Put(const std::string& ad, const Json& event) {
-    return producer_.Put({ad, event.dump()}, errors_.Note());
+    return producer_.Put({ad, event.dump()}, nullptr);
   }
   // Waits for the answers to what was put before, then tells every shard.
   absl::Status EndMinute(const Json& mark) {
-    CLIENT_RETURN_IF_ERROR(Flush());
+    CLIENT_RETURN_IF_ERROR(producer_.Flush());
     v1::ShardFilter open;
     open.set_type(v1::ShardFilter::AT_LATEST);
     CLIENT_ASSIGN_OR_RETURN(const auto shards, client_.ListShards(name_, open));
@@ -41,9 +41,9 @@ class AdStream {
       CLIENT_RETURN_IF_ERROR(
           producer_.Put({"minute_over", mark.dump(),
                          shard.hash_key_range().starting_hash_key()},
-                        errors_.Note()));
+                        nullptr));
     }
-    return Flush();
+    return producer_.Flush();
   }
 
  private:
@@ -52,14 +52,9 @@ class AdStream {
     options.stream_name = name;
     return options;
   }
-  absl::Status Flush() {
-    producer_.Flush();
-    return errors_.first();
-  }
 
   client::Client& client_;
   const std::string name_;
-  PutErrors errors_;  // Outlives the producer.
   client::Producer producer_;
 };
 

@@ -47,14 +47,13 @@ OrderItem Shop::ItemOf(int64_t number) const {
 
 absl::Status Shop::PutTables(client::Client& client,
                              const ShopStreams& streams) const {
-  PutErrors errors;
   client::Producer products(client, OptionsOf(streams.products));
   for (int64_t i = 0; i < kProducts; ++i) {
     const Json product = {{"product", ProductId(i)},
                           {"name", absl::StrCat("Product ", i)},
                           {"price_cents", PriceOf(i)}};
     CLIENT_RETURN_IF_ERROR(
-        products.Put({ProductId(i), product.dump()}, errors.Note()));
+        products.Put({ProductId(i), product.dump()}, nullptr));
   }
   client::Producer order_table(client, OptionsOf(streams.orders));
   for (int64_t i = 0; i < orders(); ++i) {
@@ -62,16 +61,14 @@ absl::Status Shop::PutTables(client::Client& client,
                         {"customer", absl::StrCat("customer-", i % 977)},
                         {"country", CountryOf(i)}};
     CLIENT_RETURN_IF_ERROR(
-        order_table.Put({OrderId(i), order.dump()}, errors.Note()));
+        order_table.Put({OrderId(i), order.dump()}, nullptr));
   }
-  products.Close();
-  order_table.Close();
-  return errors.first();
+  CLIENT_RETURN_IF_ERROR(products.Close());
+  return order_table.Close();
 }
 
 absl::Status Shop::PutItems(client::Client& client, const std::string& stream,
                             const std::string& run, int64_t rate) const {
-  PutErrors errors;
   client::Producer producer(client, OptionsOf(stream));
   const absl::Time start = absl::Now();
   for (int64_t i = 0; i < items_; ++i) {
@@ -91,11 +88,9 @@ absl::Status Shop::PutItems(client::Client& client, const std::string& stream,
                        {"product", item.product},
                        {"quantity", item.quantity},
                        {"put_at_ns", absl::GetCurrentTimeNanos()}};
-    CLIENT_RETURN_IF_ERROR(
-        producer.Put({item.order, json.dump()}, errors.Note()));
+    CLIENT_RETURN_IF_ERROR(producer.Put({item.order, json.dump()}, nullptr));
   }
-  producer.Close();
-  return errors.first();
+  return producer.Close();
 }
 
 std::map<std::string, int64_t> Shop::CentsByCountry() const {

@@ -112,13 +112,13 @@ void Container::Fail(Container&& container, const absl::Status& why,
   outcomes.Settle(container.number);
 }
 
-bool Container::GiveUpExpired(absl::Time now, const absl::Status& why,
+bool Container::GiveUpExpired(const Expiry& expiry, const absl::Status& why,
                               Outcomes& outcomes) {
-  if (now < expires_) return true;
-  if (may_be_written) return GiveUpUnknown(now, outcomes);
+  if (expiry.now < expires_) return true;
+  if (may_be_written) return GiveUpUnknown(expiry, outcomes);
   const absl::Status& cause = last_error.ok() ? why : last_error;
   for (UserPut& put : TakePuts()) {
-    if (put.member.expires > now) {
+    if (!expiry.HasPassed(put.member)) {
       PutBack(std::move(put));
       continue;
     }
@@ -135,12 +135,12 @@ bool Container::GiveUpExpired(absl::Time now, const absl::Status& why,
   return true;
 }
 
-bool Container::GiveUpUnknown(absl::Time now, Outcomes& outcomes) {
+bool Container::GiveUpUnknown(const Expiry& expiry, Outcomes& outcomes) {
   bool is_awaited = false;
   expires_ = absl::InfiniteFuture();
   for (Member& member : members_) {
     if (member.is_told) continue;
-    if (member.expires > now) {
+    if (!expiry.HasPassed(member)) {
       is_awaited = true;
       expires_ = std::min(expires_, member.expires);
       continue;

@@ -102,7 +102,7 @@ class Container {
   // failed. They leave it, unless it may be written: then it stays what it is,
   // for its number stands for that. False when nobody waits for it any more;
   // then it is finished.
-  bool GiveUpExpired(absl::Time now, const absl::Status& why,
+  bool GiveUpExpired(const Expiry& expiry, const absl::Status& why,
                      Outcomes& outcomes);
   // Removes the members that were told to have expired. Others must be left.
   void DropTold(Outcomes& outcomes);
@@ -132,7 +132,7 @@ class Container {
  private:
   void AddMember(Member member);
   void PutBack(UserPut put);  // That TakePuts has taken.
-  bool GiveUpUnknown(absl::Time now, Outcomes& outcomes);
+  bool GiveUpUnknown(const Expiry& expiry, Outcomes& outcomes);
 
   const ShardMap::Shard* shard_ = nullptr;  // Of a record that is plain.
   // One of the two.

@@ -63,7 +63,7 @@ absl::Time OpenContainers::GiveUpExpired(absl::Time now, Outcomes& outcomes) {
   absl::Time expires = absl::InfiniteFuture();
   for (auto open = open_.begin(); open != open_.end();) {
     const auto here = open++;
-    if (here->second.GiveUpExpired(now, absl::OkStatus(), outcomes)) {
+    if (here->second.GiveUpExpired({now}, absl::OkStatus(), outcomes)) {
       expires = std::min(expires, here->second.expires());
     } else {
       open_.erase(here);

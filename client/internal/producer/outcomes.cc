@@ -11,7 +11,7 @@ void Outcomes::Add(Member& member, absl::StatusOr<PutOutcome> outcome) {
     ++counts_.user_records_failed;
   }
   member.is_told = true;
-  Told& told = told_.emplace_back(Told{{}, std::move(outcome)});
+  Told& told = told_.emplace_back(Told{{}, std::move(outcome), member.thread});
   told.callbacks.push_back(std::move(member.done));
 }
 
@@ -46,8 +46,13 @@ void Outcomes::AddError(const absl::Status& error) {
 }
 
 void Outcomes::Tell(NumberWindow& numbers, ByteBudget& budget,
-                    ProducerCounters& counters) {
+                    ProducerCounters& counters, FailureLedger& failures) {
   Report(counters);
+  for (const Told& told : told_) {
+    if (told.outcome.ok()) continue;
+    failures.Add(told.thread, told.outcome.status());
+    if (!told.callbacks.front()) failures.AddUnseen(told.outcome.status());
+  }
   for (Told& told : std::exchange(told_, {})) std::move(told).Call();
   if (!numbers_.empty()) numbers.Settle(std::exchange(numbers_, {}));
   if (records_ != ByteBudget::Counts()) budget.Release(bytes_, records_);

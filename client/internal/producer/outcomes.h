@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "client/internal/producer/byte_budget.h"
+#include "client/internal/producer/failure_ledger.h"
 #include "client/internal/producer/number_window.h"
 #include "client/internal/producer/producer_counters.h"
 #include "client/producer_record.h"
@@ -28,11 +29,22 @@ struct Member {
   uint64_t tag = 0;
   uint64_t key_bytes = 0;
   uint64_t data_bytes = 0;
+  pid_t thread = 0;  // That has put it.
   ByteBudget::Half half = 0;
   bool has_time_to_live = false;  // Of its own.
   bool is_told = false;
 
   uint64_t bytes() const { return key_bytes + data_bytes; }
+};
+
+// The times up to which records have expired.
+struct Expiry {
+  absl::Time now;
+  absl::Time of_delivery = now;  // For records without a time to live.
+
+  bool HasPassed(const Member& member) const {
+    return member.expires <= (member.has_time_to_live ? now : of_delivery);
+  }
 };
 
 class Outcomes {
@@ -70,7 +82,7 @@ class Outcomes {
   }
   // Calls the callbacks, then makes room. Nothing is left. Not under a lock.
   void Tell(NumberWindow& numbers, ByteBudget& budget,
-            ProducerCounters& counters);
+            ProducerCounters& counters, FailureLedger& failures);
 
  private:
   // Members that share a record, and the outcome of the first. The others' are
@@ -78,6 +90,7 @@ class Outcomes {
   struct Told {
     absl::InlinedVector<PutCallback, 1> callbacks;  // Null: nobody waits.
     absl::StatusOr<PutOutcome> outcome;
+    pid_t thread = 0;  // Of a failed record, which has one callback.
 
     void Call() &&;
   };

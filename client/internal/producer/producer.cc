@@ -30,8 +30,6 @@ constexpr uint64_t kAggregateBytesMin = 64;
 constexpr int kLanesMax = 1'000;
 constexpr int kRequestsInFlightMax = 10'000;
 constexpr absl::Duration kWatchInterval = absl::Seconds(1);
-constexpr absl::Duration kProbeTimeout = absl::Seconds(2);
-constexpr absl::Duration kReleaseTimeout = absl::Seconds(2);
 // How long Put waits for a moment at which no record is under way, unless
 // shards have changed, and how much later again.
 constexpr absl::Duration kQuietWait = absl::Seconds(1);
@@ -199,6 +197,7 @@ UserPut MakePut(ProducerRecord& moved, PutCallback& done, ByteBudget::Half half,
   member.key_bytes = record.partition_key.size();
   member.data_bytes = record.data.size();
   member.half = half;
+  member.thread = ThisThread();
   return put;
 }
 
@@ -210,9 +209,11 @@ Producer::Core::Core(Client& client, ProducerOptions options)
       shared_(Completed(options), options.identity.has_value()) {
   watch_ = std::thread([this] { Watch(); });
   on_cancel_.emplace(client.cancellation(), [this] { Abort(); });
+  on_exit_.emplace([this] { DeliverAtExit(); });
 }
 
 Producer::Core::~Core() {
+  on_exit_.reset();
   on_cancel_.reset();
   Abort();
   stop_watch_.Cancel();
@@ -226,6 +227,7 @@ void Producer::Core::Abort() {
 }
 
 void Producer::Core::Watch() {
+  is_producer_thread = true;
   while (stop_watch_.WaitFor(kWatchInterval)) {
     LeaveSilentNodes();
     if (shared_.budget.count() > 0) {
@@ -241,15 +243,15 @@ void Producer::Core::LeaveSilentNodes() {
   for (ProducerLane* const lane : AllLanes()) slow.insert(lane->Watch(now));
   slow.erase(nullptr);
   for (const Endpoint* const endpoint : slow) {
-    if (!client_.endpoints().HasOtherThan(*endpoint) ||
-        endpoint->Responds(kProbeTimeout))
-      continue;
+    if (!client_.endpoints().IsSilent(*endpoint, stop_watch_)) continue;
     for (ProducerLane* const lane : AllLanes()) lane->Leave(*endpoint, now);
   }
 }
 
 absl::Status Producer::Core::Check(const ProducerRecord& record) const {
   CLIENT_RETURN_IF_ERROR(options_status_);
+  CLIENT_RETURN_IF_ERROR(CheckProcess());
+  if (is_exiting_) return Closed();
   return CheckRecord(record, shared_.options.keys_optional);
 }
 
@@ -288,6 +290,7 @@ absl::Status Producer::Core::TryPut(ProducerRecord&& record,
 
 absl::Status Producer::Core::WaitForRoom(absl::Time deadline) {
   CLIENT_RETURN_IF_ERROR(options_status_);
+  CLIENT_RETURN_IF_ERROR(CheckProcess());
   AwaitQuiet(deadline);
   const Waiting waiting(shared_);
   SealAwaited();
@@ -504,72 +507,5 @@ std::vector<ProducerLane*> Producer::Core::AllLanes() {
   }
   return all;
 }
-
-void Producer::Core::Flush() {
-  const Waiting waiting(shared_);
-  SealAll();
-  shared_.budget.Flush();
-}
-
-void Producer::Core::Close() {
-  if (closed_) return;
-  closed_ = true;
-  shared_.budget.Close();
-  Flush();
-  for (ProducerLane* const lane : AllLanes()) lane->Close();
-  Release();
-}
-
-// A producer that is not released costs the cluster a few bytes for a day, so a
-// failure is not reported. That day protects against a lost request, too.
-void Producer::Core::Release() {
-  if (!shared_.is_numbered() || shared_.is_named || shared_.has_lost_request ||
-      shared_.counters.Sum().container_records_put == 0)
-    return;
-  v1::ReleaseProducerRequest request;
-  request.set_stream_name(shared_.options.stream_name);
-  request.set_producer_id(shared_.options.identity->id);
-  request.set_epoch(shared_.options.identity->epoch);
-  // The given endpoint may have failed while the lanes used the leaders.
-  const Endpoint& endpoint = AllLanes().front()->Destination();
-  grpc::ClientContext context;
-  endpoint.Identify(&context);
-  context.set_deadline(absl::ToChronoTime(absl::Now() + kReleaseTimeout));
-  const Cancellation::Hook on_cancel(client_.cancellation(),
-                                     [&context] { context.TryCancel(); });
-  v1::ReleaseProducerResponse response;
-  endpoint.records->ReleaseProducer(&context, request, &response);
-}
-
-Producer::Producer(Client& client, ProducerOptions options)
-    : core_(new Core(client, std::move(options))) {}
-Producer::~Producer() { delete core_; }
-
-absl::Status Producer::Put(ProducerRecord record, PutCallback done) {
-  return core_->Put(std::move(record), std::move(done));
-}
-
-std::future<absl::StatusOr<PutOutcome>> Producer::Put(ProducerRecord record) {
-  auto promise = std::make_shared<std::promise<absl::StatusOr<PutOutcome>>>();
-  auto future = promise->get_future();
-  const absl::Status status =
-      Put(std::move(record), [promise](absl::StatusOr<PutOutcome> outcome) {
-        promise->set_value(std::move(outcome));
-      });
-  if (!status.ok()) promise->set_value(status);
-  return future;
-}
-
-absl::Status Producer::TryPut(ProducerRecord&& record, PutCallback&& done) {
-  return core_->TryPut(std::move(record), std::move(done));
-}
-
-absl::Status Producer::WaitForRoom(absl::Time deadline) {
-  return core_->WaitForRoom(deadline);
-}
-
-ProducerMetrics Producer::metrics() const { return core_->metrics(); }
-void Producer::Flush() { core_->Flush(); }
-void Producer::Close() { core_->Close(); }
 
 }  // namespace trireme::client

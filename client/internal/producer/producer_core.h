@@ -8,8 +8,10 @@
 #include <thread>
 #include <vector>
 
+#include "absl/base/call_once.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/synchronization/mutex.h"
+#include "client/internal/producer/process_exit.h"
 #include "client/internal/producer/producer_lane.h"
 #include "client/internal/rpc/shard_map.h"
 #include "client/producer.h"
@@ -25,8 +27,17 @@ class Producer::Core {
   absl::Status TryPut(ProducerRecord&& record, PutCallback&& done);
   absl::Status WaitForRoom(absl::Time deadline);
   ProducerMetrics metrics() const;
-  void Flush();
-  void Close();
+  FlushStatus Flush();
+  FlushStatus Close();
+  void Abandon();
+  // Fails in the child of a fork, where nothing else may be used.
+  absl::Status CheckProcess() const;
+  const std::shared_ptr<FailureLedger>& failures() const {
+    return shared_.failures;
+  }
+  std::shared_ptr<FailureLedger> NewLedger() const {
+    return std::make_shared<FailureLedger>(shared_.options.stream_name);
+  }
 
  private:
   using Lanes = std::vector<std::unique_ptr<ProducerLane>>;
@@ -45,6 +56,8 @@ class Producer::Core {
   void Watch();
   void LeaveSilentNodes();
   void Abort();
+  void AwaitOutcomes();
+  void DeliverAtExit();
   void Release();
   absl::Status Check(const ProducerRecord& record) const;
   // Its bytes are acquired.
@@ -102,12 +115,14 @@ class Producer::Core {
   absl::Time quiet_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
   absl::Time quiet_until_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
 
-  // Owned by the caller of Close.
-  bool closed_ = false;
+  absl::once_flag closing_;
+  std::atomic<bool> is_abandoned_ = false;
+  std::atomic<bool> is_exiting_ = false;  // Then Put takes no records.
 
   // Breaks calls that no longer answer, asks who leads.
   std::thread watch_;
   std::optional<Cancellation::Hook> on_cancel_;  // Uses the lanes.
+  std::optional<ExitHook> on_exit_;
 };
 
 }  // namespace trireme::client

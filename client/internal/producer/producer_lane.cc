@@ -6,6 +6,7 @@
 #include "absl/hash/hash.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
+#include "client/internal/producer/process_exit.h"
 #include "client/internal/rpc/topology.h"
 
 namespace trireme::client {
@@ -138,13 +139,15 @@ const Endpoint* ProducerLane::Watch(absl::Time now) {
   const Endpoint* slow = nullptr;
   {
     absl::MutexLock lock(&mu_);
-    const absl::Time waits_since =
-        sent_.empty() ? half_closed_at_ : sent_.front().sent_at;
-    if (context_ != nullptr && now - waits_since > options_.answer_timeout) {
-      client_.endpoints().Leave(*endpoint_);
-      context_->TryCancel();
-    } else if (context_ != nullptr &&
-               now - std::max(waits_since, answered_at_) > kSlowAnswer) {
+    // A request waits on the link for those before it.
+    const absl::Time waits_since = std::max(
+        sent_.empty() ? half_closed_at_ : sent_.front().sent_at, answered_at_);
+    const absl::Duration limit =
+        options_.answer_timeout + upload_time_.Of(OldestBytes());
+    if (context_ != nullptr && now - waits_since > limit) {
+      upload_time_.OnTimeout(OldestBytes());
+      BreakCall();
+    } else if (context_ != nullptr && now - waits_since > kSlowAnswer) {
       slow = endpoint_;
     }
   }
@@ -156,24 +159,31 @@ void ProducerLane::Leave(const Endpoint& endpoint, absl::Time since) {
   absl::MutexLock lock(&mu_);
   if (context_ == nullptr || endpoint_ != &endpoint || answered_at_ > since)
     return;
-  client_.endpoints().Leave(endpoint);
+  BreakCall();
+}
+
+void ProducerLane::BreakCall() {
+  client_.endpoints().Leave(*endpoint_);
+  endpoint_->RetireUploads(*connection_);
   context_->TryCancel();
 }
 
 // --- the lane's thread ---
 
 void ProducerLane::Run() {
+  is_producer_thread = true;
   while (WaitForWork()) {
     const Endpoint& endpoint = Destination();
+    const std::shared_ptr<const Endpoint> connection = endpoint.ForUploads();
     const absl::Status connected =
-        endpoint.Connect(kPutStreamCall, kConnectAttempt);
+        connection->Connect(kPutStreamCall, kConnectAttempt);
     if (!connected.ok()) {
       client_.endpoints().Leave(endpoint);
       SettleExpired(connected);
       WaitBeforeRetry(connected);
       continue;
     }
-    RunCall(endpoint);
+    RunCall(endpoint, *connection);
   }
   SettleAllCancelled();
 }
@@ -214,7 +224,8 @@ bool ProducerLane::AwaitOrExpire(Condition holds) {
   }
 }
 
-void ProducerLane::RunCall(const Endpoint& endpoint) {
+void ProducerLane::RunCall(const Endpoint& endpoint,
+                           const Endpoint& connection) {
   grpc::ClientContext context;
   endpoint.Identify(&context);
   {
@@ -222,13 +233,14 @@ void ProducerLane::RunCall(const Endpoint& endpoint) {
     if (aborted_) return;
     context_ = &context;
     endpoint_ = &endpoint;
+    connection_ = &connection;
     broken_ = false;
     enforces_order_ = false;
     batched_records_max_ = 0;
     half_closed_at_ = absl::InfiniteFuture();
     gathering_ = Gathering();
   }
-  const auto call = endpoint.records->PutRecordsStream(&context);
+  const auto call = connection.records->PutRecordsStream(&context);
   std::thread reader([&] { ReadAnswers(endpoint, *call); });
   SendUntilBroken(endpoint, *call);
   {
@@ -534,9 +546,10 @@ void ProducerLane::SettleExpired(const absl::Status& status) {
     const absl::Time now = absl::Now();
     if (now < expire_at_) return;
     expire_at_ = absl::InfiniteFuture();
+    const LinkProgress lane = {progressed_at_, upload_time_.Of(OldestBytes())};
     for (auto& [group, strand] : strands_) {
-      expire_at_ =
-          std::min(expire_at_, strand.GiveUpExpired(now, status, outcomes));
+      expire_at_ = std::min(expire_at_,
+                            strand.GiveUpExpired(now, lane, status, outcomes));
     }
     // Something is sent in between, however many expire.
     expire_at_ = std::max(expire_at_, absl::Now() + kSweepPauseMin);

@@ -37,6 +37,7 @@
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/endpoints.h"
 #include "client/internal/rpc/shard_map.h"
+#include "client/internal/rpc/upload_time.h"
 
 namespace trireme::client {
 
@@ -106,7 +107,7 @@ class ProducerLane {
   // The lane's thread.
   void Run();
   bool WaitForWork();
-  void RunCall(const Endpoint& endpoint);
+  void RunCall(const Endpoint& endpoint, const Endpoint& connection);
   // Sends at `endpoint` as long as that is where the lane's calls go.
   void SendUntilBroken(const Endpoint& endpoint, Call& call);
   bool AwaitTurn();
@@ -163,6 +164,12 @@ class ProducerLane {
   void Repeat(Strand& strand, Container&& container)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Tell(Outcomes& outcomes);
+  // Ends the open call, and leaves its node and its connection.
+  void BreakCall() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Of the oldest request in flight, or 0.
+  uint64_t OldestBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return sent_.empty() ? 0 : sent_.front().bytes;
+  }
 
   // For other threads that have changed something: wakes the lane's thread if
   // it has something to do, now or sooner than it thought.
@@ -216,7 +223,10 @@ class ProducerLane {
   absl::Time wakes_at_ ABSL_GUARDED_BY(mu_);
   Slack slack_ ABSL_GUARDED_BY(mu_);
   bool is_answered_ ABSL_GUARDED_BY(mu_) = false;  // Since the last pause.
+  absl::Time progressed_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
+  UploadTime upload_time_ ABSL_GUARDED_BY(mu_);
   // These are about the call that is open:
+  const Endpoint* connection_ ABSL_GUARDED_BY(mu_) = nullptr;
   const Endpoint* endpoint_ ABSL_GUARDED_BY(mu_) = nullptr;
   bool broken_ ABSL_GUARDED_BY(mu_) = false;
   bool enforces_order_ ABSL_GUARDED_BY(mu_) = false;  // As its answers say.

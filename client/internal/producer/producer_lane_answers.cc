@@ -7,6 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
+#include "client/internal/producer/process_exit.h"
 #include "client/internal/producer/producer_lane.h"
 #include "client/internal/rpc/topology.h"
 
@@ -132,6 +133,7 @@ void ProducerLane::Repeat(Strand& strand, Container&& container) {
 // --- the reading thread ---
 
 void ProducerLane::ReadAnswers(const Endpoint& endpoint, Call& call) {
+  is_producer_thread = true;
   v1::PutRecordsResponse answer;
   for (bool is_first = true; call.Read(&answer); is_first = false) {
     if (is_first) LearnBatching();
@@ -172,6 +174,7 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
     const absl::Time now = absl::Now();
     const absl::Duration took = now - sent.sent_at;
     outcomes.AddRequestTime(took);
+    upload_time_.OnResponse(sent.bytes, std::min(took, now - answered_at_));
     answered_at_ = now;
     enforces_order_ = answer.enforces_order();
     if (shared_.is_ordered() && sent.records.WereRerouted(answer))
@@ -187,6 +190,7 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
                             };
     if (sent.packs.empty()) sent.records.ForEach(answer, settle);
     for (Strand* const strand : sent.pack_strands) strand->OnProgress(now);
+    if (!sent.packs.empty()) progressed_at_ = now;
     OnAnswered(sent);
     gathering_.OnAnswer(now, took, sent.count, Sendable().records);
     is_answered_ = true;
@@ -228,6 +232,7 @@ void ProducerLane::SettleOne(Strand& strand, Container& container,
                              const v1::PutRecordsResult& result,
                              Outcomes& outcomes) {
   if (result.error_code().empty()) {
+    progressed_at_ = answered_at_;
     strand.OnProgress(answered_at_);
     OnWritten(strand, container,
               {.shard_id = result.shard_id(),
@@ -237,6 +242,7 @@ void ProducerLane::SettleOne(Strand& strand, Container& container,
               outcomes);
     return;
   }
+  strand.OnRejected();
   if (result.error_code() == "WrongShardException") {
     container.met_wrong_shard = true;
     container.DropTold(outcomes);
@@ -290,7 +296,8 @@ void ProducerLane::OnWritten(Strand& strand, Container& container,
 }
 
 void ProducerLane::Tell(Outcomes& outcomes) {
-  outcomes.Tell(shared_.numbers, shared_.budget, shared_.counters);
+  outcomes.Tell(shared_.numbers, shared_.budget, shared_.counters,
+                *shared_.failures);
 }
 
 // --- what needs a place or a number, on the lane's thread ---

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include "client/internal/producer/byte_budget.h"
+#include "client/internal/producer/failure_ledger.h"
 #include "client/internal/producer/number_window.h"
 #include "client/internal/producer/producer_counters.h"
 #include "client/producer_options.h"
@@ -36,6 +38,8 @@ struct ProducerShared {
   ByteBudget budget;
   NumberWindow numbers;
   ProducerCounters counters;
+  const std::shared_ptr<FailureLedger> failures =
+      std::make_shared<FailureLedger>(options.stream_name);
   std::atomic<uint64_t> records_received = 0;
   // Who waits until records are settled: then what is buffered goes as soon as
   // its lane is idle.

@@ -8,6 +8,12 @@
 #include "client/internal/producer/regroup.h"
 
 namespace trireme::client {
+namespace {
+
+// Between two looks at records that are overdue, but may still wait.
+constexpr absl::Duration kPatientSweepPause = absl::Milliseconds(250);
+
+}  // namespace
 
 Strand::Strand(ProducerShared& shared)
     : shared_(shared),
@@ -15,6 +21,7 @@ Strand::Strand(ProducerShared& shared)
             shared.is_numbered()) {}
 
 bool Strand::Add(UserPut& put, const ShardMap::Shard* shard, uint64_t& number) {
+  has_time_to_live_ |= put.member.has_time_to_live;
   if (shared_.options.aggregation.has_value() && shard != nullptr) {
     return open_.Add(put, *shard, number, queue_);
   }
@@ -101,6 +108,7 @@ uint64_t Strand::Follow(size_t chain, uint64_t first, uint64_t last,
 
 void Strand::OnProgress(absl::Time now) {
   progressed_at_ = now;
+  is_rejected_ = false;
   backoff_.Reset();
 }
 
@@ -204,21 +212,29 @@ std::deque<Container> Strand::Place(Container container, const ShardMap& shards,
   return parts;
 }
 
-absl::Time Strand::GiveUpExpired(absl::Time now, const absl::Status& why,
-                                 Outcomes& outcomes) {
-  const ProducerOptions& options = shared_.options;
-  const absl::Time patient_until = progressed_at_ + options.delivery_timeout;
-  if (options.waits_while_progressing && now < patient_until)
-    return patient_until;
-  if (std::any_of(packs_.begin(), packs_.end(),
-                  [now](const Pack& pack) { return pack.expires() <= now; })) {
+absl::Time Strand::GiveUpExpired(absl::Time now, const LinkProgress& lane,
+                                 const absl::Status& why, Outcomes& outcomes) {
+  Expiry expiry = {now};
+  if (shared_.options.waits_while_progressing) {
+    // On a slow link, a strand can wait long for its turn.
+    const absl::Time patient_until = (is_rejected_ ? progressed_at_ : lane.at) +
+                                     shared_.options.delivery_timeout +
+                                     lane.upload;
+    if (now < patient_until && !has_time_to_live_) return patient_until;
+    expiry.of_delivery =
+        now < patient_until ? absl::InfinitePast() : now - lane.upload;
+  }
+  const absl::Time latest = has_time_to_live_ ? now : expiry.of_delivery;
+  if (std::ranges::any_of(packs_, [latest](const Pack& pack) {
+        return pack.expires() <= latest;
+      })) {
     Unpack();
   }
   absl::Time next = open_.GiveUpExpired(now, outcomes);
   for (const Pack& pack : packs_) next = std::min(next, pack.expires());
   const auto give_up = [&](auto& containers) {
     std::erase_if(containers, [&](Container& container) {
-      if (container.GiveUpExpired(now, why.ok() ? cause_ : why, outcomes))
+      if (container.GiveUpExpired(expiry, why.ok() ? cause_ : why, outcomes))
         return false;
       // Older records may outlast one that has a time to live of its own.
       if (container.may_be_written && !container.members()[0].has_time_to_live)
@@ -231,7 +247,7 @@ absl::Time Strand::GiveUpExpired(absl::Time now, const absl::Status& why,
   };
   give_up(queue_);
   give_up(failed_);
-  return next;
+  return next > now ? next : now + kPatientSweepPause;
 }
 
 void Strand::FailAll(const absl::Status& why, Outcomes& outcomes) {

@@ -34,6 +34,11 @@ struct Backlog {
   bool has_aggregate = false;
 };
 
+struct LinkProgress {
+  absl::Time at;          // When a record of any strand was last written.
+  absl::Duration upload;  // What the oldest request in flight may need.
+};
+
 class Strand {
  public:
   explicit Strand(ProducerShared& shared);
@@ -89,6 +94,8 @@ class Strand {
 
   // Some of its records have been written.
   void OnProgress(absl::Time now);
+  // A response has failed one of them.
+  void OnRejected() { is_rejected_ = true; }
   // So many that were sent are answered, or lost; what failed of their request
   // came back by Repeat before.
   void OnAnswered(size_t records = 1);
@@ -113,8 +120,8 @@ class Strand {
 
   // Gives up what has expired, for `why` unless an attempt has failed. Returns
   // when others will.
-  absl::Time GiveUpExpired(absl::Time now, const absl::Status& why,
-                           Outcomes& outcomes);
+  absl::Time GiveUpExpired(absl::Time now, const LinkProgress& lane,
+                           const absl::Status& why, Outcomes& outcomes);
   void FailAll(const absl::Status& why, Outcomes& outcomes);
 
   // These alone need no lock of the lane.
@@ -150,6 +157,8 @@ class Strand {
   // The highest number that expired while an attempt might still write it.
   uint64_t abandoned_ = 0;
   absl::Time progressed_at_ = absl::InfinitePast();
+  bool is_rejected_ = false;       // Since then.
+  bool has_time_to_live_ = false;  // Any of its records ever had one.
   Backoff backoff_;
   bool pauses_ = false;
   absl::Time resumes_at_ = absl::InfinitePast();

@@ -10,6 +10,7 @@
 #include "client/internal/rpc/backoff.h"
 #include "client/internal/rpc/client_calls.h"
 #include "client/internal/rpc/topology.h"
+#include "client/internal/rpc/upload_time.h"
 #include "client/status_macros.h"
 #include "proto/common/text/printable_ascii.h"
 
@@ -125,15 +126,22 @@ absl::Time Client::Deadline() const { return absl::Now() + options_.timeout; }
 
 absl::Status Client::CallOnce(absl::string_view name, Repeat repeat,
                               const Endpoint& endpoint, absl::Time deadline,
-                              Attempt attempt) {
+                              Attempt attempt, uint64_t upload_bytes) {
   CLIENT_RETURN_IF_ERROR(endpoint.Connect(
       name, std::min(kConnectAttempt, deadline - absl::Now())));
+  std::shared_ptr<const Endpoint> uploads;
+  if (upload_bytes >= kLargeRequestBytes) {
+    uploads = endpoint.ForUploads();
+    CLIENT_RETURN_IF_ERROR(uploads->Connect(
+        name, std::min(kConnectAttempt, deadline - absl::Now())));
+  }
   grpc::ClientContext context;
   endpoint.Identify(&context);
   absl::Duration attempt_timeout = absl::InfiniteDuration();
   switch (repeat) {
     case Repeat::kFreely:
-      attempt_timeout = options_.attempt_timeout;
+      attempt_timeout =
+          options_.attempt_timeout + UploadTime().Of(upload_bytes);
       break;
     case Repeat::kPatiently:
       break;
@@ -153,7 +161,11 @@ absl::Status Client::CallOnce(absl::string_view name, Repeat repeat,
   context.set_deadline(
       absl::ToChronoTime(std::min(deadline, absl::Now() + attempt_timeout)));
   Cancellation::Hook hook(cancellation_, [&] { context.TryCancel(); });
-  return FromGrpc(attempt(endpoint, &context), name);
+  absl::Status status =
+      FromGrpc(attempt(uploads ? *uploads : endpoint, &context), name);
+  if (uploads && absl::IsDeadlineExceeded(status))
+    endpoint.RetireUploads(*uploads);
+  return status;
 }
 
 absl::Status Client::Call(absl::string_view name, Repeat repeat,
@@ -163,7 +175,8 @@ absl::Status Client::Call(absl::string_view name, Repeat repeat,
 
 absl::Status Client::CallUntil(absl::Time deadline, absl::string_view name,
                                Repeat repeat, Attempt attempt,
-                               std::optional<uint32_t> group) {
+                               std::optional<uint32_t> group,
+                               uint64_t upload_bytes) {
   const absl::Time start = absl::Now();
   Backoff to_next(absl::Milliseconds(10), absl::Milliseconds(100));
   Backoff backoff;
@@ -173,7 +186,7 @@ absl::Status Client::CallUntil(absl::Time deadline, absl::string_view name,
     if (cancellation_.cancelled()) return Cancelled(name);
     const Endpoint& endpoint = endpoints_->LeaderOf(group);
     const absl::Status status =
-        CallOnce(name, repeat, endpoint, deadline, attempt);
+        CallOnce(name, repeat, endpoint, deadline, attempt, upload_bytes);
     if (status.ok()) return status;
     if (cancellation_.cancelled()) return Cancelled(name);
     if (absl::IsUnauthenticated(status) && options_.access_key.has_value())
@@ -401,7 +414,8 @@ absl::Status Client::WaitUntilGone(absl::string_view name,
 
 absl::Status Client::Put(absl::string_view name, absl::string_view stream,
                          absl::string_view partition_key,
-                         absl::string_view explicit_hash_key, Attempt attempt) {
+                         absl::string_view explicit_hash_key, uint64_t bytes,
+                         Attempt attempt) {
   const absl::Time now = absl::Now();
   const absl::Time deadline = now + options_.timeout;
   std::optional<uint32_t> group;
@@ -413,7 +427,7 @@ absl::Status Client::Put(absl::string_view name, absl::string_view stream,
     }
   }
   const absl::Status status =
-      CallUntil(deadline, name, OfWrites(), attempt, group);
+      CallUntil(deadline, name, OfWrites(), attempt, group, bytes);
   if (absl::IsNotFound(status)) topology_->Forget(stream);
   return status;
 }
@@ -423,7 +437,7 @@ absl::StatusOr<v1::PutRecordResponse> Client::PutRecord(
   v1::PutRecordResponse response;
   CLIENT_RETURN_IF_ERROR(
       Put("PutRecord", request.stream_name(), request.partition_key(),
-          request.explicit_hash_key(),
+          request.explicit_hash_key(), request.ByteSizeLong(),
           [&](const Endpoint& endpoint, grpc::ClientContext* context) {
             return endpoint.records->PutRecord(context, request, &response);
           }));
@@ -439,7 +453,7 @@ absl::StatusOr<v1::PutRecordsResponse> Client::PutRecords(
   v1::PutRecordsResponse response;
   CLIENT_RETURN_IF_ERROR(
       Put("PutRecords", request.stream_name(), first.partition_key(),
-          first.explicit_hash_key(),
+          first.explicit_hash_key(), request.ByteSizeLong(),
           [&](const Endpoint& endpoint, grpc::ClientContext* context) {
             return endpoint.records->PutRecords(context, request, &response);
           }));

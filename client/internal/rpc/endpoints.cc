@@ -8,6 +8,7 @@
 #include <grpcpp/support/channel_arguments.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -35,6 +36,9 @@ constexpr absl::Duration kFirstAttempt = absl::Milliseconds(100);
 // is reported as the leader for some seconds.
 constexpr absl::Duration kAvoidance = absl::Seconds(5);
 
+constexpr absl::Duration kProbeTimeout = absl::Seconds(2);
+constexpr absl::Duration kComparisonTimeout = absl::Seconds(5);
+
 absl::Status CheckAddress(const std::string& address) {
   if (absl::StartsWith(address, "unix:")) return absl::OkStatus();
   const size_t colon = address.rfind(':');
@@ -49,12 +53,17 @@ absl::Status CheckAddress(const std::string& address) {
   return absl::OkStatus();
 }
 
-grpc::ChannelArguments Arguments() {
+grpc::ChannelArguments Arguments(bool is_for_uploads = false) {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   arguments.SetMaxSendMessageSize(kMessageBytesMax);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 20'000);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000);
+  if (!is_for_uploads) {
+    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 20'000);
+    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000);
+  } else {
+    // Newer versions of gRPC wait only a minute for this acknowledgment.
+    arguments.SetInt("grpc.http2.settings_timeout", 3'600'000);
+  }
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
   // Despite its name, this is the timeout of a connection attempt. The attempt
@@ -93,8 +102,9 @@ bool IsReady(const Endpoint& endpoint) {
 }
 
 // Channels with equal arguments would share one connection.
-std::shared_ptr<grpc::Channel> NewConnectionTo(const Endpoint& endpoint) {
-  grpc::ChannelArguments arguments = Arguments();
+std::shared_ptr<grpc::Channel> NewConnectionTo(const Endpoint& endpoint,
+                                               bool is_for_uploads = false) {
+  grpc::ChannelArguments arguments = Arguments(is_for_uploads);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   return grpc::CreateCustomChannel(endpoint.address, endpoint.credentials,
                                    arguments);
@@ -103,12 +113,15 @@ std::shared_ptr<grpc::Channel> NewConnectionTo(const Endpoint& endpoint) {
 // Calls grpc.health.v1.Health/Check, without credentials. Its request is
 // encoded like a StringValue. NOT_FOUND: the server has no such service.
 grpc::Status AskHealth(const std::shared_ptr<grpc::Channel>& channel,
-                       const std::string& service, absl::Time deadline) {
+                       const std::string& service, absl::Time deadline,
+                       Cancellation* stop = nullptr) {
   using google::protobuf::Empty;
   using google::protobuf::StringValue;
   grpc::CompletionQueue queue;
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(deadline));
+  std::optional<Cancellation::Hook> on_stop;
+  if (stop != nullptr) on_stop.emplace(*stop, [&] { context.TryCancel(); });
   StringValue request;
   request.set_value(service);
   const auto call =
@@ -136,9 +149,29 @@ std::shared_ptr<v1::Records::Stub> SubscriptionChannels::Take(
       stubs_.empty() ? endpoint.channel : NewConnectionTo(endpoint)));
 }
 
-bool Endpoint::Responds(absl::Duration timeout) const {
+std::shared_ptr<const Endpoint> Endpoint::ForUploads() const {
+  const absl::MutexLock lock(&uploads_mu);
+  if (uploads != nullptr) return uploads;
+  const auto same = std::make_shared<Endpoint>();
+  same->address = address;
+  same->channel = NewConnectionTo(*this, /*is_for_uploads=*/true);
+  same->records = v1::Records::NewStub(same->channel);
+  same->cluster = v1::Cluster::NewStub(same->channel);
+  same->tokens = tokens;
+  same->fails_fast = fails_fast;
+  uploads = same;
+  return same;
+}
+
+void Endpoint::RetireUploads(const Endpoint& connection) const {
+  const absl::MutexLock lock(&uploads_mu);
+  if (uploads.get() == &connection) uploads = nullptr;
+}
+
+bool Endpoint::Responds(absl::Duration timeout, Cancellation& stop) const {
   const grpc::StatusCode code =
-      AskHealth(NewConnectionTo(*this), "", absl::Now() + timeout).error_code();
+      AskHealth(NewConnectionTo(*this), "", absl::Now() + timeout, &stop)
+          .error_code();
   // A node that is shutting down refuses new connections, but ends its calls.
   return code != grpc::StatusCode::DEADLINE_EXCEEDED;
 }
@@ -314,6 +347,19 @@ const Endpoint* Endpoints::At(const std::string& address) {
     learned->fails_fast = true;
   }
   return learned.get();
+}
+
+bool Endpoints::IsSilent(const Endpoint& endpoint, Cancellation& stop) const {
+  const bool is_alone = size() == 1 && &current() == &endpoint;
+  if (is_alone || endpoint.Responds(kProbeTimeout, stop)) return false;
+  for (const std::unique_ptr<Endpoint>& other : endpoints_) {
+    const absl::Time start = absl::Now();
+    if (other.get() == &endpoint || !other->Responds(kComparisonTimeout, stop))
+      continue;
+    return !endpoint.Responds(kConnectAttempt + 4 * (absl::Now() - start),
+                              stop);
+  }
+  return false;
 }
 
 void Endpoints::Leave(const Endpoint& endpoint) {

@@ -27,6 +27,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "client/access_key.h"
+#include "client/cancellation.h"
 #include "trireme/v1/access.grpc.pb.h"
 #include "trireme/v1/channels.grpc.pb.h"
 #include "trireme/v1/cluster.grpc.pb.h"
@@ -74,6 +75,14 @@ struct Endpoint {
   std::shared_ptr<KeyTokens> tokens;  // Null: calls are nobody's.
   // The client knows other nodes, so a starting node need not hold its calls.
   bool fails_fast = false;
+  mutable absl::Mutex uploads_mu;
+  mutable std::shared_ptr<const Endpoint> uploads ABSL_GUARDED_BY(uploads_mu);
+
+  // The same node on its connection for puts, which has no keepalive: on a slow
+  // link, a ping waits behind the records. Hold it for as long as the call.
+  std::shared_ptr<const Endpoint> ForUploads() const;
+  // A call on `connection` has had no response, so later calls get a new one.
+  void RetireUploads(const Endpoint& connection) const;
 
   // Says in a call whose it is; before the call begins.
   void Identify(grpc::ClientContext* context) const;
@@ -86,7 +95,7 @@ struct Endpoint {
   absl::Status Connect(absl::string_view call, absl::Duration timeout) const;
   // Whether a server answers there. It asks on a new connection, because the
   // question could wait behind many records on the usual one.
-  bool Responds(absl::Duration timeout) const;
+  bool Responds(absl::Duration timeout, Cancellation& stop) const;
   // Connect failed because the address refused, not because it was silent.
   bool Refuses() const {
     return channel->GetState(/*try_to_connect=*/false) ==
@@ -118,9 +127,9 @@ class Endpoints {
   // it for nobody's leader for a while.
   void Leave(const Endpoint& endpoint);
   size_t size() const { return endpoints_.size(); }
-  bool HasOtherThan(const Endpoint& endpoint) const {
-    return size() > 1 || &current() != &endpoint;
-  }
+  // Whether the node is silent while another one responds. A congested link
+  // delays them all. It takes seconds, unless `stop` ends it.
+  bool IsSilent(const Endpoint& endpoint, Cancellation& stop) const;
 
  private:
   Endpoints(std::shared_ptr<grpc::ChannelCredentials> credentials,

@@ -338,17 +338,18 @@ TEST_F(ProducerTest, PausesBetweenCallsThatTheServerEnds) {
   EXPECT_LT(fake_.calls("PutRecordsStream"), 10);
 }
 
-TEST_F(ProducerTest, DestructionCancelsWhatIsNotSent) {
+TEST_F(ProducerTest, AbandonCancelsWhatIsNotSent) {
   fake_.Shutdown();
   std::future<absl::StatusOr<PutOutcome>> outcome;
   {
     Producer producer(*client_, Options());
     outcome = producer.Put({"k", "x", "", 0});
+    producer.Abandon();
   }
   EXPECT_EQ(Reason(outcome.get().status()), kCancelled);
 }
 
-TEST_F(ProducerTest, DestructionLeavesWhatWasSentUnknown) {
+TEST_F(ProducerTest, AbandonLeavesWhatWasSentUnknown) {
   fake_.FailNext("PutRecordsStream request",
                  grpc::Status(grpc::StatusCode::UNAVAILABLE, "Socket closed"),
                  1 << 20);
@@ -357,6 +358,7 @@ TEST_F(ProducerTest, DestructionLeavesWhatWasSentUnknown) {
     Producer producer(*client_, Options());
     outcome = producer.Put({"k", "x", "", 0});
     EXPECT_TRUE(fake_.AwaitCall("PutRecordsStream request"));
+    producer.Abandon();
   }
   EXPECT_EQ(Reason(outcome.get().status()), kOutcomeUnknown);
 }
