@@ -103,6 +103,7 @@ trireme_grpc_test(grpc_protos grpc/protos.py)
 trireme_grpc_test(libraries_python libraries/python_test.py)
 trireme_grpc_test(libraries_packages libraries/packages_test.py)
 trireme_grpc_test(libraries_pipelining libraries/pipelining_test.py)
+trireme_grpc_test(libraries_producers libraries/producers_test.py)
 trireme_grpc_test(libraries_faults libraries/scenarios_test.py
   NodeFaultsTest ThrottlingTest)
 trireme_grpc_test(libraries_groups libraries/scenarios_test.py GroupsTest)

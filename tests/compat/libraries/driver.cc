@@ -1,4 +1,5 @@
 // Runs the C++ library for the scenarios (drivers.py has the commands).
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -7,6 +8,7 @@
 #include <fstream>
 #include <iostream>
 #include <iterator>
+#include <latch>
 #include <memory>
 #include <string>
 #include <thread>
@@ -36,20 +38,70 @@ void Say(absl::string_view kind, absl::string_view text) {
 // `next` returns false at the end of the records.
 template <typename Next>
 absl::Status PutAll(Client& client, const std::string& stream, Next next) {
-  absl::Mutex mu;
-  absl::Status first;
-  const auto note = [&](const absl::StatusOr<PutOutcome>& outcome) {
-    if (outcome.ok()) return;
-    absl::MutexLock lock(&mu);
-    first.Update(outcome.status());
-  };
   ProducerOptions options;
   options.stream_name = stream;
   Producer producer(client, std::move(options));
   for (ProducerRecord record; next(&record); record = {})
-    CLIENT_RETURN_IF_ERROR(producer.Put(std::move(record), note));
-  producer.Close();
-  return first;
+    CLIENT_RETURN_IF_ERROR(producer.Put(std::move(record), nullptr));
+  return producer.Close();
+}
+
+absl::Status Upload(Client& client, const Arguments& arguments) {
+  ProducerOptions options;
+  options.stream_name = arguments.at(0);
+  options.delivery_timeout = absl::Milliseconds(std::stol(arguments.at(1)));
+  options.answer_timeout = options.delivery_timeout;
+  Producer producer(client, std::move(options));
+  for (ProducerRecord record; std::cin >> record.partition_key >> record.data;)
+    CLIENT_RETURN_IF_ERROR(producer.Put(record, nullptr));
+  return producer.Close();
+}
+
+absl::Status Share(Client& client, const Arguments& arguments) {
+  ProducerOptions options;
+  options.stream_name = arguments.at(0);
+  Producer producer(client, std::move(options));
+  const int count = std::stoi(arguments.at(1));
+  std::latch have_put(count);
+  absl::Mutex turn;
+  const auto flush = [&](absl::string_view kind) {
+    const absl::Status status = producer.Flush();
+    Say(kind, status.ok() ? "ok" : Reason(status));
+  };
+  const auto work = [&] {
+    producer.Put({"k", "v"}, nullptr).IgnoreError();
+    have_put.arrive_and_wait();
+    const absl::MutexLock lock(&turn);
+    flush("first");
+    flush("second");
+  };
+  std::vector<std::jthread> threads(count);
+  for (std::jthread& thread : threads) thread = std::jthread(work);
+  threads.clear();
+  return producer.Close();
+}
+
+// The program ignores every result, and ends as its second argument says.
+absl::Status Forget(Client& client, const Arguments& arguments) {
+  const std::string& ending = arguments.at(1);
+  ProducerOptions options;
+  options.stream_name = arguments.at(0);
+  Producer producer(client, std::move(options));
+  for (ProducerRecord record; std::cin >> record.partition_key >> record.data;)
+    producer.Put(record);
+  if (ending == "close") producer.Close();
+  if (ending == "abandon") producer.Abandon();
+  if (ending == "exit") std::exit(EXIT_SUCCESS);
+  if (ending == "fork" || ending == "fork-put") {
+    if (::fork() == 0) {
+      if (ending == "fork-put") producer.Put({"child", "1"});
+      std::exit(EXIT_SUCCESS);
+    }
+    int status = 0;
+    ::wait(&status);
+    Say("child", absl::StrCat(status >> 8));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Produce(Client& client, const Arguments& arguments) {
@@ -143,6 +195,9 @@ absl::Status Run(absl::string_view command, const Arguments& arguments) {
   CLIENT_ASSIGN_OR_RETURN(const auto client,
                           Client::Create(std::move(options)));
   if (command == "produce") return Produce(*client, arguments);
+  if (command == "upload") return Upload(*client, arguments);
+  if (command == "share") return Share(*client, arguments);
+  if (command == "forget") return Forget(*client, arguments);
   if (command == "bench") return Bench(*client, arguments);
   return Consume(*client, arguments, blocked);
 }

@@ -1,14 +1,17 @@
 """Runs the Python library for the scenarios (drivers.py has the commands).
 
-With --asyncio as the first argument, `produce` and `consume` use that interface.
+With --asyncio as the first argument, a command uses that interface.
 """
 
 import asyncio
+import contextlib
 import itertools
 import json
 import pathlib
+import re
 import signal
 import sys
+import threading
 import time
 
 import trireme
@@ -33,6 +36,41 @@ def produce(client, stream):
         for line in sys.stdin:
             key, data = line.split()
             producer.put(data, key)
+
+
+def upload(client, stream, timeout_ms):
+    with client.producer(stream, delivery_timeout=int(timeout_ms) / 1000) as producer:
+        for key, data in map(str.split, sys.stdin):
+            producer.put(data, key)
+
+
+@contextlib.contextmanager
+def saying_result(kind):
+    try:
+        yield
+    except trireme.DeliveryError as error:
+        say(kind, re.search(r"\w+Exception", str(error))[0])
+    else:
+        say(kind, "ok")
+
+
+def share(client, stream, callers):
+    have_put, turn = threading.Barrier(int(callers)), threading.Lock()
+
+    def work():
+        producer.put("v", "k")
+        have_put.wait()
+        with turn:
+            for kind in ("first", "second"):
+                with saying_result(kind):
+                    producer.flush()
+
+    with client.producer(stream) as producer:
+        threads = [threading.Thread(target=work) for _ in range(int(callers))]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
 
 
 def consume(client, stream, group, lease_ms, limit):
@@ -70,6 +108,28 @@ async def produce_async(client, stream):
         for line in sys.stdin:
             key, data = line.split()
             await producer.put(data, key)
+
+
+async def upload_async(client, stream, timeout_ms):
+    seconds = int(timeout_ms) / 1000
+    async with client.producer(stream, delivery_timeout=seconds) as producer:
+        for key, data in map(str.split, sys.stdin):
+            await producer.put(data, key)
+
+
+async def share_async(client, stream, callers):
+    have_put, turn = asyncio.Barrier(int(callers)), asyncio.Lock()
+
+    async def work():
+        await producer.put("v", "k")
+        await have_put.wait()
+        async with turn:
+            for kind in ("first", "second"):
+                with saying_result(kind):
+                    await producer.flush()
+
+    async with client.producer(stream) as producer:
+        await asyncio.gather(*(work() for _ in range(int(callers))))
 
 
 async def consume_async(client, stream, group, lease_ms, limit):

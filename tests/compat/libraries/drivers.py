@@ -6,6 +6,10 @@ Each library has a small program, its driver, with the same commands:
   consume STREAM GROUP LEASE_MS LIMIT    works until SIGTERM, or for LIMIT records
   subscribe STREAM POSITIONS_FILE LIMIT  reads LIMIT records; C++ does not have it
   bench STREAM SAMPLES_FILE COUNT KEYS   prints the seconds that the puts have taken
+  upload STREAM TIMEOUT_MS               as produce, with that delivery timeout
+  share STREAM CALLERS                   all put, and then each in turn flushes twice
+  forget STREAM ENDING                   as produce, but ignores errors; C++ and Go
+  forward STREAM TARGET LIMIT            a handler puts and flushes; only Go
 
 Readers print "record KEY DATA", "lost SHARD" and "expired SHARD".
 """

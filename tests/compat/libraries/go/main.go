@@ -90,6 +90,7 @@ func bench(ctx context.Context, client *trireme.Client, stream string, arguments
 func main() {
 	commands := map[string]func(context.Context, *trireme.Client, string, []string) error{
 		"produce": produce, "consume": consume, "subscribe": subscribe, "bench": bench,
+		"upload": upload, "share": share, "forget": forget, "forward": forward,
 	}
 	client := must(trireme.NewClient(trireme.Config{}))
 	defer client.Close()
