@@ -45,7 +45,7 @@ func newSender(p *Producer) *sender {
 		id:          rand.Text(),
 		batcher:     batcher{lastNumbers: map[route]uint64{}},
 		retries:     p.client.newRetries("a put to " + p.stream),
-		uploads:     uploads{p.client.nodes, min(putTimeout, p.options.DeliveryTimeout), perByteUnknown},
+		uploads:     uploads{nodes: p.client.nodes, timeout: min(putTimeout, p.options.DeliveryTimeout), perByte: perByteUnknown},
 		isBusy:      make(chan struct{}, 1),
 		isResharded: make(chan struct{}, 1),
 	}
@@ -160,6 +160,7 @@ func (s *sender) settle(b *batch, response *pb.PutRecordsResponse) *Error {
 	s.hasLostRequest = s.hasLostRequest || b.mayBeWritten
 	if len(b.records) < before {
 		s.progressAt, s.lastError = time.Now(), nil
+		s.uploads.longest.Store(0)
 		s.retries.reset()
 	} else {
 		// A node that is cut off from the others reports that as throttling.
@@ -184,7 +185,8 @@ func (s *sender) putRecords(ctx context.Context, b *batch, response *pb.PutRecor
 
 // sendAlone reports whether the batch has succeeded, and many may be in flight.
 func (s *sender) sendAlone(ctx context.Context, b *batch) bool {
-	timeout := s.producer.options.DeliveryTimeout
+	// One slow upload can take all of the timeout, and must still be retried.
+	timeout := s.producer.options.DeliveryTimeout + 2*time.Duration(s.uploads.longest.Load())
 	waited := min(time.Since(b.wave.openUntil), time.Since(s.progressAt))
 	if s.lastError != nil && waited >= timeout {
 		b.giveUp(s.lastError)

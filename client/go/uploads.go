@@ -29,6 +29,8 @@ type uploads struct {
 	nodes   *nodes
 	timeout time.Duration // For a request without any bytes.
 	perByte time.Duration
+	// The longest large request since the last progress, unless it has timed out.
+	longest atomic.Int64
 }
 
 // await ends the call if the response is overdue, or the node is silent.
@@ -44,7 +46,11 @@ func (u *uploads) await(call *stream, response any, bytes int) *Error {
 	}).Stop()
 	began, limit := time.Now(), u.timeout+time.Duration(bytes)*u.perByte
 	failure := call.receive(response, limit)
-	switch took := time.Since(began); {
+	took := time.Since(began)
+	if bytes >= largeRequestBytes && took < limit {
+		u.longest.Store(max(u.longest.Load(), int64(took)))
+	}
+	switch {
 	case failure != nil && silence.Load() != nil:
 		return silence.Load()
 	case bytes < largeRequestBytes:

@@ -546,7 +546,8 @@ void ProducerLane::SettleExpired(const absl::Status& status) {
     const absl::Time now = absl::Now();
     if (now < expire_at_) return;
     expire_at_ = absl::InfiniteFuture();
-    const LinkProgress lane = {progressed_at_, upload_time_.Of(OldestBytes())};
+    const LinkProgress lane = {progressed_at_, upload_time_.Of(OldestBytes()) +
+                                                   upload_time_.ForRetries()};
     for (auto& [group, strand] : strands_) {
       expire_at_ = std::min(expire_at_,
                             strand.GiveUpExpired(now, lane, status, outcomes));

@@ -166,6 +166,11 @@ class ProducerLane {
   void Tell(Outcomes& outcomes);
   // Ends the open call, and leaves its node and its connection.
   void BreakCall() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // The newest response has acknowledged a record.
+  void OnProgress() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    progressed_at_ = answered_at_;
+    upload_time_.OnProgress();
+  }
   // Of the oldest request in flight, or 0.
   uint64_t OldestBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return sent_.empty() ? 0 : sent_.front().bytes;

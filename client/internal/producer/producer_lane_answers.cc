@@ -37,6 +37,11 @@ void ProducerLane::OnBroken(const absl::Status& status) {
   Failure failure = Failure::kUnknown;
   {
     absl::MutexLock lock(&mu_);
+    if (!sent_.empty()) {
+      upload_time_.OnBroken(
+          OldestBytes(),
+          absl::Now() - std::max(sent_.front().sent_at, answered_at_));
+    }
     std::deque<Sent> unanswered = std::exchange(sent_, {});
     const absl::Status error =
         status.ok() ? MakeError(absl::StatusCode::kUnavailable, "",
@@ -190,7 +195,7 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
                             };
     if (sent.packs.empty()) sent.records.ForEach(answer, settle);
     for (Strand* const strand : sent.pack_strands) strand->OnProgress(now);
-    if (!sent.packs.empty()) progressed_at_ = now;
+    if (!sent.packs.empty()) OnProgress();
     OnAnswered(sent);
     gathering_.OnAnswer(now, took, sent.count, Sendable().records);
     is_answered_ = true;
@@ -232,7 +237,7 @@ void ProducerLane::SettleOne(Strand& strand, Container& container,
                              const v1::PutRecordsResult& result,
                              Outcomes& outcomes) {
   if (result.error_code().empty()) {
-    progressed_at_ = answered_at_;
+    OnProgress();
     strand.OnProgress(answered_at_);
     OnWritten(strand, container,
               {.shard_id = result.shard_id(),

@@ -36,7 +36,7 @@ struct Backlog {
 
 struct LinkProgress {
   absl::Time at;          // When a record of any strand was last written.
-  absl::Duration upload;  // What the oldest request in flight may need.
+  absl::Duration upload;  // It extends the delivery timeout.
 };
 
 class Strand {

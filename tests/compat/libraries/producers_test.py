@@ -2,7 +2,6 @@
 
 import collections
 import concurrent.futures
-import math
 import subprocess
 import unittest
 
@@ -14,12 +13,12 @@ LARGE = "x" * 900_000
 
 
 class ProducersTest(DriverTest):
-    def upload(self, stream, pairs_of, timeout_ms, *link_settings):
+    def upload(self, stream, pairs_of, timeout_ms, **link_settings):
         """Gives each driver a link, and returns the bytes that each has carried."""
         user = self.allowed(stream, "PutRecords", "ListShards")
         links, processes = {}, {}
         for name in DRIVERS:
-            links[name] = SlowLink(self.cluster.nodes, *link_settings)
+            links[name] = SlowLink(self.cluster.nodes, **link_settings)
             self.addCleanup(links[name].close)
             self.addresses = links[name].addresses
             processes[name] = self.start(user, name, "upload", stream, timeout_ms)
@@ -35,21 +34,22 @@ class ProducersTest(DriverTest):
         self.assertTrue(by_key(self.stored_pairs(stream)) == by_key(pairs))
         return {name: link.bytes for name, link in links.items()}
 
-    def test_a_large_record_and_a_backlog_cross_a_slow_link_once(self):
+    def test_a_large_record_and_a_backlog_cross_a_slow_link_that_breaks_once(self):
         """Each of them takes longer than the timeouts, which are scaled down."""
 
         def pairs_of(name):
             backlog = [(key, data * 1_000) for key, data in rounds(1, 9, [name])]
             return [(f"{name}-0", LARGE), *backlog]
 
-        carried = self.upload(self.new_stream("slow"), pairs_of, 3_000, 220_000)
+        link = {"rate": 220_000, "broken_after": 750_000}
+        carried = self.upload(self.new_stream("slow"), pairs_of, 3_000, **link)
         for name, count in carried.items():
-            self.assertAlmostEqual(count, 2_000_000, delta=200_000, msg=name)
+            self.assertAlmostEqual(count, 2_750_000, delta=200_000, msg=name)
 
     def test_a_node_that_freezes_during_a_large_request_is_left(self):
         """The request's own time limit would outlast the test."""
         stream = self.new_stream("frozen")
-        self.upload(stream, lambda name: [(name, LARGE)], 120_000, math.inf, 100_000)
+        self.upload(stream, lambda one: [(one, LARGE)], 120_000, silent_after=100_000)
 
     def test_each_caller_of_a_shared_producer_is_told_of_its_failure_once(self):
         stream = self.new_stream("denied")

@@ -6,16 +6,22 @@ import socket
 import threading
 import time
 
+CHUNK_BYTES = 4096
+
 
 class SlowLink:
     """All its connections share the rate towards the nodes.
 
-    The first node falls silent once `silent_after` bytes have crossed.
+    The first node falls silent once `silent_after` bytes have crossed. One connection
+    breaks when `broken_after` bytes have.
     """
 
-    def __init__(self, nodes, bytes_per_second, silent_after=math.inf):
+    def __init__(
+        self, nodes, rate=math.inf, silent_after=math.inf, broken_after=math.inf
+    ):
         self.bytes = 0
-        self._rate, self._silent_after = bytes_per_second, silent_after
+        self._rate = rate  # In bytes per second.
+        self._silent_after, self._broken_after = silent_after, broken_after
         self._wire = threading.Lock()
         self._sockets = [socket.create_server(("127.0.0.1", 0)) for _ in nodes]
         self.addresses = [f"127.0.0.1:{one.getsockname()[1]}" for one in self._sockets]
@@ -45,12 +51,15 @@ class SlowLink:
             self._start(self._copy, node, client, is_first, False)
 
     def _copy(self, source, target, is_first, is_upload):
-        while data := source.recv(4096):
+        while data := source.recv(CHUNK_BYTES):
             if is_first and self.bytes >= self._silent_after:
                 return
             if is_upload:
                 with self._wire:
                     self.bytes += len(data)
+                    if self.bytes >= self._broken_after and len(data) == CHUNK_BYTES:
+                        self._broken_after = math.inf
+                        break
                     time.sleep(len(data) / self._rate)
             target.sendall(data)
         target.shutdown(socket.SHUT_WR)

@@ -95,5 +95,17 @@ TEST(UploadTimeTest, ItFollowsTheLinkAndRecoversAfterOneTimeout) {
   EXPECT_EQ(time.Of(kBytes), absl::Seconds(60));
 }
 
+TEST(UploadTimeTest, OnlyAnAttemptThatHasNotTimedOutExtendsTheRetries) {
+  constexpr uint64_t kBytes = 1'000'000;
+  UploadTime time;
+  time.OnTimeout(kBytes);
+  time.OnBroken(kBytes, absl::Seconds(94));
+  EXPECT_EQ(time.ForRetries(), absl::ZeroDuration());
+  time.OnBroken(kBytes, absl::Seconds(20));
+  EXPECT_EQ(time.ForRetries(), absl::Seconds(40));
+  time.OnProgress();
+  EXPECT_EQ(time.ForRetries(), absl::ZeroDuration());
+}
+
 }  // namespace
 }  // namespace trireme::client
