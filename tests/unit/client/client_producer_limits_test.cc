@@ -138,6 +138,7 @@ TEST_F(ProducerLimitsTest, TheNumberOfRecordsIsBoundedToo) {
   EXPECT_TRUE(producer.TryPut({"k", ""}, nullptr).ok());
   EXPECT_TRUE(producer.TryPut({"k", ""}, nullptr).ok());
   EXPECT_EQ(Reason(producer.TryPut({"k", ""}, nullptr)), kProducerFull);
+  producer.Abandon();
 }
 
 TEST_F(ProducerLimitsTest, WhoWaitsForRoomDoesNotWaitForCompany) {
@@ -170,7 +171,7 @@ TEST_F(ProducerLimitsTest, MetricsCountRecordsAndTheirContainers) {
   }
   producer.Flush();
   EXPECT_TRUE(producer.Put({"refused", "x"}, nullptr).ok());
-  producer.Flush();
+  EXPECT_FALSE(producer.Flush().ok());
   const ProducerMetrics metrics = producer.metrics();
   EXPECT_EQ(metrics.user_records_received, 11u);
   EXPECT_EQ(metrics.user_records_put, 10u);
