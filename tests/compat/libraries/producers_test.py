@@ -34,17 +34,22 @@ class ProducersTest(DriverTest):
         self.assertTrue(by_key(self.stored_pairs(stream)) == by_key(pairs))
         return {name: link.bytes for name, link in links.items()}
 
-    def test_a_large_record_and_a_backlog_cross_a_slow_link_that_breaks_once(self):
+    def test_a_large_record_and_a_backlog_cross_a_slow_link_once(self):
         """Each of them takes longer than the timeouts, which are scaled down."""
 
         def pairs_of(name):
             backlog = [(key, data * 1_000) for key, data in rounds(1, 9, [name])]
             return [(f"{name}-0", LARGE), *backlog]
 
-        link = {"rate": 220_000, "broken_after": 750_000}
-        carried = self.upload(self.new_stream("slow"), pairs_of, 3_000, **link)
+        carried = self.upload(self.new_stream("slow"), pairs_of, 3_000, rate=220_000)
         for name, count in carried.items():
-            self.assertAlmostEqual(count, 2_750_000, delta=200_000, msg=name)
+            self.assertAlmostEqual(count, 2_000_000, delta=200_000, msg=name)
+
+    def test_an_upload_that_breaks_after_the_delivery_timeout_is_retried(self):
+        stream = self.new_stream("broken")
+        link = {"rate": 250_000, "broken_after": 850_000}
+        carried = self.upload(stream, lambda one: [(one, LARGE)], 2_500, **link)
+        self.assertGreater(min(carried.values()), 1_750_000)
 
     def test_a_node_that_freezes_during_a_large_request_is_left(self):
         """The request's own time limit would outlast the test."""
