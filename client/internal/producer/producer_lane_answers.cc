@@ -7,6 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
+#include "client/internal/producer/process_exit.h"
 #include "client/internal/producer/producer_lane.h"
 #include "client/internal/rpc/topology.h"
 
@@ -36,6 +37,11 @@ void ProducerLane::OnBroken(const absl::Status& status) {
   Failure failure = Failure::kUnknown;
   {
     absl::MutexLock lock(&mu_);
+    if (!sent_.empty()) {
+      upload_time_.OnBroken(
+          OldestBytes(),
+          absl::Now() - std::max(sent_.front().sent_at, answered_at_));
+    }
     std::deque<Sent> unanswered = std::exchange(sent_, {});
     const absl::Status error =
         status.ok() ? MakeError(absl::StatusCode::kUnavailable, "",
@@ -132,6 +138,7 @@ void ProducerLane::Repeat(Strand& strand, Container&& container) {
 // --- the reading thread ---
 
 void ProducerLane::ReadAnswers(const Endpoint& endpoint, Call& call) {
+  is_producer_thread = true;
   v1::PutRecordsResponse answer;
   for (bool is_first = true; call.Read(&answer); is_first = false) {
     if (is_first) LearnBatching();
@@ -172,6 +179,7 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
     const absl::Time now = absl::Now();
     const absl::Duration took = now - sent.sent_at;
     outcomes.AddRequestTime(took);
+    upload_time_.OnResponse(sent.bytes, std::min(took, now - answered_at_));
     answered_at_ = now;
     enforces_order_ = answer.enforces_order();
     if (shared_.is_ordered() && sent.records.WereRerouted(answer))
@@ -187,6 +195,7 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
                             };
     if (sent.packs.empty()) sent.records.ForEach(answer, settle);
     for (Strand* const strand : sent.pack_strands) strand->OnProgress(now);
+    if (!sent.packs.empty()) OnProgress();
     OnAnswered(sent);
     gathering_.OnAnswer(now, took, sent.count, Sendable().records);
     is_answered_ = true;
@@ -228,6 +237,7 @@ void ProducerLane::SettleOne(Strand& strand, Container& container,
                              const v1::PutRecordsResult& result,
                              Outcomes& outcomes) {
   if (result.error_code().empty()) {
+    OnProgress();
     strand.OnProgress(answered_at_);
     OnWritten(strand, container,
               {.shard_id = result.shard_id(),
@@ -237,6 +247,7 @@ void ProducerLane::SettleOne(Strand& strand, Container& container,
               outcomes);
     return;
   }
+  strand.OnRejected();
   if (result.error_code() == "WrongShardException") {
     container.met_wrong_shard = true;
     container.DropTold(outcomes);
@@ -290,7 +301,8 @@ void ProducerLane::OnWritten(Strand& strand, Container& container,
 }
 
 void ProducerLane::Tell(Outcomes& outcomes) {
-  outcomes.Tell(shared_.numbers, shared_.budget, shared_.counters);
+  outcomes.Tell(shared_.numbers, shared_.budget, shared_.counters,
+                *shared_.failures);
 }
 
 // --- what needs a place or a number, on the lane's thread ---
