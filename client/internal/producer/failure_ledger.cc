@@ -75,6 +75,8 @@ FlushStatus FailureLedger::Remaining() {
       failures.Add(account.reported.count, account.reported.first);
   }
   failures.Add(unreported_.count, unreported_.first);
+  // A flush whose result the program has ignored has told it nothing.
+  if (failures.count == 0) failures.Add(unseen_ - seen_, last_unseen_);
   return StatusOf(failures);
 }
 

@@ -37,7 +37,8 @@ class FailureLedger : public std::enable_shared_from_this<FailureLedger> {
   // The failures that a flush by this thread reports, with all that occur
   // during `wait`.
   FlushStatus Flush(absl::FunctionRef<void()> wait);
-  // The failures that neither their own thread nor this one has been told of.
+  // The failures that neither their own thread nor this one has been told of,
+  // or else those that the program has not seen.
   FlushStatus Remaining();
 
   // A failed record has no callback, or its future was dropped unread.

@@ -70,6 +70,13 @@ TEST_F(ProducerFlushTest, FlushReportsARecordThatOnlyItsFutureHasRejected) {
   EXPECT_EQ(Reason(producer.Flush()), "ValidationException");
 }
 
+TEST_F(ProducerFlushTest, CloseReportsWhatAnIgnoredFlushHasReported) {
+  Producer producer(*client_, {.stream_name = "s"});
+  producer.Put({"", "has no key"});
+  producer.Flush();
+  EXPECT_EQ(Reason(producer.Close()), "ValidationException");
+}
+
 TEST(FailureLedgerTest, TheFailuresOfEndedThreadsAreKeptForClose) {
   constexpr pid_t kAboveAllThreads = 1 << 23;
   const auto ledger = std::make_shared<FailureLedger>("s");
