@@ -19,6 +19,7 @@ pid_t ThisThread() {
 
 void FailureLedger::Add(pid_t thread, const absl::Status& why) {
   const absl::MutexLock lock(&mu_);
+  ++count_;
   if (accounts_.size() >= merge_at_) MergeEndedThreads();
   accounts_[thread].unreported.Add(1, why);
   unreported_.Add(1, why);
@@ -108,15 +109,16 @@ void FailureLedger::OnSeen(uint64_t unseen) {
   has_seen_any_ = true;
 }
 
-void FailureLedger::ReportUnseen() {
+bool FailureLedger::ReportUnseen() {
   const absl::MutexLock lock(&mu_);
-  if (seen_ == unseen_) return;
+  if (seen_ == unseen_) return false;
   ReportLoss(absl::StrCat(
       unseen_ - seen_, " of the records for stream '", stream_,
       "' failed, and the program did not check the result of Flush or Close; "
       "the last: ",
       Reason(last_unseen_), ": ", last_unseen_.message()));
   seen_ = unseen_;
+  return true;
 }
 
 }  // namespace trireme::client

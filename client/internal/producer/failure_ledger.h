@@ -7,6 +7,7 @@
 
 #include <sys/types.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -34,6 +35,8 @@ class FailureLedger : public std::enable_shared_from_this<FailureLedger> {
 
   // A record that `thread` has put has failed.
   void Add(pid_t thread, const absl::Status& why);
+  // How often Add was called. It takes no lock.
+  uint64_t count() const { return count_; }
   // The failures that a flush by this thread reports, with all that occur
   // during `wait`.
   FlushStatus Flush(absl::FunctionRef<void()> wait);
@@ -46,8 +49,8 @@ class FailureLedger : public std::enable_shared_from_this<FailureLedger> {
   void AddUnseen(const absl::Status& why, bool is_late = false);
   // The program has looked at a status that covers the first `unseen` of those.
   void OnSeen(uint64_t unseen);
-  // Prints the others, and changes the exit code.
-  void ReportUnseen();
+  // Prints the others, and changes the exit code. False if there are none.
+  bool ReportUnseen();
 
  private:
   static constexpr size_t kAccountsBeforeMerging = 1'024;
@@ -79,6 +82,8 @@ class FailureLedger : public std::enable_shared_from_this<FailureLedger> {
 
   // Set at construction.
   const std::string stream_;
+
+  std::atomic<uint64_t> count_ = 0;
 
   absl::Mutex mu_;
   // By thread. Account 0 has those of threads that have ended.

@@ -62,6 +62,7 @@ void Producer::Core::DeliverAtExit() {
   const absl::Duration patience =
       is_producer_thread ? absl::ZeroDuration()
                          : options.delivery_timeout + options.answer_timeout;
+  const uint64_t failed_before = shared_.failures->count();
   is_exiting_ = true;
   uint64_t left = shared_.budget.count();
   for (absl::Time until = absl::Now() + patience;
@@ -71,7 +72,14 @@ void Producer::Core::DeliverAtExit() {
     if (left < before) until = absl::Now() + patience;
   }
   is_exiting_ = false;
-  shared_.failures->ReportUnseen();
+  // It is too late for a callback or a future to change the exit code.
+  const uint64_t failed = shared_.failures->count() - failed_before;
+  if (!shared_.failures->ReportUnseen() && failed > 0) {
+    ReportLoss(absl::StrCat(failed, " of the records for stream '",
+                            options.stream_name,
+                            "' failed while the program was exiting; close the "
+                            "producer first"));
+  }
   if (left == 0) return;
   ReportLoss(absl::StrCat("the program has exited while ", left,
                           " of the records for stream '", options.stream_name,

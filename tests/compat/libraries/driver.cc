@@ -92,6 +92,17 @@ absl::Status Forget(Client& client, const Arguments& arguments) {
   if (ending == "close") producer.Close();
   if (ending == "abandon") producer.Abandon();
   if (ending == "exit") std::exit(EXIT_SUCCESS);
+  if (ending == "exit-with-callback") {
+    // The callback waits for the exit, so that the second record fails then.
+    static std::latch is_in_callback(1);
+    CLIENT_RETURN_IF_ERROR(producer.Put({"k", "1"}, [](const auto&) {
+      is_in_callback.count_down();
+      absl::SleepFor(absl::Seconds(1));
+    }));
+    is_in_callback.wait();
+    CLIENT_RETURN_IF_ERROR(producer.Put({"k", "2"}, [](const auto&) {}));
+    std::exit(EXIT_SUCCESS);
+  }
   if (ending == "fork" || ending == "fork-put") {
     if (::fork() == 0) {
       if (ending == "fork-put") producer.Put({"child", "1"});

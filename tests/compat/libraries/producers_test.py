@@ -103,6 +103,9 @@ class ProducersTest(DriverTest):
             self.assertEqual(code, 1, ending)
             self.assertRegex(errors, f"100 of the records for .*{DENIED}")
         self.assertEqual(self.run_driver(*words, "abandon", pairs=pairs), (0, ""))
+        code, errors = self.run_driver(*words, "exit-with-callback")
+        self.assertEqual(code, 1)
+        self.assertIn("failed while the program was exiting", errors)
 
 
 if __name__ == "__main__":
