@@ -16,12 +16,14 @@ namespace trireme::client {
 namespace {
 
 std::atomic<pid_t> process_with_loss = 0;
+std::atomic<bool> is_code_changed = false;  // The program has exited with 0.
 
 // glibc runs a handler that is added during the exit, too. After a nested exit,
 // it continues with the remaining handlers, and uses the new code.
 void FailExit(int code, void*) {
-  if (code == EXIT_SUCCESS && process_with_loss == ::getpid())
-    std::exit(EXIT_FAILURE);
+  if (code != EXIT_SUCCESS || process_with_loss != ::getpid()) return;
+  is_code_changed = true;
+  std::exit(EXIT_FAILURE);
 }
 
 }  // namespace
@@ -50,7 +52,7 @@ ExitHook::Registry*& ExitHook::Current() {
 }
 
 void ExitHook::RunAll(int code, void*) {
-  if (code != EXIT_SUCCESS) return;
+  if (code != EXIT_SUCCESS && !is_code_changed) return;
   const std::scoped_lock lock(Current()->mu);
   for (const ExitHook* const hook : Current()->hooks) hook->on_exit_();
 }
