@@ -107,6 +107,7 @@ class QueueWorker {
     const absl::Time now = absl::Now();
     CLIENT_ASSIGN_OR_RETURN(const v1::QueueBacklog backlog,
                             DrainedBacklog(receiver_, options_.queue));
+    drained_at_ = absl::Now();
     if (backlog.in_flight_records() <= PendingRetries()) return true;
     // The records of a receiver that has crashed return within a visibility
     // timeout. Those that stay in flight for longer have a live receiver.
@@ -169,7 +170,7 @@ class QueueWorker {
         continue;
       }
       if (client::Classify(is_idle.status()) == client::Failure::kRefused ||
-          Overtime() >= session_.timeout)
+          std::min(Overtime(), absl::Now() - drained_at_) >= session_.timeout)
         return Abort(is_idle.status());
       const std::string problem(is_idle.status().message());
       if (std::exchange(reported, problem) != problem)
@@ -344,7 +345,9 @@ class QueueWorker {
   client::Client& receiver_;
   client::Client& settler_;
 
-  std::optional<absl::Time> others_live_at_;  // The main thread's.
+  // Owned by the main thread.
+  std::optional<absl::Time> others_live_at_;
+  absl::Time drained_at_ = absl::InfinitePast();  // The last empty backlog.
 
   absl::Mutex console_mu_;  // Serializes writes to the console.
 
