@@ -78,6 +78,8 @@ class Tail {
 
  private:
   static constexpr absl::Duration kIdleCheckPeriod = absl::Milliseconds(20);
+  // A registered consumer can replace its own subscription after this long.
+  static constexpr absl::Duration kTakeoverDelay = absl::Seconds(5);
 
   // A shard that has been opened, and has not ended.
   struct Cursor {
@@ -95,11 +97,12 @@ class Tail {
 
   // Sets the error if a shard has not caught up within the session's timeout.
   Idleness CheckIdleness() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    const absl::Duration quiet = absl::Now() - last_record_;
-    if (quiet < options_.idle_exit) return Idleness::kUnknown;
+    const absl::Time now = absl::Now();
+    const absl::Time idle_at = last_record_ + options_.idle_exit;
+    if (now < idle_at) return Idleness::kUnknown;
     for (const auto& [shard, cursor] : cursors_) {
       if (cursor.is_caught_up) continue;
-      if (quiet >= options_.idle_exit + session_.timeout) {
+      if (now >= std::max(idle_at, confirmable_at_) + session_.timeout) {
         error_ = absl::UnavailableError(absl::StrCat(
             shard, " of stream '", options_.stream,
             "' may have unread records, but none has arrived within "
@@ -128,6 +131,8 @@ class Tail {
       for (auto& [shard, cursor] : cursors_) cursor = {.next = cursor.next};
       cursors = cursors_;
       has_resubscribed_ = true;
+      confirmable_at_ = absl::Now();
+      if (!consumer_arn_.empty()) confirmable_at_ += kTakeoverDelay;
     }
     for (const auto& [shard, cursor] : cursors) Subscribe(shard, cursor.next);
   }
@@ -264,6 +269,8 @@ class Tail {
   absl::Time last_record_ ABSL_GUARDED_BY(mu_) = absl::Now();
   uint64_t printed_ ABSL_GUARDED_BY(mu_) = 0;
   bool has_resubscribed_ ABSL_GUARDED_BY(mu_) = false;  // Since last_record_.
+  // The earliest time at which the new subscriptions can deliver an event.
+  absl::Time confirmable_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
   std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
   // Those of the shards at the beginning that are followed sooner or later. Ids
   // are of one length: newer ones are greater.
