@@ -177,6 +177,7 @@ class Sender:
         error = batch.settle(response)
         if len(batch.entries) < before:
             self._progress_at, self._last_error = time.monotonic(), None
+            self._uplink.longest = 0
             self._retries.reset()
         else:
             # A node that is cut off from the others reports that as throttling.
@@ -187,7 +188,8 @@ class Sender:
     async def _send_alone(self, batch: PutBatch) -> bool:
         """Returns whether it has succeeded, and many may be in flight."""
         since = max(batch.wave.open_until, self._progress_at)
-        left = since + self._timeout - time.monotonic()
+        # One slow upload can take all of the timeout, and must still be retried.
+        left = since + self._timeout + 2 * self._uplink.longest - time.monotonic()
         error = self._last_error
         if error is None or left > 0:
             was_unknown = batch.may_be_written

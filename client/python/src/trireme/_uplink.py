@@ -29,6 +29,8 @@ class Uplink:
         self._connection = connection
         self._base = min(_BASE_SECONDS, delivery_timeout)
         self._allowance = _FIRST_ALLOWANCE
+        # The seconds of the longest large request that did not reach its time limit.
+        self.longest = 0.0
 
     async def call(self, method: str, request: Message) -> bytes:
         return await without_frames(self._call(method, request.SerializeToString()))
@@ -37,17 +39,16 @@ class Uplink:
         connection = self._connection
         async with connection.borrow(for_upload=True) as (node, channel):
             start: Any = channel.unary_unary(method)
-            async with self.awaiting(node, len(data)) as seconds:
-                # The node's deadline is a little later, so that ours passes first.
-                call = start(data, timeout=seconds + 1, metadata=connection.metadata())
-                response: bytes = await call
+            # With a deadline, a node that is cut off would wait for all of it.
+            async with self.awaiting(node, len(data)):
+                response: bytes = await start(data, metadata=connection.metadata())
         return response
 
     @contextlib.asynccontextmanager
-    async def awaiting(self, node: int, size: int) -> AsyncIterator[float]:
+    async def awaiting(self, node: int, size: int) -> AsyncIterator[None]:
         """Raises TimeoutError if the response to a request is overdue."""
         began, seconds = time.monotonic(), self._base + size * self._allowance
-        is_large = size >= LARGE_BYTES
+        has_response = False
         try:
             async with asyncio.timeout(seconds) as limit:
                 watch: asyncio.TimerHandle | asyncio.Task[None]
@@ -59,17 +60,19 @@ class Uplink:
                 loop = asyncio.get_running_loop()
                 watch = loop.call_later(_FIRST_PROBE_SECONDS, begin)
                 try:
-                    yield seconds
+                    yield
+                    has_response = True
                 finally:
                     watch.cancel()
-        except TimeoutError:
-            if is_large and time.monotonic() - began >= seconds:
-                self._adjust(max(2 * self._allowance, _FIRST_ALLOWANCE))
-            raise
-        if is_large:
-            self._adjust(
-                max(3 * (time.monotonic() - began) / size, self._allowance / 2)
-            )
+        finally:
+            if size >= LARGE_BYTES:
+                took = time.monotonic() - began
+                if took < seconds:
+                    self.longest = max(self.longest, took)
+                if has_response:
+                    self._adjust(max(3 * took / size, self._allowance / 2))
+                elif took >= seconds:
+                    self._adjust(max(2 * self._allowance, _FIRST_ALLOWANCE))
 
     def _adjust(self, allowance: float) -> None:
         self._allowance = min(allowance, _ALLOWANCE_MAX)
