@@ -247,6 +247,28 @@ class ProgramsTest(DriverTest):
         """)
         self.assertEqual(self.counts(), {"parent": 8001, "child": 700})
 
+    def test_a_fork_does_not_block_a_stub_that_streams_requests(self):
+        self.run_program("""
+            import queue, trireme
+            from trireme.v1 import records_pb2, records_pb2_grpc
+            signal.alarm(60)
+            def exchange():
+                requests.put(request)
+                next(responses)
+            requests = queue.SimpleQueue()
+            request = records_pb2.PutRecordsRequest(
+                stream_name=STREAM, records=[{"partition_key": "k", "data": b"a"}]
+            )
+            # It runs just before the library's hook.
+            os.register_at_fork(before=exchange)
+            stub = records_pb2_grpc.RecordsStub(trireme.Client().channel)
+            responses = stub.PutRecordsStream(iter(requests.get, None))
+            exchange()
+            assert in_child(lambda: os._exit(0)) == 0
+            requests.put(None)
+        """)
+        self.assertEqual(self.counts(), {"a": 2})
+
     # --- the end of a program ---
 
     def test_the_last_records_are_stored_or_the_exit_code_says_so(self):

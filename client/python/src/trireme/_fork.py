@@ -8,6 +8,7 @@ import asyncio
 import contextlib
 import ctypes
 import gc
+import importlib
 import math
 import os
 import pathlib
@@ -187,6 +188,10 @@ def _abandon() -> None:
 
 
 if hasattr(os, "register_at_fork"):
+    # Its hook takes a lock that the loop needs, so it must run after ours, and so be
+    # registered before. It cannot be imported in an exit hook.
+    with contextlib.suppress(RuntimeError):
+        importlib.import_module("concurrent.futures.thread")
     os.register_at_fork(
         before=_stop_grpc,
         after_in_parent=resume,
