@@ -90,17 +90,36 @@ class ProgramsTest(DriverTest):
 
     def test_each_thread_learns_of_its_own_failure_once(self):
         producer = self.client.producer(self.stream)
-        *unlucky, lucky = self.threads(4)
+        unlucky = self.threads(3)
         for thread in unlucky:
             thread.submit(producer.put, TOO_LARGE).result()
-        lucky.submit(producer.put, "a").result()
         self.assertTrue(fails(producer.flush))  # Nobody had been told.
         self.assertFalse(fails(producer.flush))
-        lucky.submit(producer.flush).result()
-        for thread in unlucky[1:]:
-            self.assertEqual(thread.submit(producer.flush).exception().count, 1)
+        (later,) = self.threads(1)
+        later.submit(producer.put, "a").result()
+        later.submit(producer.flush).result()
+        for untold, thread in zip((3, 2), unlucky[1:], strict=True):
+            self.assertEqual(thread.submit(producer.flush).exception().count, untold)
             thread.submit(producer.flush).result()
-        self.assertEqual(lucky.submit(producer.close).exception().count, 1)
+        self.assertEqual(later.submit(producer.close).exception().count, 1)
+
+    def test_a_failure_that_its_own_caller_has_learned_of_concerns_no_other(self):
+        producer = self.client.producer(self.stream)
+        (other,) = self.threads(1)
+        other.submit(producer.put, "a").result().result()
+        producer.put(TOO_LARGE)
+        self.assertTrue(fails(producer.flush))
+        other.submit(producer.flush).result()
+        other.submit(producer.close).result()
+
+    def test_a_caller_that_puts_both_directly_and_through_a_pool(self):
+        producer = self.client.producer(self.stream)
+        handler, pool = self.threads(2)
+        handler.submit(lambda: pool.submit(producer.put, TOO_LARGE).result()).result()
+        self.assertTrue(fails(producer.flush))
+        handler.submit(producer.put, "a").result().result()
+        self.assertTrue(handler.submit(fails, producer.flush).result())
+        handler.submit(producer.close).result()
 
     def test_concurrent_handlers_all_fail(self):
         producer = self.client.producer("missing")
@@ -320,6 +339,33 @@ class ProgramsTest(DriverTest):
             with contextlib.suppress(trireme.NotFoundError):
                 producer("missing").put("a").result()
         """)
+
+    def test_a_failure_that_any_flush_has_reported_leaves_the_exit_code_alone(self):
+        self.run_program("""
+            import contextlib, trireme.aio
+            async def main():
+                p = trireme.aio.Client().producer("missing")
+                await asyncio.gather(p.put("a"), p.put("a"))
+                with contextlib.suppress(trireme.DeliveryError):
+                    await p.flush()
+            asyncio.run(main())
+        """)
+
+    def test_a_thread_that_dies_of_a_failed_record_changes_the_exit_code(self):
+        for stream, call, code in (
+            (self.stream, "p.put('a'), p.close()", 0),
+            ("missing", "p.put('a'), p.close()", LOST),
+            ("missing", "p.put('a').result()", LOST),
+        ):
+            self.run_program(
+                f"""
+                p = producer("{stream}")
+                thread = threading.Thread(target=lambda: ({call}))
+                thread.start()
+                thread.join()
+                """,
+                code,
+            )
 
     # --- signals and green threads ---
 

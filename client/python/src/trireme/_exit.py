@@ -14,8 +14,9 @@ import threading
 from collections.abc import Callable
 from typing import Any, NoReturn
 
-EXIT_CODE = 120  # Python's own for output that it cannot flush.
+_EXIT_CODE = 120  # Python's own for output that it cannot flush.
 _TERMINATION_SECONDS = 10
+_IS_LOSS = "_trireme_is_loss"
 
 Close = Callable[[float | None], None]
 _imported_in = os.getpid()
@@ -32,6 +33,7 @@ def watch(close: Close) -> None:
     if closers is not first:
         return
     atexit.register(_LastHook())
+    threading.excepthook = functools.partial(_end_thread, threading.excepthook)
     if os.getpid() != _imported_in or multiprocessing.parent_process():
         os._exit = functools.partial(_exit_child, os._exit)
 
@@ -49,6 +51,22 @@ def fail_if_exiting(error: BaseException) -> None:
     """Python ignores an exception in an exit hook or in a late thread."""
     if not (threading.main_thread().is_alive() or threading.current_thread().daemon):
         fail(error)
+
+
+def failing_if_ignored(error: Exception) -> Exception:
+    """Returns the error of failed records, for the caller to raise."""
+    fail_if_exiting(error)
+    setattr(error, _IS_LOSS, True)
+    return error
+
+
+def _end_thread(
+    report: Callable[[threading.ExceptHookArgs], object], end: threading.ExceptHookArgs
+) -> None:
+    """An exception that ends a thread does not change the exit code by itself."""
+    if end.exc_value and hasattr(end.exc_value, _IS_LOSS):
+        fail(end.exc_value)
+    report(end)
 
 
 def watch_pool_worker() -> None:
@@ -85,7 +103,7 @@ def _close_all(timeout: float | None) -> bool:
 
 def _exit_child(exit_now: Callable[[int], NoReturn], status: int) -> NoReturn:
     """A forked child usually ends with `os._exit`, which runs no hooks."""
-    exit_now(status or (0 if _close_all(None) else EXIT_CODE))
+    exit_now(status or (0 if _close_all(None) else _EXIT_CODE))
 
 
 class _FailingFlush:

@@ -1,8 +1,8 @@
 """Decides which flush reports a failed record.
 
-See docs/internals/client-libraries.md#failure-reports. Nothing here takes a
-lock. The library's loop adds failures, and callers only ever mark them as reported, so
-a race can report a failure twice but cannot lose it.
+See docs/internals/client-libraries.md#failure-reports. Nothing here takes a lock. The
+library's loop adds failures, and callers only ever mark them as reported, so a race can
+report a failure twice but cannot lose it.
 """
 
 import asyncio
@@ -15,34 +15,25 @@ from typing import Any
 
 from trireme._errors import DeliveryError, Error
 
-_ANCESTORS_MAX = 8
 _FAILURES_BEFORE_MERGING = 64
 
 _Owner = threading.Thread | asyncio.Task[Any]
-_ticks = itertools.count(1)  # They identify callers, and order failures.
+_ticks = itertools.count(1)  # They order the creation of callers and of failures.
 
 
 class Caller:
-    """A thread or a task. Its ancestors are those whose context it has inherited."""
+    """A thread or a task. It lives as long as the context in which it has called."""
 
     def __init__(self, inherited: "Caller | None") -> None:
-        self.id = next(_ticks)
+        self.tick = next(_ticks)
         self.thread = threading.get_ident()
         loop = asyncio._get_running_loop()
         task = loop and asyncio.current_task(loop)
         self.loop = loop if task else None
         owner: _Owner = task or threading.current_thread()
         self.owner = weakref.ref(owner)
-        ancestors = (inherited, *inherited.ancestors) if inherited else ()
-        self.ancestors: tuple[Caller, ...] = ancestors[:_ANCESTORS_MAX]
-        if len(ancestors) > _ANCESTORS_MAX:  # A chain of tasks must not grow forever.
-            ancestors[-1].ancestors = ()
-        self.put_to: object = None  # Its last producer, until it flushes that.
-
-    def may_flush(self) -> bool:
-        """Asking a thread whether it has ended can take a lock."""
-        owner = self.owner()
-        return not owner.done() if isinstance(owner, asyncio.Task) else bool(owner)
+        self.parent = inherited and weakref.ref(inherited)
+        self.has_put = False  # Otherwise it flushes for somebody else.
 
 
 _caller = contextvars.ContextVar[Caller | None]("trireme_caller", default=None)
@@ -63,26 +54,14 @@ def current_caller() -> Caller:
 class Failure:
     """Failed records that one caller has put."""
 
-    def __init__(self, caller: Caller | None, count: int, first: Error) -> None:
-        self.caller = caller  # None stands for callers that have ended.
-        self.tick = next(_ticks)
-        self.count = count
+    def __init__(self, putter: weakref.ref[Caller], first: Error) -> None:
+        self.putter = putter
         self.first = first
-        self.is_told = False  # To its caller.
-        self.is_relayed = False  # To a descendant that has flushed for its caller.
+        self.tick = next(_ticks)
+        self.count = 0
+        self.is_told = False  # To its putter.
+        self.is_relayed = False  # To a caller that has flushed for its putter.
         self.is_seen = False  # Through a Delivery.
-        # Weak references. Threads replace it, so that the loop can iterate over it.
-        self.told_to: frozenset[weakref.ref[Any]] = frozenset()
-        # The threads and tasks that existed at its first report. One of them may have
-        # delegated the puts. It is None until then.
-        self.witnesses: weakref.WeakSet[_Owner] | None = None
-
-    def absorb(self, later: "Failure") -> None:
-        self.tick = later.tick
-        self.count += later.count
-        self.is_seen &= later.is_seen
-        self.told_to &= later.told_to
-        self.witnesses = later.witnesses
 
 
 class _Link:
@@ -97,38 +76,45 @@ class Failures:
     """Those of one producer."""
 
     def __init__(self) -> None:
+        # Only the loop changes these.
         self.untold: list[Failure] = []
         self.last_link = _Link([])
-        self.of_last_wave: list[Failure] = []
-        self.flushed_at = weakref.WeakKeyDictionary[Caller, int]()
+        self.before_last_wave = 0
         self._merge_at = _FAILURES_BEFORE_MERGING
 
+        # Flushes change these ticks.
+        self.reported_until = 0  # To anybody.
+        self.told_until = weakref.WeakKeyDictionary[Caller | _Owner, int]()
+        # A thread or task may have delegated the puts that have failed after this.
+        self.involved_since = weakref.WeakKeyDictionary[_Owner, int]()
+
     def add_wave(self, failures: list[Failure]) -> None:
-        self.of_last_wave = failures
+        self.before_last_wave = failures[0].tick - 1 if failures else next(_ticks)
         if not failures:
             return
         untold = [one for one in self.untold if not one.is_told]
         if len(untold) >= self._merge_at:
-            untold = _merged(untold)
+            untold = self._merged(untold)
             self._merge_at = 2 * len(untold) + _FAILURES_BEFORE_MERGING
         self.untold = untold + failures
         self.last_link.next = link = _Link(failures)
         self.last_link = link
 
+    def _merged(self, failures: list[Failure]) -> list[Failure]:
+        """It leaves a few for each living caller, and a few for all others together."""
+        merged: dict[object, Failure] = {}
+        for one in failures:
+            is_reported = one.tick <= self.reported_until
+            key = one.putter(), is_reported, one.is_relayed, one.is_seen
+            total = merged.setdefault(key, Failure(one.putter, one.first))
+            total.tick, total.count = one.tick, total.count + one.count
+            total.is_relayed, total.is_seen = one.is_relayed, one.is_seen
+        return list(merged.values())
 
-def _merged(failures: list[Failure]) -> list[Failure]:
-    """It leaves at most a few for each caller that still runs."""
-    merged: dict[tuple[_Owner | None, bool, bool], Failure] = {}
-    for one in failures:
-        lineage = (one.caller, *one.caller.ancestors) if one.caller else ()
-        heir = next((caller for caller in lineage if caller.may_flush()), None)
-        key = heir.owner() if heir else None, one.witnesses is None, one.is_relayed
-        if key not in merged:
-            merged[key] = new = Failure(heir, 0, one.first)
-            new.is_relayed, new.is_seen = one.is_relayed, True
-            new.told_to = one.told_to
-        merged[key].absorb(one)
-    return list(merged.values())
+    def unnoticed(self) -> list[Failure]:
+        """No flush, close or `Delivery` has reported them."""
+        since = self.reported_until
+        return [one for one in self.untold if one.tick > since and not one.is_seen]
 
 
 class Report:
@@ -136,61 +122,63 @@ class Report:
 
     def __init__(self, failures: Failures, *, is_close: bool) -> None:
         self._failures = failures
-        self._is_close = is_close
-        self._caller = current_caller()
+        self._caller = me = current_caller()
+        self._parent = me.parent() if me.parent and not me.has_put else None
         self._link = failures.last_link
-        self._earlier = failures.untold
-        self._unreported = {one for one in self._earlier if one.witnesses is None}
+        since = self._since(is_close)
+        self._earlier = [
+            one for one in failures.untold if self._is_due(one, since, is_close)
+        ]
 
-    def _is_due(self, failure: Failure) -> bool:
-        me, putter = self._caller, failure.caller
-        if failure in self._unreported:
-            return True
-        if failure.is_told or weakref.ref(me) in failure.told_to:
+    def _since(self, is_close: bool) -> int:
+        """Later failures may be of records that others have put for this caller."""
+        failures, me = self._failures, self._caller
+        owner = me.owner() or threading.current_thread()
+        if me in failures.told_until:
+            return failures.told_until[me]
+        if is_close:
+            return failures.told_until.get(owner, 0)
+        involved_since = failures.involved_since.get(owner, failures.reported_until)
+        since = failures.told_until.get(owner, involved_since)
+        if not me.has_put:
+            since = min(since, failures.before_last_wave)
+        return min(since, me.tick)
+
+    def _is_due(self, failure: Failure, since: int, is_close: bool) -> bool:
+        if failure.is_told:
             return False
-        if putter is me:
-            return not (self._is_close and failure.is_relayed)
-        if putter and me in putter.ancestors:
-            return True
+        putter = failure.putter()
         if failure.is_relayed:
-            return False
-        owner = me.owner()
-        is_news = me.owner not in failure.told_to
-        if self._is_close or (putter and putter.owner() is owner and is_news):
-            return is_news
-        if me.put_to is self._failures:
-            return False
-        if failure.tick <= self._failures.flushed_at.get(me, 0):
-            return False
-        # It has put nothing itself, so it flushes what others have put for it.
-        if putter in me.ancestors or failure in self._failures.of_last_wave:
+            return putter is self._caller and not is_close
+        if putter and putter in (self._caller, self._parent):
             return True
-        return is_news and owner in (failure.witnesses or ())
+        return failure.tick > since
 
     def take(self) -> list[Failure]:
         """Returns the failures to raise, and marks them as reported."""
-        me, link = self._caller, self._link
-        due = dict.fromkeys(filter(self._is_due, self._earlier))
+        failures, me, link = self._failures, self._caller, self._link
+        due = dict.fromkeys(self._earlier)
         while link.next:
             link = link.next
             due.update(dict.fromkeys(link.failures))
-        witnesses = weakref.WeakSet[_Owner]()
-        if any(one.witnesses is None and one.caller is not me for one in due):
-            witnesses.update(threading.enumerate())
-            witnesses.update(asyncio.all_tasks(me.loop) if me.loop else ())
-        for one in due:
-            alive = (told for told in one.told_to if told())
-            one.told_to = frozenset((*alive, weakref.ref(me), me.owner))
-            one.is_told |= one.caller is me
-            if me.put_to is not self._failures and one.caller in me.ancestors:
-                one.is_relayed = True
-            if one.witnesses is None:
-                one.witnesses = witnesses
-        if me.put_to is self._failures:
-            me.put_to = None
-        if due or self._earlier:
-            self._failures.flushed_at[me] = max(o.tick for o in (*due, *self._earlier))
-        return sorted(due, key=lambda one: one.caller is not me)
+        if not due:
+            return []
+        since, until = failures.reported_until, max(one.tick for one in due)
+        if any(one.tick > since and one.putter() is not me for one in due):
+            tasks = asyncio.all_tasks(me.loop) if me.loop else ()
+            owners: list[_Owner] = [*threading.enumerate(), *tasks]
+            for owner in owners:
+                failures.involved_since.setdefault(owner, since)
+        failures.reported_until = max(failures.reported_until, until)
+        for key in me, me.owner() or me:
+            failures.told_until[key] = max(failures.told_until.get(key, 0), until)
+        for one in failures.untold:  # The loop may have merged those that are due.
+            if one.tick <= until and (putter := one.putter()):
+                if putter is me:
+                    one.is_told = True
+                elif putter is self._parent:
+                    one.is_relayed = True
+        return sorted(due, key=lambda one: one.putter() is not me)
 
 
 def error_of(failures: Iterable[Failure]) -> DeliveryError | None:

@@ -12,6 +12,7 @@ import itertools
 import operator
 import secrets
 import time
+import weakref
 from collections.abc import Callable, Generator
 from typing import Any, NamedTuple
 
@@ -29,7 +30,7 @@ _KEY_CHARACTERS_MAX = 256
 _SEQUENCE_STEP = 1 << 80
 _DATA_TYPES = (bytes, str, bytearray, memoryview)
 
-# The data, the key, the hash key, the size and the caller's ID. The garbage collector
+# The data, the key, the hash key, the size and the caller's tick. The garbage collector
 # ignores a tuple of plain values.
 Message = tuple[bytes, str, int | None, int, int]
 _SEAL: Message = b"", "", None, 0, 0
@@ -87,8 +88,8 @@ class Delivery:
             raise TimeoutError("the record has no outcome yet")
         if error := self._wave.errors.get(self._place):
             self._wave.failures[self._place].is_seen = True
-            _exit.fail_if_exiting(error)
-            raise copy.copy(error)  # Each raise would add to a shared traceback.
+            # Each raise would add to a shared traceback.
+            raise _exit.failing_if_ignored(copy.copy(error))
         shard_id, first, distance = self._wave.results[self._place]
         return PutResult(shard_id, str(int(first) + distance * _SEQUENCE_STEP))
 
@@ -151,20 +152,20 @@ class PutBuffer:
         if key is None:
             key = str(next(self._made_up_keys))
         caller = current_caller()
-        message = _check(data, key, hash_key, caller.id)
+        message = _check(data, key, hash_key, caller.tick)
         size = message[3]
         used = self._added_bytes - self._finished_bytes
         if used > 0 and used + size > self._bytes_max and not self._is_closed:
             with contextlib.suppress(IndexError):
                 return self._waves[0].done
-        caller.put_to = self.failures
+        caller.has_put = True
         while True:
             wave = self._open_wave(now)
             if self._is_closed:  # Otherwise `close` finds this wave.
                 error = ClosedError("Cancelled", "the producer is closed")
                 _exit.fail_if_exiting(error)
                 raise error
-            wave.callers[caller.id] = caller
+            wave.callers[caller.tick] = caller
             inbox = wave.inbox
             place = len(inbox)
             inbox.append(message)
@@ -215,7 +216,7 @@ class PutBuffer:
         failures: dict[int, Failure] = {}
         for place, error in wave.errors.items():
             if (caller := messages[place][4]) not in failures:
-                failures[caller] = Failure(wave.callers[caller], 0, error)
+                failures[caller] = Failure(weakref.ref(wave.callers[caller]), error)
             failures[caller].count += 1
             wave.failures[place] = failures[caller]
         if messages:

@@ -48,8 +48,7 @@ def keeping(exception: object) -> Iterator[None]:
 
 def _raise_failures(*reports: Report) -> None:
     if error := error_of(one for report in reports for one in report.take()):
-        _exit.fail_if_exiting(error)
-        raise error
+        raise _exit.failing_if_ignored(error)
 
 
 class Session:
@@ -144,14 +143,12 @@ class Session:
         """A program that forgets to close must not lose its last records."""
         if not (self._senders or _loop.is_started()):
             return
-        reports = [
-            Report(one.buffer.failures, is_close=True) for one in list(self._senders)
-        ]
+        buffers = [one.buffer for one in list(self._senders)]
         try:
             self.run(self.close(timeout))
         except Error as error:
-            if any(one.buffer.last_wave() for one in list(self._senders)):
+            if any(buffer.last_wave() for buffer in buffers):
                 _exit.fail(error)
-        failures = (one for report in reports for one in report.take())
-        if lost := error_of(one for one in failures if not one.is_seen):
+        unnoticed = (one for buffer in buffers for one in buffer.failures.unnoticed())
+        if lost := error_of(unnoticed):
             _exit.fail(lost)
