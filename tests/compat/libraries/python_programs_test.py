@@ -266,6 +266,29 @@ class ProgramsTest(DriverTest):
         """)
         self.assertEqual(self.counts(), {"parent": 8001, "child": 700})
 
+    def test_a_terminated_worker_ends_although_its_main_thread_is_not_woken(self):
+        self.run_program("""
+            def work():
+                signal.alarm(60)
+                put(producer(), "a")
+                def terminate():
+                    while sys._current_frames()[main].f_code is not block.__code__:
+                        pass
+                    signal.raise_signal(signal.SIGTERM)  # Only for this thread.
+                def block():
+                    lock.acquire()
+                main, lock = threading.get_ident(), threading.Lock()
+                lock.acquire()
+                threading.Thread(target=terminate).start()
+                block()
+            fork = multiprocessing.get_context("fork")
+            child = fork.Process(target=work, daemon=True)
+            child.start()
+            child.join()
+            assert child.exitcode == -signal.SIGTERM, child.exitcode
+        """)
+        self.assertEqual(self.counts(), {"a": 100})
+
     def test_a_fork_does_not_block_a_stub_that_streams_requests(self):
         self.run_program("""
             import queue, trireme

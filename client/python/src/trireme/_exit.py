@@ -5,6 +5,7 @@ See docs/internals/client-libraries.md#exit.
 
 import atexit
 import contextlib
+import ctypes
 import functools
 import multiprocessing
 import os
@@ -73,12 +74,38 @@ def watch_pool_worker() -> None:
     """The end of `with Pool()` sends SIGTERM to workers that have done their tasks."""
     is_main = threading.current_thread() is threading.main_thread()
     is_default = signal.getsignal(signal.SIGTERM) == signal.SIG_DFL
-    if is_main and is_default and multiprocessing.current_process().daemon:
+    is_worker = os.name == "posix" and multiprocessing.current_process().daemon
+    if is_main and is_default and is_worker:
         signal.signal(signal.SIGTERM, _terminate)
+        _watch_signals()
+
+
+def _watch_signals() -> None:
+    """Python runs no handler if the signal arrives just as the main thread blocks.
+
+    A pool's worker blocks at that very moment, and the pool would wait for it forever.
+    """
+    reader, writer = os.pipe()
+    os.set_blocking(writer, False)
+    if (users := signal.set_wakeup_fd(writer, warn_on_full_buffer=False)) != -1:
+        signal.set_wakeup_fd(users)
+        os.close(reader)
+        os.close(writer)
+        return
+
+    def read_all() -> None:
+        while numbers := os.read(reader, 64):
+            is_ours = signal.getsignal(signal.SIGTERM) is _terminate
+            if is_ours and signal.SIGTERM in numbers:
+                _terminate()
+
+    os.register_at_fork(after_in_child=lambda: signal.set_wakeup_fd(-1))
+    threading.Thread(target=read_all, name="trireme-signals", daemon=True).start()
 
 
 def _terminate(*_: object) -> None:
-    signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    # Unlike `signal.signal`, this restores the default on any thread.
+    ctypes.pythonapi.PyOS_setsig(signal.SIGTERM, None)
     try:
         _close_all(_TERMINATION_SECONDS)
     finally:
