@@ -102,6 +102,21 @@ class PipeliningTest(unittest.TestCase):
             self.produce(node := Releasing(error))
             self.assertEqual(node.releases, releases, error)
 
+    def test_puts_have_no_deadline_for_which_an_isolated_node_would_wait(self):
+        seconds = []
+
+        class Timing(Node):
+            def PutRecords(self, request, context):
+                seconds.append(context.time_remaining())
+                return response_to(request)
+
+            def PutRecordsStream(self, requests, context):
+                seconds.append(context.time_remaining())
+                return map(response_to, requests)
+
+        self.produce(Timing())
+        self.assertGreater(min(seconds), 1e9)  # gRPC's value for no deadline.
+
     def test_a_compact_batch_is_sent_again_only_alone(self):
         rejected, repeated = [], []
 
