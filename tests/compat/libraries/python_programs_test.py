@@ -352,6 +352,18 @@ class ProgramsTest(DriverTest):
                 self.assertEqual(sorted(output.split()), ["buffered", "hook"])
         self.assertEqual(self.counts(), {"a": 100 * len(programs)})
 
+    def test_python_3_12_needs_no_new_thread_for_the_last_records(self):
+        for before in ("", "p.put('a').result(); in_child(lambda: os._exit(0))"):
+            self.run_program(f"""
+                import trireme._fork
+                trireme._fork.STARTS_GRPC_EARLY = True
+                p = producer()
+                {before}
+                threading.Thread.start = lambda _: os._exit(3)
+                p.put("a")
+            """)
+        self.assertEqual(self.counts(), {"a": 3})
+
     def test_exit_codes_of_programs_that_handle_failures_or_exit_in_a_block(self):
         self.run_program("with producer('missing') as p: p.put('a'); sys.exit(0)", 1)
         self.run_program("with producer('missing') as p: p.put('a'); sys.exit(3)", 3)

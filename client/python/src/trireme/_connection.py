@@ -119,6 +119,12 @@ class Connection:
         while self._channels:
             await self._channels.popitem()[1].close(None)
 
+    async def start_grpc(self) -> None:
+        """An idle channel keeps gRPC running, and does not connect."""
+        await _fork.admit(self)
+        if not self._is_closed and (0, 0) not in self._channels:
+            self._channels[0, 0] = self._open(0, _KEEPALIVE_OPTIONS)
+
     def is_busy(self) -> bool:
         return any(self._streams.values())
 

@@ -12,6 +12,7 @@ import importlib
 import math
 import os
 import pathlib
+import sys
 import threading
 import time
 import weakref
@@ -31,6 +32,9 @@ _POLL_SECONDS = 0.002
 _STOP_SECONDS = 2
 _QUICK_STOP_SECONDS = 0.1
 _IMPATIENT_SECONDS = 10
+# Python 3.12 starts no thread after the main thread has ended, and gRPC then crashes.
+# So gRPC must already be running while a producer may have records.
+STARTS_GRPC_EARLY = sys.version_info[:2] == (3, 12)
 
 
 class ForkError(ClosedError):
@@ -64,9 +68,11 @@ class Connection(Protocol):
     def is_reading(self) -> bool: ...
     def is_busy(self) -> bool: ...
     async def disconnect(self) -> None: ...
+    async def start_grpc(self) -> None: ...
 
 
 _connections = weakref.WeakSet[Connection]()  # The loop's own.
+_started_early = weakref.WeakSet[Connection]()
 _channels = weakref.WeakSet[grpc.aio.Channel]()
 _running_in: int | None = None  # The process in which gRPC may be running.
 _forking: dict[int, float] = {}  # Until when each thread holds calls back.
@@ -99,6 +105,11 @@ async def admit(connection: Connection) -> None:
     _connections.add(connection)
     while is_pending():
         await asyncio.sleep(_POLL_SECONDS)
+
+
+async def start_early(connection: Connection) -> None:
+    _started_early.add(connection)
+    await connection.start_grpc()
 
 
 @contextlib.contextmanager
@@ -179,12 +190,24 @@ def _stop_grpc() -> None:
     _patient_at = time.monotonic() + _IMPATIENT_SECONDS
 
 
+async def _restart_grpc() -> None:
+    for connection in list(_started_early):
+        await connection.start_grpc()
+
+
+def _continue_parent() -> None:
+    resume()
+    if _started_early and not _loop.is_current():
+        _loop.run(_restart_grpc())
+
+
 def _abandon() -> None:
     """Freeing a channel would wait for the parent's threads, and change its sockets."""
     _forking.clear()
     if _running_in is not None:
         ctypes.pythonapi.Py_IncRef(ctypes.py_object([*_channels, *_connections]))
     _connections.clear()
+    _started_early.clear()
 
 
 if hasattr(os, "register_at_fork"):
@@ -194,6 +217,6 @@ if hasattr(os, "register_at_fork"):
         importlib.import_module("concurrent.futures.thread")
     os.register_at_fork(
         before=_stop_grpc,
-        after_in_parent=resume,
+        after_in_parent=_continue_parent,
         after_in_child=_abandon,
     )

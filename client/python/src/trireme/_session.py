@@ -82,6 +82,8 @@ class Session:
     def new_sender(self, stream: str, buffer_bytes: int, timeout: float) -> Sender:
         self.origin.check()
         try:
+            if _fork.STARTS_GRPC_EARLY:
+                self.run(_fork.start_early(self.connection))
             sender = Sender(self.connection, stream, buffer_bytes, timeout)
         except RuntimeError as error:  # Python 3.12 starts no thread in an exit hook.
             _exit.fail_if_exiting(error)
