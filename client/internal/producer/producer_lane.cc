@@ -226,12 +226,12 @@ bool ProducerLane::AwaitOrExpire(Condition holds) {
 
 void ProducerLane::RunCall(const Endpoint& endpoint,
                            const Endpoint& connection) {
-  grpc::ClientContext context;
-  endpoint.Identify(&context);
+  const auto call = std::make_shared<PutCall>();
+  endpoint.Identify(&call->context());
   {
     absl::MutexLock lock(&mu_);
     if (aborted_) return;
-    context_ = &context;
+    context_ = &call->context();
     endpoint_ = &endpoint;
     connection_ = &connection;
     broken_ = false;
@@ -240,7 +240,7 @@ void ProducerLane::RunCall(const Endpoint& endpoint,
     half_closed_at_ = absl::InfiniteFuture();
     gathering_ = Gathering();
   }
-  const auto call = connection.records->PutRecordsStream(&context);
+  call->Start(connection);
   std::thread reader([&] { ReadAnswers(endpoint, *call); });
   SendUntilBroken(endpoint, *call);
   {
@@ -307,12 +307,12 @@ ProducerLane::Slack ProducerLane::Lacking(const Backlog& backlog) const {
 }
 
 void ProducerLane::SendUntilBroken(const Endpoint& endpoint, Call& call) {
-  v1::PutRecordsRequest request;
   while (AwaitTurn()) {
     // The group's leader moved: what was sent here is answered here, and the
     // rest goes there.
     if (&Destination() != &endpoint) return;
-    if (TakeRequest(request) && !call.Write(request)) return;
+    const uint64_t bytes = TakeRequest(call.request());
+    if (bytes > 0 && !call.Write(bytes >= kLargeRequestBytes)) return;
   }
 }
 
@@ -337,16 +337,15 @@ bool ProducerLane::AwaitTurn() {
   }
 }
 
-// False when there is nothing to send any more.
-bool ProducerLane::TakeRequest(v1::PutRecordsRequest& request) {
+uint64_t ProducerLane::TakeRequest(v1::PutRecordsRequest& request) {
   Sent sent;
   {
     absl::MutexLock lock(&mu_);
-    if (broken_ || aborted_) return false;
+    if (broken_ || aborted_) return 0;
     sent.is_batched = batched_records_max_ > 0;
     GatherRequest(sent);
   }
-  if (sent.count == 0) return false;
+  if (sent.count == 0) return 0;
   if (!sent.containers.empty()) sent.Unpack(/*attempts=*/0);
   // Not under the lock: to compress takes a while.
   FillRequest(sent, request);
@@ -356,7 +355,7 @@ bool ProducerLane::TakeRequest(v1::PutRecordsRequest& request) {
   if (shared_.is_ordered()) NamePredecessors(sent, request);
   // Known as sent before it is, so that an answer always finds it.
   sent_.push_back(std::move(sent));
-  return true;
+  return sent_.back().bytes;
 }
 
 // Of all groups, each time from another one on: where much waits, requests are

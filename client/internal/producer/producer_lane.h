@@ -10,7 +10,6 @@
 #define TRIREME_CLIENT_INTERNAL_PRODUCER_PRODUCER_LANE_H_
 
 #include <grpcpp/client_context.h>
-#include <grpcpp/support/sync_stream.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -32,6 +31,7 @@
 #include "client/internal/producer/outcomes.h"
 #include "client/internal/producer/pack.h"
 #include "client/internal/producer/producer_shared.h"
+#include "client/internal/producer/put_call.h"
 #include "client/internal/producer/request_records.h"
 #include "client/internal/producer/strand.h"
 #include "client/internal/rpc/backoff.h"
@@ -101,8 +101,7 @@ class ProducerLane {
     int64_t bytes = 0;
   };
   using Condition = bool (ProducerLane::*)() const;
-  using Call =
-      grpc::ClientReaderWriter<v1::PutRecordsRequest, v1::PutRecordsResponse>;
+  using Call = PutCall;
 
   // The lane's thread.
   void Run();
@@ -113,7 +112,8 @@ class ProducerLane {
   bool AwaitTurn();
   // Seals what is due meanwhile. False when records have expired.
   bool AwaitOrExpire(Condition holds) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool TakeRequest(v1::PutRecordsRequest& request);
+  // Returns its size, or 0 if there is nothing to send any more.
+  uint64_t TakeRequest(v1::PutRecordsRequest& request);
   void FillRequest(Sent& sent, v1::PutRecordsRequest& request);
   void NamePredecessors(const Sent& sent, v1::PutRecordsRequest& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -148,6 +148,7 @@ void ProducerLane::ReadAnswers(const Endpoint& endpoint, Call& call) {
     context_->TryCancel();
     break;
   }
+  call.OnReadsDone();
   absl::MutexLock lock(&mu_);
   broken_ = true;
   Stir();

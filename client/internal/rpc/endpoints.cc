@@ -36,6 +36,7 @@ constexpr absl::Duration kFirstAttempt = absl::Milliseconds(100);
 // is reported as the leader for some seconds.
 constexpr absl::Duration kAvoidance = absl::Seconds(5);
 
+constexpr absl::Duration kConnectTimeout = absl::Seconds(3);
 constexpr absl::Duration kProbeTimeout = absl::Seconds(2);
 constexpr absl::Duration kComparisonTimeout = absl::Seconds(5);
 
@@ -53,7 +54,9 @@ absl::Status CheckAddress(const std::string& address) {
   return absl::OkStatus();
 }
 
-grpc::ChannelArguments Arguments(bool is_for_uploads = false) {
+grpc::ChannelArguments Arguments(
+    bool is_for_uploads = false,
+    absl::Duration connect_timeout = kConnectTimeout) {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   arguments.SetMaxSendMessageSize(kMessageBytesMax);
@@ -61,14 +64,24 @@ grpc::ChannelArguments Arguments(bool is_for_uploads = false) {
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 20'000);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000);
   } else {
-    // Newer versions of gRPC wait only a minute for this acknowledgment.
+    // With gRPC 1.51's retries, a read never ends if its call is canceled
+    // during a large write.
+    arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+    // No pings, but TCP_USER_TIMEOUT: a write that gRPC cannot cancel ends once
+    // the peer has taken no byte for this time.
+    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 2'000'000'000);
+    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 20'000);
+    // Newer versions of gRPC wait only a minute for acknowledgments.
     arguments.SetInt("grpc.http2.settings_timeout", 3'600'000);
+    arguments.SetInt("grpc.http2.ping_timeout_ms", 3'600'000);
   }
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 2'000);
   // Despite its name, this is the timeout of a connection attempt. The attempt
   // continues while calls try other endpoints.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 3'000);
+  arguments.SetInt(
+      GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+      static_cast<int>(absl::ToInt64Milliseconds(connect_timeout)));
   // A node that is named may come back with another address.
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, 500);
   // A broker stands in the same network; a proxy meant for the web would only
@@ -102,9 +115,10 @@ bool IsReady(const Endpoint& endpoint) {
 }
 
 // Channels with equal arguments would share one connection.
-std::shared_ptr<grpc::Channel> NewConnectionTo(const Endpoint& endpoint,
-                                               bool is_for_uploads = false) {
-  grpc::ChannelArguments arguments = Arguments(is_for_uploads);
+std::shared_ptr<grpc::Channel> NewConnectionTo(
+    const Endpoint& endpoint, bool is_for_uploads = false,
+    absl::Duration connect_timeout = kConnectTimeout) {
+  grpc::ChannelArguments arguments = Arguments(is_for_uploads, connect_timeout);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   return grpc::CreateCustomChannel(endpoint.address, endpoint.credentials,
                                    arguments);
@@ -169,9 +183,11 @@ void Endpoint::RetireUploads(const Endpoint& connection) const {
 }
 
 bool Endpoint::Responds(absl::Duration timeout, Cancellation& stop) const {
+  // The connection attempt must not time out first, which looks like a refusal.
+  const std::shared_ptr<grpc::Channel> own =
+      NewConnectionTo(*this, /*is_for_uploads=*/false, 2 * timeout);
   const grpc::StatusCode code =
-      AskHealth(NewConnectionTo(*this), "", absl::Now() + timeout, &stop)
-          .error_code();
+      AskHealth(own, "", absl::Now() + timeout, &stop).error_code();
   // A node that is shutting down refuses new connections, but ends its calls.
   return code != grpc::StatusCode::DEADLINE_EXCEEDED;
 }

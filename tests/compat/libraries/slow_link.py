@@ -26,6 +26,9 @@ class SlowLink:
         self._sockets = [socket.create_server(("127.0.0.1", 0)) for _ in nodes]
         self.addresses = [f"127.0.0.1:{one.getsockname()[1]}" for one in self._sockets]
         for listener, node in zip(self._sockets, nodes, strict=True):
+            if silent_after < math.inf:  # Then the client's socket is soon full.
+                listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1_400)
+                listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16_000)
             self._start(self._accept, listener, node.address, node is nodes[0])
 
     def close(self):
