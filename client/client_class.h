@@ -232,9 +232,12 @@ class Client {
   // --- records ---
   absl::StatusOr<v1::PutRecordResponse> PutRecord(
       const v1::PutRecordRequest& request);
-  // OK also when single records failed: see failed_record_count. Goes where
+  // It fails with Aborted (RecordsFailed) if any record has failed. Goes where
   // its first record's shard is led.
   absl::StatusOr<v1::PutRecordsResponse> PutRecords(
+      const v1::PutRecordsRequest& request);
+  // The same, but only the response says which records have failed.
+  absl::StatusOr<v1::PutRecordsResponse> TryPutRecords(
       const v1::PutRecordsRequest& request);
   absl::StatusOr<std::string> GetShardIterator(
       absl::string_view stream, absl::string_view shard_id,

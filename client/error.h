@@ -24,6 +24,8 @@ inline constexpr char kCancelled[] = "Cancelled";  // By Client::Cancel.
 inline constexpr char kExpired[] = "Expired";
 // TryPut found no room; nothing was taken.
 inline constexpr char kProducerFull[] = "ProducerFull";
+// Some records of a PutRecords call have failed, and any others were written.
+inline constexpr char kRecordsFailed[] = "RecordsFailed";
 // Records expired or were trimmed before a reader got them, or were lost in a
 // restore. It continues with the oldest that is left.
 inline constexpr char kRecordsSkipped[] = "RecordsSkipped";

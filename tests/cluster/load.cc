@@ -167,7 +167,7 @@ void Load::PutBatches(int writer) {
   for (int number = 0; !stopping_;) {
     std::vector<uint64_t> ids;
     const v1::PutRecordsRequest request = NextBatch(writer, &number, &ids);
-    const auto response = client->PutRecords(request);
+    const auto response = client->TryPutRecords(request);
     for (size_t i = 0; i < ids.size(); ++i) {
       if (response.ok()) {
         Tell(history_, ids[i], response->records(static_cast<int>(i)));

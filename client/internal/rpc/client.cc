@@ -446,6 +446,23 @@ absl::StatusOr<v1::PutRecordResponse> Client::PutRecord(
 
 absl::StatusOr<v1::PutRecordsResponse> Client::PutRecords(
     const v1::PutRecordsRequest& request) {
+  CLIENT_ASSIGN_OR_RETURN(v1::PutRecordsResponse response,
+                          TryPutRecords(request));
+  for (const v1::PutRecordsResult& result : response.records()) {
+    if (result.error_code().empty()) continue;
+    return MakeError(
+        absl::StatusCode::kAborted, kRecordsFailed, "PutRecords",
+        absl::StrCat(response.failed_record_count(), " of ",
+                     response.records_size(),
+                     " records failed, the first with ", result.error_code(),
+                     ": ", result.error_message(),
+                     "; use a Producer or TryPutRecords to retry only those"));
+  }
+  return response;
+}
+
+absl::StatusOr<v1::PutRecordsResponse> Client::TryPutRecords(
+    const v1::PutRecordsRequest& request) {
   // The service says what is wrong with a request that has no record.
   const v1::PutRecordsEntry& first =
       request.records_size() > 0 ? request.records(0)

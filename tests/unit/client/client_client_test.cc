@@ -71,6 +71,18 @@ TEST_F(ClientTest, GivesTheReasonOfARefusal) {
   EXPECT_EQ(fake_.calls("DescribeStreamSummary"), 1);
 }
 
+TEST_F(ClientTest, PutRecordsFailsIfAnyRecordFails) {
+  MakeStream("s");
+  v1::PutRecordsRequest request;
+  request.set_stream_name("s");
+  request.add_records()->set_partition_key("good");
+  request.add_records()->set_partition_key("bad");
+  fake_.FailKey("bad", "ProvisionedThroughputExceededException", 2);
+  EXPECT_EQ(Reason(client_->PutRecords(request).status()), kRecordsFailed);
+  EXPECT_EQ(client_->TryPutRecords(request).value().failed_record_count(), 1);
+  EXPECT_TRUE(client_->PutRecords(request).ok());
+}
+
 TEST_F(ClientTest, RepeatsAWriteThatWasNotDone) {
   MakeStream("s");
   fake_.FailNext("PutRecord",
