@@ -1,11 +1,13 @@
 package trireme
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"runtime"
-	"strconv"
+	"time"
 )
+
+// For this long, a failure may be that of a put which another goroutine has delegated.
+const delegationTime = 10 * time.Minute
 
 // handlerKey is the key of a context value that identifies the handler of a lease.
 type handlerKey struct{}
@@ -27,13 +29,6 @@ func callerOf(ctx context.Context) caller {
 	return caller{thisGoroutine(), handler}
 }
 
-// goroutineID is never reused, but takes microseconds.
-func goroutineID() uint64 {
-	var trace [40]byte // It begins with "goroutine 7 ".
-	id, _ := strconv.ParseUint(string(bytes.Fields(trace[:runtime.Stack(trace[:], false)])[1]), 10, 64)
-	return id
-}
-
 // accountID has either a goroutine or a handler.
 type accountID struct {
 	caller
@@ -44,20 +39,28 @@ type accountID struct {
 
 // account has the failures that a caller has not been told of.
 type account struct {
-	reported, unreported DeliveryError // The former, to other callers.
-	reportedTo           uint64        // A goroutineID, or 0 if there were several.
+	DeliveryError
+	tick uint64 // Of the newest, as is the time.
+	time time.Time
 }
 
 // ledger has the failed records of a producer, and who has been told of them
 // (docs/internals/client-libraries.md#who-is-told-of-a-failure).
 type ledger struct {
-	accounts   map[accountID]*account
-	unreported DeliveryError
-	flushes    map[*DeliveryError]struct{}
+	accounts map[accountID]*account
+	flushes  map[*DeliveryError]struct{}
+	tick     uint64 // It counts the calls of add.
+	// Up to which tick anybody has been told, and each goroutine.
+	reportedUntil uint64
+	toldUntil     map[uint64]uint64
 }
 
 func newLedger() ledger {
-	return ledger{accounts: map[accountID]*account{}, flushes: map[*DeliveryError]struct{}{}}
+	return ledger{
+		accounts:  map[accountID]*account{},
+		flushes:   map[*DeliveryError]struct{}{},
+		toldUntil: map[uint64]uint64{},
+	}
 }
 
 func (c caller) accountIDs() (ofGoroutine, ofHandler, copied accountID) {
@@ -71,34 +74,32 @@ func (l *ledger) add(by caller, failures DeliveryError) {
 	if by.handler != nil {
 		ids = []accountID{ofHandler, copied}
 	}
+	l.tick++
 	for _, id := range ids {
-		if l.accounts[id] == nil {
-			l.accounts[id] = &account{}
-		}
-		l.accounts[id].unreported.add(failures)
+		one := cmp.Or(l.accounts[id], &account{})
+		one.add(failures)
+		one.tick, one.time = l.tick, time.Now()
+		l.accounts[id] = one
 	}
-	l.unreported.add(failures)
 	for flush := range l.flushes {
 		flush.add(failures)
 	}
 }
 
-func (l *ledger) reportedToOthers(id accountID) DeliveryError {
-	if own := l.accounts[id]; own != nil {
-		return own.reported
-	}
-	return DeliveryError{}
-}
-
 // beginFlush returns the failures to report, and adds to them until endFlush.
 func (l *ledger) beginFlush(by caller) *DeliveryError {
 	ofGoroutine, ofHandler, copied := by.accountIDs()
-	flush := l.reportedToOthers(ofHandler)
-	if own := l.reportedToOthers(copied); own.Count > flush.Count {
-		flush = own
+	var flush DeliveryError
+	for id, one := range l.accounts {
+		isOwn := id == ofGoroutine || id == ofHandler
+		isNews := !id.isCopy && one.tick > l.toldUntil[by.goroutine]
+		if isOwn || isNews && (one.tick > l.reportedUntil || time.Since(one.time) < delegationTime) {
+			flush.add(one.DeliveryError)
+		}
 	}
-	flush.add(l.reportedToOthers(ofGoroutine))
-	flush.add(l.unreported)
+	if own := l.accounts[copied]; own != nil && own.Count > flush.Count {
+		flush = own.DeliveryError
+	}
 	l.flushes[&flush] = struct{}{}
 	return &flush
 }
@@ -112,22 +113,9 @@ func (l *ledger) endFlush(by caller, flush *DeliveryError, isReported bool) {
 	delete(l.accounts, ofGoroutine)
 	delete(l.accounts, ofHandler)
 	delete(l.accounts, copied)
-	if l.unreported.Count == 0 {
-		return
-	}
-	l.unreported = DeliveryError{}
-	reporter := goroutineID()
-	for _, other := range l.accounts {
-		if other.unreported.Count == 0 {
-			continue
-		}
-		if other.reported.Count == 0 {
-			other.reportedTo = reporter
-		} else if other.reportedTo != reporter {
-			other.reportedTo = 0
-		}
-		other.reported.add(other.unreported)
-		other.unreported = DeliveryError{}
+	l.reportedUntil, l.toldUntil[by.goroutine] = l.tick, l.tick
+	if len(l.accounts) == 0 {
+		clear(l.toldUntil)
 	}
 }
 
@@ -135,15 +123,12 @@ func (l *ledger) endFlush(by caller, flush *DeliveryError, isReported bool) {
 // been told of.
 func (l *ledger) remaining() *DeliveryError {
 	var failures DeliveryError
-	if len(l.accounts) > 0 {
-		self := goroutineID()
-		for id, one := range l.accounts {
-			if !id.isCopy && one.reportedTo != self {
-				failures.add(one.reported)
-			}
+	toldUntil := l.toldUntil[thisGoroutine()]
+	for id, one := range l.accounts {
+		if !id.isCopy && one.tick > toldUntil {
+			failures.add(one.DeliveryError)
 		}
 	}
-	failures.add(l.unreported)
 	return &failures
 }
 

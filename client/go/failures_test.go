@@ -76,12 +76,25 @@ func TestAHandlerIsToldOfItsGoroutinesFailuresAndSoIsEachOfThem(t *testing.T) {
 	expectFailures(t, p.Close(t.Context()), 0)
 }
 
+func TestAGoroutineIsToldOfAPutThatItMayHaveDelegated(t *testing.T) {
+	p, put := failing(t)
+	ctx, helper, third, late := t.Context(), goroutine(t), goroutine(t), goroutine(t)
+	helper(func() { put(ctx) })
+	third(func() { expectFailures(t, p.Flush(ctx), 1) })
+	expectFailures(t, p.Flush(ctx), 1)
+	expectFailures(t, p.Flush(ctx), 0)
+	for _, one := range p.failures.accounts {
+		one.time = one.time.Add(-delegationTime)
+	}
+	late(func() { expectFailures(t, p.Flush(ctx), 0) })
+	expectFailures(t, p.Close(ctx), 0)
+}
+
 func TestEachCloseReportsWhatOnlyAThirdGoroutineWasTold(t *testing.T) {
 	p, put := failing(t)
 	ctx, putter, third := t.Context(), goroutine(t), goroutine(t)
 	putter(func() { put(ctx) })
 	third(func() { expectFailures(t, p.Flush(ctx), 1) })
-	expectFailures(t, p.Flush(ctx), 0)
 	expectFailures(t, p.client.Close(), 1)
 	expectFailures(t, p.Close(ctx), 1)
 	third(func() { expectFailures(t, p.Close(ctx), 0) })
@@ -109,11 +122,5 @@ func TestRunningGoroutinesDiffer(t *testing.T) {
 func BenchmarkCallerOf(b *testing.B) {
 	for b.Loop() {
 		callerOf(b.Context())
-	}
-}
-
-func BenchmarkGoroutineID(b *testing.B) {
-	for b.Loop() {
-		goroutineID()
 	}
 }

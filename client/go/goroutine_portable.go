@@ -2,4 +2,15 @@
 
 package trireme
 
-func thisGoroutine() uint64 { return goroutineID() }
+import (
+	"bytes"
+	"runtime"
+	"strconv"
+)
+
+// thisGoroutine returns an ID that is never reused. It takes microseconds.
+func thisGoroutine() uint64 {
+	var trace [40]byte // It begins with "goroutine 7 ".
+	id, _ := strconv.ParseUint(string(bytes.Fields(trace[:runtime.Stack(trace[:], false)])[1]), 10, 64)
+	return id
+}

@@ -194,8 +194,9 @@ func (p *Producer) openWave() *wave {
 }
 
 // Flush waits for the outcomes of all earlier records. It returns a
-// [*DeliveryError] if one of those that it waits for fails, if a failure has not been
-// reported to anybody, or if a record of this caller has failed since its last flush.
+// [*DeliveryError] if one of those that it waits for fails, or if a record of this caller
+// has failed since its last flush. It also reports once the recent failures that other
+// goroutines have not been told of, because those may have put for this one.
 //
 // The caller is this goroutine. With a context from [Client.Consume], it is also the
 // shard's handler, with all goroutines that pass that context to Put.

@@ -4,25 +4,41 @@
 
 #include <algorithm>
 #include <csignal>
+#include <utility>
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "client/error.h"
 #include "client/internal/producer/process_exit.h"
 
 namespace trireme::client {
+namespace {
+
+// For this long, a failure may be that of a put which a thread has delegated.
+constexpr absl::Duration kDelegationTime = absl::Minutes(10);
+
+thread_local bool has_put_since_flush = false;
+
+}  // namespace
 
 pid_t ThisThread() {
   thread_local const pid_t id = ::gettid();
   return id;
 }
 
+pid_t PuttingThread() {
+  has_put_since_flush = true;
+  return ThisThread();
+}
+
 void FailureLedger::Add(pid_t thread, const absl::Status& why) {
   const absl::MutexLock lock(&mu_);
-  ++count_;
   if (accounts_.size() >= merge_at_) MergeEndedThreads();
-  accounts_[thread].unreported.Add(1, why);
-  unreported_.Add(1, why);
+  Account& account = accounts_[thread];
+  account.untold.Add(1, why);
+  account.tick = ++count_;
+  account.time = absl::Now();
   for (Failures* const flush : flushes_) flush->Add(1, why);
 }
 
@@ -32,50 +48,53 @@ void FailureLedger::MergeEndedThreads() {
   absl::erase_if(accounts_, [&](const auto& entry) {
     const auto& [thread, account] = entry;
     if (thread != 0 && ::tgkill(process, thread, 0) == 0) return false;
-    if (account.reported.count > 0) ended.AddReporter(account.reported_to);
-    ended.reported.Add(account.reported.count, account.reported.first);
-    ended.unreported.Add(account.unreported.count, account.unreported.first);
+    ended.untold.Add(account.untold.count, account.untold.first);
+    ended.tick = std::max(ended.tick, account.tick);
+    ended.time = std::max(ended.time, account.time);
     return true;
   });
   accounts_[0] = std::move(ended);
   merge_at_ = 2 * accounts_.size() + kAccountsBeforeMerging;
 }
 
+uint64_t FailureLedger::ToldUntil() const {
+  const auto own = accounts_.find(ThisThread());
+  return own == accounts_.end() ? 0 : own->second.told_until;
+}
+
 FlushStatus FailureLedger::Flush(absl::FunctionRef<void()> wait) {
+  const absl::Time delegated_since = std::exchange(has_put_since_flush, false)
+                                         ? absl::InfiniteFuture()
+                                         : absl::Now() - kDelegationTime;
   Failures failures;
   {
     const absl::MutexLock lock(&mu_);
-    const auto own = accounts_.find(ThisThread());
-    if (own != accounts_.end()) failures = own->second.reported;
-    failures.Add(unreported_.count, unreported_.first);
+    const uint64_t told_until = ToldUntil();
+    for (const auto& [thread, account] : accounts_) {
+      if (thread == ThisThread() || account.tick > reported_until_ ||
+          (account.tick > told_until && account.time > delegated_since))
+        failures.Add(account.untold.count, account.untold.first);
+    }
     flushes_.push_back(&failures);
   }
   wait();
   const absl::MutexLock lock(&mu_);
   std::erase(flushes_, &failures);
-  accounts_.erase(ThisThread());
-  if (unreported_.count > 0) MarkReported();
+  if (failures.count == 0) return {};
+  if (accounts_.size() >= merge_at_) MergeEndedThreads();
+  reported_until_ = count_;
+  accounts_[ThisThread()] = {.told_until = reported_until_};
   return StatusOf(failures);
-}
-
-void FailureLedger::MarkReported() {
-  unreported_ = {};
-  for (auto& [thread, account] : accounts_) {
-    if (account.unreported.count == 0) continue;
-    account.AddReporter(ThisThread());
-    account.reported.Add(account.unreported.count, account.unreported.first);
-    account.unreported = {};
-  }
 }
 
 FlushStatus FailureLedger::Remaining() {
   const absl::MutexLock lock(&mu_);
   Failures failures;
+  const uint64_t told_until = ToldUntil();
   for (const auto& [thread, account] : accounts_) {
-    if (account.reported_to != ThisThread())
-      failures.Add(account.reported.count, account.reported.first);
+    if (account.tick > told_until)
+      failures.Add(account.untold.count, account.untold.first);
   }
-  failures.Add(unreported_.count, unreported_.first);
   // A flush whose result the program has ignored has told it nothing.
   if (failures.count == 0) failures.Add(unseen_ - seen_, last_unseen_);
   return StatusOf(failures);

@@ -20,11 +20,14 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "client/producer_results.h"
 
 namespace trireme::client {
 
 pid_t ThisThread();
+// The same. This thread's next flush is then not on behalf of other threads.
+pid_t PuttingThread();
 
 class FailureLedger : public std::enable_shared_from_this<FailureLedger> {
  public:
@@ -64,18 +67,15 @@ class FailureLedger : public std::enable_shared_from_this<FailureLedger> {
       count += more;
     }
   };
-  // The failures that one thread has not been told of.
+  // What is known of one thread. A tick is a value of `count_`.
   struct Account {
-    Failures reported;  // To other threads.
-    Failures unreported;
-    pid_t reported_to = 0;  // 0 if there were several.
-
-    void AddReporter(pid_t thread) {
-      reported_to = reported.count == 0 || reported_to == thread ? thread : 0;
-    }
+    Failures untold = {};  // Of its own records.
+    uint64_t tick = 0;     // Of the newest of those, as is the time.
+    absl::Time time = absl::InfinitePast();
+    uint64_t told_until = 0;  // The tick of its last failed flush.
   };
 
-  void MarkReported() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  uint64_t ToldUntil() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void MergeEndedThreads() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   FlushStatus StatusOf(const Failures& failures)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -89,7 +89,7 @@ class FailureLedger : public std::enable_shared_from_this<FailureLedger> {
   // By thread. Account 0 has those of threads that have ended.
   absl::flat_hash_map<pid_t, Account> accounts_ ABSL_GUARDED_BY(mu_);
   size_t merge_at_ ABSL_GUARDED_BY(mu_) = kAccountsBeforeMerging;
-  Failures unreported_ ABSL_GUARDED_BY(mu_);
+  uint64_t reported_until_ ABSL_GUARDED_BY(mu_) = 0;  // To any thread.
   std::vector<Failures*> flushes_ ABSL_GUARDED_BY(mu_);
   uint64_t unseen_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t seen_ ABSL_GUARDED_BY(mu_) = 0;

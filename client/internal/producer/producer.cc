@@ -197,7 +197,7 @@ UserPut MakePut(ProducerRecord& moved, PutCallback& done, ByteBudget::Half half,
   member.key_bytes = record.partition_key.size();
   member.data_bytes = record.data.size();
   member.half = half;
-  member.thread = ThisThread();
+  member.thread = PuttingThread();
   return put;
 }
 

@@ -168,12 +168,19 @@ class ProgramsTest(DriverTest):
             def child():
                 return asyncio.create_task(own())
 
+            def flush_in_child():
+                async def flush():
+                    await shared.flush()
+
+                return asyncio.create_task(flush())
+
             async def succeed():
                 await (await asyncio.create_task(shared.put("a")))
 
             await check(own, shared.flush, succeed)
-            await check(own, lambda: asyncio.create_task(shared.flush()), succeed)
+            await check(own, flush_in_child, succeed)
             await check(child, shared.flush, succeed)
+            await check(child, lambda: asyncio.wait_for(shared.flush(), 60), succeed)
             await check(
                 lambda: asyncio.to_thread(blocking.put, TOO_LARGE),
                 lambda: asyncio.to_thread(blocking.flush),
@@ -181,10 +188,10 @@ class ProgramsTest(DriverTest):
             )
             # A later task is not blamed, and one that has been told can continue.
             await succeed()
-            await asyncio.create_task(shared.flush())
+            await flush_in_child()
             await own()
-            self.assertTrue(await fails_async(asyncio.create_task(shared.flush())))
-            await asyncio.create_task(shared.flush())
+            self.assertTrue(await fails_async(flush_in_child()))
+            await flush_in_child()
             self.assertTrue(await fails_async(client.close()))
             self.assertTrue(fails(blocking.close))
 

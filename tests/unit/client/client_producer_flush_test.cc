@@ -39,7 +39,10 @@ TEST_F(ProducerFlushTest, AThreadIsToldOnceThoughAnotherWasToldBefore) {
   Producer producer(*client_, {.stream_name = "s"});
   PutAndFail(producer);
   EXPECT_FALSE(FlushOnAnotherThread(producer));
-  EXPECT_TRUE(FlushOnAnotherThread(producer));
+  std::thread([&] {
+    producer.Put({"k", "stored"});
+    EXPECT_TRUE(producer.Flush().ok());
+  }).join();
   PutAndFail(producer);
   const absl::Status status = producer.Flush();
   EXPECT_TRUE(absl::IsPermissionDenied(status)) << status;
@@ -52,9 +55,18 @@ TEST_F(ProducerFlushTest, EachCloseReportsWhatOnlyAThirdThreadWasTold) {
   Producer producer(*client_, {.stream_name = "s"});
   std::thread([&] { PutAndFail(producer); }).join();
   EXPECT_FALSE(FlushOnAnotherThread(producer));
-  EXPECT_TRUE(producer.Flush().ok());
   EXPECT_FALSE(producer.Close().ok());
   EXPECT_FALSE(producer.Close().ok());
+}
+
+TEST_F(ProducerFlushTest, AThreadIsToldOfAPutThatItMayHaveDelegated) {
+  Producer producer(*client_, {.stream_name = "s"});
+  std::thread([&] {
+    std::thread([&] { PutAndFail(producer); }).join();
+    EXPECT_FALSE(FlushOnAnotherThread(producer));
+    EXPECT_FALSE(producer.Flush().ok());
+    EXPECT_TRUE(producer.Flush().ok());
+  }).join();
 }
 
 TEST_F(ProducerFlushTest, CloseDoesNotRepeatWhatItsThreadWasTold) {
@@ -80,14 +92,16 @@ TEST_F(ProducerFlushTest, CloseReportsWhatAnIgnoredFlushHasReported) {
 TEST(FailureLedgerTest, TheFailuresOfEndedThreadsAreKeptForClose) {
   constexpr pid_t kAboveAllThreads = 1 << 23;
   const auto ledger = std::make_shared<FailureLedger>("s");
-  ledger->Add(ThisThread(), absl::AbortedError("own"));
+  ledger->Add(PuttingThread(), absl::AbortedError("own"));
   for (pid_t i = 0; i < 3'000; ++i)
     ledger->Add(kAboveAllThreads + i, absl::AbortedError("other"));
   std::thread([&] { ledger->Flush([] {}); }).join();
   EXPECT_EQ(ledger->Flush([] {}).status().message(),
             "1 of the records failed; the first: own");
-  EXPECT_EQ(ledger->Remaining().status().message(),
-            "3000 of the records failed; the first: other");
+  std::thread([&] {
+    EXPECT_EQ(ledger->Remaining().status().message(),
+              "3000 of the records failed; the first: other");
+  }).join();
 }
 
 TEST(UploadTimeTest, ItFollowsTheLinkAndRecoversAfterOneTimeout) {

@@ -9,6 +9,7 @@ import grpc
 from trireme import _streams
 from trireme._config import ClientOptions
 from trireme._errors import BufferFullError
+from trireme._failures import current_caller
 from trireme._follower import Follower, SubscriberOptions
 from trireme._put_buffer import Delivery
 from trireme._records import Record
@@ -48,7 +49,7 @@ class Producer:
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits for all earlier records, and raises `DeliveryError` if any failed."""
-        with self._session.flushing(self._sender):
+        with self._session.flushing(self._sender, current_caller()):
             self._session.run(self._sender.flush(timeout))
 
     def close(self, timeout: float | None = None) -> None:

@@ -120,9 +120,9 @@ class Failures:
 class Report:
     """What one flush or close raises. Create it before the wait."""
 
-    def __init__(self, failures: Failures, *, is_close: bool) -> None:
+    def __init__(self, failures: Failures, me: Caller, *, is_close: bool) -> None:
         self._failures = failures
-        self._caller = me = current_caller()
+        self._caller = me
         self._parent = me.parent() if me.parent and not me.has_put else None
         self._link = failures.last_link
         since = self._since(is_close)

@@ -9,7 +9,7 @@ from trireme import _exit, _fork, _loop
 from trireme._config import ClientOptions, resolve
 from trireme._connection import Connection
 from trireme._errors import DeliveryError, Error
-from trireme._failures import Report, error_of
+from trireme._failures import Caller, Report, current_caller, error_of
 from trireme._follower import Follower
 from trireme._sender import Sender
 from trireme._worker import Worker
@@ -94,9 +94,9 @@ class Session:
         return sender
 
     @contextlib.contextmanager
-    def flushing(self, sender: Sender) -> Iterator[None]:
+    def flushing(self, sender: Sender, caller: Caller) -> Iterator[None]:
         """It reports in the caller's thread, so that no cancellation loses a report."""
-        report = Report(sender.buffer.failures, is_close=False)
+        report = Report(sender.buffer.failures, caller, is_close=False)
         yield
         _raise_failures(report)
 
@@ -104,7 +104,10 @@ class Session:
     def closing(self, sender: Sender | None = None) -> Iterator[None]:
         """For one producer, or for the whole client."""
         senders = [sender] if sender else list(self._senders)
-        reports = [Report(one.buffer.failures, is_close=True) for one in senders]
+        reports = [
+            Report(one.buffer.failures, current_caller(), is_close=True)
+            for one in senders
+        ]
         try:
             yield
         except _fork.ForkError:

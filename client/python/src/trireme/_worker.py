@@ -15,6 +15,7 @@ from trireme._errors import (
     InUseError,
     LeaseLostError,
     NotFoundError,
+    OutcomeUnknownError,
     invalid,
     is_transient,
     log,
@@ -86,8 +87,8 @@ class Worker(Reader):
         self._lease_seconds = seconds_of(
             "lease_duration", options.get("lease_duration", 10)
         )
-        if self._checkpoint_interval <= 0:
-            raise invalid("checkpoint_interval must be greater than 0")
+        if not 0 < self._checkpoint_interval < math.inf:
+            raise invalid("checkpoint_interval must be finite, and greater than 0")
         if not 1 <= self._lease_seconds <= 3600:
             raise invalid(f"lease_duration is {self._lease_seconds}; use 1 to 3600")
         self.id = options.get("worker_id") or (
@@ -169,6 +170,8 @@ class Worker(Reader):
             except TimeoutError:
                 cause = f"no live worker of group {group} is known to read it"
                 raise self._not_caught_up(unread or "a shard", cause) from None
+            except OutcomeUnknownError as error:
+                raise self._not_caught_up(unread or "a shard", error) from None
             await self._confirm_shards(self._leases)
             if own == self._leases:
                 return

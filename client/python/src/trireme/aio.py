@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Generator, Sequence
+from collections.abc import AsyncIterator, Coroutine, Generator, Sequence
 from typing import Any, Generic, Self, TypeVar, Unpack, cast
 
 import grpc
@@ -10,6 +10,7 @@ import grpc
 from trireme import _streams
 from trireme._config import ClientOptions
 from trireme._errors import BufferFullError
+from trireme._failures import Caller, current_caller
 from trireme._follower import Follower, SubscriberOptions
 from trireme._put_buffer import Delivery
 from trireme._records import Record
@@ -50,9 +51,13 @@ class Producer:
             if not await added.wait_async(left):
                 raise BufferFullError("ProducerFull", "the producer's buffer is full")
 
-    async def flush(self, timeout: float | None = None) -> None:
+    def flush(self, timeout: float | None = None) -> Coroutine[Any, Any, None]:
         """Waits for all earlier records, and raises `DeliveryError` if any failed."""
-        with self._session.flushing(self._sender):
+        # `asyncio.wait_for` and `asyncio.gather` run the coroutine in another task.
+        return self._flush(current_caller(), timeout)
+
+    async def _flush(self, caller: Caller, timeout: float | None) -> None:
+        with self._session.flushing(self._sender, caller):
             await self._session.run_async(self._sender.flush(timeout))
 
     async def close(self, timeout: float | None = None) -> None:
