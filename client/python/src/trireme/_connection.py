@@ -169,6 +169,9 @@ class Connection:
             except TimeoutError:
                 self._retire(node, slot)
                 raise unknown(f"{address} has stopped responding") from None
+            except asyncio.CancelledError:
+                self._retire(node, slot)
+                raise
         except Error as error:
             if isinstance(error, OutcomeUnknownError) or error.reason == _NOT_CONNECTED:
                 self._avoided_until[node] = time.monotonic() + _AVOID_SECONDS
@@ -186,6 +189,7 @@ class Connection:
         """Without keepalive, nothing else finds out that a connection is dead."""
         if slot == self._upload_slots[node]:
             self._upload_slots[node] -= 1
+            _fork.keep_grpc_running()
 
     def leave(self) -> None:
         """Moves on to the next node, and prefers those that have not failed lately."""

@@ -74,6 +74,7 @@ class Connection(Protocol):
 _connections = weakref.WeakSet[Connection]()  # The loop's own.
 _started_early = weakref.WeakSet[Connection]()
 _channels = weakref.WeakSet[grpc.aio.Channel]()
+_kept: list[grpc.aio.Channel] = []
 _running_in: int | None = None  # The process in which gRPC may be running.
 _forking: dict[int, float] = {}  # Until when each thread holds calls back.
 _patient_at = 0.0
@@ -133,6 +134,15 @@ def starting_grpc() -> Iterator[None]:
 def track(channel: grpc.aio.Channel) -> grpc.aio.Channel:
     _channels.add(channel)
     return channel
+
+
+def keep_grpc_running() -> None:
+    """Freeing the last channel stops gRPC, which waits for every unfinished write.
+
+    The write of a canceled upload does not finish while its node is frozen.
+    """
+    _kept[:] = _kept or list(_channels)[:1]
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(_kept))  # Also while Python exits.
 
 
 def _has_grpc_threads() -> bool:
