@@ -86,8 +86,8 @@ class CsvReader {
   std::optional<char> delimiter_;
   std::optional<char> other_delimiter_;
   std::optional<uint64_t> line_of_tabs_;  // The first that was skipped.
-  bool skips_spaces_ = false;  // Before a field.
-  bool trims_spaces_ = false;  // After it.
+  bool skips_spaces_ = false;             // Before a field.
+  bool trims_spaces_ = false;             // After it.
   bool had_separator_line_ = false;
   absl::string_view rest_;  // Decoded and not parsed yet.
   bool begun_ = false;
