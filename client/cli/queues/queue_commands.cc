@@ -258,8 +258,7 @@ absl::StatusOr<std::vector<v1::QueueRecord>> ReceiveUnlessDrained(
   while (true) {
     auto records = client.ReceiveQueueRecords(request);
     if (!records.ok() || !records->empty()) return records;
-    const absl::Status drained =
-        DrainedBacklog(client, request.queue()).status();
+    absl::Status drained = DrainedBacklog(client, request.queue()).status();
     if (drained.ok()) return records;
     if (!absl::IsUnavailable(drained) || absl::Now() >= deadline)
       return drained;
