@@ -4,6 +4,7 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "grpcpp/grpcpp.h"
 #include "tests/cluster/cluster_test.h"
@@ -70,25 +71,29 @@ class SubscribersTest : public ClusterTest {
     return call;
   }
 
-  // One subscriber reads everything while 1,000 others read nothing.
-  void ExpectBoundedMemory(int records) {
+  // One subscriber reads everything while 1,000 others read nothing. It has a
+  // thread of its own, or the node would take it for stalled too.
+  void ExpectBoundedMemory(int records_per_call, size_t bytes) {
+    constexpr int kCalls = 20;
+    ASSERT_NO_FATAL_FAILURE(PutRecords(kCalls, records_per_call, bytes));
+    const int records = 2 * kCalls * records_per_call;
     const auto own = Connect();
     Call& reading = Subscribe(*own);
-    v1::SubscribeToShardEvent event;
-    ASSERT_TRUE(reading.events->Read(&event));
-    int received = event.records_size();
+    int received = 0;
+    std::thread reader([&] {
+      v1::SubscribeToShardEvent event;
+      while (received < records && reading.events->Read(&event))
+        received += event.records_size();
+    });
     for (int connection = 0; connection < 20; ++connection) {
       const auto stub = Connect();
       for (int i = 0; i < 50; ++i) Subscribe(*stub);
       // Each has had its first event once the node has sent its headers.
       calls_.back().events->WaitForInitialMetadata();
-      if (received < records) {
-        ASSERT_TRUE(reading.events->Read(&event));
-        received += event.records_size();
-      }
     }
-    while (received < records && reading.events->Read(&event))
-      received += event.records_size();
+    PutRecords(kCalls, records_per_call, bytes);
+    if (HasFailure()) reading.context.TryCancel();
+    reader.join();
     EXPECT_EQ(received, records);
     EXPECT_GT(cluster_.PeakMemoryBytes(0), 0u);
     EXPECT_LE(cluster_.PeakMemoryBytes(0), kMemoryBytes);
@@ -98,13 +103,11 @@ class SubscribersTest : public ClusterTest {
 };
 
 TEST_F(SubscribersTest, StalledReadersOfSmallRecordsStayWithinTheMemoryLimit) {
-  ASSERT_NO_FATAL_FAILURE(PutRecords(20, 500, 1000));
-  ExpectBoundedMemory(20 * 500);
+  ExpectBoundedMemory(500, 1000);
 }
 
 TEST_F(SubscribersTest, StalledReadersOfLargeRecordsStayWithinTheMemoryLimit) {
-  ASSERT_NO_FATAL_FAILURE(PutRecords(20, 1, 1'000'000));
-  ExpectBoundedMemory(20);
+  ExpectBoundedMemory(1, 1'000'000);
 }
 
 TEST_F(SubscribersTest, ANodeThatServesLocalReadsStopsWithExitCodeZero) {
