@@ -60,6 +60,7 @@ class QueueKeeperTest : public ::testing::Test {
   ~QueueKeeperTest() override {
     if (keeper_ != nullptr) keeper_->Stop();
     node_.timers.Stop();
+    node_.read_pool.Stop();  // Its jobs use the members below `node_`.
   }
 
   // Another node, as far as the journal knows.
