@@ -40,6 +40,7 @@
 #include "server/streams/consumers/consumer_group_operations.h"
 #include "server/streams/consumers/consumer_operations.h"
 #include "server/streams/consumers/subscribe_operations.h"
+#include "server/streams/leader/dictionary_removal.h"
 #include "server/streams/reading/read_operations.h"
 #include "server/streams/reading/shard_reader.h"
 #include "server/streams/reading/stream_usage.h"
@@ -98,7 +99,7 @@ struct Broker::Operations : BrokerCore {
   RetentionOperations retention;
   SizeLimits size_limits;
   ReusedNumbers reused_numbers;
-  DictionaryTrainer trainer;
+  const DictionaryRemoval dictionary_removal;
   PutOperations puts;
   ProducerReleases producer_releases;
   ReadOperations reads;

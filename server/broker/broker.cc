@@ -54,6 +54,9 @@ TrafficMetrics& Broker::traffic() { return operations_->traffic; }
 Inspection& Broker::inspection() const { return operations_->inspection; }
 const StreamUsageMeter& Broker::usage() const { return operations_->usage; }
 DataKeyOperations& Broker::data_keys() { return operations_->data_keys; }
+const DictionaryRemoval& Broker::dictionary_removal() {
+  return operations_->dictionary_removal;
+}
 NodeOperations& Broker::nodes() { return operations_->nodes; }
 BalanceOperations& Broker::balance() { return operations_->balance; }
 Upgrade& Broker::upgrade() { return operations_->upgrade; }

@@ -39,6 +39,7 @@ class Clock;
 class ConsumerGroupOperations;
 class ConsumerOperations;
 class DataKeyOperations;
+class DictionaryRemoval;
 class DataKeys;
 class FeatureGate;
 class DeliveryStreamOperations;
@@ -112,7 +113,6 @@ struct BrokerOptions {
 
   // Whether a newly encrypted stream is compressed, unless the call chooses.
   bool compresses = true;
-  size_t dictionary_window_bytes = 1u << 20;  // See DictionaryTrainer.
 
   // No other node takes calls.
   bool is_alone = false;
@@ -212,6 +212,7 @@ class Broker {
   AccessOperations& access();
   const UserRemoval& user_removal() const;
   DataKeyOperations& data_keys();
+  const DictionaryRemoval& dictionary_removal();
   NodeOperations& nodes();
   BalanceOperations& balance();
   Upgrade& upgrade();

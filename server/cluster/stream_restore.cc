@@ -398,36 +398,43 @@ absl::Status StreamRestore::Send(ShardFeed* feed) {
   return absl::OkStatus();
 }
 
-absl::Status StreamRestore::EnsureKey() {
-  while (!encryptor_.has_value()) {
-    RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
-      keys_->Ensure(id_, kRestoreStepTimeout, std::move(done));
-    }));
+absl::StatusOr<Encryption> StreamRestore::AwaitKey() {
+  const absl::Duration deadline = clock_->MonotonicNow() + kRestoreStepTimeout;
+  while (true) {
     ASSIGN_OR_RETURN(DataKeyPtr key, keys_->KeyFor(id_));
     if (key != nullptr)
-      encryptor_.emplace(Encryption{std::move(key), keys_->FormFor(*kept_)});
+      return Encryption{std::move(key), keys_->FormFor(*kept_)};
+    RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
+      keys_->Ensure(id_, deadline - clock_->MonotonicNow(), std::move(done));
+    }));
   }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> StreamRestore::Renew(absl::string_view batch) {
   std::string renewed;
   RecordDecryptor decryptor(&kept_keys_, kept_->id);
+  std::optional<RecordEncryptor> encryptor;  // Once a record needs it.
   RecordBatchReader records(batch);
   for (RecordView record; records.Next(&record);) {
     // A record stays encrypted, even if its stream no longer is.
     if (!record.is_sealed && !IsEncrypted(*kept_)) {
-      if (encryptor_.has_value()) encryptor_->Finish(&renewed);
+      if (encryptor.has_value()) encryptor->Finish(&renewed);
       AppendRecord(record, &renewed);
       continue;
     }
     if (record.is_sealed) {
       ASSIGN_OR_RETURN(record, decryptor.Open(record));
     }
-    RETURN_IF_ERROR(EnsureKey());
-    encryptor_->Add(record, &renewed);
+    if (!encryptor.has_value()) {
+      ASSIGN_OR_RETURN(Encryption encryption, AwaitKey());
+      encryptor.emplace(std::move(encryption));
+    }
+    encryptor->Add(record, &renewed);
   }
-  if (encryptor_.has_value()) encryptor_->Finish(&renewed);
+  if (encryptor.has_value()) {
+    encryptor->Finish(&renewed);
+    keys_->CountUses(id_, encryptor->key(), encryptor->work().key_uses);
+  }
   RETURN_IF_ERROR(records.status());
   return renewed;
 }

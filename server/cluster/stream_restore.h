@@ -96,7 +96,7 @@ class StreamRestore {
   absl::Status Send(ShardFeed* feed);
   // Encrypts with the new stream's key, if the records or the stream were.
   absl::StatusOr<std::string> Renew(absl::string_view batch);
-  absl::Status EnsureKey();
+  absl::StatusOr<Encryption> AwaitKey();
   // Again until it is done or its time is over: repeating it does no harm.
   ProposalOutcome Propose(GroupId group, const v1::Command& command);
   ProposalOutcome ProposeOnce(GroupId group, const v1::Command& command,
@@ -123,7 +123,6 @@ class StreamRestore {
   std::optional<RestoredLayout> layout_;
   absl::Duration retention_;
   int64_t horizon_ms_ = 0;  // What arrived before has expired.
-  std::optional<RecordEncryptor> encryptor_;  // Once a record needs it.
   RestoredStream restored_;
 };
 

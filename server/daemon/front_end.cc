@@ -14,6 +14,7 @@
 #include "server/delivery/channels/kept_channels.h"
 #include "server/queues/kept_queues.h"
 #include "server/streams/admin/size_limits.h"
+#include "server/streams/leader/dictionary_removal.h"
 #include "server/streams/reading/shard_reader.h"
 #include "server/streams/reading/subscriptions.h"
 #include "server/streams/reading/written_elsewhere.h"
@@ -279,7 +280,10 @@ void FrontEnd::RunEverySecond(uint64_t second) {
 }
 
 void FrontEnd::ExpireItems() {
-  admin_pool_.Schedule([this] { broker_->data_keys().RemoveOutlived(); });
+  admin_pool_.Schedule([this] {
+    broker_->data_keys().RemoveOutlived();
+    broker_->dictionary_removal().RunOnce();
+  });
   // Time that the clocks have jumped over counts only a day later.
   constexpr absl::Duration kDay = absl::Hours(24);
   const absl::Time now =

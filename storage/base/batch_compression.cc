@@ -31,8 +31,7 @@ void Compressor::FreeContext::operator()(ZSTD_CCtx* context) const {
 }
 
 absl::string_view Compressor::Compress(absl::string_view bytes,
-                                       std::string* room,
-                                       const ZSTD_CDict* dictionary) {
+                                       std::string* room) {
   if (bytes.empty()) return {};
   if (context_ == nullptr) {
     context_.reset(ZSTD_createCCtx());
@@ -40,12 +39,7 @@ absl::string_view Compressor::Compress(absl::string_view bytes,
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, kZstdLevel);
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_checksumFlag,
                            use_ == Use::kStorage ? 1 : 0);
-    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_dictIDFlag, 0);
   }
-  // After a frame that did not fit, zstd would reject another dictionary.
-  ZSTD_CCtx_reset(context_.get(), ZSTD_reset_session_only);
-  CHECK(!ZSTD_isError(ZSTD_CCtx_refCDict(context_.get(), dictionary)),
-        "zstd rejects a dictionary");
   const size_t capacity =
       bytes.size() - (use_ == Use::kStorage ? bytes.size() / 8 : 1);
   if (room->size() < capacity) room->resize(capacity);

@@ -17,7 +17,6 @@
 #include "storage/base/ids.h"
 
 struct ZSTD_CCtx_s;
-struct ZSTD_CDict_s;
 struct ZSTD_DDict_s;
 
 namespace trireme {
@@ -44,8 +43,7 @@ class Compressor {
 
   // Returns the frame, which is in `room`. Empty if compression would save too
   // little.
-  absl::string_view Compress(absl::string_view bytes, std::string* room,
-                             const ZSTD_CDict_s* dictionary = nullptr);
+  absl::string_view Compress(absl::string_view bytes, std::string* room);
 
  private:
   struct FreeContext {

@@ -29,6 +29,8 @@ constexpr uint64_t kFileOverheadBytes = 1u << 20;
 constexpr uint64_t kRewriteSlackBytes = 16u << 20;
 // No flush writes a larger file, but earlier releases merged them.
 constexpr uint64_t kLargeFileBytes = 192u << 20;
+constexpr char kSnapshotObstacle[] =
+    "a backup, a snapshot transfer or a verification is running";
 
 }  // namespace
 
@@ -46,7 +48,7 @@ absl::StatusOr<bool> Reclaimer::Step(const ExpiryTime& now, const Disk& disk,
     if (!is_complete) return true;
     ASSIGN_OR_RETURN(job, Choose(partitions, now, disk));
   }
-  if (!job.has_value()) return false;
+  if (!job.has_value()) return SweepTables(now, disk);
   if (!store_->CheckSpace().ok()) return Postpone("the disk has no space left");
   // By a much earlier time, the job would remove nothing and be chosen again.
   const ExpiryTime confirmed = confirm().value_or(0);
@@ -54,14 +56,30 @@ absl::StatusOr<bool> Reclaimer::Step(const ExpiryTime& now, const Disk& disk,
     return Postpone("a replication group has no quorum, or this node lags");
   const LogHorizons horizons = horizons_at_(confirmed);
   // A backup, a transfer or a digest that began earlier may need dead blocks.
-  if (store_->HasSnapshots())
-    return Postpone(
-        "a backup, a snapshot transfer or a verification is running");
+  if (store_->HasSnapshots()) return Postpone(kSnapshotObstacle);
   summaries_.at(job->family->name()).version = 0;
   obstacle_.clear();
   RETURN_IF_ERROR(store_->NoteRead(store_->Rewrite(
       *job->family, job->files, horizons, job->output_bytes_max)));
   return true;
+}
+
+// RocksDB may keep the old versions of rows for a month. Those include deleted
+// keys, and dictionaries with the text of deleted records.
+absl::StatusOr<bool> Reclaimer::SweepTables(const ExpiryTime& now,
+                                            const Disk& disk) {
+  const int64_t period = now.now_ms() / kSweepPeriodMs;
+  if (!tables_swept_period_.has_value()) tables_swept_period_ = period;
+  if (tables_swept_period_ == period || !obstacle_.empty()) return false;
+  if (store_->waits_for_space() ||
+      disk.free < kRewriteSlackBytes +
+                      2 * store_->family_bytes_on_disk(*store_->tables()))
+    return Postpone("the disk has no space left");
+  if (store_->HasSnapshots()) return Postpone(kSnapshotObstacle);
+  const absl::StatusOr<bool> is_merged = store_->MergeTables();
+  RETURN_IF_ERROR(store_->NoteRead(is_merged.status()));
+  if (*is_merged) tables_swept_period_ = period;
+  return false;
 }
 
 absl::StatusOr<bool> Reclaimer::Summarize(

@@ -1,7 +1,8 @@
 // Reclaimer maintains the files of the time partitions. It removes dead blocks
 // from files that also have live ones, merges small files, and gives the
 // partitions their block indexes. It rewrites one file or a few small ones at a
-// time, and only if the result fits on the disk
+// time, and only if the result fits on the disk. Once a day, it also merges the
+// files of the tables
 // (docs/internals/storage-format.md#reclaiming-space).
 //
 // Owned by the StateMachine, and used by one thread. It keeps nothing that it
@@ -88,6 +89,7 @@ class Reclaimer {
                  int64_t now_ms, const Disk& disk);
   Plan PlanMerge(const Partition& partition, const Disk& disk);
   Plan PlanMigration(const Partition& partition, const Disk& disk);
+  absl::StatusOr<bool> SweepTables(const ExpiryTime& now, const Disk& disk);
   bool Postpone(std::string obstacle);
   // For a job that may free space.
   bool Fits(const Job& job, const Disk& disk);
@@ -98,6 +100,7 @@ class Reclaimer {
   const Horizons horizons_at_;
 
   std::map<std::string, Summary> summaries_;  // By the name of the family.
+  std::optional<int64_t> tables_swept_period_;
   std::string obstacle_;
 };
 

@@ -210,6 +210,9 @@ class Store {
   // caller makes sure that the result fits: it cannot be interrupted.
   absl::Status Rewrite(const Family& family, std::span<const TableFile> files,
                        const LogHorizons& horizons, uint64_t output_bytes_max);
+  // Merges the files of the tables, so that they keep no deleted or replaced
+  // row. False if RocksDB is compacting some of them.
+  absl::StatusOr<bool> MergeTables();
   // The size of the largest result that fits even on a full disk.
   uint64_t reserve_for_rewrites() const;
   bool HasSnapshots() const;

@@ -17,7 +17,6 @@ constexpr uint32_t kKibibyte = 1024;
 constexpr uint64_t kFewInFlight = 64;
 constexpr int kBulkShards = 4;
 constexpr int kKeyedShards = 1'000;
-constexpr double kKeyedWarmUpSeconds = 4;
 constexpr double kShareOfUnencryptedMin = 0.85;
 constexpr double kBulkMegabytesMin = 50;
 constexpr double kShareOfBareMin = 0.8;
@@ -267,9 +266,6 @@ Row MeasureKeyed(const Scale& scale) {
   variants[0].options.stream_name = cluster.MakeEncryptedStream(kKeyedShards);
   variants[1].title = "unencrypted";
   variants[1].options.stream_name = cluster.MakeStream(kKeyedShards);
-  // The stream gets its dictionary meanwhile.
-  RunProducer(cluster, variants[0].options, Samples(kKibibyte),
-              kKeyedWarmUpSeconds);
   MeasureInTurns(scale, variants);
   Row row{.name = "keyed",
           .title = "Producer, 1,000 encrypted shards, TLS",

@@ -1,15 +1,9 @@
 """Every kind of reader gets back the records that the cluster has compressed."""
 
-import json
-import random
 import unittest
 
 from backup_case import BackupTestCase
-from processes import wait_for
-from production import KEY_ALIAS, SHARDS, encoded, large_events
-
-# It compresses only with a dictionary.
-SHARED_TEXT = random.Random(1).randbytes(400).hex()
+from production import KEY_ALIAS, SHARDS, large_events
 
 
 class CompressionTest(BackupTestCase):
@@ -56,31 +50,14 @@ class CompressionTest(BackupTestCase):
         self.root.text("backup restore", self.place, stream, "--as", "copy")
         self.assertCountEqual(self.stored("copy"), lines)
 
-    def put_similar(self, stream, lines, count, client):
-        """Adds the new records to `lines`, and returns how well they compressed."""
-        counters = "compression_input_bytes", "compression_output_bytes"
-        before = [self.total(counter, stream) for counter in counters]
-        records = []
-        for _ in range(count):
-            lines.append(json.dumps({"order": len(lines), "text": SHARED_TEXT}))
-            key = str(len(lines))
-            records.append({"PartitionKey": key, "Data": encoded(lines[-1])})
-        put = client.aws("kinesis:PutRecords", StreamName=stream, Records=records)
-        self.assertEqual(put["FailedRecordCount"], 0)
-        given, made = (self.total(counter, stream) for counter in counters)
-        return (made - before[1]) / (given - before[0])
-
-    def test_a_dictionary_survives_a_lost_disk_and_a_backup(self):
+    def test_encrypted_records_survive_a_lost_disk_and_a_backup(self):
         stream = self.new_stream("payments")
-        first, second, _ = self.cluster.nodes
+        second = self.cluster.nodes[1]
         user = self.user(roles=[f"produce:{stream}", f"consume:{stream}"])
-        lines = []
-        self.assertGreater(self.put_similar(stream, lines, 1, user), 0.5)
+        lines = self.put(stream, large_events(50), user)
+        given = self.total("compression_input_bytes", stream)
+        self.assertLess(self.total("compression_output_bytes", stream), given / 2)
         self.back_up()
-        for _ in range(6):
-            self.put_similar(stream, lines, 500, user.through(first))
-        wait_for("a dictionary", lambda: self.put_similar(stream, lines, 1, user) < 0.1)
-        self.assertEqual(self.on_disk([SHARED_TEXT[:32]]), set())
 
         self.root.text("shard split", stream, 0, "--wait")
         self.move_shard(stream, 8)
@@ -88,7 +65,7 @@ class CompressionTest(BackupTestCase):
         second.wipe()
         second.start()
         self.cluster.wait_until_healthy()
-        self.assertLess(self.put_similar(stream, lines, 200, user.through(second)), 0.1)
+        lines += self.put(stream, large_events(50, len(lines)), user.through(second))
         for node in self.cluster.nodes:
             self.assertCountEqual(self.stored(stream, user.through(node)), lines)
         self.back_up()

@@ -12,10 +12,11 @@ import releases
 from clients import CallError, Client, Key
 from firehose_case import s3, source
 from processes import wait_for
-from production import ProductionTest, decoded, events, large_events
+from production import ProductionTest, decoded, encoded, events, large_events
 
 STREAM = "orders"
 PLAIN_STREAM = "clicks-in-the-clear"
+SIMILAR_STREAM = "similar"
 OLD_STREAM = "written-before-the-upgrade"
 SCHEMA = '{"type":"string"}'
 TRUST = ("--issuer", "https://ci.test", "--audience", "trireme", "--subject", "job")
@@ -190,6 +191,7 @@ class UpgradeTest(ProductionTest):
         # Release 0.2 does not know these operations, so it has other errors.
         if RELEASED_LEVEL > 2:
             self.use_gated_features(self.cluster.nodes[0], RELEASED_LEVEL)
+        similar = self.store_with_a_dictionary() if RELEASED_LEVEL == 4 else []
         backup = self.cluster.directory / "backup"
         old_root = self.root.through(self.cluster.nodes[0])
         old_root.program = self.released / "trireme"
@@ -221,6 +223,47 @@ class UpgradeTest(ProductionTest):
         self.root.text("backup restore", backup, STREAM, "--as", "copy")
         self.assertCountEqual(self.stored("copy"), backed_up)
         self.assert_a_size_limit_drops_only_the_oldest_records()
+        if similar:
+            self.assert_the_dictionary_goes_with_its_records(similar)
+
+    def logged(self, text):
+        return any(text.encode() in node.log.read_bytes() for node in self.cluster.nodes)
+
+    def store_with_a_dictionary(self):
+        """Only release 0.4 trains one. Returns the records."""
+        self.new_stream(SIMILAR_STREAM)
+        shared, lines = os.urandom(400).hex(), []
+
+        def compresses_well():
+            counters = "compression_input_bytes", "compression_output_bytes"
+            before = [self.total(name, SIMILAR_STREAM) for name in counters]
+            more = [f"{len(lines) + number} {shared}" for number in range(100)]
+            records = [{"PartitionKey": one[:9], "Data": encoded(one)} for one in more]
+            put = self.root.aws(
+                "kinesis:PutRecords", StreamName=SIMILAR_STREAM, Records=records
+            )
+            self.assertEqual(put["FailedRecordCount"], 0)
+            lines.extend(more)
+            given, made = (self.total(name, SIMILAR_STREAM) for name in counters)
+            return made - before[1] < 0.1 * (given - before[0])
+
+        wait_for("a dictionary", compresses_well, seconds=120)
+        return lines
+
+    def assert_the_dictionary_goes_with_its_records(self, lines):
+        backup = self.cluster.directory / "backup"
+        self.root.text("backup create", backup)
+        self.root.text("backup restore", backup, SIMILAR_STREAM, "--as", "similar-copy")
+        for stream in SIMILAR_STREAM, "similar-copy":
+            self.assertCountEqual(self.stored(stream), lines)
+        removal = f"removing a dictionary of stream '{SIMILAR_STREAM}'"
+        self.assertFalse(self.logged(removal))
+        self.root.text("stream trim", SIMILAR_STREAM, "--before", "now")
+        wait_for("the removal of the dictionary", lambda: self.logged(removal))
+        later = self.put(SIMILAR_STREAM, lines[:10])
+        self.root.text("backup create", backup)
+        self.root.text("backup restore", backup, SIMILAR_STREAM, "--as", "later-copy")
+        self.assertCountEqual(self.stored("later-copy"), later)
 
     def assert_a_size_limit_drops_only_the_oldest_records(self):
         self.root.text("stream update-retention", OLD_STREAM, "--max-size", "1MiB")

@@ -15,8 +15,8 @@ TRIMMED_STREAM = "trimmed"
 QUEUE = "work"
 GROUP = "billing"
 BUCKET = "lake"
-# All records share this text. With 3 KB of it, a node trains a dictionary between
-# two of its restarts.
+# All records share this text. With 3 KB of it, a node of release 0.4 trains a
+# dictionary between two of its restarts.
 FEATURES = {f"feature_{number}": number % 3 == 0 for number in range(150)}
 
 

@@ -1,10 +1,12 @@
 #include "server/base/encryption/data_keys.h"
 
+#include <zstd.h>
+
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "proto/common/text/quantity.h"
-#include "storage/base/batch_compression.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -19,11 +21,28 @@ absl::Duration AgeOf(const v1::DataKeyRow& row, absl::Time now) {
   return now - absl::FromUnixMillis(row.created_ms());
 }
 
-absl::Duration RestOf(const v1::DataKeyRow& row) {
-  return row.dictionary().empty() ? DataKeys::kRest : DataKeys::kDictionaryRest;
+bool IsFresh(const v1::DataKeyRow& row, absl::Time now) {
+  return AgeOf(row, now) < DataKeys::kLife &&
+         row.uses() < DataKeys::kUsesBeforeRenewal;
+}
+
+bool IsUsable(const v1::DataKeyRow& row, absl::Time now) {
+  return AgeOf(row, now) < DataKeys::kUsableFor &&
+         row.uses() < DataKeys::kUsesMax;
 }
 
 }  // namespace
+
+DataKeyName ParseDataKeyRowName(const std::string& name) {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(name, '/');
+  uint32_t stream = 0;
+  DataKeyName row;
+  if (absl::SimpleAtoi(parts.first, &stream) &&
+      absl::SimpleAtoi(parts.second, &row.number)) {
+    row.stream = StreamId(stream);
+  }
+  return row;
+}
 
 absl::Status DataKeyIsLost(StreamId stream, DataKeyNumber number) {
   return MakeError(
@@ -106,7 +125,7 @@ absl::StatusOr<DataKeys::Current> DataKeys::CurrentOf(StreamId stream) const {
   if (row.has_value()) {
     // Also if it is too old: a node without its master key must not replace it.
     ASSIGN_OR_RETURN(current.key, Unwrap(stream, *row));
-    if (AgeOf(row->row, now) >= kUsableFor) current.key = nullptr;
+    if (!IsUsable(row->row, now)) current.key = nullptr;
   }
   absl::MutexLock lock(&mu_);
   if (current_.size() >= kOpenedMax) current_.clear();
@@ -145,11 +164,10 @@ std::optional<DataKeys::Row> DataKeys::NewestRow(const ItemTableSet& tables,
           !row.row.ParseFromString(*item->second.bytes)) {
         return;
       }
-      const absl::Duration age = AgeOf(row.row, now);
-      if (newest.has_value() && age >= kUsableFor) return;
-      if (age < kLife) *is_due = false;
+      if (newest.has_value() && !IsUsable(row.row, now)) return;
+      if (IsFresh(row.row, now)) *is_due = false;
       newest = std::move(row);
-      if (age >= RestOf(newest->row)) return;
+      if (AgeOf(newest->row, now) >= kRest) return;
     }
   });
   return newest;
@@ -243,15 +261,18 @@ absl::StatusOr<DictionaryPtr> DataKeys::DictionaryOf(StreamId stream,
   ASSIGN_OR_RETURN(const DataKeyPtr owner, Unwrap(stream, found));
   std::string frame;
   std::string bytes;
-  if (!owner->Open(DataKey::Content::kDictionary, found.row.dictionary(),
-                   &frame) ||
-      !ExpandBatch(frame, &bytes).ok()) {
+  DictionaryPtr dictionary;
+  if (owner->Open(DataKey::Content::kDictionary, found.row.dictionary(),
+                  &frame) &&
+      ExpandBatch(frame, &bytes).ok()) {
+    dictionary.reset(ZSTD_createDDict(bytes.data(), bytes.size()),
+                     ZSTD_freeDDict);
+  }
+  if (dictionary == nullptr) {
     return absl::DataLossError(
         absl::StrCat("the dictionary of the stored data key ",
                      DataKeyRowName(stream, name.second), " is corrupt"));
   }
-  auto dictionary = std::make_shared<const Dictionary>(
-      std::move(bytes), found.row.dictionary_ratio());
   absl::MutexLock lock(&mu_);
   if (dictionaries_.size() >= kOpenedDictionariesMax)
     dictionaries_.erase(dictionaries_.begin());

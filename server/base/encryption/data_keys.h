@@ -1,7 +1,7 @@
 // DataKeys are the keys that the records of streams are encrypted with, as this
 // node knows them: they lie in a table of the meta group, wrapped by master
 // keys (docs/internals/storage-format.md#data-keys). Each stream gets a new one
-// a day.
+// a day, or more often if it is busy.
 //
 // Owned by the FrontEnd; thread-safe. Nothing of it survives a crash.
 #ifndef TRIREME_SERVER_BASE_ENCRYPTION_DATA_KEYS_H_
@@ -21,8 +21,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/base/encryption/data_key.h"
-#include "server/base/encryption/dictionary.h"
 #include "server/base/encryption/master_keys.h"
+#include "storage/base/batch_compression.h"
 #include "storage/base/clock.h"
 #include "storage/tables/item_table_set.h"
 #include "storage/tables/system_tables.h"
@@ -31,6 +31,14 @@
 namespace trireme {
 
 using DataKeyPtr = std::shared_ptr<const DataKey>;
+using DictionaryPtr = std::shared_ptr<const ZSTD_DDict_s>;
+
+struct DataKeyName {
+  StreamId stream;
+  DataKeyNumber number = 0;
+};
+// The reverse of DataKeyRowName.
+DataKeyName ParseDataKeyRowName(const std::string& name);
 
 // The error for a record whose key is gone: kKmsNotFound.
 absl::Status DataKeyIsLost(StreamId stream, DataKeyNumber number);
@@ -43,11 +51,13 @@ class DataKeys {
   static constexpr absl::Duration kUsableFor = absl::Hours(48);
   // A new key beside an older one waits: meanwhile all nodes hear of it.
   static constexpr absl::Duration kRest = absl::Seconds(10);
-  // One that brings a dictionary waits less, because puts are costly without
-  // it.
-  static constexpr absl::Duration kDictionaryRest = absl::Seconds(2);
+  // The same two limits for its number of encryptions. AES-GCM allows 2^32 with
+  // random nonces (NIST SP 800-38D, 8.3). The rest covers those that nodes have
+  // not reported yet.
+  static constexpr uint64_t kUsesBeforeRenewal = uint64_t{1} << 30;
+  static constexpr uint64_t kUsesMax = uint64_t{1} << 31;
   static constexpr size_t kOpenedMax = 10'000;
-  // Each takes about 128 KiB.
+  // Each takes about 48 KiB.
   static constexpr size_t kOpenedDictionariesMax = 128;
 
   explicit DataKeys(MasterKeys master_keys)
@@ -76,7 +86,7 @@ class DataKeys {
   }
 
   struct Current {
-    DataKeyPtr key;       // Null: the stream has none that is young enough.
+    DataKeyPtr key;       // Null: the stream has none that may be used.
     bool is_due = false;  // It is time for another one.
   };
   // What records are put with now. Errors: those of MasterKeys::Unwrap.
@@ -88,7 +98,8 @@ class DataKeys {
   // Errors: those of MasterKeys::Unwrap, kKmsNotFound if the key no longer
   // exists, and kNodeStarting if this node has not replicated it yet.
   absl::StatusOr<DataKeyPtr> Find(StreamId stream, DataKeyNumber number) const;
-  // The dictionary for the records of `key`. Errors: the same, and DataLoss.
+  // The dictionary with which release 0.4 compressed the records of `key`.
+  // Errors: the same, and DataLoss.
   absl::StatusOr<DictionaryPtr> DictionaryOf(StreamId stream,
                                              const DataKey& key) const;
 

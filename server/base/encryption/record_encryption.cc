@@ -10,6 +10,7 @@ namespace trireme {
 namespace {
 
 // The first byte of a bundle's plaintext. Written to disk; never renumber.
+// Only release 0.4 wrote kDictionary.
 enum class BundleCodec : char { kNone = 0, kZstd = 1, kDictionary = 2 };
 
 constexpr size_t kBundleIdBytes = sizeof(DataKeyNumber) + Nonce::kBytes;
@@ -25,7 +26,7 @@ static_assert(RecordEncryptor::kBundleBytesMax / kRecordHeaderBytes <=
 
 void RecordEncryptor::Add(const RecordView& record, std::string* batch) {
   if (encryption_.form == Encryption::Form::kSingleRecords)
-    return encryption_.key->AppendSealed(record, nonce_.Next(), batch);
+    return encryption_.key->AppendSealed(record, NextNonce(), batch);
   if (encryption_.may_be_throttled ||
       records_.size() + EncodedRecordBytes(record) > kBundleBytesMax)
     Finish(batch);
@@ -41,10 +42,10 @@ void RecordEncryptor::Finish(std::string* batch) {
       text.size() + kBundleExtraBytes >= records_.size()) {
     RecordView record;
     RecordBatchReader(records_).Next(&record);
-    encryption_.key->AppendSealed(record, nonce_.Next(), batch);
+    encryption_.key->AppendSealed(record, NextNonce(), batch);
   } else {
     encryption_.key->Seal(DataKey::Content::kBundle, {{&codec, 1}, text},
-                          nonce_.Next(), &bundle_);
+                          NextNonce(), &bundle_);
     if (batch->empty()) {
       batch->reserve(content_bytes_.size() * kRecordHeaderBytes +
                      sizeof(uint32_t) + bundle_.size());
@@ -60,19 +61,21 @@ void RecordEncryptor::Finish(std::string* batch) {
 
 absl::string_view RecordEncryptor::Compress(char* codec) {
   if (encryption_.form != Encryption::Form::kCompressedBundles) return records_;
-  const bool is_small = records_.size() <= kSmallBundleBytesMax;
-  const Dictionary* const dictionary =
-      is_small ? encryption_.dictionary.get() : nullptr;
-  absl::string_view text = CompressWith(dictionary, records_, &frame_);
+  thread_local Compressor compressor(Compressor::Use::kEncryption);
+  absl::string_view text = compressor.Compress(records_, &frame_);
   if (text.empty()) {
     text = records_;
   } else {
-    *codec = static_cast<char>(dictionary != nullptr ? BundleCodec::kDictionary
-                                                     : BundleCodec::kZstd);
+    *codec = static_cast<char>(BundleCodec::kZstd);
   }
-  all_ += {records_.size(), text.size()};
-  if (is_small) small_ += {records_.size(), text.size()};
+  work_.bytes_before += records_.size();
+  work_.bytes_after += text.size();
   return text;
+}
+
+Nonce RecordEncryptor::NextNonce() {
+  ++work_.key_uses;
+  return nonce_.Next();
 }
 
 absl::StatusOr<RecordView> RecordDecryptor::Open(const RecordView& sealed) {
@@ -110,8 +113,7 @@ absl::Status RecordDecryptor::OpenBundle(absl::string_view bundle) {
   } else if (codec == BundleCodec::kDictionary) {
     ASSIGN_OR_RETURN(const DictionaryPtr dictionary,
                      keys_->DictionaryOf(stream_, *key_));
-    RETURN_IF_ERROR(
-        ExpandBatch(batch, &expanded_, 0, dictionary->ForExpansion()));
+    RETURN_IF_ERROR(ExpandBatch(batch, &expanded_, 0, dictionary.get()));
     batch = expanded_;
   } else if (codec != BundleCodec::kNone) {
     return Corrupt("its bundle has an unknown compression");

@@ -13,7 +13,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/base/encryption/data_keys.h"
-#include "server/base/encryption/dictionary.h"
 #include "storage/base/record.h"
 
 namespace trireme {
@@ -24,19 +23,22 @@ struct Encryption {
 
   DataKeyPtr key;  // Null: they are not.
   Form form = Form::kSingleRecords;
-  DictionaryPtr dictionary = nullptr;  // That of the key, if it is to be used.
   // Each record gets a bundle of its own. A rate limit could otherwise accept a
   // few records of each bundle, and the rest would fill the disk uncounted.
   bool may_be_throttled = false;
 };
 
-struct CompressedBytes {
-  uint64_t before = 0;
-  uint64_t after = 0;
+// What an encryptor has done so far.
+struct EncryptionWork {
+  uint64_t key_uses = 0;  // One for each nonce.
+  // Of the bundles that it has tried to compress.
+  uint64_t bytes_before = 0;
+  uint64_t bytes_after = 0;
 
-  void operator+=(const CompressedBytes& more) {
-    before += more.before;
-    after += more.after;
+  void operator+=(const EncryptionWork& more) {
+    key_uses += more.key_uses;
+    bytes_before += more.bytes_before;
+    bytes_after += more.bytes_after;
   }
 };
 
@@ -45,8 +47,6 @@ class RecordEncryptor {
   // zstd is faster on larger bundles, but a reader of one record decrypts its
   // whole bundle.
   static constexpr size_t kBundleBytesMax = 256 << 10;
-  // A larger bundle compresses almost as well without a dictionary, and faster.
-  static constexpr size_t kSmallBundleBytesMax = 32 << 10;
 
   explicit RecordEncryptor(Encryption encryption)
       : encryption_(std::move(encryption)) {}
@@ -56,13 +56,14 @@ class RecordEncryptor {
   // Before `batch` is used, and before the next Add to another one.
   void Finish(std::string* batch);
 
-  // Of all compressed bundles so far, and of the small ones among them.
-  const CompressedBytes& all() const { return all_; }
-  const CompressedBytes& small() const { return small_; }
+  const DataKey& key() const { return *encryption_.key; }
+  // The owner passes its `key_uses` to DataKeyOperations::CountUses.
+  const EncryptionWork& work() const { return work_; }
 
  private:
   // Returns the next bundle's records. It sets `codec` if it compresses them.
   absl::string_view Compress(char* codec);
+  Nonce NextNonce();
 
   const Encryption encryption_;
   Nonce nonce_ = Nonce::Random();
@@ -70,8 +71,7 @@ class RecordEncryptor {
   std::vector<uint32_t> content_bytes_;  // Of each of them.
   std::string frame_;
   std::string bundle_;
-  CompressedBytes all_;
-  CompressedBytes small_;
+  EncryptionWork work_;
 };
 
 class RecordDecryptor {

@@ -3,13 +3,10 @@
 #include <openssl/rand.h>
 
 #include <algorithm>
-#include <cmath>
 #include <string>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "proto/common/check.h"
 #include "storage/base/errors.h"
 #include "storage/base/logging.h"
@@ -28,9 +25,6 @@ constexpr absl::Duration kWarningPause = absl::Minutes(1);
 // cover the puts of nodes that have not replicated the next key yet.
 constexpr absl::Duration kOutlivedAfter =
     absl::Hours(kRetentionHoursMax + 7 * 24);
-// From its creation. The last key that takes it over is then used for a while.
-const absl::Duration kDictionaryOutlivedAfter =
-    DataKeyOperations::kDictionaryLife + DataKeys::kUsableFor + kOutlivedAfter;
 constexpr size_t kChangesMax = 100;  // Of one command.
 
 std::string RandomKey() {
@@ -39,21 +33,6 @@ std::string RandomKey() {
                    static_cast<int>(key.size())) == 1,
         "no random numbers are to be had");
   return key;
-}
-
-struct RowName {
-  StreamId stream;
-  DataKeyNumber number = 0;
-};
-RowName ParseRowName(const std::string& name) {
-  const std::pair<std::string, std::string> parts = absl::StrSplit(name, '/');
-  uint32_t stream = 0;
-  RowName row;
-  if (absl::SimpleAtoi(parts.first, &stream) &&
-      absl::SimpleAtoi(parts.second, &row.number)) {
-    row.stream = StreamId(stream);
-  }
-  return row;
 }
 
 // The lowest name after the rows of the stream.
@@ -73,10 +52,6 @@ bool IsCreatedBefore(const v1::DataKeyRow& row, absl::Time time) {
   return !row.secret().empty() && row.created_ms() < absl::ToUnixMillis(time);
 }
 
-bool HasDictionarySince(const v1::DataKeyRow& row, absl::Time time) {
-  return !row.dictionary().empty() && !IsCreatedBefore(row, time);
-}
-
 ItemRange AllOf(TableNumber table) {
   return {.table = table, .items_max = SIZE_MAX, .bytes_max = UINT64_MAX};
 }
@@ -90,6 +65,8 @@ TableWrite PutKey(TableNumber table, const std::string& name,
 
 absl::StatusOr<DataKeyPtr> DataKeyOperations::KeyFor(StreamId stream) {
   ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
+  if (current.key != nullptr)
+    RETURN_IF_ERROR(MaybeReportUses(stream, *current.key));
   if (!current.is_due) return current.key;
   {
     absl::MutexLock lock(&mu_);
@@ -112,31 +89,71 @@ absl::StatusOr<Encryption> DataKeyOperations::EncryptionFor(
   encryption.form = FormFor(stream);
   encryption.may_be_throttled =
       rates_->limit_any() && rates_->LimitsStream(stream.name);
-  if (encryption.form == Encryption::Form::kCompressedBundles &&
-      encryption.key != nullptr && encryption.key->dictionary_key() != 0) {
-    absl::StatusOr<DictionaryPtr> dictionary =
-        keys_->DictionaryOf(stream.id, *encryption.key);
-    if (!dictionary.ok()) WarnOfDictionary(stream, dictionary.status());
-    encryption.dictionary = std::move(dictionary).value_or(nullptr);
-  }
   return encryption;
 }
 
-void DataKeyOperations::WarnOfDictionary(const Stream& stream,
-                                         const absl::Status& why) {
+void DataKeyOperations::CountUses(StreamId stream, const DataKey& key,
+                                  uint64_t count) {
   const absl::Duration now = tables_->clock()->MonotonicNow();
+  absl::MutexLock lock(&mu_);
+  if (unreported_.size() > 2 * unreported_swept_at_) {
+    absl::erase_if(unreported_, [now](const auto& entry) {
+      return now - entry.second.first_use > DataKeys::kUsableFor;
+    });
+    unreported_swept_at_ = unreported_.size();
+  }
+  UnreportedUses& uses = unreported_[stream];
+  if (uses.key < key.number()) uses = {key.number(), now};
+  uses.count += count;
+}
+
+absl::Status DataKeyOperations::MaybeReportUses(StreamId stream,
+                                                const DataKey& key) {
+  uint64_t count = 0;
+  bool is_reporting = false;
   {
     absl::MutexLock lock(&mu_);
-    if (now >= warned_until_) {
-      warned_.clear();
-      warned_until_ = now + kWarningPause;
-    }
-    if (!warned_.insert(stream.id).second) return;
+    const auto found = unreported_.find(stream);
+    if (found == unreported_.end() || found->second.key != key.number() ||
+        found->second.count < kReportedUsesMin)
+      return absl::OkStatus();
+    count = found->second.count;
+    is_reporting = std::exchange(found->second.is_reporting, true);
   }
-  LogWarning(absl::StrCat(
-      "cannot open the dictionary of stream '", stream.name,
-      "', so puts do without it and reads of the records that use it fail: ",
-      why.message()));
+  const std::string name = DataKeyRowName(stream, key.number());
+  // A report that fails may have been stored. Counting it twice is harmless.
+  const auto on_reported = [this, stream, count, number = key.number()](
+                               const absl::Status& reported) {
+    absl::MutexLock lock(&mu_);
+    const auto found = unreported_.find(stream);
+    if (found == unreported_.end() || found->second.key != number) return;
+    if (reported.ok()) found->second.count -= count;
+    found->second.is_reporting = false;
+  };
+  if (!is_reporting) {
+    tables_->ChangeOwn(
+        kDataKeyTable,
+        [this, name, count](const FoundTable& table) {
+          return PlanUses(table, name, count);
+        },
+        kRenewTimeout, on_reported);
+  }
+  if (count < kUnreportedUsesMax) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kNoLeader,
+      absl::StrCat("this node has used the data key ", name, " ", count,
+                   " times since it last reached the meta group; the limit is ",
+                   kUnreportedUsesMax, "; nothing was written, so retry"));
+}
+
+std::vector<TableWrite> DataKeyOperations::PlanUses(const FoundTable& table,
+                                                    const std::string& name,
+                                                    uint64_t uses) const {
+  const std::optional<StoredItem> item = tables_->Get(table.number, name);
+  v1::DataKeyRow row;
+  if (!item.has_value() || !row.ParseFromString(*item->bytes)) return {};
+  row.set_uses(row.uses() + uses);
+  return {PutKey(table.number, name, item->version, row)};
 }
 
 Encryption::Form DataKeyOperations::FormFor(const Stream& stream) const {
@@ -198,15 +215,20 @@ void DataKeyOperations::Ensure(StreamId stream, absl::Duration timeout,
 absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanKey(
     const FoundTable& table, StreamId stream) const {
   // Read first: if another node adds a key after this, the write conflicts.
-  const std::vector<FoundItem> newest = NewestRows(table, stream, 1);
+  const std::vector<FoundItem> newest =
+      tables_
+          ->List({.table = table.number,
+                  .from = DataKeyRowPrefix(stream),
+                  .to = RowsAfter(stream),
+                  .backwards = true,
+                  .items_max = 1})
+          .items;
   ASSIGN_OR_RETURN(const DataKeys::Current current, keys_->CurrentOf(stream));
   if (!current.is_due) return std::vector<TableWrite>();
   const DataKeyNumber number =
-      newest.empty() ? 1 : ParseRowName(newest[0].key).number + 1;
+      newest.empty() ? 1 : ParseDataKeyRowName(newest[0].key).number + 1;
   const std::string name = DataKeyRowName(stream, number);
   v1::DataKeyRow row = NewRow(name, RandomKey());
-  if (!newest.empty())
-    row.set_dictionary_key(InheritedDictionary(table, newest[0]));
   if (row.master_key().empty()) {
     LogWarning(
         absl::StrCat("the data key of stream number ", stream.value(),
@@ -214,35 +236,6 @@ absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanKey(
                      "`master_keys` in the configuration to protect it"));
   }
   return std::vector{PutKey(table.number, name, 0, row)};
-}
-
-std::vector<FoundItem> DataKeyOperations::NewestRows(const FoundTable& table,
-                                                     StreamId stream,
-                                                     size_t count) const {
-  return tables_
-      ->List({.table = table.number,
-              .from = DataKeyRowPrefix(stream),
-              .to = RowsAfter(stream),
-              .backwards = true,
-              .items_max = count})
-      .items;
-}
-
-DataKeyNumber DataKeyOperations::InheritedDictionary(
-    const FoundTable& table, const FoundItem& newest) const {
-  const DataKeyNumber number = KeyRowOf(newest).dictionary_key();
-  const std::string name =
-      DataKeyRowName(ParseRowName(newest.key).stream, number);
-  const std::vector<FoundItem> owner = tables_
-                                           ->List({.table = table.number,
-                                                   .from = name,
-                                                   .to = name + '\0',
-                                                   .items_max = 1})
-                                           .items;
-  const absl::Time limit = tables_->clock()->WallNow() - kDictionaryLife;
-  return !owner.empty() && HasDictionarySince(KeyRowOf(owner[0]), limit)
-             ? number
-             : 0;
 }
 
 v1::DataKeyRow DataKeyOperations::NewRow(const std::string& name,
@@ -253,58 +246,6 @@ v1::DataKeyRow DataKeyOperations::NewRow(const std::string& name,
   row.set_secret(master_keys.Wrap(secret, name));
   row.set_created_ms(absl::ToUnixMillis(tables_->clock()->WallNow()));
   return row;
-}
-
-void DataKeyOperations::AddDictionary(NewDictionary dictionary,
-                                      StatusDone done) {
-  tables_->ChangeOwn(
-      kDataKeyTable,
-      [this, dictionary = std::move(dictionary)](const FoundTable& table) {
-        return PlanDictionary(table, dictionary);
-      },
-      kRenewTimeout, std::move(done));
-}
-
-absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanDictionary(
-    const FoundTable& table, const NewDictionary& dictionary) const {
-  const StreamId stream = dictionary.stream;
-  const std::vector<FoundItem> newest =
-      NewestRows(table, stream, kDailyDictionariesMax + 1);
-  if (newest.empty() || ParseRowName(newest[0].key).number != dictionary.after)
-    return std::vector<TableWrite>();
-  const absl::Time yesterday = tables_->clock()->WallNow() - absl::Hours(24);
-  size_t today = 0;
-  for (const FoundItem& row : newest)
-    today += HasDictionarySince(KeyRowOf(row), yesterday) ? 1 : 0;
-  if (today >= kDailyDictionariesMax) {
-    return MakeError(
-        ErrorReason::kLimitExceeded,
-        absl::StrCat("it has had ", today,
-                     " dictionaries within a day, which is the limit"));
-  }
-  size_t bytes = dictionary.frame.size();
-  for (const FoundItem& row : tables_->List(AllOf(table.number)).items)
-    bytes += KeyRowOf(row).dictionary().size();
-  if (bytes > kDictionaryBytesMax) {
-    return MakeError(
-        ErrorReason::kLimitExceeded,
-        absl::StrCat("the dictionaries of all streams would take ", bytes,
-                     " bytes; the limit is ", kDictionaryBytesMax));
-  }
-  const DataKeyNumber number = dictionary.after + 1;
-  const std::string name = DataKeyRowName(stream, number);
-  const std::string secret = RandomKey();
-  v1::DataKeyRow row = NewRow(name, secret);
-  row.set_dictionary_key(number);
-  row.set_dictionary_ratio(static_cast<float>(dictionary.ratio));
-  DataKey(stream, number, secret)
-      .Seal(DataKey::Content::kDictionary, {dictionary.frame}, Nonce::Random(),
-            row.mutable_dictionary());
-  LogInfo(absl::StrCat("storing a dictionary for stream '",
-                       dictionary.stream_name, "' with the data key ", name,
-                       "; it compresses its samples to ",
-                       std::lround(100 * dictionary.ratio), "%"));
-  return std::vector{PutKey(table.number, name, 0, row)};
 }
 
 void DataKeyOperations::RemoveOutlived() {
@@ -331,20 +272,12 @@ std::vector<TableWrite> DataKeyOperations::Outlived(
   while (removals.size() < kChangesMax) {
     const std::vector<FoundItem> rows = tables_->List(range).items;
     if (rows.empty()) break;
-    const StreamId stream = ParseRowName(rows[0].key).stream;
-    v1::DataKeyRow oldest = KeyRowOf(rows[0]);
-    const bool has_dictionary = !oldest.dictionary().empty();
+    const StreamId stream = ParseDataKeyRowName(rows[0].key).stream;
     const bool is_replaced =
-        !has_dictionary && rows.size() == 2 &&
-        ParseRowName(rows[1].key).stream == stream &&
+        KeyRowOf(rows[0]).dictionary().empty() && rows.size() == 2 &&
+        ParseDataKeyRowName(rows[1].key).stream == stream &&
         IsCreatedBefore(KeyRowOf(rows[1]), now.Before(kOutlivedAfter).now());
     if (!is_replaced && catalog_->Find(stream) != nullptr) {
-      if (has_dictionary &&
-          IsCreatedBefore(oldest, now.Before(kDictionaryOutlivedAfter).now())) {
-        oldest.clear_dictionary();
-        removals.push_back(
-            PutKey(table.number, rows[0].key, rows[0].item.version, oldest));
-      }
       range.from = RowsAfter(stream);
       continue;
     }

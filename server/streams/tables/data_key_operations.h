@@ -1,7 +1,7 @@
 // DataKeyOperations makes the keys that the records of streams are encrypted
 // with, in a table of the meta group (server/base/encryption/data_keys.h): the
 // first one before a stream says that it is encrypted, then one a day, when
-// somebody puts. Their rows also hold the dictionaries for compression.
+// somebody puts, or sooner if the key has been used too often.
 //
 // Owned by the Broker; thread-safe; nothing blocks.
 #ifndef TRIREME_SERVER_STREAMS_TABLES_DATA_KEY_OPERATIONS_H_
@@ -13,7 +13,6 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -33,19 +32,11 @@ class DataKeyOperations {
  public:
   using StatusDone = absl::AnyInvocable<void(absl::Status)>;
 
-  // A new key takes over its predecessor's dictionary until that is this old.
-  static constexpr absl::Duration kDictionaryLife = absl::Hours(30 * 24);
-  static constexpr size_t kDailyDictionariesMax = 4;  // Of one stream.
-  // Of all streams. Every node has them in memory.
-  static constexpr size_t kDictionaryBytesMax = 16 << 20;
-
-  struct NewDictionary {
-    StreamId stream;
-    std::string stream_name;
-    DataKeyNumber after = 0;  // The key that was in use for its samples.
-    std::string frame;        // The dictionary, compressed.
-    double ratio = 1;
-  };
+  // A node adds its uses of a key to the key's row in steps of this size, which
+  // is also the most that a crash leaves uncounted.
+  static constexpr uint64_t kReportedUsesMin = uint64_t{1} << 24;
+  // While the meta group is unavailable, puts fail beyond this.
+  static constexpr uint64_t kUnreportedUsesMax = uint64_t{1} << 29;
 
   // All pointers must outlive it.
   DataKeyOperations(const DataKeys* keys, const Catalog* catalog,
@@ -61,8 +52,11 @@ class DataKeyOperations {
         rates_(rates) {}
 
   // The key for a put now. A key that is due is replaced in the background.
-  // Null: the put must wait for Renew.
+  // Null: the put must wait for Renew. Errors: those of DataKeys::CurrentOf,
+  // and kNoLeader beyond kUnreportedUsesMax.
   absl::StatusOr<DataKeyPtr> KeyFor(StreamId stream);
+  // Whoever has encrypted with a key must say how often.
+  void CountUses(StreamId stream, const DataKey& key, uint64_t count);
   // The same with everything else that a put needs.
   absl::StatusOr<Encryption> EncryptionFor(const Stream& stream);
   Encryption::Form FormFor(const Stream& stream) const;
@@ -72,9 +66,6 @@ class DataKeyOperations {
   }
   // For a stream that is encrypted for the first time.
   bool compresses_by_default() const { return compresses_by_default_; }
-  // Stores it with a new key, unless another node has just added one.
-  // Errors: kLimitExceeded.
-  void AddDictionary(NewDictionary dictionary, StatusDone done);
   // True while a cluster may still have nodes of release 0.1. They report a
   // stream as encrypted, but can neither encrypt nor decrypt its records.
   bool PredatesEncryption() const { return !CheckEncryptionWorks().ok(); }
@@ -97,20 +88,22 @@ class DataKeyOperations {
 
  private:
   struct Rewrapping;
+  struct UnreportedUses {
+    DataKeyNumber key = 0;
+    absl::Duration first_use;  // Monotonic.
+    uint64_t count = 0;
+    bool is_reporting = false;
+  };
 
   absl::Status CheckEncryptionWorks() const;
-  void WarnOfDictionary(const Stream& stream, const absl::Status& why);
   void OnRenewed(StreamId stream, const absl::Status& status);
   absl::StatusOr<std::vector<TableWrite>> PlanKey(const FoundTable& table,
                                                   StreamId stream) const;
-  absl::StatusOr<std::vector<TableWrite>> PlanDictionary(
-      const FoundTable& table, const NewDictionary& dictionary) const;
-  // Newest first.
-  std::vector<FoundItem> NewestRows(const FoundTable& table, StreamId stream,
-                                    size_t count) const;
-  // The dictionary that a key after `newest` takes over. 0: none.
-  DataKeyNumber InheritedDictionary(const FoundTable& table,
-                                    const FoundItem& newest) const;
+  std::vector<TableWrite> PlanUses(const FoundTable& table,
+                                   const std::string& name,
+                                   uint64_t uses) const;
+  // Starts a report if one is due. Errors: see KeyFor.
+  absl::Status MaybeReportUses(StreamId stream, const DataKey& key);
   v1::DataKeyRow NewRow(const std::string& name,
                         const std::string& secret) const;
   std::vector<TableWrite> Outlived(const FoundTable& table) const;
@@ -135,9 +128,10 @@ class DataKeyOperations {
       ABSL_GUARDED_BY(mu_);
   // After a failure, no background rotation starts before this. Monotonic.
   absl::Duration paused_until_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
-  // The streams whose dictionary gets no other warning until then.
-  absl::flat_hash_set<StreamId> warned_ ABSL_GUARDED_BY(mu_);
-  absl::Duration warned_until_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();
+  // Of each stream's newest key that this node has used.
+  absl::flat_hash_map<StreamId, UnreportedUses> unreported_
+      ABSL_GUARDED_BY(mu_);
+  size_t unreported_swept_at_ ABSL_GUARDED_BY(mu_) = 0;  // Its size then.
 };
 
 }  // namespace trireme

@@ -23,13 +23,13 @@ size_t HelpersFor(std::span<const PutEntry> records,
 
 }  // namespace
 
-BundleSizes EncryptBatches(const Encryption& encryption,
-                           std::span<const PutEntry> records,
-                           std::span<const BatchToEncrypt> batches,
-                           Workers* workers) {
+EncryptionWork EncryptBatches(const Encryption& encryption,
+                              std::span<const PutEntry> records,
+                              std::span<const BatchToEncrypt> batches,
+                              Workers* workers) {
   std::atomic<size_t> next = 0;
   absl::Mutex mu;
-  BundleSizes sizes;
+  EncryptionWork work;
   const auto encrypt = [&] {
     RecordEncryptor encryptor(encryption);
     for (size_t i = next++; i < batches.size(); i = next++) {
@@ -41,12 +41,11 @@ BundleSizes EncryptBatches(const Encryption& encryption,
       put.unbundled_bytes = UnbundledBytes(put.batch);
     }
     const absl::MutexLock lock(&mu);
-    sizes.all += encryptor.all();
-    sizes.small += encryptor.small();
+    work += encryptor.work();
   };
   const size_t helpers = workers == nullptr ? 0 : HelpersFor(records, batches);
   helpers == 0 ? encrypt() : workers->RunShared(helpers, encrypt);
-  return sizes;
+  return work;
 }
 
 }  // namespace trireme

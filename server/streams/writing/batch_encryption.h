@@ -18,17 +18,11 @@ struct BatchToEncrypt {
   PutBatch* put = nullptr;
 };
 
-// See RecordEncryptor.
-struct BundleSizes {
-  CompressedBytes all;
-  CompressedBytes small;
-};
-
 // The idle ones of `workers` help with a large put. It may be null.
-BundleSizes EncryptBatches(const Encryption& encryption,
-                           std::span<const PutEntry> records,
-                           std::span<const BatchToEncrypt> batches,
-                           Workers* workers);
+EncryptionWork EncryptBatches(const Encryption& encryption,
+                              std::span<const PutEntry> records,
+                              std::span<const BatchToEncrypt> batches,
+                              Workers* workers);
 
 }  // namespace trireme
 

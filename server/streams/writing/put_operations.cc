@@ -214,12 +214,13 @@ void PutOperations::Call::Encrypt() const {
       batches.push_back({plan.records[i], &plan.body->puts[i]});
   }
   // The requests of a sequence come one at a time, so they would use one core.
-  const auto [all, small] =
+  const EncryptionWork work =
       EncryptBatches(encryption, records, batches,
                      sequence == nullptr ? nullptr : operations->packers_);
-  if (all.before == 0) return;
-  operations->traffic_->AddCompression(stream->id, all.before, all.after);
-  operations->trainer_->Observe(*stream, encryption, small, records);
+  operations->keys_->CountUses(stream->id, *encryption.key, work.key_uses);
+  if (work.bytes_before == 0) return;
+  operations->traffic_->AddCompression(stream->id, work.bytes_before,
+                                       work.bytes_after);
 }
 
 void PutOperations::Call::AddRecord(

@@ -24,7 +24,6 @@
 #include "server/streams/admin/size_limits.h"
 #include "server/streams/reading/shard_extents.h"
 #include "server/streams/tables/data_key_operations.h"
-#include "server/streams/writing/dictionary_trainer.h"
 #include "server/streams/writing/reused_numbers.h"
 #include "storage/base/clock.h"
 
@@ -35,17 +34,15 @@ class PutOperations {
   // All pointers must outlive this. `packers` may be null.
   PutOperations(Router* router, Replicas* replicas, const ShardLogs* logs,
                 FreshShards* fresh_shards, Admission* admission,
-                DataKeyOperations* keys, DictionaryTrainer* trainer,
-                SizeLimits* size_limits, ReusedNumbers* reused_numbers,
-                TrafficMetrics* traffic, Workers* packers, Timers* timers,
-                Clock* clock)
+                DataKeyOperations* keys, SizeLimits* size_limits,
+                ReusedNumbers* reused_numbers, TrafficMetrics* traffic,
+                Workers* packers, Timers* timers, Clock* clock)
       : router_(router),
         replicas_(replicas),
         logs_(logs),
         fresh_shards_(fresh_shards),
         admission_(admission),
         keys_(keys),
-        trainer_(trainer),
         size_limits_(size_limits),
         reused_numbers_(reused_numbers),
         traffic_(traffic),
@@ -89,7 +86,6 @@ class PutOperations {
   FreshShards* const fresh_shards_;
   Admission* const admission_;
   DataKeyOperations* const keys_;
-  DictionaryTrainer* const trainer_;
   SizeLimits* const size_limits_;
   ReusedNumbers* const reused_numbers_;
   TrafficMetrics* const traffic_;

@@ -42,8 +42,7 @@ constexpr uint64_t kAmpleDiskBytes = uint64_t{64} << 30;
 // What this workload needs at most, at any age. A leak passes each of these
 // within about a year.
 constexpr uint64_t kMetadataBytesMax = 12u << 10;
-constexpr uint64_t kDictionaryBytesMax = 32u << 10;
-constexpr uint64_t kDictionaryDaysMax = 405;
+constexpr uint64_t kBusyKeysBytesMax = 32u << 10;
 // Of the rows, which weigh more when few records are local.
 constexpr uint64_t kTieredTablesBytesMax = 512U << 10;
 constexpr uint64_t kPartitionsMax = 210;
@@ -93,7 +92,6 @@ class Years {
     node.front_end.auto_balance = false;
     node.front_end.tail_bytes_max = 64u << 10;
     node.front_end.broker.group_count = 3;
-    node.front_end.broker.dictionary_window_bytes = 16u << 10;
     node.front_end.broker.channels = buckets_.Places();
     if (!has_tier_) return options;
     node.node.state.tier = tier_.Options(kOneDay);
@@ -199,12 +197,7 @@ class Years {
     Named("capped").Put(actor, 8, 6000);
     if (Today(3)) Named("clicks").Put(actor, 8, 4000);
     if (Today(30)) Named("bursty").Put(actor, 40, 2000);
-    // A burst brings a dictionary, and the keys of later days take it over.
-    if (Today(20)) {
-      // Each node trains only on the records that it receives itself.
-      scene_.FocusOn(cluster_.AnyMember(), kSecond);
-      for (int i = 0; i < 5; ++i) Named("similar").Put(actor, 130, 100);
-    }
+    if (Today(20)) Named("similar").Put(actor, 130, 100);
     if (Today(4)) Named("similar").Put(actor, 2, 100);
     // Pauses of up to 380 days, which is longer than a data key is kept.
     constexpr std::array<uint32_t, 5> kDormantDays = {0, 90, 200, 373, 753};
@@ -524,35 +517,23 @@ class Years {
   }
 
   // Returns about what the keys of "similar" take of the metadata.
-  uint64_t CheckDictionaries(WholeNode& node) {
+  uint64_t CheckBusyKeys(WholeNode& node) {
     constexpr uint64_t kItemOverheadBytes = 26;
     uint64_t bytes = 0;
-    uint64_t dictionaries = 0;
-    absl::Duration oldest;
     node.state().tables().Read([&](const ItemTables& tables) {
       for (const auto& [name, item] :
            ItemsWithPrefix(tables, kDataKeyTable,
-                           DataKeyRowPrefix(Named("similar").ledger().id()))) {
-        v1::DataKeyRow row;
-        if (!row.ParseFromString(*item.bytes)) Fail("readable", name);
+                           DataKeyRowPrefix(Named("similar").ledger().id())))
         bytes += kItemOverheadBytes + name.size() + item.bytes->size();
-        if (row.dictionary().empty()) continue;
-        ++dictionaries;
-        oldest = std::max(oldest, cluster_.latest_wall_time() -
-                                      absl::FromUnixMillis(row.created_ms()));
-      }
     });
-    if (day_ >= 200 && dictionaries == 0) Fail("trained", "no dictionary");
-    AtMost(node, "days of its oldest dictionary",
-           static_cast<uint64_t>(oldest / kOneDay), kDictionaryDaysMax);
-    AtMost(node, "bytes of keys with dictionaries", bytes, kDictionaryBytesMax);
+    AtMost(node, "bytes of a busy stream's keys", bytes, kBusyKeysBytesMax);
     return bytes;
   }
 
   void CheckState(WholeNode& node) {
     StateMachine& state = node.state();
     AtMost(node, "bytes of metadata",
-           MetadataBytes(state) - CheckDictionaries(node), kMetadataBytesMax);
+           MetadataBytes(state) - CheckBusyKeys(node), kMetadataBytesMax);
     AtMost(node, "time partitions", state.partition_count(), kPartitionsMax);
     if (has_tier_) return;
     AtMost(node, "seeks for a quiet shard", QuietReadSeeks(state),

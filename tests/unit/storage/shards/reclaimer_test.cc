@@ -172,6 +172,29 @@ TEST_F(ReclaimerTest, TheLastByteOfADeletedStreamIsGoneAfterADay) {
   EXPECT_THAT(Stored(2), SizeIs(1));
 }
 
+TEST_F(ReclaimerTest, TheOldVersionOfARowIsGoneAfterADay) {
+  replica_.Command(0, CreateStream("to-be-forgotten", 1), now_);
+  replica_.Command(0, CreateStream("stays", 1), now_);
+  v1::Command command;
+  command.mutable_activate_stream()->set_stream_id(1);
+  replica_.Command(0, command, now_);
+  Settle();
+  command.mutable_delete_stream()->set_stream_id(1);
+  ASSERT_OK(replica_.Command(0, command, now_).status);
+  command.mutable_remove_stream()->set_stream_id(1);
+  ASSERT_OK(replica_.Command(0, command, now_).status);
+  Settle();
+  ASSERT_THAT(FilesWith("to-be-forgotten"), SizeIs(1));
+  now_ += kSweepPeriodMs;
+  Settle(replica_, {kLargeDisk.bytes, /*free=*/1 << 20});
+  EXPECT_THAT(FilesWith("to-be-forgotten"), SizeIs(1));
+  EXPECT_NE(replica_.state().reclaim_obstacle(), "");
+  Settle();
+  EXPECT_THAT(FilesWith("to-be-forgotten"), IsEmpty());
+  replica_.Crash();
+  EXPECT_NE(replica_.state().catalog().Find("stays"), nullptr);
+}
+
 TEST_F(ReclaimerTest, TrimmedRecordsLeaveTheDiskOnceReadersKnowOfTheTrim) {
   replica_.Command(0, CreateStream("s", 1), now_);
   v1::Command command;

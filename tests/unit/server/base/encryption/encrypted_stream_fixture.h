@@ -87,14 +87,26 @@ class EncryptedStreamTest : public testing::Test {
     v1::DataKeyRow row;
     row.set_secret(std::string(AesGcm::kKeyBytes, secret));
     row.set_created_ms(absl::ToUnixMillis(created.value_or(absl::UnixEpoch())));
+    WriteRow(number, row, created ? WriteAction::kPut : WriteAction::kRemove);
+  }
+  void WriteRow(DataKeyNumber number, const v1::DataKeyRow& row,
+                WriteAction action = WriteAction::kPut) {
     TableOperations& tables = node_.broker.tables();
     TestNode::Answer<std::vector<WriteConflict>> written;
     tables.Write({{tables.Find(kDataKeyTable)->number,
-                   DataKeyRowName(stream_->id, number), std::nullopt,
-                   created ? WriteAction::kPut : WriteAction::kRemove,
+                   DataKeyRowName(stream_->id, number), std::nullopt, action,
                    row.SerializeAsString()}},
                  TestNode::kTimeout, written.Callback());
     ASSERT_OK(node_.Take(written));
+  }
+  v1::DataKeyRow RowOfKey(DataKeyNumber number) {
+    const TableOperations& tables = node_.broker.tables();
+    const std::optional<StoredItem> item =
+        tables.Get(tables.Find(kDataKeyTable)->number,
+                   DataKeyRowName(stream_->id, number));
+    v1::DataKeyRow row;
+    EXPECT_TRUE(item.has_value() && row.ParseFromString(*item->bytes));
+    return row;
   }
   void RemoveKey(DataKeyNumber number) { WriteKey(number, std::nullopt); }
   std::optional<DataKeyNumber> KeyOfLastPut() const {

@@ -5,9 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "server/streams/writing/dictionary_trainer.h"
 #include "storage/base/batch_compression.h"
 #include "tests/unit/server/base/encryption/encrypted_stream_fixture.h"
 #include "tests/unit/storage/sample_bytes.h"
@@ -16,8 +14,6 @@ namespace trireme {
 namespace {
 
 using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::Not;
 
 class CompressedStreamTest : public EncryptedStreamTest {
  protected:
@@ -35,44 +31,14 @@ class CompressedStreamTest : public EncryptedStreamTest {
     for (const std::string& one : data) records.push_back({one, "k", ""});
     return records;
   }
-  // Those of one `kind` compress only with each other.
-  static std::string Similar(uint64_t kind, int number) {
-    return absl::StrCat(absl::BytesToHexString(NoiseBytes(500, kind)), number);
-  }
-  // The share of its size that one more record takes.
-  double PutSimilar(uint64_t kind) {
-    const std::string data = Similar(kind, ++puts_);
-    EXPECT_OK(node_.Put("s", "k", data));
-    return static_cast<double>(LastBatch().size()) /
-           static_cast<double>(data.size());
-  }
-  // Enough for a dictionary, which is in use afterwards.
-  void PutMany(uint64_t kind) {
-    for (int request = 0; request < 200; ++request) {
-      std::vector<std::string> data(16);
-      for (std::string& one : data) one = Similar(kind, ++puts_);
-      ASSERT_OK(node_.PutAll("s", EntriesOf(data)));
-    }
-    node_.Advance(DataKeys::kDictionaryRest);
-  }
-  size_t DictionaryCount() {
-    size_t count = 0;
-    node_.replica.state().tables().Read([&](const ItemTables& tables) {
-      for (const auto& [name, item] :
-           tables.Find(kDataKeyTable)->second.items) {
-        v1::DataKeyRow row;
-        EXPECT_TRUE(row.ParseFromString(*item.bytes));
-        count += row.dictionary().empty() ? 0 : 1;
-      }
-    });
-    return count;
+  void CountUses(uint64_t count) {
+    const DataKeyPtr key = *node_.data_keys.Find(stream_->id, 1);
+    node_.broker.data_keys().CountUses(stream_->id, *key, count);
   }
   bool Compresses() {
     EXPECT_OK(node_.Put("s", "k", std::string(1'000, 'a')));
     return LastBatch().size() < 1'000;
   }
-
-  int puts_ = 0;
 };
 
 class UncompressingNodeTest : public CompressedStreamTest {
@@ -150,69 +116,66 @@ TEST_F(CompressedStreamTest, DuplicatesAreSkippedWithinABundle) {
   EXPECT_THAT(DataOf(ReadStored(0)->run), ElementsAre("a", "c", "b", "d"));
 }
 
-TEST_F(CompressedStreamTest, ADictionaryFollowsTheRecordsAFewTimesADay) {
+TEST_F(CompressedStreamTest, NoTextOfTheRecordsReachesTheirKeys) {
   ASSERT_OK(SetEncryption(true));
-  uint64_t kind = 1;
-  for (; kind <= DataKeyOperations::kDailyDictionariesMax; ++kind) {
-    EXPECT_GT(PutSimilar(kind), 0.5);
-    PutMany(kind);
-    EXPECT_LT(PutSimilar(kind), 0.15);
-    EXPECT_EQ(DictionaryCount(), kind);
-    node_.Advance(DictionaryTrainer::kPauseAfterNothing);
+  const std::string shared = TextBytes(1'000);
+  for (int request = 0; request < 200; ++request) {
+    std::vector<std::string> data(16);
+    for (size_t i = 0; i < data.size(); ++i)
+      data[i] = absl::StrCat(shared, request, "/", i);
+    ASSERT_OK(node_.PutAll("s", EntriesOf(data)));
   }
-  PutMany(kind);
-  EXPECT_EQ(DictionaryCount(), DataKeyOperations::kDailyDictionariesMax);
-  absl::Status added;
-  node_.broker.data_keys().AddDictionary(
-      {stream_->id, "s", static_cast<DataKeyNumber>(KeyCount()), "frame"},
-      [&](const absl::Status& status) { added = status; });
-  node_.Settle();
-  EXPECT_EQ(ReasonOf(added), ErrorReason::kLimitExceeded);
-}
-
-TEST_F(CompressedStreamTest, ADictionaryOutlivesTheRecordsOfAllItsKeys) {
-  KeepForAYear();
-  ASSERT_OK(SetEncryption(true));
-  PutMany(1);
-  // The last key that takes it over is used until just before it is too old.
-  Age(DataKeyOperations::kDictionaryLife - absl::Minutes(1));
-  EXPECT_LT(PutSimilar(1), 0.15);
-  Age(DataKeys::kUsableFor - absl::Minutes(1));
-  const auto last = node_.Put("s", "k", Similar(1, 0));
-  ASSERT_OK(last);
-  Age(DataKeys::kRest);
-  EXPECT_GT(PutSimilar(1), 0.5);
-
-  for (const int days : {364, 0, 0}) Age(days * kOneDay);
-  EXPECT_EQ(DataOf(ReadStored(last->sequence_number.counter)->run).at(0),
-            Similar(1, 0));
-  for (const int days : {7, 0, 0}) Age(days * kOneDay);
-  EXPECT_EQ(DictionaryCount(), 1U);
-  for (const int days : {2, 0, 0}) Age(days * kOneDay);
-  EXPECT_EQ(DictionaryCount(), 0U);
+  node_.Advance(DataKeys::kRest);
   EXPECT_EQ(KeyCount(), 1U);
+  EXPECT_EQ(RowOfKey(1).dictionary(), "");
 }
 
-TEST_F(CompressedStreamTest, ALostDictionaryFailsItsReadersButNotNewPuts) {
+TEST_F(CompressedStreamTest, EachBundleCountsAsOneUseOfItsKey) {
   ASSERT_OK(SetEncryption(true));
-  PutMany(1);
-  Age(DataKeys::kUsableFor / 4 * 3);
-  node_.broker.data_keys().Renew(
-      stream_->id, [](const absl::Status& status) { EXPECT_OK(status); });
+  CountUses(DataKeyOperations::kReportedUsesMin - 3);
+  // Two bundles, because of their size.
+  const std::vector<std::string> data(3, TextBytes(100'000));
+  ASSERT_OK(node_.PutAll("s", EntriesOf(data)));
+  ASSERT_OK(node_.Put("s", "k", "reaches the step"));
+  EXPECT_EQ(RowOfKey(1).uses(), 0U);
+  for (int i = 0; i < 3; ++i) ASSERT_OK(node_.Put("s", "k", "reports once"));
+  EXPECT_EQ(RowOfKey(1).uses(), DataKeyOperations::kReportedUsesMin);
+}
+
+TEST_F(CompressedStreamTest, AKeyIsRenewedAfterTooManyUses) {
+  ASSERT_OK(SetEncryption(true));
+  constexpr uint64_t kStep = DataKeys::kUsesBeforeRenewal / 8;
+  for (int step = 0; step < 8; ++step) {
+    EXPECT_EQ(KeyCount(), 1U);
+    CountUses(kStep);
+    ASSERT_OK(node_.Put("s", "k", "reports"));
+    node_.Advance(DataKeys::kRest);
+  }
+  ASSERT_OK(node_.Put("s", "k", "renews"));
+  EXPECT_EQ(KeyOfLastPut(), 1U);
+  node_.Advance(DataKeys::kRest);
+  ASSERT_OK(node_.Put("s", "k", "new"));
+  EXPECT_EQ(KeyOfLastPut(), 2U);
+  EXPECT_EQ(ReadAll().size(), 10U);
+}
+
+TEST_F(CompressedStreamTest, NoPutUsesAKeyThatOtherNodesHaveExhausted) {
+  ASSERT_OK(SetEncryption(true));
+  v1::DataKeyRow row = RowOfKey(1);
+  row.set_uses(DataKeys::kUsesMax);
+  WriteRow(1, row);
+  ASSERT_OK(node_.Put("s", "k", "waits"));
+  EXPECT_EQ(KeyOfLastPut(), 2U);
+}
+
+TEST_F(CompressedStreamTest, PutsWaitWhileTooManyUsesAreUnreported) {
+  ASSERT_OK(SetEncryption(true));
+  CountUses(DataKeyOperations::kUnreportedUsesMax);
+  EXPECT_EQ(ReasonOf(node_.Put("s", "k", "rejected").status()),
+            ErrorReason::kNoLeader);
   node_.Settle();
-  Age(DataKeys::kRest);
-  const auto lost = node_.Put("s", "k", Similar(1, 0));
-  ASSERT_OK(lost);
-  RemoveKey(2);
-  Age(absl::Seconds(2));
-  EXPECT_EQ(ReasonOf(ReadStored(lost->sequence_number.counter).status()),
-            ErrorReason::kKmsNotFound);
-  testing::internal::CaptureStdout();
-  EXPECT_OK(node_.Put("s", "k", Similar(1, 1)));
-  EXPECT_THAT(testing::internal::GetCapturedStdout(),
-              HasSubstr("cannot open the dictionary of stream 's'"));
-  EXPECT_THAT(DataOf(ReadStored(lost->sequence_number.counter + 1)->run),
-              ElementsAre(Similar(1, 1)));
+  ASSERT_OK(node_.Put("s", "k", "stored"));
+  EXPECT_THAT(ReadAll(), ElementsAre("stored"));
 }
 
 TEST(ThrottledEncryptedStreamTest, ARecordThatIsThrottledIsNotStored) {
@@ -241,39 +204,14 @@ TEST(ThrottledEncryptedStreamTest, ARecordThatIsThrottledIsNotStored) {
   EXPECT_EQ(blocks->at(0).batch.size(), kRecordHeaderBytes + kSealBytes + 5);
 }
 
-TEST(DictionaryTest, ItIsUsedAfterAFrameThatDidNotFitAndOnlyOnRequest) {
-  const std::string text = NoiseBytes(500, 1);
-  const Dictionary dictionary(text, /*ratio=*/1);
-  std::string room;
-  EXPECT_EQ(CompressWith(nullptr, text, &room), "");
-  const std::string frame(CompressWith(&dictionary, text, &room));
-  EXPECT_EQ(CompressWith(nullptr, text, &room), "");
-  std::string expanded;
-  ASSERT_OK(ExpandBatch(frame, &expanded, 0, dictionary.ForExpansion()));
-  EXPECT_EQ(expanded, text);
-}
-
-TEST(DictionaryTest, EvenASmallSavingIsTaken) {
+TEST(EncryptionCompressorTest, ItTakesEvenASmallSaving) {
+  Compressor compressor(Compressor::Use::kEncryption);
   const std::string bytes = NoiseBytes(9'500) + std::string(500, 'a');
   std::string room;
-  EXPECT_NE(CompressWith(nullptr, bytes, &room), "");
-}
-
-TEST(DictionaryTest, ItHasOnlyTheTextThatManySamplesShare) {
-  std::vector<std::string> samples;
-  for (uint64_t i = 0; i < 100; ++i) {
-    const bool is_one_of_few = i + 1 < Dictionary::kSharingSamplesMin;
-    samples.push_back(absl::StrCat(R"({"customer":")", NoiseBytes(12, i + 1),
-                                   is_one_of_few ? "4111111111111112" : "",
-                                   "\"}"));
-  }
-  samples.insert(samples.end(), 20, std::string(samples[0]));
-  const std::string bytes = Dictionary::Train(samples);
-  EXPECT_THAT(bytes, HasSubstr("customer"));
-  EXPECT_THAT(bytes, Not(HasSubstr("4111")));
-  EXPECT_THAT(bytes, Not(HasSubstr(NoiseBytes(12, 1).substr(0, 4))));
-  for (std::string& sample : samples) sample = sample.substr(13, 12);
-  EXPECT_EQ(Dictionary::Train(samples), "");
+  EXPECT_EQ(compressor.Compress(NoiseBytes(500), &room), "");
+  std::string expanded;
+  ASSERT_OK(ExpandBatch(compressor.Compress(bytes, &room), &expanded));
+  EXPECT_EQ(expanded, bytes);
 }
 
 }  // namespace
