@@ -17,6 +17,8 @@ x-node: &node
   image: trireme
   pull_policy: never  # zone-a builds it for all.
   restart: unless-stopped
+  depends_on:
+    master-key: {condition: service_completed_successfully}
   # SIGTERM hands leaderships over first; see docs/operate/production.md.
   stop_grace_period: 15s
   healthcheck:
@@ -29,6 +31,24 @@ x-node: &node
     start_period: 20s
 
 services:
+  # Creates the key for encryption at rest, once. Backups do not contain it
+  # (docs/operate/encryption.md#the-keys-of---dev-and-docker-compose).
+  master-key:
+    image: trireme
+    pull_policy: never
+    network_mode: none
+    volumes: ["master-key:/var/lib/trireme"]
+    working_dir: /var/lib/trireme
+    entrypoint: [bash, -euc]
+    command:
+      - |
+        [[ ! -e master-keys ]] || exit 0
+        set -o pipefail
+        umask 077
+        head -c 32 /dev/urandom | base64 >new-key
+        sync new-key
+        mv new-key master-keys
+        sync .
   zone-a:
     <<: *node
     build:
@@ -39,6 +59,7 @@ services:
             "127.0.0.1:7480:7480"]
     volumes:
       - zone-a:/var/lib/trireme
+      - master-key:/etc/trireme/master-key:ro
       - ./config/compose/zone-a.yaml:/etc/trireme/node.yaml:ro
   zone-b:
     <<: *node
@@ -46,6 +67,7 @@ services:
     ports: ["127.0.0.1:7430:7420", "127.0.0.1:4577:4567"]
     volumes:
       - zone-b:/var/lib/trireme
+      - master-key:/etc/trireme/master-key:ro
       - ./config/compose/zone-b.yaml:/etc/trireme/node.yaml:ro
   zone-c:
     <<: *node
@@ -53,6 +75,7 @@ services:
     ports: ["127.0.0.1:7440:7420", "127.0.0.1:4587:4567"]
     volumes:
       - zone-c:/var/lib/trireme
+      - master-key:/etc/trireme/master-key:ro
       - ./config/compose/zone-c.yaml:/etc/trireme/node.yaml:ro
 
   prometheus:
@@ -69,6 +92,7 @@ services:
     volumes: ["./monitoring/grafana:/etc/grafana/provisioning:ro"]
 
 volumes:
+  master-key:
   zone-a:
   zone-b:
   zone-c:

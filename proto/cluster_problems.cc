@@ -251,6 +251,13 @@ void ProblemFinder::CheckCluster() {
         "finish the upgrade of all nodes, or use fewer producer IDs");
     break;
   }
+  if (const auto& names = status_.unprotected_streams(); !names.empty()) {
+    Add(errors_, kUnprotectedProblem, 0, "the data keys of ",
+        NameStreams({names.begin(), names.end()}),
+        " are stored in plaintext; give all nodes the same `master_keys`, and "
+        "the cluster wraps them automatically")
+        .set_count(static_cast<uint32_t>(names.size()));
+  }
   if (status_.lets_strangers_in()) {
     Add(warnings_, "authentication_disabled", status_.answered_by(),
         "authentication is disabled, so anyone who can reach node ",
@@ -280,6 +287,15 @@ std::optional<uint64_t> ReplicaLag(const v1::GetClusterStatusResponse& status,
   }
   return group.commit_index() -
          std::min<uint64_t>(group.commit_index(), replica.match_index());
+}
+
+std::string NameStreams(const std::vector<std::string>& names) {
+  const auto count = static_cast<ptrdiff_t>(names.size());
+  const ptrdiff_t shown = std::min<ptrdiff_t>(count, 10);
+  return absl::StrCat(
+      count == 1 ? "stream '" : "streams '",
+      absl::StrJoin(names.begin(), names.begin() + shown, "', '"), "'",
+      count == shown ? "" : absl::StrCat(" and ", count - shown, " more"));
 }
 
 std::string RoughDuration(absl::Duration duration) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "trireme/v1/cluster.pb.h"
@@ -20,6 +21,10 @@ inline constexpr char kReplicaLagProblem[] = "replica_lag";
 inline constexpr char kConnectionProblem[] = "connection_lost";
 inline constexpr char kClockProblem[] = "clock_skew";
 inline constexpr char kProducersProblem[] = "producers_rejected";
+inline constexpr char kUnprotectedProblem[] = "data_keys_unprotected";
+
+// "stream 'a'", or "streams 'a', 'b' and 3 more". `names` is not empty.
+std::string NameStreams(const std::vector<std::string>& names);
 
 v1::ProblemList FindProblems(const v1::GetClusterStatusResponse& status,
                              absl::Time now, uint64_t lag_max = kReplicaLagMax);

@@ -20,6 +20,16 @@ func (c *Client) CreateStream(ctx context.Context, name string, shards int32) er
 	return c.waitWhile(ctx, name, pb.StreamStatus_CREATING)
 }
 
+// CreateEncryptedStream is like [Client.CreateStream], but the stream is
+// encrypted at rest from its first record on. The nodes need a master key.
+func (c *Client) CreateEncryptedStream(ctx context.Context, name string, shards int32) error {
+	request := &pb.CreateStreamRequest{StreamName: name, ShardCount: shards}
+	if _, err := pb.NewStreamsClient(c).CreateEncryptedStream(ctx, request); err != nil {
+		return err
+	}
+	return c.waitWhile(ctx, name, pb.StreamStatus_CREATING)
+}
+
 // DescribeStream returns a stream's status and settings.
 func (c *Client) DescribeStream(ctx context.Context, name string) (*pb.StreamDescriptionSummary, error) {
 	request := &pb.DescribeStreamSummaryRequest{StreamName: name}

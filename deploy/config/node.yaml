@@ -18,6 +18,7 @@ data_dir: /var/lib/trireme/data
 memory: 75%                              # Of the machine, or of the container.
 access_keys: /etc/trireme/access-keys    # Administrator keys: ID SECRET.
 master_keys: /etc/trireme/master-keys    # For encryption at rest.
+encrypt_new_streams: true
 
 listen: 0.0.0.0:7420                     # gRPC clients.
 tls: &tls

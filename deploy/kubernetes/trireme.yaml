@@ -6,11 +6,12 @@
 #   trireme cert node node \
 #       {trireme-client,trireme,trireme-{0,1,2}.trireme}{,.trireme{,.svc{,.cluster.local}}}
 #   trireme key generate > access-keys
+#   openssl rand -base64 32 > master-keys
 #   kubectl -n trireme create secret generic trireme-tls \
 #       --from-file=ca.crt=certs/ca.crt --from-file=node.crt=certs/node.crt \
 #       --from-file=node.key=certs/node.key
 #   kubectl -n trireme create secret generic trireme-access-keys \
-#       --from-file=access-keys
+#       --from-file=access-keys --from-file=master-keys
 #   kubectl -n trireme apply -f deploy/kubernetes/trireme.yaml
 #
 # In any namespace, gRPC clients connect to
@@ -29,6 +30,7 @@ data:
     advertise: trireme-0.trireme.trireme.svc:7420
     peer_listen: 0.0.0.0:7425
     access_keys: /etc/trireme/keys/access-keys
+    master_keys: /etc/trireme/keys/master-keys
     tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
     peer_tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key, ca: /etc/trireme/tls/ca.crt}
     kinesis:
@@ -51,6 +53,7 @@ data:
     advertise: trireme-1.trireme.trireme.svc:7420
     peer_listen: 0.0.0.0:7425
     access_keys: /etc/trireme/keys/access-keys
+    master_keys: /etc/trireme/keys/master-keys
     tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
     peer_tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key, ca: /etc/trireme/tls/ca.crt}
     kinesis:
@@ -73,6 +76,7 @@ data:
     advertise: trireme-2.trireme.trireme.svc:7420
     peer_listen: 0.0.0.0:7425
     access_keys: /etc/trireme/keys/access-keys
+    master_keys: /etc/trireme/keys/master-keys
     tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key}
     peer_tls: {certificate: /etc/trireme/tls/node.crt, key: /etc/trireme/tls/node.key, ca: /etc/trireme/tls/ca.crt}
     kinesis:

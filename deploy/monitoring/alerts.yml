@@ -119,6 +119,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Node {{ $labels.node }} lacks a master key, so puts and reads of encrypted streams fail on it; add the key to master_keys'
+      - alert: TriremeDataKeysUnprotected
+        expr: max(trireme_problems{kind="data_keys_unprotected"})
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The data keys of encrypted streams are stored in plaintext, and backups can fail; give all nodes the same master_keys'
       - alert: TriremeLogWritesSlow
         expr: >
           histogram_quantile(0.99,

@@ -114,7 +114,7 @@ std::string AccessDirectory::OpenSecret(const StoredSecret& stored,
                                         const std::string& row) {
   std::optional<std::string> secret = stored.Unwrap(master_keys_, row);
   if (stored.master_key.empty()) {
-    ++secret_counts_.plain;
+    ++(stored.text.empty() ? secret_counts_.left_out : secret_counts_.plain);
   } else {
     ++(secret.has_value() ? secret_counts_.wrapped : secret_counts_.locked);
     secret_counts_.master_keys.insert(stored.master_key);

@@ -24,10 +24,7 @@
 
 namespace trireme {
 
-// The table, and keys of its items.
 inline constexpr absl::string_view kAccessSettingsKey = "settings";
-inline constexpr absl::string_view kUserPrefix = "user/";
-inline constexpr absl::string_view kAccessKeyPrefix = "key/";
 
 // Who has the keys of the daemon's file. He may do everything.
 inline constexpr absl::string_view kRootUser = "root";
@@ -67,6 +64,7 @@ struct SecretCounts {
   size_t plain = 0;
   size_t wrapped = 0;
   size_t locked = 0;
+  size_t left_out = 0;  // Of roles, by the backup that they came from.
   std::set<std::string> master_keys;  // The IDs that have wrapped them.
 };
 

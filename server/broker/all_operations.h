@@ -47,6 +47,7 @@
 #include "server/streams/reading/subscriptions.h"
 #include "server/streams/tables/access_operations.h"
 #include "server/streams/tables/data_key_operations.h"
+#include "server/streams/tables/data_key_wrapping.h"
 #include "server/streams/tables/outlet_labels.h"
 #include "server/streams/tables/table_operations.h"
 #include "server/streams/writing/producer_releases.h"
@@ -93,6 +94,7 @@ struct Broker::Operations : BrokerCore {
   CapacityOperations capacity;
   PolicyOperations policies;
   DataKeyOperations data_keys;
+  DataKeyWrapping key_wrapping;
   NodeOperations nodes;
   BalanceOperations balance;
   GroupGrowth group_growth;

@@ -70,13 +70,20 @@ const DeliveryStreamOperations& Broker::delivery_streams() const {
 }
 GroupGrowth& Broker::group_growth() { return operations_->group_growth; }
 
+void Broker::TendSecrets() {
+  operations_->access.MaybeWrapPlainSecrets();
+  operations_->access.MaybeRenewRoleSecrets();
+  operations_->key_wrapping.MaybeWrapPlainKeys();
+  operations_->delivery_streams.MaybeTendSecrets();
+}
+
 std::unique_ptr<StreamRestore> Broker::NewRestore() {
   return std::make_unique<StreamRestore>(
       replicas_, catalog_, &operations_->gate, &operations_->upgrade,
       &operations_->data_keys,
       ReaderRestore(&operations_->tables, &operations_->queue_table,
                     &operations_->channel_table, &operations_->channels),
-      clock_);
+      clock_, options_.encrypts_new_streams);
 }
 
 BrokerLoad Broker::load() const {
@@ -147,6 +154,7 @@ ClusterStatus Broker::DescribeCluster() const {
     const auto found = kept.find(node.report.node);
     node.is_drained = found != kept.end() && found->second.is_drained;
   }
+  status.unprotected_streams = operations_->key_wrapping.UnprotectedStreams();
   status.stream_count = catalog_->stream_count();
   status.open_shard_count = catalog_->open_shard_count();
   status.lets_strangers_in = options_.lets_strangers_in &&

@@ -113,6 +113,8 @@ struct BrokerOptions {
 
   // Whether a newly encrypted stream is compressed, unless the call chooses.
   bool compresses = true;
+  // Every new stream is encrypted, and no stream's encryption can be stopped.
+  bool encrypts_new_streams = false;
 
   // No other node takes calls.
   bool is_alone = false;
@@ -213,6 +215,9 @@ class Broker {
   const UserRemoval& user_removal() const;
   DataKeyOperations& data_keys();
   const DictionaryRemoval& dictionary_removal();
+  // Starts to wrap the secrets that are still plain, and to replace those that
+  // a backup has withheld. The meta group's leader calls it every second.
+  void TendSecrets();
   NodeOperations& nodes();
   BalanceOperations& balance();
   Upgrade& upgrade();

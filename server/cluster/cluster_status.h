@@ -74,6 +74,7 @@ struct ClusterStatus {
   uint64_t open_shard_count = 0;
   bool lets_strangers_in = false;  // The asked node, from other machines.
   std::optional<RecordedBackup> last_backup;
+  std::vector<std::string> unprotected_streams;  // See DataKeyWrapping.
 };
 
 // Those that any node was asked by; by node id.

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "proto/common/crypto/sha256.h"
 #include "server/base/api/await.h"
-#include "server/base/encryption/data_keys.h"
+#include "server/cluster/backup_secrets.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 #include "storage/state/state_transfer.h"
@@ -18,6 +18,10 @@ namespace trireme {
 namespace {
 
 constexpr absl::Duration kFreshTimeout = absl::Seconds(30);
+
+absl::Status ClientStoppedBackup() {
+  return absl::CancelledError("the client stopped reading the backup");
+}
 
 std::string FingerprintOf(const GroupInstall& read) {
   std::string all = absl::StrCat(read.next_stream_id(), "\n");
@@ -115,6 +119,15 @@ absl::StatusOr<BackupPosition> GroupBackups::Read(
   ASSIGN_OR_RETURN(
       const std::unique_ptr<StateSource> source,
       Open(group, has_exact_links ? WithExactLinks(held) : std::string(held)));
+  const auto send = [take](absl::string_view chunk) {
+    return take(std::string(chunk)) ? absl::OkStatus() : ClientStoppedBackup();
+  };
+  if (group == kMetaGroup) {
+    ASSIGN_OR_RETURN(const GroupInstall meta, ReadMetaGroup(source.get()));
+    RETURN_IF_ERROR(SendWithoutUsableSecrets(meta, keys_->master_keys(), send));
+    return BackupPosition{source->position(), EncodeHeld(meta.shards()),
+                          FingerprintOf(meta)};
+  }
   // What goes out is read as its receiver will read it.
   GroupInstall read;
   while (true) {
@@ -122,16 +135,14 @@ absl::StatusOr<BackupPosition> GroupBackups::Read(
     if (chunk.empty()) break;
     std::vector<BlockView> blocks;
     RETURN_IF_ERROR(read.Add(group, chunk, &blocks));
-    if (!take(chunk))
-      return absl::CancelledError("the client stopped reading the backup");
+    if (!take(chunk)) return ClientStoppedBackup();
   }
   if (!read.complete()) {
     return absl::InternalError(
         absl::StrCat("the snapshot of group ", group.value(),
                      " ended early; run the backup again"));
   }
-  return BackupPosition{source->position(), EncodeHeld(read.shards()),
-                        group == kMetaGroup ? FingerprintOf(read) : ""};
+  return BackupPosition{source->position(), EncodeHeld(read.shards()), ""};
 }
 
 }  // namespace trireme

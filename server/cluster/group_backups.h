@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "replication/replicas.h"
 #include "replication/transport.h"
+#include "server/base/encryption/data_keys.h"
 #include "storage/base/ids.h"
 #include "storage/catalog/catalog.h"
 #include "storage/state/replicated_state.h"
@@ -36,15 +37,18 @@ class GroupBackups {
  public:
   // All must outlive it. `transport`: null where all groups are here.
   GroupBackups(ReplicatedState* state, Replicas* replicas,
-               const Catalog* catalog, Transport* transport = nullptr)
+               const Catalog* catalog, const DataKeys* keys,
+               Transport* transport = nullptr)
       : state_(state),
         replicas_(replicas),
         catalog_(catalog),
+        keys_(keys),
         transport_(transport) {}
 
   // All that was acknowledged before; blocks. `take` gets the chunks in order;
   // false breaks it off. Errors: kResourceNotFound for an unknown group,
-  // kNoLeader. `format_level` is the newest one that the receiver reads.
+  // kNoLeader, those of SendWithoutUsableSecrets. `format_level` is the newest
+  // one that the receiver reads.
   absl::StatusOr<BackupPosition> Read(
       GroupId group, absl::string_view held,
       absl::FunctionRef<bool(const std::string& chunk)> take,
@@ -59,6 +63,7 @@ class GroupBackups {
   ReplicatedState* const state_;
   Replicas* const replicas_;
   const Catalog* const catalog_;
+  const DataKeys* const keys_;
   Transport* const transport_;
 };
 

@@ -100,6 +100,8 @@ void EncodeStatus(const ClusterStatus& status,
   message->set_stream_count(static_cast<int32_t>(status.stream_count));
   message->set_open_shard_count(static_cast<int64_t>(status.open_shard_count));
   message->set_lets_strangers_in(status.lets_strangers_in);
+  for (const std::string& name : status.unprotected_streams)
+    message->add_unprotected_streams(name);
   if (!status.last_backup.has_value()) return;
   v1::LastBackup& backup = *message->mutable_last_backup();
   backup.set_run_name(status.last_backup->run_name);

@@ -155,6 +155,13 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
     renewed->retention = absl::Hours(request.retention_hours);
     kept_ = std::move(renewed);
   }
+  if (encrypts_new_streams_ && !IsEncrypted(*kept_)) {
+    auto encrypted = std::make_shared<Stream>(*kept_);
+    encrypted->kms_key_id = std::string(kDefaultKmsKeyId);
+    encrypted->compresses_encrypted =
+        kept_->compresses_encrypted.value_or(keys_->compresses_by_default());
+    kept_ = std::move(encrypted);
+  }
   ForConsumerGroupsOf(
       kept_->id, backup.groups(),
       [this](const ConsumerGroupId& id, const ConsumerGroup& group) {
@@ -181,6 +188,8 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
   }
   if (kept_->compresses_encrypted.has_value())
     RETURN_IF_ERROR(keys_->CheckCompressionWorks());
+  if (IsEncrypted(*kept_))
+    RETURN_IF_ERROR(ExplainMissingKey(keys_->CheckCanEncrypt()));
   v1::Command command;
   v1::RestoreStreamCommand& restore = *command.mutable_restore_stream();
   restore.set_name(request.name);
@@ -404,10 +413,23 @@ absl::StatusOr<Encryption> StreamRestore::AwaitKey() {
     ASSIGN_OR_RETURN(DataKeyPtr key, keys_->KeyFor(id_));
     if (key != nullptr)
       return Encryption{std::move(key), keys_->FormFor(*kept_)};
+    RETURN_IF_ERROR(keys_->CheckCanEncrypt());
     RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
       keys_->Ensure(id_, deadline - clock_->MonotonicNow(), std::move(done));
     }));
   }
+}
+
+// The backup may come from a cluster whose key its user has never seen.
+absl::Status StreamRestore::ExplainMissingKey(const absl::Status& failure) {
+  if (ReasonOf(failure) != ErrorReason::kKmsNotFound ||
+      kept_keys_.CheckMasterKeys().ok())
+    return failure;
+  return MakeError(ErrorReason::kKmsNotFound,
+                   absl::StrCat(failure.message(),
+                                "; the backup needs the master key of the "
+                                "cluster that it came from",
+                                kGeneratedMasterKeyHint));
 }
 
 absl::StatusOr<std::string> StreamRestore::Renew(absl::string_view batch) {
@@ -423,7 +445,9 @@ absl::StatusOr<std::string> StreamRestore::Renew(absl::string_view batch) {
       continue;
     }
     if (record.is_sealed) {
-      ASSIGN_OR_RETURN(record, decryptor.Open(record));
+      const absl::StatusOr<RecordView> opened = decryptor.Open(record);
+      if (!opened.ok()) return ExplainMissingKey(opened.status());
+      record = *opened;
     }
     if (!encryptor.has_value()) {
       ASSIGN_OR_RETURN(Encryption encryption, AwaitKey());

@@ -58,7 +58,8 @@ class StreamRestore {
   // All pointers must outlive it.
   StreamRestore(Replicas* replicas, const Catalog* catalog,
                 const FeatureGate* gate, Upgrade* upgrade,
-                DataKeyOperations* keys, ReaderRestore readers, Clock* clock)
+                DataKeyOperations* keys, ReaderRestore readers, Clock* clock,
+                bool encrypts_new_streams)
       : replicas_(replicas),
         catalog_(catalog),
         gate_(gate),
@@ -66,6 +67,7 @@ class StreamRestore {
         keys_(keys),
         readers_(readers),
         clock_(clock),
+        encrypts_new_streams_(encrypts_new_streams),
         kept_keys_(keys->master_keys()) {}
 
   // Asks for the meta group first, then for those that the stream has shards
@@ -97,6 +99,7 @@ class StreamRestore {
   // Encrypts with the new stream's key, if the records or the stream were.
   absl::StatusOr<std::string> Renew(absl::string_view batch);
   absl::StatusOr<Encryption> AwaitKey();
+  absl::Status ExplainMissingKey(const absl::Status& failure);
   // Again until it is done or its time is over: repeating it does no harm.
   ProposalOutcome Propose(GroupId group, const v1::Command& command);
   ProposalOutcome ProposeOnce(GroupId group, const v1::Command& command,
@@ -110,6 +113,7 @@ class StreamRestore {
   DataKeyOperations* const keys_;
   const ReaderRestore readers_;
   Clock* const clock_;
+  const bool encrypts_new_streams_;  // See BrokerOptions.
 
   // As the backup has them.
   std::shared_ptr<const Stream> kept_;

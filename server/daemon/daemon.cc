@@ -267,6 +267,14 @@ void LogDevAddresses(const DaemonFlags& flags, const FrontEndOptions& options,
   }
 }
 
+// The other two nodes have no front end that could report the key.
+void ShareMasterKey(const FrontEnd& front_end, DevCluster* cluster) {
+  const KeyReport report{.master_key_id =
+                             front_end.data_keys()->master_keys().current_id()};
+  for (int i = 1; i < DevCluster::kNodes; ++i)
+    cluster->node(i).loop().DescribeKeys(report);
+}
+
 // Keeps certificates and keys current while the node serves.
 void TendUntilStop(const NodeConfig& config, const Retirement& retirement,
                    AuditLog* audit, Node* node, FrontEnd& front_end) {
@@ -419,8 +427,11 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
   MakeDataPrivate(flags.data_dir, buckets);
   ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
                    DirectoryLock::Acquire(flags.data_dir));
-  ASSIGN_OR_RETURN(const FrontEndOptions front_options,
-                   FrontEndFor(flags, buckets));
+  ASSIGN_OR_RETURN(FrontEndOptions front_options, FrontEndFor(flags, buckets));
+  const MasterKeySource key_file{.file = flags.data_dir + "/master-keys"};
+  RETURN_IF_ERROR(EnsureMasterKeyFile(key_file.file));
+  ASSIGN_OR_RETURN(front_options.master_keys,
+                   LoadMasterKeys(key_file, StopIsPending));
   ASSIGN_OR_RETURN(const std::unique_ptr<AuditLog> audit,
                    AuditLog::Open(/*path=*/""));
   FrontEnd front_end(front_options, audit.get());
@@ -450,13 +461,18 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
     lifecycles[i].Attach(&cluster->node(static_cast<int>(i)),
                          front_end.data_keys(), /*remote=*/nullptr);
   }
+  ShareMasterKey(front_end, cluster);
   cluster->Start();
   for (LifecycleDriver& lifecycle : lifecycles) lifecycle.Start();
   front_end.Serve(&cluster->node(0));
   LogDevAddresses(flags, front_options, front_end);
   WaitForStop(
       Retirement(), [] {},
-      [&] { ReloadAccessKeys(flags.access_keys, &front_end); });
+      [&] {
+        ReloadAccessKeys(flags.access_keys, &front_end);
+        ReloadMasterKeys(key_file, &cluster->node(0), &front_end);
+        ShareMasterKey(front_end, cluster);
+      });
   front_end.Stop(kCallGrace);
   for (LifecycleDriver& lifecycle : lifecycles) lifecycle.Stop();
   cluster->Stop();

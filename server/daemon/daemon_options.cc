@@ -125,6 +125,7 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
   options.broker.limits = config.limits;
   options.broker.channels = config.channels;
   options.broker.compresses = config.compresses;
+  options.broker.encrypts_new_streams = config.encrypts_new_streams;
   SetThreads(config.threads, &options);
   options.grpc.address = config.listen;
   options.grpc.tls = config.tls;

@@ -272,7 +272,7 @@ void FrontEnd::RunEverySecond(uint64_t second) {
   node_->loop().DescribeQueues(broker_->kept_queues().Reports());
   history_.ForgetOldLags(Machine::Current().clock()->MonotonicNow());
   if (node_->loop().LeaderOf(kMetaGroup) == node_->loop().self()) {
-    broker_->access().MaybeWrapPlainSecrets();
+    broker_->TendSecrets();
     if (second % kExpirySeconds == 0) ExpireItems();
   }
   timers_.After(absl::Seconds(1),
@@ -306,7 +306,7 @@ void FrontEnd::Serve(Node* node) {
                            clock});
   backups_ = std::make_unique<GroupBackups>(&node->state(), &node->loop(),
                                             &node->state().catalog(),
-                                            &node->transport());
+                                            &data_keys_, &node->transport());
   WorkPool* const tier_pool = options_.tier_threads > 0 ? &tier_pool_ : nullptr;
   BrokerOptions broker = options_.broker;
   broker.cluster_id = node->cluster_id();

@@ -119,17 +119,19 @@ absl::Status CheckMasterKeys(const RestorePoint& point,
     if (keys.Has(id)) continue;
     LogWarning(
         absl::StrCat("some restored access keys or roles need the master key ",
-                     id, ", which this node lacks; add it to `master_keys`"));
+                     id, ", which this node lacks; add it to `master_keys`",
+                     kGeneratedMasterKeyHint));
   }
   std::vector<std::string> missing;
   for (const std::string& id : needed.for_records) {
     if (!keys.Has(id)) missing.push_back(id);
   }
   if (missing.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the encrypted records of run ", point.run().name,
-      " cannot be read without the master key ",
-      absl::StrJoin(missing, " and "), "; add it to `master_keys`"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("the encrypted records of run ", point.run().name,
+                   " cannot be read without the master key ",
+                   absl::StrJoin(missing, " and "), "; add it to `master_keys`",
+                   kGeneratedMasterKeyHint));
 }
 
 absl::Status FillStore(RestorePoint* point, const std::string& directory,

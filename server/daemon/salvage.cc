@@ -13,15 +13,18 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "replication/restore.h"
+#include "server/cluster/backup_secrets.h"
 #include "server/cluster/node_operations.h"
 #include "server/daemon/daemon_options.h"
 #include "server/daemon/directory_lock.h"
 #include "server/daemon/file_modes.h"
 #include "server/daemon/intact_records.h"
 #include "server/daemon/retirement.h"
+#include "server/daemon/secret_sources.h"
 #include "server/grpc/peer_transport.h"
 #include "server/tier/tier_marker.h"
 #include "storage/backup/backup_check.h"
+#include "storage/backup/plain_secrets.h"
 #include "storage/backup/run_writer.h"
 #include "storage/base/entry_payload.h"
 #include "storage/base/status_macros.h"
@@ -296,9 +299,22 @@ absl::Status Confirm(const std::string& cluster, std::string answer) {
       "' or pass --confirm ", cluster));
 }
 
+// If the secrets are wrapped already, a salvage works without the master keys,
+// whose KMS may have been lost with the zones.
+absl::Status SendMetaGroup(Survivor& survivor, const MasterKeySource& keys,
+                           TakeChunk take) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<StateSource> source,
+                   survivor.state().OpenSource(kMetaGroup, ""));
+  ASSIGN_OR_RETURN(const GroupInstall meta, ReadMetaGroup(source.get()));
+  const absl::StatusOr<MasterKeys> loaded =
+      LoadMasterKeys(keys, [] { return false; });
+  if (!loaded.ok() && HasPlainSecrets(meta.tables())) return loaded.status();
+  return SendWithoutUsableSecrets(meta, loaded.value_or(MasterKeys()), take);
+}
+
 // The node retires only when the place has proved to be usable. Until then its
 // catalog is as of the last flush, and may lack groups and cells.
-BackupSource SourceOf(Survivor* survivor) {
+BackupSource SourceOf(Survivor* survivor, const MasterKeySource& keys) {
   return {
       .cluster = survivor->identity().cluster,
       .cluster_id = ClusterIdOf(survivor->identity()),
@@ -308,9 +324,10 @@ BackupSource SourceOf(Survivor* survivor) {
         RETURN_IF_ERROR(CheckTierIsThere(*survivor));
         return survivor->state().catalog().group_count();
       },
-      .read = [survivor](GroupId group, absl::string_view held,
-                         TakeChunk take) -> absl::Status {
+      .read = [survivor, keys](GroupId group, absl::string_view held,
+                               TakeChunk take) -> absl::Status {
         std::cout << "Copying group " << group.value() << "\n" << std::flush;
+        if (group == kMetaGroup) return SendMetaGroup(*survivor, keys, take);
         ASSIGN_OR_RETURN(
             const std::unique_ptr<StateSource> source,
             survivor->state().OpenSource(group, WithExactLinks(held)));
@@ -384,10 +401,16 @@ absl::Status Salvage(const NodeConfig& config, const DaemonFlags& flags) {
   if (!is_older.ok()) return explain(is_older);
   const absl::Status has_tier = CheckTierIsThere(survivor);
   if (!has_tier.ok()) return explain(has_tier);
+  if (survivor.Has(kMetaGroup)) {
+    const absl::Status has_keys =
+        SendMetaGroup(survivor, config.master_keys,
+                      [](absl::string_view) { return absl::OkStatus(); });
+    if (!has_keys.ok()) return explain(has_keys);
+  }
   RETURN_IF_ERROR(DescribeRisk(survivor, flags.salvage));
   RETURN_IF_ERROR(Confirm(config.cluster, flags.confirm));
   const absl::StatusOr<AddedRun> added =
-      AddRun(*store, SourceOf(&survivor), absl::Now());
+      AddRun(*store, SourceOf(&survivor, config.master_keys), absl::Now());
   if (added.ok()) return DescribeResult(flags.salvage, *added);
   return explain(added.status());
 }

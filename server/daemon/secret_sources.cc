@@ -1,6 +1,7 @@
 #include "server/daemon/secret_sources.h"
 
 #include <fcntl.h>
+#include <openssl/rand.h>
 #include <poll.h>
 #include <spawn.h>
 #include <sys/wait.h>
@@ -8,15 +9,21 @@
 
 #include <array>
 #include <csignal>
+#include <filesystem>
+#include <memory>
 #include <optional>
+#include <system_error>
 
 #include "absl/status/status.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "proto/common/check.h"
 #include "proto/common/text/whole_file.h"
 #include "server/daemon/file_modes.h"
+#include "storage/base/file_system.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -141,6 +148,26 @@ absl::StatusOr<AccessKeys> LoadAccessKeys(const std::string& path) {
   ASSIGN_OR_RETURN(const std::string text,
                    ReadSecretFile(path, "the access key file"));
   return AccessKeys::Parse(text, path);
+}
+
+absl::Status EnsureMasterKeyFile(const std::string& path) {
+  std::error_code error;
+  if (std::filesystem::exists(path, error)) return absl::OkStatus();
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot read " + path);
+  std::array<unsigned char, AesGcm::kKeyBytes> key = {};
+  CHECK(RAND_bytes(key.data(), key.size()) == 1, "no random numbers");
+  const std::string text =
+      absl::Base64Escape(std::string(key.begin(), key.end())) + "\n";
+  const absl::string_view piece = text;
+  // A crash must not leave half a key, or lose one that has been used.
+  const std::string draft = path + ".new";
+  std::filesystem::remove(draft, error);
+  FileSystem* const files = PosixFileSystem::Get();
+  ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
+                   files->CreateFile(draft, text.size()));
+  RETURN_IF_ERROR(file->WriteAt(0, {&piece, 1}));
+  RETURN_IF_ERROR(file->Sync());
+  return files->RenameFile(draft, path);
 }
 
 absl::StatusOr<MasterKeys> LoadMasterKeys(const MasterKeySource& source,

@@ -21,6 +21,10 @@ absl::StatusOr<AccessKeys> LoadAccessKeys(const std::string& path);
 absl::StatusOr<MasterKeys> LoadMasterKeys(const MasterKeySource& source,
                                           absl::FunctionRef<bool()> stops);
 
+// Writes a new master key to `path`, unless that file exists. The caller must
+// hold the lock of its directory.
+absl::Status EnsureMasterKeyFile(const std::string& path);
+
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_DAEMON_SECRET_SOURCES_H_

@@ -12,9 +12,6 @@
 namespace trireme {
 namespace {
 
-constexpr absl::string_view kAccessKeyPrefix = "key/";
-constexpr absl::string_view kUserPrefix = "user/";
-
 void CopySecret(const v1::DataKeyRow& from, v1::DataKeyRow* to) {
   to->set_secret(from.secret());
 }

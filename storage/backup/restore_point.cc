@@ -5,6 +5,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "storage/backup/backup_holes.h"
+#include "storage/backup/plain_secrets.h"
 #include "storage/backup/queue_progress.h"
 #include "storage/base/clock.h"
 #include "storage/base/machine.h"
@@ -132,13 +133,21 @@ absl::Status RestorePoint::PrepareCluster(uint32_t formed_groups) {
   catalog_.account.added_groups.clear();
   if (group_count() > formed_groups)
     catalog_.account.added_groups.push_back({.until = group_count()});
+  NoteLeftOutSecrets();
+  RemoveMarksOfLeftOutKeys(&catalog_.tables);
   return LoadQueues();
 }
 
 absl::Status RestorePoint::PrepareStream(StreamId stream) {
   catalog_.KeepOnly(stream);
+  NoteLeftOutSecrets();
   RETURN_IF_ERROR(ListLogs());
   return LoadQueues();
+}
+
+void RestorePoint::NoteLeftOutSecrets() {
+  for (const std::string& sentence : DescribeLeftOutSecrets(catalog_.tables))
+    warnings_.push_back(absl::StrCat("run ", run().name, ": ", sentence));
 }
 
 absl::Status RestorePoint::LoadQueues() {

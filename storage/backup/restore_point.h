@@ -95,6 +95,7 @@ class RestorePoint {
 
   ExpiryTime ExpiryAtEnd() const;
   absl::Status ListLogs();
+  void NoteLeftOutSecrets();
   absl::Status LoadQueues();
   absl::Status SendRecords(GroupId group, const DivertBlock& divert,
                            ChunkStream* chunks);

@@ -12,6 +12,7 @@
 #include "proto/common/crypto/sha256.h"
 #include "storage/backup/backup_holes.h"
 #include "storage/backup/backup_leftovers.h"
+#include "storage/backup/plain_secrets.h"
 #include "storage/base/sequence_number.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/account_settings.h"
@@ -97,10 +98,14 @@ class RunWriter {
 
   absl::StatusOr<AddedRun> Write() {
     AddedRun added{.is_incremental = !index_.runs.empty()};
+    // A cluster that rejects the backup does so before anything is written.
+    GroupInstall meta;
+    if (!run_.is_salvaged)
+      RETURN_IF_ERROR(Copy(kMetaGroup, "", "", nullptr, &meta));
     absl::Status written = Resume();
     for (const BackupPart& part : run_.resumed)
       added.resumed_bytes += part.bytes;
-    if (written.ok()) written = CopyGroups(&added.missing_groups);
+    if (written.ok()) written = CopyGroups(std::move(meta), &added);
     if (written.ok() && !added.missing_groups.empty()) return added;
     std::vector<RunDirectory> attempts;
     if (written.ok()) written = Commit(&attempts);
@@ -180,15 +185,15 @@ class RunWriter {
 
   // The order matters. Whatever a queue or a consumer has acknowledged is read
   // before the records, so that its results are in the run too.
-  absl::Status CopyGroups(std::vector<GroupId>* missing) {
+  absl::Status CopyGroups(GroupInstall meta, AddedRun* result) {
+    std::vector<GroupId>* const missing = &result->missing_groups;
     uint32_t count = source_.group_count;
     if (source_.open != nullptr) {
       ASSIGN_OR_RETURN(count, source_.open());
     }
     if (!index_.runs.empty())
       count = std::max<uint32_t>(count, index_.runs.back().groups.size());
-    if (!run_.is_salvaged) RETURN_IF_ERROR(CopyJournals());
-    GroupInstall meta;
+    if (!run_.is_salvaged) RETURN_IF_ERROR(CopyJournals(meta));
     if (Has(kMetaGroup)) {
       RETURN_IF_ERROR(
           Copy(kMetaGroup, "group-0", "", &run_.groups.emplace_back(), &meta));
@@ -196,6 +201,7 @@ class RunWriter {
       run_.groups.emplace_back();
       missing->push_back(kMetaGroup);
     }
+    result->left_out_secrets = DescribeLeftOutSecrets(meta.tables());
     for (const AddedGroups& added : meta.account().added_groups)
       count = std::max(count, added.until);
     for (uint32_t group = 1; group < count; ++group)
@@ -211,9 +217,7 @@ class RunWriter {
     return absl::OkStatus();
   }
 
-  absl::Status CopyJournals() {
-    GroupInstall meta;
-    RETURN_IF_ERROR(Copy(kMetaGroup, "", "", nullptr, &meta));
+  absl::Status CopyJournals(const GroupInstall& meta) {
     for (const GroupId group : GroupsWithJournals(meta)) {
       GroupInstall state;
       BackupPart& part = run_.journals.emplace_back();
@@ -326,6 +330,12 @@ class RunWriter {
       return absl::DataLossError(
           absl::StrCat("the snapshot of group ", group.value(),
                        " ended early; run the backup again"));
+    }
+    if (HasPlainSecrets(state->tables())) {
+      return absl::FailedPreconditionError(
+          "cannot back up the cluster: the node runs release 0.4 or earlier, "
+          "and sends secrets in plaintext; give all nodes a master key and run "
+          "`trireme cluster rewrap-keys`, or use an upgraded node");
     }
     if (part == nullptr) return absl::OkStatus();
     *part = {.file = file,

@@ -53,11 +53,13 @@ struct AddedRun {
   // not in the index.
   std::vector<GroupId> missing_groups;
   std::vector<std::string> holes;  // See DescribeHoles.
+  std::vector<std::string> left_out_secrets;  // See DescribeLeftOutSecrets.
   absl::Status cleanup;            // Its failure does not harm the run.
 };
 
 // Errors: InvalidArgument for the place of another cluster, FailedPrecondition
-// if an earlier run is damaged, Aborted if the index has changed meanwhile.
+// if an earlier run is damaged or the source sends a secret in plaintext,
+// Aborted if the index has changed meanwhile.
 absl::StatusOr<AddedRun> AddRun(ObjectStore& store, const BackupSource& source,
                                 absl::Time now);
 

@@ -98,6 +98,8 @@ inline constexpr uint32_t kExactLinkFormatLevel = 5;
 inline constexpr uint32_t kLostEndFormatLevel = 5;
 // From this level on, exactly-once producers are archived and released.
 inline constexpr uint32_t kProducerArchiveFormatLevel = 5;
+// From this level on, a stream can be encrypted by its creation.
+inline constexpr uint32_t kEncryptedCreationFormatLevel = 5;
 
 struct AccountSettings {
   uint32_t format_level = 1;  // That all nodes read, for good.

@@ -18,6 +18,8 @@ inline constexpr absl::string_view kDataKeyTable = "trireme.data-keys";
 inline constexpr absl::string_view kNodeTable = "trireme.nodes";
 inline constexpr absl::string_view kQueueTable = "trireme.queues";
 
+inline constexpr absl::string_view kAccessKeyPrefix = "key/";
+inline constexpr absl::string_view kUserPrefix = "user/";
 inline constexpr absl::string_view kChannelRowPrefix = "channel/";
 inline constexpr absl::string_view kQueueRowPrefix = "queue/";
 inline constexpr absl::string_view kTierMarkerKey = "tier-marker";

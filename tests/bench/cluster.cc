@@ -104,6 +104,7 @@ void Cluster::MakeCertificates() const {
 }
 
 void Cluster::WriteConfigurations() {
+  std::ofstream(directory_ + "/master-keys") << std::string(43, 'A') << "=\n";
   for (size_t i = 0; i < kZones; ++i)
     peer_addresses_.push_back(Loopback(FreePort()));
   if (settings_.zone_round_trip_ms > 0) StartDelayProxy();
@@ -170,6 +171,7 @@ void Cluster::Configure(size_t process, const std::string& peers) {
       << "\nlisten: " << addresses_[process]
       << "\npeer_listen: " << peer_addresses_[process]
       << "\nchannels: " << buckets() << "\n"
+      << "master_keys: " << directory_ << "/master-keys\n"
       << "peer_advertise: " << PeerAddress(process) << "\n"
       << (process == 0 ? AwsSettings() : "") << settings_.lines << tls << peers;
 }

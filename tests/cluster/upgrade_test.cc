@@ -23,6 +23,9 @@ class UpgradeTest : public ClusterTest {
     const char* const released = std::getenv("TRIREMED_RELEASED");
     ASSERT_NE(released, nullptr) << "run tests/cluster/upgrade";
     cluster_.PlaceShardsAsByDefault();
+    WriteFileText(key_path_, std::string(43, 'A') + "=\n");
+    for (int node = 0; node < ClusterProcess::kNodes; ++node)
+      GiveMasterKey(ClusterProcess::kNodes + node);
     for (int node = 0; node < ClusterProcess::kNodes; ++node) {
       cluster_.RunProgram(node, released);
       cluster_.Start(node);
@@ -44,9 +47,16 @@ class UpgradeTest : public ClusterTest {
     ASSERT_OK(code.status());
     EXPECT_EQ(*code, 0);
     cluster_.RunProgram(node, TRIREMED_PATH);
+    GiveMasterKey(node);
     cluster_.Start(node);
     ASSERT_OK(cluster_.WaitReady());
   }
+  // The release does not know this setting.
+  void GiveMasterKey(int node) {
+    cluster_.Configure(node, absl::StrCat("master_keys: ", key_path_, "\n"));
+  }
+
+  const std::string key_path_ = cluster_.folder() + "/master-keys";
 };
 
 TEST_F(UpgradeTest, NothingIsLostAndWhatIsNewWaitsForTheLastNode) {

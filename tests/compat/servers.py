@@ -384,6 +384,10 @@ class TwoCells:
         self.tls = "https://127.0.0.1:%d" % self.kinesis[-1]
         self.console = "http://127.0.0.1:%d" % self.operations[0]
         self.folder, self.keys = folder, write_keys(folder)
+        self.master_keys = os.path.join(folder, "master-keys")
+        with open(self.master_keys, "wb") as file:
+            file.write(base64.b64encode(b"k" * 32))
+        os.chmod(self.master_keys, 0o600)
         self.certificate = self.make_certificate()
         self.processes = [
             Process(
@@ -436,6 +440,7 @@ class TwoCells:
             "listen": at(self.grpc),
             "peer_listen": at(self.peers),
             "access_keys": self.keys,
+            "master_keys": self.master_keys,
             "iterator_secret": "of-the-test",
             "kinesis": {"listen": at(self.kinesis)},
             "operations": {"listen": at(self.operations)},

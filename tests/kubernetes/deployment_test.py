@@ -23,14 +23,15 @@ REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 
 class DeploymentTest(unittest.TestCase):
     def make_secrets(self, instructions):
-        """Runs the `trireme cert` and `trireme key` commands of the instructions."""
+        """Runs the commands of the instructions that create certificates and keys."""
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         lines = re.sub(r"\\\n#?", "", instructions)
-        commands = re.findall(r"^[# ]*(trireme (?:cert|key generate).*)", lines, re.M)
+        creates = r"^[# ]*((?:trireme (?:cert|key generate)|openssl rand).*)"
+        commands = re.findall(creates, lines, re.M)
         subprocess.run(
             ["bash", "-euc", "\n".join(commands)],
             cwd=directory,
-            env={"PATH": str(BINARIES)},
+            env={"PATH": f"{BINARIES}:{os.defpath}"},
             executable="/bin/bash",
             stdout=subprocess.DEVNULL,
             check=True,

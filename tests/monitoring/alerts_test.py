@@ -81,6 +81,7 @@ CASES = [
     lasting("TierFailing", problem("tier_failing", 3)),
     lasting("TierUploadLag", problem("tier_upload_lag", 3)),
     lasting("ClockSkew", problem("clock_skew", 3)),
+    lasting("DataKeysUnprotected", problem("data_keys_unprotected")),
     lasting("MasterKeyMissing", problem("master_key_missing", 3)),
     lasting("AccessSecretsLocked", problem("secrets_locked", 3)),
     lasting("CertificateExpiresSoon", problem("certificate_expiring", 3)),

@@ -104,6 +104,7 @@ def all_routes():
         service, name = method.split("/")
         if full_name.startswith("trireme."):
             operation = re.sub("PutRecordsStream|ReleaseProducer", "PutRecords", name)
+            operation = operation.replace("CreateEncrypted", "Create")
             action = f"{PREFIXES.get(service, 'trireme')}:{operation}"
             routes.append(Route("grpc", action, method))
             if name not in STREAMING:
@@ -209,6 +210,8 @@ class AuthorizationTest(ProductionTest):
 
     @staticmethod
     def also_needed(route):
+        if route.method == "Streams/CreateEncryptedStream":
+            return ["StartStreamEncryption"]
         return {
             "kinesis:CreateQueue": ["AssociateStreamsWithQueue"],
             "kinesis:CreateChannel": ["AssociateStreamsWithChannel"],

@@ -128,6 +128,7 @@ def grpc_examples(tenant):
     new_role = {"user_name": NEW_NAME, "policy": POLICY}
     special = {
         "CreateStream": {"stream_name": NEW_NAME},
+        "CreateEncryptedStream": {"stream_name": NEW_NAME},
         "CreateSchema": {"schema_name": NEW_NAME},
         "CreateChannel": {"settings": {"bucket": tenant.name}},
         "RegisterStreamConsumer": {"consumer_name": NEW_NAME},

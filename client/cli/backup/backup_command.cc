@@ -63,6 +63,8 @@ int CreateBackup(Session& session, client::Client& client,
     Warn(session,
          absl::StrCat("cannot remove leftover objects from the backup: ",
                       added->cleanup.message()));
+  for (const std::string& sentence : added->left_out_secrets)
+    Warn(session, sentence);
   // The status shows the last run that was complete.
   const absl::Status recorded =
       added->holes.empty() ? client.RecordBackup(run.name) : absl::OkStatus();
@@ -77,7 +79,8 @@ int CreateBackup(Session& session, client::Client& client,
        {"Bytes", run.bytes()},
        {"IsIncremental", added->is_incremental},
        {"ResumedBytes", added->resumed_bytes},
-       {"Holes", added->holes}},
+       {"Holes", added->holes},
+       {"LeftOutSecrets", added->left_out_secrets}},
       absl::StrCat(
           "backed up ", FormatBytes(run.bytes()), " to ",
           (*store)->PathOf(run.name),
@@ -119,6 +122,9 @@ Examples:
       "create", "Back up everything that is new since the last run");
   create->footer(R"(
 If the previous run was interrupted, the command resumes it.
+
+A run has no secret in plaintext. Without a master key, it leaves out the access
+keys, and the command fails if the cluster has an encrypted stream.
 
 Exit code 5 means that the run has holes, because objects in the tier are
 missing or corrupt. It has all other records. Once the objects are back, the

@@ -401,6 +401,7 @@ The cluster is healthy when all of these hold. Each one that does not is
 printed on a line that starts with "problem:".
   - Every node is up, can reach the others, and has enough free disk space.
   - No node has an expired certificate or lacks the master key of an access key.
+  - No data key is stored in plaintext. --wait and --self ignore this.
   - Every replication group has a leader.
   - No disk hangs, no store is corrupt, and no clock is off.
   - Every replica is up to date, and none lags by more than --max-lag.

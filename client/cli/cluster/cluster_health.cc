@@ -24,10 +24,11 @@ std::vector<v1::Problem> ProblemsOf(const v1::GetClusterStatusResponse& status,
     if (problem.kind() == kReplicaLagProblem || !status.has_problems())
       problems.push_back(problem);
   }
-  // Such a check must not hold up the upgrade that ends this problem.
+  // Such a check must not hold up the restarts that end these problems.
   if (scope.only_answering || scope.only_nodes) {
     std::erase_if(problems, [](const v1::Problem& problem) {
-      return problem.kind() == kProducersProblem;
+      return problem.kind() == kProducersProblem ||
+             problem.kind() == kUnprotectedProblem;
     });
   }
   if (!scope.only_answering) return problems;

@@ -30,6 +30,7 @@ struct StreamOptions {
   int warm_mibps = -1;       // -1: none.
   int record_kib = 0;        // 0: the default.
   v1::UpdateStreamRetentionRequest retention;
+  bool encrypt = false;
   bool wait = false;
   bool enforce_consumer_deletion = false;
 };
@@ -95,7 +96,9 @@ int Create(Session& session, const StreamOptions& options) {
   }
   request.set_record_distribution_strategy(
       ParseDistribution(options.distribution));
-  absl::Status status = (*client)->CreateStream(request);
+  absl::Status status = options.encrypt
+                            ? (*client)->CreateEncryptedStream(request)
+                            : (*client)->CreateStream(request);
   if (status.ok() &&
       (ChangesPeriod(options) || options.retention.size_limit_bytes() != 0 ||
        options.retention.when_full() == v1::REJECT_PUTS)) {
@@ -267,7 +270,7 @@ this step fails, the stream remains and the error says how to finish.
 Examples:
   trireme stream create orders --shards 4 --retention 7d --wait
   trireme stream create logs --retention 6h --max-size 50GiB
-  trireme stream create orders --tags team=billing
+  trireme stream create orders --encrypt --tags team=billing
   trireme stream create clicks --stream-mode ON_DEMAND
 )";
 
@@ -309,6 +312,9 @@ void AddCreateStream(CLI::App& stream, Session& session) {
       ->check(InRange(1'024, 10'240));
   AddTagsOption(*create, "--tags", options->tags,
                 "Tags of the stream, up to 50");
+  create->add_flag("--encrypt", options->encrypt,
+                   "Encrypt all of the stream's records at rest. The nodes "
+                   "need a master key");
   create->add_flag("--wait", options->wait, "Wait until the stream is ACTIVE");
   create->callback([&session, options] {
     session.command = [&session, options] { return Create(session, *options); };

@@ -1808,9 +1808,11 @@ type GetClusterStatusResponse struct {
 	// The responding node's master keys. A node below format level 3 omits it.
 	MasterKeys *MasterKeyIds `protobuf:"bytes,13,opt,name=master_keys,json=masterKeys,proto3" json:"master_keys,omitempty"`
 	// What is wrong with the cluster. A node below format level 4 omits it.
-	Problems      *ProblemList `protobuf:"bytes,14,opt,name=problems,proto3" json:"problems,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Problems *ProblemList `protobuf:"bytes,14,opt,name=problems,proto3" json:"problems,omitempty"`
+	// The streams that have a data key which no master key protects.
+	UnprotectedStreams []string `protobuf:"bytes,15,rep,name=unprotected_streams,json=unprotectedStreams,proto3" json:"unprotected_streams,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *GetClusterStatusResponse) Reset() {
@@ -1937,6 +1939,13 @@ func (x *GetClusterStatusResponse) GetMasterKeys() *MasterKeyIds {
 func (x *GetClusterStatusResponse) GetProblems() *ProblemList {
 	if x != nil {
 		return x.Problems
+	}
+	return nil
+}
+
+func (x *GetClusterStatusResponse) GetUnprotectedStreams() []string {
+	if x != nil {
+		return x.UnprotectedStreams
 	}
 	return nil
 }
@@ -3503,7 +3512,7 @@ const file_trireme_v1_cluster_proto_rawDesc = "" +
 	"\rmaster_key_id\x18\x02 \x01(\tR\vmasterKeyId\x124\n" +
 	"\x16rewrapped_secret_count\x18\x03 \x01(\x04R\x14rewrappedSecretCount\"F\n" +
 	"\x17GetClusterStatusRequest\x12+\n" +
-	"\x11without_placement\x18\x01 \x01(\bR\x10withoutPlacement\"\xab\x05\n" +
+	"\x11without_placement\x18\x01 \x01(\bR\x10withoutPlacement\"\xdc\x05\n" +
 	"\x18GetClusterStatusResponse\x12,\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x16.trireme.v1.NodeStatusR\x05nodes\x12/\n" +
 	"\x06groups\x18\x02 \x03(\v2\x17.trireme.v1.GroupStatusR\x06groups\x12!\n" +
@@ -3523,7 +3532,8 @@ const file_trireme_v1_cluster_proto_rawDesc = "" +
 	"lastBackup\x129\n" +
 	"\vmaster_keys\x18\r \x01(\v2\x18.trireme.v1.MasterKeyIdsR\n" +
 	"masterKeys\x123\n" +
-	"\bproblems\x18\x0e \x01(\v2\x17.trireme.v1.ProblemListR\bproblems\"8\n" +
+	"\bproblems\x18\x0e \x01(\v2\x17.trireme.v1.ProblemListR\bproblems\x12/\n" +
+	"\x13unprotected_streams\x18\x0f \x03(\tR\x12unprotectedStreams\"8\n" +
 	"\vProblemList\x12)\n" +
 	"\x05items\x18\x01 \x03(\v2\x13.trireme.v1.ProblemR\x05items\"\x80\x01\n" +
 	"\aProblem\x12\x12\n" +

@@ -4594,9 +4594,10 @@ const file_trireme_v1_streams_proto_rawDesc = "" +
 	"\x1aSCALING_ACTION_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSPLIT_SHARD\x10\x01\x12\x10\n" +
 	"\fMERGE_SHARDS\x10\x02\x12\x16\n" +
-	"\x12UPDATE_SHARD_COUNT\x10\x032\xd5\x1e\n" +
+	"\x12UPDATE_SHARD_COUNT\x10\x032\xb1\x1f\n" +
 	"\aStreams\x12Q\n" +
-	"\fCreateStream\x12\x1f.trireme.v1.CreateStreamRequest\x1a .trireme.v1.CreateStreamResponse\x12Q\n" +
+	"\fCreateStream\x12\x1f.trireme.v1.CreateStreamRequest\x1a .trireme.v1.CreateStreamResponse\x12Z\n" +
+	"\x15CreateEncryptedStream\x12\x1f.trireme.v1.CreateStreamRequest\x1a .trireme.v1.CreateStreamResponse\x12Q\n" +
 	"\fDeleteStream\x12\x1f.trireme.v1.DeleteStreamRequest\x1a .trireme.v1.DeleteStreamResponse\x12W\n" +
 	"\x0eDescribeStream\x12!.trireme.v1.DescribeStreamRequest\x1a\".trireme.v1.DescribeStreamResponse\x12l\n" +
 	"\x15DescribeStreamSummary\x12(.trireme.v1.DescribeStreamSummaryRequest\x1a).trireme.v1.DescribeStreamSummaryResponse\x12N\n" +
@@ -4814,83 +4815,85 @@ var file_trireme_v1_streams_proto_depIdxs = []int32{
 	76,  // 51: trireme.v1.ShardFilter.timestamp:type_name -> google.protobuf.Timestamp
 	6,   // 52: trireme.v1.ListShardsResponse.shards:type_name -> trireme.v1.Shard
 	8,   // 53: trireme.v1.Streams.CreateStream:input_type -> trireme.v1.CreateStreamRequest
-	10,  // 54: trireme.v1.Streams.DeleteStream:input_type -> trireme.v1.DeleteStreamRequest
-	12,  // 55: trireme.v1.Streams.DescribeStream:input_type -> trireme.v1.DescribeStreamRequest
-	16,  // 56: trireme.v1.Streams.DescribeStreamSummary:input_type -> trireme.v1.DescribeStreamSummaryRequest
-	19,  // 57: trireme.v1.Streams.ListStreams:input_type -> trireme.v1.ListStreamsRequest
-	66,  // 58: trireme.v1.Streams.ListShards:input_type -> trireme.v1.ListShardsRequest
-	22,  // 59: trireme.v1.Streams.SplitShard:input_type -> trireme.v1.SplitShardRequest
-	24,  // 60: trireme.v1.Streams.MergeShards:input_type -> trireme.v1.MergeShardsRequest
-	26,  // 61: trireme.v1.Streams.UpdateShardCount:input_type -> trireme.v1.UpdateShardCountRequest
-	80,  // 62: trireme.v1.Streams.UpdateStreamMode:input_type -> trireme.v1.UpdateStreamModeRequest
-	81,  // 63: trireme.v1.Streams.UpdateStreamWarmThroughput:input_type -> trireme.v1.UpdateStreamWarmThroughputRequest
-	38,  // 64: trireme.v1.Streams.ListScalingDecisions:input_type -> trireme.v1.ListScalingDecisionsRequest
-	82,  // 65: trireme.v1.Streams.UpdateStreamRecordDistributionStrategy:input_type -> trireme.v1.UpdateStreamRecordDistributionStrategyRequest
-	28,  // 66: trireme.v1.Streams.UpdateMaxRecordSize:input_type -> trireme.v1.UpdateMaxRecordSizeRequest
-	30,  // 67: trireme.v1.Streams.IncreaseStreamRetentionPeriod:input_type -> trireme.v1.IncreaseStreamRetentionPeriodRequest
-	32,  // 68: trireme.v1.Streams.DecreaseStreamRetentionPeriod:input_type -> trireme.v1.DecreaseStreamRetentionPeriodRequest
-	34,  // 69: trireme.v1.Streams.UpdateStreamRetention:input_type -> trireme.v1.UpdateStreamRetentionRequest
-	36,  // 70: trireme.v1.Streams.TrimStream:input_type -> trireme.v1.TrimStreamRequest
-	41,  // 71: trireme.v1.Streams.DescribeLimits:input_type -> trireme.v1.DescribeLimitsRequest
-	44,  // 72: trireme.v1.Streams.AddTagsToStream:input_type -> trireme.v1.AddTagsToStreamRequest
-	46,  // 73: trireme.v1.Streams.RemoveTagsFromStream:input_type -> trireme.v1.RemoveTagsFromStreamRequest
-	48,  // 74: trireme.v1.Streams.ListTagsForStream:input_type -> trireme.v1.ListTagsForStreamRequest
-	58,  // 75: trireme.v1.Streams.RegisterStreamConsumer:input_type -> trireme.v1.RegisterStreamConsumerRequest
-	60,  // 76: trireme.v1.Streams.DeregisterStreamConsumer:input_type -> trireme.v1.DeregisterStreamConsumerRequest
-	62,  // 77: trireme.v1.Streams.DescribeStreamConsumer:input_type -> trireme.v1.DescribeStreamConsumerRequest
-	64,  // 78: trireme.v1.Streams.ListStreamConsumers:input_type -> trireme.v1.ListStreamConsumersRequest
-	50,  // 79: trireme.v1.Streams.TagResource:input_type -> trireme.v1.TagResourceRequest
-	52,  // 80: trireme.v1.Streams.UntagResource:input_type -> trireme.v1.UntagResourceRequest
-	54,  // 81: trireme.v1.Streams.ListTagsForResource:input_type -> trireme.v1.ListTagsForResourceRequest
-	83,  // 82: trireme.v1.Streams.EnableEnhancedMonitoring:input_type -> trireme.v1.EnableEnhancedMonitoringRequest
-	84,  // 83: trireme.v1.Streams.DisableEnhancedMonitoring:input_type -> trireme.v1.DisableEnhancedMonitoringRequest
-	85,  // 84: trireme.v1.Streams.StartStreamEncryption:input_type -> trireme.v1.StartStreamEncryptionRequest
-	86,  // 85: trireme.v1.Streams.StopStreamEncryption:input_type -> trireme.v1.StopStreamEncryptionRequest
-	87,  // 86: trireme.v1.Streams.PutResourcePolicy:input_type -> trireme.v1.PutResourcePolicyRequest
-	88,  // 87: trireme.v1.Streams.GetResourcePolicy:input_type -> trireme.v1.GetResourcePolicyRequest
-	89,  // 88: trireme.v1.Streams.DeleteResourcePolicy:input_type -> trireme.v1.DeleteResourcePolicyRequest
-	90,  // 89: trireme.v1.Streams.DescribeAccountSettings:input_type -> trireme.v1.DescribeAccountSettingsRequest
-	91,  // 90: trireme.v1.Streams.UpdateAccountSettings:input_type -> trireme.v1.UpdateAccountSettingsRequest
-	9,   // 91: trireme.v1.Streams.CreateStream:output_type -> trireme.v1.CreateStreamResponse
-	11,  // 92: trireme.v1.Streams.DeleteStream:output_type -> trireme.v1.DeleteStreamResponse
-	13,  // 93: trireme.v1.Streams.DescribeStream:output_type -> trireme.v1.DescribeStreamResponse
-	17,  // 94: trireme.v1.Streams.DescribeStreamSummary:output_type -> trireme.v1.DescribeStreamSummaryResponse
-	20,  // 95: trireme.v1.Streams.ListStreams:output_type -> trireme.v1.ListStreamsResponse
-	68,  // 96: trireme.v1.Streams.ListShards:output_type -> trireme.v1.ListShardsResponse
-	23,  // 97: trireme.v1.Streams.SplitShard:output_type -> trireme.v1.SplitShardResponse
-	25,  // 98: trireme.v1.Streams.MergeShards:output_type -> trireme.v1.MergeShardsResponse
-	27,  // 99: trireme.v1.Streams.UpdateShardCount:output_type -> trireme.v1.UpdateShardCountResponse
-	92,  // 100: trireme.v1.Streams.UpdateStreamMode:output_type -> trireme.v1.UpdateStreamModeResponse
-	93,  // 101: trireme.v1.Streams.UpdateStreamWarmThroughput:output_type -> trireme.v1.UpdateStreamWarmThroughputResponse
-	40,  // 102: trireme.v1.Streams.ListScalingDecisions:output_type -> trireme.v1.ListScalingDecisionsResponse
-	94,  // 103: trireme.v1.Streams.UpdateStreamRecordDistributionStrategy:output_type -> trireme.v1.UpdateStreamRecordDistributionStrategyResponse
-	29,  // 104: trireme.v1.Streams.UpdateMaxRecordSize:output_type -> trireme.v1.UpdateMaxRecordSizeResponse
-	31,  // 105: trireme.v1.Streams.IncreaseStreamRetentionPeriod:output_type -> trireme.v1.IncreaseStreamRetentionPeriodResponse
-	33,  // 106: trireme.v1.Streams.DecreaseStreamRetentionPeriod:output_type -> trireme.v1.DecreaseStreamRetentionPeriodResponse
-	35,  // 107: trireme.v1.Streams.UpdateStreamRetention:output_type -> trireme.v1.UpdateStreamRetentionResponse
-	37,  // 108: trireme.v1.Streams.TrimStream:output_type -> trireme.v1.TrimStreamResponse
-	42,  // 109: trireme.v1.Streams.DescribeLimits:output_type -> trireme.v1.DescribeLimitsResponse
-	45,  // 110: trireme.v1.Streams.AddTagsToStream:output_type -> trireme.v1.AddTagsToStreamResponse
-	47,  // 111: trireme.v1.Streams.RemoveTagsFromStream:output_type -> trireme.v1.RemoveTagsFromStreamResponse
-	49,  // 112: trireme.v1.Streams.ListTagsForStream:output_type -> trireme.v1.ListTagsForStreamResponse
-	59,  // 113: trireme.v1.Streams.RegisterStreamConsumer:output_type -> trireme.v1.RegisterStreamConsumerResponse
-	61,  // 114: trireme.v1.Streams.DeregisterStreamConsumer:output_type -> trireme.v1.DeregisterStreamConsumerResponse
-	63,  // 115: trireme.v1.Streams.DescribeStreamConsumer:output_type -> trireme.v1.DescribeStreamConsumerResponse
-	65,  // 116: trireme.v1.Streams.ListStreamConsumers:output_type -> trireme.v1.ListStreamConsumersResponse
-	51,  // 117: trireme.v1.Streams.TagResource:output_type -> trireme.v1.TagResourceResponse
-	53,  // 118: trireme.v1.Streams.UntagResource:output_type -> trireme.v1.UntagResourceResponse
-	55,  // 119: trireme.v1.Streams.ListTagsForResource:output_type -> trireme.v1.ListTagsForResourceResponse
-	95,  // 120: trireme.v1.Streams.EnableEnhancedMonitoring:output_type -> trireme.v1.EnableEnhancedMonitoringResponse
-	96,  // 121: trireme.v1.Streams.DisableEnhancedMonitoring:output_type -> trireme.v1.DisableEnhancedMonitoringResponse
-	97,  // 122: trireme.v1.Streams.StartStreamEncryption:output_type -> trireme.v1.StartStreamEncryptionResponse
-	98,  // 123: trireme.v1.Streams.StopStreamEncryption:output_type -> trireme.v1.StopStreamEncryptionResponse
-	99,  // 124: trireme.v1.Streams.PutResourcePolicy:output_type -> trireme.v1.PutResourcePolicyResponse
-	100, // 125: trireme.v1.Streams.GetResourcePolicy:output_type -> trireme.v1.GetResourcePolicyResponse
-	101, // 126: trireme.v1.Streams.DeleteResourcePolicy:output_type -> trireme.v1.DeleteResourcePolicyResponse
-	102, // 127: trireme.v1.Streams.DescribeAccountSettings:output_type -> trireme.v1.DescribeAccountSettingsResponse
-	103, // 128: trireme.v1.Streams.UpdateAccountSettings:output_type -> trireme.v1.UpdateAccountSettingsResponse
-	91,  // [91:129] is the sub-list for method output_type
-	53,  // [53:91] is the sub-list for method input_type
+	8,   // 54: trireme.v1.Streams.CreateEncryptedStream:input_type -> trireme.v1.CreateStreamRequest
+	10,  // 55: trireme.v1.Streams.DeleteStream:input_type -> trireme.v1.DeleteStreamRequest
+	12,  // 56: trireme.v1.Streams.DescribeStream:input_type -> trireme.v1.DescribeStreamRequest
+	16,  // 57: trireme.v1.Streams.DescribeStreamSummary:input_type -> trireme.v1.DescribeStreamSummaryRequest
+	19,  // 58: trireme.v1.Streams.ListStreams:input_type -> trireme.v1.ListStreamsRequest
+	66,  // 59: trireme.v1.Streams.ListShards:input_type -> trireme.v1.ListShardsRequest
+	22,  // 60: trireme.v1.Streams.SplitShard:input_type -> trireme.v1.SplitShardRequest
+	24,  // 61: trireme.v1.Streams.MergeShards:input_type -> trireme.v1.MergeShardsRequest
+	26,  // 62: trireme.v1.Streams.UpdateShardCount:input_type -> trireme.v1.UpdateShardCountRequest
+	80,  // 63: trireme.v1.Streams.UpdateStreamMode:input_type -> trireme.v1.UpdateStreamModeRequest
+	81,  // 64: trireme.v1.Streams.UpdateStreamWarmThroughput:input_type -> trireme.v1.UpdateStreamWarmThroughputRequest
+	38,  // 65: trireme.v1.Streams.ListScalingDecisions:input_type -> trireme.v1.ListScalingDecisionsRequest
+	82,  // 66: trireme.v1.Streams.UpdateStreamRecordDistributionStrategy:input_type -> trireme.v1.UpdateStreamRecordDistributionStrategyRequest
+	28,  // 67: trireme.v1.Streams.UpdateMaxRecordSize:input_type -> trireme.v1.UpdateMaxRecordSizeRequest
+	30,  // 68: trireme.v1.Streams.IncreaseStreamRetentionPeriod:input_type -> trireme.v1.IncreaseStreamRetentionPeriodRequest
+	32,  // 69: trireme.v1.Streams.DecreaseStreamRetentionPeriod:input_type -> trireme.v1.DecreaseStreamRetentionPeriodRequest
+	34,  // 70: trireme.v1.Streams.UpdateStreamRetention:input_type -> trireme.v1.UpdateStreamRetentionRequest
+	36,  // 71: trireme.v1.Streams.TrimStream:input_type -> trireme.v1.TrimStreamRequest
+	41,  // 72: trireme.v1.Streams.DescribeLimits:input_type -> trireme.v1.DescribeLimitsRequest
+	44,  // 73: trireme.v1.Streams.AddTagsToStream:input_type -> trireme.v1.AddTagsToStreamRequest
+	46,  // 74: trireme.v1.Streams.RemoveTagsFromStream:input_type -> trireme.v1.RemoveTagsFromStreamRequest
+	48,  // 75: trireme.v1.Streams.ListTagsForStream:input_type -> trireme.v1.ListTagsForStreamRequest
+	58,  // 76: trireme.v1.Streams.RegisterStreamConsumer:input_type -> trireme.v1.RegisterStreamConsumerRequest
+	60,  // 77: trireme.v1.Streams.DeregisterStreamConsumer:input_type -> trireme.v1.DeregisterStreamConsumerRequest
+	62,  // 78: trireme.v1.Streams.DescribeStreamConsumer:input_type -> trireme.v1.DescribeStreamConsumerRequest
+	64,  // 79: trireme.v1.Streams.ListStreamConsumers:input_type -> trireme.v1.ListStreamConsumersRequest
+	50,  // 80: trireme.v1.Streams.TagResource:input_type -> trireme.v1.TagResourceRequest
+	52,  // 81: trireme.v1.Streams.UntagResource:input_type -> trireme.v1.UntagResourceRequest
+	54,  // 82: trireme.v1.Streams.ListTagsForResource:input_type -> trireme.v1.ListTagsForResourceRequest
+	83,  // 83: trireme.v1.Streams.EnableEnhancedMonitoring:input_type -> trireme.v1.EnableEnhancedMonitoringRequest
+	84,  // 84: trireme.v1.Streams.DisableEnhancedMonitoring:input_type -> trireme.v1.DisableEnhancedMonitoringRequest
+	85,  // 85: trireme.v1.Streams.StartStreamEncryption:input_type -> trireme.v1.StartStreamEncryptionRequest
+	86,  // 86: trireme.v1.Streams.StopStreamEncryption:input_type -> trireme.v1.StopStreamEncryptionRequest
+	87,  // 87: trireme.v1.Streams.PutResourcePolicy:input_type -> trireme.v1.PutResourcePolicyRequest
+	88,  // 88: trireme.v1.Streams.GetResourcePolicy:input_type -> trireme.v1.GetResourcePolicyRequest
+	89,  // 89: trireme.v1.Streams.DeleteResourcePolicy:input_type -> trireme.v1.DeleteResourcePolicyRequest
+	90,  // 90: trireme.v1.Streams.DescribeAccountSettings:input_type -> trireme.v1.DescribeAccountSettingsRequest
+	91,  // 91: trireme.v1.Streams.UpdateAccountSettings:input_type -> trireme.v1.UpdateAccountSettingsRequest
+	9,   // 92: trireme.v1.Streams.CreateStream:output_type -> trireme.v1.CreateStreamResponse
+	9,   // 93: trireme.v1.Streams.CreateEncryptedStream:output_type -> trireme.v1.CreateStreamResponse
+	11,  // 94: trireme.v1.Streams.DeleteStream:output_type -> trireme.v1.DeleteStreamResponse
+	13,  // 95: trireme.v1.Streams.DescribeStream:output_type -> trireme.v1.DescribeStreamResponse
+	17,  // 96: trireme.v1.Streams.DescribeStreamSummary:output_type -> trireme.v1.DescribeStreamSummaryResponse
+	20,  // 97: trireme.v1.Streams.ListStreams:output_type -> trireme.v1.ListStreamsResponse
+	68,  // 98: trireme.v1.Streams.ListShards:output_type -> trireme.v1.ListShardsResponse
+	23,  // 99: trireme.v1.Streams.SplitShard:output_type -> trireme.v1.SplitShardResponse
+	25,  // 100: trireme.v1.Streams.MergeShards:output_type -> trireme.v1.MergeShardsResponse
+	27,  // 101: trireme.v1.Streams.UpdateShardCount:output_type -> trireme.v1.UpdateShardCountResponse
+	92,  // 102: trireme.v1.Streams.UpdateStreamMode:output_type -> trireme.v1.UpdateStreamModeResponse
+	93,  // 103: trireme.v1.Streams.UpdateStreamWarmThroughput:output_type -> trireme.v1.UpdateStreamWarmThroughputResponse
+	40,  // 104: trireme.v1.Streams.ListScalingDecisions:output_type -> trireme.v1.ListScalingDecisionsResponse
+	94,  // 105: trireme.v1.Streams.UpdateStreamRecordDistributionStrategy:output_type -> trireme.v1.UpdateStreamRecordDistributionStrategyResponse
+	29,  // 106: trireme.v1.Streams.UpdateMaxRecordSize:output_type -> trireme.v1.UpdateMaxRecordSizeResponse
+	31,  // 107: trireme.v1.Streams.IncreaseStreamRetentionPeriod:output_type -> trireme.v1.IncreaseStreamRetentionPeriodResponse
+	33,  // 108: trireme.v1.Streams.DecreaseStreamRetentionPeriod:output_type -> trireme.v1.DecreaseStreamRetentionPeriodResponse
+	35,  // 109: trireme.v1.Streams.UpdateStreamRetention:output_type -> trireme.v1.UpdateStreamRetentionResponse
+	37,  // 110: trireme.v1.Streams.TrimStream:output_type -> trireme.v1.TrimStreamResponse
+	42,  // 111: trireme.v1.Streams.DescribeLimits:output_type -> trireme.v1.DescribeLimitsResponse
+	45,  // 112: trireme.v1.Streams.AddTagsToStream:output_type -> trireme.v1.AddTagsToStreamResponse
+	47,  // 113: trireme.v1.Streams.RemoveTagsFromStream:output_type -> trireme.v1.RemoveTagsFromStreamResponse
+	49,  // 114: trireme.v1.Streams.ListTagsForStream:output_type -> trireme.v1.ListTagsForStreamResponse
+	59,  // 115: trireme.v1.Streams.RegisterStreamConsumer:output_type -> trireme.v1.RegisterStreamConsumerResponse
+	61,  // 116: trireme.v1.Streams.DeregisterStreamConsumer:output_type -> trireme.v1.DeregisterStreamConsumerResponse
+	63,  // 117: trireme.v1.Streams.DescribeStreamConsumer:output_type -> trireme.v1.DescribeStreamConsumerResponse
+	65,  // 118: trireme.v1.Streams.ListStreamConsumers:output_type -> trireme.v1.ListStreamConsumersResponse
+	51,  // 119: trireme.v1.Streams.TagResource:output_type -> trireme.v1.TagResourceResponse
+	53,  // 120: trireme.v1.Streams.UntagResource:output_type -> trireme.v1.UntagResourceResponse
+	55,  // 121: trireme.v1.Streams.ListTagsForResource:output_type -> trireme.v1.ListTagsForResourceResponse
+	95,  // 122: trireme.v1.Streams.EnableEnhancedMonitoring:output_type -> trireme.v1.EnableEnhancedMonitoringResponse
+	96,  // 123: trireme.v1.Streams.DisableEnhancedMonitoring:output_type -> trireme.v1.DisableEnhancedMonitoringResponse
+	97,  // 124: trireme.v1.Streams.StartStreamEncryption:output_type -> trireme.v1.StartStreamEncryptionResponse
+	98,  // 125: trireme.v1.Streams.StopStreamEncryption:output_type -> trireme.v1.StopStreamEncryptionResponse
+	99,  // 126: trireme.v1.Streams.PutResourcePolicy:output_type -> trireme.v1.PutResourcePolicyResponse
+	100, // 127: trireme.v1.Streams.GetResourcePolicy:output_type -> trireme.v1.GetResourcePolicyResponse
+	101, // 128: trireme.v1.Streams.DeleteResourcePolicy:output_type -> trireme.v1.DeleteResourcePolicyResponse
+	102, // 129: trireme.v1.Streams.DescribeAccountSettings:output_type -> trireme.v1.DescribeAccountSettingsResponse
+	103, // 130: trireme.v1.Streams.UpdateAccountSettings:output_type -> trireme.v1.UpdateAccountSettingsResponse
+	92,  // [92:131] is the sub-list for method output_type
+	53,  // [53:92] is the sub-list for method input_type
 	53,  // [53:53] is the sub-list for extension type_name
 	53,  // [53:53] is the sub-list for extension extendee
 	0,   // [0:53] is the sub-list for field type_name

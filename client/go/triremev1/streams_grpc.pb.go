@@ -24,6 +24,7 @@ const _ = grpc.SupportPackageIsVersion9
 
 const (
 	Streams_CreateStream_FullMethodName                           = "/trireme.v1.Streams/CreateStream"
+	Streams_CreateEncryptedStream_FullMethodName                  = "/trireme.v1.Streams/CreateEncryptedStream"
 	Streams_DeleteStream_FullMethodName                           = "/trireme.v1.Streams/DeleteStream"
 	Streams_DescribeStream_FullMethodName                         = "/trireme.v1.Streams/DescribeStream"
 	Streams_DescribeStreamSummary_FullMethodName                  = "/trireme.v1.Streams/DescribeStreamSummary"
@@ -72,6 +73,12 @@ type StreamsClient interface {
 	// being deleted); LimitExceededException beyond 5 streams CREATING at a time
 	// or 10,000 shards in the cluster.
 	CreateStream(ctx context.Context, in *CreateStreamRequest, opts ...grpc.CallOption) (*CreateStreamResponse, error)
+	// Like CreateStream, but the stream is
+	// [encrypted](docs/operate/encryption.md) from its first record on. It also
+	// needs the permission `kinesis:StartStreamEncryption`. It fails with
+	// KMSNotFoundException if a node has no master key, and with
+	// ResourceInUseException until all nodes run release 0.5.
+	CreateEncryptedStream(ctx context.Context, in *CreateStreamRequest, opts ...grpc.CallOption) (*CreateStreamResponse, error)
 	// Starts the deletion of a stream and all its records; it is DELETING, then
 	// gone. ResourceInUseException when it has registered consumers, unless
 	// their deletion is enforced.
@@ -176,6 +183,16 @@ func (c *streamsClient) CreateStream(ctx context.Context, in *CreateStreamReques
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CreateStreamResponse)
 	err := c.cc.Invoke(ctx, Streams_CreateStream_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *streamsClient) CreateEncryptedStream(ctx context.Context, in *CreateStreamRequest, opts ...grpc.CallOption) (*CreateStreamResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CreateStreamResponse)
+	err := c.cc.Invoke(ctx, Streams_CreateEncryptedStream_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -561,6 +578,12 @@ type StreamsServer interface {
 	// being deleted); LimitExceededException beyond 5 streams CREATING at a time
 	// or 10,000 shards in the cluster.
 	CreateStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error)
+	// Like CreateStream, but the stream is
+	// [encrypted](docs/operate/encryption.md) from its first record on. It also
+	// needs the permission `kinesis:StartStreamEncryption`. It fails with
+	// KMSNotFoundException if a node has no master key, and with
+	// ResourceInUseException until all nodes run release 0.5.
+	CreateEncryptedStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error)
 	// Starts the deletion of a stream and all its records; it is DELETING, then
 	// gone. ResourceInUseException when it has registered consumers, unless
 	// their deletion is enforced.
@@ -663,6 +686,9 @@ type UnimplementedStreamsServer struct{}
 
 func (UnimplementedStreamsServer) CreateStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CreateStream not implemented")
+}
+func (UnimplementedStreamsServer) CreateEncryptedStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CreateEncryptedStream not implemented")
 }
 func (UnimplementedStreamsServer) DeleteStream(context.Context, *DeleteStreamRequest) (*DeleteStreamResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteStream not implemented")
@@ -810,6 +836,24 @@ func _Streams_CreateStream_Handler(srv interface{}, ctx context.Context, dec fun
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(StreamsServer).CreateStream(ctx, req.(*CreateStreamRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Streams_CreateEncryptedStream_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CreateStreamRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).CreateEncryptedStream(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_CreateEncryptedStream_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).CreateEncryptedStream(ctx, req.(*CreateStreamRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1490,6 +1534,10 @@ var Streams_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CreateStream",
 			Handler:    _Streams_CreateStream_Handler,
+		},
+		{
+			MethodName: "CreateEncryptedStream",
+			Handler:    _Streams_CreateEncryptedStream_Handler,
 		},
 		{
 			MethodName: "DeleteStream",

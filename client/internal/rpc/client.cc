@@ -237,6 +237,13 @@ absl::Status Client::CreateStream(const v1::CreateStreamRequest& request) {
       .status();
 }
 
+absl::Status Client::CreateEncryptedStream(
+    const v1::CreateStreamRequest& request) {
+  return Call(Repeat::kWhenNotDone, &v1::Streams::Stub::CreateEncryptedStream,
+              request)
+      .status();
+}
+
 absl::Status Client::DeleteStream(absl::string_view name,
                                   bool enforce_consumer_deletion) {
   v1::DeleteStreamRequest request;

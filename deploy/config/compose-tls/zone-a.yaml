@@ -4,6 +4,7 @@ cluster: compose
 node: 1
 zone: zone-a
 data_dir: /var/lib/trireme
+master_keys: /etc/trireme/master-key/master-keys
 listen: 0.0.0.0:7420
 advertise: 127.0.0.1:7420   # The port that compose publishes on the host.
 peer_listen: 0.0.0.0:7425

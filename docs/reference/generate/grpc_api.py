@@ -58,7 +58,11 @@ ACTION_PREFIXES = {
     **dict.fromkeys(("Records", "Streams", "Queues", "Channels"), "kinesis"),
     "Schemas": "glue",
 }
-SAME_ACTION = dict.fromkeys(("PutRecordsStream", "ReleaseProducer"), "PutRecords")
+SAME_ACTION = {
+    "PutRecordsStream": "PutRecords",
+    "ReleaseProducer": "PutRecords",
+    "CreateEncryptedStream": "CreateStream",
+}
 # The values of ActsOn in server/access/api_operations.h.
 RESOURCES = {
     "kCluster": "`*`",

@@ -1,14 +1,10 @@
 #include "server/aws/firehose/stream_encryption_settings.h"
 
 #include "absl/strings/match.h"
+#include "server/base/encryption/master_keys.h"
 #include "storage/base/errors.h"
 
 namespace trireme {
-namespace {
-
-constexpr absl::string_view kOwnedKeyId = "alias/aws/kinesis";
-
-}  // namespace
 
 Shape EncryptionInputShape() {
   return Structure(
@@ -18,10 +14,10 @@ Shape EncryptionInputShape() {
 }
 
 absl::StatusOr<std::string> KeyIdOf(const std::optional<MessageView>& input) {
-  if (!input) return std::string(kOwnedKeyId);
+  if (!input) return std::string(kDefaultKmsKeyId);
   const absl::string_view arn = input->String("KeyARN");
   if (input->String("KeyType") == "AWS_OWNED_CMK") {
-    if (arn.empty()) return std::string(kOwnedKeyId);
+    if (arn.empty()) return std::string(kDefaultKmsKeyId);
     return MakeError(ErrorReason::kInvalidArgument,
                      "KeyARN needs the KeyType CUSTOMER_MANAGED_CMK");
   }
@@ -40,7 +36,7 @@ void WriteEncryption(absl::string_view key_id, bool is_changing,
   } else {
     writer->Key("Status").String(key_id.empty() ? "DISABLED" : "ENABLED");
   }
-  if (key_id == kOwnedKeyId) {
+  if (key_id == kDefaultKmsKeyId) {
     writer->Key("KeyType").String("AWS_OWNED_CMK");
   } else if (!key_id.empty()) {
     writer->Key("KeyType").String("CUSTOMER_MANAGED_CMK");

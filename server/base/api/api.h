@@ -179,6 +179,7 @@ struct CreateStreamRequest {
   StreamMode mode = StreamMode::kProvisioned;
   std::optional<int32_t> warm_mibps;
   RecordDistribution distribution = RecordDistribution::kUserPartitionKey;
+  bool encrypts = false;
 };
 struct DeleteStreamRequest {
   StreamAddress stream;

@@ -65,6 +65,38 @@ bool FeatureGate::AllUseMasterKey(absl::string_view id) const {
                          });
 }
 
+// A node that is down must not block new streams. Their keys are wrapped all
+// the same, and the status reports it if that node returns without the key.
+absl::Status FeatureGate::CheckCanEncrypt(const MasterKeys& own) const {
+  const auto has_none = [](NodeId node) {
+    return MakeError(
+        ErrorReason::kKmsNotFound,
+        absl::StrCat("cannot encrypt the stream: node ", node.value(),
+                     " has no master key; set `master_keys` to the same file "
+                     "on all nodes, and restart them one at a time (`openssl "
+                     "rand -base64 32` generates a key)"));
+  };
+  const NodeId self = replicas_->self();
+  if (own.current_id().empty()) return has_none(self);
+  for (const KnownNode& node : replicas_->KnownNodes()) {
+    const NodeReport& report = node.report;
+    // Nodes of format level 2 do not report their keys.
+    if (report.node == self || node.age > kSilenceMax ||
+        FormatLevelOf(report) < 3)
+      continue;
+    if (report.keys.master_key_id.empty()) return has_none(report.node);
+    if (own.Has(report.keys.master_key_id)) continue;
+    return MakeError(
+        ErrorReason::kKmsNotFound,
+        absl::StrCat("cannot encrypt the stream: node ", report.node.value(),
+                     " uses master key ", report.keys.master_key_id,
+                     ", which node ", self.value(),
+                     " lacks; give all nodes the same `master_keys`, and send "
+                     "SIGHUP"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status FeatureGate::CheckNoOtherMasterKey(absl::string_view id) const {
   for (const KnownNode& node : replicas_->KnownNodes()) {
     const std::string& other = node.report.keys.master_key_id;

@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "replication/replicas.h"
 #include "server/base/api/cluster_members.h"
+#include "server/base/encryption/master_keys.h"
 #include "storage/catalog/catalog.h"
 
 namespace trireme {
@@ -33,6 +34,9 @@ class FeatureGate {
   bool AllUseMasterKey(absl::string_view id) const;
   // ResourceInUse names a running node that has another current master key.
   absl::Status CheckNoOtherMasterKey(absl::string_view id) const;
+  // kKmsNotFound unless this node has a master key, and every running node uses
+  // one of `own`, which are this node's.
+  absl::Status CheckCanEncrypt(const MasterKeys& own) const;
   // Whether the cluster has recorded this format level for good.
   bool HasReached(uint32_t level) const {
     return catalog_->format_level() >= level;

@@ -281,6 +281,16 @@ void ReadSecurity(ConfigSection* section, bool insecure, NodeConfig* config) {
   }
 }
 
+void ReadEncryption(ConfigSection* section, NodeConfig* config) {
+  config->encrypts_new_streams = section->FlagOr("encrypt_new_streams", false);
+  if (!config->encrypts_new_streams || !config->master_keys.file.empty() ||
+      !config->master_keys.command.empty())
+    return;
+  section->AddError("encrypt_new_streams",
+                    "needs a master key; set `master_keys` or "
+                    "`master_keys_command` too");
+}
+
 void ReadIteratorSecret(ConfigSection* section, NodeConfig* config) {
   config->iterator_secret = section->TextOr("iterator_secret", "");
   if (!config->iterator_secret.empty() || !section->Has("iterator_secret"))
@@ -352,6 +362,7 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.log_level =
       section->Choice("log_level", {"info", "trace", "debug", "warn", "error"});
   ReadSecurity(section, insecure, &config);
+  ReadEncryption(section, &config);
   config.kinesis =
       ReadKinesis(section, !config.access_keys.empty(), config.insecure);
   config.operations =

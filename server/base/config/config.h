@@ -88,6 +88,7 @@ struct NodeConfig {
   std::string audit_log;  // A file; empty: the daemon's log.
   std::vector<IssuerConfig> oidc_issuers;
   MasterKeySource master_keys;
+  bool encrypts_new_streams = false;  // See BrokerOptions.
   bool insecure = false;
   std::optional<KinesisConfig> kinesis;
   std::optional<OperationsConfig> operations;

@@ -14,6 +14,14 @@
 
 namespace trireme {
 
+// What AWS clients see as the key of a stream whose encryption names none.
+inline constexpr absl::string_view kDefaultKmsKeyId = "alias/aws/kinesis";
+
+// For the errors of a restore that lacks a master key.
+inline constexpr absl::string_view kGeneratedMasterKeyHint =
+    " (`triremed --dev` keeps its key in the file master-keys of its data "
+    "directory, and Docker Compose in the volume master-key)";
+
 class MasterKeys {
  public:
   static constexpr size_t kKeysMax = 100;

@@ -52,6 +52,7 @@ const ApiOperation& OperationOf(absl::string_view service,
                                 absl::string_view method) {
   // A key that may only put must be able to close its producers.
   if (method == "ReleaseProducer") method = "PutRecords";
+  if (method == "CreateEncryptedStream") method = "CreateStream";
   const bool is_of_kinesis = absl::EndsWith(service, ".Records") ||
                              absl::EndsWith(service, ".Streams") ||
                              absl::EndsWith(service, ".Queues") ||

@@ -210,6 +210,9 @@ absl::Status ReadModes(const v1::CreateStreamRequest& message,
   return absl::OkStatus();
 }
 
+// Encryption has an RPC of its own, because a node of release 0.4 would ignore
+// a new field and create the stream without it.
+template <bool kEncrypts>
 void OnCreateStream(
     UnaryCallPtr<v1::CreateStreamRequest, v1::CreateStreamResponse> call,
     absl::Duration timeout) {
@@ -219,6 +222,14 @@ void OnCreateStream(
                               TagsOf(message)};
   if (absl::Status modes = ReadModes(message, &request); !modes.ok()) {
     return call->Reply(modes);
+  }
+  request.encrypts = kEncrypts;
+  Authorizer& authorizer = call->broker().authorizer();
+  if (kEncrypts && !authorizer.IsOpenToAll()) {
+    const absl::Status allowed = authorizer.Check(
+        call->caller(), DeclaredOperation("kinesis:StartStreamEncryption"),
+        AccessTargetOf(message, ActsOn::kStream));
+    if (!allowed.ok()) return call->Reply(allowed);
   }
   call->broker().streams().CreateStream(request, timeout,
                                         Acknowledge(std::move(call)));
@@ -518,7 +529,8 @@ void OnListTagsForResource(UnaryCallPtr<v1::ListTagsForResourceRequest,
 
 StreamsService::StreamsService(const ServedBroker* served)
     : ApiService("trireme.v1.Streams", served) {
-  Serve("CreateStream", OnCreateStream);
+  Serve("CreateStream", OnCreateStream<false>);
+  Serve("CreateEncryptedStream", OnCreateStream<true>);
   Serve("DeleteStream", OnDeleteStream);
   Serve("DescribeStream", OnDescribeStream);
   Serve("DescribeStreamSummary", OnDescribeStreamSummary);

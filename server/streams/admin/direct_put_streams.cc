@@ -55,7 +55,8 @@ absl::StatusOr<StreamId> DirectPutStreams::Create(
     return StreamId();
   }
   if (stream->status != StreamStatus::kActive) return StreamId();
-  if (source.kms_key_id().empty() || IsEncrypted(*stream)) return stream->id;
+  if (source.kms_key_id().empty() || stream->kms_key_id == source.kms_key_id())
+    return stream->id;
   const EncryptionRequest request{{name}, true, source.kms_key_id()};
   RETURN_IF_ERROR(Await<absl::Status>([&](auto done) {
     settings_->StartStreamEncryption(request, kDirectPutTimeout,

@@ -267,6 +267,8 @@ void SettingsOperations::StartStreamEncryption(const EncryptionRequest& request,
        compresses = request.compresses, deadline,
        done = std::move(done)](absl::StatusOr<StreamPtr> found) mutable {
         if (!found.ok()) return done(found.status());
+        if (absl::Status may = keys_->CheckCanEncrypt(); !may.ok())
+          return done(std::move(may));
         keys_->Ensure((*found)->id, deadline - clock_->MonotonicNow(),
                       [this, address, key_id, compresses, deadline,
                        done = std::move(done)](absl::Status made) mutable {
@@ -283,6 +285,15 @@ void SettingsOperations::StopStreamEncryption(const EncryptionRequest& request,
                                               StatusDone done) {
   absl::Status checked = CheckEncryption(request);
   if (!checked.ok()) return done(std::move(checked));
+  // Terraform stops the encryption of every stream whose resource omits it.
+  if (encrypts_new_streams_) {
+    return done(MakeError(
+        ErrorReason::kInvalidArgument,
+        "cannot stop the encryption, because the node has "
+        "`encrypt_new_streams: true`; remove that setting first, or declare "
+        "the encryption in the tool that manages the stream, such as "
+        "Terraform"));
+  }
   SetKey(request.stream, "", std::nullopt, timeout, std::move(done));
 }
 

@@ -33,13 +33,15 @@ class SettingsOperations {
   // All pointers must outlive this.
   SettingsOperations(Router* router, StreamChanges* changes,
                      const RateLimits* rates, DataKeyOperations* keys,
-                     Clock* clock, const CallMeter* meter)
+                     Clock* clock, const CallMeter* meter,
+                     bool encrypts_new_streams)
       : router_(router),
         rates_(rates),
         keys_(keys),
         clock_(clock),
         changes_(changes),
-        meter_(meter) {}
+        meter_(meter),
+        encrypts_new_streams_(encrypts_new_streams) {}
 
   void UpdateMaxRecordSize(const UpdateMaxRecordSizeRequest& request,
                            absl::Duration timeout, StatusDone done);
@@ -85,6 +87,7 @@ class SettingsOperations {
   Clock* const clock_;
   StreamChanges* const changes_;
   const CallMeter* const meter_;
+  const bool encrypts_new_streams_;  // See BrokerOptions.
 };
 
 }  // namespace trireme

@@ -10,6 +10,7 @@
 #include "server/base/api/tags.h"
 #include "server/base/limits/limits.h"
 #include "server/streams/admin/capacity_operations.h"
+#include "server/streams/tables/data_key_operations.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
@@ -101,6 +102,11 @@ void StreamOperations::CreateStreamNow(const CreateStreamRequest& request,
     create.set_warm_mibps(static_cast<uint32_t>(*request.warm_mibps));
   }
   create.set_on_demand_streams_max(kOnDemandStreamsMax);
+  // The first put waits for the stream's data key.
+  if (request.encrypts || encrypts_new_streams_) {
+    create.set_key_id(std::string(kDefaultKmsKeyId));
+    create.set_compresses(keys_->compresses_by_default());
+  }
   const absl::Duration deadline = clock_->MonotonicNow() + timeout;
   router_->Refresh(
       timeout, [this, name = create.name(), shard_count, deadline,
@@ -122,6 +128,11 @@ void StreamOperations::ProposeCreation(v1::Command command,
       deadline - clock_->MonotonicNow(),
       [this, command = std::move(command), deadline,
        done = std::move(done)](absl::Status status) mutable {
+        if (status.ok() && !command.create_stream().key_id().empty()) {
+          status = gate_->Check("create an encrypted stream",
+                                kEncryptedCreationFormatLevel);
+          status.Update(keys_->CheckCanEncrypt());
+        }
         if (!status.ok()) return done(std::move(status));
         if (gate_->Check("place shards together").ok()) {
           command.mutable_create_stream()->set_shards_together(

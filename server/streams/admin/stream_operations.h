@@ -27,16 +27,20 @@ namespace v1 {
 class Command;
 }  // namespace v1
 
+class DataKeyOperations;
+
 class StreamOperations {
  public:
   using StatusDone = absl::AnyInvocable<void(absl::Status)>;
 
-  // All pointers must outlive this. `shards_together` as in BrokerOptions.
+  // All pointers must outlive this. `shards_together` and
+  // `encrypts_new_streams` as in BrokerOptions.
   StreamOperations(Router* router, SettledStreams* settled, Replicas* replicas,
                    const TokenSigner* signer, Clock* clock,
                    const FeatureGate* gate, Upgrade* upgrade,
                    uint32_t shards_together, const CallMeter* meter,
-                   const OutletCheck* outlets)
+                   const OutletCheck* outlets, const DataKeyOperations* keys,
+                   bool encrypts_new_streams)
       : router_(router),
         settled_(settled),
         replicas_(replicas),
@@ -46,7 +50,9 @@ class StreamOperations {
         upgrade_(upgrade),
         shards_together_(shards_together),
         meter_(meter),
-        outlets_(outlets) {}
+        outlets_(outlets),
+        keys_(keys),
+        encrypts_new_streams_(encrypts_new_streams) {}
 
   void CreateStream(const CreateStreamRequest& request, absl::Duration timeout,
                     StatusDone done);
@@ -109,6 +115,8 @@ class StreamOperations {
   const uint32_t shards_together_;
   const CallMeter* const meter_;
   const OutletCheck* const outlets_;
+  const DataKeyOperations* const keys_;
+  const bool encrypts_new_streams_;
 };
 
 }  // namespace trireme

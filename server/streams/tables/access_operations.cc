@@ -189,16 +189,17 @@ absl::Status CheckSessionSeconds(uint32_t seconds) {
                                 " to ", kSessionSecondsMax));
 }
 
+constexpr size_t kSecretRowsMax = 50;  // Of one command.
+
 // As many rows as fit one command, with their secrets under the current key.
 absl::StatusOr<std::vector<TableWrite>> RewrappedRows(
     const AccessDirectory& known) {
-  constexpr size_t kRowsMax = 50;
   const MasterKeys& keys = known.master_keys();
   const std::string current = keys.current_id();
   std::vector<TableWrite> writes;
   for (const auto& [id, key] : known.keys()) {
     if (key.user->is_root || key.stored.master_key == current ||
-        writes.size() == kRowsMax)
+        writes.size() == kSecretRowsMax)
       continue;
     if (key.is_locked()) return LockedSecret(key.stored);
     UserKey changed = key;
@@ -207,8 +208,8 @@ absl::StatusOr<std::vector<TableWrite>> RewrappedRows(
     writes.push_back(PutKeyRow(id, changed));
   }
   for (const auto& [name, user] : known.users()) {
-    if (!user->is_role() || user->stored.master_key == current ||
-        writes.size() == kRowsMax)
+    if (user->stored.text.empty() || user->stored.master_key == current ||
+        writes.size() == kSecretRowsMax)
       continue;
     if (user->session_secret.empty()) return LockedSecret(user->stored);
     AccessUser changed = *user;
@@ -502,6 +503,32 @@ void AccessOperations::MaybeWrapPlainSecrets() {
   });
 }
 
+void AccessOperations::MaybeRenewRoleSecrets() {
+  if (access_->directory()->secret_counts().left_out == 0) return;
+  Change(
+      [this](const AccessDirectory& known) {
+        Changes changes{{}, known.closed_by_cluster()};
+        const std::string master_key = MasterKeyForSecrets(known);
+        for (const auto& [name, user] : known.users()) {
+          if (!user->is_role() || !user->stored.text.empty()) continue;
+          AccessUser role = *user;
+          role.stored = StoredSecret::Wrap(
+              RandomText(kSecretCharacters, kSecretAlphabet),
+              known.master_keys(), master_key, absl::StrCat(kUserPrefix, name));
+          changes.writes.push_back(PutUserRow(role));
+          if (changes.writes.size() == kSecretRowsMax) break;
+        }
+        changes.keeps_keys = true;
+        return changes;
+      },
+      absl::Seconds(5),
+      [](const absl::Status& renewed) {
+        if (renewed.ok()) return;
+        LogWarning(absl::StrCat("cannot give the restored roles a secret yet: ",
+                                renewed.message()));
+      });
+}
+
 void AccessOperations::Change(Planner planner, absl::Duration timeout,
                               StatusDone done) {
   const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
@@ -528,7 +555,8 @@ absl::StatusOr<std::vector<TableWrite>> AccessOperations::Plan(
       changes.writes.emplace_back(PutRow("", kAccessSettingsKey, settings));
   head.version = known->version();
   const bool closed_here = known->closed() && !known->closed_by_cluster();
-  if ((changes.closed || closed_here) && !known->has_file_keys()) {
+  if ((changes.closed || closed_here) && !known->has_file_keys() &&
+      !changes.keeps_keys) {
     const ItemRange all{
         .table = table.number, .items_max = SIZE_MAX, .bytes_max = UINT64_MAX};
     RETURN_IF_ERROR(

@@ -67,12 +67,16 @@ class AccessOperations {
   // Starts to wrap the secrets that are still plain, if all nodes can read them
   // afterwards. The meta group's leader calls it periodically.
   void MaybeWrapPlainSecrets();
+  // The same for giving a new secret to the roles that a backup has restored
+  // without one. Until then, nobody can assume them.
+  void MaybeRenewRoleSecrets();
 
  private:
   // Of some items of the table.
   struct Changes {
     std::vector<TableWrite> writes;
     bool closed = false;
+    bool keeps_keys = false;  // It cannot lock an administrator out.
   };
   using Planner =
       std::function<absl::StatusOr<Changes>(const AccessDirectory&)>;

@@ -228,19 +228,14 @@ absl::StatusOr<std::vector<TableWrite>> DataKeyOperations::PlanKey(
   const DataKeyNumber number =
       newest.empty() ? 1 : ParseDataKeyRowName(newest[0].key).number + 1;
   const std::string name = DataKeyRowName(stream, number);
-  v1::DataKeyRow row = NewRow(name, RandomKey());
-  if (row.master_key().empty()) {
-    LogWarning(
-        absl::StrCat("the data key of stream number ", stream.value(),
-                     " is stored unencrypted next to its records; set "
-                     "`master_keys` in the configuration to protect it"));
-  }
+  ASSIGN_OR_RETURN(const MasterKeys master_keys, MasterKeysFor(stream, newest));
+  v1::DataKeyRow row = NewRow(name, RandomKey(), master_keys);
   return std::vector{PutKey(table.number, name, 0, row)};
 }
 
 v1::DataKeyRow DataKeyOperations::NewRow(const std::string& name,
-                                         const std::string& secret) const {
-  const MasterKeys master_keys = keys_->master_keys();
+                                         const std::string& secret,
+                                         const MasterKeys& master_keys) const {
   v1::DataKeyRow row;
   row.set_master_key(master_keys.current_id());
   row.set_secret(master_keys.Wrap(secret, name));
@@ -286,6 +281,29 @@ std::vector<TableWrite> DataKeyOperations::Outlived(
     range.from = rows[0].key + '\0';
   }
   return removals;
+}
+
+absl::Status DataKeyOperations::CheckCanEncrypt() const {
+  RETURN_IF_ERROR(CheckEncryptionWorks());
+  return gate_->CheckCanEncrypt(keys_->master_keys());
+}
+
+// Only a stream that an earlier release has encrypted without a master key gets
+// a plaintext key. It does until all nodes can unwrap one, so that it keeps
+// working while they get their master key.
+absl::StatusOr<MasterKeys> DataKeyOperations::MasterKeysFor(
+    StreamId stream, const std::vector<FoundItem>& newest) const {
+  const MasterKeys own = keys_->master_keys();
+  const bool has_own = !own.current_id().empty();
+  if (!newest.empty() && KeyRowOf(newest[0]).master_key().empty())
+    return gate_->AllUseMasterKey(own.current_id()) ? own : MasterKeys();
+  if (has_own) return own;
+  // Release 0.1 marked streams as encrypted, and gave them no key.
+  const auto found = catalog_->Find(stream);
+  if (newest.empty() && found != nullptr && IsEncrypted(*found) &&
+      !found->compresses_encrypted.has_value())
+    return own;
+  return gate_->CheckCanEncrypt(own);
 }
 
 struct DataKeyOperations::Rewrapping {

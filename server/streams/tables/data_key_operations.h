@@ -69,6 +69,9 @@ class DataKeyOperations {
   // True while a cluster may still have nodes of release 0.1. They report a
   // stream as encrypted, but can neither encrypt nor decrypt its records.
   bool PredatesEncryption() const { return !CheckEncryptionWorks().ok(); }
+  // Precedes whatever starts to encrypt a stream. Errors: those of Ensure, and
+  // kKmsNotFound if a node has no master key.
+  absl::Status CheckCanEncrypt() const;
   // There is a key of today when it is done. Errors: kResourceInUse while a
   // node runs a version that cannot read encrypted records.
   void Ensure(StreamId stream, absl::Duration timeout, StatusDone done);
@@ -104,8 +107,11 @@ class DataKeyOperations {
                                    uint64_t uses) const;
   // Starts a report if one is due. Errors: see KeyFor.
   absl::Status MaybeReportUses(StreamId stream, const DataKey& key);
-  v1::DataKeyRow NewRow(const std::string& name,
-                        const std::string& secret) const;
+  // What wraps the stream's next key. `newest` has its newest row, if any.
+  absl::StatusOr<MasterKeys> MasterKeysFor(
+      StreamId stream, const std::vector<FoundItem>& newest) const;
+  v1::DataKeyRow NewRow(const std::string& name, const std::string& secret,
+                        const MasterKeys& master_keys) const;
   std::vector<TableWrite> Outlived(const FoundTable& table) const;
   // The reports of the nodes may predate their reload of the keys, so it waits
   // for newer ones up to `patience`.

@@ -131,6 +131,8 @@ WholeNode::WholeNode(NodeId id, WholeNodeOptions options, const SimWorld& world,
       is_member_(CellOfNode(id) == 0) {
   disk_->SetFreeBytes(options_.disk_bytes);
   CHECK(disk_->CreateDirectory(kLogDirectory).ok());
+  options_.front_end.master_keys =
+      MasterKeys::Parse(std::string(43, 'A') + "=", "the simulator").value();
   for (const NodeId founder : NodesOfCell(0))
     options_.front_end.broker.members.push_back({founder, ZoneOf(founder)});
 }

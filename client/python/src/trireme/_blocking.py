@@ -181,10 +181,21 @@ class Client:
         return Subscriber(self._session, Follower(self._connection, stream, options))
 
     def create_stream(
-        self, name: str, shards: int = 1, *, exist_ok: bool = False
+        self,
+        name: str,
+        shards: int = 1,
+        *,
+        exist_ok: bool = False,
+        encrypt: bool = False,
     ) -> None:
-        """Returns once the stream accepts records."""
-        self._session.run(_streams.create(self._connection, name, shards, exist_ok))
+        """Returns once the stream accepts records.
+
+        With `encrypt`, all its records are encrypted at rest, and `exist_ok`
+        accepts only a stream that is encrypted.
+        """
+        self._session.run(
+            _streams.create(self._connection, name, shards, exist_ok, encrypt)
+        )
 
     def describe_stream(self, name: str) -> StreamDescriptionSummary:
         return self._session.run(_streams.describe(self._connection, name))

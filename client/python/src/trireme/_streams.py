@@ -29,11 +29,11 @@ async def _wait_while(connection: Connection, name: str, status: int) -> None:
 
 
 async def create(
-    connection: Connection, name: str, shards: int, exist_ok: bool
+    connection: Connection, name: str, shards: int, exist_ok: bool, encrypt: bool
 ) -> None:
     try:
         await connection.call(
-            _STREAMS + "CreateStream",
+            _STREAMS + ("CreateEncryptedStream" if encrypt else "CreateStream"),
             pb.CreateStreamRequest(stream_name=name, shard_count=shards),
             pb.CreateStreamResponse.FromString,
             is_repeatable=exist_ok,
@@ -41,7 +41,8 @@ async def create(
     except InUseError:
         if not exist_ok:
             raise
-        if (await describe(connection, name)).stream_status == pb.DELETING:
+        found = await describe(connection, name)
+        if found.stream_status == pb.DELETING or (encrypt and not found.key_id):
             raise
     await _wait_while(connection, name, pb.CREATING)
 

@@ -206,11 +206,20 @@ class Client:
         return Subscriber(self._session, Follower(self._connection, stream, options))
 
     async def create_stream(
-        self, name: str, shards: int = 1, *, exist_ok: bool = False
+        self,
+        name: str,
+        shards: int = 1,
+        *,
+        exist_ok: bool = False,
+        encrypt: bool = False,
     ) -> None:
-        """Returns once the stream accepts records."""
+        """Returns once the stream accepts records.
+
+        With `encrypt`, all its records are encrypted at rest, and `exist_ok`
+        accepts only a stream that is encrypted.
+        """
         await self._session.run_async(
-            _streams.create(self._connection, name, shards, exist_ok)
+            _streams.create(self._connection, name, shards, exist_ok, encrypt)
         )
 
     async def describe_stream(self, name: str) -> StreamDescriptionSummary:

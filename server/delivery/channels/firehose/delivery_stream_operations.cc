@@ -41,7 +41,9 @@ void SummarizeDelivery(v1::ChannelRow* row) {
 
 absl::Status KeepAccessKey(const v1::FirehoseEndpoint& old,
                            v1::FirehoseEndpoint* endpoint) {
-  if (old.access_key().empty()) return absl::OkStatus();
+  // A key that a backup has left out has only its mark.
+  if (old.access_key().empty() && old.access_key_master_key().empty())
+    return absl::OkStatus();
   if (OriginOfUrl(old.url()) != OriginOfUrl(endpoint->url())) {
     return MakeError(
         ErrorReason::kInvalidArgument,
@@ -125,6 +127,8 @@ absl::StatusOr<Channel> DeliveryStreamOperations::NewChannel(
   channel.row.set_created_ms(absl::ToUnixMillis(clock_->WallNow()));
   channel.row.mutable_tags()->insert(request.tags.begin(), request.tags.end());
   if (request.direct_put) {
+    if (!request.direct_put->kms_key_id().empty())
+      RETURN_IF_ERROR(parts_.gate->CheckCanEncrypt(parts_.keys->master_keys()));
     // Nobody can guess this name and create the stream first.
     request.direct_put->set_stream_name(
         absl::StrCat("firehose.", request.name, ".", NewOutletId()));
@@ -227,6 +231,36 @@ void DeliveryStreamOperations::Rewrap(uint64_t count, absl::Duration timeout,
         if (!status.ok()) return done(status);
         Rewrap(count + 1, deadline - clock_->MonotonicNow(), std::move(done));
       });
+}
+
+void DeliveryStreamOperations::MaybeTendSecrets() const {
+  const MasterKeys keys = parts_.keys->master_keys();
+  if (keys.current_id().empty()) return;
+  const bool all_unwrap = parts_.gate->AllUseMasterKey(keys.current_id());
+  // Returns whether it has changed the row.
+  const auto tend = [keys, all_unwrap](v1::ChannelRow* row) {
+    const bool is_restored = RestoreEndpointQuery(keys, row);
+    const v1::FirehoseEndpoint& found = row->firehose().delivery().endpoint();
+    if (!all_unwrap || found.access_key().empty() ||
+        !found.access_key_master_key().empty())
+      return is_restored;
+    SetAccessKey(
+        found.access_key(), keys, row->name(),
+        row->mutable_firehose()->mutable_delivery()->mutable_endpoint());
+    return true;
+  };
+  for (Channel& channel : All()) {
+    if (!tend(&channel.row)) continue;
+    outlets_->Update(
+        channel.id,
+        [tend](v1::ChannelRow* row) {
+          tend(row);
+          return absl::OkStatus();
+        },
+        absl::Seconds(5),
+        // The next call tries again.
+        [](const absl::Status& /*updated*/) {});
+  }
 }
 
 std::string DeliveryStreamOperations::ArnOf(const Channel& channel) const {

@@ -72,6 +72,9 @@ class DeliveryStreamOperations : private OutletOperations<Channel> {
   // adds their number to `count`, and must follow a read barrier.
   void Rewrap(uint64_t count, absl::Duration timeout,
               Done<uint64_t> done) const;
+  // Starts to wrap the access keys that are still plain, and to put back the
+  // queries that a backup has withheld.
+  void MaybeTendSecrets() const;
 
  private:
   absl::Status SetDestination(DeliveryStreamDestination destination,

@@ -24,10 +24,18 @@ absl::string_view OriginOfUrl(absl::string_view url);
 void SetAccessKey(absl::string_view key, const MasterKeys& master_keys,
                   absl::string_view stream_name,
                   v1::FirehoseEndpoint* endpoint);
-// Empty if the endpoint has none. Errors: kKmsNotFound.
+// Empty if the endpoint has none. Errors: kKmsNotFound, also while the endpoint
+// lacks a secret that a backup has withheld.
 absl::StatusOr<std::string> AccessKeyOf(const v1::FirehoseEndpoint& endpoint,
                                         const MasterKeys& master_keys,
                                         absl::string_view stream_name);
+
+// For a backup of a delivery stream with an endpoint. It wraps the access key
+// and the query of the URL, or leaves them out if there is no master key.
+void WithholdEndpointSecrets(const MasterKeys& master_keys,
+                             v1::ChannelRow* row);
+// Puts a withheld query back. False: there is none that `master_keys` opens.
+bool RestoreEndpointQuery(const MasterKeys& master_keys, v1::ChannelRow* row);
 
 }  // namespace trireme
 

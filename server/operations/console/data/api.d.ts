@@ -38,6 +38,7 @@ declare namespace v1 {
     'Schemas/RegisterSchemaVersion': RegisterSchemaVersionResponse;
     'Schemas/UpdateSchema': object;
     'Streams/AddTagsToStream': object;
+    'Streams/CreateEncryptedStream': object;
     'Streams/CreateStream': object;
     'Streams/DecreaseStreamRetentionPeriod': object;
     'Streams/DeleteStream': object;

@@ -260,6 +260,7 @@ class TestNode {
       node.report.reads_encrypted = true;
       node.report.format_level = kFormatLevel;
     }
+    UseMasterKeys(MasterKeys::Parse(std::string(43, 'A') + "=", "").value());
     access.Attach(&replica.state().tables(), &clock);
     data_keys.Attach(&replica.state().tables(), &clock);
     observers.Add(&tails);
@@ -281,6 +282,13 @@ class TestNode {
     options.group_count = 3;
     options.members = {{NodeId(1), "a"}, {NodeId(2), "b"}, {NodeId(3), "c"}};
     return options;
+  }
+
+  // On all nodes.
+  void UseMasterKeys(const MasterKeys& keys) {
+    data_keys.ReplaceMasterKeys(keys);
+    for (KnownNode& node : replicas.known)
+      node.report.keys.master_key_id = keys.current_id();
   }
 
   // Runs everything that can run without time passing.

@@ -130,12 +130,12 @@ TEST_F(GrpcAccessTest, NoMethodServesStrangersNorThoseWhoMayNot) {
     EXPECT_EQ(denied.error_code(), grpc::StatusCode::PERMISSION_DENIED)
         << method->full_name() << ": " << denied.error_message();
     EXPECT_EQ(ReasonIn(denied), "AccessDeniedException");
-    const bool puts = method->name() == "PutRecordsStream" ||
-                      method->name() == "ReleaseProducer";
-    EXPECT_THAT(
-        denied.error_message(),
-        HasSubstr(absl::StrCat(":", puts ? "PutRecords" : method->name(),
-                               " on resource")));
+    std::string action(method->name());
+    if (action == "PutRecordsStream" || action == "ReleaseProducer")
+      action = "PutRecords";
+    if (action == "CreateEncryptedStream") action = "CreateStream";
+    EXPECT_THAT(denied.error_message(),
+                HasSubstr(absl::StrCat(":", action, " on resource")));
   }
 }
 

@@ -20,6 +20,11 @@ class StreamsStub(object):
                 request_serializer=trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.SerializeToString,
                 response_deserializer=trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.FromString,
                 )
+        self.CreateEncryptedStream = channel.unary_unary(
+                '/trireme.v1.Streams/CreateEncryptedStream',
+                request_serializer=trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.SerializeToString,
+                response_deserializer=trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.FromString,
+                )
         self.DeleteStream = channel.unary_unary(
                 '/trireme.v1.Streams/DeleteStream',
                 request_serializer=trireme_dot_v1_dot_streams__pb2.DeleteStreamRequest.SerializeToString,
@@ -215,6 +220,17 @@ class StreamsServicer(object):
         ResourceInUseException when the name is taken (also by a stream that is
         being deleted); LimitExceededException beyond 5 streams CREATING at a time
         or 10,000 shards in the cluster.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CreateEncryptedStream(self, request, context):
+        """Like CreateStream, but the stream is
+        [encrypted](docs/operate/encryption.md) from its first record on. It also
+        needs the permission `kinesis:StartStreamEncryption`. It fails with
+        KMSNotFoundException if a node has no master key, and with
+        ResourceInUseException until all nodes run release 0.5.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -514,6 +530,11 @@ def add_StreamsServicer_to_server(servicer, server):
                     request_deserializer=trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.FromString,
                     response_serializer=trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.SerializeToString,
             ),
+            'CreateEncryptedStream': grpc.unary_unary_rpc_method_handler(
+                    servicer.CreateEncryptedStream,
+                    request_deserializer=trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.FromString,
+                    response_serializer=trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.SerializeToString,
+            ),
             'DeleteStream': grpc.unary_unary_rpc_method_handler(
                     servicer.DeleteStream,
                     request_deserializer=trireme_dot_v1_dot_streams__pb2.DeleteStreamRequest.FromString,
@@ -721,6 +742,23 @@ class Streams(object):
             timeout=None,
             metadata=None):
         return grpc.experimental.unary_unary(request, target, '/trireme.v1.Streams/CreateStream',
+            trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.SerializeToString,
+            trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def CreateEncryptedStream(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/trireme.v1.Streams/CreateEncryptedStream',
             trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.SerializeToString,
             trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.FromString,
             options, channel_credentials,

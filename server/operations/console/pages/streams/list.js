@@ -43,13 +43,17 @@ const createDialog = () => ({
      options: [['PROVISIONED', 'Provisioned'], ['ON_DEMAND', 'On-demand']]},
     {name: 'shards', label: 'Shards', value: 4, ...between(1, 10000),
      hint: 'An on-demand stream ignores this. It starts with 4, and scales.'},
+    {name: 'encryption', label: 'Encryption at rest',
+     options: [['default', "The node's default"], ['on', 'On']]},
   ],
   submit: 'Create',
-  async run({name, mode, shards}) {
+  async run({name, mode, shards, encryption}) {
     if (!/^[\w.-]{1,128}$/.test(name)) {
       throw new Error(`"${name}" is not a valid name. ${NAME_RULE}`);
     }
-    await call('Streams/CreateStream', {
+    const method = encryption === 'on'
+      ? 'Streams/CreateEncryptedStream' : 'Streams/CreateStream';
+    await call(method, {
       stream_name: name,
       shard_count: mode === 'ON_DEMAND' ? 0 : Number(shards),
       stream_mode_details: {stream_mode: mode},

@@ -232,6 +232,23 @@ TEST(ConfigTest, NodesForKubernetesFitTogetherAndAskWhoCalls) {
   }
 }
 
+TEST(ConfigTest, EncryptingNewStreamsNeedsAMasterKey) {
+  const std::string text = std::string(kGood) + "encrypt_new_streams: true\n";
+  EXPECT_THAT(ErrorOf(text), HasSubstr("needs a master key"));
+  const auto config = ParseNodeConfig(text + "master_keys: a\n", "node.yaml");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_TRUE(config->encrypts_new_streams);
+}
+
+TEST(ConfigTest, NodesOfComposeAndKubernetesHaveAMasterKey) {
+  for (const char* const folder : {"compose", "compose-tls"}) {
+    for (const NodeConfig& config : ConfigsForCompose(folder))
+      EXPECT_NE(config.master_keys.file, "");
+  }
+  for (const std::string& text : ConfigsForKubernetes())
+    EXPECT_NE(ParseNodeConfig(text, "trireme.yaml")->master_keys.file, "");
+}
+
 TEST(ConfigTest, EachSecretHasOneSource) {
   EXPECT_THAT(ErrorOf(std::string(kGood) +
                       "master_keys: a\nmaster_keys_command: cat a\n"),

@@ -227,7 +227,7 @@ TEST_F(EncryptedStreamTest, ARecordWhoseKeyIsLostIsNamedAndIsNoCorruption) {
 
 TEST_F(EncryptedStreamTest, ALostMasterKeyIsToldByNameAndRefusesPuts) {
   const MasterKeys lost = MasterKeysOf(KeyLine('a'));
-  node_.data_keys.ReplaceMasterKeys(lost);
+  node_.UseMasterKeys(lost);
   ASSERT_OK(SetEncryption(true));
   ASSERT_OK(node_.Put("s", "k", "kept"));
   node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('b')));
@@ -237,7 +237,7 @@ TEST_F(EncryptedStreamTest, ALostMasterKeyIsToldByNameAndRefusesPuts) {
   EXPECT_THAT(node_.data_keys.CheckMasterKeys().message(),
               HasSubstr(lost.current_id()));
   EXPECT_EQ(node_.data_keys.closed_count(), 1u);
-  node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('b') + KeyLine('a')));
+  node_.UseMasterKeys(MasterKeysOf(KeyLine('b') + KeyLine('a')));
   EXPECT_OK(node_.data_keys.CheckMasterKeys());
   EXPECT_EQ(node_.data_keys.closed_count(), 0u);
   EXPECT_THAT(ReadAll(), testing::ElementsAre("kept"));
@@ -250,11 +250,11 @@ TEST_F(EncryptedStreamTest, ALostMasterKeyIsToldByNameAndRefusesPuts) {
 }
 
 TEST_F(EncryptedStreamTest, ARewrapWaitsUntilNoNodeUsesAnotherMasterKey) {
-  node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('a')));
+  node_.UseMasterKeys(MasterKeysOf(KeyLine('a')));
   ASSERT_OK(SetEncryption(true));
+  node_.UseMasterKeys(MasterKeysOf(KeyLine('b') + KeyLine('a')));
   KeyReport& other = node_.replicas.known[2].report.keys;
-  other.master_key_id = node_.broker.data_keys().current_master_key();
-  node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('b') + KeyLine('a')));
+  other.master_key_id = MasterKeysOf(KeyLine('a')).current_id();
 
   TestNode::Answer<uint64_t> rejected;
   node_.broker.data_keys().Rewrap(TestNode::kTimeout, rejected.Callback());
@@ -270,7 +270,7 @@ TEST_F(EncryptedStreamTest, ARewrapWaitsUntilNoNodeUsesAnotherMasterKey) {
 }
 
 TEST_F(EncryptedStreamTest, AMissingMasterKeyIsRetriedWhileTheNodeCatchesUp) {
-  node_.data_keys.ReplaceMasterKeys(MasterKeysOf(KeyLine('a')));
+  node_.UseMasterKeys(MasterKeysOf(KeyLine('a')));
   ASSERT_OK(SetEncryption(true));
   node_.data_keys.BeginCatchUp();
   EXPECT_OK(node_.Put("s", "k", "has its key"));

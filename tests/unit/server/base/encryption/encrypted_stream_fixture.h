@@ -79,7 +79,7 @@ class EncryptedStreamTest : public testing::Test {
     node_.Advance(time);
     node_.broker.data_keys().RemoveOutlived();
     node_.Settle();
-    node_.data_keys.ReplaceMasterKeys(MasterKeys());
+    node_.data_keys.ReplaceMasterKeys(node_.data_keys.master_keys());
   }
   // Changes a key's row, as a node of release 0.3 might have.
   void WriteKey(DataKeyNumber number, std::optional<absl::Time> created,

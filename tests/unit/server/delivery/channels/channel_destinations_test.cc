@@ -81,6 +81,8 @@ TEST(ChannelDestinationsTest, EveryTextOfAChannelHasBeenConsidered) {
       "FirehoseConversion.table", "FirehoseConversion.table_version",
       "FirehoseDelivery.log_label", "FirehoseEndpoint.access_key",
       "FirehoseEndpoint.access_key_master_key",
+      "FirehoseEndpoint.withheld_query",
+      "FirehoseEndpoint.withheld_query_master_key",
       "FirehoseEndpoint.common_attributes", "FirehoseFunction.arn",
       "FirehoseRow.problem", "FirehoseRow.settings",
       "ChannelPositionRow.problem", "RedeliveryRow.problem"};
