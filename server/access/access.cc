@@ -164,6 +164,7 @@ absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
   const std::optional<KeyToken> token = KeyToken::Parse(parts.first);
   if (!token.has_value())
     return RefuseToken("is malformed; create one with `trireme key token`");
+  caller->access_key_id = std::string(token->key_id);
   RoleSessionPtr session;
   const UserKey* const key = known->FindKey(token->key_id);
   if (key == nullptr && !parts.second.empty()) {
@@ -172,7 +173,10 @@ absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
     if (!opened.ok()) return was_current ? opened.status() : AccessNotCurrent();
     session = *std::move(opened);
   } else if (key == nullptr) {
-    if (!known->closed()) return absl::OkStatus();
+    if (!known->closed()) {
+      caller->access_key_id.clear();
+      return absl::OkStatus();
+    }
     if (!was_current) return AccessNotCurrent();
     return RefuseToken("names an unknown access key; check the access key ID");
   } else if (key->is_locked()) {
@@ -186,7 +190,6 @@ absl::Status Access::OpenToken(absl::string_view text, Caller* caller) const {
   const bool holds = token->HoldsAt(now);
   if (!holds && !HoldsDuringJump(*token))
     return was_current ? RejectTokenTime(*token, now) : AccessNotCurrent();
-  caller->access_key_id = std::string(token->key_id);
   caller->session = session;
   absl::MutexLock lock(&mu_);
   if (holds && known == directory_) {

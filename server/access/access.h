@@ -60,7 +60,8 @@ class Access {
 
   // Sets the key of `caller`, and its session if it has one, from a call's
   // token. The key stays empty when it is not known, and who calls does not
-  // matter. Unauthenticated; Unavailable, such as AccessNotCurrent.
+  // matter. Unauthenticated; Unavailable, such as AccessNotCurrent. After an
+  // error, the key is the one that the token claims, for the audit log.
   absl::Status OpenToken(absl::string_view token, Caller* caller) const;
 
  private:

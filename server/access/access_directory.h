@@ -19,6 +19,7 @@
 #include "server/access/policy.h"
 #include "server/access/stored_secret.h"
 #include "server/access/trust_rule.h"
+#include "storage/consumer_groups/consumer_group.h"
 #include "storage/tables/item_tables.h"
 #include "storage/tables/system_tables.h"
 
@@ -31,6 +32,8 @@ inline constexpr absl::string_view kRootUser = "root";
 
 inline constexpr uint32_t kSessionSecondsMin = 900;
 inline constexpr uint32_t kSessionSecondsMax = 43'200;
+// The default of a session's duration, and of a role's limit on it, as in IAM.
+inline constexpr uint32_t kSessionSecondsDefault = 3'600;
 
 struct AccessUser {
   std::string name;
@@ -42,9 +45,11 @@ struct AccessUser {
   std::vector<TrustRule> trust_rules;
   std::string session_secret;  // Empty if it is locked; see UserKey.
   StoredSecret stored;
-  uint32_t session_seconds_max = kSessionSecondsMax;
+  uint32_t session_seconds_max = kSessionSecondsDefault;
 
   bool is_role() const { return !trust_rules.empty(); }
+  bool is_locked() const { return is_role() && session_secret.empty(); }
+  GroupUser AsGroupUser() const { return {name, absl::ToUnixMillis(created)}; }
   bool Trusts(const WebIdentity& identity) const;
 };
 

@@ -32,6 +32,8 @@ struct AccessFacts {
   absl::Span<const std::string> resource_aliases;
   absl::string_view resource_name;      // Of a queue or a channel.
   const Tags* resource_tags = nullptr;  // Null: it has none.
+  // The resource is a consumer group that other users own.
+  bool is_others_group = false;
   // Set when the call only implies this action, as receiving from a queue
   // implies reading its stream. A NotAction or NotResource that exempts the
   // call itself exempts this action, too.

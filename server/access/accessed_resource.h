@@ -9,6 +9,7 @@
 
 #include "absl/strings/string_view.h"
 #include "storage/catalog/catalog.h"
+#include "storage/consumer_groups/consumer_group.h"
 
 namespace trireme {
 
@@ -32,6 +33,11 @@ struct AccessedResource {
   // Of a channel that is one, or of the stream that holds its direct puts. A
   // Deny on it covers this resource, too.
   std::shared_ptr<const AccessedResource> delivery_stream = nullptr;
+
+  // Of a consumer group. Other users need an Allow of the group's own ARN.
+  GroupOwners group_owners = {};
+  // A worker's handle names a group that does not exist.
+  bool is_deleted_group = false;
 
   // For a resource that has tags and nothing else.
   void SetTags(Tags values) {

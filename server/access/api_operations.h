@@ -18,7 +18,9 @@ enum class ActsOn {
   kStream,
   kListedStream,  // The stream of the page token, or else the named stream.
   kIteratorStream,
-  kWorkerStream,
+  kGroup,           // A consumer group, whose owners matter.
+  kWorkerGroup,     // The same, by the handle of a worker.
+  kDescribedGroup,  // The group if one is named, or else the stream.
   kConsumer,
   kSubscription,  // The consumer if one is named, or else the stream.
   kResourceArn,   // A stream, consumer, queue or channel.

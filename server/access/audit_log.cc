@@ -110,13 +110,30 @@ void AuditLog::Add(const AuditedCall& call, absl::Time now) {
   if (call.refusal.ok()) {
     if (!IsAudited(call.action)) return;
   } else {
-    untold =
-        TakeRefusal(absl::StrCat(call.user, "\n", call.caller.access_key_id,
-                                 "\n", call.caller.address, "\n", call.action,
-                                 "\n", call.resource),
-                    now);
+    untold = TakeRefusal(
+        absl::StrCat(call.user, "\n", call.caller.access_key_id, "\n",
+                     call.caller.address, "\n", call.action, "\n",
+                     call.resource, "\n", static_cast<int>(call.caller.port)),
+        now);
     if (!untold.has_value()) return;
   }
+  Write(call, *untold, now);
+}
+
+void AuditLog::AddFirst(const AuditedCall& call, absl::string_view subject,
+                        absl::Time now) {
+  std::string what =
+      absl::StrCat(call.user, "\n", call.caller.access_key_id, "\n", subject);
+  {
+    absl::MutexLock lock(&mu_);
+    if (first_calls_.contains(what)) return;
+    if (first_calls_.size() >= kFirstCallsMax) first_calls_.clear();
+    first_calls_.insert(std::move(what));
+  }
+  Write(call, /*untold=*/0, now);
+}
+
+void AuditLog::Write(const AuditedCall& call, uint64_t untold, absl::Time now) {
   nlohmann::ordered_json line = {
       {"time",
        absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", now, absl::UTCTimeZone())},
@@ -138,7 +155,7 @@ void AuditLog::Add(const AuditedCall& call, absl::Time now) {
     line["error"] = ErrorReasonName(ReasonOf(call.refusal));
     line["message"] = call.refusal.message();
   }
-  if (*untold > 0) line["alikeBefore"] = *untold;
+  if (untold > 0) line["alikeBefore"] = untold;
   const std::string text =
       line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   if (file_ == nullptr) return LogInfo(absl::StrCat("audit ", text));

@@ -1,6 +1,6 @@
 // AuditLog keeps who did what (docs/operate/security.md#audit-log): a line of
-// JSON for each call that changes something but records, and for each that was
-// refused.
+// JSON for each call that changes something but records, for each that was
+// refused, and for the first join of a key to a consumer group.
 //
 // Owned by the FrontEnd; thread-safe. Lines go to a file, which is followed by
 // a new one when it is full, or among those of the daemon's own log.
@@ -14,6 +14,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -38,6 +39,8 @@ class AuditLog {
   // Refusals that are alike are told once in this time, with their number.
   static constexpr absl::Duration kRepeatPeriod = absl::Seconds(1);
   static constexpr size_t kRefusalsMax = 1'000;
+  // Beyond this number, AddFirst forgets its calls and logs them again.
+  static constexpr size_t kFirstCallsMax = 10'000;
 
   // `path` empty: to the daemon's log. Errors name a file that cannot be
   // written.
@@ -49,6 +52,10 @@ class AuditLog {
   // file that cannot be written; lines go where they went before.
   absl::Status Reopen();
   void Add(const AuditedCall& call, absl::Time now);
+  // For routine traffic: logs the call unless its key has made one for the same
+  // `subject` before.
+  void AddFirst(const AuditedCall& call, absl::string_view subject,
+                absl::Time now);
 
  private:
   class File;
@@ -58,6 +65,7 @@ class AuditLog {
   };
 
   explicit AuditLog(std::unique_ptr<File> file);
+  void Write(const AuditedCall& call, uint64_t untold, absl::Time now);
   // How many alike went untold before this one; nothing: so does it.
   std::optional<uint64_t> TakeRefusal(const std::string& what, absl::Time now);
 
@@ -66,6 +74,7 @@ class AuditLog {
 
   absl::Mutex mu_;
   absl::flat_hash_map<std::string, Repeated> refusals_ ABSL_GUARDED_BY(mu_);
+  absl::flat_hash_set<std::string> first_calls_ ABSL_GUARDED_BY(mu_);
 };
 
 // Whether a call that was let in is kept: it changes more than records, items,

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/access/audit_log.h"
 #include "server/access/policy_warnings.h"
@@ -15,6 +17,7 @@ namespace {
 
 // What operators ask of a node that is alone.
 constexpr absl::string_view kStatus = "trireme:GetClusterStatus";
+constexpr absl::string_view kJoinGroup = "trireme:JoinConsumerGroup";
 
 // Null: nobody knows who it is. No certificate makes anybody root.
 std::shared_ptr<const AccessUser> FindUser(const AccessDirectory& known,
@@ -36,15 +39,27 @@ bool MayBeAnybody(const AccessDirectory& known, const Caller& caller) {
          known.FindKey(caller.access_key_id) == nullptr;
 }
 
+absl::Status DisabledKey(absl::string_view id) {
+  return MakeError(ErrorReason::kUnauthenticated,
+                   absl::StrCat("access key ", id,
+                                " is disabled; use another key, or ask an "
+                                "administrator to enable it"));
+}
+
+// Whether it has the form of an ID that a cluster issues for a key or a
+// session. Any other unknown ID may be a secret that was given in its place.
+bool IsIssuedKeyId(absl::string_view id) {
+  const bool has_form = (id.size() == 20 && absl::StartsWith(id, "TR")) ||
+                        (id.size() == 26 && absl::StartsWith(id, "TS"));
+  return has_form && absl::c_all_of(id, [](unsigned char c) {
+           return absl::ascii_isupper(c) || absl::ascii_isdigit(c);
+         });
+}
+
 absl::Status RefuseStranger(const AccessDirectory& known,
                             const Caller& caller) {
   const UserKey* const key = known.FindKey(caller.access_key_id);
-  if (key != nullptr) {
-    return MakeError(ErrorReason::kUnauthenticated,
-                     absl::StrCat("access key ", caller.access_key_id,
-                                  " is disabled; use another key, or ask an "
-                                  "administrator to enable it"));
-  }
+  if (key != nullptr) return DisabledKey(caller.access_key_id);
   if (!caller.access_key_id.empty()) {
     return MakeError(ErrorReason::kUnauthenticated,
                      "unknown access key: it does not exist in this cluster, "
@@ -62,6 +77,20 @@ absl::Status RefuseStranger(const AccessDirectory& known,
                    "credentials; use an access key");
 }
 
+std::string WhyNotOthersGroup(const AccessDecision& decision) {
+  std::string why =
+      "because the consumer group belongs to another user; use another group, "
+      "or allow the action on this resource";
+  // The built-in policy has only the actions of workers.
+  if (absl::StrContains(decision.action, "Reset") ||
+      absl::StrContains(decision.action, "Delete") ||
+      absl::StrContains(decision.action, "Assign"))
+    return why;
+  return absl::StrCat(why, ", as the built-in policy consume:",
+                      decision.resource.substr(decision.resource.find('/') + 1),
+                      " does");
+}
+
 // In AWS's words.
 absl::Status StatusOf(const AccessDecision& decision,
                       absl::string_view principal) {
@@ -72,6 +101,7 @@ absl::Status StatusOf(const AccessDecision& decision,
     case AccessDecision::Outcome::kImplicitDeny:
       why = absl::StrCat("because no identity-based policy allows the ",
                          decision.action, " action");
+      if (decision.is_others_group) why = WhyNotOthersGroup(decision);
       break;
     case AccessDecision::Outcome::kExplicitDeny:
       why = absl::StrCat(
@@ -123,9 +153,48 @@ void Authorizer::AuditLogin(const Caller& caller, absl::string_view role,
               clock_->WallNow());
 }
 
+GroupJoin Authorizer::BeginJoin(const Caller& caller,
+                                const AccessTarget& target) {
+  const std::shared_ptr<const AccessUser> user = UserOf(caller);
+  if (user == nullptr) return {};
+  GroupJoin join{.user = user->AsGroupUser(), .owners_only = true};
+  absl::StatusOr<AccessedResources> found =
+      resources_.Find(ActsOn::kGroup, target, clock_->WallNow());
+  // The operation itself reports that error.
+  if (!found.ok()) return join;
+  AccessedResource& group = found->front();
+  group.group_owners = {GroupUser()};  // Somebody else.
+  join.owners_only = !Allows(caller, kJoinGroup, group);
+  join.group_arn = std::move(group.arn);
+  return join;
+}
+
+void Authorizer::EndJoin(const Caller& caller, const GroupJoin& join,
+                         const absl::StatusOr<ConsumerGroupId>& joined) {
+  if (!join.user.has_value()) return;
+  const AuditedCall call{caller, join.user->name, kJoinGroup, join.group_arn,
+                         joined.status()};
+  if (joined.ok()) {
+    // A later group of the same name has another number.
+    audit_->AddFirst(call,
+                     absl::StrCat(joined->stream.value(), "/", joined->number),
+                     clock_->WallNow());
+  } else if (ReasonOf(joined.status()) == ErrorReason::kAccessDenied) {
+    audit_->Add(call, clock_->WallNow());
+  }
+}
+
 absl::Status Authorizer::Refuse(const Caller& caller, absl::string_view action,
                                 absl::Status why) {
-  audit_->Add({caller, /*user=*/"", action, /*resource=*/"", why},
+  const std::shared_ptr<const AccessDirectory> known = access_->directory();
+  const UserKey* const key = known->FindKey(caller.access_key_id);
+  Caller logged = caller;
+  if (key == nullptr && !IsIssuedKeyId(caller.access_key_id))
+    logged.access_key_id.clear();
+  // AWS's error for a disabled key is the same as for an unknown one.
+  const bool is_disabled = key != nullptr && key->disabled;
+  audit_->Add({logged, /*user=*/"", action, /*resource=*/"",
+               is_disabled ? DisabledKey(caller.access_key_id) : why},
               clock_->WallNow());
   return why;
 }
@@ -148,6 +217,7 @@ absl::Status Authorizer::CheckKnown(const Caller& caller,
   absl::Status why;
   if (caller.session != nullptr)
     why = RoleOfSession(*known, *caller.session, clock_->WallNow()).status();
+  if (absl::IsUnavailable(why)) return why;
   why.Update(RefuseStranger(*known, caller));
   return Refuse(caller, action, std::move(why));
 }

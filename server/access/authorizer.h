@@ -25,6 +25,13 @@ namespace trireme {
 
 class AuditLog;
 
+// An authorized call of JoinConsumerGroup.
+struct GroupJoin {
+  std::optional<GroupUser> user;  // Nothing: unauthenticated.
+  bool owners_only = false;       // It may not join a group of other users.
+  std::string group_arn;
+};
+
 class Authorizer {
  public:
   // All pointers must outlive it.
@@ -74,7 +81,15 @@ class Authorizer {
   bool Allows(const Caller& caller, absl::string_view action,
               const AccessedResource& resource);
 
-  // Of a caller who could not prove who he is: noted, and given back.
+  // The meta group checks a join again, because a group can get its owner
+  // between the authorization and the join.
+  GroupJoin BeginJoin(const Caller& caller, const AccessTarget& target);
+  // Audits a denied join, and the first join of each key to each group.
+  void EndJoin(const Caller& caller, const GroupJoin& join,
+               const absl::StatusOr<ConsumerGroupId>& joined);
+
+  // Of a caller who could not prove who he is: noted, and given back. Its key
+  // ID is the one that the request claimed.
   absl::Status Refuse(const Caller& caller, absl::string_view action,
                       absl::Status why);
   // Null: nobody knows who it is.

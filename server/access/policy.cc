@@ -120,8 +120,24 @@ bool CoversAction(const Policy::Statement& statement,
           !ListsAction(statement, *facts.implied_by));
 }
 
+// An Allow on a stream does not reach the consumer groups of other users. In a
+// resource policy, "*" means the stream too.
+bool GrantsOthersGroup(const Policy::Statement& statement,
+                       const AccessFacts& facts) {
+  if (!statement.resources.has_value()) return false;
+  const Policy::Texts& resources = *statement.resources;
+  const bool is_of_user = !statement.principals.has_value();
+  if (resources.negated) return is_of_user && !ListsResource(resources, facts);
+  return absl::c_any_of(resources.any_of, [&](const PolicyText& text) {
+    return (is_of_user || absl::StrContains(text.written(), ":group/")) &&
+           text.Matches(facts.resource, facts);
+  });
+}
+
 bool CoversResource(const Policy::Statement& statement,
                     const AccessFacts& facts) {
+  if (facts.is_others_group && statement.allows)
+    return GrantsOthersGroup(statement, facts);
   if (!statement.resources.has_value()) return true;
   const Policy::Texts& resources = *statement.resources;
   if (!resources.negated) return ListsResource(resources, facts);

@@ -33,6 +33,10 @@ bool NeedsAllowOnAncestors(ActsOn acts_on) {
          acts_on == ActsOn::kCatalogTable;
 }
 
+bool ActsOnGroup(ActsOn acts_on) {
+  return acts_on == ActsOn::kGroup || acts_on == ActsOn::kWorkerGroup;
+}
+
 constexpr absl::string_view kAllOfFirehose = "firehose:*";
 
 // What a Kinesis action on its channel or stream does to a delivery stream.
@@ -84,7 +88,9 @@ AccessDecision PolicyEvaluator::Decide(const AccessUser& user,
   const ActionName action{operation.action, operation.former_action};
   AccessFacts call = About(facts, action, resource);
   call.is_destination = operation.acts_on == ActsOn::kDestination;
-  AccessDecision decision = DecideAction(user, resource, call);
+  AccessDecision decision = ActsOnGroup(operation.acts_on)
+                                ? DecideOnGroup(user, resource, call)
+                                : DecideAction(user, resource, call);
   if (call.is_destination && decision.outcome == Outcome::kImplicitDeny &&
       !user.policy.ListsDestinations(call))
     decision.outcome = Outcome::kAllow;
@@ -125,6 +131,25 @@ AccessDecision PolicyEvaluator::Decide(const AccessUser& user,
     if (name.name == kAllOfFirehose) other.action = operation.action;
     if (other.outcome == Outcome::kExplicitDeny) return other;
   }
+  return decision;
+}
+
+AccessDecision PolicyEvaluator::DecideOnGroup(const AccessUser& user,
+                                              const AccessedResource& group,
+                                              AccessFacts facts) {
+  AccessDecision decision = DecideAction(user, group, facts);
+  if (group.is_deleted_group && decision.outcome == Outcome::kImplicitDeny) {
+    // The group's name is gone, so a policy for that one group cannot match.
+    // Its worker must still learn of the deletion, as a listing would show it.
+    facts.former_action = "trireme:ListConsumerGroups";
+    return DecideAction(user, group, facts);
+  }
+  if (decision.outcome != Outcome::kAllow || group.group_owners.empty() ||
+      IsOwner(user.AsGroupUser(), group.group_owners))
+    return decision;
+  facts.is_others_group = true;
+  decision = DecideAction(user, group, facts);
+  decision.is_others_group = decision.outcome != Outcome::kAllow;
   return decision;
 }
 

@@ -36,6 +36,8 @@ struct AccessDecision {
   // Null for root, and when no statement applies.
   std::shared_ptr<const StatementText> statement;
   bool is_from_resource_policy = false;
+  // It is denied only because the consumer group belongs to other users.
+  bool is_others_group = false;
 };
 
 class PolicyEvaluator {
@@ -50,6 +52,9 @@ class PolicyEvaluator {
                         const AccessFacts& facts);
 
  private:
+  AccessDecision DecideOnGroup(const AccessUser& user,
+                               const AccessedResource& group,
+                               AccessFacts facts);
   AccessDecision DecideAction(const AccessUser& user,
                               const AccessedResource& resource,
                               const AccessFacts& facts);

@@ -11,6 +11,7 @@
 #include "nlohmann/json.hpp"
 #include "proto/common/text/closest_word.h"
 #include "server/access/api_operations.h"
+#include "server/access/resource_finder.h"
 
 namespace trireme {
 namespace {
@@ -29,7 +30,7 @@ const Words& Services() {
 }
 
 Words ResourceTypesOf(absl::string_view service) {
-  if (service == "kinesis") return {"stream", "queue", "channel"};
+  if (service == "kinesis") return {"stream", "queue", "channel", "group"};
   if (service == "firehose") return {"deliverystream"};
   if (service == "dynamodb") return {"table"};
   if (service == "glue")
@@ -92,6 +93,14 @@ Words PartsOf(absl::string_view arn) {
 Problem CheckName(absl::string_view arn, absl::string_view path) {
   const Words segments = absl::StrSplit(path, '/');
   if (segments.size() < 2) return std::nullopt;
+  const bool lacks_group = segments[0] == "group" && segments.size() == 2 &&
+                           !absl::StrContains(segments[1], '*');
+  if (lacks_group || (segments[0] == "stream" && segments.size() > 3 &&
+                      segments[2] == "group")) {
+    return absl::StrCat("the resource \"", arn,
+                        "\" matches nothing; the ARN of a consumer group ends "
+                        "with \":group/STREAM/GROUP\"");
+  }
   for (const char character : segments[1]) {
     if (absl::ascii_isalnum(static_cast<unsigned char>(character)) ||
         absl::StrContains("_.-*?$#", character))
@@ -174,7 +183,13 @@ Problem CheckNamesItsResource(const Policy::Statement& statement,
   Words arns = {resource.arn};
   arns.insert(arns.end(), resource.aliases.begin(), resource.aliases.end());
   for (const PolicyText& text : statement.resources->any_of) {
-    if (MatchesAny(text.written(), arns)) return std::nullopt;
+    const std::string& pattern = text.written();
+    if (MatchesAny(pattern, arns)) return std::nullopt;
+    // A stream's policy also applies to its consumer groups.
+    const std::string group =
+        ConsumerGroupArn(resource.arn, pattern.substr(pattern.rfind('/') + 1));
+    if (absl::StrContains(group, ":group/") && MatchesAny(pattern, {group}))
+      return std::nullopt;
   }
   return absl::StrCat(
       "it never applies, because its Resource is not the one that the policy "

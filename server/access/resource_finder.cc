@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "server/base/api/shard_iterator.h"
 #include "storage/base/errors.h"
@@ -24,7 +25,22 @@ bool LooksLikeOutletId(absl::string_view name) {
          absl::c_all_of(name, absl::ascii_isxdigit);
 }
 
+// A group has the tags and the policy of its stream, and a statement about the
+// stream applies to it.
+AccessedResource GroupResource(AccessedResource stream,
+                               absl::string_view group) {
+  stream.aliases.push_back(stream.arn);
+  stream.arn = ConsumerGroupArn(stream.arn, group);
+  return stream;
+}
+
 }  // namespace
+
+std::string ConsumerGroupArn(absl::string_view stream_arn,
+                             absl::string_view group) {
+  return absl::StrCat(
+      absl::StrReplaceAll(stream_arn, {{":stream/", ":group/"}}), "/", group);
+}
 
 // An object's parent is its bucket. A function is named by its program, whose
 // name may end with a version or an alias.
@@ -90,8 +106,12 @@ absl::StatusOr<AccessedResource> ResourceFinder::FindOne(
           DecodeShardIterator(signer_, target.shard_iterator, now));
       return OfStream(iterator.shard.stream);
     }
-    case ActsOn::kWorkerStream:
-      return OfStream(target.worker_stream);
+    case ActsOn::kGroup:
+      return OfGroup(target, /*with_owners=*/true);
+    case ActsOn::kDescribedGroup:
+      return OfGroup(target, /*with_owners=*/false);
+    case ActsOn::kWorkerGroup:
+      return OfWorkerGroup(target);
     case ActsOn::kSubscription:
       if (target.consumer_arn.empty()) return OfStream(target.stream);
       [[fallthrough]];
@@ -173,6 +193,46 @@ absl::StatusOr<AccessedResource> ResourceFinder::OfListedStream(
                    DecodeNextToken(signer_, ListOperation::kListShards,
                                    target.next_token, now));
   return OfStream(position.stream);
+}
+
+absl::StatusOr<AccessedResource> ResourceFinder::OfGroup(
+    const AccessTarget& target, bool with_owners) const {
+  ASSIGN_OR_RETURN(AccessedResource stream, OfStream(target.stream));
+  // The operation itself rejects a malformed name.
+  if (!CheckResourceName("groupName", target.group_name).ok()) return stream;
+  const StreamPtr row =
+      catalog_->Find(stream.arn.substr(stream.arn.rfind('/') + 1));
+  AccessedResource found = GroupResource(std::move(stream), target.group_name);
+  if (!with_owners || row == nullptr) return found;
+  // The name may have passed to another owner while this node lagged.
+  found.is_unknown = true;
+  leases_->Read([&](const ConsumerGroups& groups) {
+    if (const auto* const group = FindGroup(groups, row->id, target.group_name))
+      found.group_owners = group->second.owners;
+  });
+  return found;
+}
+
+absl::StatusOr<AccessedResource> ResourceFinder::OfWorkerGroup(
+    const AccessTarget& target) const {
+  ASSIGN_OR_RETURN(AccessedResource stream,
+                   OfStream(target.worker_group.stream));
+  std::string name;
+  GroupOwners owners;
+  leases_->Read([&](const ConsumerGroups& groups) {
+    const auto group = groups.find(target.worker_group);
+    if (group == groups.end()) return;
+    name = group->second.name;
+    // Otherwise its next heartbeat makes its user an owner.
+    if (!group->second.LacksUser(target.worker)) owners = group->second.owners;
+  });
+  if (name.empty()) {
+    stream.is_unknown = stream.is_deleted_group = true;
+    return stream;
+  }
+  AccessedResource found = GroupResource(std::move(stream), name);
+  found.group_owners = std::move(owners);
+  return found;
 }
 
 absl::StatusOr<AccessedResource> ResourceFinder::OfConsumer(

@@ -24,6 +24,7 @@
 #include "server/base/api/signed_token.h"
 #include "storage/base/clock.h"
 #include "storage/catalog/catalog.h"
+#include "storage/consumer_groups/lease_table.h"
 #include "storage/tables/item_table_set.h"
 
 namespace trireme {
@@ -35,7 +36,9 @@ struct AccessTarget {
   std::vector<StreamAddress> stream_filter;
   absl::string_view consumer_name;
   absl::string_view consumer_arn;
-  StreamId worker_stream;
+  absl::string_view group_name;
+  ConsumerGroupId worker_group;
+  WorkerNumber worker = 0;
   absl::string_view shard_iterator;
   absl::string_view next_token;
   absl::string_view outlet;  // A queue's or channel's ARN, or its name.
@@ -60,18 +63,25 @@ using FindOutletLabels = std::function<std::optional<OutletLabels>(
 
 using AccessedResources = absl::InlinedVector<AccessedResource, 1>;
 
+// "...:group/STREAM/GROUP" for "...:stream/STREAM". It does not continue the
+// stream's ARN, because every pattern for a stream's registered consumers, or
+// for a prefix of streams, would then grant all of their groups.
+std::string ConsumerGroupArn(absl::string_view stream_arn,
+                             absl::string_view group);
+
 // For the ARN of an object, a function or an endpoint.
 AccessedResource DestinationResource(std::string arn);
 
 class ResourceFinder {
  public:
-  // `catalog` and `tables` must outlive it.
+  // All pointers must outlive it.
   ResourceFinder(const Account& account, const Catalog* catalog,
-                 const ItemTableSet* tables, const TokenSigner& signer,
-                 FindOutletLabels outlets)
+                 const ItemTableSet* tables, const LeaseTable* leases,
+                 const TokenSigner& signer, FindOutletLabels outlets)
       : account_(account),
         catalog_(catalog),
         tables_(tables),
+        leases_(leases),
         signer_(signer),
         outlets_(std::move(outlets)) {}
 
@@ -97,6 +107,10 @@ class ResourceFinder {
   absl::StatusOr<AccessedResource> OfStream(const StreamAddress& address) const;
   absl::StatusOr<AccessedResource> OfListedStream(const AccessTarget& target,
                                                   absl::Time now) const;
+  absl::StatusOr<AccessedResource> OfGroup(const AccessTarget& target,
+                                           bool with_owners) const;
+  absl::StatusOr<AccessedResource> OfWorkerGroup(
+      const AccessTarget& target) const;
   absl::StatusOr<AccessedResource> OfConsumer(
       const ConsumerAddress& address) const;
   absl::StatusOr<AccessedResource> OfOutlet(const OutletKind& kind,
@@ -112,6 +126,7 @@ class ResourceFinder {
   const Account account_;
   const Catalog* const catalog_;
   const ItemTableSet* const tables_;
+  const LeaseTable* const leases_;
   const TokenSigner signer_;
   const FindOutletLabels outlets_;
 };

@@ -13,6 +13,7 @@
 #include "absl/strings/strip.h"
 #include "proto/common/check.h"
 #include "proto/common/crypto/sha256.h"
+#include "server/access/access.h"
 #include "storage/base/errors.h"
 #include "trireme/internal/access_rows.pb.h"
 
@@ -99,7 +100,8 @@ absl::StatusOr<RoleSessionPtr> OpenSession(const AccessDirectory& known,
       !claims.ParseFromString(bytes))
     return InvalidSession("it is malformed");
   const std::shared_ptr<const AccessUser> role = known.FindUser(claims.role());
-  if (role != nullptr && !role->session_secret.empty()) {
+  if (role != nullptr && role->is_locked()) return LockedSecret(role->stored);
+  if (role != nullptr && role->is_role()) {
     auto session =
         std::make_shared<const RoleSession>(SessionOf(claims, token, *role));
     if (key_id.size() == session->key.id.size() &&
@@ -121,6 +123,7 @@ absl::StatusOr<std::shared_ptr<const AccessUser>> RoleOfSession(
                      "."));
   }
   std::shared_ptr<const AccessUser> role = known.FindUser(session.role);
+  if (role != nullptr && role->is_locked()) return LockedSecret(role->stored);
   if (role == nullptr || role->session_secret != session.role_secret)
     return InvalidSession("its role has been deleted");
   if (!role->Trusts(session.identity))

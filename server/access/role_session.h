@@ -39,13 +39,14 @@ RoleSession StartSession(const AccessUser& role, absl::string_view name,
                          absl::Duration duration);
 
 // kUnauthenticated unless this cluster issued the token together with `key_id`.
-// The caller still has to prove that it holds the key's secret.
+// The caller still has to prove that it holds the key's secret. Unavailable if
+// this node lacks the master key of the role's secret.
 absl::StatusOr<RoleSessionPtr> OpenSession(const AccessDirectory& known,
                                            absl::string_view key_id,
                                            absl::string_view token);
 
 // The session's role. kExpiredToken; kUnauthenticated when the role is gone or
-// no longer trusts the identity.
+// no longer trusts the identity; Unavailable as above.
 absl::StatusOr<std::shared_ptr<const AccessUser>> RoleOfSession(
     const AccessDirectory& known, const RoleSession& session, absl::Time now);
 

@@ -119,7 +119,7 @@ Broker::Operations::Operations(const BrokerOptions& options,
       authorizer(parts.access, parts.audit,
                  ResourceFinder(
                      options.account, &parts.state->catalog(),
-                     &parts.state->tables(), signer,
+                     &parts.state->tables(), &parts.state->leases(), signer,
                      [this](const OutletKind& kind, absl::string_view name) {
                        return &kind == &kChannelKind ? channel_labels.Find(name)
                                                      : queue_labels.Find(name);

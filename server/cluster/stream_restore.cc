@@ -16,6 +16,7 @@
 #include "storage/base/record.h"
 #include "storage/base/status_macros.h"
 #include "storage/catalog/catalog_tables.h"
+#include "storage/consumer_groups/consumer_group_commands.h"
 #include "storage/consumer_groups/consumer_group_rows.h"
 #include "storage/shards/retention.h"
 
@@ -78,6 +79,16 @@ StreamPtr WithoutLevel4(Stream stream, ConsumerGroups* groups) {
     for (auto& [shard, lease] : group.leases) clear(lease.checkpoint);
   }
   return std::make_shared<const Stream>(std::move(stream));
+}
+
+// The users of this cluster may have been created again, so a restored group
+// knows its owners by name alone, as a restored resource policy does.
+void RebindOwners(const FeatureGate& gate, ConsumerGroups* groups) {
+  const bool has_owners = gate.HasReached(kGroupOwnerFormatLevel);
+  for (auto& [id, group] : *groups) {
+    if (!has_owners) group.owners.clear();
+    for (GroupUser& owner : group.owners) owner.created_ms = 0;
+  }
 }
 
 }  // namespace
@@ -169,6 +180,7 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
         kept_groups_.emplace(
             ConsumerGroupId{id.stream, kept_groups_.size() + 1}, group);
       });
+  RebindOwners(*gate_, &kept_groups_);
   if (!gate_->HasReached(kRetentionFormatLevel))
     kept_ = WithoutLevel4(*kept_, &kept_groups_);
   kept_tables_.Replace(backup.tables());

@@ -1,5 +1,6 @@
 #include "storage/consumer_groups/consumer_group.h"
 
+#include <algorithm>
 #include <tuple>
 
 namespace trireme {
@@ -41,11 +42,19 @@ LeasePosition CheckpointBefore(Counter next) {
                        kLastRecordSecond};
 }
 
+bool IsOwner(const GroupUser& user, const GroupOwners& owners) {
+  return std::ranges::any_of(owners, [&user](const GroupUser& owner) {
+    return owner.name == user.name &&
+           (owner.created_ms == 0 || owner.created_ms == user.created_ms);
+  });
+}
+
 ConsumerGroup ConsumerGroup::WithoutPending() const {
   ConsumerGroup copy;
   copy.name = name;
   copy.settings = settings;
   copy.workers = workers;
+  copy.owners = owners;
   for (const auto& [shard, lease] : leases) {
     Lease& kept = copy.leases[shard];
     kept.owner = lease.owner;
@@ -56,6 +65,15 @@ ConsumerGroup ConsumerGroup::WithoutPending() const {
     kept.bytes_per_second = lease.bytes_per_second;
   }
   return copy;
+}
+
+const std::pair<const ConsumerGroupId, ConsumerGroup>* FindGroup(
+    const ConsumerGroups& groups, StreamId stream, absl::string_view name) {
+  for (auto at = groups.lower_bound({stream, 0});
+       at != groups.end() && at->first.stream == stream; ++at) {
+    if (at->second.name == name) return &*at;
+  }
+  return nullptr;
 }
 
 void ApplyChange(const ConsumerGroupChange& change, ConsumerGroups* groups) {
@@ -70,6 +88,8 @@ void ApplyChange(const ConsumerGroupChange& change, ConsumerGroups* groups) {
   if (found == groups->end()) return;
   ApplyRows(change.workers, &found->second.workers);
   ApplyRows(change.leases, &found->second.leases);
+  for (const GroupUser& owner : change.added_owners)
+    found->second.owners.push_back(owner);
 }
 
 }  // namespace trireme

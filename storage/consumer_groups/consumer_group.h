@@ -8,8 +8,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "storage/base/ids.h"
 
 namespace trireme {
@@ -78,10 +80,26 @@ struct Lease {
   friend bool operator==(const Lease&, const Lease&) = default;
 };
 
+// The user or role behind a call (docs/reference/policies.md#consumer-groups).
+struct GroupUser {
+  std::string name;
+  // Unix. It distinguishes a later user of the same name. In an owner, 0 stands
+  // for any user of that name.
+  int64_t created_ms = 0;
+
+  friend bool operator==(const GroupUser&, const GroupUser&) = default;
+};
+using GroupOwners = std::vector<GroupUser>;
+
+bool IsOwner(const GroupUser& user, const GroupOwners& owners);
+
 struct Worker {
   std::string name;
   uint64_t heartbeats = 0;  // Heard.
   bool draining = false;    // It is given nothing more.
+  // False if it joined without authentication or below format level 5, until
+  // its first heartbeat that has a user.
+  bool has_user = false;
 
   friend bool operator==(const Worker&, const Worker&) = default;
 };
@@ -102,7 +120,14 @@ struct ConsumerGroup {
   // Those of shards too that are read to their end, or lie before where the
   // group began. A shard without a lease waits for its parents.
   std::map<ShardIndex, Lease> leases;
+  // The first user that joined, and those of the workers that had no user.
+  GroupOwners owners;
 
+  // Whether the group has this worker, and does not know its user.
+  bool LacksUser(WorkerNumber worker) const {
+    const auto found = workers.find(worker);
+    return found != workers.end() && !found->second.has_user;
+  }
   // A copy without what workers keep with their leases, which may be much.
   ConsumerGroup WithoutPending() const;
 
@@ -110,6 +135,10 @@ struct ConsumerGroup {
 };
 
 using ConsumerGroups = std::map<ConsumerGroupId, ConsumerGroup>;
+
+// The group of that name; null when the stream has none.
+const std::pair<const ConsumerGroupId, ConsumerGroup>* FindGroup(
+    const ConsumerGroups& groups, StreamId stream, absl::string_view name);
 
 // Visits a stream's groups, in the order of their numbers.
 template <typename Visit>
@@ -125,12 +154,13 @@ void ForConsumerGroupsOf(StreamId stream, const ConsumerGroups& groups,
 struct ConsumerGroupChange {
   ConsumerGroupId id;
   bool removed = false;  // With all its workers and leases.
-  // For one that is new, or begins anew: its name and settings, nothing else.
-  // What there was of it is gone.
+  // For one that is new, or begins anew: its name, settings and owners,
+  // nothing else. What there was of it is gone.
   std::optional<ConsumerGroup> made;
   // Nothing: gone.
   std::map<WorkerNumber, std::optional<Worker>> workers;
   std::map<ShardIndex, std::optional<Lease>> leases;
+  GroupOwners added_owners;  // Never together with `made`.
 };
 void ApplyChange(const ConsumerGroupChange& change, ConsumerGroups* groups);
 

@@ -115,6 +115,48 @@ const Lease* FindHeld(const Found& found, WorkerNumber worker,
   return holds ? lease : nullptr;
 }
 
+// --- owners ---
+
+template <typename Message>
+std::optional<GroupUser> UserOf(const ConsumerGroupsState& state,
+                                const Message& message) {
+  if (!message.has_user() ||
+      state.catalog.format_level() < kGroupOwnerFormatLevel)
+    return std::nullopt;
+  return ParseUser(message.user());
+}
+
+// Authorization has checked the owners too, but two users may both have found
+// that the group had none.
+absl::Status ClaimGroup(const GroupUser& user, bool owners_only, Found* found) {
+  const GroupOwners& owners = found->group.owners;
+  if (found->change.made.has_value()) {
+    found->change.made->owners = {user};
+  } else if (owners.empty()) {
+    found->change.added_owners = {user};
+  } else if (owners_only && !IsOwner(user, owners)) {
+    return MakeError(
+        ErrorReason::kAccessDenied,
+        absl::StrCat("cannot join consumer group '", found->group.name,
+                     "': it belongs to another user; use another group, or "
+                     "get the built-in policy consume:STREAM/",
+                     found->group.name));
+  }
+  return absl::OkStatus();
+}
+
+// A worker that was running before its group had owners keeps its place. False
+// if the group can take no more owners.
+bool AddOwner(const GroupUser& user, const ConsumerGroup& group,
+              ConsumerGroupChange* change) {
+  if (IsOwner(user, group.owners) || IsOwner(user, change->added_owners))
+    return true;
+  if (group.owners.size() + change->added_owners.size() >= kGroupOwnersMax)
+    return false;
+  change->added_owners.push_back(user);
+  return true;
+}
+
 // --- commands ---
 
 absl::Status CheckJoin(const ConsumerGroupsState& state,
@@ -203,6 +245,11 @@ ConsumerGroupsDecision Join(const ConsumerGroupsState& state,
   static const ConsumerGroup kEmpty;
   Found found{is_new ? kEmpty : state.groups.at(change->id),
               *std::move(change)};
+  const std::optional<GroupUser> user = UserOf(state, command);
+  if (user.has_value()) {
+    absl::Status claimed = ClaimGroup(*user, command.owners_only(), &found);
+    if (!claimed.ok()) return RefuseConsumerGroups(std::move(claimed));
+  }
   size_t others = 0;
   for (const auto& [number, other] : found.group.workers) {
     if (other.name == command.worker_name()) {
@@ -218,7 +265,8 @@ ConsumerGroupsDecision Join(const ConsumerGroupsState& state,
                      "': it has reached its worker limit of ",
                      command.workers_max(), "; stop another worker first")));
   }
-  found.change.workers[worker] = Worker{command.worker_name()};
+  found.change.workers[worker] =
+      Worker{.name = command.worker_name(), .has_user = user.has_value()};
   v1::JoinGroupReply reply;
   reply.set_group(found.change.id.number);
   reply.set_worker(worker);
@@ -247,6 +295,9 @@ ConsumerGroupsDecision Hear(const ConsumerGroupsState& state,
     Worker heard = group->second.workers.at(heartbeat.worker());
     ++heard.heartbeats;
     heard.draining = heartbeat.draining();
+    const std::optional<GroupUser> user = UserOf(state, heartbeat);
+    if (!heard.has_user && user.has_value())
+      heard.has_user = AddOwner(*user, group->second, &change);
     change.workers[heartbeat.worker()] = std::move(heard);
     for (const v1::LeaseLoad& load : heartbeat.loads()) {
       const auto lease = group->second.leases.find(ShardIndex(load.shard()));
@@ -429,6 +480,7 @@ ConsumerGroupsDecision Reset(const ConsumerGroupsState& state,
   found->change.made->name = found->group.name;
   found->change.made->settings = found->group.settings;
   found->change.made->settings.from = *from;
+  found->change.made->owners = found->group.owners;
   MakeFirstLeases(*stream, *from, StartsOf(command), state.index,
                   &found->change);
   return Decide(std::move(found->change));
@@ -501,6 +553,7 @@ std::vector<ConsumerGroupChange> RestoreConsumerGroups(
     change.made.emplace();
     change.made->name = group.name;
     change.made->settings = group.settings;
+    change.made->owners = group.owners;
     for (const auto& [shard, lease] : group.leases) {
       // A worker that still holds it somewhere finds that it does not.
       Lease& restored = change.leases[shard].emplace();

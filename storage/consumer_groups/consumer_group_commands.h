@@ -20,6 +20,9 @@ class GroupCommand;
 }
 
 inline constexpr size_t kWorkerNameBytesMax = 256;
+inline constexpr size_t kGroupOwnersMax = 100;
+// From this format level on, consumer groups have owners.
+inline constexpr uint32_t kGroupOwnerFormatLevel = 5;
 inline constexpr size_t kPendingStateBytesMax = 64u << 10;
 // For all of a group's leases together.
 inline constexpr size_t kPendingStatesBytesMax = 16u << 20;

@@ -31,10 +31,14 @@ std::string KeyOf(const ConsumerGroupId& id, ShardIndex shard) {
 
 // --- rows ---
 
-std::string Encode(const ConsumerGroup& group) {
+std::string Encode(const ConsumerGroup& group,
+                   const GroupOwners& added_owners = {}) {
   v1::ConsumerGroupRow row;
   row.set_name(group.name);
   EncodeSettings(group.settings, row.mutable_settings());
+  for (const GroupOwners* owners : {&group.owners, &added_owners}) {
+    for (const GroupUser& owner : *owners) EncodeUser(owner, row.add_owners());
+  }
   return row.SerializeAsString();
 }
 absl::StatusOr<ConsumerGroup> Decode(const v1::ConsumerGroupRow& row) {
@@ -43,6 +47,8 @@ absl::StatusOr<ConsumerGroup> Decode(const v1::ConsumerGroupRow& row) {
   const auto settings = ParseSettings(row.settings());
   if (!settings.has_value()) return Malformed();
   group.settings = *settings;
+  for (const v1::GroupUser& owner : row.owners())
+    group.owners.push_back(ParseUser(owner));
   return group;
 }
 
@@ -51,10 +57,11 @@ std::string Encode(const Worker& worker) {
   row.set_name(worker.name);
   row.set_heartbeats(worker.heartbeats);
   row.set_draining(worker.draining);
+  row.set_has_user(worker.has_user);
   return row.SerializeAsString();
 }
 absl::StatusOr<Worker> Decode(const v1::WorkerRow& row) {
-  return Worker{row.name(), row.heartbeats(), row.draining()};
+  return Worker{row.name(), row.heartbeats(), row.draining(), row.has_user()};
 }
 
 std::string Encode(const Lease& lease) {
@@ -163,6 +170,15 @@ void EncodeSettings(const ConsumerGroupSettings& settings,
   EncodePosition(settings.from, message->mutable_from());
 }
 
+GroupUser ParseUser(const v1::GroupUser& message) {
+  return {message.name(), message.created_ms()};
+}
+
+void EncodeUser(const GroupUser& user, v1::GroupUser* message) {
+  message->set_name(user.name);
+  message->set_created_ms(user.created_ms);
+}
+
 std::vector<ConsumerGroupRowChange> RowChangesOf(
     const ConsumerGroups& before, const ConsumerGroupChange& change) {
   std::vector<ConsumerGroupRowChange> changes;
@@ -176,6 +192,9 @@ std::vector<ConsumerGroupRowChange> RowChangesOf(
   if (change.removed) return changes;
   if (change.made.has_value()) {
     changes.push_back({KeyOf(change.id), Encode(*change.made)});
+  } else if (!change.added_owners.empty() && group != before.end()) {
+    changes.push_back(
+        {KeyOf(change.id), Encode(group->second, change.added_owners)});
   }
   AddChanges(change.id, change.workers, &changes);
   AddChanges(change.id, change.leases, &changes);

@@ -15,6 +15,7 @@ namespace trireme {
 namespace v1 {
 class GroupRef;
 class GroupSettings;
+class GroupUser;
 class LeasePosition;
 }  // namespace v1
 
@@ -27,6 +28,8 @@ std::optional<ConsumerGroupSettings> ParseSettings(
     const v1::GroupSettings& message);
 void EncodeSettings(const ConsumerGroupSettings& settings,
                     v1::GroupSettings* message);
+GroupUser ParseUser(const v1::GroupUser& message);
+void EncodeUser(const GroupUser& user, v1::GroupUser* message);
 
 // By its key in the store (keys.h, ConsumerGroupRowKey).
 struct ConsumerGroupRowChange {

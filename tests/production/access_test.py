@@ -92,6 +92,42 @@ class AccessTest(ProductionTest):
         admin.rpc("Access/DeleteUser", user_name="bob")
         self.assertNotIn("bob", users())
 
+    def test_every_port_audits_a_disabled_or_deleted_key(self):
+        user = self.user(allow("*:*")).through(self.node)
+        root = self.root.through(self.node)
+
+        def rejections():
+            before = len(self.audit_entries(self.node))
+            for call, name in (
+                (user.rpc, "Streams/ListStreams"),
+                (user.api, "Streams/DescribeLimits"),
+                (user.aws, "kinesis:ListStreams"),
+                (user.aws, "glue:ListRegistries"),
+                (user.form, "sts:GetCallerIdentity"),
+            ):
+                self.assertRaises(CallError, call, name)
+            user.https(self.node.kinesis_address, "POST", "/streams/a/records", "{}")
+            user.https(self.node.operations_address, "GET", "/metrics")
+            return self.audit_entries(self.node)[before:]
+
+        root.text("key disable", user.key.id)
+        lines = rejections()
+        self.assertEqual(
+            [one["action"] for one in lines],
+            [
+                *("kinesis:ListStreams", "kinesis:DescribeLimits"),
+                *("kinesis:ListStreams", "glue:ListRegistries"),
+                *("sts:GetCallerIdentity", "kinesis:PutRecords", "trireme:GetMetrics"),
+            ],
+        )
+        for one in lines:
+            self.assertIn(f"{user.key.id} is disabled", one["message"])
+        user = self.user(allow("*:*")).through(self.node)
+        root.text("key delete", user.key.id)
+        self.assertEqual(
+            [one["accessKeyId"] for one in rejections()], [user.key.id] * len(lines)
+        )
+
     @covers("key token", "key generate", "whoami")
     def test_a_token_and_a_generated_key_identify_their_users(self):
         user = self.user(allow("ListStreams"))

@@ -172,6 +172,11 @@ class TemporaryCredentialsTest(ProductionTest):
         )
 
     def test_a_role_limits_the_duration_of_its_sessions(self):
+        role = self.put_role("brief", "--role", "view")
+        with self.assertRaisesRegex(CallError, "^ValidationError.*at most 3600"):
+            self.log_in(role, self.local.token(), DurationSeconds=3601)
+        self.put_role("brief", "--role", "view", "--max-session-duration", 43_200)
+        self.log_in(role, self.local.token(), DurationSeconds=43_200)
         role = self.put_role("brief", "--role", "view", "--max-session-duration", 1000)
         self.put_role("brief", "--role", "view")  # It keeps the limit.
         roles = {one["RoleName"]: one for one in self.root.cli("role list")["Roles"]}
@@ -189,6 +194,37 @@ class TemporaryCredentialsTest(ProductionTest):
         )
         end = datetime.datetime.fromisoformat(response["Expiration"])
         self.assertLessEqual(end.timestamp(), time.time() + 1000)
+
+    def test_a_node_without_the_master_key_asks_a_session_to_retry(self):
+        node = self.cluster.nodes[0]
+        role = self.put_role("locked", "--role", "view")
+        session = self.log_in(role, self.local.token()).through(node)
+
+        def load(keys):
+            reloads = node.log.read_text().count("wraps data keys")
+            self.cluster.master_keys.write_text(keys)
+            node.signal(signal.SIGHUP)
+            wait_for(
+                "the reload",
+                lambda: node.log.read_text().count("wraps data keys") > reloads,
+            )
+
+        self.addCleanup(load, self.cluster.master_keys.read_text())
+        load(new_master_key())
+        login = functools.partial(
+            Client(self.cluster, None).through(node).form,
+            RoleArn=role,
+            RoleSessionName="pod",
+            WebIdentityToken=self.local.token(),
+        )
+        for call, name, error in (
+            (session.rpc, "Streams/DescribeLimits", "UNAVAILABLE"),
+            (session.aws, "kinesis:DescribeLimits", "ServiceUnavailable"),
+            (session.form, "sts:GetCallerIdentity", "ServiceUnavailable"),
+            (login, "sts:AssumeRoleWithWebIdentity", "ServiceUnavailable"),
+        ):
+            with self.assertRaisesRegex(CallError, f"^{error}.*not have master key"):
+                call(name)
 
     @covers("Access/PutRole")
     def test_a_session_ends_when_its_subject_is_no_longer_trusted(self):

@@ -5,7 +5,14 @@ import unittest
 from clients import CallError
 from deployment import allow, deny
 from processes import wait_for
-from production import LAST_HASH_KEY, ProductionTest, arn, covers, events, shard_id
+from production import (
+    LAST_HASH_KEY,
+    ProductionTest,
+    covers,
+    events,
+    group_arn,
+    shard_id,
+)
 
 GROUP = "billing"
 
@@ -18,7 +25,9 @@ class GroupResetTest(ProductionTest):
     def start(self, name):
         self.stream = self.new_stream(name)
         self.worker = self.user(roles=[f"consume:{name}"])
-        self.operator = self.user(allow("trireme:ResetConsumerGroup", on=arn(name)))
+        self.operator = self.user(
+            allow("trireme:ResetConsumerGroup", on=group_arn(name, GROUP))
+        )
 
     def reset(self, *options):
         return self.operator.cli("group reset", self.stream, GROUP, *options)

@@ -7,10 +7,10 @@ import signal
 import time
 import unittest
 
-from clients import CallError
+from clients import CallError, Client, Key
 from deployment import allow, deny, policy_of
 from processes import wait_for
-from production import ProductionTest, arn, covers, events
+from production import ProductionTest, arn, covers, events, group_arn
 from tenant import AVRO, KEY, TABLE_DEFINITION
 
 EVERYTHING = allow("*:*")
@@ -32,6 +32,89 @@ class PoliciesTest(ProductionTest):
         self.new_stream(name)
         self.root.text("queue create", name, "--stream", name)
         return self.put(name, events(20))
+
+    def join(self, client, stream, group):
+        return client.rpc(
+            "ConsumerGroups/JoinConsumerGroup",
+            stream_name=stream,
+            group_name=group,
+            worker_id=client.name,
+        )["worker"]
+
+    def test_a_consumer_group_belongs_to_the_user_that_joined_it_first(self):
+        stream = self.new_stream("owned")
+        group = {"stream_name": stream, "group_name": "billing"}
+        owner, other = (self.user(roles=["consume:own*"]) for _ in range(2))
+        operator = self.user(allow("trireme:*ConsumerGroup*", on=arn(stream)))
+        worker = self.join(owner, stream, "billing")
+        self.join(other, stream, "reports")
+
+        with self.assertRaisesRegex(CallError, "another user.*consume:owned/billing"):
+            self.join(other, stream, "billing")
+        for method in ("Heartbeat", "Checkpoint", "ReleaseLeases"):
+            with self.subTest(method), self.denied():
+                other.api(f"ConsumerGroups/{method}", worker=worker)
+        for method in ("Reset", "Delete"):
+            with self.subTest(method), self.denied():
+                operator.rpc(f"ConsumerGroups/{method}ConsumerGroup", **group)
+        described = other.cli("group describe", stream, "billing")
+        self.assertEqual(described["ConsumerGroupDescription"]["Owners"], [owner.name])
+        for user, code in ((owner, 0), (other, 1)):
+            call = user.name, "trireme:Checkpoint", "owned/billing", "--check"
+            done = self.root.attempt("auth simulate", *call)
+            self.assertEqual(min(done.returncode, 1), code, done)
+
+        def with_new_key(*options):
+            made = self.root.cli("key create", owner.name, *options)["AccessKey"]
+            key = Key(made["AccessKeyId"], made["SecretAccessKey"])
+            return Client(self.cluster, key, owner.name).through(self.node)
+
+        rotated = with_new_key()
+        for client in (owner, rotated, rotated):
+            worker = self.join(client, stream, "billing")
+            client.rpc("ConsumerGroups/Heartbeat", worker=worker)
+        joins = [
+            (one["accessKeyId"], one["allowed"])
+            for one in self.audit_entries(self.node)
+            if one["resource"] == group_arn(stream, "billing")
+            and one["action"] == "trireme:JoinConsumerGroup"
+        ]
+        self.assertEqual(
+            joins, [(owner.key.id, True), (other.key.id, False), (rotated.key.id, True)]
+        )
+        self.root.text("key delete-user", owner.name)
+        with self.denied():
+            self.join(with_new_key("--role", "consume:owned"), stream, "billing")
+
+    def test_a_policy_for_one_consumer_group_allows_only_that_group(self):
+        stream = self.new_stream("shared")
+        lines = self.put(stream, events(20))
+        group = {"stream_name": stream, "group_name": "billing"}
+        for name in ("billing", "reports"):
+            worker = self.join(self.root, stream, name)
+            self.root.rpc("ConsumerGroups/LeaveConsumerGroup", worker=worker)
+        member = self.user(roles=["consume:shared/bill*"])
+        self.assertCountEqual(self.consume(member, stream, "billing", 20), lines)
+        for name in ("reports", "new"):
+            with self.subTest(name), self.denied():
+                self.join(member, stream, name)
+        lag = {"stream_name": stream, "kind": "CONSUMER_GROUP"}
+        member.api("Inspection/GetReaderLag", name="billing", **lag)
+        with self.denied():
+            member.api("Inspection/GetReaderLag", name="reports", **lag)
+        listed = member.api("Inspection/ListAccessibleResources", include_readers=True)
+        self.assertEqual([one["name"] for one in listed["readers"]], ["billing"])
+
+        barred = self.user(EVERYTHING, deny("*:*", on=group_arn(stream, "billing")))
+        self.join(barred, stream, "reports")
+        with self.assertRaisesRegex(CallError, "explicit deny"):
+            barred.rpc("ConsumerGroups/DescribeConsumerGroup", **group)
+
+        worker = self.join(member, stream, "billing")
+        member.rpc("ConsumerGroups/LeaveConsumerGroup", worker=worker)
+        self.root.rpc("ConsumerGroups/DeleteConsumerGroup", **group)
+        with self.assertRaisesRegex(CallError, "WorkerExpired|^NOT_FOUND"):
+            member.rpc("ConsumerGroups/Heartbeat", worker=worker)
 
     def test_a_deny_on_a_stream_covers_its_queues_channels_and_consumers(self):
         lines = self.new_queue("secret")

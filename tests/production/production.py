@@ -21,6 +21,10 @@ def arn(stream):
     return f"arn:aws:kinesis:us-east-1:000000000000:stream/{stream}"
 
 
+def group_arn(stream, group):
+    return f"{arn(stream).replace(':stream/', ':group/')}/{group}"
+
+
 def shard_id(index):
     return f"shardId-{index:012}"
 
@@ -119,6 +123,10 @@ class ProductionTest(unittest.TestCase):
     def user(self, *statements, roles=()):
         self.users.append(self.cluster.user(*statements, roles=roles))
         return self.users[-1]
+
+    def audit_entries(self, node):
+        path = self.cluster.directory / f"audit-{node.number}.log"
+        return list(map(json.loads, path.read_text().splitlines()))
 
     def new_stream(self, name):
         """Creates an encrypted stream of 64 shards."""

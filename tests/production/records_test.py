@@ -14,6 +14,7 @@ from production import (
     decoded,
     encoded,
     events,
+    group_arn,
     shard_id,
 )
 
@@ -126,7 +127,7 @@ class RecordsTest(ProductionTest):
             allow(
                 "trireme:ResetConsumerGroup",
                 "trireme:DeleteConsumerGroup",
-                on=arn(stream),
+                on=group_arn(stream, "billing"),
             )
         )
         lines = self.put(stream, events(500))
@@ -160,7 +161,7 @@ class RecordsTest(ProductionTest):
         _, worker = self.roles(stream)
         actions = ("AssignLeases", "ResetConsumerGroup", "DeleteConsumerGroup")
         operator = self.user(
-            allow(*(f"trireme:{one}" for one in actions), on=arn(stream))
+            allow(*(f"trireme:{one}" for one in actions), on=group_arn(stream, "*"))
         )
         group = {"stream_name": stream, "group_name": "billing"}
         put = self.root.cli("put", stream, "--key", "k", "--hash-key", 0, "--data", "x")

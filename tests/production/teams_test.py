@@ -1,6 +1,5 @@
 """One team cannot reach another team's destinations, delivery streams or grants."""
 
-import json
 import signal
 import time
 import unittest
@@ -319,10 +318,6 @@ class TeamsTest(FirehoseTestCase):
         self.assertNotIn("firehose:PutRecordBatch", actions)
         self.assertNotIn("firehose:*", actions)
         self.assertNotIn(("s3:PutObject", True), decisions)
-
-    def audit_entries(self, node):
-        path = self.cluster.directory / f"audit-{node.number}.log"
-        return list(map(json.loads, path.read_text().splitlines()))
 
 
 if __name__ == "__main__":

@@ -213,6 +213,7 @@ class Tenant:
         return [
             arn(self.name),
             arn(self.name) + "/*",
+            f"arn:aws:kinesis:*:*:group/{self.name}/*",
             self.queue_arn,
             self.channel_arn,
             *(

@@ -197,6 +197,8 @@ class UpgradeTest(ProductionTest):
         old_root.program = self.released / "trireme"
         old_root.text("backup create", backup)
         backed_up = list(self.lines)
+        sharers = [self.user(roles=[f"consume:{STREAM}"]) for _ in range(2)]
+        workers = {user: self.join_shared_group(user) for user in sharers}
 
         for node in self.cluster.nodes:
             node.stop()
@@ -213,6 +215,7 @@ class UpgradeTest(ProductionTest):
         wait_for("wrapped secrets", lambda: self.root.metrics()[plain] == 0)
         self.assertEqual(self.put_compressible_records(), set())
         self.use_gated_features(self.cluster.nodes[0], releases.current_format_level())
+        self.assert_running_workers_keep_their_group(workers)
         self.assertTrue(self.root.cli("cluster verify")["Same"])
         self.assert_queues_have_everything()
         self.assertEqual(set(self.delivered(bucket, len(self.lines))), set(self.lines))
@@ -264,6 +267,23 @@ class UpgradeTest(ProductionTest):
         self.root.text("backup create", backup)
         self.root.text("backup restore", backup, SIMILAR_STREAM, "--as", "later-copy")
         self.assertCountEqual(self.stored("later-copy"), later)
+
+    def join_shared_group(self, user):
+        return user.rpc(
+            "ConsumerGroups/JoinConsumerGroup",
+            stream_name=STREAM,
+            group_name="shared",
+            worker_id=user.name,
+            settings={"lease_duration_ms": 3_600_000},
+        )["worker"]
+
+    def assert_running_workers_keep_their_group(self, workers):
+        for user, worker in workers.items():
+            user.rpc("ConsumerGroups/Heartbeat", worker=worker)
+        with self.assertRaisesRegex(CallError, "belongs to another user"):
+            self.join_shared_group(self.application)
+        for user in workers:
+            self.join_shared_group(user)
 
     def assert_a_size_limit_drops_only_the_oldest_records(self):
         self.root.text("stream update-retention", OLD_STREAM, "--max-size", "1MiB")

@@ -97,6 +97,7 @@ void AddSimulateCommand(CLI::App& access, Session& session) {
 Examples:
   trireme auth simulate ingest kinesis:PutRecords orders
   trireme auth simulate worker kinesis:ReceiveQueueRecords work --check
+  trireme auth simulate billing trireme:JoinConsumerGroup orders/billing
   trireme auth simulate app dynamodb:Query app/index/LeaseOwnerToLeaseKeyIndex
 )");
   const auto options = std::make_shared<SimulateOptions>();
@@ -112,7 +113,8 @@ Examples:
   simulate
       ->add_option(
           "RESOURCE", *request.mutable_resource(),
-          "An ARN, '*', or the name of a stream, queue, channel or table")
+          "An ARN, '*', the name of a stream, queue, channel or table, or "
+          "STREAM/GROUP")
       ->required();
   simulate->add_option("--stream", *request.mutable_stream_name(),
                        "Stream of the new queue, for kinesis:CreateQueue");

@@ -16,7 +16,8 @@ void AddPolicyOptions(CLI::App* command, PolicyOptions& options) {
       ->add_option(
           "--role", options.roles,
           "Built-in policy: admin, view, schemas[:REGISTRY], produce:STREAM, "
-          "consume:STREAM, receive:QUEUE or kcl:APPLICATION. Names may contain "
+          "consume:STREAM[/GROUP], receive:QUEUE or kcl:APPLICATION. Names may "
+          "contain "
           "wildcards. May be repeated")
       ->excludes(policy)
       ->allow_extra_args(false);

@@ -128,7 +128,7 @@ Examples:
       ->allow_extra_args(false);
   put->add_option("--max-session-duration", options->max_session_seconds,
                   "Longest session in seconds, from 900 to 43200. Without it, "
-                  "a role keeps its value, which starts at 43200")
+                  "a role keeps its value, which starts at 3600")
       ->check(InRange(900, 43'200));
   RunWithClient(*put, session, [&session, options](client::Client& client) {
     return PutRole(session, client, *options);

@@ -10,6 +10,7 @@ namespace trireme::cli {
 namespace {
 
 constexpr char kStreamArn[] = "arn:aws:kinesis:*:*:stream/";
+constexpr char kGroupArn[] = "arn:aws:kinesis:*:*:group/";
 constexpr char kQueueArn[] = "arn:aws:kinesis:*:*:queue/";
 constexpr char kSchemaArn[] = "arn:aws:glue:*:*:schema/";
 constexpr char kTableArn[] = "arn:aws:dynamodb:*:*:table/";
@@ -36,17 +37,36 @@ Json AllowProducing(const std::string& stream) {
                kStreamArn + stream);
 }
 
-Json AllowConsuming(const std::string& stream) {
-  return Allow(
-      {"kinesis:GetRecords", "kinesis:GetShardIterator",
-       "kinesis:SubscribeToShard", "kinesis:ListShards",
-       "kinesis:DescribeStream", "kinesis:DescribeStreamSummary",
-       "kinesis:RegisterStreamConsumer", "kinesis:DescribeStreamConsumer",
-       "kinesis:ListStreamConsumers", "trireme:JoinConsumerGroup",
-       "trireme:Heartbeat", "trireme:Checkpoint", "trireme:ReleaseLeases",
-       "trireme:LeaveConsumerGroup", "trireme:ListConsumerGroups",
-       "trireme:DescribeConsumerGroup", "trireme:GetStreamMetrics"},
-      {kStreamArn + stream, kStreamArn + stream + "/*"});
+Json AllowReading(const std::string& stream, const std::string& consumer) {
+  return Allow({"kinesis:GetRecords", "kinesis:GetShardIterator",
+                "kinesis:SubscribeToShard", "kinesis:ListShards",
+                "kinesis:DescribeStream", "kinesis:DescribeStreamSummary",
+                "kinesis:RegisterStreamConsumer",
+                "kinesis:DescribeStreamConsumer", "kinesis:ListStreamConsumers",
+                "trireme:ListConsumerGroups", "trireme:GetStreamMetrics"},
+               {kStreamArn + stream, kStreamArn + stream + "/" + consumer});
+}
+
+Json AllowWorking(const std::string& resource) {
+  return Allow({"trireme:JoinConsumerGroup", "trireme:Heartbeat",
+                "trireme:Checkpoint", "trireme:ReleaseLeases",
+                "trireme:LeaveConsumerGroup", "trireme:DescribeConsumerGroup"},
+               resource);
+}
+
+// `of` is STREAM or STREAM/GROUP.
+absl::Status AddConsuming(const std::string& of, Json& statements) {
+  const std::vector<std::string> names = absl::StrSplit(of, '/');
+  if (names.size() > 2 || names.front().empty() || names.back().empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("invalid --role 'consume:", of,
+                     "'; use consume:STREAM or consume:STREAM/GROUP"));
+  }
+  const bool has_group = names.size() == 2;
+  statements.push_back(AllowReading(
+      names.front(), has_group ? "consumer/" + names.back() + ":*" : "*"));
+  statements.push_back(AllowWorking((has_group ? kGroupArn : kStreamArn) + of));
+  return absl::OkStatus();
 }
 
 Json AllowReceiving(const std::string& queue) {
@@ -102,7 +122,8 @@ absl::StatusOr<std::string> PolicyOfRoles(
     } else if (name == "produce" && !of.empty()) {
       statements.push_back(AllowProducing(of));
     } else if (name == "consume" && !of.empty()) {
-      statements.push_back(AllowConsuming(of));
+      if (absl::Status added = AddConsuming(of, statements); !added.ok())
+        return added;
     } else if (name == "receive" && !of.empty()) {
       statements.push_back(AllowReceiving(of));
     } else if (name == "schemas") {
@@ -110,11 +131,11 @@ absl::StatusOr<std::string> PolicyOfRoles(
     } else if (name == "kcl" && !of.empty()) {
       statements.push_back(AllowKclTables(of));
     } else {
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", role,
-                       "' is not a built-in policy; --role accepts admin, "
-                       "view, schemas[:REGISTRY], produce:STREAM, "
-                       "consume:STREAM, receive:QUEUE and kcl:APPLICATION"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", role,
+          "' is not a built-in policy; --role accepts admin, "
+          "view, schemas[:REGISTRY], produce:STREAM, "
+          "consume:STREAM[/GROUP], receive:QUEUE and kcl:APPLICATION"));
     }
   }
   if (statements.empty()) {

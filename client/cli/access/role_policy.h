@@ -11,8 +11,9 @@
 namespace trireme::cli {
 
 // `roles`: "admin", "view", and, of a stream whose name may have wildcards,
-// "produce:STREAM" and "consume:STREAM"; "kcl:APPLICATION" for the tables of a
-// KCL application. Errors: InvalidArgument.
+// "produce:STREAM" and "consume:STREAM"; "consume:STREAM/GROUP" for one
+// consumer group; "kcl:APPLICATION" for the tables of a KCL application.
+// Errors: InvalidArgument.
 absl::StatusOr<std::string> PolicyOfRoles(
     const std::vector<std::string>& roles);
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "client/cli/output/table.h"
 #include "client/internal/format/aggregation.h"
@@ -116,6 +117,8 @@ void PrintSum(const v1::DescribeConsumerGroupResponse& group, const Sum& sum,
       << ", hand-off timeout " << MillisText(settings.hand_off_timeout_ms())
       << ", starting position " << StartText(settings.starting_position())
       << "\n";
+  if (group.owners_size() > 0)
+    out << "owned by " << absl::StrJoin(group.owners(), ", ") << "\n";
 }
 
 void PrintWorkers(const v1::DescribeConsumerGroupResponse& group, bool boxed,
@@ -230,6 +233,8 @@ Json ConsumerGroupJson(const v1::DescribeConsumerGroupResponse& group) {
   if (from.has_timestamp()) {
     settings["StartingPosition"]["Timestamp"] = FormatTime(from.timestamp());
   }
+  json["Owners"] =
+      std::vector<std::string>(group.owners().begin(), group.owners().end());
   json["Workers"] = Json::array();
   for (const v1::WorkerDescription& worker : group.workers()) {
     json["Workers"].push_back({{"WorkerId", worker.worker_id()},

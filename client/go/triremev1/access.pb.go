@@ -255,7 +255,7 @@ type PutRoleRequest struct {
 	// 1 to 100 rules. A token must match one of them.
 	TrustRules []*TrustRule `protobuf:"bytes,3,rep,name=trust_rules,json=trustRules,proto3" json:"trust_rules,omitempty"`
 	// The longest session, from 900 to 43,200 seconds. 0 keeps the role's value,
-	// which is 43,200 for a new role.
+	// which is 3,600 for a new role.
 	MaxSessionDurationSeconds uint32 `protobuf:"varint,4,opt,name=max_session_duration_seconds,json=maxSessionDurationSeconds,proto3" json:"max_session_duration_seconds,omitempty"`
 	unknownFields             protoimpl.UnknownFields
 	sizeCache                 protoimpl.SizeCache
@@ -1240,7 +1240,8 @@ type SimulateAccessRequest struct {
 	UserName string `protobuf:"bytes,1,opt,name=user_name,json=userName,proto3" json:"user_name,omitempty"`
 	// The action, such as `kinesis:PutRecord`.
 	Action string `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
-	// An ARN, `*`, or the name of a stream, queue, channel or table.
+	// An ARN, `*`, the name of a stream, queue, channel or table, or
+	// `STREAM/GROUP` for a consumer group.
 	Resource string `protobuf:"bytes,3,opt,name=resource,proto3" json:"resource,omitempty"`
 	// The client's address, for conditions on `aws:SourceIp`.
 	SourceIp string `protobuf:"bytes,4,opt,name=source_ip,json=sourceIp,proto3" json:"source_ip,omitempty"`

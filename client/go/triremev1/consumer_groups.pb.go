@@ -1641,13 +1641,16 @@ func (x *DescribeConsumerGroupRequest) GetNextToken() string {
 }
 
 type DescribeConsumerGroupResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	GroupName     string                 `protobuf:"bytes,1,opt,name=group_name,json=groupName,proto3" json:"group_name,omitempty"`
-	StreamName    string                 `protobuf:"bytes,2,opt,name=stream_name,json=streamName,proto3" json:"stream_name,omitempty"`
-	Settings      *ConsumerGroupSettings `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
-	Workers       []*WorkerDescription   `protobuf:"bytes,4,rep,name=workers,proto3" json:"workers,omitempty"` // By id; on the first page.
-	Leases        []*LeaseDescription    `protobuf:"bytes,5,rep,name=leases,proto3" json:"leases,omitempty"`   // By shard.
-	NextToken     string                 `protobuf:"bytes,6,opt,name=next_token,json=nextToken,proto3" json:"next_token,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	GroupName  string                 `protobuf:"bytes,1,opt,name=group_name,json=groupName,proto3" json:"group_name,omitempty"`
+	StreamName string                 `protobuf:"bytes,2,opt,name=stream_name,json=streamName,proto3" json:"stream_name,omitempty"`
+	Settings   *ConsumerGroupSettings `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	Workers    []*WorkerDescription   `protobuf:"bytes,4,rep,name=workers,proto3" json:"workers,omitempty"` // By id; on the first page.
+	Leases     []*LeaseDescription    `protobuf:"bytes,5,rep,name=leases,proto3" json:"leases,omitempty"`   // By shard.
+	NextToken  string                 `protobuf:"bytes,6,opt,name=next_token,json=nextToken,proto3" json:"next_token,omitempty"`
+	// The users and roles that [own the
+	// group](docs/reference/policies.md#consumer-groups), on the first page.
+	Owners        []string `protobuf:"bytes,7,rep,name=owners,proto3" json:"owners,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1722,6 +1725,13 @@ func (x *DescribeConsumerGroupResponse) GetNextToken() string {
 		return x.NextToken
 	}
 	return ""
+}
+
+func (x *DescribeConsumerGroupResponse) GetOwners() []string {
+	if x != nil {
+		return x.Owners
+	}
+	return nil
 }
 
 type WorkerDescription struct {
@@ -2440,7 +2450,7 @@ const file_trireme_v1_consumer_groups_proto_rawDesc = "" +
 	"\vmax_results\x18\x05 \x01(\x05R\n" +
 	"maxResults\x12\x1d\n" +
 	"\n" +
-	"next_token\x18\x06 \x01(\tR\tnextToken\"\xac\x02\n" +
+	"next_token\x18\x06 \x01(\tR\tnextToken\"\xc4\x02\n" +
 	"\x1dDescribeConsumerGroupResponse\x12\x1d\n" +
 	"\n" +
 	"group_name\x18\x01 \x01(\tR\tgroupName\x12\x1f\n" +
@@ -2450,7 +2460,8 @@ const file_trireme_v1_consumer_groups_proto_rawDesc = "" +
 	"\aworkers\x18\x04 \x03(\v2\x1d.trireme.v1.WorkerDescriptionR\aworkers\x124\n" +
 	"\x06leases\x18\x05 \x03(\v2\x1c.trireme.v1.LeaseDescriptionR\x06leases\x12\x1d\n" +
 	"\n" +
-	"next_token\x18\x06 \x01(\tR\tnextToken\"{\n" +
+	"next_token\x18\x06 \x01(\tR\tnextToken\x12\x16\n" +
+	"\x06owners\x18\a \x03(\tR\x06owners\"{\n" +
 	"\x11WorkerDescription\x12\x1b\n" +
 	"\tworker_id\x18\x01 \x01(\tR\bworkerId\x12\x1f\n" +
 	"\vlease_count\x18\x02 \x01(\x05R\n" +

@@ -7,8 +7,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "server/access/authorizer.h"
+#include "server/aws/endpoint/metrics_sink.h"
+#include "server/aws/endpoint/service_names.h"
+#include "server/aws/intake/record_intake.h"
 #include "server/aws/protocol/identity/basic_credentials.h"
 #include "server/aws/protocol/identity/canonical_request.h"
 #include "server/aws/protocol/identity/presented_signature.h"
@@ -55,11 +59,15 @@ std::string SessionTokenOf(const HttpRequest& request) {
 }
 
 // What the request says it is for, as policies name it; maybe nothing.
-std::string ClaimedAction(const HttpRequest& request) {
+std::string ClaimedAction(const HttpRequest& request, Port port) {
+  if (port == Port::kOperations) return "trireme:GetMetrics";
+  if (RecordIntake::Takes(request)) return "kinesis:PutRecords";
+  if (OtherServiceOf(request) == "sts") return "sts:GetCallerIdentity";
+  if (MetricsSink::Takes(request)) return "cloudwatch:PutMetricData";
   const std::pair<absl::string_view, absl::string_view> target =
       absl::StrSplit(request.Header("x-amz-target"), absl::MaxSplits('.', 1));
   const absl::string_view service =
-      target.first.substr(0, target.first.find('_'));
+      absl::StripPrefix(target.first.substr(0, target.first.find('_')), "AWS");
   if (target.second.empty()) return "";
   return absl::StrCat(absl::AsciiStrToLower(service), ":", target.second);
 }
@@ -106,6 +114,8 @@ AwsOr<Caller> RequestIdentity::OfSigner(const HttpRequest& request,
       const absl::StatusOr<RoleSessionPtr> session =
           OpenSession(directory, key_id, token);
       if (session.ok()) return OfSession(request, caller, *session);
+      if (absl::IsUnavailable(session.status()))
+        return ToAwsError(session.status());
       if (is_current)
         return Refuse(request, caller, ToAwsError(session.status()));
     }
@@ -160,12 +170,9 @@ AwsError RequestIdentity::Refuse(const HttpRequest& request,
     Caller claimed = caller;
     claimed.access_key_id =
         BasicCredentialsOf(request).value_or(AccessKey{ShownKeyId(request)}).id;
-    // An unknown ID may be a secret that was given in its place.
-    if (access_->directory()->FindKey(claimed.access_key_id) == nullptr)
-      claimed.access_key_id.clear();
     (*broker)
         ->authorizer()
-        .Refuse(claimed, ClaimedAction(request), why)
+        .Refuse(claimed, ClaimedAction(request, port_), why)
         .IgnoreError();
   }
   return error;

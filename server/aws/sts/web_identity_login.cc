@@ -15,7 +15,6 @@
 namespace trireme {
 namespace {
 
-constexpr uint32_t kSessionSeconds = 3'600;
 constexpr size_t kLoginNameBytesMax = 64;
 // How far the issuer's clock may be ahead of ours.
 constexpr absl::Duration kIssuerSkew = absl::Minutes(1);
@@ -111,10 +110,9 @@ AwsOr<RoleSession> AssumeRole(const LoginRequest& request,
     if (!rule.Matches(identity)) continue;
     trusts_subject = true;
     if (!absl::c_linear_search(token.audiences, rule.audience)) continue;
-    if (role->session_secret.empty())
-      return ToAwsError(LockedSecret(role->stored));
+    if (role->is_locked()) return ToAwsError(LockedSecret(role->stored));
     const uint32_t seconds = request.seconds.value_or(
-        std::min(kSessionSeconds, role->session_seconds_max));
+        std::min(kSessionSecondsDefault, role->session_seconds_max));
     if (seconds > role->session_seconds_max) {
       return InvalidField("DurationSeconds", absl::StrCat(seconds),
                           absl::StrCat("at most ", role->session_seconds_max,

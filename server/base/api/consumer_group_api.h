@@ -32,6 +32,8 @@ struct JoinGroupRequest {
   std::optional<int64_t> hand_off_ms;  // Nothing: the default.
   StartingPosition from;
   bool existing_only = false;  // kResourceNotFound rather than a new group.
+  std::optional<GroupUser> user = std::nullopt;  // Nothing: unauthenticated.
+  bool owners_only = false;  // kAccessDenied if other users own the group.
 };
 struct JoinedGroup {
   WorkerHandle worker;
@@ -50,6 +52,7 @@ struct HeartbeatRequest {
   absl::string_view worker_id;   // As it joined; empty: not said.
   std::vector<LeaseRef> leases;  // That it knows it has.
   bool draining = false;         // It wants no more.
+  std::optional<GroupUser> user = std::nullopt;  // Nothing: unauthenticated.
 };
 
 // A stream's shard with its lease, if it has one. `shard` is of the stream.

@@ -66,7 +66,12 @@ bool AccessibleResources::MayDescribe(const History::Series& reader) const {
   if (reader.kind == History::Kind::kChannelBehind)
     return Allows("kinesis:DescribeChannel", outlet);
   const StreamPtr stream = parts_->router->catalog().Find(reader.stream);
-  return stream != nullptr && Allows("trireme:GetReaderLag", *stream);
+  if (stream == nullptr) return false;
+  AccessTarget target;
+  target.stream.name = stream->name;
+  if (reader.kind == History::Kind::kGroupBehind)
+    target.group_name = reader.reader;
+  return Allows("trireme:GetReaderLag", target);
 }
 
 void AccessibleResources::AddProblems(v1::ProblemList* problems) const {
@@ -140,15 +145,18 @@ void AccessibleResources::AddStream(const Stream& stream) {
 }
 
 void AccessibleResources::AddReaders(const Stream& stream) {
-  if (!Allows("trireme:GetReaderLag", stream)) return;
   std::vector<std::pair<std::string, size_t>> groups;
   parts_->leases->Read([&](const ConsumerGroups& all) {
     for (auto at = all.lower_bound({stream.id, 0});
          at != all.end() && at->first.stream == stream.id; ++at)
       groups.emplace_back(at->second.name, at->second.workers.size());
   });
-  for (const auto& [name, workers] : groups)
-    AddReader(stream, v1::CONSUMER_GROUP, name, workers);
+  for (const auto& [name, workers] : groups) {
+    if (MayDescribe(
+            History::Series{stream.id, History::Kind::kGroupBehind, name}))
+      AddReader(stream, v1::CONSUMER_GROUP, name, workers);
+  }
+  if (!Allows("trireme:GetReaderLag", stream)) return;
   for (const ReaderLag& lag : newest_->lags) {
     if (lag.reader.stream != stream.id ||
         lag.reader.kind != History::Kind::kKclBehind)

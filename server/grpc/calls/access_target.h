@@ -36,8 +36,17 @@ AccessTarget AccessTargetOf(const Message& message, ActsOn acts_on) {
     target.consumer_name = message.consumer_name();
   if constexpr (requires { message.consumer_arn(); })
     target.consumer_arn = message.consumer_arn();
-  if constexpr (requires { message.worker().stream_number(); })
-    target.worker_stream = StreamId(message.worker().stream_number());
+  if constexpr (requires { message.group_name(); })
+    target.group_name = message.group_name();
+  if constexpr (requires { ReaderKind_Name(message.kind()); }) {
+    if (ReaderKind_Name(message.kind()) == "CONSUMER_GROUP")
+      target.group_name = message.name();
+  }
+  if constexpr (requires { message.worker().stream_number(); }) {
+    target.worker_group = {StreamId(message.worker().stream_number()),
+                           message.worker().group_number()};
+    target.worker = message.worker().worker_number();
+  }
   if constexpr (requires { message.shard_iterator(); })
     target.shard_iterator = message.shard_iterator();
   if constexpr (requires { message.next_token(); })

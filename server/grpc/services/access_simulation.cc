@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "proto/common/text/address_range.h"
@@ -15,6 +16,7 @@
 #include "server/schemas/data_catalog.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
+#include "storage/base/validation.h"
 
 namespace trireme {
 namespace {
@@ -46,13 +48,36 @@ AccessedResource TableNamed(const ResourceFinder& resources,
 ActsOn WithoutTokens(ActsOn acts_on, bool is_arn) {
   switch (acts_on) {
     case ActsOn::kIteratorStream:
-    case ActsOn::kWorkerStream:
       return ActsOn::kStream;
+    case ActsOn::kWorkerGroup:
+      return ActsOn::kGroup;
     case ActsOn::kResourceArn:
       return is_arn ? acts_on : ActsOn::kStream;
     default:
       return acts_on;
   }
+}
+
+// Of "STREAM/GROUP" or of a group's ARN. Without a group, the stream decides.
+absl::StatusOr<AccessedResource> GroupNamed(Broker& broker, ActsOn acts_on,
+                                            absl::string_view name) {
+  const bool is_arn = absl::StartsWith(name, "arn:");
+  std::string stream = absl::StrReplaceAll(name, {{":group/", ":stream/"}});
+  const size_t slash = stream.find('/', is_arn ? stream.find('/') + 1 : 0);
+  std::string group;
+  if (slash != std::string::npos) {
+    group = stream.substr(slash + 1);
+    stream.resize(slash);
+    RETURN_IF_ERROR(CheckResourceName("groupName", group));
+  }
+  AccessTarget target;
+  (is_arn ? target.stream.arn : target.stream.name) = stream;
+  target.group_name = group;
+  ASSIGN_OR_RETURN(
+      AccessedResources found,
+      broker.authorizer().resources().Find(WithoutTokens(acts_on, is_arn),
+                                           target, broker.clock()->WallNow()));
+  return std::move(found.front());
 }
 
 absl::StatusOr<AccessedResource> ResourceNamed(
@@ -68,6 +93,9 @@ absl::StatusOr<AccessedResource> ResourceNamed(
                        acts_on == ActsOn::kFilteredQueues ||
                        acts_on == ActsOn::kFilteredChannels;
   if (name == "*" && !is_list) return AccessedResource{"*"};
+  if (acts_on == ActsOn::kGroup || acts_on == ActsOn::kWorkerGroup ||
+      acts_on == ActsOn::kDescribedGroup)
+    return GroupNamed(broker, acts_on, name);
   if (ActsOnDataCatalog(acts_on) ||
       (acts_on == ActsOn::kGlueArn && IsCatalogArn(name))) {
     ASSIGN_OR_RETURN(const CatalogName named,

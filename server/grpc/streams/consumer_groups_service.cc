@@ -193,7 +193,11 @@ void ToMessage(const DescribeGroupResponse& found,
   message->set_group_name(found.group.name);
   message->set_stream_name(found.stream->name);
   ToMessage(found.group.settings, message->mutable_settings());
-  if (found.first_page) AddWorkers(found, message);
+  if (found.first_page) {
+    AddWorkers(found, message);
+    for (const GroupUser& owner : found.group.owners)
+      message->add_owners(owner.name);
+  }
   const auto name_of = [&found](WorkerNumber number) {
     const auto worker = found.group.workers.find(number);
     return worker == found.group.workers.end() ? "" : worker->second.name;
@@ -260,23 +264,34 @@ void OnJoin(
   }
   request.existing_only = message.existing_only();
   Broker& broker = call->broker();
-  auto answer =
-      [call = std::move(call)](const absl::StatusOr<JoinedGroup>& joined) {
-        if (!joined.ok()) return call->Reply(joined.status());
-        v1::JoinConsumerGroupResponse response;
-        ToMessage(*joined, &response);
-        response.mutable_worker()->set_worker_id(call->request().worker_id());
-        call->Reply(std::move(response));
-      };
+  const GroupJoin join = broker.authorizer().BeginJoin(
+      call->caller(), AccessTargetOf(message, ActsOn::kGroup));
+  request.user = join.user;
+  request.owners_only = join.owners_only;
+  auto answer = [call = std::move(call),
+                 join](const absl::StatusOr<JoinedGroup>& joined) {
+    Authorizer& authorizer = call->broker().authorizer();
+    if (!joined.ok()) {
+      authorizer.EndJoin(call->caller(), join, joined.status());
+      return call->Reply(joined.status());
+    }
+    authorizer.EndJoin(call->caller(), join, joined->worker.group);
+    v1::JoinConsumerGroupResponse response;
+    ToMessage(*joined, &response);
+    response.mutable_worker()->set_worker_id(call->request().worker_id());
+    call->Reply(std::move(response));
+  };
   broker.consumer_groups().Join(request, timeout, std::move(answer));
 }
 
 void OnHeartbeat(UnaryCallPtr<v1::HeartbeatRequest, v1::HeartbeatResponse> call,
                  absl::Duration timeout) {
   const v1::HeartbeatRequest& message = call->request();
-  const HeartbeatRequest request{
-      WorkerOf(message.worker()), message.worker().worker_id(),
-      LeasesOf(message.leases()), message.draining()};
+  HeartbeatRequest request{WorkerOf(message.worker()),
+                           message.worker().worker_id(),
+                           LeasesOf(message.leases()), message.draining()};
+  if (const auto user = call->broker().authorizer().UserOf(call->caller()))
+    request.user = user->AsGroupUser();
   call->broker().consumer_groups().Heartbeat(request, timeout,
                                              Answer(std::move(call)));
 }

@@ -29,15 +29,6 @@ void SumLoads(DescribeGroupResponse* response) {
 
 }  // namespace
 
-const std::pair<const ConsumerGroupId, ConsumerGroup>* FindGroup(
-    const ConsumerGroups& groups, StreamId stream, absl::string_view name) {
-  for (auto at = groups.lower_bound({stream, 0});
-       at != groups.end() && at->first.stream == stream; ++at) {
-    if (at->second.name == name) return &*at;
-  }
-  return nullptr;
-}
-
 ConsumerGroupSummary SummaryOf(const ConsumerGroup& group) {
   ConsumerGroupSummary summary;
   summary.name = group.name;

@@ -61,9 +61,6 @@ class ConsumerGroupDescription {
   Clock* const clock_;
 };
 
-// The group of that name; null when the stream has none.
-const std::pair<const ConsumerGroupId, ConsumerGroup>* FindGroup(
-    const ConsumerGroups& groups, StreamId stream, absl::string_view name);
 ConsumerGroupSummary SummaryOf(const ConsumerGroup& group);
 absl::Status ConsumerGroupNotFound(absl::string_view name,
                                    absl::string_view stream,

@@ -183,6 +183,8 @@ void ConsumerGroupOperations::Join(const JoinGroupRequest& request,
   join.set_groups_max(kConsumerGroupsMax);
   join.set_workers_max(kConsumerGroupWorkersMax);
   join.set_existing_only(request.existing_only);
+  if (request.user.has_value()) EncodeUser(*request.user, join.mutable_user());
+  join.set_owners_only(request.owners_only);
 
   const absl::Duration deadline = clock_->MonotonicNow() + timeout;
   router_->FindFresh(

@@ -36,6 +36,11 @@ FoundLease Tell(const Stream& stream, const Shard& shard, const Lease& lease,
   return found;
 }
 
+bool LacksUser(const ConsumerGroups& groups, const WorkerHandle& handle) {
+  const auto group = groups.find(handle.group);
+  return group != groups.end() && group->second.LacksUser(handle.worker);
+}
+
 }  // namespace
 
 void Heartbeats::Send(const HeartbeatRequest& request, absl::Duration timeout,
@@ -45,6 +50,11 @@ void Heartbeats::Send(const HeartbeatRequest& request, absl::Duration timeout,
   heartbeat.worker_id = std::string(request.worker_id);
   heartbeat.draining = request.draining;
   heartbeat.done = std::move(done);
+  if (request.user.has_value()) {
+    leases_->Read([&](const ConsumerGroups& groups) {
+      if (LacksUser(groups, request.worker)) heartbeat.user = request.user;
+    });
+  }
   for (const LeaseRef& lease : request.leases) {
     const absl::StatusOr<ShardIndex> shard = ParseShardId(lease.shard_id);
     if (!shard.ok()) return heartbeat.done(shard.status());
@@ -90,6 +100,8 @@ void Heartbeats::Propose(Batch batch) {
     *heartbeat.mutable_group() = RefTo(waiting.worker.group);
     heartbeat.set_worker(waiting.worker.worker);
     heartbeat.set_draining(waiting.draining);
+    if (waiting.user.has_value())
+      EncodeUser(*waiting.user, heartbeat.mutable_user());
     for (const auto& [shard, bytes] : waiting.bytes_per_second) {
       v1::LeaseLoad& load = *heartbeat.add_loads();
       load.set_shard(shard.value());

@@ -10,6 +10,7 @@
 #define TRIREME_SERVER_STREAMS_CONSUMERS_HEARTBEATS_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,7 @@ class Heartbeats {
     std::string worker_id;
     bool draining = false;
     bool known = false;  // Once it is applied.
+    std::optional<GroupUser> user;  // Only for a worker that has none yet.
     // The leases it says it has: their counters.
     absl::flat_hash_map<ShardIndex, uint64_t> named;
     absl::flat_hash_map<ShardIndex, uint64_t> bytes_per_second;

@@ -142,8 +142,8 @@ TableWrite PutUserRow(const AccessUser& user) {
     added.set_audience(rule.audience);
     added.set_subject(rule.subject);
   }
-  if (user.session_seconds_max != kSessionSecondsMax)
-    row.set_session_seconds_max(user.session_seconds_max);
+  // Also the default, because that of release 0.4 is longer.
+  if (user.is_role()) row.set_session_seconds_max(user.session_seconds_max);
   row.set_session_secret(user.stored.text);
   row.set_master_key(user.stored.master_key);
   return PutRow(kUserPrefix, user.name, row);
@@ -211,7 +211,7 @@ absl::StatusOr<std::vector<TableWrite>> RewrappedRows(
     if (user->stored.text.empty() || user->stored.master_key == current ||
         writes.size() == kSecretRowsMax)
       continue;
-    if (user->session_secret.empty()) return LockedSecret(user->stored);
+    if (user->is_locked()) return LockedSecret(user->stored);
     AccessUser changed = *user;
     changed.stored = StoredSecret::Wrap(user->session_secret, keys, current,
                                         absl::StrCat(kUserPrefix, name));
@@ -306,8 +306,7 @@ void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
   if (checked.ok()) checked = CheckTrustRules(trust_rules);
   if (checked.ok())
     checked = gate_->Check("verify temporary credentials", /*level=*/3);
-  if (checked.ok() && session_seconds_max != 0 &&
-      session_seconds_max != kSessionSecondsMax) {
+  if (checked.ok() && session_seconds_max != 0) {
     checked = CheckSessionSeconds(session_seconds_max);
     checked.Update(gate_->Check("limit the duration of sessions", /*level=*/4));
   }

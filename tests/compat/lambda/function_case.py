@@ -140,7 +140,7 @@ class FunctionTest(ProductionTest):
         super().setUp()
         FunctionTest.streams += 1
         self.stream = self.new_stream(f"orders-{FunctionTest.streams}")
-        self.roles = [f"consume:{self.stream}"]
+        self.roles = [f"consume:{self.stream}/{GROUP}"]
         self.workers = []
 
     def run(self, result=None):

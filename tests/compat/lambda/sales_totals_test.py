@@ -26,7 +26,8 @@ MALFORMED = [
 
 
 def example_file(name):
-    return json.loads((EXAMPLE / name).read_text())
+    text = (EXAMPLE / name).read_text()
+    return json.loads(text.replace("group/sales/totals", f"group/sales/{GROUP}"))
 
 
 def sales(first, count):

@@ -23,7 +23,7 @@ import tempfile
 
 from deployment import allow
 from processes import die_with_parent, wait_for
-from production import BINARIES, ProductionTest, arn
+from production import BINARIES, ProductionTest, arn, group_arn
 from toolchain import TOOLS, TOP, python_path
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -119,7 +119,9 @@ class DriverTest(ProductionTest):
 
     def start_workers(self, stream, lease_ms=10_000, limit=0):
         """Each has the group and the output file of its driver's name."""
-        user = self.allowed(stream, *WORKER_ACTIONS)
+        user = self.user(
+            allow(*WORKER_ACTIONS, on=[arn(stream), group_arn(stream, "*")])
+        )
         return {
             name: self.start(user, name, "consume", stream, name, lease_ms, limit)
             for name in DRIVERS

@@ -157,6 +157,7 @@ declare namespace v1 {
     workers: WorkerDescription[];
     leases: LeaseDescription[];
     next_token: string;
+    owners: string[];
   }
 
   interface DescribeQueueResponse {

@@ -46,6 +46,20 @@ class AuditLogTest : public testing::Test {
   std::unique_ptr<AuditLog> log_;
 };
 
+TEST_F(AuditLogTest, RemembersABoundedNumberOfFirstCalls) {
+  const auto join = [this](size_t group) {
+    log_->AddFirst(
+        {caller_, "ann", "trireme:JoinConsumerGroup", "*", absl::OkStatus()},
+        absl::StrCat(group), absl::UnixEpoch());
+  };
+  join(0);
+  join(0);
+  EXPECT_EQ(Lines().size(), 1u);
+  for (size_t i = 1; i <= AuditLog::kFirstCallsMax; ++i) join(i);
+  join(0);
+  EXPECT_EQ(Lines().size(), AuditLog::kFirstCallsMax + 2);
+}
+
 TEST_F(AuditLogTest, KeepsChangesAndRefusalsButNoTraffic) {
   Add("kinesis:PutRecord", absl::OkStatus());
   Add("kinesis:ListStreams", absl::OkStatus());

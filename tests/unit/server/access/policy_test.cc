@@ -1,11 +1,13 @@
 #include "server/access/policy.h"
 
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "server/access/policy_warnings.h"
+#include "server/access/resource_finder.h"
 
 namespace trireme {
 namespace {
@@ -237,6 +239,55 @@ TEST(PolicyTest, WarningsLeaveOtherServicesAndWildcardsAlone) {
   EXPECT_THAT(
       warnings("kinesis:SubscribeToShard", "arn:aws:kinesis:*:*:stream/a/*"),
       ElementsAre());
+}
+
+TEST(PolicyTest, AStreamsPermissionsDoNotReachTheGroupsOfOthers) {
+  const std::string group = ConsumerGroupArn(kOrders, "billing");
+  const std::vector<std::string> stream = {kOrders};
+  AccessFacts facts = Facts("trireme:Checkpoint", group);
+  facts.resource_aliases = stream;
+  facts.is_others_group = true;
+  const auto decide = [&](absl::string_view effect, absl::string_view field,
+                          absl::string_view path, Policy::Kind kind) {
+    return Decide(
+        absl::StrCat(
+            R"({"Statement": {"Action": "*", "Effect": ")", effect, R"(", )",
+            kind == Policy::Kind::kOfUser ? "" : R"("Principal": "*", )", "\"",
+            field, R"(": ")", path == "*" ? "" : "arn:aws:kinesis:*:*:", path,
+            R"("}})"),
+        facts, kind);
+  };
+  using enum PolicyEffect;
+  for (const auto kind : {Policy::Kind::kOfUser, Policy::Kind::kOfResource}) {
+    for (const char* path : {"stream/orders", "stream/orders/*", "stream/*"})
+      EXPECT_EQ(decide("Allow", "Resource", path, kind), kNone) << path;
+    for (const char* path : {"group/orders/billing", "group/*"})
+      EXPECT_EQ(decide("Allow", "Resource", path, kind), kAllow) << path;
+    EXPECT_EQ(decide("Allow", "Resource", "*", kind),
+              kind == Policy::Kind::kOfUser ? kAllow : kNone);
+    EXPECT_EQ(decide("Allow", "NotResource", "stream/orders", kind), kNone);
+    EXPECT_EQ(decide("Deny", "Resource", "stream/orders", kind), kDeny);
+    EXPECT_EQ(decide("Deny", "NotResource", "stream/orders", kind), kNone);
+  }
+}
+
+TEST(PolicyTest, WarningsKnowTheArnsOfConsumerGroups) {
+  const auto warnings = [](absl::string_view path) {
+    const AccessedResource orders{kOrders};
+    return PolicyWarnings(
+        absl::StrCat(R"({"Statement": {"Effect": "Deny", "Action": "*", )",
+                     R"("Principal": "*", "Resource": "arn:aws:kinesis:*:*:)",
+                     path, R"("}})"),
+        Policy::Kind::kOfResource, Account(), {&orders});
+  };
+  for (const char* path : {"group/orders/a", "group/orders/a*", "group/*"})
+    EXPECT_THAT(warnings(path), testing::IsEmpty()) << path;
+  for (const char* path : {"group/orders", "stream/orders/group/a"}) {
+    EXPECT_THAT(warnings(path),
+                testing::ElementsAre(HasSubstr("group/STREAM/GROUP")));
+  }
+  EXPECT_THAT(warnings("group/clicks/a"),
+              testing::ElementsAre(HasSubstr("never applies")));
 }
 
 TEST(PolicyTest, AnUnknownVersionGivesAWarning) {

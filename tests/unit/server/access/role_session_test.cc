@@ -13,8 +13,9 @@ namespace {
 class RoleSessionTest : public testing::Test {
  protected:
   static std::shared_ptr<const AccessDirectory> DirectoryWithRole(
-      const std::string& secret) {
+      const std::string& secret, const std::string& master_key = "") {
     v1::UserRow row;
+    row.set_master_key(master_key);
     row.set_session_secret(secret);
     v1::TrustRuleRow& rule = *row.add_trust_rules();
     rule.set_issuer("issuer");
@@ -58,6 +59,18 @@ TEST_F(RoleSessionTest, ARoleThatIsCreatedAgainHasNoneOfTheOldSessions) {
   const auto again = DirectoryWithRole("second");
   EXPECT_FALSE(OpenSession(*again, session_.key.id, session_.token).ok());
   EXPECT_FALSE(RoleOfSession(*again, session_, expires_ - absl::Hours(1)).ok());
+}
+
+TEST_F(RoleSessionTest, ANodeWithoutTheMasterKeyCannotJudgeASession) {
+  const auto locked = DirectoryWithRole("wrapped", "absent");
+  EXPECT_TRUE(absl::IsUnavailable(
+      OpenSession(*locked, session_.key.id, session_.token).status()));
+  EXPECT_TRUE(absl::IsUnavailable(
+      RoleOfSession(*locked, session_, expires_ - absl::Hours(1)).status()));
+}
+
+TEST_F(RoleSessionTest, AStoredRoleWithoutALimitAllowsOneHour) {
+  EXPECT_EQ(known_->FindUser("job")->session_seconds_max, 3'600u);
 }
 
 }  // namespace

@@ -95,20 +95,22 @@ class DescribeConsumerGroupRequest(_message.Message):
     def __init__(self, stream_name: _Optional[str] = ..., stream_arn: _Optional[str] = ..., stream_id: _Optional[str] = ..., group_name: _Optional[str] = ..., max_results: _Optional[int] = ..., next_token: _Optional[str] = ...) -> None: ...
 
 class DescribeConsumerGroupResponse(_message.Message):
-    __slots__ = ["group_name", "leases", "next_token", "settings", "stream_name", "workers"]
+    __slots__ = ["group_name", "leases", "next_token", "owners", "settings", "stream_name", "workers"]
     GROUP_NAME_FIELD_NUMBER: _ClassVar[int]
     LEASES_FIELD_NUMBER: _ClassVar[int]
     NEXT_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    OWNERS_FIELD_NUMBER: _ClassVar[int]
     SETTINGS_FIELD_NUMBER: _ClassVar[int]
     STREAM_NAME_FIELD_NUMBER: _ClassVar[int]
     WORKERS_FIELD_NUMBER: _ClassVar[int]
     group_name: str
     leases: _containers.RepeatedCompositeFieldContainer[LeaseDescription]
     next_token: str
+    owners: _containers.RepeatedScalarFieldContainer[str]
     settings: ConsumerGroupSettings
     stream_name: str
     workers: _containers.RepeatedCompositeFieldContainer[WorkerDescription]
-    def __init__(self, group_name: _Optional[str] = ..., stream_name: _Optional[str] = ..., settings: _Optional[_Union[ConsumerGroupSettings, _Mapping]] = ..., workers: _Optional[_Iterable[_Union[WorkerDescription, _Mapping]]] = ..., leases: _Optional[_Iterable[_Union[LeaseDescription, _Mapping]]] = ..., next_token: _Optional[str] = ...) -> None: ...
+    def __init__(self, group_name: _Optional[str] = ..., stream_name: _Optional[str] = ..., settings: _Optional[_Union[ConsumerGroupSettings, _Mapping]] = ..., workers: _Optional[_Iterable[_Union[WorkerDescription, _Mapping]]] = ..., leases: _Optional[_Iterable[_Union[LeaseDescription, _Mapping]]] = ..., next_token: _Optional[str] = ..., owners: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class HeartbeatRequest(_message.Message):
     __slots__ = ["draining", "leases", "worker"]

@@ -6,9 +6,9 @@ import {resetDialog} from '/pages/readers/reset.js';
 import {go} from '/ui/address.js';
 import {action} from '/ui/dialog.js';
 import {byteRate, UNKNOWN} from '/ui/format.js';
-import {panel} from '/ui/panel.js';
+import {live, panel} from '/ui/panel.js';
 import {tableOf} from '/ui/table.js';
-import {link, pageHeader, statusBadge, streamLink} from '/ui/widgets.js';
+import {link, note, pageHeader, statusBadge, streamLink} from '/ui/widgets.js';
 
 /** @type {Column<v1.WorkerDescription>[]} */
 const WORKER_COLUMNS = [
@@ -44,6 +44,7 @@ export function groupPage(signal, stream_name, name) {
       await client.pages('ConsumerGroups/DescribeConsumerGroup', group);
     return {
       workers: pages[0].workers, leases: pages.flatMap((page) => page.leases),
+      owners: pages[0].owners,
     };
   });
   /** @type {(label: string, shard: string) => HTMLElement} */
@@ -69,6 +70,8 @@ export function groupPage(signal, stream_name, name) {
         action('Delete group', () => deleteDialog(group), {class: 'danger'}),
       ],
     }),
+    live(source, ({owners}) =>
+      owners.length > 0 && note(`Owned by ${owners.join(', ')}.`)),
     lagSummary(signal, reader, {kind: 'Consumer group', workers: 'Workers'}),
     chart,
     panel('Shards', source, table.element),
