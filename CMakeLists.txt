@@ -46,3 +46,4 @@ if(BUILD_TESTING)
 endif()
 trireme_share_headers(trireme_headers ${PROJECT_SOURCE_DIR})
 include(Packages)  # cmake --install, cpack.
+add_dependencies(rpc_call triremed trireme)

@@ -38,8 +38,6 @@ struct AccessFacts {
   // implies reading its stream. A NotAction or NotResource that exempts the
   // call itself exempts this action, too.
   const AccessFacts* implied_by = nullptr;
-  // Only statements that mention the action's service can restrict it.
-  bool is_destination = false;
 
   absl::string_view user;  // Who calls; empty: nobody knows.
   bool is_role = false;

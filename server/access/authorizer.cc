@@ -100,7 +100,8 @@ absl::Status StatusOf(const AccessDecision& decision,
       return absl::OkStatus();
     case AccessDecision::Outcome::kImplicitDeny:
       why = absl::StrCat("because no identity-based policy allows the ",
-                         decision.action, " action");
+                         decision.action, " action",
+                         HowToAllowDestination(decision.resource));
       if (decision.is_others_group) why = WhyNotOthersGroup(decision);
       break;
     case AccessDecision::Outcome::kExplicitDeny:

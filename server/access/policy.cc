@@ -170,27 +170,7 @@ bool CoversPrincipal(const Policy::Statement& statement,
   return is_listed != principals.negated;
 }
 
-bool MentionsService(const Policy::Statement& statement,
-                     const AccessFacts& facts) {
-  const absl::string_view service =
-      facts.action.substr(0, facts.action.find(':') + 1);
-  const auto is_action = [service](const PolicyText& text) {
-    return absl::StartsWithIgnoreCase(text.written(), service);
-  };
-  const auto is_resource = [service](const PolicyText& text) {
-    const std::vector<absl::string_view> parts =
-        absl::StrSplit(text.written(), absl::MaxSplits(':', 2));
-    return parts.size() == 3 && absl::StartsWith(parts[2], service);
-  };
-  return absl::c_any_of(statement.actions.any_of, is_action) ||
-         (statement.resources.has_value() &&
-          absl::c_any_of(statement.resources->any_of, is_resource));
-}
-
 bool Covers(const Policy::Statement& statement, const AccessFacts& facts) {
-  if (facts.is_destination && !statement.allows &&
-      !MentionsService(statement, facts))
-    return false;
   return CoversAction(statement, facts) && CoversResource(statement, facts) &&
          CoversPrincipal(statement, facts);
 }
@@ -294,13 +274,6 @@ absl::StatusOr<std::optional<Policy::Texts>> Policy::ParseTexts(
     }
   }
   return std::optional<Texts>(std::move(texts));
-}
-
-bool Policy::ListsDestinations(const AccessFacts& facts) const {
-  return absl::c_any_of(statements_, [&](const Statement& statement) {
-    return statement.allows && MentionsService(statement, facts) &&
-           (statement.actions.negated || ListsAction(statement, facts));
-  });
 }
 
 bool Policy::AllowsAlways(const AccessFacts& facts) const {

@@ -58,9 +58,6 @@ class Policy {
   static absl::StatusOr<Policy> Parse(absl::string_view json, Kind kind);
 
   PolicyDecision Decide(const AccessFacts& facts) const;
-  // Whether it lists the destinations that it allows for that action. Otherwise
-  // it allows all that it does not deny.
-  bool ListsDestinations(const AccessFacts& facts) const;
   // Whether it allows that whatever its conditions come to.
   bool AllowsAlways(const AccessFacts& facts) const;
 

@@ -86,14 +86,10 @@ AccessDecision PolicyEvaluator::Decide(const AccessUser& user,
   if (user.is_root || operation.acts_on == ActsOn::kNothing)
     return {Outcome::kAllow, operation.action, resource.arn};
   const ActionName action{operation.action, operation.former_action};
-  AccessFacts call = About(facts, action, resource);
-  call.is_destination = operation.acts_on == ActsOn::kDestination;
+  const AccessFacts call = About(facts, action, resource);
   AccessDecision decision = ActsOnGroup(operation.acts_on)
                                 ? DecideOnGroup(user, resource, call)
                                 : DecideAction(user, resource, call);
-  if (call.is_destination && decision.outcome == Outcome::kImplicitDeny &&
-      !user.policy.ListsDestinations(call))
-    decision.outcome = Outcome::kAllow;
   if (decision.outcome != Outcome::kAllow) return decision;
 
   const AccessedResource* const parent = resource.parent.get();

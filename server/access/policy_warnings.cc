@@ -176,6 +176,28 @@ Problem CheckActionsFitResources(const Policy::Statement& statement) {
       "\" does not act on \"", statement.resources->any_of[0].written(), "\"");
 }
 
+// A Deny on a bucket covers its objects, but an Allow does not.
+Problem CheckAllowsObjects(const Policy::Statement& statement) {
+  const auto puts = [](const PolicyText& action) {
+    return absl::StartsWithIgnoreCase(action.written(), "s3:") &&
+           MatchesAny(action.written(), {"s3:PutObject"}, LetterCase::kIgnored);
+  };
+  const auto is_bucket = [](const PolicyText& resource) {
+    return absl::StartsWith(resource.written(), "arn:aws:s3:::") &&
+           resource.written().find_first_of("/*$") == std::string::npos;
+  };
+  if (!statement.allows || statement.actions.negated ||
+      absl::c_none_of(statement.actions.any_of, puts) ||
+      !statement.resources.has_value() || statement.resources->negated ||
+      statement.resources->any_of.empty() ||
+      !absl::c_all_of(statement.resources->any_of, is_bucket))
+    return std::nullopt;
+  return absl::StrCat(
+      "it allows no destination, because s3:PutObject acts on objects; did you "
+      "mean \"",
+      statement.resources->any_of[0].written(), "/*\"?");
+}
+
 Problem CheckNamesItsResource(const Policy::Statement& statement,
                               const AccessedResource& resource) {
   if (!statement.resources.has_value() || statement.resources->negated)
@@ -284,6 +306,7 @@ std::vector<Problem> CheckStatement(const Policy::Statement& statement,
             ? CheckActionsFitResources(statement)
             : CheckNamesItsResource(statement, *attached.resource));
   }
+  problems.push_back(CheckAllowsObjects(statement));
   if (statement.principals.has_value()) {
     problems.push_back(CheckPrincipalKinds(statement));
     for (const PolicyText& principal : statement.principals->any_of)

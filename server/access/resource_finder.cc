@@ -67,6 +67,23 @@ AccessedResource DestinationResource(std::string arn) {
   return found;
 }
 
+std::string HowToAllowDestination(absl::string_view arn) {
+  std::string role;
+  if (absl::ConsumePrefix(&arn, "arn:aws:s3:::")) {
+    role = absl::StrCat("bucket:", arn.substr(0, arn.find('/')), "[/PREFIX]");
+  } else if (absl::ConsumePrefix(&arn, "arn:aws:http:::")) {
+    role = absl::StrCat("endpoint:", arn);
+  } else if (absl::StartsWith(arn, "arn:aws:lambda:")) {
+    role = absl::StrCat("function:", arn.substr(arn.rfind(':') + 1));
+  } else {
+    return "";
+  }
+  return absl::StrCat(
+      "; allow that action on the destination in the caller's policy, as "
+      "`--role ",
+      role, "` does");
+}
+
 absl::StatusOr<AccessedResources> ResourceFinder::Find(
     ActsOn acts_on, const AccessTarget& target, absl::Time now) const {
   AccessedResources found;

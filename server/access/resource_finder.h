@@ -71,6 +71,9 @@ std::string ConsumerGroupArn(absl::string_view stream_arn,
 
 // For the ARN of an object, a function or an endpoint.
 AccessedResource DestinationResource(std::string arn);
+// The end of a denial, which names the built-in policy for such an ARN. It is
+// empty for other ARNs.
+std::string HowToAllowDestination(absl::string_view arn);
 
 class ResourceFinder {
  public:

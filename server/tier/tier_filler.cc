@@ -75,7 +75,10 @@ absl::Status TierFiller::BeginObject() {
                             frame_.frame().from};
   writer_.emplace(uploads_ ? &store_ : nullptr, name.id,
                   options_->tier.object_bytes_max);
-  return uploads_ ? store_.Remove(name.ToString()) : absl::OkStatus();
+  if (!uploads_) return absl::OkStatus();
+  absl::Status removed = store_.Remove(name.ToString());
+  // The sweeper deletes them with the new object.
+  return TracesRemain(removed) ? absl::OkStatus() : removed;
 }
 
 absl::Status TierFiller::WriteFrame() {

@@ -6,12 +6,28 @@
 #include <vector>
 
 #include "absl/strings/strip.h"
+#include "storage/base/machine.h"
 #include "storage/base/status_macros.h"
+#include "storage/shards/retention.h"
 
 namespace trireme {
 namespace {
 
 constexpr size_t kUnlistedChecksMax = 100;
+// A bucket may refuse to delete thousands of versions for months, and trying
+// them all would hold up the uploads.
+constexpr size_t kTraceFailuresMax = 10;
+
+// Keeps the first error, but any other before a TracesRemainError.
+void KeepWorse(const absl::Status& other, absl::Status* status) {
+  if (status->ok() ||
+      (TracesRemain(*status) && !other.ok() && !TracesRemain(other)))
+    *status = other;
+}
+
+bool IsStoreInterrupted(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsCancelled(status);
+}
 
 // A writer that was killed leaves the file `.NAME.part` in a directory.
 std::optional<TierObjectName> ParseListedName(const std::string& listed) {
@@ -24,20 +40,23 @@ std::optional<TierObjectName> ParseListedName(const std::string& listed) {
 
 }  // namespace
 
-absl::StatusOr<std::set<StreamPlace>> TierSweeper::ListStreams(
-    GroupId group) const {
+absl::Status TierSweeper::ListStreams(GroupId group,
+                                      std::set<StreamPlace>* places) const {
   RETURN_IF_ERROR(store_->CheckMarker());
-  ASSIGN_OR_RETURN(const std::vector<std::string> directories,
+  ASSIGN_OR_RETURN(const std::vector<std::string> listing,
                    store_->List(TierDirectoryOf(group)));
+  std::set<std::string> directories(listing.begin(), listing.end());
+  absl::Status traced =
+      store_->ListTraces(TierDirectoryOf(group), &directories);
   RETURN_IF_ERROR(store_->CheckMarker());
-  std::set<StreamPlace> places;
   for (const std::string& directory : directories) {
-    if (const auto place = ParseTierDirectory(directory)) places.insert(*place);
+    if (const auto place = ParseTierDirectory(directory))
+      places->insert(*place);
   }
   for (const auto& [place, totals] : state_->tier().index().totals()) {
-    if (place.group == group) places.insert(place);
+    if (place.group == group) places->insert(place);
   }
-  return places;
+  return traced;
 }
 
 absl::Status TierSweeper::Sweep(const StreamPlace& place) const {
@@ -48,21 +67,57 @@ absl::Status TierSweeper::Sweep(const StreamPlace& place) const {
                    state_->tier().index().List(place));
   ASSIGN_OR_RETURN(const std::vector<std::string> listing,
                    store_->List(TierDirectoryOf(place)));
+  std::set<std::string> traces;
+  const absl::Status traced =
+      store_->ListTraces(TierDirectoryOf(place), &traces);
   ASSIGN_OR_RETURN(const int64_t horizon_ms, ConfirmHorizon(place.stream));
   std::set<TierObjectId> unlisted(registered.begin(), registered.end());
-  absl::Status removed;
+  std::vector<std::string> unregistered;
   for (const std::string& listed : listing) {
+    traces.erase(listed);
     const std::optional<TierObjectName> name = ParseListedName(listed);
-    if (!name.has_value() || unlisted.erase(name->id) > 0) continue;
-    ASSIGN_OR_RETURN(const bool is_unwanted, IsUnwanted(*name, horizon_ms));
-    // One object that cannot be deleted must not keep the others.
-    if (is_unwanted) removed.Update(store_->Remove(listed));
-    if (absl::IsUnavailable(removed) || absl::IsCancelled(removed)) break;
+    if (name.has_value() && unlisted.erase(name->id) == 0)
+      unregistered.push_back(listed);
   }
-  RETURN_IF_ERROR(removed);
+  absl::Status removed =
+      RemoveUnwanted(std::move(unregistered), horizon_ms, SIZE_MAX);
+  // The same rule keeps the versions of an object that was deleted by mistake.
+  if (!IsStoreInterrupted(removed)) {
+    KeepWorse(RemoveUnwanted({traces.begin(), traces.end()}, horizon_ms,
+                             kTraceFailuresMax),
+              &removed);
+  }
+  KeepWorse(traced, &removed);
+  if (!removed.ok() && !TracesRemain(removed)) return removed;
   // An empty store lists nothing and accepts every deletion.
   RETURN_IF_ERROR(store_->CheckMarker());
-  return CheckUnlisted(unlisted, horizon_ms);
+  RETURN_IF_ERROR(CheckUnlisted(unlisted, horizon_ms));
+  return removed;
+}
+
+absl::Status TierSweeper::RemoveUnwanted(std::vector<std::string> names,
+                                         int64_t horizon_ms,
+                                         size_t failures_max) const {
+  absl::Status outcome;
+  size_t failures = 0;
+  for (size_t i = 0; i < names.size() && failures < failures_max; ++i) {
+    // Locks end with the oldest object first. After a failure the order is
+    // random, so that every name gets its turn in some sweep.
+    if (failures > 0) {
+      const uint64_t random = Machine::Current().RandomBits();
+      std::swap(names[i], names[i + random % (names.size() - i)]);
+    }
+    const std::optional<TierObjectName> name = ParseListedName(names[i]);
+    if (!name.has_value()) continue;
+    ASSIGN_OR_RETURN(const bool is_unwanted, IsUnwanted(*name, horizon_ms));
+    if (!is_unwanted) continue;
+    // One object that cannot be deleted must not keep the others.
+    absl::Status removed = store_->Remove(names[i]);
+    if (IsStoreInterrupted(removed)) return removed;
+    failures += TracesRemain(removed);
+    KeepWorse(removed, &outcome);
+  }
+  return outcome;
 }
 
 absl::StatusOr<int64_t> TierSweeper::ConfirmHorizon(StreamId id) const {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -26,13 +27,19 @@ class TierSweeper {
               TierStore* store)
       : state_(state), groups_(groups), clock_(clock), store_(store) {}
 
-  // Those that have objects in the group, according to the store or the index.
-  absl::StatusOr<std::set<StreamPlace>> ListStreams(GroupId group) const;
+  // Both fail with TracesRemainError only if they have done everything else.
+  // Adds those that have objects or their traces in the group, according to the
+  // store or the index.
+  absl::Status ListStreams(GroupId group, std::set<StreamPlace>* places) const;
   absl::Status Sweep(const StreamPlace& place) const;
 
  private:
   // The stream's records that arrived before the result have expired for good.
   absl::StatusOr<int64_t> ConfirmHorizon(StreamId stream) const;
+  // Removes those of the names that are unwanted. It gives up after
+  // `failures_max` that keep their traces.
+  absl::Status RemoveUnwanted(std::vector<std::string> names,
+                              int64_t horizon_ms, size_t failures_max) const;
   absl::StatusOr<bool> IsUnwanted(const TierObjectName& name,
                                   int64_t horizon_ms) const;
   absl::Status CheckUnlisted(const std::set<TierObjectId>& unlisted,

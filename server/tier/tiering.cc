@@ -281,34 +281,66 @@ void Tiering::ForgetOtherGroups(const std::set<GroupId>& led) {
   std::erase_if(retried_, is_of_others);
   std::erase_if(swept_at_,
                 [&](const auto& swept) { return !led.contains(swept.first); });
+  std::erase_if(unpurged_,
+                [&](const Directory& one) { return !led.contains(one.first); });
+  if (unpurged_.empty()) Note(Task::kPurge, absl::OkStatus());
 }
 
 absl::Status Tiering::SweepDue(const std::set<GroupId>& led) {
   const absl::Time now = clock_->WallNow();
+  absl::Status outcome;
   for (const GroupId group : led) {
     absl::Time& swept_at =
         swept_at_.try_emplace(group, absl::InfinitePast()).first->second;
     if (!HasPassed(kTierSweepPeriod, swept_at, now)) continue;
-    ASSIGN_OR_RETURN(std::set<StreamPlace> places, sweeper_.ListStreams(group));
-    unswept_.merge(places);
+    outcome = NotePurge({group, std::nullopt},
+                        sweeper_.ListStreams(group, &unswept_));
+    if (!outcome.ok()) break;
     swept_at = now;
   }
+  if (outcome.ok()) outcome = RetryPurge();
   // No upload follows for a deleted stream.
   std::erase_if(retried_, [this](const StreamPlace& place) {
     if (state_->catalog().Find(place.stream) != nullptr) return false;
     unswept_.insert(place);
     return true;
   });
-  absl::Status outcome;
   for (auto place = unswept_.begin(); place != unswept_.end();) {
     RenewClaim();
     RETURN_IF_ERROR(renewal_.value_or(absl::OkStatus()));
-    const absl::Status swept = sweeper_.Sweep(*place);
+    const absl::Status swept =
+        NotePurge({place->group, place->stream}, sweeper_.Sweep(*place));
     outcome.Update(swept);
     NoteStep();
     if (absl::IsUnavailable(swept) || absl::IsCancelled(swept)) break;
     place = swept.ok() ? unswept_.erase(place) : std::next(place);
   }
+  return outcome;
+}
+
+absl::Status Tiering::RetryPurge() {
+  if (unpurged_.empty() || !MayRun(Task::kPurge)) return absl::OkStatus();
+  const auto next = unpurged_.upper_bound(last_purged_);
+  last_purged_ = next == unpurged_.end() ? *unpurged_.begin() : *next;
+  const auto [group, stream] = last_purged_;
+  if (stream.has_value()) {
+    unswept_.insert({group, *stream});
+    return absl::OkStatus();
+  }
+  std::set<StreamPlace> places;
+  absl::Status listed = sweeper_.ListStreams(group, &places);
+  if (listed.ok()) unswept_.merge(places);
+  return NotePurge(last_purged_, std::move(listed));
+}
+
+absl::Status Tiering::NotePurge(const Directory& directory,
+                                absl::Status outcome) {
+  if (TracesRemain(outcome)) {
+    unpurged_.insert(directory);
+    Note(Task::kPurge, outcome);
+    return absl::OkStatus();
+  }
+  if (outcome.ok()) unpurged_.erase(directory);
   return outcome;
 }
 

@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -46,7 +47,9 @@ class Tiering {
 
  private:
   // In the order in which their failures are reported.
-  enum class Task { kProbe, kAgree, kUpload, kSweep };
+  enum class Task { kProbe, kAgree, kUpload, kSweep, kPurge };
+  // A group's directory in the tier, or a stream's below it.
+  using Directory = std::pair<GroupId, std::optional<StreamId>>;
   struct Failure {
     absl::Status why;
     absl::Duration since;  // Both are monotonic.
@@ -71,6 +74,11 @@ class Tiering {
   void RenewClaim();
   void ForgetOtherGroups(const std::set<GroupId>& led);
   absl::Status SweepDue(const std::set<GroupId>& led);
+  // Sweeps one of the directories that have kept traces again.
+  absl::Status RetryPurge();
+  // Takes a TracesRemainError out of a sweep's outcome. It is a failure of its
+  // own task, whose backoff delays no other deletion.
+  absl::Status NotePurge(const Directory& directory, absl::Status outcome);
   std::set<GroupId> LedGroups() const;
 
   // Records that a call to the store has returned.
@@ -112,6 +120,8 @@ class Tiering {
   // Their failed uploads can be swept once another has succeeded.
   std::set<StreamPlace> retried_;
   std::set<StreamPlace> unswept_;
+  std::set<Directory> unpurged_;  // They keep traces of deleted objects.
+  Directory last_purged_;
 
   mutable absl::Mutex mu_;
   absl::Duration stepped_at_ ABSL_GUARDED_BY(mu_);  // Of the last Note.

@@ -16,10 +16,11 @@ bool RunDirectory::HasMarker() const {
 }
 
 absl::StatusOr<std::vector<std::string>> ListRunDirectories(
-    ObjectStore& store) {
-  ASSIGN_OR_RETURN(std::vector<std::string> names, store.List(""));
+    ObjectStore& store, std::set<std::string> traces) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, store.List(""));
+  traces.insert(names.begin(), names.end());
   std::vector<std::string> directories;
-  for (std::string& name : names) {
+  for (std::string name : traces) {
     if (!absl::EndsWith(name, "/")) continue;
     name.pop_back();
     if (BackupRun::StartOf(name).has_value()) directories.push_back(name);
@@ -43,16 +44,30 @@ absl::Status RemoveUnnamed(ObjectStore& store, const BackupIndex& index,
     for (const BackupPart* part : run.AllParts())
       named.insert(run.NameOf(*part));
   }
+  absl::Status kept;
+  const auto remove = [&](const std::string& object) {
+    absl::Status removed = store.Remove(object);
+    if (!TracesRemain(removed)) return removed;
+    // An attempt's marker and progress have no records.
+    if (!absl::EndsWith(object, ".json")) kept.Update(removed);
+    return absl::OkStatus();
+  };
   for (const RunDirectory& directory : directories) {
+    std::set<std::string> objects(directory.objects.begin(),
+                                  directory.objects.end());
+    absl::Status listed = store.ListTraces(directory.name + "/", &objects);
+    // Remove reports that for each object.
+    if (!TracesRemain(listed)) RETURN_IF_ERROR(listed);
     const std::string marker =
         absl::StrCat(directory.name, "/", kAttemptMarker);
-    for (const std::string& object : directory.objects) {
-      if (object != marker && !named.contains(object))
-        RETURN_IF_ERROR(store.Remove(object));
+    const bool has_marker = objects.erase(marker) > 0;
+    for (const std::string& object : objects) {
+      if (!named.contains(object) && !absl::EndsWith(object, "/"))
+        RETURN_IF_ERROR(remove(object));
     }
-    if (directory.HasMarker()) RETURN_IF_ERROR(store.Remove(marker));
+    if (has_marker) RETURN_IF_ERROR(remove(marker));
   }
-  return absl::OkStatus();
+  return kept;
 }
 
 }  // namespace trireme

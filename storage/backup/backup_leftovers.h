@@ -3,6 +3,7 @@
 #ifndef TRIREME_STORAGE_BACKUP_BACKUP_LEFTOVERS_H_
 #define TRIREME_STORAGE_BACKUP_BACKUP_LEFTOVERS_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,14 +24,16 @@ struct RunDirectory {
   std::vector<std::string> objects;  // With the directory's name.
 };
 
-// Oldest first.
-absl::StatusOr<std::vector<std::string>> ListRunDirectories(ObjectStore& store);
+// Oldest first. `traces` are further names, from ObjectStore::ListTraces.
+absl::StatusOr<std::vector<std::string>> ListRunDirectories(
+    ObjectStore& store, std::set<std::string> traces = {});
 absl::StatusOr<RunDirectory> ListRunDirectory(ObjectStore& store,
                                               const std::string& name);
 
 // Removes those of the directories' objects that `index` does not name. To
 // spare concurrent runs, list the directories first and then write the index: a
-// run that had begun by then can no longer succeed.
+// run that had begun by then can no longer succeed. It also removes traces, and
+// fails with TracesRemainError only if it has done everything else.
 absl::Status RemoveUnnamed(ObjectStore& store, const BackupIndex& index,
                            const std::vector<RunDirectory>& directories);
 

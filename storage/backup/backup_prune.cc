@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,9 +69,9 @@ absl::StatusOr<BackupPart> FoldGroup(const OpenedBackup& backup, size_t base,
 }
 
 absl::StatusOr<std::vector<RunDirectory>> ListAllDirectories(
-    ObjectStore& store) {
+    ObjectStore& store, const std::set<std::string>& traces) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                   ListRunDirectories(store));
+                   ListRunDirectories(store, traces));
   std::vector<RunDirectory> directories;
   for (const std::string& name : names) {
     ASSIGN_OR_RETURN(directories.emplace_back(), ListRunDirectory(store, name));
@@ -109,8 +110,11 @@ absl::Status PruneBackup(OpenedBackup* backup, size_t count, absl::Time now) {
     if (index.prune_id != backup->index.prune_id ||
         index.runs.size() <= count || index.runs[count].name != base.name)
       break;
+    std::set<std::string> traces;
+    absl::Status traced = store.ListTraces("", &traces);
+    if (!TracesRemain(traced)) RETURN_IF_ERROR(traced);
     ASSIGN_OR_RETURN(const std::vector<RunDirectory> directories,
-                     ListAllDirectories(store));
+                     ListAllDirectories(store, traces));
     index.runs.erase(index.runs.begin(),
                      index.runs.begin() + static_cast<std::ptrdiff_t>(count));
     index.runs.front() = base;
@@ -119,7 +123,8 @@ absl::Status PruneBackup(OpenedBackup* backup, size_t count, absl::Time now) {
     if (absl::IsAborted(written)) continue;
     RETURN_IF_ERROR(written);
     backup->index = std::move(index);
-    return RemoveUnnamed(store, backup->index, directories);
+    RETURN_IF_ERROR(RemoveUnnamed(store, backup->index, directories));
+    return traced;
   }
   return absl::AbortedError(
       "the backup changed during the prune; it is intact, so run this command "

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,13 +65,22 @@ struct ObjectStoreOptions {
   // S3 encrypts what Create writes with this KMS key, unless it is empty. A
   // directory cannot be opened with one.
   std::string kms_key = {};
+  // S3 rejects every request unless this account owns the bucket. Empty: any
+  // account may.
+  std::string expected_owner = {};
 };
+
+// The error of a store that keeps the traces of a deleted object: its old
+// versions, or its unfinished uploads. The object itself can no longer be read.
+absl::Status TracesRemainError(absl::string_view message);
+bool TracesRemain(const absl::Status& status);
 
 class ObjectStore {
  public:
   // `place`: the path of a folder, which is made when it is needed, or
   // s3://BUCKET/PREFIX, reached as S3Place says. Errors: InvalidArgument for a
-  // place that cannot be one; no call is made.
+  // place that cannot be one, and Unimplemented for one that cannot check an
+  // expected owner; no call is made.
   static absl::StatusOr<std::unique_ptr<ObjectStore>> Open(
       const std::string& place, ObjectStoreOptions options = {});
 
@@ -95,13 +105,22 @@ class ObjectStore {
                                                 size_t size) = 0;
   // In bytes. NotFound as of Read.
   virtual absl::StatusOr<uint64_t> SizeOf(const std::string& name) = 0;
-  // One that is not there is removed already.
+  // One that is not there is removed already. It also deletes the object's
+  // traces, for good, or fails with TracesRemainError. Only ListTraces finds
+  // all of those, so call that first.
   virtual absl::Status Remove(const std::string& name) = 0;
   // The names directly below `directory`, which is empty or ends with a slash.
   // Those of directories end with a slash. It includes what a killed writer has
   // left in a file, but not unfinished uploads to S3.
   virtual absl::StatusOr<std::vector<std::string>> List(
       const std::string& directory) = 0;
+  // Adds the names directly below `directory` that have traces, whether or not
+  // List has them. Errors: TracesRemainError if the store keeps versions that
+  // it does not list.
+  virtual absl::Status ListTraces(const std::string& /*directory*/,
+                                  std::set<std::string>* /*names*/) {
+    return absl::OkStatus();
+  }
 
   // What people find it by.
   virtual std::string PathOf(const std::string& name) const = 0;

@@ -145,6 +145,8 @@ absl::StatusOr<S3Answer> S3Client::Retry(const S3Request& request,
   }
   absl::StatusOr<std::vector<std::string>> headers = HeadersOf(request);
   if (!headers.ok()) return Describe(headers.status(), request);
+  if (!place_.expected_owner.empty())
+    headers->push_back("x-amz-expected-bucket-owner: " + place_.expected_owner);
   Call call{request, retries, *std::move(headers)};
   absl::Duration first_failure;
   absl::Duration backoff = kFirstBackoff;
@@ -201,16 +203,26 @@ absl::StatusOr<S3Answer> S3Client::Attempt(Call& call) {
     absl::StatusOr<S3Answer> answer = connection_.Send(http, call.retries);
     if (!answer.ok()) return answer;
     has_responded_ = true;
+    NoteVersioning(request, *answer);
     absl::Status checked = CheckAnswer(request, *answer);
     if (checked.ok()) return answer;
     if (Correct(*answer, *key, call)) continue;
     last_error_code_ = XmlText(answer->body, "Code");
     call.retry_after = RetryAfterOf(*answer);
     if (!absl::IsPermissionDenied(checked)) return checked;
-    return absl::PermissionDeniedError(
-        absl::StrCat(checked.message(), " (credentials from ",
-                     place_.credentials.name, ")"));
+    return absl::PermissionDeniedError(absl::StrCat(
+        checked.message(), " (credentials from ", place_.credentials.name,
+        place_.expected_owner.empty() ? "" : ", expected bucket owner ",
+        place_.expected_owner, ")"));
   }
+}
+
+void S3Client::NoteVersioning(const S3Request& request,
+                              const S3Answer& answer) {
+  const absl::string_view method = request.method;
+  if (method == "PUT" || method == "POST") return;
+  has_seen_version_id_ |= !answer.Header("x-amz-version-id").empty();
+  has_seen_delete_marker_ |= answer.Header("x-amz-delete-marker") == "true";
 }
 
 bool S3Client::Correct(const S3Answer& answer, const S3Key& key, Call& call) {

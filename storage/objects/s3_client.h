@@ -44,6 +44,11 @@ class S3Client {
   const S3Place& place() const { return place_; }
   // Of the most recent response, such as "NoSuchUpload". It may be empty.
   const std::string& last_error_code() const { return last_error_code_; }
+  // Whether any response has had the header. That of a write does not count,
+  // because R2 sends a version ID there although it keeps no versions.
+  bool has_seen_version_id() const { return has_seen_version_id_; }
+  bool has_seen_delete_marker() const { return has_seen_delete_marker_; }
+  absl::Duration Uptime() const { return retries_.clock->Uptime(); }
 
   // Errors are those of ErrorOf, and name the object. Unavailable also means
   // that the service is unreachable. Cancelled comes from S3Retries::stops.
@@ -61,6 +66,7 @@ class S3Client {
   // Corrects the region, the time or the key if `answer` says that it was
   // wrong. Returns whether the request should be repeated immediately.
   bool Correct(const S3Answer& answer, const S3Key& key, Call& call);
+  void NoteVersioning(const S3Request& request, const S3Answer& answer);
   absl::Status Describe(const absl::Status& failure, const S3Request& request,
                         absl::string_view suffix = "") const;
 
@@ -72,6 +78,8 @@ class S3Client {
   absl::Duration
       clock_offset_;  // Of the service, once it has rejected our time.
   std::string last_error_code_;
+  bool has_seen_version_id_ = false;
+  bool has_seen_delete_marker_ = false;
 };
 
 }  // namespace trireme

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "storage/objects/curl_connection.h"
 
 namespace trireme {
 namespace {
@@ -97,6 +98,17 @@ absl::StatusOr<S3Place> S3Place::Parse(absl::string_view place,
   const absl::Status applied = ApplySettings(AwsSettings(variables), &found);
   if (!applied.ok()) return refuse(applied.message());
   return found;
+}
+
+bool S3Place::IsAmazon() const {
+  if (endpoint.value.empty()) return true;
+  const std::string host =
+      absl::AsciiStrToLower(HostOfUrl(endpoint.value).value_or(""));
+  // Load balancers and virtual machines have names in these domains too.
+  return (absl::StartsWith(host, "s3") || absl::StrContains(host, ".s3.")) &&
+         !absl::StrContains(host, ".elb.") &&
+         (absl::EndsWith(host, ".amazonaws.com") ||
+          absl::EndsWith(host, ".amazonaws.com.cn"));
 }
 
 std::string S3Place::Url() const {

@@ -25,6 +25,8 @@ struct S3Place {
 
   // The bucket's URL in `region`, without a trailing slash.
   std::string Url() const;
+  // Whether the endpoint is one of Amazon S3.
+  bool IsAmazon() const;
 
   std::string name;  // As it was given, without a slash at the end.
   std::string bucket;
@@ -34,7 +36,8 @@ struct S3Place {
   bool is_virtual_hosted = false;  // The bucket is part of the host name.
   std::string authorities;         // A file; empty: those of the system.
   S3CredentialSource credentials;
-  std::string kms_key;  // As in ObjectStoreOptions.
+  std::string kms_key;  // These two as in ObjectStoreOptions.
+  std::string expected_owner;
 };
 
 }  // namespace trireme

@@ -178,9 +178,12 @@ absl::StatusOr<uint64_t> S3Store::SizeOf(const std::string& name) {
 }
 
 absl::Status S3Store::Remove(const std::string& name) {
-  const absl::Status removed =
-      client_.Ask({.method = "DELETE", .name = name}).status();
-  return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+  return traces_.Remove(name);
+}
+
+absl::Status S3Store::ListTraces(const std::string& directory,
+                                 std::set<std::string>* names) {
+  return traces_.List(directory, names);
 }
 
 absl::StatusOr<std::vector<std::string>> S3Store::List(

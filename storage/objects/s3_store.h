@@ -4,6 +4,7 @@
 #define TRIREME_STORAGE_OBJECTS_S3_STORE_H_
 
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "storage/objects/s3_client.h"
 #include "storage/objects/s3_place.h"
 #include "storage/objects/s3_retries.h"
+#include "storage/objects/s3_traces.h"
 
 namespace trireme {
 
@@ -35,6 +37,8 @@ class S3Store : public ObjectStore {
   absl::Status Remove(const std::string& name) override;
   absl::StatusOr<std::vector<std::string>> List(
       const std::string& directory) override;
+  absl::Status ListTraces(const std::string& directory,
+                          std::set<std::string>* names) override;
   std::string PathOf(const std::string& name) const override;
 
  private:
@@ -52,6 +56,7 @@ class S3Store : public ObjectStore {
                            absl::string_view problem) const;
 
   S3Client client_;
+  S3Traces traces_{&client_};
   const size_t part_bytes_;
   bool needs_bare_etags_ = false;
 };

@@ -205,6 +205,17 @@ absl::StatusOr<std::vector<std::string>> TierStore::List(
   return names;
 }
 
+absl::Status TierStore::ListTraces(const std::string& directory,
+                                   std::set<std::string>* names) {
+  RETURN_IF_ERROR(Open());
+  std::set<std::string> found;
+  absl::Status listed = store_->ListTraces(NameInStore(directory), &found);
+  const size_t prefix_bytes = NameInStore("").size();
+  for (const std::string& name : found)
+    names->insert(name.substr(prefix_bytes));
+  return listed;
+}
+
 absl::Status TierStore::Remove(const std::string& name) {
   RETURN_IF_ERROR(Open());
   return store_->Remove(NameInStore(name));

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -95,6 +96,8 @@ class TierStore {
 
   // As those of ObjectStore, with names below the cluster's directory.
   absl::StatusOr<std::vector<std::string>> List(const std::string& directory);
+  absl::Status ListTraces(const std::string& directory,
+                          std::set<std::string>* names);
   absl::Status Remove(const std::string& name);
 
  private:

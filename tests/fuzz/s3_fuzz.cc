@@ -8,6 +8,7 @@
 #include "storage/objects/curl_connection.h"
 #include "storage/objects/s3_answer.h"
 #include "storage/objects/s3_credential_fetch.h"
+#include "storage/objects/s3_trace_page.h"
 #include "storage/objects/xml_text.h"
 #include "tests/fuzz/fuzz_targets.h"
 
@@ -40,6 +41,18 @@ void CheckXml(const std::string& text) {
         XmlText("<a>" + XmlEscape(text) + "</a>", "a") == text);
 }
 
+void CheckTraces(const std::string& text) {
+  using enum S3TracePage::Listing;
+  for (const S3TracePage::Listing listing : {kVersions, kUploads}) {
+    const auto page = S3TracePage::Parse(listing, text);
+    CHECK(IsValidHeaderValue(page.status().message()));
+    if (!page.ok()) continue;
+    for (const S3Trace& trace : page->traces) {
+      CHECK(trace.id.empty() == (trace.kind == S3Trace::Kind::kDirectory));
+    }
+  }
+}
+
 void CheckCredentials(const std::string& text) {
   for (const auto parse : {ParseProcessKey, ParseContainerKey, ParseStsKey}) {
     const absl::StatusOr<S3Key> key = parse(text);
@@ -56,6 +69,7 @@ void Fuzz(const uint8_t* data, size_t size) {
   const std::string text(reinterpret_cast<const char*>(data), size);
   CheckResponse(text);
   CheckXml(text);
+  CheckTraces(text);
   CheckCredentials(text);
   ReadAwsProfile(text, "default");
 }

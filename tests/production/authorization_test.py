@@ -160,7 +160,7 @@ class AuthorizationTest(ProductionTest):
     def test_a_key_for_one_tenant_cannot_reach_another(self):
         mine, theirs = Tenant(self, "mine"), Tenant(self, "theirs")
         before = theirs.state()
-        self.grant(allow("*:*", on=mine.arns()))
+        self.grant(allow("*:*", on=mine.arns()), allow(*DESTINATIONS))
         for route in all_routes():
             with self.subTest(route):
                 # It acts on the catalog, which tenants share, and filters its result.
@@ -197,7 +197,10 @@ class AuthorizationTest(ProductionTest):
                 if route.action.startswith("trireme:") and not names:
                     continue  # It would change the cluster. cluster_test.py runs it.
                 resources = "*" if self.is_global(route) else tenant.arns()
-                self.grant(allow(action, *self.also_needed(route), on=resources))
+                self.grant(
+                    allow(action, *self.also_needed(route), on=resources),
+                    allow(*DESTINATIONS),
+                )
                 self.assertNotRegex(route.call(self.caller, names), DENIED)
 
     @staticmethod

@@ -10,7 +10,7 @@ import uuid
 import zlib
 
 from clients import CallError
-from deployment import allow
+from deployment import DESTINATIONS, allow
 from processes import wait_for
 from production import ProductionTest, arn, covers, events
 
@@ -36,6 +36,7 @@ class ChannelDeliveryTest(ProductionTest):
         self.stream = self.new_stream(stream)
         self.owner = self.user(
             allow("CreateChannel", "GetRecords", on=arn(stream)),
+            DESTINATIONS,
             allow(
                 "DescribeChannel",
                 "DeleteChannel",

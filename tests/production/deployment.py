@@ -39,6 +39,9 @@ def deny(*actions, on="*", **more):
     return {**allow(*actions, on=on), "Effect": "Deny", **more}
 
 
+DESTINATIONS = allow("s3:PutObject", "lambda:InvokeFunction", "http:Post")
+
+
 def policy_of(*statements):
     return json.dumps({"Version": "2012-10-17", "Statement": list(statements)})
 

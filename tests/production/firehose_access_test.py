@@ -2,7 +2,7 @@
 
 import unittest
 
-from deployment import allow, deny
+from deployment import DESTINATIONS, allow, deny
 from firehose_case import (
     PUTS,
     FirehoseTestCase,
@@ -49,9 +49,9 @@ class FirehoseAccessTest(FirehoseTestCase):
         stream = self.new_stream("private")
         for bucket in ("private", "stolen"):
             self.new_bucket(bucket)
-        reader = self.user(CHANGING, allow("GetRecords", on=arn(stream)))
+        reader = self.user(CHANGING, DESTINATIONS, allow("GetRecords", on=arn(stream)))
         others = [
-            self.user(CHANGING, allow("GetRecords", on=arn("other"))),
+            self.user(CHANGING, DESTINATIONS, allow("GetRecords", on=arn("other"))),
             self.user(EVERYTHING, deny("GetRecords", on=arn(stream))),
             self.user(EVERYTHING, deny("*:*", on=arn(stream))),
         ]
@@ -90,7 +90,9 @@ class FirehoseAccessTest(FirehoseTestCase):
         glue = "arn:aws:glue:us-east-1:000000000000"
         parts = ("catalog", "database/shop", "table/shop/orders")
         user = self.user(
-            CHANGING, allow("glue:GetTable", on=[f"{glue}:{one}" for one in parts])
+            CHANGING,
+            DESTINATIONS,
+            allow("glue:GetTable", on=[f"{glue}:{one}" for one in parts]),
         )
         cautious = self.user(
             EVERYTHING, deny("glue:GetTable", on=f"{glue}:table/shop/salaries")
@@ -122,6 +124,7 @@ class FirehoseAccessTest(FirehoseTestCase):
                 **if_team("RequestTag"),
             },
             {**allow(*PUTS), **if_team("ResourceTag")},
+            DESTINATIONS,
         )
         untagging = self.user(EVERYTHING, deny("firehose:TagDeliveryStream"))
 

@@ -9,7 +9,7 @@ import pathlib
 import sys
 
 from clients import CallError
-from deployment import allow
+from deployment import DESTINATIONS, allow
 from processes import wait_for
 from production import ProductionTest, arn
 
@@ -131,6 +131,7 @@ class FirehoseTestCase(ProductionTest):
             ),
             allow("firehose:ListDeliveryStreams"),
             allow("GetRecords", on=arn("*")),
+            DESTINATIONS,
         )
         cls.producer = cls.cluster.user(allow(*PUTS, on=delivery_arn("*")))
 

@@ -31,6 +31,21 @@ def etag_of(data):
     return f'"{hashlib.md5(data).hexdigest()}"'
 
 
+def listing(request, root, entries):
+    """Each entry has a key, the name of its element, and its other fields."""
+    prefix = request.query["prefix"]
+    found = set()
+    for key, kind, fields in entries:
+        name, slash, _ = key.removeprefix(prefix).partition("/")
+        if key.startswith(prefix):
+            found.add(
+                element("CommonPrefixes", element("Prefix", prefix, name, slash))
+                if slash
+                else element(kind, element("Key", key), fields)
+            )
+    return 200, element(root, element("IsTruncated", "false"), *sorted(found)), {}
+
+
 class Request(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
@@ -60,6 +75,11 @@ class Request(http.server.BaseHTTPRequestHandler):
     def operation(self):
         if self.command == "POST":
             return "begin" if "uploads" in self.query else "complete"
+        if "versionId" in self.query:
+            return "delete_version"
+        for listed in ("versions", "uploads"):
+            if listed in self.query:
+                return f"list_{listed}"
         if "uploadId" in self.query:
             return "part" if self.command == "PUT" else "abort"
         return "list" if "list-type" in self.query else self.command.lower()
@@ -95,6 +115,12 @@ class MockS3(http.server.ThreadingHTTPServer):
         self.lock = threading.Lock()
         self.objects = {}
         self.uploads = {}
+        self.upload_keys = {}  # By the upload's id.
+        self.is_versioned = False
+        # By key and id, the data of each version, oldest first, or None for a delete
+        # marker. It lacks the objects that were written without versioning.
+        self.versions = collections.defaultdict(dict)
+        self.denied = set()  # Operations.
         self.range_reads = collections.Counter()  # By name and size.
         self.keys = {}  # The secret and the session token of each valid id.
         self.identity_token = ""  # The only one that STS accepts.
@@ -132,6 +158,8 @@ class MockS3(http.server.ThreadingHTTPServer):
         if rejection := self.check(request):
             return rejection
         operation = request.operation()
+        if operation in self.denied:
+            return error(403, "AccessDenied")
         if self.faults[operation]:
             return self.faults[operation].pop(0)
         is_new_part = operation == "part" and request.path not in self.throttled_parts
@@ -166,6 +194,24 @@ class MockS3(http.server.ThreadingHTTPServer):
             return error(400, "InvalidRequest")
         return None
 
+    def store(self, key, data):
+        """Without data, it is a plain deletion."""
+        if self.is_versioned:
+            if key in self.objects and key not in self.versions:
+                self.versions[key]["null"] = self.objects[key]
+            self.versions[key][secrets.token_hex(8) + "+"] = data
+        self.set_current(key, data)
+
+    def set_current(self, key, data):
+        if data is None:
+            self.objects.pop(key, None)
+        else:
+            self.objects[key] = data
+
+    def all_versions(self):
+        plain = {key: {"null": data} for key, data in self.objects.items()}
+        return plain | self.versions
+
     def on_put(self, request):
         stored = self.objects.get(request.key)
         expected = request.headers["if-match"]
@@ -179,7 +225,7 @@ class MockS3(http.server.ThreadingHTTPServer):
             expected and expected != etag_of(stored or b"")
         ):
             return error(412, "PreconditionFailed")
-        self.objects[request.key] = request.body
+        self.store(request.key, request.body)
         return 200, "", {"etag": etag_of(request.body)}
 
     def on_get(self, request):
@@ -187,6 +233,8 @@ class MockS3(http.server.ThreadingHTTPServer):
             return error(404, "NoSuchKey")
         data = self.objects[request.key]
         headers = {"etag": etag_of(data)}
+        if request.key in self.versions:
+            headers["x-amz-version-id"] = [*self.versions[request.key]][-1]
         if not request.headers["range"]:
             return 200, data, headers
         first, last = map(int, re.findall(r"\d+", request.headers["range"]))
@@ -200,25 +248,45 @@ class MockS3(http.server.ThreadingHTTPServer):
     on_head = on_get
 
     def on_delete(self, request):
-        self.objects.pop(request.key, None)
+        self.store(request.key, None)
+        return 204, "", {"x-amz-delete-marker": "true"} if self.is_versioned else {}
+
+    def on_delete_version(self, request):
+        versions = self.all_versions().get(request.key, {})
+        versions.pop(request.query["versionId"], None)
+        self.set_current(request.key, [None, *versions.values()][-1])
+        if not versions:
+            self.versions.pop(request.key, None)
         return 204, "", {}
 
     def on_list(self, request):
-        prefix = request.query["prefix"]
-        entries = set()
-        for key in (key for key in self.objects if key.startswith(prefix)):
-            name, slash, _ = key.removeprefix(prefix).partition("/")
-            entries.add(
-                element("CommonPrefixes", element("Prefix", prefix, name, slash))
-                if slash
-                else element("Contents", element("Key", key))
-            )
-        whole = element("IsTruncated", "false")
-        return 200, element("ListBucketResult", whole, *sorted(entries)), {}
+        entries = [(key, "Contents", "") for key in self.objects]
+        return listing(request, "ListBucketResult", entries)
 
-    def on_begin(self, _):
+    def on_list_versions(self, request):
+        entries = [
+            (
+                key,
+                "DeleteMarker" if data is None else "Version",
+                element("VersionId", version)
+                + element("IsLatest", str(version == [*versions][-1]).lower()),
+            )
+            for key, versions in self.all_versions().items()
+            for version, data in versions.items()
+        ]
+        return listing(request, "ListVersionsResult", entries)
+
+    def on_list_uploads(self, request):
+        entries = [
+            (self.upload_keys[upload], "Upload", element("UploadId", upload))
+            for upload in self.uploads
+        ]
+        return listing(request, "ListMultipartUploadsResult", entries)
+
+    def on_begin(self, request):
         upload = secrets.token_hex(8) + "+/="
         self.uploads[upload] = {}
+        self.upload_keys[upload] = request.key
         result = element("InitiateMultipartUploadResult", element("UploadId", upload))
         return 200, result, {}
 
@@ -232,7 +300,7 @@ class MockS3(http.server.ThreadingHTTPServer):
         sizes = [len(parts[etag]) for etag in etags]
         if self.dialect == "r2" and any(size != max(sizes) for size in sizes[:-1]):
             return error(400, "InvalidPart")
-        self.objects[request.key] = b"".join(parts[etag] for etag in etags)
+        self.store(request.key, b"".join(parts[etag] for etag in etags))
         etag = element("ETag", etag_of(self.objects[request.key]))
         return 200, "  \n" + element("CompleteMultipartUploadResult", etag), {}
 

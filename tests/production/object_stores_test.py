@@ -118,6 +118,29 @@ class ObjectStoresTest(ProductionTest):
             operator.text("backup prune", place, "--keep", "1ms")
             self.assertEqual(operator.cli("backup verify", place)["Runs"], 1)
 
+    def test_a_prune_deletes_versions_or_says_that_it_cannot(self):
+        operator = self.operator()
+        operator.log_in(self.root.key)
+        place = f"s3://{BUCKET}/versioned"
+        self.addCleanup(setattr, self.s3, "is_versioned", False)
+        self.addCleanup(self.s3.denied.clear)
+        self.s3.is_versioned = True
+        self.s3.denied |= {"list_versions", "delete_version"}
+        for _ in range(2):
+            self.assertEqual(operator.attempt("backup create", place).stderr, "")
+        prune = "backup prune", place, "--keep", "1ms"
+        for operation, action in (
+            ("list_versions", "s3:ListBucketVersions"),
+            ("delete_version", "s3:DeleteObjectVersion"),
+        ):
+            pruned = operator.attempt(*prune)
+            self.assertEqual(pruned.returncode, 5, pruned.stderr)
+            self.assertIn(f"allow {action}", pruned.stderr)
+            self.s3.denied.remove(operation)
+        operator.text(*prune)
+        self.assertLessEqual(self.s3.versions.keys(), self.s3.objects.keys())
+        self.assertEqual(operator.cli("backup verify", place)["Runs"], 1)
+
     def test_an_unknown_authority_is_explained(self):
         with self.assertRaisesRegex(CallError, "ca-certificates or set AWS_CA_BUNDLE"):
             self.operator(AWS_CA_BUNDLE="").local("backup list", f"s3://{BUCKET}/any")

@@ -4,7 +4,7 @@ import json
 import unittest
 
 from clients import CallError
-from deployment import allow
+from deployment import DESTINATIONS, allow
 from processes import wait_for
 from production import (
     ProductionTest,
@@ -152,6 +152,7 @@ class ChannelsTest(ProductionTest):
             allow("CreateChannel", "GetRecords", on=arn(stream)),
             allow("UpdateChannel", "DeleteChannel", "DescribeChannel", on=CHANNELS),
             allow("ListChannels"),
+            DESTINATIONS,
         )
 
     def put_to_one_shard(self, stream):

@@ -1,11 +1,10 @@
 """One team cannot reach another team's destinations, delivery streams or grants."""
 
 import signal
-import time
 import unittest
 
 from clients import CallError, Client, Key
-from deployment import allow, deny, policy_of
+from deployment import DESTINATIONS, allow, deny, policy_of
 from firehose_case import (
     ROLE,
     FirehoseTestCase,
@@ -27,6 +26,24 @@ TRIREME = ("kinesis:*", "firehose:*", "trireme:*")
 
 def objects(pattern):
     return f"arn:aws:s3:::{pattern}"
+
+
+def create_aws_channel(user, name, stream, storage, **more):
+    user.aws(
+        "kinesis:CreateChannel",
+        ChannelName=name,
+        ServiceExecutionRoleARN=ROLE,
+        StreamConfigurationList=[
+            {
+                "StreamARN": arn(stream),
+                "RecordConfiguration": {"RecordFormatType": "JSON"},
+            }
+        ],
+        S3DestinationConfiguration={
+            "StorageConfiguration": {**storage, "CompressionType": "NONE"},
+            **more,
+        },
+    )
 
 
 class TeamsTest(FirehoseTestCase):
@@ -51,20 +68,8 @@ class TeamsTest(FirehoseTestCase):
             )
 
         def aws_channel():
-            owner = {"ExpectedBucketOwner": "000000000000"}
-            storage = {"BucketARN": objects(bucket), "CompressionType": "NONE", **owner}
-            user.aws(
-                "kinesis:CreateChannel",
-                ChannelName=next(names),
-                ServiceExecutionRoleARN=ROLE,
-                StreamConfigurationList=[
-                    {
-                        "StreamARN": arn(stream),
-                        "RecordConfiguration": {"RecordFormatType": "JSON"},
-                    }
-                ],
-                S3DestinationConfiguration={"StorageConfiguration": storage},
-            )
+            storage = {"BucketARN": objects(bucket), "ExpectedBucketOwner": "0" * 12}
+            create_aws_channel(user, next(names), stream, storage)
 
         def firehose(kind="ExtendedS3", **settings):
             request = {f"{kind}DestinationConfiguration": settings}
@@ -107,14 +112,17 @@ class TeamsTest(FirehoseTestCase):
         blue = [objects("blue"), function_arn("blue"), f"{endpoint}/blue"]
         only_red = {"Effect": "Deny", "Action": actions, "NotResource": red}
         users = [
-            self.user(CHANNELS, limit)
-            for limit in (
-                deny(*actions, on=blue),
-                deny("*:*", on=blue),
-                allow(*actions, on=red),
-                only_red,
+            self.user(CHANNELS, *limits)
+            for limits in (
+                [DESTINATIONS, deny(*actions, on=blue)],
+                [DESTINATIONS, deny("*:*", on=blue)],
+                [allow(*actions, on=red)],
+                [DESTINATIONS, only_red],
+                [allow("s3:PutObject", on=objects("red/*"))],
             )
         ]
+        roles = "bucket:red", "function:red", f"endpoint:{ENDPOINTS}/red"
+        users.append(self.user(roles=[f"deliver:{stream}", "channel:*", *roles]))
         for user in users:
             ways = self.ways_to_deliver(stream, user, "blue", "blue:prod", "./%62lue?x")
             for action, calls in ways.items():
@@ -122,17 +130,54 @@ class TeamsTest(FirehoseTestCase):
                     with self.subTest((user.name, action, number)), self.denied(action):
                         call()
         self.assertEqual([one for one in self.names() if "-blue-" in one], [])
-        for calls in self.ways_to_deliver(
-            stream, users[2], "red", "red", "red"
-        ).values():
-            for call in calls:
+        for user in (users[2], users[-1]):
+            ways = self.ways_to_deliver(stream, user, "red", "red", "red")
+            for calls in ways.values():
+                for call in calls:
+                    call()
+        nobody = self.user(CHANNELS)
+        ways = self.ways_to_deliver(stream, nobody, "red", "red", "red")
+        for call in ways["s3:PutObject"]:
+            with self.denied("s3:PutObject on resource: .*red/.*--role bucket:red"):
                 call()
-        decided = self.root.cli(
-            "auth simulate", users[0].name, "s3:PutObject", objects("blue/key")
-        )
-        self.assertEqual(decided["Decision"], "EXPLICIT_DENY")
+        for user, decision in ((users[0], "EXPLICIT_DENY"), (nobody, "IMPLICIT_DENY")):
+            decided = self.root.cli(
+                "auth simulate", user.name, "s3:PutObject", objects("blue/key")
+            )
+            self.assertEqual(decided["Decision"], decision)
 
-    def test_a_prefix_can_be_limited_and_other_policies_keep_working(self):
+    def test_a_channel_outlives_the_permission_for_its_bucket(self):
+        stream, bucket = self.new_stream("lasting"), self.new_bucket("lasting")
+        roles = [f"deliver:{stream}", "channel:lasting"]
+        owner = self.user(roles=[*roles, f"bucket:{bucket}"])
+        options = "--stream", stream, "--bucket", bucket, "--freshness", 1
+        owner.text("channel create", "lasting", *options)
+        self.put(stream, ["{}"])
+        self.delivered(bucket, 1)
+        owner.text("channel redeliver", "lasting")
+        other = self.user(roles=roles)
+        with self.denied("s3:PutObject"):
+            other.text("channel redeliver", "lasting")
+        other.text("channel describe", "lasting")
+        other.text("channel delete", "lasting")
+
+    def test_a_directory_has_no_other_owner_than_the_cluster(self):
+        stream = self.new_stream("owned")
+        ours = {"BucketARN": objects("red"), "ExpectedBucketOwner": "000000000000"}
+        theirs = {**ours, "ExpectedBucketOwner": "111122223333"}
+        for storage, errors in ((theirs, ours), (ours, theirs)):
+            with self.assertRaisesRegex(
+                CallError, "^InvalidArgument.*ExpectedBucketOwner 111122223333"
+            ):
+                create_aws_channel(
+                    self.root,
+                    "owned",
+                    stream,
+                    storage,
+                    DeadLetterQueueS3Configuration=errors,
+                )
+
+    def test_no_key_leaves_the_allowed_prefix(self):
         stream = self.new_stream("shared")
         self.new_bucket("shared")
 
@@ -155,24 +200,27 @@ class TeamsTest(FirehoseTestCase):
         with self.denied("shared/blue/"):
             create(user, "blue/")
         create(user, "red/")
-        user = self.user(
-            CHANNELS,
-            allow(
-                "s3:*",
-                on=[
-                    objects("shared/red/*"),
-                    objects(f"shared/{time.gmtime().tm_year}/*"),
-                ],
-            ),
-        )
+        user = self.user(roles=[f"deliver:{stream}", "bucket:shared/red"])
+        for template in ("redwood/", "red!{MM}/"):
+            with self.denied("shared/red"):
+                create(user, template)
+        create(user, "red/!{MM}/")
+        # These allow the keys of today and of the next year, but not all.
+        years = [
+            objects("shared/red/*"),
+            objects("shared/2*"),
+            objects("shared/x/*/x/*"),
+        ]
+        user = self.user(CHANNELS, allow("s3:*", on=years))
         with self.denied("s3:PutObject"):
             create(user, "!{yyyy}/")
+        create(user, "x/!{yyyy}/x/")
         for statement in (
             {"Effect": "Deny", "NotAction": TRIREME, "Resource": "*"},
             {"Effect": "Deny", "Action": "*", "NotResource": "arn:aws:kinesis:*"},
-            allow("s3:GetObject", on=objects("checkpoints/*")),
         ):
-            create(self.user(CHANNELS, statement), "blue/")
+            with self.denied("s3:PutObject.*explicit deny"):
+                create(self.user(CHANNELS, DESTINATIONS, statement), "blue/")
 
     def test_a_deny_on_a_delivery_stream_covers_its_channel_and_its_stream(self):
         name = self.to_s3("payroll")

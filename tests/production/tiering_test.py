@@ -30,6 +30,8 @@ class TieringTest(BackupTestCase):
         cls.addClassCleanup(cls.s3.close)
         cls.s3.dialect = "ceph"
         cls.s3.objects[FOREIGN] = b"theirs"
+        # A bucket without versioning needs none of these permissions.
+        cls.s3.denied = {"list_versions", "delete_version", "list_uploads"}
         key = cls.s3.new_key()
         cls.environment = {
             **{
@@ -366,6 +368,58 @@ class TieringTest(BackupTestCase):
         with self.s3.lock:
             for name in old:
                 del self.s3.objects[name]
+
+    # It is the last test, because versioning cannot be turned off.
+    def test_versions_are_deleted_or_the_status_reports_them(self):
+        def versions(name):
+            with self.s3.lock:
+                return list(self.s3.versions.get(name, {}).values())
+
+        def wait_for_error(text):
+            wait_for(text, lambda: any(text in one["Error"] for one in self.tiers()))
+
+        streams = [self.new_stream(name) for name in ("gone", "needed")]
+        for stream in streams:
+            self.put_to(stream, LAST_HASH_KEY, stream)
+        wait_for("two objects", lambda: len(self.tiered()) == 2)
+        self.wait_until_tiered(groups=len({one.split("/")[2] for one in self.tiered()}))
+        gone, needed = sorted(
+            self.tiered(), key=lambda name: int(name.split("/")[3].split("-")[1])
+        )
+        # Of a deleted stream, an earlier release has left a version and an upload.
+        old, unfinished = (
+            f"{gone.rsplit('/', 2)[0]}/stream-{number}/{gone.rsplit('/', 1)[1]}"
+            for number in (900, 901)
+        )
+        with self.s3.lock:
+            self.s3.is_versioned = True
+            self.s3.store(gone, self.s3.objects[gone])
+            self.s3.store(old, b"old")
+            for name in (old, needed, FOREIGN):
+                self.s3.store(name, None)
+            self.s3.uploads["left"], self.s3.upload_keys["left"] = {}, unfinished
+        self.delete("gone")
+        wait_for_error("allow s3:ListBucketVersions")
+
+        for node in self.cluster.nodes:
+            node.kill()
+        self.s3.denied = {"list_versions", "delete_version"}
+        self.start(*self.cluster.nodes)
+        wait_for_error("allow s3:ListBucketVersions")
+        self.s3.denied = {"delete_version"}
+        wait_for_error("Object Lock")
+        self.outlast_local_retention(self.new_stream("later"))
+        self.delete("later")
+        wait_for("no current object", lambda: not self.tiered())
+        self.assertEqual([one is None for one in versions(gone)], [False, False, True])
+
+        self.s3.denied = set()
+        wait_for("no error", lambda: not any(one["Error"] for one in self.tiers()))
+        wait_for("no upload", lambda: "left" not in self.s3.uploads)
+        with self.s3.lock:
+            kept = [name for name in self.s3.versions if "/stream-" in name]
+        self.assertCountEqual(kept, [needed, FOREIGN])
+        self.assertEqual([len(versions(name)) for name in kept], [2, 2])
 
 
 if __name__ == "__main__":

@@ -16,8 +16,9 @@ void AddPolicyOptions(CLI::App* command, PolicyOptions& options) {
       ->add_option(
           "--role", options.roles,
           "Built-in policy: admin, view, schemas[:REGISTRY], produce:STREAM, "
-          "consume:STREAM[/GROUP], receive:QUEUE or kcl:APPLICATION. Names may "
-          "contain "
+          "consume:STREAM[/GROUP], receive:QUEUE, kcl:APPLICATION, "
+          "deliver:STREAM, channel:NAME, bucket:BUCKET[/PREFIX], function:NAME "
+          "or endpoint:URL. Names may contain "
           "wildcards. May be repeated")
       ->excludes(policy)
       ->allow_extra_args(false);

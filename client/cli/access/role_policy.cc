@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "client/cli/output/format.h"
 
 namespace trireme::cli {
@@ -13,6 +14,8 @@ constexpr char kStreamArn[] = "arn:aws:kinesis:*:*:stream/";
 constexpr char kGroupArn[] = "arn:aws:kinesis:*:*:group/";
 constexpr char kQueueArn[] = "arn:aws:kinesis:*:*:queue/";
 constexpr char kSchemaArn[] = "arn:aws:glue:*:*:schema/";
+constexpr char kChannelArn[] = "arn:aws:kinesis:*:*:channel/";
+constexpr char kDeliveryStreamArn[] = "arn:aws:firehose:*:*:deliverystream/";
 constexpr char kTableArn[] = "arn:aws:dynamodb:*:*:table/";
 
 Json Allow(Json actions, Json resources) {
@@ -69,17 +72,22 @@ absl::Status AddConsuming(const std::string& of, Json& statements) {
   return absl::OkStatus();
 }
 
-Json AllowReceiving(const std::string& queue) {
-  // In an ARN, a pattern for names would match the IDs of other queues, too.
+// In an ARN, a pattern for names would match the IDs of other queues or
+// channels, too.
+Json AllowByName(Json actions, const char* arn, const std::string& name) {
   const bool is_pattern =
-      queue != "*" && queue.find_first_of("*?") != std::string::npos;
-  Json statement =
-      Allow({"kinesis:*QueueRecords", "kinesis:*QueueRecordsVisibility",
-             "kinesis:DescribeQueue"},
-            kQueueArn + (is_pattern ? "*" : queue));
+      name != "*" && name.find_first_of("*?") != std::string::npos;
+  Json statement = Allow(std::move(actions), arn + (is_pattern ? "*" : name));
   if (is_pattern)
-    statement["Condition"]["StringLike"]["trireme:ResourceName"] = queue;
+    statement["Condition"]["StringLike"]["trireme:ResourceName"] = name;
   return statement;
+}
+
+Json AllowReceiving(const std::string& queue) {
+  return AllowByName(
+      {"kinesis:*QueueRecords", "kinesis:*QueueRecordsVisibility",
+       "kinesis:DescribeQueue"},
+      kQueueArn, queue);
 }
 
 // The tables that the KCL creates by default. A table's indexes go with it.
@@ -96,6 +104,37 @@ Json AllowRegisteringSchemas(const std::string& registry) {
                 "glue:PutSchemaVersionMetadata", "trireme:CreateSchema",
                 "trireme:RegisterSchemaVersion"},
                resource);
+}
+
+Json AllowDelivering(const std::string& stream) {
+  return Allow({"kinesis:CreateChannel", "kinesis:AssociateStreamsWithChannel"},
+               kStreamArn + stream);
+}
+
+Json AllowManagingChannel(const std::string& name) {
+  return AllowByName({"kinesis:DescribeChannel", "kinesis:UpdateChannel",
+                      "kinesis:RedeliverChannel", "kinesis:DeleteChannel"},
+                     kChannelArn, name);
+}
+
+// The prefix is a directory, so that "lake/red" does not allow "lake/redwood".
+Json AllowBucket(absl::string_view place) {
+  absl::ConsumePrefix(&place, "s3://");
+  return Allow(
+      "s3:PutObject",
+      absl::StrCat("arn:aws:s3:::", absl::StripSuffix(place, "/"), "/*"));
+}
+
+Json AllowFunction(const std::string& name) {
+  const std::string arn = "arn:aws:lambda:*:*:function:" + name;
+  return Allow("lambda:InvokeFunction", {arn, arn + ":*"});
+}
+
+Json AllowEndpoint(absl::string_view url) {
+  if (!absl::ConsumePrefix(&url, "https://"))
+    absl::ConsumePrefix(&url, "http://");
+  url = absl::StripSuffix(url.substr(0, url.find('?')), "/");
+  return Allow("http:Post", absl::StrCat("arn:aws:http:::", url, "/*"));
 }
 
 Json AllowViewing() {
@@ -130,12 +169,25 @@ absl::StatusOr<std::string> PolicyOfRoles(
       statements.push_back(AllowRegisteringSchemas(of));
     } else if (name == "kcl" && !of.empty()) {
       statements.push_back(AllowKclTables(of));
+    } else if (name == "deliver" && !of.empty()) {
+      statements.push_back(AllowDelivering(of));
+    } else if (name == "channel" && !of.empty()) {
+      statements.push_back(AllowManagingChannel(of));
+      statements.push_back(Allow("firehose:*", kDeliveryStreamArn + of));
+    } else if (name == "bucket" && !of.empty()) {
+      statements.push_back(AllowBucket(of));
+    } else if (name == "function" && !of.empty()) {
+      statements.push_back(AllowFunction(of));
+    } else if (name == "endpoint" && !of.empty()) {
+      statements.push_back(AllowEndpoint(of));
     } else {
       return absl::InvalidArgumentError(absl::StrCat(
           "'", role,
           "' is not a built-in policy; --role accepts admin, "
           "view, schemas[:REGISTRY], produce:STREAM, "
-          "consume:STREAM[/GROUP], receive:QUEUE and kcl:APPLICATION"));
+          "consume:STREAM[/GROUP], receive:QUEUE, kcl:APPLICATION, "
+          "deliver:STREAM, channel:NAME, bucket:BUCKET[/PREFIX], "
+          "function:NAME and endpoint:URL"));
     }
   }
   if (statements.empty()) {

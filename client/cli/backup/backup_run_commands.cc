@@ -118,8 +118,8 @@ int PruneRuns(Session& session, const PruneOptions& options) {
   const absl::Status pruned =
       options.is_dry_run ? absl::OkStatus() : PruneBackup(&*backup, count, now);
   meter.Finish();
-  return Conclude(
-      session, pruned,
+  const int code = Conclude(
+      session, TracesRemain(pruned) ? absl::OkStatus() : pruned,
       {{"RemovedRuns", names},
        {"OldestRun", oldest},
        {"BytesBefore", before},
@@ -133,6 +133,11 @@ int PruneRuns(Session& session, const PruneOptions& options) {
                              : absl::StrCat("; the backup's size went from ",
                                             FormatBytes(before), " to ",
                                             FormatBytes(BytesOf(index)))));
+  if (!TracesRemain(pruned)) return code;
+  session.Fail(absl::FailedPreconditionError(
+      absl::StrCat("the backup is pruned, but ", pruned.message(),
+                   "; then run this command again")));
+  return kExitPartial;
 }
 
 }  // namespace
@@ -161,6 +166,9 @@ void AddBackupRunCommands(CLI::App& backup, Session& session) {
 The newest run is always kept. The oldest remaining run is rewritten to include
 the records that it needs from the removed runs, so LOCATION needs free space
 for them. A concurrent `trireme backup create` fails.
+
+In a bucket with versioning, the command also deletes the versions of removed
+objects. Exit code 5 means that the bucket still keeps some.
 
 Examples:
   trireme backup prune /mnt/backup --keep 30d

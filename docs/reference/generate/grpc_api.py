@@ -199,6 +199,8 @@ def permission(service: str, rpc: str) -> str:
     if associate := re.search(r"\.associate = \{([^}]*)\}", rest):
         names = " or ".join(re.findall(r'"[\w:]+"', associate[1])).replace('"', "`")
         text += f", and {names} on the stream"
+    if rpc in ("CreateChannel", "RedeliverChannel"):
+        text += ". It also needs the channel's [destinations](policies.md#destinations)"
     if ".delivers_records = true" in rest:
         text += ". A Deny of `kinesis:GetRecords` on the stream also denies it"
     return text + "."

@@ -13,7 +13,6 @@
 #include "server/aws/firehose/stream_encryption_settings.h"
 #include "server/delivery/channels/channel_destinations.h"
 #include "server/delivery/channels/firehose/delivery_stream_operations.h"
-#include "server/schemas/data_catalog.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
 
@@ -71,27 +70,17 @@ absl::Status ReadSource(const MessageView& in,
   return absl::OkStatus();
 }
 
-// The files show the table's columns, so the caller must be allowed to read it.
 absl::StatusOr<DeliveryStreamDestination> AuthorizedPlan(
     FirehoseCall& call, const DestinationSettings& settings) {
   const Account& account = call.broker().account();
   ASSIGN_OR_RETURN(DeliveryStreamDestination destination,
                    PlanDelivery(settings, account));
-  const v1::FirehoseDelivery& delivery = destination.firehose.delivery();
-  Authorizer& authorizer = call.broker().authorizer();
-  if (delivery.has_conversion() && !authorizer.IsOpenToAll()) {
-    RETURN_IF_ERROR(authorizer.Check(
-        call.aws().caller(), DeclaredOperation("glue:GetTable"),
-        CatalogResource(
-            &call.broker().tables(), ActsOn::kCatalogTable,
-            {delivery.conversion().database(), delivery.conversion().table()}),
-        {}));
-  }
   Channel planned;
   planned.row.set_name(std::string(call.name()));
   *planned.row.mutable_firehose() = destination.firehose;
-  RETURN_IF_ERROR(AuthorizeDestinations(authorizer, call.aws().caller(),
-                                        planned, /*stream_name=*/""));
+  RETURN_IF_ERROR(
+      AuthorizeDelivery(call.broker().authorizer(), &call.broker().tables(),
+                        call.aws().caller(), planned, /*stream_name=*/""));
   return destination;
 }
 

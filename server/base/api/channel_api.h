@@ -77,6 +77,10 @@ struct CreateChannelRequest {
   std::optional<std::string> schema;
 };
 
+// It gets a channel and its stream's name. An error prevents the operation.
+using AuthorizeChannel =
+    std::function<absl::Status(const Channel&, const std::string&)>;
+
 // What is not set stays as it is.
 struct UpdateChannelRequest {
   std::optional<uint32_t> freshness_s;
@@ -84,9 +88,8 @@ struct UpdateChannelRequest {
   // Its new columns are added, and its types replace the old ones.
   std::optional<std::string> schema;
   std::optional<std::string> key_template;
-  // With a key template, it gets the changed channel and its stream's name. An
-  // error prevents the change.
-  std::function<absl::Status(const Channel&, const std::string&)> authorize;
+  // With a key template, it gets the changed channel.
+  AuthorizeChannel authorize;
 };
 
 struct ChannelProgress {

@@ -137,7 +137,7 @@ absl::StatusOr<v1::ReadRejectedRecordsResponse> ReadErrorObjects(
   }
   const auto read = [&]() -> absl::StatusOr<v1::ReadRejectedRecordsResponse> {
     ASSIGN_OR_RETURN(const std::unique_ptr<ObjectStore> store,
-                     tools.OpenBucket(ErrorBucketOf(channel)));
+                     tools.OpenErrorBucket(channel));
     const uint32_t limit =
         request.limit() == 0 ? kRejectedPageDefault : request.limit();
     return ErrorObjectPage(store.get(), limit, cursor.second, lines_done)

@@ -6,9 +6,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "proto/common/text/percent_decoding.h"
+#include "server/delivery/channels/error_line.h"
 #include "server/delivery/channels/firehose/firehose_keys.h"
 #include "server/delivery/channels/object_key.h"
 #include "server/delivery/channels/object_names.h"
+#include "server/schemas/data_catalog.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -57,9 +59,11 @@ absl::Status AddDestinations(const Channel& channel,
     ASSIGN_OR_RETURN(const std::string key, names.record_key("", now));
     found->push_back(ObjectDestination(names.bucket_arn, key));
   }
-  ASSIGN_OR_RETURN(const std::string error_key,
-                   names.error_key("processing-failed", now));
-  found->push_back(ObjectDestination(names.error_bucket_arn, error_key));
+  for (const absl::string_view type : kErrorOutputTypes) {
+    ASSIGN_OR_RETURN(const std::string key, names.error_key(type, now));
+    found->push_back(ObjectDestination(names.error_bucket_arn, key));
+    if (firehose == nullptr) break;  // Its keys do not have the type.
+  }
   const std::string& program = firehose != nullptr
                                    ? firehose->function().program()
                                    : channel.row.transformer();
@@ -89,11 +93,13 @@ absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
                                    absl::string_view stream_name) {
   if (authorizer.IsOpenToAll()) return absl::OkStatus();
   Destinations destinations;
-  // A prefix that is allowed at one time only must not pass.
-  for (const absl::Duration later : {absl::ZeroDuration(), kEveryFieldLater}) {
-    ASSIGN_OR_RETURN(const Destinations then,
-                     DestinationsOf(channel, stream_name, authorizer.account(),
-                                    authorizer.Now() + later));
+  // Only a wildcard matches the '*' in the keys of kAnyKeyTime, so an Allow of
+  // those holds for every key. The real keys are for a Deny.
+  const absl::Time now = authorizer.Now();
+  for (const absl::Time time : {now, now + kEveryFieldLater, kAnyKeyTime}) {
+    ASSIGN_OR_RETURN(
+        const Destinations then,
+        DestinationsOf(channel, stream_name, authorizer.account(), time));
     destinations.insert(destinations.end(), then.begin(), then.end());
   }
   for (const Destination& destination : destinations) {
@@ -102,6 +108,21 @@ absl::Status AuthorizeDestinations(Authorizer& authorizer, const Caller& caller,
                                      DestinationResource(destination.arn), {}));
   }
   return absl::OkStatus();
+}
+
+absl::Status AuthorizeDelivery(Authorizer& authorizer, TableOperations* tables,
+                               const Caller& caller, const Channel& channel,
+                               absl::string_view stream_name) {
+  const v1::FirehoseDelivery& delivery = channel.row.firehose().delivery();
+  if (delivery.has_conversion() && !authorizer.IsOpenToAll()) {
+    RETURN_IF_ERROR(authorizer.Check(
+        caller, DeclaredOperation("glue:GetTable"),
+        CatalogResource(
+            tables, ActsOn::kCatalogTable,
+            {delivery.conversion().database(), delivery.conversion().table()}),
+        {}));
+  }
+  return AuthorizeDestinations(authorizer, caller, channel, stream_name);
 }
 
 absl::Status AuthorizeRedirection(Authorizer& authorizer, const Caller& caller,

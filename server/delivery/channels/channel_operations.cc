@@ -8,6 +8,7 @@
 #include "server/delivery/channels/channel_destinations.h"
 #include "server/delivery/channels/firehose/firehose_checks.h"
 #include "server/delivery/channels/object_key.h"
+#include "server/delivery/channels/object_names.h"
 #include "server/delivery/channels/object_programs.h"
 #include "server/delivery/channels/record_line.h"
 #include "server/delivery/parquet/column_list.h"
@@ -30,6 +31,7 @@ constexpr absl::Duration kExpiryReported = absl::Hours(24);
 constexpr absl::Duration kStartAheadMax = absl::Seconds(1);
 constexpr uint32_t kChannelFeaturesLevel = 3;
 constexpr uint32_t kChannelRepairLevel = 4;
+constexpr uint32_t kBucketOwnerLevel = 5;
 
 absl::Status AddSchema(absl::string_view definition, TypeChange allowed,
                        v1::ChannelRow* row) {
@@ -98,6 +100,11 @@ absl::Status ChannelOperations::Check(
     if (!arn.empty() && !IsBucketName(BucketOfArn(arn)))
       return refuse(absl::StrCat("'", arn, "' is not the ARN of a bucket"));
   }
+  for (const std::string& owner :
+       {destination.bucket_owner(), destination.error_bucket_owner()}) {
+    if (!owner.empty() && !IsAccountId(owner))
+      return refuse("the expected owner of a bucket is not an account ID");
+  }
   if (places_.buckets.empty()) {
     return refuse(
         "cannot create the channel: no object store is configured; set "
@@ -123,6 +130,14 @@ absl::Status ChannelOperations::Check(
   return writer.ok() ? absl::OkStatus() : refuse(writer.status().message());
 }
 
+absl::StatusOr<StreamPtr> ChannelOperations::StreamOf(
+    const v1::ChannelRow& row) const {
+  StreamPtr stream = router_->catalog().Find(StreamId(row.stream_id()));
+  if (stream != nullptr) return stream;
+  return MakeError(ErrorReason::kResourceNotFound,
+                   "the channel's stream no longer exists");
+}
+
 bool ChannelOperations::IsLimited(StreamId stream) const {
   const StreamPtr found = router_->catalog().Find(stream);
   return found != nullptr && limits_.LimitsStream(found->name);
@@ -135,9 +150,35 @@ absl::Status ChannelOperations::Admit(const CreateChannelRequest& request,
   if (authorizer.IsOpenToAll()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto stream,
                    ResolveStreamName(request.stream, authorizer.account()));
-  Channel channel{NewOutletId(), request.settings};
+  // Its ID is not chosen yet, so the keys must be allowed with any.
+  Channel channel{std::string(NewOutletId().size(), '*'), request.settings};
   channel.row.set_name(std::string(request.name));
   return AuthorizeDestinations(authorizer, caller, channel, stream);
+}
+
+absl::Status ChannelOperations::PlanOwnerChecks(
+    v1::ChannelDestination* destination) const {
+  const std::string& account = router_->account().id;
+  for (const std::string& owner :
+       {destination->bucket_owner(), destination->error_bucket_owner()}) {
+    if (owner.empty() || owner == kAnyBucketOwner) continue;
+    const absl::Status opened =
+        DeliveryTools{.places = places_}
+            .OpenBucket(destination->bucket_arn(), owner)
+            .status();
+    // In other stores, all buckets count as those of the cluster's account.
+    if (absl::IsUnimplemented(opened) && owner == account) continue;
+    if (!opened.ok()) {
+      return MakeError(ErrorReason::kInvalidArgument,
+                       absl::StrCat("cannot check the ExpectedBucketOwner ",
+                                    owner, ": ", opened.message(), "; use ",
+                                    kAnyBucketOwner, " to accept any owner"));
+    }
+    RETURN_IF_ERROR(
+        gate_->Check("check the ExpectedBucketOwner", kBucketOwnerLevel));
+    destination->set_checks_owners(true);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ChannelOperations::CheckNewFeatures(
@@ -212,6 +253,8 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
   absl::Status checked = Check(request);
   if (checked.ok()) checked = CheckNewFeatures(request);
   Channel channel{NewOutletId(), request.settings};
+  if (checked.ok())
+    checked = PlanOwnerChecks(channel.row.mutable_destination());
   if (checked.ok() && request.schema)
     checked = AddSchema(*request.schema, TypeChange::kNone, &channel.row);
   if (!checked.ok()) return done(std::move(checked));
@@ -283,12 +326,7 @@ absl::Status ChannelOperations::Apply(const UpdateChannelRequest& request,
   if (request.logs) *row->mutable_logs() = *request.logs;
   TypeChange allowed = TypeChange::kPromotion;
   if (request.key_template) {
-    const StreamPtr stream =
-        router_->catalog().Find(StreamId(row->stream_id()));
-    if (stream == nullptr) {
-      return MakeError(ErrorReason::kResourceNotFound,
-                       "the channel's stream no longer exists");
-    }
+    ASSIGN_OR_RETURN(const StreamPtr stream, StreamOf(*row));
     RETURN_IF_ERROR(
         CheckKeyTemplate(*request.key_template, row->name(), stream->name));
     const ObjectKey key{.channel_name = row->name(),
@@ -308,14 +346,19 @@ absl::Status ChannelOperations::Apply(const UpdateChannelRequest& request,
                         IsLimited(StreamId(row->stream_id())));
 }
 
-void ChannelOperations::Redeliver(absl::string_view arn, absl::Duration timeout,
+void ChannelOperations::Redeliver(absl::string_view arn,
+                                  AuthorizeChannel authorize,
+                                  absl::Duration timeout,
                                   Done<FoundChannel> done) {
   const absl::Status allowed =
       gate_->Check("redeliver rejected records", kChannelFeaturesLevel);
   if (!allowed.ok()) return done(allowed);
   Change(
       arn,
-      [this](v1::ChannelRow* row) {
+      [this, authorize = std::move(authorize),
+       id = Resolve(arn).value_or("")](v1::ChannelRow* row) -> absl::Status {
+        ASSIGN_OR_RETURN(const StreamPtr stream, StreamOf(*row));
+        RETURN_IF_ERROR(authorize({id, *row}, stream->name));
         if (row->has_firehose()) {
           RETURN_IF_ERROR(gate_->Check("redeliver for a delivery stream",
                                        kChannelRepairLevel));

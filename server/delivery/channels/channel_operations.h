@@ -37,8 +37,8 @@ class ChannelOperations : public OutletOperations<Channel> {
   void Update(absl::string_view arn, const UpdateChannelRequest& request,
               absl::Duration timeout, Done<FoundChannel> done);
   // The meta group's leader then does the work.
-  void Redeliver(absl::string_view arn, absl::Duration timeout,
-                 Done<FoundChannel> done);
+  void Redeliver(absl::string_view arn, AuthorizeChannel authorize,
+                 absl::Duration timeout, Done<FoundChannel> done);
   size_t Count() const { return outlets_->List().size(); }
   // As this node knows it.
   ChannelProgress ProgressOf(const Channel& channel) const;
@@ -53,6 +53,10 @@ class ChannelOperations : public OutletOperations<Channel> {
   ChannelProgress ProgressOfPositions(const Channel& channel) const;
   absl::Status Apply(const UpdateChannelRequest& request, const std::string& id,
                      v1::ChannelRow* row) const;
+  absl::StatusOr<StreamPtr> StreamOf(const v1::ChannelRow& row) const;
+  // Sets `checks_owners` if S3 is to check them, and rejects an expected owner
+  // that the store cannot check.
+  absl::Status PlanOwnerChecks(v1::ChannelDestination* destination) const;
   bool IsLimited(StreamId stream) const;
   absl::Status CheckNewFeatures(const CreateChannelRequest& request) const;
 

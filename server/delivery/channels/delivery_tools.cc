@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/delivery/channels/batch_memory.h"
 #include "server/delivery/channels/object_key.h"
+#include "server/delivery/channels/object_names.h"
 #include "server/streams/tables/outlet_table.h"
 #include "storage/base/monotonic_event.h"
 #include "storage/base/status_macros.h"
@@ -14,7 +15,8 @@
 namespace trireme {
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> DeliveryTools::OpenBucket(
-    const std::string& bucket_arn, const std::string& kms_key) const {
+    const std::string& bucket_arn, const std::string& expected_owner,
+    const std::string& kms_key) const {
   if (places.open != nullptr) return places.open(bucket_arn);
   if (places.buckets.empty()) {
     return absl::FailedPreconditionError(
@@ -33,7 +35,14 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> DeliveryTools::OpenBucket(
            [report = report](const absl::Status& failure) {
              report(failure.message());
            },
-       .kms_key = kms_key});
+       .kms_key = kms_key,
+       .expected_owner = expected_owner});
+}
+
+absl::StatusOr<std::unique_ptr<ObjectStore>> DeliveryTools::OpenErrorBucket(
+    const Channel& channel) const {
+  const ObjectNames names = ObjectNamesOf(channel, /*stream_name=*/"");
+  return OpenBucket(names.error_bucket_arn, names.error_bucket_owner);
 }
 
 std::string LogNameOf(const Channel& channel) {

@@ -47,7 +47,10 @@ struct DeliveryTools {
   std::function<bool()> is_superseded = nullptr;
 
   absl::StatusOr<std::unique_ptr<ObjectStore>> OpenBucket(
-      const std::string& bucket_arn, const std::string& kms_key = "") const;
+      const std::string& bucket_arn, const std::string& expected_owner,
+      const std::string& kms_key = "") const;
+  absl::StatusOr<std::unique_ptr<ObjectStore>> OpenErrorBucket(
+      const Channel& channel) const;
 };
 
 // How log lines name the channel, such as "channel lake".

@@ -26,7 +26,10 @@ constexpr size_t kExpandedCharactersMax = 986;
 absl::StatusOr<std::string> PartOf(const ObjectKey& key,
                                    absl::string_view name) {
   const auto time = [&key](const char* format) {
-    return absl::FormatTime(format, key.time, absl::UTCTimeZone());
+    const bool is_any = key.time == kAnyKeyTime;
+    std::string text = absl::FormatTime(
+        format, is_any ? kLateKeyTime : key.time, absl::UTCTimeZone());
+    return is_any ? std::string(text.size(), '*') : text;
   };
   if (name == "channel-name") return std::string(key.channel_name);
   if (name == "channel-id") return std::string(key.channel_id);

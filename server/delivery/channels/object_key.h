@@ -67,6 +67,9 @@ std::string CommonDirectory(absl::string_view one, absl::string_view other);
 inline constexpr absl::Time kEarlyKeyTime = absl::FromUnixSeconds(31'536'000);
 inline constexpr absl::Time kLateKeyTime =
     absl::FromUnixMillis(3'754'511'999'999);
+// It stands for every time. A key then has '*' for each character that depends
+// on the time or on chance.
+inline constexpr absl::Time kAnyKeyTime = absl::InfiniteFuture();
 
 // How long one directory of the template lasts, but at most an hour.
 absl::Duration DirectoryPeriodOf(absl::string_view text);

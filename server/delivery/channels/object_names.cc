@@ -18,6 +18,11 @@ absl::string_view ErrorPrefixOf(const Channel& channel) {
   return prefix.empty() ? "kinesis-channel-errors/" : prefix;
 }
 
+std::string ExpectedOwner(const v1::ChannelDestination& destination,
+                          const std::string& owner) {
+  return destination.checks_owners() && owner != kAnyBucketOwner ? owner : "";
+}
+
 std::string RecordExtensionOf(const Channel& channel) {
   if (channel.row.parquet()) return ".parquet";
   absl::string_view format = ".json";
@@ -58,8 +63,10 @@ ObjectNames ObjectNamesOf(const Channel& channel, std::string stream_name) {
                            absl::string_view tag, absl::string_view extension,
                            absl::Time time) {
     const std::string suffix =
-        absl::StrFormat("%s%013d-%016x", tag, absl::ToUnixMillis(time),
-                        Machine::Current().RandomBits());
+        time == kAnyKeyTime
+            ? "*"
+            : absl::StrFormat("%s%013d-%016x", tag, absl::ToUnixMillis(time),
+                              Machine::Current().RandomBits());
     return ExpandKeyTemplate(key_template, {.channel_name = channel.row.name(),
                                             .channel_id = channel.id,
                                             .stream_name = stream,
@@ -79,15 +86,15 @@ ObjectNames ObjectNamesOf(const Channel& channel, std::string stream_name) {
                      new_key(kObjectKeyTemplate, "", ".json", time));
     return absl::StrCat(ErrorPrefixOf(channel), key);
   };
-  return {channel.row.destination().bucket_arn(), record_key,
-          ErrorBucketOf(channel), error_key};
-}
-
-const std::string& ErrorBucketOf(const Channel& channel) {
-  const v1::ChannelDestination& destination = channel.row.destination();
-  return destination.error_bucket_arn().empty()
-             ? destination.bucket_arn()
-             : destination.error_bucket_arn();
+  const v1::ChannelDestination& to = channel.row.destination();
+  return {.bucket_arn = to.bucket_arn(),
+          .record_key = record_key,
+          .error_bucket_arn = to.error_bucket_arn().empty()
+                                  ? to.bucket_arn()
+                                  : to.error_bucket_arn(),
+          .error_key = error_key,
+          .bucket_owner = ExpectedOwner(to, to.bucket_owner()),
+          .error_bucket_owner = ExpectedOwner(to, to.error_bucket_owner())};
 }
 
 std::string ErrorDirectoryOf(const Channel& channel) {

@@ -23,12 +23,17 @@ struct ObjectNames {
   NewKey error_key;  // It takes one of kErrorOutputTypes.
   Packing error_packing = Packing::kNone;
   std::string kms_key = {};
+  // As ObjectStoreOptions::expected_owner.
+  std::string bucket_owner = {};
+  std::string error_bucket_owner = {};
 };
 
 // `channel` must outlive the result.
 ObjectNames ObjectNamesOf(const Channel& channel, std::string stream_name);
 
-const std::string& ErrorBucketOf(const Channel& channel);
+// The API requires an expected owner. No account has this ID, so it means any.
+inline constexpr absl::string_view kAnyBucketOwner = "000000000000";
+
 // The directory that has all error objects of a channel that is no delivery
 // stream. It ends with a slash.
 std::string ErrorDirectoryOf(const Channel& channel);

@@ -38,7 +38,7 @@ void Redelivery::Run(const Publish& publish) {
 }
 
 absl::Status Redelivery::RunAll(const Publish& publish) {
-  ASSIGN_OR_RETURN(errors_, OpenErrorBucket(parts_.tools));
+  ASSIGN_OR_RETURN(errors_, parts_.tools.OpenErrorBucket(parts_.channel));
   // They are listed first, because records that fail again make new objects.
   RETURN_IF_ERROR(ListAll());
   progress_.set_error_objects(objects_.size());
@@ -49,7 +49,8 @@ absl::Status Redelivery::RunAll(const Publish& publish) {
       return absl::CancelledError("the redelivery was cancelled");
     const absl::Status done = RedeliverObject(object);
     progress_.set_processed_objects(progress_.processed_objects() + 1);
-    if (done.ok()) continue;
+    if (TracesRemain(done)) skipped.Update(done);
+    if (done.ok() || TracesRemain(done)) continue;
     absl::Status failure = WithContext(
         absl::StrCat("cannot redeliver ", errors_->PathOf(object.key),
                      ", which was left in place"),
@@ -62,11 +63,6 @@ absl::Status Redelivery::RunAll(const Publish& publish) {
   return absl::ResourceExhaustedError(
       absl::StrCat("a redelivery processes at most ", kErrorObjectsMax,
                    " error objects; redeliver again for the rest"));
-}
-
-absl::StatusOr<std::unique_ptr<ObjectStore>> Redelivery::OpenErrorBucket(
-    const DeliveryTools& tools) const {
-  return tools.OpenBucket(ObjectNamesOf(parts_.channel, "").error_bucket_arn);
 }
 
 absl::Status Redelivery::ListAll() {
@@ -134,7 +130,7 @@ absl::Status Redelivery::RedeliverObject(const ErrorObject& object) {
 
 absl::Status Redelivery::ReadObject(const ErrorObject& object,
                                     const DeliveryTools& tools) {
-  ASSIGN_OR_RETURN(const auto errors, OpenErrorBucket(tools));
+  ASSIGN_OR_RETURN(const auto errors, tools.OpenErrorBucket(parts_.channel));
   LineSplitter lines;
   const auto add = [&](absl::string_view line) {
     return AddLine(line, object.stage, tools);

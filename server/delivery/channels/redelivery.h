@@ -51,8 +51,6 @@ class Redelivery {
   };
 
   absl::Status RunAll(const Publish& publish);
-  absl::StatusOr<std::unique_ptr<ObjectStore>> OpenErrorBucket(
-      const DeliveryTools& tools) const;
   absl::Status ListAll();
   absl::Status List(const std::string& directory, size_t depth,
                     RecordFailure::Stage stage);

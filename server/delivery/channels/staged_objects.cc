@@ -23,6 +23,8 @@ class StagedObjects::Object {
       : objects_(*objects),
         bucket_(is_error ? objects->names_.error_bucket_arn
                          : objects->names_.bucket_arn),
+        owner_(is_error ? objects->names_.error_bucket_owner
+                        : objects->names_.bucket_owner),
         new_key_(is_error ? objects->names_.error_key
                           : objects->names_.record_key),
         tag_(std::move(tag)),
@@ -51,15 +53,19 @@ class StagedObjects::Object {
     });
   }
 
-  void Remove() { objects_.stores_[bucket_]->Remove(key_).IgnoreError(); }
+  void Remove() { Store()->Remove(key_).IgnoreError(); }
 
  private:
+  std::unique_ptr<ObjectStore>& Store() {
+    return objects_.stores_[bucket_ + "/" + owner_];
+  }
+
   absl::Status Begin() {
     // Only opening the store notices that its directory is not mounted.
-    std::unique_ptr<ObjectStore>& store = objects_.stores_[bucket_];
+    std::unique_ptr<ObjectStore>& store = Store();
     if (store == nullptr || objects_.holds_objects_) {
-      ASSIGN_OR_RETURN(
-          store, objects_.tools_.OpenBucket(bucket_, objects_.names_.kms_key));
+      ASSIGN_OR_RETURN(store, objects_.tools_.OpenBucket(
+                                  bucket_, owner_, objects_.names_.kms_key));
     }
     if (key_.empty()) {
       ASSIGN_OR_RETURN(key_, new_key_(tag_, time_));
@@ -78,6 +84,7 @@ class StagedObjects::Object {
   // Set at construction.
   StagedObjects& objects_;
   const std::string& bucket_;
+  const std::string& owner_;
   const ObjectNames::NewKey& new_key_;
   const std::string tag_;
   const absl::Time time_;

@@ -57,7 +57,8 @@ class StagedObjects {
   const ObjectNames names_;
   const bool holds_objects_;
 
-  std::map<std::string, std::unique_ptr<ObjectStore>> stores_;  // By ARN.
+  // By ARN and expected owner.
+  std::map<std::string, std::unique_ptr<ObjectStore>> stores_;
   std::vector<std::unique_ptr<Object>> records_;
   std::vector<std::unique_ptr<Object>> errors_;
   std::map<std::string, std::unique_ptr<ObjectWriter>> error_writers_;

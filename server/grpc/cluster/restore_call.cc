@@ -73,8 +73,8 @@ absl::Status RestoreCall::Restore(Broker* broker, const CallAccess& access) {
         DeclaredOperation(absl::StrCat(service, ":Create", kind.title)),
         target));
     if (channel == nullptr) return absl::OkStatus();
-    return AuthorizeDestinations(broker->authorizer(), access.caller(),
-                                 *channel, request.name);
+    return AuthorizeDelivery(broker->authorizer(), &broker->tables(),
+                             access.caller(), *channel, request.name);
   };
   const std::unique_ptr<StreamRestore> restore = broker->NewRestore();
   const absl::StatusOr<RestoredStream> restored =

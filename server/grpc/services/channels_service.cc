@@ -191,13 +191,17 @@ void OnRedeliverChannel(
     UnaryCallPtr<v1::RedeliverChannelRequest, v1::RedeliverChannelResponse>
         call,
     absl::Duration timeout) {
-  OfChannel(std::move(call), timeout,
-            [](auto found, const std::string& arn, absl::Duration left) {
-              ChannelOperations& channels = found->broker().channels();
-              channels.Redeliver(arn, left,
-                                 ReplyWithChannel<v1::RedeliverChannelResponse>(
-                                     std::move(found)));
-            });
+  OfChannel(
+      std::move(call), timeout,
+      [](auto found, const std::string& arn, absl::Duration left) {
+        Broker& broker = found->broker();
+        AuthorizeChannel authorize =
+            std::bind_front(AuthorizeDelivery, std::ref(broker.authorizer()),
+                            &broker.tables(), found->caller());
+        broker.channels().Redeliver(
+            arn, std::move(authorize), left,
+            ReplyWithChannel<v1::RedeliverChannelResponse>(std::move(found)));
+      });
 }
 
 void OnDeleteChannel(

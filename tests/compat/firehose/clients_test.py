@@ -20,7 +20,7 @@ from clients_case import (
     function_arn,
     main,
 )
-from deployment import allow
+from deployment import DESTINATIONS, allow
 from processes import wait_for
 from production import arn, events
 
@@ -133,6 +133,7 @@ class ClientsTest(MinioCase):
         self.owner = self.user(
             allow("firehose:*", on=delivery_stream_arn(name)),
             allow("firehose:ListDeliveryStreams"),
+            DESTINATIONS,
             allow("GetRecords", "PutRecords", on=arn(name)),
             allow("glue:CreateDatabase", "glue:CreateTable", "glue:GetTable"),
         )

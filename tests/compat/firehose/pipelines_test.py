@@ -13,7 +13,7 @@ from xml.sax.saxutils import escape
 
 import pyarrow.parquet
 from clients_case import HERE, PACKAGES, ClientsCase, delivery_stream_arn, duckdb, main
-from deployment import allow
+from deployment import DESTINATIONS, allow
 from processes import wait_for
 from production import arn
 
@@ -98,7 +98,8 @@ class PipelinesTest(ClientsCase):
                 "firehose:CreateDeliveryStream",
                 "firehose:DescribeDeliveryStream",
                 on=resource,
-            )
+            ),
+            DESTINATIONS,
         )
         producer = self.user(allow("firehose:PutRecordBatch", on=resource))
         bucket = self.new_bucket("xml")
@@ -151,6 +152,7 @@ class PipelinesTest(ClientsCase):
                 "firehose:DescribeDeliveryStream",
                 on=delivery_stream_arn("changes"),
             ),
+            DESTINATIONS,
         )
         producer = self.user(allow("PutRecords", on=arn("changes")))
         bucket = self.new_bucket("cdc")

@@ -21,7 +21,7 @@ import duckdb_cli
 import pyarrow.dataset
 import pyarrow.parquet
 from clients import CallError
-from deployment import allow, deny
+from deployment import DESTINATIONS, allow, deny
 from processes import wait_for
 from production import ProductionTest, arn
 from pyiceberg.catalog.sql import SqlCatalog
@@ -119,6 +119,7 @@ class ParquetTest(ProductionTest):
             allow("CreateChannel", "GetRecords", on=arn(name)),
             allow("*Channel", on="arn:aws:kinesis:*:*:channel/*"),
             allow("glue:GetSchemaVersion"),
+            DESTINATIONS,
         )
         self.owner.text(
             "channel create",
@@ -266,7 +267,7 @@ class ParquetTest(ProductionTest):
         channels = allow("*Channel", on="arn:aws:kinesis:*:*:channel/*")
         creation = allow("CreateChannel", "GetRecords", on=arn(self.name))
         directory = deny("s3:PutObject", on=f"arn:aws:s3:::{self.name}/v2/*")
-        for statements in ([channels], [channels, creation, directory]):
+        for statements in ([channels], [channels, creation, DESTINATIONS, directory]):
             with self.assertRaisesRegex(CallError, "AccessDenied|not authorized"):
                 update("v2/!{extension}", self.cluster.user(*statements))
         self.assertEqual(self.describe()["Columns"], "id bigint, price bigint")

@@ -12,7 +12,7 @@ import sys
 
 import pyarrow.parquet
 from clients_case import MinioCase, main
-from deployment import allow
+from deployment import DESTINATIONS, allow
 from mock_endpoint import MockEndpoint
 from processes import wait_for
 from terraform import Terraform, changed, page_blocks
@@ -151,7 +151,7 @@ class DeliveryStreamsTest(MinioCase):
         self.assertEqual(self.lines("full", "plain/", 1), {"as it is"})
 
     def test_plans_are_empty_after_each_change(self):
-        owner = self.user(allow("firehose:*", "glue:*", "kinesis:*"))
+        owner = self.user(allow("firehose:*", "glue:*", "kinesis:*"), DESTINATIONS)
         self.firehose, self.kinesis, glue = (
             self.boto3(service, owner) for service in ("firehose", "kinesis", "glue")
         )

@@ -41,6 +41,8 @@ absl::StatusOr<std::string> Evaluate(absl::string_view expression,
   if (absl::ConsumePrefix(&expression, "timestamp:"))
     return FormatJavaTime(expression, key.time, zone);
   if (expression == "firehose:random-string") {
+    if (key.time == kAnyKeyTime)
+      return std::string(kRandomStringCharacters, '*');
     if (!key.random.empty()) return std::string(key.random);
     return std::string(
         RequestId::Random().text().substr(0, kRandomStringCharacters));
@@ -128,9 +130,13 @@ absl::StatusOr<std::string> NewFirehoseKey(const v1::FirehoseBucket& bucket,
       EvaluatePrefix(CompletePrefix(given, is_for_errors), key, zone);
   if (!result.ok())
     return InvalidSetting(setting, given, result.status().message());
-  absl::StrAppend(&*result, key.stream_name, "-", key.version,
-                  absl::FormatTime(kKeyTimeFormat, key.time, zone),
-                  RequestId::Random().text(),
+  const std::string unique =
+      key.time == kAnyKeyTime
+          ? "*"
+          : absl::StrCat(key.version,
+                         absl::FormatTime(kKeyTimeFormat, key.time, zone),
+                         RequestId::Random().text());
+  absl::StrAppend(&*result, key.stream_name, "-", unique,
                   is_for_errors || bucket.extension().empty()
                       ? key.extension
                       : absl::string_view(bucket.extension()));

@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "absl/time/civil_time.h"
+#include "server/delivery/channels/object_key.h"
 
 namespace trireme {
 namespace {
@@ -100,7 +101,9 @@ absl::StatusOr<std::string> FormatJavaTime(absl::string_view pattern,
                                            absl::TimeZone zone) {
   if (pattern.empty())
     return absl::InvalidArgumentError("a timestamp pattern is empty");
-  const absl::TimeZone::CivilInfo at = zone.At(time);
+  const bool is_any = time == kAnyKeyTime;
+  const absl::TimeZone::CivilInfo at =
+      is_any ? absl::UTCTimeZone().At(kLateKeyTime) : zone.At(time);
   std::string text;
   while (!pattern.empty()) {
     const char first = pattern[0];
@@ -121,7 +124,7 @@ absl::StatusOr<std::string> FormatJavaTime(absl::string_view pattern,
             "' is not supported in a timestamp pattern; use the letters "
             "yuYwMdDEHhamsS, and put other text in single quotes"));
       }
-      text += *field;
+      text += is_any ? std::string(field->size(), '*') : *field;
       pattern.remove_prefix(count);
     } else {
       text += first;

@@ -11,7 +11,8 @@
 
 namespace trireme {
 
-// InvalidArgument names the part of the pattern that is not supported.
+// InvalidArgument names the part of the pattern that is not supported. At
+// kAnyKeyTime, each character of a field is '*'.
 absl::StatusOr<std::string> FormatJavaTime(absl::string_view pattern,
                                            absl::Time time,
                                            absl::TimeZone zone);

@@ -290,6 +290,19 @@ TEST(PolicyTest, WarningsKnowTheArnsOfConsumerGroups) {
               testing::ElementsAre(HasSubstr("never applies")));
 }
 
+TEST(PolicyTest, AnAllowOfABucketWithoutItsObjectsGivesAWarning) {
+  const auto warnings = [](const char* effect, const char* resource) {
+    return PolicyWarnings(
+        absl::StrCat(R"({"Statement": {"Action": "s3:*", "Effect": ")", effect,
+                     R"(", "Resource": "arn:aws:s3:::)", resource, R"("}})"),
+        Policy::Kind::kOfUser, Account());
+  };
+  EXPECT_THAT(warnings("Allow", "lake"),
+              testing::ElementsAre(HasSubstr(R"("arn:aws:s3:::lake/*"?)")));
+  EXPECT_THAT(warnings("Allow", "lake/red/*"), testing::IsEmpty());
+  EXPECT_THAT(warnings("Deny", "lake"), testing::IsEmpty());
+}
+
 TEST(PolicyTest, AnUnknownVersionGivesAWarning) {
   const auto warnings = [](absl::string_view version) {
     return PolicyWarnings(

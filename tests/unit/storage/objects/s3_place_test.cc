@@ -25,6 +25,21 @@ class S3PlaceTest : public AwsSettingsFixture {
   }
 };
 
+TEST_F(S3PlaceTest, KnowsTheEndpointsOfAmazon) {
+  SetKey();
+  const auto is_amazon = [this](const char* endpoint) {
+    variables_["AWS_ENDPOINT_URL_S3"] = endpoint;
+    return Parse().value().IsAmazon();
+  };
+  EXPECT_TRUE(is_amazon(""));
+  EXPECT_TRUE(is_amazon("https://s3-fips.us-east-1.amazonaws.com:443/"));
+  EXPECT_TRUE(
+      is_amazon("https://bucket.vpce-1.s3.us-east-1.vpce.amazonaws.com"));
+  EXPECT_FALSE(is_amazon("https://s3.amazonaws.com.example"));
+  EXPECT_FALSE(is_amazon("https://s3-minio-1.us-east-1.elb.amazonaws.com"));
+  EXPECT_FALSE(is_amazon("http://127.0.0.1:9000"));
+}
+
 TEST_F(S3PlaceTest, IsOfAwsUnlessAnEndpointIsNamed) {
   SetKey();
   const S3Place place = Parse("s3://backups/of/trireme/").value();

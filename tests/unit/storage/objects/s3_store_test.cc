@@ -179,6 +179,23 @@ TEST_F(S3StoreTest, AnObjectMayLookLikeAnError) {
   EXPECT_EQ(Read().value(), S3Error("InternalError"));
 }
 
+TEST_F(S3StoreTest, EveryRequestHasTheExpectedOwner) {
+  S3Place place = Parse().value();
+  place.expected_owner = "111122223333";
+  store_ = std::make_unique<S3Store>(place, S3Retries{.clock = &clock_});
+  s3_.Add(204);
+  EXPECT_EQ(store().Remove("one"), absl::OkStatus());
+  s3_.Add(403, S3Error("AccessDenied"));
+  EXPECT_THAT(Put(), FailsWith(StatusCode::kPermissionDenied,
+                               "expected bucket owner 111122223333"));
+  for (const size_t request : {0, 1}) {
+    EXPECT_EQ(s3_.header(request, "x-amz-expected-bucket-owner"),
+              "111122223333");
+    EXPECT_THAT(s3_.header(request, "authorization"),
+                ::testing::HasSubstr(";x-amz-expected-bucket-owner"));
+  }
+}
+
 TEST_F(S3StoreTest, OpenPassesOnTheCallbacks) {
   const std::map<std::string, std::string> environment = {
       {"AWS_ENDPOINT_URL_S3", s3_.url()},

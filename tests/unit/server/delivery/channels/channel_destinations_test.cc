@@ -7,6 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "google/protobuf/descriptor.h"
+#include "server/delivery/channels/delivery_tools.h"
+#include "server/delivery/channels/object_key.h"
+#include "server/delivery/channels/object_names.h"
 
 namespace trireme {
 namespace {
@@ -15,10 +18,10 @@ using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::StartsWith;
 
-std::vector<std::string> DestinationsOfRow(const v1::ChannelRow& row) {
+std::vector<std::string> DestinationsOfRow(
+    const v1::ChannelRow& row, absl::Time time = absl::UnixEpoch()) {
   std::vector<std::string> found;
-  const auto all =
-      DestinationsOf({"id", row}, "s", Account(), absl::UnixEpoch());
+  const auto all = DestinationsOf({"id", row}, "s", Account(), time);
   for (const Destination& one : all.value())
     found.push_back(absl::StrCat(one.action, " ", one.arn));
   return found;
@@ -56,6 +59,38 @@ TEST(ChannelDestinationsTest, OtherSpellingsNameTheSameDestination) {
                 Contains("http:Post arn:aws:http:::h:1/in/b"))
         << path;
   }
+}
+
+TEST(ChannelDestinationsTest, AtAnyTimeOnlyTheFixedPartsOfAKeyRemain) {
+  v1::ChannelRow row;
+  row.set_name("c");
+  row.mutable_destination()->set_bucket_arn("arn:aws:s3:::lake");
+  row.mutable_destination()->set_key_template("t!{MM}/!{stream-name}/");
+  EXPECT_THAT(DestinationsOfRow(row, kAnyKeyTime),
+              Contains("s3:PutObject arn:aws:s3:::lake/t**/s/*"));
+  auto& bucket = *row.mutable_firehose()->mutable_delivery()->mutable_bucket();
+  bucket.set_arn("arn:aws:s3:::lake");
+  bucket.set_prefix("!{timestamp:'y='yyyy/H}/!{firehose:random-string}/");
+  bucket.set_error_prefix("!{firehose:error-output-type}/");
+  EXPECT_THAT(DestinationsOfRow(row, kAnyKeyTime),
+              ::testing::IsSupersetOf(
+                  {"s3:PutObject arn:aws:s3:::lake/y=****/**/***********/c-*",
+                   "s3:PutObject arn:aws:s3:::lake/decompression-failed/c-*",
+                   "s3:PutObject arn:aws:s3:::lake/processing-failed/c-*"}));
+}
+
+TEST(ChannelDestinationsTest, OnlyTheOwnersOfANewChannelReachTheStore) {
+  Channel channel;
+  v1::ChannelDestination& destination = *channel.row.mutable_destination();
+  destination.set_bucket_arn("arn:aws:s3:::lake");
+  destination.set_bucket_owner(std::string(kAnyBucketOwner));
+  destination.set_error_bucket_owner("111122223333");
+  const DeliveryTools tools{.places = {.buckets = ::testing::TempDir()},
+                            .makes_buckets = true};
+  EXPECT_EQ(tools.OpenErrorBucket(channel).status(), absl::OkStatus());
+  destination.set_checks_owners(true);
+  EXPECT_EQ(ObjectNamesOf(channel, "s").bucket_owner, "");
+  EXPECT_TRUE(absl::IsUnimplemented(tools.OpenErrorBucket(channel).status()));
 }
 
 // A new text field fails this test. If it selects a destination, add it to
