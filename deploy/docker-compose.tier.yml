@@ -28,6 +28,7 @@ services:
   s3:
     image: ${S3_IMAGE:-quay.io/minio/minio:RELEASE.2025-01-20T14-49-07Z}
     restart: unless-stopped
+    sysctls: {net.ipv4.ip_default_ttl: 1}  # As for Prometheus.
     environment:
       MINIO_ROOT_USER: trireme
       MINIO_ROOT_PASSWORD: *secret

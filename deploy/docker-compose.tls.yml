@@ -34,6 +34,8 @@ services:
     entrypoint: [bash, -euc]
     command:
       - |
+        umask 077
+        chmod -R o-rwx .   # The nodes reject key files that all users can read.
         [[ ! -e access-keys ]] || exit 0
         rm -f ca.key
         trireme cert ca --dir .

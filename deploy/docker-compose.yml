@@ -30,6 +30,12 @@ x-node: &node
     retries: 3
     start_period: 20s
 
+# The host does not forward packets with a TTL of 1, so only it and the other
+# containers can connect. The nodes use `local_network_only` instead, because
+# they must be able to reach object stores.
+x-local-only: &local-only
+  net.ipv4.ip_default_ttl: 1
+
 services:
   # Creates the key for encryption at rest, once. Backups do not contain it
   # (docs/operate/encryption.md#the-keys-of---dev-and-docker-compose).
@@ -82,13 +88,17 @@ services:
     image: prom/prometheus:v2.55.1
     profiles: [monitoring]
     ports: ["127.0.0.1:9090:9090"]
+    sysctls: *local-only
     volumes: ["./monitoring:/etc/prometheus:ro"]
   grafana:
     image: grafana/grafana:11.3.1
     profiles: [monitoring]
     ports: ["127.0.0.1:3000:3000"]
+    sysctls: *local-only
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"   # To look; admin/admin changes things.
+      # Redirect other host names to localhost, against DNS rebinding.
+      GF_SERVER_ENFORCE_DOMAIN: "true"
     volumes: ["./monitoring/grafana:/etc/grafana/provisioning:ro"]
 
 volumes:

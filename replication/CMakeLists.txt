@@ -72,6 +72,7 @@ add_library(trireme_grpc_transport STATIC
   transport/grpc_listener.cc
   transport/grpc_transport.cc
   transport/link_tls.cc
+  transport/local_network.cc
   transport/peer_addresses.cc
   transport/peer_connection.cc
   transport/peer_gate.cc

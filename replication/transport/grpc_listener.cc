@@ -19,6 +19,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "proto/common/check.h"
+#include "replication/transport/local_network.h"
 #include "storage/base/logging.h"
 #include "storage/base/named_thread.h"
 
@@ -204,6 +205,10 @@ void GrpcListener::Accept(int socket) {
       ::accept4(socket, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
   if (connection >= descriptors_max_) return Refuse(connection);
   if (connection >= 0) {
+    if (local_network_only_ && !IsFromLocalNetwork(connection)) {
+      ::close(connection);
+      return;
+    }
     if (greeting_.empty()) return HandOver(connection);
     silent_.push_back({connection, absl::Now() + kGreetingMax});
     return;

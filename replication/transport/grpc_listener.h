@@ -42,6 +42,8 @@ class GrpcListener {
   // reads the greeting. Before Start.
   using Take = absl::AnyInvocable<void(int connection)>;
   void Divert(std::string greeting, Take take);
+  // See IsFromLocalNetwork. Before Start.
+  void set_local_network_only(bool only) { local_network_only_ = only; }
   // Once, when the server runs.
   void Start();
   // Nobody listens when it returns. Before the server is shut down.
@@ -63,6 +65,7 @@ class GrpcListener {
   const int descriptors_max_;
   const int stop_event_;
   int port_ = 0;
+  bool local_network_only_ = false;
   std::vector<int> sockets_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> server_;
   std::string greeting_;  // Empty: all connections are gRPC's.

@@ -367,6 +367,7 @@ absl::StatusOr<std::unique_ptr<GrpcTransport>> GrpcTransport::Start(
     const GrpcTransportOptions& options, const Formation* formation) {
   ASSIGN_OR_RETURN(std::unique_ptr<GrpcListener> listener,
                    GrpcListener::Bind(options.listen, options.descriptors_max));
+  listener->set_local_network_only(options.local_network_only);
   std::unique_ptr<GrpcTransport> transport(
       new GrpcTransport(options, formation));
   transport->listener_ = std::move(listener);

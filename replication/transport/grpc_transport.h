@@ -37,6 +37,7 @@ struct GrpcTransportOptions {
   NodeId self;
   std::string listen;             // HOST:PORT for peers.
   int descriptors_max = INT_MAX;  // See GrpcListener.
+  bool local_network_only = false;  // See IsFromLocalNetwork.
   // Those that there are at the start, without self.
   std::shared_ptr<PeerAddresses> peers = std::make_shared<PeerAddresses>();
   // Envelope bytes waiting for a peer before Send refuses.

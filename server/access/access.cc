@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "proto/common/text/printable_ascii.h"
 #include "server/access/key_token.h"
 #include "server/access/role_session.h"
 #include "storage/base/errors.h"
@@ -31,6 +32,12 @@ absl::Status RejectTokenTime(const KeyToken& token, absl::Time cluster_time) {
         ", which differs from this node's clock; retry, or check the clocks"));
   }
   return RefuseToken(why + "; create a new token, or check the clocks");
+}
+
+std::string QuotedHeader(absl::string_view value) {
+  constexpr size_t kQuotedBytesMax = 300;
+  return absl::StrCat("'", ToPrintableAscii(value.substr(0, kQuotedBytesMax)),
+                      "'");
 }
 
 std::shared_ptr<const AccessDirectory> MakeDirectory(
@@ -60,7 +67,9 @@ absl::Status LockedSecret(const StoredSecret& secret) {
 }
 
 Access::Access(AccessOptions options)
-    : closed_(options.closed),
+    : closed_(options.closed || options.is_exposed),
+      is_exposed_(options.is_exposed),
+      hosts_(std::move(options.hosts)),
       sources_{.file_keys = std::move(options.file_keys)} {}
 
 void Access::Attach(const ItemTableSet* tables, Clock* clock) {
@@ -130,6 +139,45 @@ std::shared_ptr<const AccessDirectory> Access::Renew(
   return MakeDirectory(sources.file_keys, closed_,
                        table.has_value() ? &*table : nullptr,
                        sources.master_keys);
+}
+
+absl::string_view Access::ExposureAdvice() const {
+  if (!is_exposed_ || directory()->closed_by_cluster()) return "";
+  return " (this node requires a key on every port, because other machines "
+         "can reach its `listen` address; if you have none, set `access_keys` "
+         "in its configuration and restart it, or allow any client on a "
+         "trusted network with `insecure: true`)";
+}
+
+absl::Status Access::CheckSite(Port port, absl::string_view host,
+                               absl::string_view origin) const {
+  const bool was_current = is_current();
+  if (closed_) return absl::OkStatus();
+  absl::Status allowed = CheckHost(host);
+  allowed.Update(CheckOrigin(origin, host));
+  if (allowed.ok() || directory()->AsksWho(port)) return absl::OkStatus();
+  return was_current ? allowed : AccessNotCurrent();
+}
+
+absl::Status Access::CheckHost(absl::string_view host) const {
+  if (hosts_.AllowsHost(host)) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kAccessDenied,
+      absl::StrCat("the request names the host ", QuotedHeader(host),
+                   ", which is not a name of this node; connect to its IP "
+                   "address, or add the name to `allowed_hosts` "
+                   "(--allowed-host with --dev)"));
+}
+
+absl::Status Access::CheckOrigin(absl::string_view origin,
+                                 absl::string_view host) const {
+  if (hosts_.AllowsOrigin(origin, host)) return absl::OkStatus();
+  return MakeError(
+      ErrorReason::kAccessDenied,
+      absl::StrCat("cross-site request rejected: its Origin is ",
+                   QuotedHeader(origin),
+                   "; if you trust that site, add its host to `allowed_hosts` "
+                   "(--allowed-host with --dev)"));
 }
 
 absl::Time Access::Now() const {

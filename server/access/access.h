@@ -19,6 +19,7 @@
 #include "server/access/access_directory.h"
 #include "server/access/access_keys.h"
 #include "server/access/key_token.h"
+#include "server/base/config/allowed_hosts.h"
 #include "storage/base/clock.h"
 #include "storage/tables/item_table_set.h"
 
@@ -28,6 +29,10 @@ struct AccessOptions {
   AccessKeys file_keys;
   // Every port asks who calls, whatever the cluster says.
   bool closed = false;
+  // The same for another reason: NodeConfig::IsExposedWithoutKeys. It does not
+  // change the cluster's setting.
+  bool is_exposed = false;
+  AllowedHosts hosts;
 };
 
 // What a node responds instead of a rejection until it is current: the key or
@@ -54,6 +59,21 @@ class Access {
   // As it stands now. Who holds on to it can see by the pointer whether
   // anything has changed since.
   std::shared_ptr<const AccessDirectory> directory() const;
+
+  bool is_exposed() const { return is_exposed_; }
+  // If only its exposed address makes this node require authentication, the
+  // text to append to a rejection, with the next step. Otherwise it is empty.
+  absl::string_view ExposureAdvice() const;
+
+  // Checks the Host and Origin of a request to a port that does not require
+  // authentication. kAccessDenied, or kNodeStarting if the port may turn out to
+  // require it.
+  absl::Status CheckSite(Port port, absl::string_view host,
+                         absl::string_view origin) const;
+  // The same whether or not the port requires authentication. kAccessDenied.
+  absl::Status CheckHost(absl::string_view host) const;
+  absl::Status CheckOrigin(absl::string_view origin,
+                           absl::string_view host) const;
 
   // The cluster's time, against which tokens are checked.
   absl::Time Now() const;
@@ -88,6 +108,8 @@ class Access {
 
   // Set at construction.
   const bool closed_;
+  const bool is_exposed_;
+  const AllowedHosts hosts_;
 
   std::atomic<bool> is_current_ = true;
 

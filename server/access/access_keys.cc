@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "proto/common/text/line_reader.h"
 #include "proto/common/text/text_decoder.h"
+#include "server/base/config/placeholder.h"
 #include "storage/base/error_context.h"
 
 namespace trireme {
@@ -49,6 +50,10 @@ absl::StatusOr<AccessKeys> AccessKeys::Parse(absl::string_view text,
     const std::vector<std::string> words =
         absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());
     if (words.empty() || words[0][0] == '#') continue;
+    if (HasPlaceholder(line) || HasPlaceholder(words.back())) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          source_name, ":", lines.number(), ": the key ", kPlaceholderError));
+    }
     const absl::Status added =
         words.size() == 2
             ? made.Add({words[0], words[1]})

@@ -197,7 +197,11 @@ absl::Status Authorizer::Refuse(const Caller& caller, absl::string_view action,
   audit_->Add({logged, /*user=*/"", action, /*resource=*/"",
                is_disabled ? DisabledKey(caller.access_key_id) : why},
               clock_->WallNow());
-  return why;
+  const absl::string_view advice = access_->ExposureAdvice();
+  if (advice.empty() || ReasonOf(why) != ErrorReason::kUnauthenticated)
+    return why;
+  return MakeError(ErrorReason::kUnauthenticated,
+                   absl::StrCat(why.message(), advice));
 }
 
 absl::Status Authorizer::CheckKnown(const Caller& caller,

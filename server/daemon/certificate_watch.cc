@@ -69,9 +69,11 @@ absl::Status CertificateWatch::Reload(Watched* watched) {
   if (all == watched->in_use) return absl::OkStatus();
   ASSIGN_OR_RETURN(const TlsValidity validity,
                    CheckReplacement(watched->validity, contents, absl::Now()));
-  if (watched->in_use.empty()) {
-    WarnIfOthersCanRead(watched->files.key);
-  } else {
+  if (!watched->in_use.empty()) {
+    MakeKeyFilePrivate(watched->files.key);
+    // gRPC loads the new files by itself, so they cannot be rejected for this.
+    const absl::Status is_private = CheckKeyFileMode(watched->files.key);
+    if (!is_private.ok()) LogError(is_private.message());
     if (watched->replace != nullptr)
       RETURN_IF_ERROR(watched->replace(contents));
     LogInfo(absl::StrCat(

@@ -9,14 +9,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "server/aws/sts/token_issuers.h"
 #include "server/base/config/certificate.h"
 #include "server/daemon/address_check.h"
 #include "server/daemon/certificate_watch.h"
 #include "server/daemon/daemon_options.h"
-#include "server/daemon/file_modes.h"
 #include "server/daemon/memory_watch.h"
 #include "server/daemon/retirement.h"
 #include "storage/base/logging.h"
@@ -39,7 +37,6 @@ absl::Status CheckTlsSection(const std::string& key,
                                                   ", ", files->key, ")")
                                    : ""));
   }
-  WarnIfOthersCanRead(files->key);
   WarnIfExpiring(key, *files, *validity, absl::Now());
   return absl::OkStatus();
 }
@@ -125,14 +122,17 @@ std::string SummaryOf(const NodeConfig& config, bool is_member) {
       std::filesystem::absolute(config.data_dir, error).string());
   absl::StrAppend(&summary, ", memory limit ",
                   DescribeMemoryLimit(config.memory, config.memory_is_default));
+  if (config.IsExposedWithoutKeys()) {
+    absl::StrAppend(&summary,
+                    "; it serves only access keys that the cluster has stored, "
+                    "because `listen` is exposed and `access_keys` is not set");
+  }
   return summary;
 }
 
 }  // namespace
 
 absl::StatusOr<std::string> CheckConfig(const NodeConfig& config) {
-  if (!config.mistakes.empty())
-    return absl::InvalidArgumentError(absl::StrJoin(config.mistakes, "\n"));
   RETURN_IF_ERROR(CheckTlsSections(config));
   RETURN_IF_ERROR(CheckPeerAuthority(config.peer_tls));
   RETURN_IF_ERROR(CheckNodeAddresses(config));

@@ -133,6 +133,7 @@ void ReloadAccessKeys(const std::string& path, FrontEnd* front_end) {
   if (path.empty()) {
     return LogInfo("SIGHUP: no access key file is configured");
   }
+  MakeKeyFilePrivate(path);
   const absl::StatusOr<AccessKeys> keys = LoadAccessKeys(path);
   if (!keys.ok()) {
     return LogError(absl::StrCat("SIGHUP: ", keys.status().message(),
@@ -208,7 +209,8 @@ absl::Status RejectCalls(const NodeConfig& config, const std::string& why) {
   ASSIGN_OR_RETURN(
       FrontEndOptions options,
       FrontEndFor(config, ShareOutOpenFiles(/*stores=*/1).clients_max));
-  options.access = {};
+  // Every caller gets the reason, whatever key or host name it uses.
+  options.access = {.hosts = AllowedHosts({"*"}, {})};
   ASSIGN_OR_RETURN(const std::unique_ptr<AuditLog> audit,
                    AuditLog::Open(config.audit_log));
   FrontEnd front_end(options, audit.get());
@@ -227,8 +229,7 @@ void LogConsoleAddress(const OperationsServerOptions& options) {
       "://", options.address));
 }
 
-void LogAddresses(const NodeConfig& config, const FrontEndOptions& options,
-                  const FrontEnd& front_end) {
+void LogAddresses(const NodeConfig& config, const FrontEndOptions& options) {
   LogInfo(absl::StrCat("node ", config.node.value(), " in ", config.zone,
                        " serves clients on ", config.listen, " and peers on ",
                        config.peer_listen));
@@ -238,12 +239,6 @@ void LogAddresses(const NodeConfig& config, const FrontEndOptions& options,
         "://", config.kinesis->listen));
   }
   if (options.operations.has_value()) LogConsoleAddress(*options.operations);
-  if (front_end.LetsStrangersIn()) {
-    LogWarning(absl::StrCat("authentication is disabled: anyone who can reach ",
-                            config.listen,
-                            " can read, write and delete everything in this "
-                            "cluster; run `trireme auth enable`"));
-  }
 }
 
 void LogDevAddresses(const DaemonFlags& flags, const FrontEndOptions& options,
@@ -288,6 +283,7 @@ void TendUntilStop(const NodeConfig& config, const Retirement& retirement,
       },
       [&] {
         ReopenAuditLog(audit);
+        MakeKeyFilesPrivate(config);
         ReloadAccessKeys(AccessKeyFileOf(config), &front_end);
         ReloadMasterKeys(config.master_keys, node, &front_end);
       });
@@ -368,7 +364,7 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   transport->Connect(&node->loop(), &node->state(), &node->crew());
   lifecycle.Start();
   front_end.Serve(node);
-  LogAddresses(config, *front_options, front_end);
+  LogAddresses(config, *front_options);
   TendUntilStop(config, *retirement, audit.get(), node, front_end);
   front_end.StartDraining();
   const bool retires = !retirement->why().empty();
@@ -401,6 +397,7 @@ void BlockSignals() {
 absl::Status RunNode(const NodeConfig& config, const DaemonFlags& flags) {
   const MemoryWatch memory(config.memory, config.memory_is_default);
   MakeDataPrivate(config.data_dir, config.channels.buckets);
+  MakeKeyFilesPrivate(config);
   ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
                    DirectoryLock::Acquire(config.data_dir));
   ASSIGN_OR_RETURN(
@@ -425,6 +422,7 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
   const std::string buckets =
       flags.channels.empty() ? flags.data_dir + "/buckets" : flags.channels;
   MakeDataPrivate(flags.data_dir, buckets);
+  MakeKeyFilePrivate(flags.access_keys);
   ASSIGN_OR_RETURN(const std::unique_ptr<DirectoryLock> lock,
                    DirectoryLock::Acquire(flags.data_dir));
   ASSIGN_OR_RETURN(FrontEndOptions front_options, FrontEndFor(flags, buckets));

@@ -1,14 +1,20 @@
 #include "server/daemon/daemon_options.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
+#include <climits>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "server/base/config/address.h"
+#include "server/base/config/certificate.h"
 #include "server/base/config/self_signed_certificate.h"
 #include "server/base/limits/memory_shares.h"
 #include "server/daemon/daemon.h"
 #include "server/daemon/dev_cluster.h"
+#include "server/daemon/file_modes.h"
 #include "server/daemon/open_files.h"
 #include "server/daemon/secret_sources.h"
 #include "storage/base/status_macros.h"
@@ -80,6 +86,58 @@ void SetThreads(const ThreadCounts& threads, FrontEndOptions* options) {
     options->kinesis->threads = static_cast<int>(threads.http);
 }
 
+std::vector<TlsFiles> TlsSectionsOf(const NodeConfig& config) {
+  std::vector<TlsFiles> sections;
+  for (const std::optional<TlsFiles>& files :
+       {config.tls, config.peer_tls,
+        config.kinesis.value_or(KinesisConfig()).tls,
+        config.operations.value_or(OperationsConfig()).tls}) {
+    if (files.has_value()) sections.push_back(*files);
+  }
+  return sections;
+}
+
+// The machine's names, and the hosts of `addresses`.
+std::vector<std::string> OwnHosts(const std::vector<std::string>& addresses) {
+  std::vector<std::string> hosts;
+  std::array<char, HOST_NAME_MAX + 1> name = {};
+  if (::gethostname(name.data(), name.size() - 1) == 0)
+    hosts = {name.data(), absl::StrCat(name.data(), ".local")};
+  for (const std::string& text : addresses) {
+    const absl::StatusOr<Address> address = Address::Parse(text);
+    if (address.ok()) hosts.push_back(address->host);
+  }
+  return hosts;
+}
+
+AllowedHosts AllowedHostsOf(const NodeConfig& config) {
+  std::vector<std::string> addresses = {
+      config.listen,
+      config.advertise,
+      config.peer_listen,
+      config.peer_advertise,
+      config.join,
+      config.kinesis.value_or(KinesisConfig()).listen,
+      config.operations.value_or(OperationsConfig()).listen};
+  for (const PeerConfig& peer : config.peers) addresses.push_back(peer.address);
+  std::vector<std::string> own = OwnHosts(addresses);
+  for (const TlsFiles& files : TlsSectionsOf(config)) {
+    const absl::StatusOr<TlsContents> contents = ReadTlsFiles(files);
+    if (!contents.ok()) continue;  // Its port reports that.
+    for (std::string& host : HostsOfCertificate(contents->certificate)) {
+      if (IsHostPattern(host)) own.push_back(std::move(host));
+    }
+  }
+  return {config.allowed_hosts, std::move(own)};
+}
+
+void SetLocalNetworkOnly(bool only, FrontEndOptions* options) {
+  options->grpc.local_network_only = only;
+  if (options->kinesis.has_value()) options->kinesis->local_network_only = only;
+  if (options->operations.has_value())
+    options->operations->local_network_only = only;
+}
+
 void LimitDisk(uint64_t bytes, NodeOptions* options) {
   options->disk_bytes_max = bytes;
   // On a small one the log is not to leave the records too little.
@@ -96,8 +154,17 @@ std::string AccessKeyFileOf(const NodeConfig& config) {
   return config.kinesis->access_keys;
 }
 
+void MakeKeyFilesPrivate(const NodeConfig& config) {
+  MakeKeyFilePrivate(AccessKeyFileOf(config));
+  MakeKeyFilePrivate(config.master_keys.file);
+  for (const TlsFiles& files : TlsSectionsOf(config))
+    MakeKeyFilePrivate(files.key);
+}
+
 absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
                                             int descriptors_max) {
+  for (const TlsFiles& files : TlsSectionsOf(config))
+    RETURN_IF_ERROR(CheckKeyFileMode(files.key));
   FrontEndOptions options;
   options.grpc.descriptors_max = descriptors_max;
   for (const IssuerConfig& issuer : config.oidc_issuers)
@@ -133,6 +200,9 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
   ASSIGN_OR_RETURN(options.access.file_keys,
                    LoadAccessKeys(AccessKeyFileOf(config)));
   options.access.closed = !config.access_keys.empty();
+  options.access.is_exposed = config.IsExposedWithoutKeys();
+  options.access.hosts = AllowedHostsOf(config);
+  SetLocalNetworkOnly(config.local_network_only, &options);
   ASSIGN_OR_RETURN(options.master_keys,
                    LoadMasterKeys(config.master_keys, StopIsPending));
   LimitMemory(config.memory, &options);
@@ -164,6 +234,10 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const DaemonFlags& flags,
       options.operations->address = flags.operations_listen;
     }
   }
+  options.access.hosts = {
+      flags.allowed_hosts,
+      OwnHosts({flags.listen, flags.kinesis_listen, flags.operations_listen})};
+  SetLocalNetworkOnly(flags.local_network_only, &options);
   options.grpc.descriptors_max =
       ShareOutOpenFiles(DevCluster::kNodes).clients_max;
   if (options.kinesis.has_value()) {
@@ -231,7 +305,7 @@ Identity ExpectedIdentity(const NodeConfig& config) {
 }
 
 absl::Status CheckNewCluster(const NodeConfig& config) {
-  if (config.insecure || !config.LetsStrangersIn()) return absl::OkStatus();
+  if (!config.IsExposedWithoutKeys()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       "cannot create a cluster without authentication: `listen` is ",
       config.listen,

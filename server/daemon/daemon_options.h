@@ -18,6 +18,9 @@ namespace trireme {
 // Of the whole daemon, or of the endpoint for AWS clients alone; may be empty.
 std::string AccessKeyFileOf(const NodeConfig& config);
 
+// See MakeKeyFilePrivate.
+void MakeKeyFilesPrivate(const NodeConfig& config);
+
 // Reads the key files and runs `master_keys_command`, but writes nothing.
 absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
                                             int descriptors_max);
@@ -34,8 +37,8 @@ NodeOptions NodeOptionsFor(const DaemonFlags& flags);
 // The identity that the data directory must have.
 Identity ExpectedIdentity(const NodeConfig& config);
 
-// FailedPrecondition if a new cluster would accept unauthenticated clients from
-// other machines. An existing cluster may, until authentication is enabled.
+// FailedPrecondition if the node would require authentication although it has
+// no keys. Only an existing cluster can have stored some.
 absl::Status CheckNewCluster(const NodeConfig& config);
 
 }  // namespace trireme

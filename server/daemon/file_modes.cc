@@ -1,14 +1,17 @@
 #include "server/daemon/file_modes.h"
 
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/synchronization/mutex.h"
 #include "storage/base/logging.h"
 
 namespace trireme {
@@ -26,6 +29,32 @@ void RestrictToOwner(const fs::path& path) {
   LogWarning(absl::StrCat("other users can access ", path.string(),
                           ", and its mode cannot be changed: ", error.message(),
                           "; make the node's user its owner"));
+}
+
+// Nothing unless it is a file whose mode lets all users read or write it.
+std::optional<struct stat> StatusOfSharedFile(const std::string& path) {
+  struct stat status = {};
+  if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) ||
+      (status.st_mode & (S_IROTH | S_IWOTH)) == 0)
+    return std::nullopt;
+  return status;
+}
+
+bool MayChangeMode(const std::string& path, const struct stat& status) {
+  struct statvfs mount = {};
+  return status.st_uid == ::geteuid() && ::statvfs(path.c_str(), &mount) == 0 &&
+         (mount.f_flag & ST_RDONLY) == 0;
+}
+
+bool IsInPrivateDirectory(const std::string& file) {
+  std::error_code error;
+  for (fs::path path = fs::canonical(file, error); path.has_relative_path();) {
+    path = path.parent_path();
+    if ((fs::status(path, error).permissions() & fs::perms::others_exec) ==
+        fs::perms::none)
+      return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -54,19 +83,29 @@ void MakeDataPrivate(const std::string& data_directory,
                             data_directory, ": ", error.message()));
 }
 
-void WarnIfOthersCanRead(const std::string& path) {
-  struct stat status = {};
-  if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) ||
-      (status.st_mode & S_IROTH) == 0)
-    return;
-  static absl::Mutex mu(absl::kConstInit);
-  static auto& reported = *new absl::flat_hash_set<std::string>;
-  const absl::MutexLock lock(&mu);
-  if (!reported.insert(path).second) return;
-  LogWarning(
-      absl::StrFormat("the key file %s has mode %04o, so other users of this "
-                      "machine can read it; run `chmod o-r` on it",
-                      path, status.st_mode & 0777));
+void MakeKeyFilePrivate(const std::string& path) {
+  const std::optional<struct stat> status = StatusOfSharedFile(path);
+  if (!status.has_value() || !MayChangeMode(path, *status)) return;
+  if (::chmod(path.c_str(), status->st_mode & (S_IRWXU | S_IRWXG)) != 0) {
+    return LogError(absl::StrCat("cannot make the key file ", path,
+                                 " private: ", std::strerror(errno),
+                                 "; run `chmod o-rw` on it"));
+  }
+  LogInfo(absl::StrFormat(
+      "the key file %s had mode %04o; removed the access of other users", path,
+      status->st_mode & 0777));
+}
+
+absl::Status CheckKeyFileMode(const std::string& path) {
+  const std::optional<struct stat> status = StatusOfSharedFile(path);
+  if (!status.has_value() || MayChangeMode(path, *status) ||
+      IsInPrivateDirectory(path))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrFormat(
+      "the key file %s has mode %04o, so all users of this machine can access "
+      "it; give it the node's group (%d) and mode 0640, or set `defaultMode: "
+      "0440` on a Kubernetes secret",
+      path, status->st_mode & 0777, ::getegid()));
 }
 
 }  // namespace trireme

@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "absl/status/status.h"
+
 namespace trireme {
 
 // Sets the process's umask, so that new directories get mode 0700 and new files
@@ -14,8 +16,12 @@ namespace trireme {
 void MakeDataPrivate(const std::string& data_directory,
                      const std::string& shared_directory);
 
-// For a file that holds keys. Its group may read it. It warns only once.
-void WarnIfOthersCanRead(const std::string& path);
+// Takes all access to a key file from users outside its group, if this process
+// may. `path` may be empty.
+void MakeKeyFilePrivate(const std::string& path);
+// FailedPrecondition if such users can access the file, and MakeKeyFilePrivate
+// cannot change that. It changes nothing itself.
+absl::Status CheckKeyFileMode(const std::string& path);
 
 }  // namespace trireme
 

@@ -367,6 +367,12 @@ void FrontEnd::OnCaughtUp() {
   data_keys_.EndCatchUp();
   access_.SetCurrent(true);
   if (options_.access.closed) CloseCluster();
+  if (const auto advice = access_.ExposureAdvice(); !advice.empty()) {
+    LogWarning(absl::StrCat(
+        "the cluster has authentication disabled, but this node rejects "
+        "clients without a key",
+        advice, "; with a key, run `trireme auth enable`"));
+  }
   // The held calls must not run on a thread of the replication layer.
   timers_.After(absl::ZeroDuration(), [this] { gate_.Open(); });
 }

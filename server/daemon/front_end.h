@@ -138,10 +138,6 @@ class FrontEnd {
   int port() const { return server_->port(); }
   // After Listen: why the operations port is not open, if it was optional.
   const absl::Status& operations_status() const { return operations_status_; }
-  // After Serve: anybody who reaches the port for clients may do everything.
-  bool LetsStrangersIn() const {
-    return options_.broker.lets_strangers_in && !access_.directory()->closed();
-  }
 
  private:
   // Once this node has applied what the meta group has committed by now.

@@ -130,7 +130,6 @@ absl::Status Run(const DaemonFlags& flags) {
   if (config->logs_json) LogInJson();
   LogWarnings(flags.warnings);
   LogWarnings(config->warnings);
-  LogWarnings(config->mistakes);
   if (!flags.salvage.empty()) return Salvage(*config, flags);
   if (!flags.drill.empty())
     return RunRestoreDrill(*config, flags, StopIsPending);

@@ -35,7 +35,7 @@ constexpr absl::Duration kCommandPeriod = absl::Milliseconds(100);
 
 absl::StatusOr<std::string> ReadSecretFile(const std::string& path,
                                            const char* what) {
-  WarnIfOthersCanRead(path);
+  RETURN_IF_ERROR(CheckKeyFileMode(path));
   return ReadWholeFile(what, path);
 }
 

@@ -59,6 +59,7 @@ absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
   ASSIGN_OR_RETURN(
       std::unique_ptr<GrpcListener> listener,
       GrpcListener::Bind(options.address, options.descriptors_max));
+  listener->set_local_network_only(options.local_network_only);
   // Both are plugins of every server built after them in the process.
   grpc::EnableDefaultHealthCheckService(true);
   grpc::reflection::InitProtoReflectionServerBuilderPlugin();

@@ -35,6 +35,7 @@ struct GrpcServerOptions {
   std::optional<TlsFiles> tls;                // None: plaintext.
   uint64_t transport_bytes_max = 512u << 20;  // Of all connections' buffers.
   StartGate* gate = nullptr;                  // Null: no call is held.
+  bool local_network_only = false;            // See IsFromLocalNetwork.
 };
 
 class GrpcServer {

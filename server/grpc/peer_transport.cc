@@ -33,6 +33,7 @@ absl::StatusOr<std::unique_ptr<PeerTransport>> StartPeerTransport(
   options.self = config.node;
   options.listen = config.peer_listen;
   options.descriptors_max = descriptors_max;
+  options.local_network_only = config.local_network_only;
   options.on_retired = std::move(on_retired);
   for (const auto& [node, peer] : formation->Describe().peers)
     options.peers->Set(node, peer.address);

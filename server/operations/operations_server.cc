@@ -2,12 +2,10 @@
 
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "server/access/authorizer.h"
 #include "server/aws/protocol/identity/canonical_request.h"
-#include "server/aws/protocol/web_origin.h"
 #include "server/base/config/address.h"
 #include "server/operations/console_files.h"
 #include "server/operations/shard_loads.h"
@@ -39,20 +37,11 @@ void RefuseStream(HttpExchange& exchange) {
               "stream not found; give an existing stream as ?stream=NAME\n");
 }
 
-// A page of another site may not drive this one with its user's rights. The
-// console's own pages name the host that they were asked of.
-bool IsFromAnotherSite(const HttpRequest& request, bool is_local) {
-  // A browser always names the host. HAProxy's health checks do not.
-  const absl::string_view host = request.Header("host");
-  if (is_local && !host.empty() && !NamesThisMachine(host)) return true;
-  return IsFromForeignPage(request) &&
-         !absl::EndsWith(request.Header("origin"), absl::StrCat("//", host));
-}
-
 }  // namespace
 
 OperationsServer::OperationsServer(const Access* access, JsonCalls* api)
-    : identity_(access, &served_, Port::kOperations),
+    : access_(access),
+      identity_(access, &served_, Port::kOperations),
       health_(&served_, Probe::kReady),
       gateway_(access, api) {}
 
@@ -69,6 +58,7 @@ absl::StatusOr<std::unique_ptr<OperationsServer>> OperationsServer::Start(
   http.address = options.address;
   http.tls = options.tls;
   http.plaintext = !options.tls.has_value();
+  http.local_network_only = options.local_network_only;
   http.threads = 1;
   http.thread_name = "operations";
   http.limits.body_bytes_total_max = options.body_bytes_total_max;
@@ -84,10 +74,9 @@ void OperationsServer::Serve(const MetricSources& sources) {
 void OperationsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
   const HttpRequest& request = exchange->request();
   const absl::string_view path = PathOf(request.target);
-  if (IsFromAnotherSite(request, is_local_)) {
-    return RespondWith(*exchange, 403, kText,
-                       "cross-site request rejected: the Origin or Host header "
-                       "names another site\n");
+  if (const absl::Status allowed = CheckSite(request); !allowed.ok()) {
+    return RespondWith(*exchange, absl::IsUnavailable(allowed) ? 503 : 403,
+                       kText, absl::StrCat(allowed.message(), "\n"));
   }
   if (JsonGateway::Takes(request)) return gateway_.Serve(exchange);
   if (request.method != "GET" && request.method != "HEAD") {
@@ -116,6 +105,16 @@ void OperationsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
               absl::StrCat(path,
                            " not found; this port serves /, /metrics, "
                            "/history, /healthz, /readyz and /api/\n"));
+}
+
+// Even with authentication, a page of another site must not use the password
+// that the browser has saved.
+absl::Status OperationsServer::CheckSite(const HttpRequest& request) const {
+  const absl::string_view host = request.Header("host");
+  RETURN_IF_ERROR(
+      is_local_ ? access_->CheckHost(host)
+                : access_->CheckSite(Port::kOperations, host, /*origin=*/""));
+  return access_->CheckOrigin(request.Header("origin"), host);
 }
 
 Broker* OperationsServer::Admit(HttpExchange& exchange,

@@ -27,6 +27,7 @@ struct OperationsServerOptions {
   std::string address = "127.0.0.1:7480";
   std::optional<TlsContents> tls;  // None: plaintext.
   uint64_t body_bytes_total_max = HttpLimits().body_bytes_total_max;
+  bool local_network_only = false;  // See IsFromLocalNetwork.
 };
 
 class OperationsServer : public HttpService {
@@ -53,6 +54,7 @@ class OperationsServer : public HttpService {
  private:
   OperationsServer(const Access* access, JsonCalls* api);
 
+  absl::Status CheckSite(const HttpRequest& request) const;
   // Null, and the exchange is answered: he may not do that.
   Broker* Admit(HttpExchange& exchange, absl::string_view action) const;
   void ServeMetrics(HttpExchange& exchange) const;
@@ -62,6 +64,7 @@ class OperationsServer : public HttpService {
   ServedBroker served_;  // Thread-safe.
 
   // Set at construction, sources_ by Serve before served_ is.
+  const Access* const access_;
   const RequestIdentity identity_;
   bool is_local_ = true;  // Only this machine reaches it. Set by Start.
   HealthCheck health_;

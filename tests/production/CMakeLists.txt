@@ -23,11 +23,13 @@ foreach(release ${TRIREME_RELEASES})
   set_tests_properties(stored_release_${release} PROPERTIES LABELS stored COST 20
     ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 endforeach()
-# It uses the default ports, so it has a network namespace of its own.
-add_test(NAME dev_addresses COMMAND ${CMAKE_SOURCE_DIR}/tests/compat/isolated
-  /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/dev_addresses.py)
-set_tests_properties(dev_addresses PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120
-  ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+# They use the default ports, so each has a network namespace of its own.
+foreach(name compose_network dev_addresses)
+  add_test(NAME ${name} COMMAND ${CMAKE_SOURCE_DIR}/tests/compat/isolated
+    /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120
+    ENVIRONMENT TRIREME_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+endforeach()
 set_tests_properties(production_authorization production_backups
   production_busy_backup production_disasters production_tiering
   PROPERTIES COST 60 TIMEOUT 900)

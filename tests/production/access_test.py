@@ -1,5 +1,6 @@
 """Users, access keys, contexts and certificates."""
 
+import contextlib
 import json
 import signal
 import unittest
@@ -8,6 +9,7 @@ from clients import CallError, Client, Key
 from deployment import allow
 from processes import wait_for
 from production import ProductionTest, covers
+from raw_http import Http1, Http2
 
 MANAGE_USERS = allow("trireme:*User*", "trireme:*AccessKey")
 LIST_STREAMS = json.dumps(
@@ -285,6 +287,101 @@ class AuthenticationModeTest(ProductionTest):
                 return None
 
         self.assertIn(f"user/{user.name}", wait_for("the node to serve", identity))
+
+
+class ExposedNodeTest(ProductionTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.new_cluster()
+        cls.cluster.settings["access_keys"] = None
+        cls.cluster.root = Client(cls.cluster, None)
+        cls.cluster.start()
+
+    def assert_needs_a_key(self, client):
+        advice = "set `access_keys` in its configuration"
+        with self.assertRaisesRegex(CallError, advice):
+            client.cli("stream list")
+        with self.assertRaisesRegex(CallError, advice):
+            client.aws("kinesis:ListStreams")
+        with self.assertRaisesRegex(CallError, advice):
+            client.api("Streams/ListStreams")
+        node = client.node
+        put = client.https(node.kinesis_address, "POST", "/streams/s/records", "x")
+        self.assertIn(put[0], (401, 403), put)
+        self.assertEqual(
+            client.https(node.operations_address, "GET", "/metrics")[0], 401
+        )
+
+    def test_it_serves_only_keys_whatever_the_setting_of_the_cluster_is(self):
+        cluster = self.cluster
+        local, exposed = cluster.nodes[:2]
+        anonymous = self.root
+        admin = cluster.root = self.user(roles=["admin"])
+        exposed.stop()
+        cluster.settings["listen"] = exposed.address.replace("127.0.0.1", "0.0.0.0")
+        exposed.start()
+        cluster.wait_until_healthy()
+        self.assert_needs_a_key(anonymous.through(exposed))
+        self.assert_needs_a_key(
+            Client(cluster, Key("ANY", "anything")).through(exposed)
+        )
+        self.assertIn("run `trireme auth enable`", exposed.log.read_text())
+        admin.through(exposed).aws("kinesis:ListStreams")
+        anonymous.through(local).cli("stream list")
+
+        admin.through(exposed).text("auth enable")
+        with self.assertRaisesRegex(CallError, "cannot disable authentication"):
+            admin.through(exposed).text("auth disable")
+        admin.through(local).text("auth disable")
+        self.assertEqual(
+            admin.through(exposed).cli("auth status")["AccessMode"], "CLOSED"
+        )
+        self.assert_needs_a_key(anonymous.through(exposed))
+
+
+class HostNameTest(ProductionTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.new_cluster()
+        cls.cluster.settings |= {"access_keys": None, "allowed_hosts": ["listed.test"]}
+        cls.cluster.root = Client(cls.cluster, None)
+        cls.cluster.start()
+
+    def statuses(self, **headers):
+        """Those of gRPC, the AWS endpoint, a plain HTTP put and the JSON API."""
+        node = self.cluster.nodes[0]
+        aws = {
+            "content-type": "application/x-amz-json-1.1",
+            "x-amz-target": "Kinesis_20131202.ListStreams",
+            "host": headers["host"],
+        }
+        aws = Key("ANY", "anything").sign("kinesis", aws, "{}")
+        grpc = {"content-type": "application/grpc", "te": "trailers"}
+        method = "/trireme.v1.Streams/ListStreams"
+        statuses = []
+        for protocol, address, path, more, body in (
+            (Http2, node.address, method, grpc, bytes(5)),
+            (Http1, node.kinesis_address, "/", aws, b"{}"),
+            (Http1, node.kinesis_address, "/streams/s/records", {}, b"x"),
+            (Http1, node.operations_address, f"/api{method}", {}, b"{}"),
+        ):
+            with contextlib.closing(protocol(address, self.cluster.authority)) as port:
+                request = {":method": "POST", ":path": path, **more, **headers}
+                statuses.append(port.send(request, body).status)
+        return statuses
+
+    def test_without_authentication_only_allowed_names_are_served(self):
+        served, rejected = [0, 200, 200, 200], [7, 403, 403, 403]
+        self.root.cli("stream create", "s", "--wait")
+        for host in ("localhost:1", "192.0.2.1", "zone-a", "listed.test"):
+            self.assertEqual(self.statuses(host=host, origin=f"https://{host}"), served)
+        self.assertEqual(self.statuses(host="other.test"), rejected)
+        for host, origin in (
+            ("other.test", "https://other.test"),
+            ("localhost", "https://192.0.2.1"),
+            ("localhost", "null"),
+        ):
+            self.assertEqual(self.statuses(host=host, origin=origin), rejected)
 
 
 if __name__ == "__main__":

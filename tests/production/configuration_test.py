@@ -18,13 +18,13 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/configurati
 UNKNOWN = "z" * 30  # It resembles no key, so the error lists all of them.
 
 
-def check(text, cwd=None, home=None):
+def check(text, cwd=None, home=None, flags=("--check-config",)):
     """Runs --check-config on a file with this text."""
     with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
         file.write(text)
         file.flush()
         return subprocess.run(
-            [TRIREMED, "--config", file.name, "--check-config"],
+            [TRIREMED, "--config", file.name, *flags],
             capture_output=True,
             text=True,
             cwd=cwd,
@@ -120,7 +120,7 @@ class CheckConfigTest(ProductionTest):
         exposed = {"listen": "0.0.0.0:7420", "access_keys": None}
         self.assert_invalid("without authentication", data_dir="new", **exposed)
         self.assert_valid("new data", data_dir="new", insecure=True, **exposed)
-        self.assert_valid("existing data", **exposed)
+        self.assert_valid("serves only access keys that the cluster has", **exposed)
 
     def test_every_certificate_must_match_its_key(self):
         good = self.node.configuration()
@@ -132,12 +132,19 @@ class CheckConfigTest(ProductionTest):
             section = good[key] | {"tls": good["tls"] | wrong}
             self.assert_invalid(error.format(f"{key}.tls"), **{key: section})
 
-    def test_it_warns_once_of_a_key_that_others_can_read(self):
+    def test_a_key_that_others_can_read_must_be_the_nodes_own(self):
         tls = self.certificate("open")
-        os.chmod(tls["key"], 0o644)
-        kinesis = self.node.configuration()["kinesis"] | {"tls": tls}
-        warnings = self.assert_valid("node 1", tls=tls, kinesis=kinesis)
-        self.assertEqual(warnings.count("open.key has mode 0644"), 1, warnings)
+        key = pathlib.Path(tls["key"])
+        key.chmod(0o644)
+        self.scratch.chmod(0o755)
+        self.assert_valid("node 1", tls=tls)
+        self.assertEqual(key.stat().st_mode & 0o777, 0o644)
+        if os.geteuid() == 0:
+            os.chown(key, 7420, -1)
+        else:
+            key = "/etc/passwd"
+        for changes in ({"access_keys": str(key)}, {"master_keys": str(key)}):
+            self.assert_invalid("has mode 0644, so all users", **changes)
 
     def test_it_warns_of_a_certificate_that_expires_soon(self):
         tls = {"certificate": self.scratch / "a.crt", "key": self.scratch / "a.key"}
@@ -159,9 +166,7 @@ class CheckConfigTest(ProductionTest):
         return {"certificate": str(crt), "key": str(key)}
 
     def assert_no_mistake(self, summary, **changes):
-        """Only the modes of the cluster's key files may cause warnings."""
-        warnings = self.assert_valid(summary, **changes).splitlines()
-        self.assertEqual([line for line in warnings if "chmod" not in line], [])
+        self.assertEqual(self.assert_valid(summary, **changes), "")
 
     def test_the_summary_shows_the_advertised_addresses(self):
         self.assert_no_mistake(
@@ -238,10 +243,21 @@ class CheckConfigTest(ProductionTest):
             "node 1", peers=peers, peer_advertise="127.0.1.1:7420", **ports
         )
 
-    def test_it_warns_of_an_empty_iterator_secret(self):
-        warnings = self.assert_valid("node 1", iterator_secret="")
-        self.assertIn("`iterator_secret` is empty", warnings)
-        self.assert_no_mistake("node 1", iterator_secret=None)
+    def test_a_start_fails_with_the_error_of_the_check(self):
+        (self.scratch / "keys").write_text("ROOT ${ROOT_SECRET}\n")
+        good = self.node.configuration() | {"data_dir": "new"}
+        texts = {
+            "a second YAML document": f"{json.dumps(good)}\n---\ninsecure: false\n",
+            "access_keys must not be empty": json.dumps(good | {"access_keys": ""}),
+            "master_keys must not be empty": json.dumps(good | {"master_keys": ""}),
+            "audit_log contains a placeholder": json.dumps(good | {"audit_log": "$A"}),
+            "keys:1: the key contains a": json.dumps(good | {"access_keys": "keys"}),
+        }
+        for error, text in texts.items():
+            for flags in (["--check-config"], []):
+                done = check(text, cwd=self.scratch, flags=flags)
+                self.assertEqual(done.returncode, 1, done.stderr)
+                self.assertIn(error, done.stderr)
 
     def test_key_files_must_load(self):
         (self.scratch / "garbage").write_text("garbage\n")

@@ -368,7 +368,7 @@ class SecretsTest(ProductionTest):
         node.start()
         self.cluster.wait_until_healthy()
         self.assertEqual(exposed()[1], [])
-        self.assertRegex(node.log.read_text(), "master-keys has mode 0644")
+        self.assertEqual(stat.S_IMODE(self.cluster.master_keys.stat().st_mode), 0o640)
         node.start()
         self.cluster.wait_until_healthy()
 

@@ -1,5 +1,7 @@
 """`triremed --dev` prints its addresses. Run it with tests/compat/isolated."""
 
+import contextlib
+import http.client
 import socket
 import subprocess
 import tempfile
@@ -11,12 +13,12 @@ from production import BINARIES
 
 
 class DevAddressesTest(unittest.TestCase):
-    def start(self):
+    def start(self, *flags):
         """Returns the log up to the line about the console."""
         directory = self.enterContext(tempfile.TemporaryDirectory())
         process = self.enterContext(
             subprocess.Popen(
-                [f"{BINARIES}/triremed", "--dev", "--data-dir", directory],
+                [f"{BINARIES}/triremed", "--dev", "--data-dir", directory, *flags],
                 stdout=subprocess.PIPE,
                 text=True,
                 preexec_fn=die_with_parent,
@@ -38,6 +40,17 @@ class DevAddressesTest(unittest.TestCase):
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with direct.open(url) as page:
             self.assertIn(b"<title>Trireme</title>", page.read())
+
+    def test_it_serves_only_allowed_host_names(self):
+        self.start("--allowed-host", "listed.test")
+        for port, path in ((7480, "/"), (4567, "/health")):
+            for host in ("listed.test", "other.test"):
+                connection = http.client.HTTPConnection("127.0.0.1", port)
+                with contextlib.closing(connection):
+                    connection.request("GET", path, headers={"Host": host})
+                    response = connection.getresponse()
+                    is_rejected = b"--allowed-host" in response.read()
+                self.assertEqual(is_rejected, host == "other.test", (port, host))
 
     def test_it_says_when_the_port_of_the_console_is_taken(self):
         self.enterContext(socket.create_server(("127.0.0.1", 7480)))

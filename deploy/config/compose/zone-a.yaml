@@ -16,3 +16,5 @@ peers:
 # Plaintext: the nodes meet on a network of their own, and the published ports
 # are bound to the host's loopback. Set tls and peer_tls to go beyond that.
 insecure: true
+# Docker before 28 forwards other hosts to a container, even with such ports.
+local_network_only: true

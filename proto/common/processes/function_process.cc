@@ -6,12 +6,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "proto/common/processes/peer_user.h"
 
 namespace trireme {
 namespace {
+
+// The user's browser passes the check of the peer's user, so a web page could
+// otherwise take the records that are meant for the handler.
+bool IsFromWebPage(const HttpRequest& request) {
+  const absl::string_view authority = request.Header("host");
+  const absl::string_view host = authority.substr(0, authority.find(':'));
+  return (absl::StrContains(host, '.') && host != "127.0.0.1") ||
+         !request.Header("origin").empty() ||
+         !request.Header("sec-fetch-site").empty();
+}
 
 constexpr char kJsonContentType[] = "Content-Type: application/json\r\n";
 
@@ -198,7 +209,11 @@ bool FunctionProcess::Serve(absl::Duration timeout) {
   const RuntimeRoute route = RouteOf(request.method, request.target);
   const bool is_current =
       !request_id_.empty() && route.request_id == request_id_;
-  if (is_current) {
+  if (IsFromWebPage(request)) {
+    Reject(call->connection, 403, "Forbidden",
+           "the runtime API does not serve web pages; send the request to "
+           "127.0.0.1, without an Origin header");
+  } else if (is_current) {
     OnResult(*std::move(call), route.kind == Kind::kError);
   } else if (call->rejection != 0) {
     Reject(call->connection, call->rejection, "InvalidRequest",

@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "server/access/authorizer.h"
 #include "server/aws/endpoint/service_names.h"
 #include "server/aws/protocol/identity/sigv4.h"
-#include "server/aws/protocol/web_origin.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -49,6 +49,7 @@ absl::StatusOr<std::unique_ptr<AwsServer>> AwsServer::Start(
   http.tls = options.tls;
   http.threads = options.threads;
   http.plaintext = options.plaintext;
+  http.local_network_only = options.local_network_only;
   http.limits.descriptors_max = options.descriptors_max;
   http.limits.body_bytes_total_max = options.body_bytes_total_max;
   ASSIGN_OR_RETURN(server->http_, HttpServer::Start(http, server.get()));
@@ -56,7 +57,10 @@ absl::StatusOr<std::unique_ptr<AwsServer>> AwsServer::Start(
 }
 
 void AwsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
-  if (HealthCheck::Takes(exchange->request())) return health_.Serve(*exchange);
+  if (HealthCheck::Takes(exchange->request())) {
+    if (AdmitSite(*exchange)) health_.Serve(*exchange);
+    return;
+  }
   if (gate_ == nullptr || gate_->is_open()) {
     return Dispatch(std::move(exchange));
   }
@@ -67,18 +71,27 @@ void AwsServer::Serve(std::shared_ptr<HttpExchange> exchange) {
   });
 }
 
+bool AwsServer::AdmitSite(HttpExchange& exchange) const {
+  const HttpRequest& request = exchange.request();
+  const absl::Status allowed = access_->CheckSite(
+      Port::kAws, request.Header("host"), request.Header("origin"));
+  if (allowed.ok()) return true;
+  const bool is_cbor =
+      absl::StrContains(request.Header("content-type"), "cbor");
+  const AwsError error = ToAwsError(allowed);
+  exchange.Respond(
+      {absl::IsUnavailable(allowed) ? 503 : 403,
+       {{"content-type",
+         is_cbor ? "application/x-amz-cbor-1.1" : "application/json"},
+        {"x-amzn-errortype", error.code}},
+       absl::Cord(EncodeError(
+           is_cbor ? MessageFormat::kCbor : MessageFormat::kJson, error))});
+  return false;
+}
+
 void AwsServer::Dispatch(std::shared_ptr<HttpExchange> exchange) {
   const HttpRequest& request = exchange->request();
-  // A preflight may be answered: what follows it may not.
-  if (!access_->directory()->AsksWho(Port::kAws) &&
-      request.method != "OPTIONS" && IsFromForeignPage(request)) {
-    return exchange->Respond(
-        {403,
-         {{"content-type", "text/plain"}},
-         absl::Cord("requests from web pages on other hosts (see the Origin "
-                    "header) are rejected while authentication is disabled; "
-                    "enable authentication to allow them\n")});
-  }
+  if (!AdmitSite(*exchange)) return;
   if (RecordIntake::Takes(request)) return intake_.Serve(std::move(exchange));
   const std::string other_service = OtherServiceOf(request);
   if (other_service == "sts") {

@@ -38,6 +38,7 @@ struct AwsServerOptions {
   int descriptors_max = INT_MAX;           // See HttpLimits.
   uint64_t body_bytes_total_max = HttpLimits().body_bytes_total_max;
   int threads = 2;
+  bool local_network_only = false;  // See IsFromLocalNetwork.
   std::vector<IssuerConfig> issuers;
   StartGate* gate = nullptr;  // Null: no call is held.
 };
@@ -77,6 +78,8 @@ class AwsServer : public HttpService {
 
  private:
   AwsServer(const AwsServerOptions& options, const Access* access);
+  // False if it has responded with the error of Access::CheckSite.
+  bool AdmitSite(HttpExchange& exchange) const;
   void Dispatch(std::shared_ptr<HttpExchange> exchange);
   // See MetricsSink::Checks.
   AwsOr<std::string> AuthorizeMetrics(

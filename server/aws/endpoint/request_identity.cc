@@ -175,6 +175,7 @@ AwsError RequestIdentity::Refuse(const HttpRequest& request,
         .Refuse(claimed, ClaimedAction(request, port_), why)
         .IgnoreError();
   }
+  absl::StrAppend(&error.message, access_->ExposureAdvice());
   return error;
 }
 

@@ -3,19 +3,18 @@
 #include <algorithm>
 #include <set>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "proto/common/text/byte_size.h"
-#include "proto/common/text/line_reader.h"
-#include "proto/common/text/text_decoder.h"
 #include "proto/common/text/utf8.h"
 #include "proto/common/text/whole_file.h"
 #include "server/base/config/address.h"
+#include "server/base/config/allowed_hosts.h"
 #include "server/base/config/config_reader.h"
 #include "server/base/config/endpoint_url.h"
 #include "server/base/config/machine_memory.h"
+#include "server/base/config/yaml_document.h"
 #include "server/base/limits/memory_shares.h"
 #include "storage/base/status_macros.h"
 #include "storage/base/validation.h"
@@ -154,8 +153,9 @@ void ReadTier(ConfigSection* section, TierConfig* tier) {
     const absl::Status usable = CheckTierLocation(tier->location);
     if (!usable.ok()) section->AddError("tier", usable.message());
   }
-  if (!section->Has("local_retention")) return;
-  const auto period = ParseLocalRetention(section->Text("local_retention"));
+  const std::string text = section->TextOr("local_retention", "");
+  if (text.empty()) return;
+  const auto period = ParseLocalRetention(text);
   tier->local_retention = period.value_or(tier->local_retention);
   if (!period.ok()) {
     section->AddError("local_retention", period.status().message());
@@ -291,13 +291,15 @@ void ReadEncryption(ConfigSection* section, NodeConfig* config) {
                     "`master_keys_command` too");
 }
 
-void ReadIteratorSecret(ConfigSection* section, NodeConfig* config) {
-  config->iterator_secret = section->TextOr("iterator_secret", "");
-  if (!config->iterator_secret.empty() || !section->Has("iterator_secret"))
-    return;
-  config->warnings.push_back(
-      "`iterator_secret` is empty, so anyone who knows the cluster's name can "
-      "forge shard iterators; set it to the same random string on all nodes");
+void ReadAllowedClients(ConfigSection* section, NodeConfig* config) {
+  config->local_network_only = section->FlagOr("local_network_only", false);
+  config->allowed_hosts = section->TextsAt("allowed_hosts");
+  for (const std::string& host : config->allowed_hosts) {
+    if (IsHostPattern(host)) continue;
+    section->AddError(
+        "allowed_hosts",
+        absl::StrCat("has '", host, "'; each ", "entry ", kHostPatternRule));
+  }
 }
 
 void ReadJoin(ConfigSection* section, NodeConfig* config) {
@@ -357,7 +359,8 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   config.read = section->Choice("read", {"leader", "nearest"}) == "nearest"
                     ? ReadFrom::kNearest
                     : ReadFrom::kLeader;
-  ReadIteratorSecret(section, &config);
+  config.iterator_secret = section->TextOr("iterator_secret", "");
+  ReadAllowedClients(section, &config);
   config.logs_json = section->Choice("log_format", {"text", "json"}) == "json";
   config.log_level =
       section->Choice("log_level", {"info", "trace", "debug", "warn", "error"});
@@ -384,32 +387,6 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
   return config;
 }
 
-// It reads lines, because YAML::LoadAll never returns from some malformed text.
-void CheckForLaterDocuments(const std::string& text, ConfigErrors* errors) {
-  TextDecoder decoder;
-  LineReader lines(decoder.Decode(text));
-  bool has_content = false;
-  bool has_ended = false;
-  for (absl::string_view line; lines.Next(&line);) {
-    const absl::string_view first_word =
-        line.substr(0, line.find_first_of(" \t"));
-    if (first_word == "---" || first_word == "...") {
-      has_ended = has_content;
-      line.remove_prefix(first_word.size());
-    }
-    line = absl::StripLeadingAsciiWhitespace(line);
-    if (line.empty() || line.front() == '#' || line.front() == '%') continue;
-    has_content = true;
-    if (!has_ended) continue;
-    YAML::Mark mark;
-    mark.line = static_cast<int>(lines.number()) - 1;
-    return errors->AddMistake(
-        mark,
-        "everything after the `---` or `...` above is another YAML document, "
-        "and is ignored; remove that line");
-  }
-}
-
 }  // namespace
 
 bool NodeConfig::LetsStrangersIn() const {
@@ -432,13 +409,10 @@ absl::StatusOr<NodeConfig> ParseNodeConfig(const std::string& text,
   ConfigErrors errors(source);
   // yaml-cpp throws; nothing of it gets past here.
   try {
-    ConfigSection section(YAML::Load(text), "", &errors);
+    ConfigSection section(LoadYamlDocument(text, &errors), "", &errors);
     NodeConfig config = ReadNodeConfig(&section, insecure);
-    CheckForLaterDocuments(text, &errors);
     RETURN_IF_ERROR(errors.ToStatus());
-    config.mistakes = errors.mistakes();
-    for (const std::string& warning : errors.warnings())
-      config.warnings.push_back(warning);
+    config.warnings = errors.warnings();
     return config;
   } catch (const YAML::Exception& exception) {
     errors.Add(exception.mark, absl::StrCat("not valid YAML: ", exception.msg));

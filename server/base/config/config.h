@@ -81,6 +81,8 @@ struct NodeConfig {
   ThreadCounts threads = ThreadCounts::For(/*cores=*/1, kMemoryBytesMin);
   Account account;
   std::string iterator_secret;  // The same on every node; may be empty.
+  std::vector<std::string> allowed_hosts;  // See AllowedHosts.
+  bool local_network_only = false;         // See IsFromLocalNetwork.
   std::string log_level = "info";
   bool logs_json = false;  // Else text.
   // A file of keys that may do everything; then every port asks who calls.
@@ -95,14 +97,15 @@ struct NodeConfig {
   std::optional<TlsFiles> tls;        // For clients.
   std::optional<TlsFiles> peer_tls;   // Between nodes; with a ca (mTLS).
   std::vector<std::string> warnings;  // To be logged once the log is set up.
-  // A node only warns of these, but they fail --check-config.
-  std::vector<std::string> mistakes;
 
   // All three nodes' ids, ascending.
   std::vector<NodeId> NodeIds() const;
   // Other machines reach `listen`, and by the configuration nobody asks there
   // who calls.
   bool LetsStrangersIn() const;
+  // The same without `insecure`, so the node requires authentication whatever
+  // the cluster's setting is.
+  bool IsExposedWithoutKeys() const { return !insecure && LetsStrangersIn(); }
 };
 
 // `source` names the text in errors, as a file's name does. `insecure` is the

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -10,22 +11,9 @@
 #include "proto/common/text/byte_size.h"
 #include "proto/common/text/closest_word.h"
 #include "server/base/config/address.h"
+#include "server/base/config/placeholder.h"
 
 namespace trireme {
-namespace {
-
-// ${NAME} or {{ NAME }} anywhere, or only $NAME or $(COMMAND).
-bool HasVariable(absl::string_view text) {
-  const size_t open = std::min(text.find("${"), text.find("{{"));
-  if (open != absl::string_view::npos)
-    return absl::StrContains(text.substr(open), '}');
-  if (text.size() < 2 || text.front() != '$') return false;
-  return (text[1] == '(' && text.back() == ')') ||
-         text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789", 1) ==
-             absl::string_view::npos;
-}
-
-}  // namespace
 
 std::string ConfigErrors::Locate(const YAML::Mark& mark,
                                  absl::string_view what) const {
@@ -41,16 +29,9 @@ void ConfigErrors::AddWarning(const YAML::Mark& mark, absl::string_view what) {
   warnings_.push_back(Locate(mark, what));
 }
 
-void ConfigErrors::AddMistake(const YAML::Mark& mark, absl::string_view what) {
-  mistakes_.push_back(Locate(mark, what));
-}
-
 absl::Status ConfigErrors::ToStatus() const {
   if (errors_.empty()) return absl::OkStatus();
-  // A mistake is often the cause of the errors.
-  std::vector<std::string> all = errors_;
-  all.insert(all.end(), mistakes_.begin(), mistakes_.end());
-  return absl::InvalidArgumentError(absl::StrJoin(all, "\n"));
+  return absl::InvalidArgumentError(absl::StrJoin(errors_, "\n"));
 }
 
 ConfigSection::ConfigSection(const YAML::Node& node, absl::string_view path,
@@ -66,7 +47,6 @@ ConfigSection::ConfigSection(const YAML::Node& node, absl::string_view path,
 std::string ConfigSection::Text(const std::string& key) {
   const std::optional<std::string> value = Scalar(key);
   if (!Find(key)) Missing(key, "a string");
-  if (value.has_value() && value->empty()) AddError(key, "must not be empty");
   return value.value_or("");
 }
 
@@ -195,6 +175,20 @@ std::vector<ConfigSection> ConfigSection::SectionsAt(const std::string& key) {
   return sections;
 }
 
+std::vector<std::string> ConfigSection::TextsAt(const std::string& key) {
+  std::vector<std::string> texts;
+  const YAML::Node value = Find(key);
+  if (!value) return texts;
+  if (value.IsSequence()) {
+    for (const YAML::Node& item : value) {
+      if (item.IsScalar()) texts.push_back(item.Scalar());
+    }
+    if (texts.size() == value.size()) return texts;
+  }
+  AddError(key, "must be a list of strings, such as [a, b]");
+  return {};
+}
+
 std::vector<std::string> ConfigSection::Keys() const {
   std::vector<std::string> keys;
   for (const auto& entry : node_) {
@@ -232,15 +226,9 @@ void ConfigSection::RefuseOthers() {
 
 std::optional<std::string> ConfigSection::Scalar(const std::string& key) {
   std::optional<std::string> value = LiteralScalar(key);
-  if (value.has_value() && HasVariable(*value)) {
-    errors_->AddMistake(
-        Find(key).Mark(),
-        absl::StrCat(PathOf(key),
-                     " contains ${...}, $NAME, $(...) or {{...}}, which is not "
-                     "expanded; write the value itself, or generate the file "
-                     "with a tool such as envsubst"));
-  }
-  return value;
+  if (!value.has_value() || !HasPlaceholder(*value)) return value;
+  AddError(key, kPlaceholderError);
+  return std::nullopt;
 }
 
 std::optional<std::string> ConfigSection::LiteralScalar(
@@ -255,11 +243,17 @@ std::optional<std::string> ConfigSection::LiteralScalar(
   }
   // A quoted value has the tag "!".
   if (value.Tag().size() > 1 && value.Tag().front() == '!') {
-    errors_->AddMistake(
-        value.Mark(),
-        absl::StrCat(PathOf(key),
-                     " has a YAML tag such as !env, which is ignored; write "
-                     "the value itself, in quotes if it begins with !"));
+    AddError(key,
+             "has a YAML tag such as !env, which is not supported; write the "
+             "value itself, in quotes if it begins with !");
+    return std::nullopt;
+  }
+  // A template leaves this for a variable that is not set.
+  if (absl::StripAsciiWhitespace(value.Scalar()).empty()) {
+    AddError(key,
+             "must not be empty; give it a value, or remove the key if it is "
+             "optional");
+    return std::nullopt;
   }
   return value.Scalar();
 }

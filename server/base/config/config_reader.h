@@ -29,9 +29,6 @@ class ConfigErrors {
   // A warning does not make the file invalid.
   void AddWarning(const YAML::Mark& mark, absl::string_view what);
   const std::vector<std::string>& warnings() const { return warnings_; }
-  // Text that does not do what it seems to, but that a node starts with.
-  void AddMistake(const YAML::Mark& mark, absl::string_view what);
-  const std::vector<std::string>& mistakes() const { return mistakes_; }
 
  private:
   std::string Locate(const YAML::Mark& mark, absl::string_view what) const;
@@ -39,7 +36,6 @@ class ConfigErrors {
   const std::string source_;
   std::vector<std::string> errors_;
   std::vector<std::string> warnings_;
-  std::vector<std::string> mistakes_;
 };
 
 class ConfigSection {
@@ -48,7 +44,7 @@ class ConfigSection {
   ConfigSection(const YAML::Node& node, absl::string_view path,
                 ConfigErrors* errors);
 
-  std::string Text(const std::string& key);  // Must be there, not empty.
+  std::string Text(const std::string& key);  // Must be there.
   std::string TextOr(const std::string& key, absl::string_view fallback);
   // For a shell, which expands the variables in it. Empty: none.
   std::string Command(const std::string& key);
@@ -77,6 +73,7 @@ class ConfigSection {
   std::string AddressAt(const std::string& key);
   std::optional<ConfigSection> SectionAt(const std::string& key);
   std::vector<ConfigSection> SectionsAt(const std::string& key);
+  std::vector<std::string> TextsAt(const std::string& key);  // May be absent.
   // For a section whose keys are names that the user chose.
   bool Has(const std::string& key) { return bool(Find(key)); }
   std::vector<std::string> Keys() const;
@@ -87,7 +84,8 @@ class ConfigSection {
   void RefuseOthers();
 
  private:
-  // The value, if it is there and a scalar; notes an error if it is no scalar.
+  // The value, if it is there and usable. It notes an error for one that is no
+  // scalar, is empty, or has a tag or a placeholder.
   std::optional<std::string> Scalar(const std::string& key);
   std::optional<std::string> LiteralScalar(const std::string& key);
   std::string Resolve(const std::string& key, const std::string& text,

@@ -10,6 +10,7 @@
 #include "proto/common/text/help_formatter.h"
 #include "proto/common/text/time_text.h"
 #include "server/base/api/resource_names.h"
+#include "server/base/config/allowed_hosts.h"
 #include "server/base/config/endpoint_url.h"
 #include "server/base/config/machine_memory.h"
 #include "server/base/config/user_path.h"
@@ -106,6 +107,23 @@ void AddDevOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
       ->check(CLI::IsMember({"none", "kinesis"}));
 }
 
+void AddClientOptions(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
+  app.add_option("--allowed-host", flags->allowed_hosts,
+                 "Further host name under which clients are served without "
+                 "authentication, such as trireme.example.com or "
+                 "*.example.com. Repeat it for more")
+      ->type_name("NAME")
+      ->allow_extra_args(false)
+      ->needs(dev)
+      ->check([](const std::string& host) {
+        return std::string(IsHostPattern(host) ? "" : kHostPatternRule);
+      });
+  app.add_flag("--local-network-only", flags->local_network_only,
+               "Accept connections only from the subnets of this machine's or "
+               "container's own interfaces")
+      ->needs(dev);
+}
+
 void AddMemoryOption(CLI::App& app, CLI::Option* dev, DaemonFlags* flags) {
   static constexpr uint64_t kBytesMin = 3 * kMemoryBytesMin;
   flags->memory = std::max(DefaultMemoryBytes(), kBytesMin);
@@ -167,6 +185,7 @@ void AddRecoveryOptions(CLI::App& app, CLI::Option* config, CLI::Option* check,
           "empty data directory, and then start. Use it on all three nodes of "
           "a new cluster")
           ->transform(ExpandsPath(flags))
+          ->check(CheckNotEmpty)
           ->needs(config)
           ->excludes(check);
   CLI::Option* const run = add("--run", "NAME", flags->restore_run,
@@ -258,6 +277,7 @@ std::variant<DaemonFlags, int> ParseFlags(int argc, const char* const* argv,
       ->type_name("LEVEL")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}));
   AddDevOptions(app, dev, &flags);
+  AddClientOptions(app, dev, &flags);
   AddMemoryOption(app, dev, &flags);
   AddTierOptions(app, dev, &flags);
   AddRecoveryOptions(app, config, check, &flags);

@@ -68,6 +68,7 @@ struct HttpContext {
   HttpLimits limits;
   HttpService* service = nullptr;
   bool plaintext = true;
+  bool local_network_only = false;
   std::shared_ptr<BodyBudget> body_budget;
 
   // Thread-safe.

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "replication/transport/local_network.h"
 #include "server/base/config/address.h"
 #include "server/base/http/http_peer.h"
 #include "storage/base/logging.h"
@@ -106,6 +107,9 @@ void HttpListener::TellOfRefusal() {
 
 void HttpListener::OnAccepted(TcpSocket socket,
                               const std::shared_ptr<HttpLoop>& loop) {
+  if (context_->local_network_only &&
+      !IsFromLocalNetwork(socket.native_handle()))
+    return;
   // Too many: closed at once.
   const HttpLimits& limits = context_->limits;
   if (socket.native_handle() >= limits.descriptors_max ||

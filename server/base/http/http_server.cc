@@ -31,6 +31,7 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
   context->limits = options.limits;
   context->service = service;
   context->plaintext = options.plaintext || !options.tls.has_value();
+  context->local_network_only = options.local_network_only;
   context->body_budget =
       std::make_shared<BodyBudget>(options.limits.body_bytes_total_max);
   auto server = std::unique_ptr<HttpServer>(new HttpServer());

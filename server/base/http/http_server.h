@@ -27,6 +27,7 @@ struct HttpServerOptions {
   bool plaintext = true;                   // Beside TLS, on the same port.
   int threads = 2;  // Each with its share of the connections.
   std::string thread_name = "http";
+  bool local_network_only = false;  // See IsFromLocalNetwork.
   HttpLimits limits;
 };
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "storage/base/errors.h"
+#include "storage/base/status_macros.h"
 
 namespace trireme {
 namespace {
@@ -15,6 +16,7 @@ namespace {
 constexpr char kAuthorization[] = "authorization";
 constexpr char kTransportProperty[] = "transport_security_type";
 constexpr char kNameProperty[] = "x509_common_name";
+constexpr char kCertificateProperty[] = "x509_pem_cert";
 constexpr absl::string_view kScheme = "Bearer ";
 
 // Of "ipv4:127.0.0.1:7420" or "ipv6:%5B::1%5D:7420".
@@ -46,6 +48,23 @@ void HearOfCaller(const grpc::ServerContextBase& context, Caller* caller) {
   }
 }
 
+absl::Status CheckSiteOfCall(const Access& access,
+                             const grpc::ServerContextBase& context) {
+  const grpc::string_ref host = context.ExperimentalGetAuthority();
+  const auto found = context.client_metadata().find("origin");
+  const grpc::string_ref origin =
+      found == context.client_metadata().end() ? "" : found->second;
+  absl::Status allowed = access.CheckSite(
+      Port::kGrpc, {host.data(), host.size()}, {origin.data(), origin.size()});
+  if (allowed.ok()) return allowed;
+  // The operations port has checked the calls that it makes in this process,
+  // and a client certificate is authentication.
+  const bool is_exempt =
+      AddressOfPeer(context.peer()).empty() ||
+      !FirstProperty(*context.auth_context(), kCertificateProperty).empty();
+  return is_exempt ? absl::OkStatus() : allowed;
+}
+
 }  // namespace
 
 const ApiOperation& OperationOf(absl::string_view service,
@@ -70,6 +89,7 @@ absl::StatusOr<CallAccess> CallAccess::Begin(
   CallAccess access(authorizer, operation);
   Caller& caller = access.caller_;
   caller.request_id = id;
+  RETURN_IF_ERROR(CheckSiteOfCall(authorizer->access(), context));
   if (authorizer->IsOpenToAll()) return access;
   const auto proof = context.auth_context();
   caller.address = AddressOfPeer(context.peer());

@@ -22,6 +22,16 @@ std::string Refusal(const std::string& text) {
   return std::string(keys.status().message());
 }
 
+TEST(AccessKeysTest, APlaceholderIsNoSecret) {
+  for (const char* secret :
+       {"${ROOT_SECRET}", "$ROOT_SECRET", "\"$ROOT_SECRET\"",
+        "{{ root_secret }}", "$(cat secret)"}) {
+    EXPECT_THAT(Refusal(absl::StrCat("# ${A}\nROOT ", secret, "\r\n")),
+                HasSubstr("keys.txt:2: the key contains a placeholder"));
+  }
+  EXPECT_TRUE(AccessKeys::Parse("ROOT pa$$w0rd{}", "keys.txt").ok());
+}
+
 TEST(AccessKeysTest, AreReadFromLines) {
   const auto keys = AccessKeys::Parse(
       absl::StrCat("# The producers.\n\n  ", kId, "\t", kSecret,

@@ -162,6 +162,16 @@ def handle(event):
   EXPECT_EQ(Invoke("").response, "HTTP/1.1 100");
 }
 
+TEST_F(FunctionPoolTest, ARequestOfAWebPageIsRejected) {
+  Start();
+  for (const std::string header : {"'Host': 'other.test'", "'Origin': 'null'",
+                                   "'Sec-Fetch-Site': 'cross-site'"}) {
+    EXPECT_EQ(
+        Invoke("post('response', 'no', headers={" + header + "})").response,
+        "403");
+  }
+}
+
 TEST_F(FunctionPoolTest, AResponseForAnotherRequestIsRejected) {
   Start();
   const std::string old = Invoke("1").request_id;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "server/base/config/address.h"
@@ -69,31 +70,82 @@ TEST(ConfigTest, ThreadsFollowTheCoresAndTheMemoryUnlessTheyAreSet) {
               HasSubstr("threads.http"));
 }
 
-TEST(ConfigTest, TextThatIsIgnoredOrNotExpandedIsAMistake) {
-  const auto mistakes_of = [](absl::string_view before,
-                              absl::string_view after) {
-    return ParseNodeConfig(absl::StrCat(before, kGood, after), "a.yaml")
-        .value()
-        .mistakes;
-  };
-  using ::testing::ElementsAre;
-  EXPECT_THAT(mistakes_of("", "---\naccess_keys: /keys\n"),
-              ElementsAre(HasSubstr("a.yaml:11: everything after the `---`")));
-  EXPECT_THAT(mistakes_of("", "---\n[}"), ElementsAre(HasSubstr("is ignored")));
-  for (const char* value :
-       {"${SECRET}", "$SECRET", "$(cat secret)", "'{{ secret }}'"}) {
-    EXPECT_THAT(
-        mistakes_of("", absl::StrCat("iterator_secret: ", value)),
-        ElementsAre(HasSubstr("a.yaml:10: iterator_secret contains ${")));
+TEST(ConfigTest, TextThatWouldBeIgnoredIsAnError) {
+  const std::string good = kGood;
+  const std::string keys = "access_keys: /keys\n";
+  EXPECT_THAT(ErrorOf(good + "---\n" + keys),
+              HasSubstr("a.yaml:11: a second YAML document"));
+  const std::string indented =
+      " " + absl::StrReplaceAll(good, {{"\n", "\n "}}) + "\n";
+  for (const std::string& before :
+       {good + "...\n", good + "---\n---\n", good + "--- ", indented})
+    EXPECT_THAT(ErrorOf(before + keys), HasSubstr("a second YAML document"));
+  EXPECT_THAT(ErrorOf(good + "---\n[}"), HasSubstr("not valid YAML"));
+  EXPECT_THAT(ErrorOf(","), HasSubstr("a.yaml"));
+  for (const char* quote : {"'", "\""}) {
+    EXPECT_THAT(ErrorOf(good + "iterator_secret: " + quote + "a\n" + keys),
+                HasSubstr("a quote is never closed"));
   }
-  EXPECT_THAT(mistakes_of("", "iterator_secret: !env SECRET"),
-              ElementsAre(HasSubstr("iterator_secret has a YAML tag")));
-  for (const char* value : {"'!env SECRET'", "!!str 1234"})
-    EXPECT_THAT(mistakes_of("", absl::StrCat("iterator_secret: ", value)),
-                ElementsAre());
-  EXPECT_THAT(mistakes_of("# A comment\n---\n",
-                          "master_keys_command: cat ${KEYS}\n---\n# Another\n"),
-              ElementsAre());
+  EXPECT_THAT(ErrorOf(good + "%" + keys), HasSubstr("a.yaml:10: unknown YAML"));
+  EXPECT_EQ(ErrorOf("# A comment\n---\n" + good + "---\n# Another\n"),
+            "no error");
+}
+
+TEST(ConfigTest, AFileMayHaveAnyLineEndsAndAByteOrderMark) {
+  const std::string text = absl::StrCat(kGood, "# Keys\naccess_keys: /keys\n");
+  const std::string windows = absl::StrReplaceAll(text, {{"\n", "\r\n"}});
+  std::string utf16 = "\xFF\xFE";
+  for (const char c : windows) utf16 += {c, '\0'};
+  for (const std::string& saved : {windows, "\xEF\xBB\xBF" + windows, utf16,
+                                   Replace(text, "Keys\n", "Keys\r")}) {
+    const auto config = ParseNodeConfig(saved, "a.yaml");
+    ASSERT_TRUE(config.ok()) << config.status();
+    EXPECT_EQ(config->access_keys, "/keys");
+  }
+}
+
+TEST(ConfigTest, APlaceholderIsAnError) {
+  const auto error_of = [](absl::string_view secret) {
+    return ErrorOf(absl::StrCat(kGood, "iterator_secret: ", secret));
+  };
+  for (const char* value :
+       {"${SECRET}", "a-${SECRET:-b}", "$SECRET", "$secret", "$(cat secret)",
+        "a-$(B)", "'{{ secret }}'", "'%SECRET%'", "<secret>"}) {
+    EXPECT_THAT(error_of(value),
+                HasSubstr("a.yaml:10: iterator_secret contains a placeholder"));
+  }
+  EXPECT_THAT(error_of("!env SECRET"), HasSubstr("has a YAML tag"));
+  for (const char* value : {"'!env SECRET'", "!!str 1234", "pa$$w0rd", "$a+b"})
+    EXPECT_EQ(error_of(value), "no error");
+  EXPECT_EQ(ErrorOf(absl::StrCat(kGood, "master_keys_command: cat ${KEYS}")),
+            "no error");
+}
+
+TEST(ConfigTest, AnEmptyValueIsAnError) {
+  for (const char* setting :
+       {"access_keys: @", "master_keys: @", "master_keys_command: @",
+        "iterator_secret: @", "audit_log: @", "tier: @", "insecure: @",
+        "tls: {certificate: a, key: b, ca: @}",
+        "kinesis: {listen: 'localhost:1', access_keys: @}"}) {
+    const auto error_of = [&](const char* value) {
+      return ErrorOf(kGood + Replace(setting, "@", value));
+    };
+    EXPECT_THAT(error_of("''"), HasSubstr("must not be empty")) << setting;
+    EXPECT_THAT(error_of("' '"), HasSubstr("must not be empty")) << setting;
+    EXPECT_THAT(error_of("null"), HasSubstr("has no value")) << setting;
+  }
+}
+
+TEST(ConfigTest, AllowedHostsAreAListOfNames) {
+  const auto error_of = [](absl::string_view value) {
+    return ErrorOf(absl::StrCat(kGood, "allowed_hosts: ", value));
+  };
+  EXPECT_EQ(error_of("[a.example.com, '*.example.com']"), "no error");
+  for (const char* value :
+       {"['*']", "['']", "['a.test:80']", "['${HOST}']", "['http://a.test']"})
+    EXPECT_THAT(error_of(value), HasSubstr("must be a host name")) << value;
+  for (const char* value : {"a.test", "[[a.test]]", ""})
+    EXPECT_THAT(error_of(value), HasSubstr("must be a list")) << value;
 }
 
 TEST(ConfigTest, AMinimalFileGetsTheDefaults) {
