@@ -228,7 +228,7 @@ absl::Status StreamRestore::Create(const RestoreRequest& request) {
 }
 
 absl::Status StreamRestore::RestoreRecords(NextChunk next_chunk) {
-  if (IsEncrypted(*kept_)) RETURN_IF_ERROR(EnsureKey());
+  if (IsEncrypted(*kept_)) RETURN_IF_ERROR(AwaitKey().status());
   std::set<GroupId> groups;
   for (const Shard& shard : kept_->shards) {
     for (const Extent& extent : shard.Extents()) groups.insert(extent.group);

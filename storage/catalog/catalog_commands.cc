@@ -82,7 +82,8 @@ CatalogDecision Create(const CatalogState& state,
     stream->warm = WarmThroughput{command.warm_mibps(), 0};
   }
   stream->kms_key_id = command.key_id();
-  if (IsEncrypted(*stream)) stream->compresses_encrypted = command.compresses();
+  if (!command.key_id().empty())
+    stream->compresses_encrypted = command.compresses();
   if (absl::Status fits = CheckModeSettings(*stream); !fits.ok())
     return Refuse(fits);
   const std::vector<GroupId> groups = PlacesOf(state).TakeForStream(
