@@ -179,7 +179,7 @@ TEST_F(ReclaimerTest, TheOldVersionOfARowIsGoneAfterADay) {
   command.mutable_activate_stream()->set_stream_id(1);
   replica_.Command(0, command, now_);
   Settle();
-  command.mutable_delete_stream()->set_stream_id(1);
+  command.mutable_delete_stream()->set_name("to-be-forgotten");
   ASSERT_OK(replica_.Command(0, command, now_).status);
   command.mutable_remove_stream()->set_stream_id(1);
   ASSERT_OK(replica_.Command(0, command, now_).status);

@@ -152,11 +152,13 @@ TEST_F(CompressedStreamTest, AKeyIsRenewedAfterTooManyUses) {
     node_.Advance(DataKeys::kRest);
   }
   ASSERT_OK(node_.Put("s", "k", "renews"));
+  EXPECT_EQ(KeyCount(), 2U);
+  ASSERT_OK(node_.Put("s", "k", "while the new key rests"));
   EXPECT_EQ(KeyOfLastPut(), 1U);
   node_.Advance(DataKeys::kRest);
   ASSERT_OK(node_.Put("s", "k", "new"));
   EXPECT_EQ(KeyOfLastPut(), 2U);
-  EXPECT_EQ(ReadAll().size(), 10U);
+  EXPECT_EQ(ReadAll().size(), 11U);
 }
 
 TEST_F(CompressedStreamTest, NoPutUsesAKeyThatOtherNodesHaveExhausted) {
