@@ -70,7 +70,10 @@ RESOURCES = {
     "kStream": "the stream",
     "kListedStream": "the stream",
     "kIteratorStream": "the iterator's stream",
-    "kWorkerStream": "the worker's stream",
+    "kGroup": "the [consumer group](policies.md#consumer-groups)",
+    "kWorkerGroup": "the worker's [consumer group](policies.md#consumer-groups)",
+    "kDescribedGroup": "the [consumer group](policies.md#consumer-groups) if the "
+    "request names one, or else on the stream",
     "kConsumer": "the consumer",
     "kSubscription": "the consumer, or on the stream if the request has no consumer",
     "kResourceArn": "the resource",
