@@ -1,11 +1,8 @@
 """docs/reference/grpc-api.md, from the public protos and their comments.
 
-The comment above a declaration describes it, in Markdown. [Name] links to a message
-or a call, and other links start with docs/.
-
-The declarations of the first release are described in grpc/NAME.toml instead. It has
-a table for each service, message and enum, whose keys are the RPCs, fields or values.
-The key "_" describes the table's own subject. Add nothing to those files.
+The comment above a declaration, or at the end of its line, describes it in Markdown.
+[Name] links to a message or a call, and other links start with docs/. Every
+declaration needs a comment, except a request or a response, which its call describes.
 """
 
 import codecs
@@ -15,13 +12,11 @@ import pathlib
 import re
 import subprocess
 import textwrap
-import tomllib
 from collections.abc import Iterator
 
 from markdown import NOTICE, table
 
-HERE = pathlib.Path(__file__).resolve().parent
-TOP = HERE.parents[2]
+TOP = pathlib.Path(__file__).resolve().parents[3]
 PACKAGE = ".trireme.v1."
 
 INTRODUCTION = """\
@@ -146,7 +141,7 @@ def read_protos() -> dict[str, Descriptor]:
 
 
 def attach_comments(file: Descriptor) -> None:
-    """Gives each declaration of the file the comment above it, as "comment"."""
+    """Gives each declaration of the file its comment, as "comment"."""
     for location in file.children["source_code_info"][0].children["location"]:
         path = [int(step) for step in location.values["path"]]
         kind, declaration = "file", file
@@ -155,7 +150,10 @@ def attach_comments(file: Descriptor) -> None:
                 break
             declaration = declaration.children[kind][index]
         if kind and len(path) % 2 == 0:
-            declaration.values["comment"] = location.values["leading_comments"]
+            declaration.values["comment"] = (
+                location.values["leading_comments"]
+                + location.values["trailing_comments"]
+            )
 
 
 def types_of(scope: Descriptor, prefix: str = "") -> Iterator[tuple[str, Descriptor]]:
@@ -217,51 +215,12 @@ def comment_text(declaration: Descriptor) -> str:
     return text.replace("](docs/", "](../")
 
 
-class Descriptions:
-    """Notes which descriptions are missing, and which are never used."""
-
-    def __init__(self) -> None:
-        self.texts: dict[tuple[str, ...], str] = {}
-        for path in (HERE / "grpc").glob("*.toml"):
-            for subject, members in tomllib.loads(path.read_text()).items():
-                for member, text in members.items():
-                    self.texts[path.stem, subject, member] = " ".join(text.split())
-        self.unused = set(self.texts)
-        self.missing: list[tuple[str, str, str]] = []
-
-    def take(self, *key: str) -> str:
-        self.unused.discard(key)
-        return self.texts.get(key, "")
-
-    def get(self, file: str, subject: str, member: str, declaration: Descriptor) -> str:
-        text = self.take(file, subject, member) or comment_text(declaration)
-        if not text and (HERE / f"grpc/{file}.toml").exists():
-            common = "requests" if subject.endswith("Request") else "others"
-            text = self.take("common", common, member)
-        belongs_to_a_call = member == "_" and subject.endswith(("Request", "Response"))
-        if not text and not belongs_to_a_call:
-            self.missing.append((file, subject, member))
-        return text
-
-    def check(self) -> None:
-        problems = [
-            f"{file}.{extension}: [{subject}] {member} {problem}"
-            for extension, problem, keys in (
-                ("proto", "needs a comment above it", self.missing),
-                ("toml", "is not in the protos; remove it", sorted(self.unused)),
-            )
-            for file, subject, member in keys
-        ]
-        if problems:
-            raise ValueError("\n".join(problems))
-
-
 class Reference:
     def __init__(self) -> None:
         self.files = read_protos()
         if set(self.files) != set(SECTIONS):
             raise ValueError(f"SECTIONS must list exactly {sorted(self.files)}")
-        self.descriptions = Descriptions()
+        self.undescribed: list[str] = []
         self.types = {
             name: (file, descriptor)
             for file, proto in self.files.items()
@@ -270,6 +229,14 @@ class Reference:
         self.unwritten = {
             name for name, (_, one) in self.types.items() if not is_map_entry(one)
         }
+
+    def describe(self, file: str, declaration: Descriptor, scope: str = "") -> str:
+        """Returns the declaration's comment, and notes if it has none."""
+        text = comment_text(declaration)
+        if not text:
+            name = f"{scope}.{declaration['name']}".lstrip(".")
+            self.undescribed.append(f"{file}.proto: {name} needs a comment")
+        return text
 
     def type_of(self, field: Descriptor) -> str:
         name = field["type_name"].removeprefix(PACKAGE)
@@ -292,12 +259,11 @@ class Reference:
             return
         self.unwritten.remove(name)
         file, descriptor = self.types[name]
-        describe = self.descriptions.get
         yield f"#### {name}"
-        if text := describe(file, name, "_", descriptor):
-            yield wrap(text)
+        if comment_text(descriptor) or not name.endswith(("Request", "Response")):
+            yield wrap(self.describe(file, descriptor))
         rows = [
-            (f"`{one['name']}`", one["number"], describe(file, name, one["name"], one))
+            (f"`{one['name']}`", one["number"], self.describe(file, one, name))
             for one in descriptor.children["value"]
         ]
         if rows:
@@ -309,14 +275,14 @@ class Reference:
             if field["oneof_index"] and not field["proto3_optional"]:
                 oneof = descriptor.children["oneof_decl"][int(field["oneof_index"])]
                 kind += f", in the oneof `{oneof['name']}`"
-            text = describe(file, name, field["name"], field)
+            text = self.describe(file, field, name)
             fields.append((f"`{field['name']}`", field["number"], kind, text))
         header = ("Field", "Number", "Type", "Description")
         yield table(header, fields) if fields else "This message has no fields."
 
     def rpc_blocks(self, file: str, service: str, rpc: Descriptor) -> Iterator[str]:
         yield f"### {rpc['name']}"
-        yield wrap(self.descriptions.get(file, service, rpc["name"], rpc))
+        yield wrap(self.describe(file, rpc, service))
         request = rpc["input_type"].removeprefix(PACKAGE)
         response = rpc["output_type"].removeprefix(PACKAGE)
         sent = "a stream of " if rpc["client_streaming"] else ""
@@ -332,7 +298,7 @@ class Reference:
     def section_blocks(self, file: str) -> Iterator[str]:
         yield f"## {SECTIONS[file]}"
         for service in self.files[file].children["service"]:
-            yield wrap(self.descriptions.get(file, service["name"], "_", service))
+            yield wrap(self.describe(file, service))
             for rpc in service.children["method"]:
                 yield from self.rpc_blocks(file, service["name"], rpc)
         if names := [name for name in self.unwritten if self.types[name][0] == file]:
@@ -354,7 +320,8 @@ def page() -> str:
     blocks = [NOTICE, "# gRPC API reference", INTRODUCTION, reference.contents()]
     for file in SECTIONS:
         blocks += reference.section_blocks(file)
-    reference.descriptions.check()
+    if reference.undescribed:
+        raise ValueError("\n".join(reference.undescribed))
     anchors = collections.Counter(anchor(one) for one in blocks if one.startswith("#"))
     if repeated := [name for name, count in anchors.items() if count > 1]:
         raise ValueError(f"links to these headings would be ambiguous: {repeated}")
