@@ -53,8 +53,7 @@ type AccessClient interface {
 	// Creates or replaces a role. The holder of a trusted OpenID Connect token
 	// can get [temporary
 	// credentials](docs/operate/security.md#temporary-credentials) for it. The
-	// call fails with `ResourceInUseException` if a user has the name, or while a
-	// node runs an older release.
+	// call fails with `ResourceInUseException` if a user has the name.
 	PutRole(ctx context.Context, in *PutRoleRequest, opts ...grpc.CallOption) (*PutRoleResponse, error)
 	// Creates an access key. Only this response ever contains the secret. A user
 	// can have several keys, so that you can rotate them without an outage.
@@ -200,8 +199,7 @@ type AccessServer interface {
 	// Creates or replaces a role. The holder of a trusted OpenID Connect token
 	// can get [temporary
 	// credentials](docs/operate/security.md#temporary-credentials) for it. The
-	// call fails with `ResourceInUseException` if a user has the name, or while a
-	// node runs an older release.
+	// call fails with `ResourceInUseException` if a user has the name.
 	PutRole(context.Context, *PutRoleRequest) (*PutRoleResponse, error)
 	// Creates an access key. Only this response ever contains the secret. A user
 	// can have several keys, so that you can rotate them without an outage.

@@ -37,7 +37,7 @@ const (
 //
 // Provides the read-only views behind the [console](docs/guides/console.md).
 // Its calls do not count as reads in the metrics, and do not use a shard's read
-// quota. A node below format level 3 returns `UNIMPLEMENTED`.
+// quota.
 type InspectionClient interface {
 	// Lists the streams, readers, queues and channels that the caller may
 	// describe. A stream needs `kinesis:DescribeStreamSummary` or
@@ -149,7 +149,7 @@ func (c *inspectionClient) ReadRejectedRecords(ctx context.Context, in *ReadReje
 //
 // Provides the read-only views behind the [console](docs/guides/console.md).
 // Its calls do not count as reads in the metrics, and do not use a shard's read
-// quota. A node below format level 3 returns `UNIMPLEMENTED`.
+// quota.
 type InspectionServer interface {
 	// Lists the streams, readers, queues and channels that the caller may
 	// describe. A stream needs `kinesis:DescribeStreamSummary` or

@@ -642,8 +642,7 @@ type DescribeQueueResponse struct {
 	Queue *Queue `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
 	// With `include_backlog`, the backlog if it is known.
 	Backlog *QueueBacklog `protobuf:"bytes,2,opt,name=backlog,proto3" json:"backlog,omitempty"`
-	// With `include_backlog`, why the backlog is unknown. A node below format
-	// level 3 sets neither field.
+	// With `include_backlog`, why the backlog is unknown.
 	BacklogError  string `protobuf:"bytes,3,opt,name=backlog_error,json=backlogError,proto3" json:"backlog_error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -104,8 +104,7 @@ class AccessServicer(object):
         """Creates or replaces a role. The holder of a trusted OpenID Connect token
         can get [temporary
         credentials](docs/operate/security.md#temporary-credentials) for it. The
-        call fails with `ResourceInUseException` if a user has the name, or while a
-        node runs an older release.
+        call fails with `ResourceInUseException` if a user has the name.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -6,7 +6,11 @@ from trireme.v1 import cluster_pb2 as trireme_dot_v1_dot_cluster__pb2
 
 
 class ClusterStub(object):
-    """Missing associated documentation comment in .proto file."""
+    """Monitors and operates the cluster. Here, a group is a replication group, and
+    group 0 is the meta group. The `trireme` command wraps these calls, and is
+    the easier way to make [backups](docs/operate/backups.md) and to
+    [scale](docs/operate/scaling.md).
+    """
 
     def __init__(self, channel):
         """Constructor.
@@ -87,11 +91,15 @@ class ClusterStub(object):
 
 
 class ClusterServicer(object):
-    """Missing associated documentation comment in .proto file."""
+    """Monitors and operates the cluster. Here, a group is a replication group, and
+    group 0 is the meta group. The `trireme` command wraps these calls, and is
+    the easier way to make [backups](docs/operate/backups.md) and to
+    [scale](docs/operate/scaling.md).
+    """
 
     def GetClusterStatus(self, request, context):
-        """What the asked node knows of every node and replication group: itself at
-        this moment, the others as of their last report (about one a second).
+        """Returns what the node that you call knows about all nodes and replication
+        groups. The other nodes report to it about once a second.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -158,9 +166,8 @@ class ClusterServicer(object):
     def BalanceGroups(self, request, context):
         """Moves busy shards to replication groups with less load, and responds when
         it has finished. Existing records stay where they are, and clients are not
-        affected. It fails with `ResourceInUseException` below format level 2. A
-        requested move fails with `InvalidArgumentException` if its shard is closed
-        or already in that group, or if the group does not exist.
+        affected. A requested move fails with `InvalidArgumentException` if its
+        shard is closed or already in that group, or if the group does not exist.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -169,7 +176,7 @@ class ClusterServicer(object):
     def AddGroups(self, request, context):
         """Adds replication groups. New shards are placed in them, and BalanceGroups
         can move existing shards there. It fails with `ResourceInUseException`
-        while a node is unreachable or below format level 2.
+        while a node is unreachable.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -187,8 +194,7 @@ class ClusterServicer(object):
     def DrainCell(self, request, context):
         """Stops placing shards in a cell, so that BalanceGroups moves its shards
         elsewhere. Their existing records are read from the cell until they expire.
-        The first cell cannot be drained. It fails with `ResourceInUseException`
-        below format level 2.
+        The first cell cannot be drained.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -304,7 +310,11 @@ def add_ClusterServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Cluster(object):
-    """Missing associated documentation comment in .proto file."""
+    """Monitors and operates the cluster. Here, a group is a replication group, and
+    group 0 is the meta group. The `trireme` command wraps these calls, and is
+    the easier way to make [backups](docs/operate/backups.md) and to
+    [scale](docs/operate/scaling.md).
+    """
 
     @staticmethod
     def GetClusterStatus(request,

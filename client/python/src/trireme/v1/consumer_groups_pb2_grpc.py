@@ -6,7 +6,11 @@ from trireme.v1 import consumer_groups_pb2 as trireme_dot_v1_dot_consumer__group
 
 
 class ConsumerGroupsStub(object):
-    """Missing associated documentation comment in .proto file."""
+    """Shares a stream's shards among the workers of a [consumer
+    group](docs/guides/consumer-groups.md). The cluster balances the leases by
+    their number and read rate, with as few moves as possible. The gRPC guide
+    explains [the protocol](docs/guides/grpc.md#write-a-consumer-group-worker).
+    """
 
     def __init__(self, channel):
         """Constructor.
@@ -72,84 +76,89 @@ class ConsumerGroupsStub(object):
 
 
 class ConsumerGroupsServicer(object):
-    """Missing associated documentation comment in .proto file."""
+    """Shares a stream's shards among the workers of a [consumer
+    group](docs/guides/consumer-groups.md). The cluster balances the leases by
+    their number and read rate, with as few moves as possible. The gRPC guide
+    explains [the protocol](docs/guides/grpc.md#write-a-consumer-group-worker).
+    """
 
     def JoinConsumerGroup(self, request, context):
-        """Adds a worker; the group too, when the stream has none of that name. A
-        worker of the same id is replaced: its leases are the new one's at once.
-        Errors: ResourceNotFoundException, ValidationException,
-        InvalidArgumentException, LimitExceededException (100 groups a stream,
-        10,000 workers a group), ResourceInUseException while the stream is being
-        created or deleted.
+        """Adds a worker to a group, and creates the group if necessary. If the group
+        has a worker with the same ID, the new one replaces it and gets its leases
+        immediately. The call fails with `ResourceInUseException` while the stream
+        is being created or deleted, and with `LimitExceededException` beyond 100
+        groups for a stream or 10,000 workers for a group.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Heartbeat(self, request, context):
-        """Says that the worker lives, for all of its leases, and is answered with
-        those. It may work until the group's lease_duration_ms have passed since it
-        sent the last heartbeat that was answered; not longer. Send one every third
-        of that.
+        """Renews all of a worker's leases, and returns them. Send it at least every
+        third of the lease duration. The leases are valid for that duration from
+        when you sent the request. After `WorkerExpiredException`, the worker owns
+        nothing and may join again. After `WorkerReplacedException`, another
+        process has its ID, and it must stop.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Checkpoint(self, request, context):
-        """How far leases are processed. A checkpoint at SHARD_END gives the lease up,
-        and makes those of the shard's children whose parents are all at their
-        ends. Each lease has its own result; the others stand. A shard id or a
-        position that is malformed refuses the whole call.
+        """Stores how far shards have been processed. Each checkpoint succeeds or
+        fails separately, but a malformed shard ID or position fails the whole
+        call. A checkpoint at `SHARD_END` ends the lease, and creates leases for
+        the children whose parents have all ended.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReleaseLeases(self, request, context):
-        """Gives leases up: those that are to be handed off go to the next worker,
-        the others to whom the cluster picks.
+        """Gives up leases. A lease that is being handed off goes to its next owner,
+        and the cluster assigns the others.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def LeaveConsumerGroup(self, request, context):
-        """Ends the worker. Its leases go to whom they were to be handed off to; the
-        others are free at once.
+        """Removes a worker from its group, and releases all its leases as
+        ReleaseLeases does.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def AssignLeases(self, request, context):
-        """Has leases handed off to workers of the caller's choice. The cluster moves
-        them again when that balances the group. A free lease changes at once; one
-        that changed meanwhile stays as it is. Errors: ResourceNotFoundException
-        (group, shard, worker), InvalidArgumentException (the shard has no lease,
-        or is read to its end).
+        """Hands leases off to workers of your choice. A free lease moves immediately,
+        and one that changes during the call stays where it is. The cluster may
+        move the leases again to balance the group. The call fails with
+        `ResourceNotFoundException` for an unknown shard or worker, and with
+        `InvalidArgumentException` if a shard is waiting for its parents or has
+        ended.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListConsumerGroups(self, request, context):
-        """The groups of a stream, by name.
+        """Lists a stream's consumer groups.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DescribeConsumerGroup(self, request, context):
-        """A group, its workers, and its leases by shard, with how far each is behind.
+        """Returns a group's settings, workers, leases and lag.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ResetConsumerGroup(self, request, context):
-        """Lets a group begin anew. Errors: ResourceInUseException while it has
-        workers.
+        """Discards all of a group's checkpoints, and restarts it at a new position.
+        It fails with `ResourceInUseException` while the group has workers.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -158,17 +167,18 @@ class ConsumerGroupsServicer(object):
     def ResetConsumerGroupShard(self, request, context):
         """Moves one shard's checkpoint backward or forward, and discards its pending
         checkpoint. It fails with `ResourceInUseException` while the group has
-        workers or the cluster is below format level 3. It fails with
-        `InvalidArgumentException` if the sequence number belongs to another shard,
-        has expired or is after the newest record, if the group has not finished
-        the shard's parents, or if `include_children` is needed.
+        workers. It fails with `InvalidArgumentException` if the sequence number
+        belongs to another shard, has expired or is after the newest record, if the
+        group has not finished the shard's parents, or if `include_children` is
+        needed.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteConsumerGroup(self, request, context):
-        """Errors: ResourceInUseException while it has workers.
+        """Deletes a group and its checkpoints. It fails with `ResourceInUseException`
+        while the group has workers.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -240,7 +250,11 @@ def add_ConsumerGroupsServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class ConsumerGroups(object):
-    """Missing associated documentation comment in .proto file."""
+    """Shares a stream's shards among the workers of a [consumer
+    group](docs/guides/consumer-groups.md). The cluster balances the leases by
+    their number and read rate, with as few moves as possible. The gRPC guide
+    explains [the protocol](docs/guides/grpc.md#write-a-consumer-group-worker).
+    """
 
     @staticmethod
     def JoinConsumerGroup(request,

@@ -8,7 +8,7 @@ from trireme.v1 import inspection_pb2 as trireme_dot_v1_dot_inspection__pb2
 class InspectionStub(object):
     """Provides the read-only views behind the [console](docs/guides/console.md).
     Its calls do not count as reads in the metrics, and do not use a shard's read
-    quota. A node below format level 3 returns `UNIMPLEMENTED`.
+    quota.
     """
 
     def __init__(self, channel):
@@ -57,7 +57,7 @@ class InspectionStub(object):
 class InspectionServicer(object):
     """Provides the read-only views behind the [console](docs/guides/console.md).
     Its calls do not count as reads in the metrics, and do not use a shard's read
-    quota. A node below format level 3 returns `UNIMPLEMENTED`.
+    quota.
     """
 
     def ListAccessibleResources(self, request, context):
@@ -167,7 +167,7 @@ def add_InspectionServicer_to_server(servicer, server):
 class Inspection(object):
     """Provides the read-only views behind the [console](docs/guides/console.md).
     Its calls do not count as reads in the metrics, and do not use a shard's read
-    quota. A node below format level 3 returns `UNIMPLEMENTED`.
+    quota.
     """
 
     @staticmethod

@@ -6,7 +6,8 @@ from trireme.v1 import records_pb2 as trireme_dot_v1_dot_records__pb2
 
 
 class RecordsStub(object):
-    """Missing associated documentation comment in .proto file."""
+    """Writes, reads and subscribes to records.
+    """
 
     def __init__(self, channel):
         """Constructor.
@@ -52,31 +53,35 @@ class RecordsStub(object):
 
 
 class RecordsServicer(object):
-    """Missing associated documentation comment in .proto file."""
+    """Writes, reads and subscribes to records.
+    """
 
     def PutRecord(self, request, context):
-        """Writes one record. Answered once two zones have it on disk.
+        """Writes one record, and responds once it is
+        [durable](docs/reference/guarantees.md#promises) in two zones. With a
+        [Producer], the call is safe to repeat.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PutRecords(self, request, context):
-        """Writes up to 500 records, 10 MiB in all, keys included. Records succeed or
-        fail one by one; a malformed record fails the whole call and writes
-        nothing. Records of one call to one shard keep their order.
+        """Writes up to 500 records, or 5,000 with `batches`, with a total of 10 MiB
+        including their keys. If any record is malformed or too large, the call
+        fails and writes nothing. Otherwise each record succeeds or fails
+        separately, so check every result. The records that are written to one
+        shard keep their order.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PutRecordsStream(self, request_iterator, context):
-        """PutRecords without waiting for each answer: the n-th response answers the
-        n-th request. Requests to one shard are written in the order they were
-        sent; a record that fails (see its error_code) is not written later, but
-        those after it may be. A malformed request ends the stream with its error,
-        after the answers of the requests before it. The server stops reading while
-        more than 16 MiB of one stream is unanswered.
+        """Pipelines PutRecords requests. Responses come in the order of the requests,
+        and requests for one shard are written in that order. A record that fails
+        is not written later, but the records after it may be. A malformed request
+        ends the call with its error, after the responses to the earlier requests.
+        The node stops reading while 16 MiB or 1,024 requests have no response.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -86,42 +91,38 @@ class RecordsServicer(object):
         """Frees what the shards remember of a [Producer] whose ID you will never use
         again. Call it only if each of the producer's requests has had a response,
         because the shards then reject a delayed request for only 10 minutes. It is
-        optional and safe to repeat. Until all nodes are upgraded, it fails with
-        `ResourceInUseException`.
+        optional and safe to repeat. It fails with `ResourceInUseException` until
+        all nodes run release 0.5.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetShardIterator(self, request, context):
-        """A position in a shard, for GetRecords. Valid for 300 seconds.
+        """Returns an iterator, which is a position in a shard for GetRecords. A
+        position before the trim horizon means the trim horizon.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetRecords(self, request, context):
-        """Records from an iterator's position on, oldest first: up to `limit`
-        records or 10 MiB. The same iterator may be used again and gives the same
-        records again.
+        """Returns records from an iterator's position, oldest first. You can use an
+        iterator again to get the same records. After 300 seconds, it fails with
+        `ExpiredIteratorException`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SubscribeToShard(self, request, context):
-        """Pushes a shard's records as they are committed, from a starting position
-        on. An event without records comes at least every 5 seconds. The call ends
-        with OK at a closed shard's end, after the event that names its children,
-        and after 5 minutes: subscribe again AFTER_SEQUENCE_NUMBER of the last
-        continuation_sequence_number.
-
-        By consumer_arn one subscription a consumer and shard is active at a time,
-        over the whole cluster: another within 5 seconds of a successful one is
-        refused with ResourceInUseException; a later one takes over, and the older
-        ends with ResourceInUseException. It ends with ResourceNotFoundException
-        when the consumer is deregistered. By stream, which is beyond Kinesis, any
-        number of subscriptions are active.
+        """Pushes a shard's records as they are committed. An event comes at least
+        every 5 seconds. The call ends with `OK` after 5 minutes, or after the last
+        event of a closed shard. Any number of subscriptions without a
+        `consumer_arn` can follow a shard. A registered consumer has one
+        subscription for each shard in the whole cluster: a second one within 5
+        seconds fails with `ResourceInUseException`, even if the first has ended,
+        and a later one takes over and ends the first with that error.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -173,7 +174,8 @@ def add_RecordsServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Records(object):
-    """Missing associated documentation comment in .proto file."""
+    """Writes, reads and subscribes to records.
+    """
 
     @staticmethod
     def PutRecord(request,

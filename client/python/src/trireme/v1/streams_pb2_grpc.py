@@ -7,7 +7,13 @@ from trireme.v1 import streams_pb2 as trireme_dot_v1_dot_streams__pb2
 
 
 class StreamsStub(object):
-    """Missing associated documentation comment in .proto file."""
+    """Manages streams, shards, registered consumers, tags and resource policies.
+    Most changes need an `ACTIVE` stream, or fail with `ResourceInUseException`.
+    A change of shards, mode, warm throughput, retention period or encryption
+    makes it `UPDATING`, so poll DescribeStreamSummary until it is `ACTIVE`.
+    Reads and writes continue meanwhile. If a request identifies a stream or a
+    consumer in several ways, they must agree.
+    """
 
     def __init__(self, channel):
         """Constructor.
@@ -213,311 +219,321 @@ class StreamsStub(object):
 
 
 class StreamsServicer(object):
-    """Missing associated documentation comment in .proto file."""
+    """Manages streams, shards, registered consumers, tags and resource policies.
+    Most changes need an `ACTIVE` stream, or fail with `ResourceInUseException`.
+    A change of shards, mode, warm throughput, retention period or encryption
+    makes it `UPDATING`, so poll DescribeStreamSummary until it is `ACTIVE`.
+    Reads and writes continue meanwhile. If a request identifies a stream or a
+    consumer in several ways, they must agree.
+    """
 
     def CreateStream(self, request, context):
-        """Starts the creation of a stream; it is CREATING, then ACTIVE.
-        ResourceInUseException when the name is taken (also by a stream that is
-        being deleted); LimitExceededException beyond 5 streams CREATING at a time
-        or 10,000 shards in the cluster.
+        """Creates a stream, which is `CREATING` and then `ACTIVE`. It fails with
+        `ResourceInUseException` if the name is taken, even by a stream that is
+        being deleted, and with `LimitExceededException` beyond the cluster's
+        [limits](docs/reference/limits.md#streams-and-shards).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CreateEncryptedStream(self, request, context):
-        """Like CreateStream, but the stream is
-        [encrypted](docs/operate/encryption.md) from its first record on. It also
-        needs the permission `kinesis:StartStreamEncryption`. It fails with
-        KMSNotFoundException if a node has no master key, and with
-        ResourceInUseException until all nodes run release 0.5.
+        """Like CreateStream, but [encrypts](docs/operate/encryption.md) all records.
+        It also needs the permission `kinesis:StartStreamEncryption`. It fails with
+        `KMSNotFoundException` if a node has no master key, and with
+        `ResourceInUseException` until all nodes run release 0.5.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteStream(self, request, context):
-        """Starts the deletion of a stream and all its records; it is DELETING, then
-        gone. ResourceInUseException when it has registered consumers, unless
-        their deletion is enforced.
+        """Deletes a stream and all its records. The stream is `DELETING` until it is
+        gone, and keeps its name at least for the second in which it was created.
+        The call fails with `ResourceInUseException` if it has queues or channels,
+        or registered consumers without `enforce_consumer_deletion`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DescribeStream(self, request, context):
-        """A stream with its shards, up to 100 a page.
+        """Returns a stream's settings and a page of up to 100 shards.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DescribeStreamSummary(self, request, context):
-        """A stream without its shards.
+        """Returns a stream's status and settings, without its shards.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListStreams(self, request, context):
-        """Streams by name, up to 100 a page.
+        """Lists streams by name, up to 100 on a page.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListShards(self, request, context):
-        """Shards of a stream, closed ones included, up to 1,000 a page.
+        """Lists a stream's shards by ID, up to 1,000 on a page. Parents come before
+        their children. Closed shards are included until their records expire.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SplitShard(self, request, context):
-        """The three below change the open shards of an ACTIVE stream; it is UPDATING,
-        then ACTIVE. Reads and writes go on. Shards that end are closed: readable
-        until their records expire, with the ids of the shards that took over.
-        Read parents to their end before their children to keep the order of a
-        partition key. ResourceInUseException when the stream is not ACTIVE;
-        InvalidArgumentException for shards that are closed already.
-
-        Splits a shard in two. LimitExceededException beyond 10,000 shards.
+        """Closes an open shard of a provisioned stream, and creates two children. It
+        fails with `InvalidArgumentException` for a closed shard or an unsuitable
+        hash key, and with `LimitExceededException` at the cluster's shard limit.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def MergeShards(self, request, context):
-        """Merges two shards whose hash key ranges are neighbours.
+        """Closes two shards of a provisioned stream, and creates one child. It fails
+        with `InvalidArgumentException` unless they are open and adjacent.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UpdateShardCount(self, request, context):
-        """Splits and merges until the stream has the target's number of shards, of
-        nearly equal ranges. InvalidArgumentException for more than double or less
-        than half of the open shards; LimitExceededException beyond 10,000 shards.
+        """Splits and merges until a provisioned stream has the target number of
+        shards. It fails with `InvalidArgumentException` for a target out of range,
+        and with `LimitExceededException` beyond the cluster's shard limit.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UpdateStreamMode(self, request, context):
-        """Who says how many shards an ACTIVE stream has; it is UPDATING, then ACTIVE,
-        with as many shards as before. SplitShard, MergeShards and UpdateShardCount
-        of an on-demand stream are ValidationExceptions. LimitExceededException
-        beyond 50 on-demand streams. It grows and shrinks by its load.
+        """Switches a stream's capacity mode, and keeps its shards. It fails with
+        `LimitExceededException` beyond 50 on-demand streams. Such streams reject
+        SplitShard, MergeShards and UpdateShardCount with `ValidationException`. A
+        switch to provisioned clears the warm throughput, and is rejected while the
+        record distribution strategy is `AUTO`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UpdateStreamWarmThroughput(self, request, context):
-        """What an ACTIVE on-demand stream is to be ready for; it is UPDATING, then
-        ACTIVE. Needs the account's minimum throughput billing commitment.
+        """Sets the write throughput that an on-demand stream must be ready for. It
+        needs the [MinimumThroughputBillingCommitment].
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListScalingDecisions(self, request, context):
-        """Beyond Kinesis: what an on-demand stream did about its load by itself, when
-        and why. The newest 100, oldest first.
+        """Returns the last 100 automatic scaling decisions of an on-demand stream.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UpdateStreamRecordDistributionStrategy(self, request, context):
-        """Who says which shard a record of an ACTIVE stream goes to, from the next
-        put on. InvalidArgumentException for AUTO of a provisioned stream.
+        """Sets how records are assigned to shards, from the next put on. `AUTO` fails
+        with `InvalidArgumentException` on a provisioned stream.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UpdateMaxRecordSize(self, request, context):
-        """The largest record of an ACTIVE stream, from now on.
+        """Sets a stream's maximum record size, from the next put on.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def IncreaseStreamRetentionPeriod(self, request, context):
-        """How long an ACTIVE stream keeps its records; it is UPDATING, then ACTIVE.
-        A longer retention counts from then on, and what had expired does not come
-        back; a shorter one counts at once. InvalidArgumentException outside
-        24..8760 hours, and for the wrong direction; the same hours change nothing.
+        """Lengthens a stream's retention period, from when it is `ACTIVE` again.
+        Records that have expired by then do not come back. An equal period changes
+        nothing, and a shorter or invalid one is an `InvalidArgumentException`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DecreaseStreamRetentionPeriod(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Shortens a stream's retention period. Older records expire immediately, but
+        can remain readable for up to 5 seconds. An equal period changes nothing,
+        and a longer or invalid one is an `InvalidArgumentException`.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UpdateStreamRetention(self, request, context):
-        """Sets a stream's retention period, its [size
-        limit](docs/guides/streams.md#limit-the-size), or both. A setting that is
-        absent stays as it is. With a new period, the stream is `UPDATING` and then
-        `ACTIVE`. `retention_period_hours` reports the period rounded up.
+        """Sets a stream's retention period, its
+        [size limit](docs/guides/streams.md#limit-the-size), or both. An absent
+        setting stays as it is. A new period makes the stream `UPDATING`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def TrimStream(self, request, context):
-        """Permanently deletes the records that arrived before a time. The stream may
-        be `UPDATING`. A record that is put after the call returns is never
-        affected.
+        """Permanently deletes the records that arrived before a time, but none that
+        is put after the call returns. The stream may be `UPDATING`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DescribeLimits(self, request, context):
-        """How many shards and streams the cluster has and may have.
+        """Returns the limits on shards and on-demand streams, and their usage.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def AddTagsToStream(self, request, context):
-        """Tags of an ACTIVE stream, up to 50. A key that it has gets the new value;
-        removing one that it does not have is no error. InvalidArgumentException
-        for more than 50, and for keys that begin with "aws:".
+        """Adds tags to a stream, or changes their values. It fails with
+        `InvalidArgumentException` if the stream would have more than 50.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RemoveTagsFromStream(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Removes tags from a stream. A key that the stream lacks is not an error.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListTagsForStream(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Lists a stream's tags.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RegisterStreamConsumer(self, request, context):
-        """Consumers that records are pushed to (records.proto, SubscribeToShard),
-        each at its own pace. Up to 20 of a stream. ResourceInUseException while
-        the stream is CREATING or DELETING.
-
-        ResourceInUseException when the stream has a consumer of this name;
-        LimitExceededException beyond 20. The response says CREATING; it can be
-        subscribed with, and is described as ACTIVE, from then on.
+        """Registers a consumer for enhanced fan-out. The response says `CREATING`,
+        but you can subscribe immediately. It fails with `ResourceInUseException`
+        if the name is taken or the stream is `CREATING` or `DELETING`, and with
+        `LimitExceededException` beyond 20 consumers and queues, or 50 with the
+        [MinimumThroughputBillingCommitment].
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeregisterStreamConsumer(self, request, context):
-        """Ends its subscriptions too, with ResourceNotFoundException.
+        """Deletes a registered consumer, and ends its subscriptions with
+        `ResourceNotFoundException`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DescribeStreamConsumer(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Returns a registered consumer.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListStreamConsumers(self, request, context):
-        """By name, up to 100 a page.
+        """Lists a stream's registered consumers by name, up to 100 on a page. It
+        fails with `ResourceInUseException` if the stream is being created or
+        deleted.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def TagResource(self, request, context):
-        """The same as the three tag calls above by ARN, also of consumers.
+        """Like AddTagsToStream, for a stream, consumer, queue or channel.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UntagResource(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Removes tags from a resource.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListTagsForResource(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Lists a resource's tags.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def EnableEnhancedMonitoring(self, request, context):
-        """Which metrics an ACTIVE stream's shards report one by one. They are noted
-        and shown, and /metrics reports them.
+        """Enables [metrics](docs/reference/metrics.md) for each shard of a stream.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DisableEnhancedMonitoring(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Disables metrics for each shard of a stream.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def StartStreamEncryption(self, request, context):
-        """The records of an ACTIVE stream are encrypted from now on; it is UPDATING,
-        then ACTIVE. The key's id is noted and shown.
+        """Starts [encrypting](docs/operate/encryption.md) new records.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def StopStreamEncryption(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Stops encrypting new records. Encrypted records remain readable.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def PutResourcePolicy(self, request, context):
-        """The policy of a stream, consumer, queue or channel
-        (docs/operate/security.md). A policy that does not parse is an
-        InvalidArgumentException, and deleting one that does not exist is a
-        ResourceNotFoundException.
+        """Sets a resource's [policy](docs/reference/policies.md). An invalid policy
+        fails with `InvalidArgumentException`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetResourcePolicy(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Returns a resource's policy.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DeleteResourcePolicy(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Deletes a resource's policy. It fails with `ResourceNotFoundException` if
+        there is none.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def DescribeAccountSettings(self, request, context):
-        """What is set for all streams together.
+        """Returns the settings that apply to all streams.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UpdateAccountSettings(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Changes the settings that apply to all streams.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
@@ -728,7 +744,13 @@ def add_StreamsServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class Streams(object):
-    """Missing associated documentation comment in .proto file."""
+    """Manages streams, shards, registered consumers, tags and resource policies.
+    Most changes need an `ACTIVE` stream, or fail with `ResourceInUseException`.
+    A change of shards, mode, warm throughput, retention period or encryption
+    makes it `UPDATING`, so poll DescribeStreamSummary until it is `ACTIVE`.
+    Reads and writes continue meanwhile. If a request identifies a stream or a
+    consumer in several ways, they must agree.
+    """
 
     @staticmethod
     def CreateStream(request,
