@@ -142,14 +142,13 @@ TEST(TidyTest, FoldersIncludeOnlyWhatTheyMay) {
   }
 }
 
-// The folders in the tables of docs/internals/architecture.md, such as
+// The folders in the tables of docs/internals/layers.md, such as
 // "server/base/api/", each with the number of its row.
 std::map<std::string, size_t> FolderRows() {
   const std::regex heading(R"(^\| `([a-z/]+/)` \| \|$)");
   const std::regex folder("`([a-z_/]+/)`");
   std::map<std::string, size_t> rows;
-  std::ifstream in(fs::path(TRIREME_SOURCE_DIR) /
-                   "docs/internals/architecture.md");
+  std::ifstream in(fs::path(TRIREME_SOURCE_DIR) / "docs/internals/layers.md");
   std::string top;
   size_t row = 0;
   for (std::string line; std::getline(in, line); ++row) {
@@ -191,7 +190,7 @@ TEST(TidyTest, AFolderIncludesOnlyThoseAboveItInTheArchitecture) {
     const std::string top = LayeredTreeOf(file.path);
     if (top.empty()) continue;
     const auto* const own = RowOf(file.path);
-    ASSERT_NE(own, nullptr) << "the architecture lacks " << file.path;
+    ASSERT_NE(own, nullptr) << "docs/internals/layers.md lacks " << file.path;
     for (const std::string& line : file.lines) {
       std::smatch match;
       if (!std::regex_search(line, match, include)) continue;
