@@ -97,7 +97,8 @@ class Client {
   absl::Status CreateStream(absl::string_view name, int shard_count);
   absl::Status CreateStream(const v1::CreateStreamRequest& request);
   // The stream is encrypted at rest from its first record on.
-  absl::Status CreateEncryptedStream(const v1::CreateStreamRequest& request);
+  absl::Status CreateEncryptedStream(
+      const v1::CreateEncryptedStreamRequest& request);
   absl::Status DeleteStream(absl::string_view name,
                             bool enforce_consumer_deletion = false);
   // Start a reshard: the stream is UPDATING, then ACTIVE.

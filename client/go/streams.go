@@ -23,7 +23,7 @@ func (c *Client) CreateStream(ctx context.Context, name string, shards int32) er
 // CreateEncryptedStream is like [Client.CreateStream], but the stream is
 // encrypted at rest from its first record on. The nodes need a master key.
 func (c *Client) CreateEncryptedStream(ctx context.Context, name string, shards int32) error {
-	request := &pb.CreateStreamRequest{StreamName: name, ShardCount: shards}
+	request := &pb.CreateEncryptedStreamRequest{StreamName: name, ShardCount: shards}
 	if _, err := pb.NewStreamsClient(c).CreateEncryptedStream(ctx, request); err != nil {
 		return err
 	}

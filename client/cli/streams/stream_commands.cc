@@ -73,6 +73,23 @@ int SetFirstRetention(Session& session, client::Client& client,
                         RetentionChangeJson(options.retention));
 }
 
+template <typename Request>
+Request CreationOf(const StreamOptions& options, const auto& tags) {
+  Request request;
+  request.set_stream_name(options.name);
+  const v1::StreamMode mode = ParseMode(options.mode);
+  request.mutable_stream_mode_details()->set_stream_mode(mode);
+  if (mode != v1::ON_DEMAND)
+    request.set_shard_count(std::max(1, options.shards));
+  request.mutable_tags()->insert(tags.begin(), tags.end());
+  request.set_max_record_size_in_kib(options.record_kib);
+  if (options.warm_mibps >= 0)
+    request.set_warm_throughput_mibps(options.warm_mibps);
+  request.set_record_distribution_strategy(
+      ParseDistribution(options.distribution));
+  return request;
+}
+
 int Create(Session& session, const StreamOptions& options) {
   const auto tags = ParseTags(options.tags);
   if (!tags.ok()) return session.Fail(tags.status());
@@ -84,21 +101,12 @@ int Create(Session& session, const StreamOptions& options) {
   }
   const auto client = session.client();
   if (!client.ok()) return session.Fail(client.status());
-  v1::CreateStreamRequest request;
-  request.set_stream_name(options.name);
-  if (!on_demand) request.set_shard_count(std::max(1, options.shards));
-  request.mutable_tags()->insert(tags->begin(), tags->end());
-  request.set_max_record_size_in_kib(options.record_kib);
-  request.mutable_stream_mode_details()->set_stream_mode(
-      ParseMode(options.mode));
-  if (options.warm_mibps >= 0) {
-    request.set_warm_throughput_mibps(options.warm_mibps);
-  }
-  request.set_record_distribution_strategy(
-      ParseDistribution(options.distribution));
-  absl::Status status = options.encrypt
-                            ? (*client)->CreateEncryptedStream(request)
-                            : (*client)->CreateStream(request);
+  absl::Status status =
+      options.encrypt
+          ? (*client)->CreateEncryptedStream(
+                CreationOf<v1::CreateEncryptedStreamRequest>(options, *tags))
+          : (*client)->CreateStream(
+                CreationOf<v1::CreateStreamRequest>(options, *tags));
   if (status.ok() &&
       (ChangesPeriod(options) || options.retention.size_limit_bytes() != 0 ||
        options.retention.when_full() == v1::REJECT_PUTS)) {

@@ -239,7 +239,7 @@ func (x MinimumThroughputBillingCommitment_Status) Number() protoreflect.EnumNum
 
 // Deprecated: Use MinimumThroughputBillingCommitment_Status.Descriptor instead.
 func (MinimumThroughputBillingCommitment_Status) EnumDescriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{23, 0}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{25, 0}
 }
 
 // The metrics that a stream reports for each shard.
@@ -560,6 +560,136 @@ func (x *DisableEnhancedMonitoringResponse) GetDesiredShardLevelMetrics() []stri
 	return nil
 }
 
+// Each field means the same as in [CreateStreamRequest].
+type CreateEncryptedStreamRequest struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	StreamName          string                 `protobuf:"bytes,1,opt,name=stream_name,json=streamName,proto3" json:"stream_name,omitempty"`                                             // The stream's name.
+	ShardCount          int32                  `protobuf:"varint,2,opt,name=shard_count,json=shardCount,proto3" json:"shard_count,omitempty"`                                            // Required if provisioned.
+	MaxRecordSizeInKib  int32                  `protobuf:"varint,3,opt,name=max_record_size_in_kib,json=maxRecordSizeInKib,proto3" json:"max_record_size_in_kib,omitempty"`              // The maximum record size.
+	Tags                map[string]string      `protobuf:"bytes,4,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // The stream's tags.
+	StreamModeDetails   *StreamModeDetails     `protobuf:"bytes,5,opt,name=stream_mode_details,json=streamModeDetails,proto3" json:"stream_mode_details,omitempty"`                      // The default is `PROVISIONED`.
+	WarmThroughputMibps *int32                 `protobuf:"varint,6,opt,name=warm_throughput_mibps,json=warmThroughputMibps,proto3,oneof" json:"warm_throughput_mibps,omitempty"`         // For an on-demand stream.
+	// How records are assigned to shards.
+	RecordDistributionStrategy RecordDistributionStrategy `protobuf:"varint,7,opt,name=record_distribution_strategy,json=recordDistributionStrategy,proto3,enum=trireme.v1.RecordDistributionStrategy" json:"record_distribution_strategy,omitempty"`
+	unknownFields              protoimpl.UnknownFields
+	sizeCache                  protoimpl.SizeCache
+}
+
+func (x *CreateEncryptedStreamRequest) Reset() {
+	*x = CreateEncryptedStreamRequest{}
+	mi := &file_trireme_v1_settings_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateEncryptedStreamRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateEncryptedStreamRequest) ProtoMessage() {}
+
+func (x *CreateEncryptedStreamRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_settings_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateEncryptedStreamRequest.ProtoReflect.Descriptor instead.
+func (*CreateEncryptedStreamRequest) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *CreateEncryptedStreamRequest) GetStreamName() string {
+	if x != nil {
+		return x.StreamName
+	}
+	return ""
+}
+
+func (x *CreateEncryptedStreamRequest) GetShardCount() int32 {
+	if x != nil {
+		return x.ShardCount
+	}
+	return 0
+}
+
+func (x *CreateEncryptedStreamRequest) GetMaxRecordSizeInKib() int32 {
+	if x != nil {
+		return x.MaxRecordSizeInKib
+	}
+	return 0
+}
+
+func (x *CreateEncryptedStreamRequest) GetTags() map[string]string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *CreateEncryptedStreamRequest) GetStreamModeDetails() *StreamModeDetails {
+	if x != nil {
+		return x.StreamModeDetails
+	}
+	return nil
+}
+
+func (x *CreateEncryptedStreamRequest) GetWarmThroughputMibps() int32 {
+	if x != nil && x.WarmThroughputMibps != nil {
+		return *x.WarmThroughputMibps
+	}
+	return 0
+}
+
+func (x *CreateEncryptedStreamRequest) GetRecordDistributionStrategy() RecordDistributionStrategy {
+	if x != nil {
+		return x.RecordDistributionStrategy
+	}
+	return RecordDistributionStrategy_RECORD_DISTRIBUTION_STRATEGY_UNSPECIFIED
+}
+
+type CreateEncryptedStreamResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateEncryptedStreamResponse) Reset() {
+	*x = CreateEncryptedStreamResponse{}
+	mi := &file_trireme_v1_settings_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateEncryptedStreamResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateEncryptedStreamResponse) ProtoMessage() {}
+
+func (x *CreateEncryptedStreamResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_trireme_v1_settings_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateEncryptedStreamResponse.ProtoReflect.Descriptor instead.
+func (*CreateEncryptedStreamResponse) Descriptor() ([]byte, []int) {
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{6}
+}
+
 type StartStreamEncryptionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The stream's name.
@@ -582,7 +712,7 @@ type StartStreamEncryptionRequest struct {
 
 func (x *StartStreamEncryptionRequest) Reset() {
 	*x = StartStreamEncryptionRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[5]
+	mi := &file_trireme_v1_settings_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -594,7 +724,7 @@ func (x *StartStreamEncryptionRequest) String() string {
 func (*StartStreamEncryptionRequest) ProtoMessage() {}
 
 func (x *StartStreamEncryptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[5]
+	mi := &file_trireme_v1_settings_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -607,7 +737,7 @@ func (x *StartStreamEncryptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartStreamEncryptionRequest.ProtoReflect.Descriptor instead.
 func (*StartStreamEncryptionRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{5}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StartStreamEncryptionRequest) GetStreamName() string {
@@ -653,7 +783,7 @@ type StartStreamEncryptionResponse struct {
 
 func (x *StartStreamEncryptionResponse) Reset() {
 	*x = StartStreamEncryptionResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[6]
+	mi := &file_trireme_v1_settings_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -665,7 +795,7 @@ func (x *StartStreamEncryptionResponse) String() string {
 func (*StartStreamEncryptionResponse) ProtoMessage() {}
 
 func (x *StartStreamEncryptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[6]
+	mi := &file_trireme_v1_settings_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,7 +808,7 @@ func (x *StartStreamEncryptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartStreamEncryptionResponse.ProtoReflect.Descriptor instead.
 func (*StartStreamEncryptionResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{6}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{8}
 }
 
 type StopStreamEncryptionRequest struct {
@@ -697,7 +827,7 @@ type StopStreamEncryptionRequest struct {
 
 func (x *StopStreamEncryptionRequest) Reset() {
 	*x = StopStreamEncryptionRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[7]
+	mi := &file_trireme_v1_settings_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -709,7 +839,7 @@ func (x *StopStreamEncryptionRequest) String() string {
 func (*StopStreamEncryptionRequest) ProtoMessage() {}
 
 func (x *StopStreamEncryptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[7]
+	mi := &file_trireme_v1_settings_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -722,7 +852,7 @@ func (x *StopStreamEncryptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopStreamEncryptionRequest.ProtoReflect.Descriptor instead.
 func (*StopStreamEncryptionRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{7}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StopStreamEncryptionRequest) GetStreamName() string {
@@ -761,7 +891,7 @@ type StopStreamEncryptionResponse struct {
 
 func (x *StopStreamEncryptionResponse) Reset() {
 	*x = StopStreamEncryptionResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[8]
+	mi := &file_trireme_v1_settings_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -773,7 +903,7 @@ func (x *StopStreamEncryptionResponse) String() string {
 func (*StopStreamEncryptionResponse) ProtoMessage() {}
 
 func (x *StopStreamEncryptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[8]
+	mi := &file_trireme_v1_settings_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -786,7 +916,7 @@ func (x *StopStreamEncryptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopStreamEncryptionResponse.ProtoReflect.Descriptor instead.
 func (*StopStreamEncryptionResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{8}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{10}
 }
 
 // A stream's capacity mode.
@@ -800,7 +930,7 @@ type StreamModeDetails struct {
 
 func (x *StreamModeDetails) Reset() {
 	*x = StreamModeDetails{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[9]
+	mi := &file_trireme_v1_settings_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -812,7 +942,7 @@ func (x *StreamModeDetails) String() string {
 func (*StreamModeDetails) ProtoMessage() {}
 
 func (x *StreamModeDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[9]
+	mi := &file_trireme_v1_settings_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -825,7 +955,7 @@ func (x *StreamModeDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamModeDetails.ProtoReflect.Descriptor instead.
 func (*StreamModeDetails) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{9}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StreamModeDetails) GetStreamMode() StreamMode {
@@ -855,7 +985,7 @@ type UpdateStreamModeRequest struct {
 
 func (x *UpdateStreamModeRequest) Reset() {
 	*x = UpdateStreamModeRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[10]
+	mi := &file_trireme_v1_settings_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -867,7 +997,7 @@ func (x *UpdateStreamModeRequest) String() string {
 func (*UpdateStreamModeRequest) ProtoMessage() {}
 
 func (x *UpdateStreamModeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[10]
+	mi := &file_trireme_v1_settings_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -880,7 +1010,7 @@ func (x *UpdateStreamModeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateStreamModeRequest.ProtoReflect.Descriptor instead.
 func (*UpdateStreamModeRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{10}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UpdateStreamModeRequest) GetStreamName() string {
@@ -926,7 +1056,7 @@ type UpdateStreamModeResponse struct {
 
 func (x *UpdateStreamModeResponse) Reset() {
 	*x = UpdateStreamModeResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[11]
+	mi := &file_trireme_v1_settings_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +1068,7 @@ func (x *UpdateStreamModeResponse) String() string {
 func (*UpdateStreamModeResponse) ProtoMessage() {}
 
 func (x *UpdateStreamModeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[11]
+	mi := &file_trireme_v1_settings_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1081,7 @@ func (x *UpdateStreamModeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateStreamModeResponse.ProtoReflect.Descriptor instead.
 func (*UpdateStreamModeResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{11}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{13}
 }
 
 // The write throughput that an on-demand stream is kept ready for.
@@ -967,7 +1097,7 @@ type WarmThroughput struct {
 
 func (x *WarmThroughput) Reset() {
 	*x = WarmThroughput{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[12]
+	mi := &file_trireme_v1_settings_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -979,7 +1109,7 @@ func (x *WarmThroughput) String() string {
 func (*WarmThroughput) ProtoMessage() {}
 
 func (x *WarmThroughput) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[12]
+	mi := &file_trireme_v1_settings_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -992,7 +1122,7 @@ func (x *WarmThroughput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmThroughput.ProtoReflect.Descriptor instead.
 func (*WarmThroughput) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{12}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WarmThroughput) GetTargetMibps() int32 {
@@ -1023,7 +1153,7 @@ type UpdateStreamWarmThroughputRequest struct {
 
 func (x *UpdateStreamWarmThroughputRequest) Reset() {
 	*x = UpdateStreamWarmThroughputRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[13]
+	mi := &file_trireme_v1_settings_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1035,7 +1165,7 @@ func (x *UpdateStreamWarmThroughputRequest) String() string {
 func (*UpdateStreamWarmThroughputRequest) ProtoMessage() {}
 
 func (x *UpdateStreamWarmThroughputRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[13]
+	mi := &file_trireme_v1_settings_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1048,7 +1178,7 @@ func (x *UpdateStreamWarmThroughputRequest) ProtoReflect() protoreflect.Message 
 
 // Deprecated: Use UpdateStreamWarmThroughputRequest.ProtoReflect.Descriptor instead.
 func (*UpdateStreamWarmThroughputRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{13}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UpdateStreamWarmThroughputRequest) GetStreamName() string {
@@ -1086,7 +1216,7 @@ type UpdateStreamWarmThroughputResponse struct {
 
 func (x *UpdateStreamWarmThroughputResponse) Reset() {
 	*x = UpdateStreamWarmThroughputResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[14]
+	mi := &file_trireme_v1_settings_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1228,7 @@ func (x *UpdateStreamWarmThroughputResponse) String() string {
 func (*UpdateStreamWarmThroughputResponse) ProtoMessage() {}
 
 func (x *UpdateStreamWarmThroughputResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[14]
+	mi := &file_trireme_v1_settings_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1241,7 @@ func (x *UpdateStreamWarmThroughputResponse) ProtoReflect() protoreflect.Message
 
 // Deprecated: Use UpdateStreamWarmThroughputResponse.ProtoReflect.Descriptor instead.
 func (*UpdateStreamWarmThroughputResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{14}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateStreamWarmThroughputResponse) GetStreamName() string {
@@ -1149,7 +1279,7 @@ type UpdateStreamRecordDistributionStrategyRequest struct {
 
 func (x *UpdateStreamRecordDistributionStrategyRequest) Reset() {
 	*x = UpdateStreamRecordDistributionStrategyRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[15]
+	mi := &file_trireme_v1_settings_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1291,7 @@ func (x *UpdateStreamRecordDistributionStrategyRequest) String() string {
 func (*UpdateStreamRecordDistributionStrategyRequest) ProtoMessage() {}
 
 func (x *UpdateStreamRecordDistributionStrategyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[15]
+	mi := &file_trireme_v1_settings_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1304,7 @@ func (x *UpdateStreamRecordDistributionStrategyRequest) ProtoReflect() protorefl
 
 // Deprecated: Use UpdateStreamRecordDistributionStrategyRequest.ProtoReflect.Descriptor instead.
 func (*UpdateStreamRecordDistributionStrategyRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{15}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UpdateStreamRecordDistributionStrategyRequest) GetStreamName() string {
@@ -1206,7 +1336,7 @@ type UpdateStreamRecordDistributionStrategyResponse struct {
 
 func (x *UpdateStreamRecordDistributionStrategyResponse) Reset() {
 	*x = UpdateStreamRecordDistributionStrategyResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[16]
+	mi := &file_trireme_v1_settings_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1348,7 @@ func (x *UpdateStreamRecordDistributionStrategyResponse) String() string {
 func (*UpdateStreamRecordDistributionStrategyResponse) ProtoMessage() {}
 
 func (x *UpdateStreamRecordDistributionStrategyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[16]
+	mi := &file_trireme_v1_settings_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1361,7 @@ func (x *UpdateStreamRecordDistributionStrategyResponse) ProtoReflect() protoref
 
 // Deprecated: Use UpdateStreamRecordDistributionStrategyResponse.ProtoReflect.Descriptor instead.
 func (*UpdateStreamRecordDistributionStrategyResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{16}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{18}
 }
 
 type PutResourcePolicyRequest struct {
@@ -1246,7 +1376,7 @@ type PutResourcePolicyRequest struct {
 
 func (x *PutResourcePolicyRequest) Reset() {
 	*x = PutResourcePolicyRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[17]
+	mi := &file_trireme_v1_settings_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1258,7 +1388,7 @@ func (x *PutResourcePolicyRequest) String() string {
 func (*PutResourcePolicyRequest) ProtoMessage() {}
 
 func (x *PutResourcePolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[17]
+	mi := &file_trireme_v1_settings_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1271,7 +1401,7 @@ func (x *PutResourcePolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutResourcePolicyRequest.ProtoReflect.Descriptor instead.
 func (*PutResourcePolicyRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{17}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PutResourcePolicyRequest) GetResourceArn() string {
@@ -1298,7 +1428,7 @@ type PutResourcePolicyResponse struct {
 
 func (x *PutResourcePolicyResponse) Reset() {
 	*x = PutResourcePolicyResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[18]
+	mi := &file_trireme_v1_settings_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1310,7 +1440,7 @@ func (x *PutResourcePolicyResponse) String() string {
 func (*PutResourcePolicyResponse) ProtoMessage() {}
 
 func (x *PutResourcePolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[18]
+	mi := &file_trireme_v1_settings_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1323,7 +1453,7 @@ func (x *PutResourcePolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutResourcePolicyResponse.ProtoReflect.Descriptor instead.
 func (*PutResourcePolicyResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{18}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PutResourcePolicyResponse) GetWarnings() []string {
@@ -1343,7 +1473,7 @@ type GetResourcePolicyRequest struct {
 
 func (x *GetResourcePolicyRequest) Reset() {
 	*x = GetResourcePolicyRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[19]
+	mi := &file_trireme_v1_settings_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1355,7 +1485,7 @@ func (x *GetResourcePolicyRequest) String() string {
 func (*GetResourcePolicyRequest) ProtoMessage() {}
 
 func (x *GetResourcePolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[19]
+	mi := &file_trireme_v1_settings_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +1498,7 @@ func (x *GetResourcePolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetResourcePolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetResourcePolicyRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{19}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetResourcePolicyRequest) GetResourceArn() string {
@@ -1388,7 +1518,7 @@ type GetResourcePolicyResponse struct {
 
 func (x *GetResourcePolicyResponse) Reset() {
 	*x = GetResourcePolicyResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[20]
+	mi := &file_trireme_v1_settings_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1530,7 @@ func (x *GetResourcePolicyResponse) String() string {
 func (*GetResourcePolicyResponse) ProtoMessage() {}
 
 func (x *GetResourcePolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[20]
+	mi := &file_trireme_v1_settings_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1543,7 @@ func (x *GetResourcePolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetResourcePolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetResourcePolicyResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{20}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetResourcePolicyResponse) GetPolicy() string {
@@ -1433,7 +1563,7 @@ type DeleteResourcePolicyRequest struct {
 
 func (x *DeleteResourcePolicyRequest) Reset() {
 	*x = DeleteResourcePolicyRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[21]
+	mi := &file_trireme_v1_settings_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1575,7 @@ func (x *DeleteResourcePolicyRequest) String() string {
 func (*DeleteResourcePolicyRequest) ProtoMessage() {}
 
 func (x *DeleteResourcePolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[21]
+	mi := &file_trireme_v1_settings_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1588,7 @@ func (x *DeleteResourcePolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResourcePolicyRequest.ProtoReflect.Descriptor instead.
 func (*DeleteResourcePolicyRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{21}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteResourcePolicyRequest) GetResourceArn() string {
@@ -1476,7 +1606,7 @@ type DeleteResourcePolicyResponse struct {
 
 func (x *DeleteResourcePolicyResponse) Reset() {
 	*x = DeleteResourcePolicyResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[22]
+	mi := &file_trireme_v1_settings_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1618,7 @@ func (x *DeleteResourcePolicyResponse) String() string {
 func (*DeleteResourcePolicyResponse) ProtoMessage() {}
 
 func (x *DeleteResourcePolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[22]
+	mi := &file_trireme_v1_settings_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1631,7 @@ func (x *DeleteResourcePolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResourcePolicyResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResourcePolicyResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{22}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{24}
 }
 
 // The throughput commitment, which AWS calls On-demand Advantage. Trireme bills
@@ -1523,7 +1653,7 @@ type MinimumThroughputBillingCommitment struct {
 
 func (x *MinimumThroughputBillingCommitment) Reset() {
 	*x = MinimumThroughputBillingCommitment{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[23]
+	mi := &file_trireme_v1_settings_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1535,7 +1665,7 @@ func (x *MinimumThroughputBillingCommitment) String() string {
 func (*MinimumThroughputBillingCommitment) ProtoMessage() {}
 
 func (x *MinimumThroughputBillingCommitment) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[23]
+	mi := &file_trireme_v1_settings_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1548,7 +1678,7 @@ func (x *MinimumThroughputBillingCommitment) ProtoReflect() protoreflect.Message
 
 // Deprecated: Use MinimumThroughputBillingCommitment.ProtoReflect.Descriptor instead.
 func (*MinimumThroughputBillingCommitment) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{23}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MinimumThroughputBillingCommitment) GetStatus() MinimumThroughputBillingCommitment_Status {
@@ -1587,7 +1717,7 @@ type DescribeAccountSettingsRequest struct {
 
 func (x *DescribeAccountSettingsRequest) Reset() {
 	*x = DescribeAccountSettingsRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[24]
+	mi := &file_trireme_v1_settings_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1599,7 +1729,7 @@ func (x *DescribeAccountSettingsRequest) String() string {
 func (*DescribeAccountSettingsRequest) ProtoMessage() {}
 
 func (x *DescribeAccountSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[24]
+	mi := &file_trireme_v1_settings_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1612,7 +1742,7 @@ func (x *DescribeAccountSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccountSettingsRequest.ProtoReflect.Descriptor instead.
 func (*DescribeAccountSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{24}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{26}
 }
 
 type DescribeAccountSettingsResponse struct {
@@ -1625,7 +1755,7 @@ type DescribeAccountSettingsResponse struct {
 
 func (x *DescribeAccountSettingsResponse) Reset() {
 	*x = DescribeAccountSettingsResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[25]
+	mi := &file_trireme_v1_settings_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1767,7 @@ func (x *DescribeAccountSettingsResponse) String() string {
 func (*DescribeAccountSettingsResponse) ProtoMessage() {}
 
 func (x *DescribeAccountSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[25]
+	mi := &file_trireme_v1_settings_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1780,7 @@ func (x *DescribeAccountSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccountSettingsResponse.ProtoReflect.Descriptor instead.
 func (*DescribeAccountSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{25}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DescribeAccountSettingsResponse) GetMinimumThroughputBillingCommitment() *MinimumThroughputBillingCommitment {
@@ -1670,7 +1800,7 @@ type UpdateAccountSettingsRequest struct {
 
 func (x *UpdateAccountSettingsRequest) Reset() {
 	*x = UpdateAccountSettingsRequest{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[26]
+	mi := &file_trireme_v1_settings_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1812,7 @@ func (x *UpdateAccountSettingsRequest) String() string {
 func (*UpdateAccountSettingsRequest) ProtoMessage() {}
 
 func (x *UpdateAccountSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[26]
+	mi := &file_trireme_v1_settings_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1825,7 @@ func (x *UpdateAccountSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccountSettingsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateAccountSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{26}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UpdateAccountSettingsRequest) GetMinimumThroughputBillingCommitment() *MinimumThroughputBillingCommitment {
@@ -1715,7 +1845,7 @@ type UpdateAccountSettingsResponse struct {
 
 func (x *UpdateAccountSettingsResponse) Reset() {
 	*x = UpdateAccountSettingsResponse{}
-	mi := &file_trireme_v1_settings_proto_msgTypes[27]
+	mi := &file_trireme_v1_settings_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1727,7 +1857,7 @@ func (x *UpdateAccountSettingsResponse) String() string {
 func (*UpdateAccountSettingsResponse) ProtoMessage() {}
 
 func (x *UpdateAccountSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_trireme_v1_settings_proto_msgTypes[27]
+	mi := &file_trireme_v1_settings_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1740,7 +1870,7 @@ func (x *UpdateAccountSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccountSettingsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateAccountSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{27}
+	return file_trireme_v1_settings_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UpdateAccountSettingsResponse) GetMinimumThroughputBillingCommitment() *MinimumThroughputBillingCommitment {
@@ -1783,7 +1913,22 @@ const file_trireme_v1_settings_proto_rawDesc = "" +
 	"\n" +
 	"stream_arn\x18\x02 \x01(\tR\tstreamArn\x12=\n" +
 	"\x1bcurrent_shard_level_metrics\x18\x03 \x03(\tR\x18currentShardLevelMetrics\x12=\n" +
-	"\x1bdesired_shard_level_metrics\x18\x04 \x03(\tR\x18desiredShardLevelMetrics\"\xe8\x01\n" +
+	"\x1bdesired_shard_level_metrics\x18\x04 \x03(\tR\x18desiredShardLevelMetrics\"\xa1\x04\n" +
+	"\x1cCreateEncryptedStreamRequest\x12\x1f\n" +
+	"\vstream_name\x18\x01 \x01(\tR\n" +
+	"streamName\x12\x1f\n" +
+	"\vshard_count\x18\x02 \x01(\x05R\n" +
+	"shardCount\x122\n" +
+	"\x16max_record_size_in_kib\x18\x03 \x01(\x05R\x12maxRecordSizeInKib\x12F\n" +
+	"\x04tags\x18\x04 \x03(\v22.trireme.v1.CreateEncryptedStreamRequest.TagsEntryR\x04tags\x12M\n" +
+	"\x13stream_mode_details\x18\x05 \x01(\v2\x1d.trireme.v1.StreamModeDetailsR\x11streamModeDetails\x127\n" +
+	"\x15warm_throughput_mibps\x18\x06 \x01(\x05H\x00R\x13warmThroughputMibps\x88\x01\x01\x12h\n" +
+	"\x1crecord_distribution_strategy\x18\a \x01(\x0e2&.trireme.v1.RecordDistributionStrategyR\x1arecordDistributionStrategy\x1a7\n" +
+	"\tTagsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x18\n" +
+	"\x16_warm_throughput_mibps\"\x1f\n" +
+	"\x1dCreateEncryptedStreamResponse\"\xe8\x01\n" +
 	"\x1cStartStreamEncryptionRequest\x12\x1f\n" +
 	"\vstream_name\x18\x01 \x01(\tR\n" +
 	"streamName\x12\x1d\n" +
@@ -1895,7 +2040,7 @@ func file_trireme_v1_settings_proto_rawDescGZIP() []byte {
 }
 
 var file_trireme_v1_settings_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_trireme_v1_settings_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_trireme_v1_settings_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_trireme_v1_settings_proto_goTypes = []any{
 	(EncryptionType)(0),                                    // 0: trireme.v1.EncryptionType
 	(StreamMode)(0),                                        // 1: trireme.v1.StreamMode
@@ -1906,50 +2051,56 @@ var file_trireme_v1_settings_proto_goTypes = []any{
 	(*EnableEnhancedMonitoringResponse)(nil),               // 6: trireme.v1.EnableEnhancedMonitoringResponse
 	(*DisableEnhancedMonitoringRequest)(nil),               // 7: trireme.v1.DisableEnhancedMonitoringRequest
 	(*DisableEnhancedMonitoringResponse)(nil),              // 8: trireme.v1.DisableEnhancedMonitoringResponse
-	(*StartStreamEncryptionRequest)(nil),                   // 9: trireme.v1.StartStreamEncryptionRequest
-	(*StartStreamEncryptionResponse)(nil),                  // 10: trireme.v1.StartStreamEncryptionResponse
-	(*StopStreamEncryptionRequest)(nil),                    // 11: trireme.v1.StopStreamEncryptionRequest
-	(*StopStreamEncryptionResponse)(nil),                   // 12: trireme.v1.StopStreamEncryptionResponse
-	(*StreamModeDetails)(nil),                              // 13: trireme.v1.StreamModeDetails
-	(*UpdateStreamModeRequest)(nil),                        // 14: trireme.v1.UpdateStreamModeRequest
-	(*UpdateStreamModeResponse)(nil),                       // 15: trireme.v1.UpdateStreamModeResponse
-	(*WarmThroughput)(nil),                                 // 16: trireme.v1.WarmThroughput
-	(*UpdateStreamWarmThroughputRequest)(nil),              // 17: trireme.v1.UpdateStreamWarmThroughputRequest
-	(*UpdateStreamWarmThroughputResponse)(nil),             // 18: trireme.v1.UpdateStreamWarmThroughputResponse
-	(*UpdateStreamRecordDistributionStrategyRequest)(nil),  // 19: trireme.v1.UpdateStreamRecordDistributionStrategyRequest
-	(*UpdateStreamRecordDistributionStrategyResponse)(nil), // 20: trireme.v1.UpdateStreamRecordDistributionStrategyResponse
-	(*PutResourcePolicyRequest)(nil),                       // 21: trireme.v1.PutResourcePolicyRequest
-	(*PutResourcePolicyResponse)(nil),                      // 22: trireme.v1.PutResourcePolicyResponse
-	(*GetResourcePolicyRequest)(nil),                       // 23: trireme.v1.GetResourcePolicyRequest
-	(*GetResourcePolicyResponse)(nil),                      // 24: trireme.v1.GetResourcePolicyResponse
-	(*DeleteResourcePolicyRequest)(nil),                    // 25: trireme.v1.DeleteResourcePolicyRequest
-	(*DeleteResourcePolicyResponse)(nil),                   // 26: trireme.v1.DeleteResourcePolicyResponse
-	(*MinimumThroughputBillingCommitment)(nil),             // 27: trireme.v1.MinimumThroughputBillingCommitment
-	(*DescribeAccountSettingsRequest)(nil),                 // 28: trireme.v1.DescribeAccountSettingsRequest
-	(*DescribeAccountSettingsResponse)(nil),                // 29: trireme.v1.DescribeAccountSettingsResponse
-	(*UpdateAccountSettingsRequest)(nil),                   // 30: trireme.v1.UpdateAccountSettingsRequest
-	(*UpdateAccountSettingsResponse)(nil),                  // 31: trireme.v1.UpdateAccountSettingsResponse
-	(*timestamppb.Timestamp)(nil),                          // 32: google.protobuf.Timestamp
+	(*CreateEncryptedStreamRequest)(nil),                   // 9: trireme.v1.CreateEncryptedStreamRequest
+	(*CreateEncryptedStreamResponse)(nil),                  // 10: trireme.v1.CreateEncryptedStreamResponse
+	(*StartStreamEncryptionRequest)(nil),                   // 11: trireme.v1.StartStreamEncryptionRequest
+	(*StartStreamEncryptionResponse)(nil),                  // 12: trireme.v1.StartStreamEncryptionResponse
+	(*StopStreamEncryptionRequest)(nil),                    // 13: trireme.v1.StopStreamEncryptionRequest
+	(*StopStreamEncryptionResponse)(nil),                   // 14: trireme.v1.StopStreamEncryptionResponse
+	(*StreamModeDetails)(nil),                              // 15: trireme.v1.StreamModeDetails
+	(*UpdateStreamModeRequest)(nil),                        // 16: trireme.v1.UpdateStreamModeRequest
+	(*UpdateStreamModeResponse)(nil),                       // 17: trireme.v1.UpdateStreamModeResponse
+	(*WarmThroughput)(nil),                                 // 18: trireme.v1.WarmThroughput
+	(*UpdateStreamWarmThroughputRequest)(nil),              // 19: trireme.v1.UpdateStreamWarmThroughputRequest
+	(*UpdateStreamWarmThroughputResponse)(nil),             // 20: trireme.v1.UpdateStreamWarmThroughputResponse
+	(*UpdateStreamRecordDistributionStrategyRequest)(nil),  // 21: trireme.v1.UpdateStreamRecordDistributionStrategyRequest
+	(*UpdateStreamRecordDistributionStrategyResponse)(nil), // 22: trireme.v1.UpdateStreamRecordDistributionStrategyResponse
+	(*PutResourcePolicyRequest)(nil),                       // 23: trireme.v1.PutResourcePolicyRequest
+	(*PutResourcePolicyResponse)(nil),                      // 24: trireme.v1.PutResourcePolicyResponse
+	(*GetResourcePolicyRequest)(nil),                       // 25: trireme.v1.GetResourcePolicyRequest
+	(*GetResourcePolicyResponse)(nil),                      // 26: trireme.v1.GetResourcePolicyResponse
+	(*DeleteResourcePolicyRequest)(nil),                    // 27: trireme.v1.DeleteResourcePolicyRequest
+	(*DeleteResourcePolicyResponse)(nil),                   // 28: trireme.v1.DeleteResourcePolicyResponse
+	(*MinimumThroughputBillingCommitment)(nil),             // 29: trireme.v1.MinimumThroughputBillingCommitment
+	(*DescribeAccountSettingsRequest)(nil),                 // 30: trireme.v1.DescribeAccountSettingsRequest
+	(*DescribeAccountSettingsResponse)(nil),                // 31: trireme.v1.DescribeAccountSettingsResponse
+	(*UpdateAccountSettingsRequest)(nil),                   // 32: trireme.v1.UpdateAccountSettingsRequest
+	(*UpdateAccountSettingsResponse)(nil),                  // 33: trireme.v1.UpdateAccountSettingsResponse
+	nil,                                                    // 34: trireme.v1.CreateEncryptedStreamRequest.TagsEntry
+	(*timestamppb.Timestamp)(nil),                          // 35: google.protobuf.Timestamp
 }
 var file_trireme_v1_settings_proto_depIdxs = []int32{
-	0,  // 0: trireme.v1.StartStreamEncryptionRequest.encryption_type:type_name -> trireme.v1.EncryptionType
-	0,  // 1: trireme.v1.StopStreamEncryptionRequest.encryption_type:type_name -> trireme.v1.EncryptionType
-	1,  // 2: trireme.v1.StreamModeDetails.stream_mode:type_name -> trireme.v1.StreamMode
-	13, // 3: trireme.v1.UpdateStreamModeRequest.stream_mode_details:type_name -> trireme.v1.StreamModeDetails
-	16, // 4: trireme.v1.UpdateStreamWarmThroughputResponse.warm_throughput:type_name -> trireme.v1.WarmThroughput
-	2,  // 5: trireme.v1.UpdateStreamRecordDistributionStrategyRequest.record_distribution_strategy:type_name -> trireme.v1.RecordDistributionStrategy
-	3,  // 6: trireme.v1.MinimumThroughputBillingCommitment.status:type_name -> trireme.v1.MinimumThroughputBillingCommitment.Status
-	32, // 7: trireme.v1.MinimumThroughputBillingCommitment.started_at:type_name -> google.protobuf.Timestamp
-	32, // 8: trireme.v1.MinimumThroughputBillingCommitment.ended_at:type_name -> google.protobuf.Timestamp
-	32, // 9: trireme.v1.MinimumThroughputBillingCommitment.earliest_allowed_end_at:type_name -> google.protobuf.Timestamp
-	27, // 10: trireme.v1.DescribeAccountSettingsResponse.minimum_throughput_billing_commitment:type_name -> trireme.v1.MinimumThroughputBillingCommitment
-	27, // 11: trireme.v1.UpdateAccountSettingsRequest.minimum_throughput_billing_commitment:type_name -> trireme.v1.MinimumThroughputBillingCommitment
-	27, // 12: trireme.v1.UpdateAccountSettingsResponse.minimum_throughput_billing_commitment:type_name -> trireme.v1.MinimumThroughputBillingCommitment
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	34, // 0: trireme.v1.CreateEncryptedStreamRequest.tags:type_name -> trireme.v1.CreateEncryptedStreamRequest.TagsEntry
+	15, // 1: trireme.v1.CreateEncryptedStreamRequest.stream_mode_details:type_name -> trireme.v1.StreamModeDetails
+	2,  // 2: trireme.v1.CreateEncryptedStreamRequest.record_distribution_strategy:type_name -> trireme.v1.RecordDistributionStrategy
+	0,  // 3: trireme.v1.StartStreamEncryptionRequest.encryption_type:type_name -> trireme.v1.EncryptionType
+	0,  // 4: trireme.v1.StopStreamEncryptionRequest.encryption_type:type_name -> trireme.v1.EncryptionType
+	1,  // 5: trireme.v1.StreamModeDetails.stream_mode:type_name -> trireme.v1.StreamMode
+	15, // 6: trireme.v1.UpdateStreamModeRequest.stream_mode_details:type_name -> trireme.v1.StreamModeDetails
+	18, // 7: trireme.v1.UpdateStreamWarmThroughputResponse.warm_throughput:type_name -> trireme.v1.WarmThroughput
+	2,  // 8: trireme.v1.UpdateStreamRecordDistributionStrategyRequest.record_distribution_strategy:type_name -> trireme.v1.RecordDistributionStrategy
+	3,  // 9: trireme.v1.MinimumThroughputBillingCommitment.status:type_name -> trireme.v1.MinimumThroughputBillingCommitment.Status
+	35, // 10: trireme.v1.MinimumThroughputBillingCommitment.started_at:type_name -> google.protobuf.Timestamp
+	35, // 11: trireme.v1.MinimumThroughputBillingCommitment.ended_at:type_name -> google.protobuf.Timestamp
+	35, // 12: trireme.v1.MinimumThroughputBillingCommitment.earliest_allowed_end_at:type_name -> google.protobuf.Timestamp
+	29, // 13: trireme.v1.DescribeAccountSettingsResponse.minimum_throughput_billing_commitment:type_name -> trireme.v1.MinimumThroughputBillingCommitment
+	29, // 14: trireme.v1.UpdateAccountSettingsRequest.minimum_throughput_billing_commitment:type_name -> trireme.v1.MinimumThroughputBillingCommitment
+	29, // 15: trireme.v1.UpdateAccountSettingsResponse.minimum_throughput_billing_commitment:type_name -> trireme.v1.MinimumThroughputBillingCommitment
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_trireme_v1_settings_proto_init() }
@@ -1958,14 +2109,15 @@ func file_trireme_v1_settings_proto_init() {
 		return
 	}
 	file_trireme_v1_settings_proto_msgTypes[5].OneofWrappers = []any{}
-	file_trireme_v1_settings_proto_msgTypes[10].OneofWrappers = []any{}
+	file_trireme_v1_settings_proto_msgTypes[7].OneofWrappers = []any{}
+	file_trireme_v1_settings_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_trireme_v1_settings_proto_rawDesc), len(file_trireme_v1_settings_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   28,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

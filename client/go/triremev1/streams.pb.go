@@ -4597,10 +4597,10 @@ const file_trireme_v1_streams_proto_rawDesc = "" +
 	"\x1aSCALING_ACTION_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vSPLIT_SHARD\x10\x01\x12\x10\n" +
 	"\fMERGE_SHARDS\x10\x02\x12\x16\n" +
-	"\x12UPDATE_SHARD_COUNT\x10\x032\xb1\x1f\n" +
+	"\x12UPDATE_SHARD_COUNT\x10\x032\xc3\x1f\n" +
 	"\aStreams\x12Q\n" +
-	"\fCreateStream\x12\x1f.trireme.v1.CreateStreamRequest\x1a .trireme.v1.CreateStreamResponse\x12Z\n" +
-	"\x15CreateEncryptedStream\x12\x1f.trireme.v1.CreateStreamRequest\x1a .trireme.v1.CreateStreamResponse\x12Q\n" +
+	"\fCreateStream\x12\x1f.trireme.v1.CreateStreamRequest\x1a .trireme.v1.CreateStreamResponse\x12l\n" +
+	"\x15CreateEncryptedStream\x12(.trireme.v1.CreateEncryptedStreamRequest\x1a).trireme.v1.CreateEncryptedStreamResponse\x12Q\n" +
 	"\fDeleteStream\x12\x1f.trireme.v1.DeleteStreamRequest\x1a .trireme.v1.DeleteStreamResponse\x12W\n" +
 	"\x0eDescribeStream\x12!.trireme.v1.DescribeStreamRequest\x1a\".trireme.v1.DescribeStreamResponse\x12l\n" +
 	"\x15DescribeStreamSummary\x12(.trireme.v1.DescribeStreamSummaryRequest\x1a).trireme.v1.DescribeStreamSummaryResponse\x12N\n" +
@@ -4738,30 +4738,32 @@ var file_trireme_v1_streams_proto_goTypes = []any{
 	(*EnhancedMetrics)(nil),                                // 77: trireme.v1.EnhancedMetrics
 	(EncryptionType)(0),                                    // 78: trireme.v1.EncryptionType
 	(*WarmThroughput)(nil),                                 // 79: trireme.v1.WarmThroughput
-	(*UpdateStreamModeRequest)(nil),                        // 80: trireme.v1.UpdateStreamModeRequest
-	(*UpdateStreamWarmThroughputRequest)(nil),              // 81: trireme.v1.UpdateStreamWarmThroughputRequest
-	(*UpdateStreamRecordDistributionStrategyRequest)(nil),  // 82: trireme.v1.UpdateStreamRecordDistributionStrategyRequest
-	(*EnableEnhancedMonitoringRequest)(nil),                // 83: trireme.v1.EnableEnhancedMonitoringRequest
-	(*DisableEnhancedMonitoringRequest)(nil),               // 84: trireme.v1.DisableEnhancedMonitoringRequest
-	(*StartStreamEncryptionRequest)(nil),                   // 85: trireme.v1.StartStreamEncryptionRequest
-	(*StopStreamEncryptionRequest)(nil),                    // 86: trireme.v1.StopStreamEncryptionRequest
-	(*PutResourcePolicyRequest)(nil),                       // 87: trireme.v1.PutResourcePolicyRequest
-	(*GetResourcePolicyRequest)(nil),                       // 88: trireme.v1.GetResourcePolicyRequest
-	(*DeleteResourcePolicyRequest)(nil),                    // 89: trireme.v1.DeleteResourcePolicyRequest
-	(*DescribeAccountSettingsRequest)(nil),                 // 90: trireme.v1.DescribeAccountSettingsRequest
-	(*UpdateAccountSettingsRequest)(nil),                   // 91: trireme.v1.UpdateAccountSettingsRequest
-	(*UpdateStreamModeResponse)(nil),                       // 92: trireme.v1.UpdateStreamModeResponse
-	(*UpdateStreamWarmThroughputResponse)(nil),             // 93: trireme.v1.UpdateStreamWarmThroughputResponse
-	(*UpdateStreamRecordDistributionStrategyResponse)(nil), // 94: trireme.v1.UpdateStreamRecordDistributionStrategyResponse
-	(*EnableEnhancedMonitoringResponse)(nil),               // 95: trireme.v1.EnableEnhancedMonitoringResponse
-	(*DisableEnhancedMonitoringResponse)(nil),              // 96: trireme.v1.DisableEnhancedMonitoringResponse
-	(*StartStreamEncryptionResponse)(nil),                  // 97: trireme.v1.StartStreamEncryptionResponse
-	(*StopStreamEncryptionResponse)(nil),                   // 98: trireme.v1.StopStreamEncryptionResponse
-	(*PutResourcePolicyResponse)(nil),                      // 99: trireme.v1.PutResourcePolicyResponse
-	(*GetResourcePolicyResponse)(nil),                      // 100: trireme.v1.GetResourcePolicyResponse
-	(*DeleteResourcePolicyResponse)(nil),                   // 101: trireme.v1.DeleteResourcePolicyResponse
-	(*DescribeAccountSettingsResponse)(nil),                // 102: trireme.v1.DescribeAccountSettingsResponse
-	(*UpdateAccountSettingsResponse)(nil),                  // 103: trireme.v1.UpdateAccountSettingsResponse
+	(*CreateEncryptedStreamRequest)(nil),                   // 80: trireme.v1.CreateEncryptedStreamRequest
+	(*UpdateStreamModeRequest)(nil),                        // 81: trireme.v1.UpdateStreamModeRequest
+	(*UpdateStreamWarmThroughputRequest)(nil),              // 82: trireme.v1.UpdateStreamWarmThroughputRequest
+	(*UpdateStreamRecordDistributionStrategyRequest)(nil),  // 83: trireme.v1.UpdateStreamRecordDistributionStrategyRequest
+	(*EnableEnhancedMonitoringRequest)(nil),                // 84: trireme.v1.EnableEnhancedMonitoringRequest
+	(*DisableEnhancedMonitoringRequest)(nil),               // 85: trireme.v1.DisableEnhancedMonitoringRequest
+	(*StartStreamEncryptionRequest)(nil),                   // 86: trireme.v1.StartStreamEncryptionRequest
+	(*StopStreamEncryptionRequest)(nil),                    // 87: trireme.v1.StopStreamEncryptionRequest
+	(*PutResourcePolicyRequest)(nil),                       // 88: trireme.v1.PutResourcePolicyRequest
+	(*GetResourcePolicyRequest)(nil),                       // 89: trireme.v1.GetResourcePolicyRequest
+	(*DeleteResourcePolicyRequest)(nil),                    // 90: trireme.v1.DeleteResourcePolicyRequest
+	(*DescribeAccountSettingsRequest)(nil),                 // 91: trireme.v1.DescribeAccountSettingsRequest
+	(*UpdateAccountSettingsRequest)(nil),                   // 92: trireme.v1.UpdateAccountSettingsRequest
+	(*CreateEncryptedStreamResponse)(nil),                  // 93: trireme.v1.CreateEncryptedStreamResponse
+	(*UpdateStreamModeResponse)(nil),                       // 94: trireme.v1.UpdateStreamModeResponse
+	(*UpdateStreamWarmThroughputResponse)(nil),             // 95: trireme.v1.UpdateStreamWarmThroughputResponse
+	(*UpdateStreamRecordDistributionStrategyResponse)(nil), // 96: trireme.v1.UpdateStreamRecordDistributionStrategyResponse
+	(*EnableEnhancedMonitoringResponse)(nil),               // 97: trireme.v1.EnableEnhancedMonitoringResponse
+	(*DisableEnhancedMonitoringResponse)(nil),              // 98: trireme.v1.DisableEnhancedMonitoringResponse
+	(*StartStreamEncryptionResponse)(nil),                  // 99: trireme.v1.StartStreamEncryptionResponse
+	(*StopStreamEncryptionResponse)(nil),                   // 100: trireme.v1.StopStreamEncryptionResponse
+	(*PutResourcePolicyResponse)(nil),                      // 101: trireme.v1.PutResourcePolicyResponse
+	(*GetResourcePolicyResponse)(nil),                      // 102: trireme.v1.GetResourcePolicyResponse
+	(*DeleteResourcePolicyResponse)(nil),                   // 103: trireme.v1.DeleteResourcePolicyResponse
+	(*DescribeAccountSettingsResponse)(nil),                // 104: trireme.v1.DescribeAccountSettingsResponse
+	(*UpdateAccountSettingsResponse)(nil),                  // 105: trireme.v1.UpdateAccountSettingsResponse
 }
 var file_trireme_v1_streams_proto_depIdxs = []int32{
 	73,  // 0: trireme.v1.Shard.hash_key_range:type_name -> trireme.v1.HashKeyRange
@@ -4818,7 +4820,7 @@ var file_trireme_v1_streams_proto_depIdxs = []int32{
 	76,  // 51: trireme.v1.ShardFilter.timestamp:type_name -> google.protobuf.Timestamp
 	6,   // 52: trireme.v1.ListShardsResponse.shards:type_name -> trireme.v1.Shard
 	8,   // 53: trireme.v1.Streams.CreateStream:input_type -> trireme.v1.CreateStreamRequest
-	8,   // 54: trireme.v1.Streams.CreateEncryptedStream:input_type -> trireme.v1.CreateStreamRequest
+	80,  // 54: trireme.v1.Streams.CreateEncryptedStream:input_type -> trireme.v1.CreateEncryptedStreamRequest
 	10,  // 55: trireme.v1.Streams.DeleteStream:input_type -> trireme.v1.DeleteStreamRequest
 	12,  // 56: trireme.v1.Streams.DescribeStream:input_type -> trireme.v1.DescribeStreamRequest
 	16,  // 57: trireme.v1.Streams.DescribeStreamSummary:input_type -> trireme.v1.DescribeStreamSummaryRequest
@@ -4827,10 +4829,10 @@ var file_trireme_v1_streams_proto_depIdxs = []int32{
 	22,  // 60: trireme.v1.Streams.SplitShard:input_type -> trireme.v1.SplitShardRequest
 	24,  // 61: trireme.v1.Streams.MergeShards:input_type -> trireme.v1.MergeShardsRequest
 	26,  // 62: trireme.v1.Streams.UpdateShardCount:input_type -> trireme.v1.UpdateShardCountRequest
-	80,  // 63: trireme.v1.Streams.UpdateStreamMode:input_type -> trireme.v1.UpdateStreamModeRequest
-	81,  // 64: trireme.v1.Streams.UpdateStreamWarmThroughput:input_type -> trireme.v1.UpdateStreamWarmThroughputRequest
+	81,  // 63: trireme.v1.Streams.UpdateStreamMode:input_type -> trireme.v1.UpdateStreamModeRequest
+	82,  // 64: trireme.v1.Streams.UpdateStreamWarmThroughput:input_type -> trireme.v1.UpdateStreamWarmThroughputRequest
 	38,  // 65: trireme.v1.Streams.ListScalingDecisions:input_type -> trireme.v1.ListScalingDecisionsRequest
-	82,  // 66: trireme.v1.Streams.UpdateStreamRecordDistributionStrategy:input_type -> trireme.v1.UpdateStreamRecordDistributionStrategyRequest
+	83,  // 66: trireme.v1.Streams.UpdateStreamRecordDistributionStrategy:input_type -> trireme.v1.UpdateStreamRecordDistributionStrategyRequest
 	28,  // 67: trireme.v1.Streams.UpdateMaxRecordSize:input_type -> trireme.v1.UpdateMaxRecordSizeRequest
 	30,  // 68: trireme.v1.Streams.IncreaseStreamRetentionPeriod:input_type -> trireme.v1.IncreaseStreamRetentionPeriodRequest
 	32,  // 69: trireme.v1.Streams.DecreaseStreamRetentionPeriod:input_type -> trireme.v1.DecreaseStreamRetentionPeriodRequest
@@ -4847,17 +4849,17 @@ var file_trireme_v1_streams_proto_depIdxs = []int32{
 	50,  // 80: trireme.v1.Streams.TagResource:input_type -> trireme.v1.TagResourceRequest
 	52,  // 81: trireme.v1.Streams.UntagResource:input_type -> trireme.v1.UntagResourceRequest
 	54,  // 82: trireme.v1.Streams.ListTagsForResource:input_type -> trireme.v1.ListTagsForResourceRequest
-	83,  // 83: trireme.v1.Streams.EnableEnhancedMonitoring:input_type -> trireme.v1.EnableEnhancedMonitoringRequest
-	84,  // 84: trireme.v1.Streams.DisableEnhancedMonitoring:input_type -> trireme.v1.DisableEnhancedMonitoringRequest
-	85,  // 85: trireme.v1.Streams.StartStreamEncryption:input_type -> trireme.v1.StartStreamEncryptionRequest
-	86,  // 86: trireme.v1.Streams.StopStreamEncryption:input_type -> trireme.v1.StopStreamEncryptionRequest
-	87,  // 87: trireme.v1.Streams.PutResourcePolicy:input_type -> trireme.v1.PutResourcePolicyRequest
-	88,  // 88: trireme.v1.Streams.GetResourcePolicy:input_type -> trireme.v1.GetResourcePolicyRequest
-	89,  // 89: trireme.v1.Streams.DeleteResourcePolicy:input_type -> trireme.v1.DeleteResourcePolicyRequest
-	90,  // 90: trireme.v1.Streams.DescribeAccountSettings:input_type -> trireme.v1.DescribeAccountSettingsRequest
-	91,  // 91: trireme.v1.Streams.UpdateAccountSettings:input_type -> trireme.v1.UpdateAccountSettingsRequest
+	84,  // 83: trireme.v1.Streams.EnableEnhancedMonitoring:input_type -> trireme.v1.EnableEnhancedMonitoringRequest
+	85,  // 84: trireme.v1.Streams.DisableEnhancedMonitoring:input_type -> trireme.v1.DisableEnhancedMonitoringRequest
+	86,  // 85: trireme.v1.Streams.StartStreamEncryption:input_type -> trireme.v1.StartStreamEncryptionRequest
+	87,  // 86: trireme.v1.Streams.StopStreamEncryption:input_type -> trireme.v1.StopStreamEncryptionRequest
+	88,  // 87: trireme.v1.Streams.PutResourcePolicy:input_type -> trireme.v1.PutResourcePolicyRequest
+	89,  // 88: trireme.v1.Streams.GetResourcePolicy:input_type -> trireme.v1.GetResourcePolicyRequest
+	90,  // 89: trireme.v1.Streams.DeleteResourcePolicy:input_type -> trireme.v1.DeleteResourcePolicyRequest
+	91,  // 90: trireme.v1.Streams.DescribeAccountSettings:input_type -> trireme.v1.DescribeAccountSettingsRequest
+	92,  // 91: trireme.v1.Streams.UpdateAccountSettings:input_type -> trireme.v1.UpdateAccountSettingsRequest
 	9,   // 92: trireme.v1.Streams.CreateStream:output_type -> trireme.v1.CreateStreamResponse
-	9,   // 93: trireme.v1.Streams.CreateEncryptedStream:output_type -> trireme.v1.CreateStreamResponse
+	93,  // 93: trireme.v1.Streams.CreateEncryptedStream:output_type -> trireme.v1.CreateEncryptedStreamResponse
 	11,  // 94: trireme.v1.Streams.DeleteStream:output_type -> trireme.v1.DeleteStreamResponse
 	13,  // 95: trireme.v1.Streams.DescribeStream:output_type -> trireme.v1.DescribeStreamResponse
 	17,  // 96: trireme.v1.Streams.DescribeStreamSummary:output_type -> trireme.v1.DescribeStreamSummaryResponse
@@ -4866,10 +4868,10 @@ var file_trireme_v1_streams_proto_depIdxs = []int32{
 	23,  // 99: trireme.v1.Streams.SplitShard:output_type -> trireme.v1.SplitShardResponse
 	25,  // 100: trireme.v1.Streams.MergeShards:output_type -> trireme.v1.MergeShardsResponse
 	27,  // 101: trireme.v1.Streams.UpdateShardCount:output_type -> trireme.v1.UpdateShardCountResponse
-	92,  // 102: trireme.v1.Streams.UpdateStreamMode:output_type -> trireme.v1.UpdateStreamModeResponse
-	93,  // 103: trireme.v1.Streams.UpdateStreamWarmThroughput:output_type -> trireme.v1.UpdateStreamWarmThroughputResponse
+	94,  // 102: trireme.v1.Streams.UpdateStreamMode:output_type -> trireme.v1.UpdateStreamModeResponse
+	95,  // 103: trireme.v1.Streams.UpdateStreamWarmThroughput:output_type -> trireme.v1.UpdateStreamWarmThroughputResponse
 	40,  // 104: trireme.v1.Streams.ListScalingDecisions:output_type -> trireme.v1.ListScalingDecisionsResponse
-	94,  // 105: trireme.v1.Streams.UpdateStreamRecordDistributionStrategy:output_type -> trireme.v1.UpdateStreamRecordDistributionStrategyResponse
+	96,  // 105: trireme.v1.Streams.UpdateStreamRecordDistributionStrategy:output_type -> trireme.v1.UpdateStreamRecordDistributionStrategyResponse
 	29,  // 106: trireme.v1.Streams.UpdateMaxRecordSize:output_type -> trireme.v1.UpdateMaxRecordSizeResponse
 	31,  // 107: trireme.v1.Streams.IncreaseStreamRetentionPeriod:output_type -> trireme.v1.IncreaseStreamRetentionPeriodResponse
 	33,  // 108: trireme.v1.Streams.DecreaseStreamRetentionPeriod:output_type -> trireme.v1.DecreaseStreamRetentionPeriodResponse
@@ -4886,15 +4888,15 @@ var file_trireme_v1_streams_proto_depIdxs = []int32{
 	51,  // 119: trireme.v1.Streams.TagResource:output_type -> trireme.v1.TagResourceResponse
 	53,  // 120: trireme.v1.Streams.UntagResource:output_type -> trireme.v1.UntagResourceResponse
 	55,  // 121: trireme.v1.Streams.ListTagsForResource:output_type -> trireme.v1.ListTagsForResourceResponse
-	95,  // 122: trireme.v1.Streams.EnableEnhancedMonitoring:output_type -> trireme.v1.EnableEnhancedMonitoringResponse
-	96,  // 123: trireme.v1.Streams.DisableEnhancedMonitoring:output_type -> trireme.v1.DisableEnhancedMonitoringResponse
-	97,  // 124: trireme.v1.Streams.StartStreamEncryption:output_type -> trireme.v1.StartStreamEncryptionResponse
-	98,  // 125: trireme.v1.Streams.StopStreamEncryption:output_type -> trireme.v1.StopStreamEncryptionResponse
-	99,  // 126: trireme.v1.Streams.PutResourcePolicy:output_type -> trireme.v1.PutResourcePolicyResponse
-	100, // 127: trireme.v1.Streams.GetResourcePolicy:output_type -> trireme.v1.GetResourcePolicyResponse
-	101, // 128: trireme.v1.Streams.DeleteResourcePolicy:output_type -> trireme.v1.DeleteResourcePolicyResponse
-	102, // 129: trireme.v1.Streams.DescribeAccountSettings:output_type -> trireme.v1.DescribeAccountSettingsResponse
-	103, // 130: trireme.v1.Streams.UpdateAccountSettings:output_type -> trireme.v1.UpdateAccountSettingsResponse
+	97,  // 122: trireme.v1.Streams.EnableEnhancedMonitoring:output_type -> trireme.v1.EnableEnhancedMonitoringResponse
+	98,  // 123: trireme.v1.Streams.DisableEnhancedMonitoring:output_type -> trireme.v1.DisableEnhancedMonitoringResponse
+	99,  // 124: trireme.v1.Streams.StartStreamEncryption:output_type -> trireme.v1.StartStreamEncryptionResponse
+	100, // 125: trireme.v1.Streams.StopStreamEncryption:output_type -> trireme.v1.StopStreamEncryptionResponse
+	101, // 126: trireme.v1.Streams.PutResourcePolicy:output_type -> trireme.v1.PutResourcePolicyResponse
+	102, // 127: trireme.v1.Streams.GetResourcePolicy:output_type -> trireme.v1.GetResourcePolicyResponse
+	103, // 128: trireme.v1.Streams.DeleteResourcePolicy:output_type -> trireme.v1.DeleteResourcePolicyResponse
+	104, // 129: trireme.v1.Streams.DescribeAccountSettings:output_type -> trireme.v1.DescribeAccountSettingsResponse
+	105, // 130: trireme.v1.Streams.UpdateAccountSettings:output_type -> trireme.v1.UpdateAccountSettingsResponse
 	92,  // [92:131] is the sub-list for method output_type
 	53,  // [53:92] is the sub-list for method input_type
 	53,  // [53:53] is the sub-list for extension type_name

@@ -82,7 +82,7 @@ type StreamsClient interface {
 	// It also needs the permission `kinesis:StartStreamEncryption`. It fails with
 	// `KMSNotFoundException` if a node has no master key, and with
 	// `ResourceInUseException` until all nodes run release 0.5.
-	CreateEncryptedStream(ctx context.Context, in *CreateStreamRequest, opts ...grpc.CallOption) (*CreateStreamResponse, error)
+	CreateEncryptedStream(ctx context.Context, in *CreateEncryptedStreamRequest, opts ...grpc.CallOption) (*CreateEncryptedStreamResponse, error)
 	// Deletes a stream and all its records. The stream is `DELETING` until it is
 	// gone, and keeps its name at least for the second in which it was created.
 	// The call fails with `ResourceInUseException` if it has queues or channels,
@@ -209,9 +209,9 @@ func (c *streamsClient) CreateStream(ctx context.Context, in *CreateStreamReques
 	return out, nil
 }
 
-func (c *streamsClient) CreateEncryptedStream(ctx context.Context, in *CreateStreamRequest, opts ...grpc.CallOption) (*CreateStreamResponse, error) {
+func (c *streamsClient) CreateEncryptedStream(ctx context.Context, in *CreateEncryptedStreamRequest, opts ...grpc.CallOption) (*CreateEncryptedStreamResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(CreateStreamResponse)
+	out := new(CreateEncryptedStreamResponse)
 	err := c.cc.Invoke(ctx, Streams_CreateEncryptedStream_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
@@ -609,7 +609,7 @@ type StreamsServer interface {
 	// It also needs the permission `kinesis:StartStreamEncryption`. It fails with
 	// `KMSNotFoundException` if a node has no master key, and with
 	// `ResourceInUseException` until all nodes run release 0.5.
-	CreateEncryptedStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error)
+	CreateEncryptedStream(context.Context, *CreateEncryptedStreamRequest) (*CreateEncryptedStreamResponse, error)
 	// Deletes a stream and all its records. The stream is `DELETING` until it is
 	// gone, and keeps its name at least for the second in which it was created.
 	// The call fails with `ResourceInUseException` if it has queues or channels,
@@ -729,7 +729,7 @@ type UnimplementedStreamsServer struct{}
 func (UnimplementedStreamsServer) CreateStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CreateStream not implemented")
 }
-func (UnimplementedStreamsServer) CreateEncryptedStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error) {
+func (UnimplementedStreamsServer) CreateEncryptedStream(context.Context, *CreateEncryptedStreamRequest) (*CreateEncryptedStreamResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CreateEncryptedStream not implemented")
 }
 func (UnimplementedStreamsServer) DeleteStream(context.Context, *DeleteStreamRequest) (*DeleteStreamResponse, error) {
@@ -883,7 +883,7 @@ func _Streams_CreateStream_Handler(srv interface{}, ctx context.Context, dec fun
 }
 
 func _Streams_CreateEncryptedStream_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(CreateStreamRequest)
+	in := new(CreateEncryptedStreamRequest)
 	if err := dec(in); err != nil {
 		return nil, err
 	}
@@ -895,7 +895,7 @@ func _Streams_CreateEncryptedStream_Handler(srv interface{}, ctx context.Context
 		FullMethod: Streams_CreateEncryptedStream_FullMethodName,
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(StreamsServer).CreateEncryptedStream(ctx, req.(*CreateStreamRequest))
+		return srv.(StreamsServer).CreateEncryptedStream(ctx, req.(*CreateEncryptedStreamRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }

@@ -238,7 +238,7 @@ absl::Status Client::CreateStream(const v1::CreateStreamRequest& request) {
 }
 
 absl::Status Client::CreateEncryptedStream(
-    const v1::CreateStreamRequest& request) {
+    const v1::CreateEncryptedStreamRequest& request) {
   return Call(Repeat::kWhenNotDone, &v1::Streams::Stub::CreateEncryptedStream,
               request)
       .status();

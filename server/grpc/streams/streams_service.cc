@@ -1,5 +1,6 @@
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -193,8 +194,8 @@ auto Respond(Call call) {
                      });
 }
 
-absl::Status ReadModes(const v1::CreateStreamRequest& message,
-                       CreateStreamRequest* request) {
+template <typename Message>
+absl::Status ReadModes(const Message& message, CreateStreamRequest* request) {
   if (message.stream_mode_details().stream_mode() !=
       v1::STREAM_MODE_UNSPECIFIED) {
     ASSIGN_OR_RETURN(request->mode, ModeOf(message.stream_mode_details()));
@@ -212,20 +213,19 @@ absl::Status ReadModes(const v1::CreateStreamRequest& message,
 
 // Encryption has an RPC of its own, because a node of release 0.4 would ignore
 // a new field and create the stream without it.
-template <bool kEncrypts>
-void OnCreateStream(
-    UnaryCallPtr<v1::CreateStreamRequest, v1::CreateStreamResponse> call,
-    absl::Duration timeout) {
-  const v1::CreateStreamRequest& message = call->request();
+template <typename Request, typename Response>
+void OnCreateStream(UnaryCallPtr<Request, Response> call,
+                    absl::Duration timeout) {
+  const Request& message = call->request();
   CreateStreamRequest request{message.stream_name(), message.shard_count(),
                               message.max_record_size_in_kib(),
                               TagsOf(message)};
   if (absl::Status modes = ReadModes(message, &request); !modes.ok()) {
     return call->Reply(modes);
   }
-  request.encrypts = kEncrypts;
+  request.encrypts = std::is_same_v<Request, v1::CreateEncryptedStreamRequest>;
   Authorizer& authorizer = call->broker().authorizer();
-  if (kEncrypts && !authorizer.IsOpenToAll()) {
+  if (request.encrypts && !authorizer.IsOpenToAll()) {
     const absl::Status allowed = authorizer.Check(
         call->caller(), DeclaredOperation("kinesis:StartStreamEncryption"),
         AccessTargetOf(message, ActsOn::kStream));
@@ -529,8 +529,11 @@ void OnListTagsForResource(UnaryCallPtr<v1::ListTagsForResourceRequest,
 
 StreamsService::StreamsService(const ServedBroker* served)
     : ApiService("trireme.v1.Streams", served) {
-  Serve("CreateStream", OnCreateStream<false>);
-  Serve("CreateEncryptedStream", OnCreateStream<true>);
+  Serve("CreateStream",
+        OnCreateStream<v1::CreateStreamRequest, v1::CreateStreamResponse>);
+  Serve("CreateEncryptedStream",
+        OnCreateStream<v1::CreateEncryptedStreamRequest,
+                       v1::CreateEncryptedStreamResponse>);
   Serve("DeleteStream", OnDeleteStream);
   Serve("DescribeStream", OnDescribeStream);
   Serve("DescribeStreamSummary", OnDescribeStreamSummary);

@@ -5,6 +5,7 @@ import time
 
 from trireme._connection import Connection
 from trireme._errors import InUseError, NotFoundError, unknown
+from trireme.v1 import settings_pb2
 from trireme.v1 import streams_pb2 as pb
 
 _STREAMS = "/trireme.v1.Streams/"
@@ -32,12 +33,22 @@ async def create(
     connection: Connection, name: str, shards: int, exist_ok: bool, encrypt: bool
 ) -> None:
     try:
-        await connection.call(
-            _STREAMS + ("CreateEncryptedStream" if encrypt else "CreateStream"),
-            pb.CreateStreamRequest(stream_name=name, shard_count=shards),
-            pb.CreateStreamResponse.FromString,
-            is_repeatable=exist_ok,
-        )
+        if encrypt:
+            await connection.call(
+                _STREAMS + "CreateEncryptedStream",
+                settings_pb2.CreateEncryptedStreamRequest(
+                    stream_name=name, shard_count=shards
+                ),
+                settings_pb2.CreateEncryptedStreamResponse.FromString,
+                is_repeatable=exist_ok,
+            )
+        else:
+            await connection.call(
+                _STREAMS + "CreateStream",
+                pb.CreateStreamRequest(stream_name=name, shard_count=shards),
+                pb.CreateStreamResponse.FromString,
+                is_repeatable=exist_ok,
+            )
     except InUseError:
         if not exist_ok:
             raise

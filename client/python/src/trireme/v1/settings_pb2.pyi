@@ -16,6 +16,35 @@ RECORD_DISTRIBUTION_STRATEGY_UNSPECIFIED: RecordDistributionStrategy
 STREAM_MODE_UNSPECIFIED: StreamMode
 USER_PARTITION_KEY: RecordDistributionStrategy
 
+class CreateEncryptedStreamRequest(_message.Message):
+    __slots__ = ["max_record_size_in_kib", "record_distribution_strategy", "shard_count", "stream_mode_details", "stream_name", "tags", "warm_throughput_mibps"]
+    class TagsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    MAX_RECORD_SIZE_IN_KIB_FIELD_NUMBER: _ClassVar[int]
+    RECORD_DISTRIBUTION_STRATEGY_FIELD_NUMBER: _ClassVar[int]
+    SHARD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    STREAM_MODE_DETAILS_FIELD_NUMBER: _ClassVar[int]
+    STREAM_NAME_FIELD_NUMBER: _ClassVar[int]
+    TAGS_FIELD_NUMBER: _ClassVar[int]
+    WARM_THROUGHPUT_MIBPS_FIELD_NUMBER: _ClassVar[int]
+    max_record_size_in_kib: int
+    record_distribution_strategy: RecordDistributionStrategy
+    shard_count: int
+    stream_mode_details: StreamModeDetails
+    stream_name: str
+    tags: _containers.ScalarMap[str, str]
+    warm_throughput_mibps: int
+    def __init__(self, stream_name: _Optional[str] = ..., shard_count: _Optional[int] = ..., max_record_size_in_kib: _Optional[int] = ..., tags: _Optional[_Mapping[str, str]] = ..., stream_mode_details: _Optional[_Union[StreamModeDetails, _Mapping]] = ..., warm_throughput_mibps: _Optional[int] = ..., record_distribution_strategy: _Optional[_Union[RecordDistributionStrategy, str]] = ...) -> None: ...
+
+class CreateEncryptedStreamResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
 class DeleteResourcePolicyRequest(_message.Message):
     __slots__ = ["resource_arn"]
     RESOURCE_ARN_FIELD_NUMBER: _ClassVar[int]

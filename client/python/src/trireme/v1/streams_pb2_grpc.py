@@ -28,8 +28,8 @@ class StreamsStub(object):
                 )
         self.CreateEncryptedStream = channel.unary_unary(
                 '/trireme.v1.Streams/CreateEncryptedStream',
-                request_serializer=trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.SerializeToString,
-                response_deserializer=trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.FromString,
+                request_serializer=trireme_dot_v1_dot_settings__pb2.CreateEncryptedStreamRequest.SerializeToString,
+                response_deserializer=trireme_dot_v1_dot_settings__pb2.CreateEncryptedStreamResponse.FromString,
                 )
         self.DeleteStream = channel.unary_unary(
                 '/trireme.v1.Streams/DeleteStream',
@@ -548,8 +548,8 @@ def add_StreamsServicer_to_server(servicer, server):
             ),
             'CreateEncryptedStream': grpc.unary_unary_rpc_method_handler(
                     servicer.CreateEncryptedStream,
-                    request_deserializer=trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.FromString,
-                    response_serializer=trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.SerializeToString,
+                    request_deserializer=trireme_dot_v1_dot_settings__pb2.CreateEncryptedStreamRequest.FromString,
+                    response_serializer=trireme_dot_v1_dot_settings__pb2.CreateEncryptedStreamResponse.SerializeToString,
             ),
             'DeleteStream': grpc.unary_unary_rpc_method_handler(
                     servicer.DeleteStream,
@@ -781,8 +781,8 @@ class Streams(object):
             timeout=None,
             metadata=None):
         return grpc.experimental.unary_unary(request, target, '/trireme.v1.Streams/CreateEncryptedStream',
-            trireme_dot_v1_dot_streams__pb2.CreateStreamRequest.SerializeToString,
-            trireme_dot_v1_dot_streams__pb2.CreateStreamResponse.FromString,
+            trireme_dot_v1_dot_settings__pb2.CreateEncryptedStreamRequest.SerializeToString,
+            trireme_dot_v1_dot_settings__pb2.CreateEncryptedStreamResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
