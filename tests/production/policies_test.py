@@ -38,7 +38,7 @@ class PoliciesTest(ProductionTest):
             "ConsumerGroups/JoinConsumerGroup",
             stream_name=stream,
             group_name=group,
-            worker_id=client.name,
+            worker_id=client.name or "root",
         )["worker"]
 
     def test_a_consumer_group_belongs_to_the_user_that_joined_it_first(self):
@@ -113,7 +113,7 @@ class PoliciesTest(ProductionTest):
         worker = self.join(member, stream, "billing")
         member.rpc("ConsumerGroups/LeaveConsumerGroup", worker=worker)
         self.root.rpc("ConsumerGroups/DeleteConsumerGroup", **group)
-        with self.assertRaisesRegex(CallError, "WorkerExpired|^NOT_FOUND"):
+        with self.assertRaisesRegex(CallError, "the group was deleted"):
             member.rpc("ConsumerGroups/Heartbeat", worker=worker)
 
     def test_a_deny_on_a_stream_covers_its_queues_channels_and_consumers(self):

@@ -40,24 +40,8 @@ Json AllowProducing(const std::string& stream) {
                kStreamArn + stream);
 }
 
-Json AllowReading(const std::string& stream, const std::string& consumer) {
-  return Allow({"kinesis:GetRecords", "kinesis:GetShardIterator",
-                "kinesis:SubscribeToShard", "kinesis:ListShards",
-                "kinesis:DescribeStream", "kinesis:DescribeStreamSummary",
-                "kinesis:RegisterStreamConsumer",
-                "kinesis:DescribeStreamConsumer", "kinesis:ListStreamConsumers",
-                "trireme:ListConsumerGroups", "trireme:GetStreamMetrics"},
-               {kStreamArn + stream, kStreamArn + stream + "/" + consumer});
-}
-
-Json AllowWorking(const std::string& resource) {
-  return Allow({"trireme:JoinConsumerGroup", "trireme:Heartbeat",
-                "trireme:Checkpoint", "trireme:ReleaseLeases",
-                "trireme:LeaveConsumerGroup", "trireme:DescribeConsumerGroup"},
-               resource);
-}
-
-// `of` is STREAM or STREAM/GROUP.
+// `of` is STREAM or STREAM/GROUP. The policy for a STREAM must keep its text,
+// because `key create` compares it with that of an existing user.
 absl::Status AddConsuming(const std::string& of, Json& statements) {
   const std::vector<std::string> names = absl::StrSplit(of, '/');
   if (names.size() > 2 || names.front().empty() || names.back().empty()) {
@@ -66,9 +50,27 @@ absl::Status AddConsuming(const std::string& of, Json& statements) {
                      "'; use consume:STREAM or consume:STREAM/GROUP"));
   }
   const bool has_group = names.size() == 2;
-  statements.push_back(AllowReading(
-      names.front(), has_group ? "consumer/" + names.back() + ":*" : "*"));
-  statements.push_back(AllowWorking((has_group ? kGroupArn : kStreamArn) + of));
+  Json on_stream = Json::array();
+  Json on_group = Json::array();
+  for (const std::string action :
+       {"kinesis:GetRecords", "kinesis:GetShardIterator",
+        "kinesis:SubscribeToShard", "kinesis:ListShards",
+        "kinesis:DescribeStream", "kinesis:DescribeStreamSummary",
+        "kinesis:RegisterStreamConsumer", "kinesis:DescribeStreamConsumer",
+        "kinesis:ListStreamConsumers", "trireme:JoinConsumerGroup",
+        "trireme:Heartbeat", "trireme:Checkpoint", "trireme:ReleaseLeases",
+        "trireme:LeaveConsumerGroup", "trireme:ListConsumerGroups",
+        "trireme:DescribeConsumerGroup", "trireme:GetStreamMetrics"}) {
+    const bool acts_on_stream = action.starts_with("kinesis:") ||
+                                action == "trireme:ListConsumerGroups" ||
+                                action == "trireme:GetStreamMetrics";
+    (has_group && !acts_on_stream ? on_group : on_stream).push_back(action);
+  }
+  const std::string stream = kStreamArn + names.front();
+  const std::string consumers =
+      has_group ? "/consumer/" + names.back() + ":*" : "/*";
+  statements.push_back(Allow(on_stream, {stream, stream + consumers}));
+  if (has_group) statements.push_back(Allow(on_group, kGroupArn + of));
   return absl::OkStatus();
 }
 
