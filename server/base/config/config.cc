@@ -298,7 +298,7 @@ void ReadAllowedClients(ConfigSection* section, NodeConfig* config) {
     if (IsHostPattern(host)) continue;
     section->AddError(
         "allowed_hosts",
-        absl::StrCat("has '", host, "'; each ", "entry ", kHostPatternRule));
+        absl::StrCat("has '", host, "'; each entry ", kHostPatternRule));
   }
 }
 

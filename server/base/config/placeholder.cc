@@ -8,7 +8,8 @@ namespace trireme {
 
 bool HasPlaceholder(absl::string_view text) {
   static const RE2& anywhere =
-      *new RE2(R"re(\$\{.*\}|\{\{.*\}\}|\$\([A-Za-z_][\w ./-]*\)|<%.*%>)re",
+      *new RE2(R"re(\$\{.*\}|\{\{.*\}\}|\$\([A-Za-z_][\w ./-]*\)|<%.*%>|)re"
+               R"re((^|[-_.:])\$[A-Z][A-Z0-9_]{2,}($|[-.:]))re",
                RE2::Latin1);
   static const RE2& whole =
       *new RE2(R"re(["']?(\$\(.*\)|`.*`|\$(env:)?\w+|%\w+%|<[\w -]+>)["']?)re",

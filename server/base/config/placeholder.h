@@ -14,7 +14,7 @@ inline constexpr char kPlaceholderError[] =
     "a tool such as envsubst";
 
 // A random secret may contain `$`, so the forms that could occur by chance
-// count only as the whole text.
+// count only as the whole text or between separators.
 bool HasPlaceholder(absl::string_view text);
 
 }  // namespace trireme

@@ -110,7 +110,7 @@ TEST(ConfigTest, APlaceholderIsAnError) {
   };
   for (const char* value :
        {"${SECRET}", "a-${SECRET:-b}", "$SECRET", "$secret", "$(cat secret)",
-        "a-$(B)", "'{{ secret }}'", "'%SECRET%'", "<secret>"}) {
+        "a-$(B)", "a-$SECRET", "'{{ secret }}'", "'%SECRET%'", "<secret>"}) {
     EXPECT_THAT(error_of(value),
                 HasSubstr("a.yaml:10: iterator_secret contains a placeholder"));
   }
