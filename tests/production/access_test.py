@@ -289,11 +289,13 @@ class AuthenticationModeTest(ProductionTest):
         self.assertIn(f"user/{user.name}", wait_for("the node to serve", identity))
 
 
-class ExposedNodeTest(ProductionTest):
+class OpenClusterTest(ProductionTest):
+    """A cluster that was created on loopback, without authentication."""
+
     @classmethod
     def setUpClass(cls):
         cls.cluster = cls.new_cluster()
-        cls.cluster.settings["access_keys"] = None
+        cls.cluster.settings |= {"access_keys": None, "allowed_hosts": ["listed.test"]}
         cls.cluster.root = Client(cls.cluster, None)
         cls.cluster.start()
 
@@ -312,10 +314,10 @@ class ExposedNodeTest(ProductionTest):
             client.https(node.operations_address, "GET", "/metrics")[0], 401
         )
 
-    def test_it_serves_only_keys_whatever_the_setting_of_the_cluster_is(self):
+    def test_an_exposed_node_serves_only_keys_whatever_the_setting_is(self):
         cluster = self.cluster
         local, exposed = cluster.nodes[:2]
-        anonymous = self.root
+        anonymous = Client(cluster, None)
         admin = cluster.root = self.user(roles=["admin"])
         exposed.stop()
         cluster.settings["listen"] = exposed.address.replace("127.0.0.1", "0.0.0.0")
@@ -337,15 +339,6 @@ class ExposedNodeTest(ProductionTest):
             admin.through(exposed).cli("auth status")["AccessMode"], "CLOSED"
         )
         self.assert_needs_a_key(anonymous.through(exposed))
-
-
-class HostNameTest(ProductionTest):
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = cls.new_cluster()
-        cls.cluster.settings |= {"access_keys": None, "allowed_hosts": ["listed.test"]}
-        cls.cluster.root = Client(cls.cluster, None)
-        cls.cluster.start()
 
     def statuses(self, **headers):
         """Those of gRPC, the AWS endpoint, a plain HTTP put and the JSON API."""

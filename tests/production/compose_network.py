@@ -70,6 +70,7 @@ class ComposeNetworkTest(unittest.TestCase):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         text = text.replace("/var/lib/trireme", str(directory))
         text = re.sub(r"zone-[abc]:7425", "127.0.0.1:1", text)
+        text = re.sub(r"master_keys: .*", "", text)
         (directory / "node.yaml").write_text(text)
         command = (f"{BINARIES}/triremed", "--config", directory / "node.yaml")
         node = self.spawn(*container, *command, stdout=subprocess.DEVNULL)

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 import urllib.request
 
-from processes import die_with_parent
+from processes import die_with_parent, wait_for
 from production import BINARIES
 
 
@@ -43,14 +43,17 @@ class DevAddressesTest(unittest.TestCase):
 
     def test_it_serves_only_allowed_host_names(self):
         self.start("--allowed-host", "listed.test")
-        for port, path in ((7480, "/"), (4567, "/health")):
-            for host in ("listed.test", "other.test"):
-                connection = http.client.HTTPConnection("127.0.0.1", port)
-                with contextlib.closing(connection):
-                    connection.request("GET", path, headers={"Host": host})
-                    response = connection.getresponse()
-                    is_rejected = b"--allowed-host" in response.read()
-                self.assertEqual(is_rejected, host == "other.test", (port, host))
+
+        def status(port, path, host):
+            connection = http.client.HTTPConnection("127.0.0.1", port)
+            with contextlib.closing(connection):
+                connection.request("GET", path, headers={"Host": host})
+                return connection.getresponse().status
+
+        for page in ((7480, "/"), (4567, "/health")):
+            # A starting node responds with 503.
+            wait_for("200", lambda page=page: status(*page, "listed.test") == 200)
+            wait_for("403", lambda page=page: status(*page, "other.test") == 403)
 
     def test_it_says_when_the_port_of_the_console_is_taken(self):
         self.enterContext(socket.create_server(("127.0.0.1", 7480)))

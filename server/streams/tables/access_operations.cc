@@ -427,7 +427,8 @@ void AccessOperations::DeleteKey(absl::string_view key_id,
 void AccessOperations::SetClosed(bool closed, absl::Duration timeout,
                                  StatusDone done) {
   if (!closed && access_->is_exposed()) {
-    return done(absl::FailedPreconditionError(
+    return done(MakeError(
+        ErrorReason::kInvalidArgument,
         "cannot disable authentication: other machines can reach this node's "
         "`listen` address; to allow any client on a trusted network, first "
         "restart the nodes with `insecure: true`"));

@@ -78,9 +78,10 @@ TEST(ConfigTest, TextThatWouldBeIgnoredIsAnError) {
   const std::string indented =
       " " + absl::StrReplaceAll(good, {{"\n", "\n "}}) + "\n";
   for (const std::string& before :
-       {good + "...\n", good + "---\n---\n", good + "--- ", indented})
+       {good + "...\n", good + "---\n---\n", indented})
     EXPECT_THAT(ErrorOf(before + keys), HasSubstr("a second YAML document"));
-  EXPECT_THAT(ErrorOf(good + "---\n[}"), HasSubstr("not valid YAML"));
+  for (const std::string& after : {"--- " + keys, std::string("---\n[}")})
+    EXPECT_THAT(ErrorOf(good + after), HasSubstr("not valid YAML"));
   EXPECT_THAT(ErrorOf(","), HasSubstr("a.yaml"));
   for (const char* quote : {"'", "\""}) {
     EXPECT_THAT(ErrorOf(good + "iterator_secret: " + quote + "a\n" + keys),
