@@ -46,4 +46,3 @@ if(BUILD_TESTING)
 endif()
 trireme_share_headers(trireme_headers ${PROJECT_SOURCE_DIR})
 include(Packages)  # cmake --install, cpack.
-add_dependencies(rpc_call triremed trireme)
