@@ -55,26 +55,27 @@ absl::Status S3Traces::List(const std::string& directory,
 }
 
 absl::Status S3Traces::Remove(const std::string& name) {
-  absl::Status removed = MayHaveVersions() ? absl::OkStatus() : Delete(name);
+  const bool is_plain = !KeepsVersions();
+  absl::Status removed = is_plain ? Delete(name) : absl::OkStatus();
   // The response may have been the first to show a delete marker.
-  if (removed.ok() && MayHaveVersions()) removed = RemoveVersions(name);
+  if (removed.ok() && (KeepsVersions() || client_.has_seen_version_id()))
+    removed = RemoveVersions(name, /*is_hidden=*/is_plain);
   if (has_listed_uploads_ && !IsInterruption(removed))
     removed.Update(AbortUploads(name));
   return removed;
 }
 
-// The headers are not enough, because MinIO sends none while versioning is
-// suspended.
-bool S3Traces::MayHaveVersions() const {
-  return has_listed_versions_ || client_.has_seen_version_id() ||
-         client_.has_seen_delete_marker();
+// The header is not enough, because MinIO omits it while versioning is
+// suspended. A version ID is no proof, because some services without versioning
+// give their objects IDs too.
+bool S3Traces::KeepsVersions() const {
+  return has_listed_versions_ || client_.has_seen_delete_marker();
 }
 
-absl::Status S3Traces::RemoveVersions(const std::string& name) {
+absl::Status S3Traces::RemoveVersions(const std::string& name, bool is_hidden) {
   const std::string key = client_.place().prefix + name;
   std::vector<std::string> versions;
   std::vector<std::string> markers;
-  bool is_hidden = false;
   const auto add = [&](const S3Trace& trace) {
     // The listing also has the longer keys that begin with this one.
     if (trace.key != key || trace.kind == S3Trace::Kind::kDirectory) return;
@@ -83,8 +84,6 @@ absl::Status S3Traces::RemoveVersions(const std::string& name) {
     is_hidden |= is_marker && trace.is_latest;
   };
   absl::Status removed = ListVersions(name, add);
-  if (IsInterruption(removed)) return removed;
-  const bool is_listed = removed.ok() && client_.Uptime() >= next_versions_;
   // The markers go last, or else a version that remains would be current again.
   versions.insert(versions.end(), markers.begin(), markers.end());
   for (const std::string& id : versions) {
@@ -95,9 +94,9 @@ absl::Status S3Traces::RemoveVersions(const std::string& name) {
         "allow s3:DeleteObjectVersion and turn off MFA delete, or wait until "
         "Object Lock releases the version");
   }
-  if ((is_listed && removed.ok()) || IsInterruption(removed)) return removed;
   // Each plain deletion adds a marker.
-  absl::Status hidden = is_hidden ? absl::OkStatus() : Delete(name);
+  if (!TracesRemain(removed) || is_hidden) return removed;
+  absl::Status hidden = Delete(name);
   return hidden.ok() ? removed : hidden;
 }
 
@@ -128,12 +127,10 @@ absl::Status S3Traces::Delete(const std::string& name,
 }
 
 absl::Status S3Traces::ListVersions(const std::string& prefix, TakeTrace take) {
-  // Some services without versioning give their objects IDs too.
-  const auto must_list = [this](bool is_denied) {
-    return has_listed_versions_ || client_.has_seen_delete_marker() ||
-           (is_denied && client_.has_seen_version_id());
+  const auto must_list = [this] {
+    return KeepsVersions() || (was_denied_ && client_.has_seen_version_id());
   };
-  if (client_.Uptime() < next_versions_ && !must_list(was_denied_))
+  if (client_.Uptime() < next_versions_ && !must_list())
     return absl::OkStatus();
   next_versions_ = -absl::InfiniteDuration();
   absl::Status listed =
@@ -145,7 +142,7 @@ absl::Status S3Traces::ListVersions(const std::string& prefix, TakeTrace take) {
       });
   if (listed.ok() || IsInterruption(listed)) return listed;
   was_denied_ = absl::IsPermissionDenied(listed);
-  if (must_list(was_denied_)) {
+  if (must_list()) {
     return AsTracesError(
         listed,
         "the bucket keeps versions of deleted objects, which cannot be listed",

@@ -39,11 +39,12 @@ class S3Traces {
   absl::Status ListPages(Listing listing, const std::string& prefix,
                          TakeTrace take);
 
-  absl::Status RemoveVersions(const std::string& name);
+  // `is_hidden`: a plain deletion has succeeded.
+  absl::Status RemoveVersions(const std::string& name, bool is_hidden);
   absl::Status AbortUploads(const std::string& name);
   // What does not exist has been deleted.
   absl::Status Delete(const std::string& name, const std::string& query = "");
-  bool MayHaveVersions() const;
+  bool KeepsVersions() const;
 
   S3Client& client_;
   bool has_listed_versions_ = false;  // Other than an object's only one.

@@ -67,7 +67,9 @@ TEST_F(S3TracesTest, RemovesTheVersionsOfEveryPageAndThenTheMarkers) {
 }
 
 TEST_F(S3TracesTest, ALockedVersionIsHiddenBehindOneMarker) {
-  ReadVersionedObject();
+  AddVersions(Entry("Version", "one", "a", true));
+  AddUploads();
+  EXPECT_EQ(List(), absl::OkStatus());
   AddVersions(Entry("Version", "one", "a", true));
   AddDenied();
   AddMarked();
@@ -114,10 +116,14 @@ TEST_F(S3TracesTest, ADeniedListingIsAnErrorOnlyOnceTheBucketShowsVersions) {
   AddDenied();
   EXPECT_THAT(List(), FailsWith(StatusCode::kFailedPrecondition,
                                 "allow s3:ListBucketVersions"));
+  AddMarked();
+  AddDenied();
+  EXPECT_TRUE(TracesRemain(store().Remove("one")));
+  EXPECT_EQ(s3_.calls().back(), kListOne);
   AddDenied();
   AddMarked();
-  EXPECT_TRUE(TracesRemain(store().Remove("one")));
-  EXPECT_EQ(s3_.calls().back(), "DELETE /b/p/one");
+  EXPECT_TRUE(TracesRemain(store().Remove("two")));
+  EXPECT_EQ(s3_.calls().back(), "DELETE /b/p/two");
 }
 
 TEST_F(S3TracesTest, AServiceMayHaveVersionIdsButNoVersions) {
@@ -133,10 +139,18 @@ TEST_F(S3TracesTest, AServiceMayHaveVersionIdsButNoVersions) {
   EXPECT_THAT(s3_.calls(), SizeIs(4));
 }
 
+TEST_F(S3TracesTest, AnEmptyListingDoesNotKeepAnObject) {
+  ReadVersionedObject();
+  s3_.Add(204);
+  AddVersions("");
+  EXPECT_EQ(store().Remove("one"), absl::OkStatus());
+  EXPECT_THAT(s3_.calls(),
+              ElementsAre("GET /b/p/marker", "DELETE /b/p/one", kListOne));
+}
+
 TEST_F(S3TracesTest, AnIncompleteListingOfVersionsIsAnError) {
   AddMarked();
   AddVersions(Entry("Version", "one", ""));
-  AddMarked();
   EXPECT_TRUE(TracesRemain(store().Remove("one")));
   AddVersions("", "<IsTruncated>true</IsTruncated>");
   AddUploads();
