@@ -382,10 +382,13 @@ class TieringTest(BackupTestCase):
         for stream in streams:
             self.put_to(stream, LAST_HASH_KEY, stream)
         wait_for("two objects", lambda: len(self.tiered()) == 2)
-        self.wait_until_tiered(groups=len({one.split("/")[2] for one in self.tiered()}))
         gone, needed = sorted(
             self.tiered(), key=lambda name: int(name.split("/")[3].split("-")[1])
         )
+        # A node does not accept a store that lacks all of the newest objects.
+        self.outlast_local_retention("needed")
+        self.wait_until_tiered(groups=len({one.split("/")[2] for one in self.tiered()}))
+        current = self.tiered().keys() - {gone, needed}
         # Of a deleted stream, an earlier release has left a version and an upload.
         old, unfinished = (
             f"{gone.rsplit('/', 2)[0]}/stream-{number}/{gone.rsplit('/', 1)[1]}"
@@ -410,7 +413,7 @@ class TieringTest(BackupTestCase):
         wait_for_error("Object Lock")
         self.outlast_local_retention(self.new_stream("later"))
         self.delete("later")
-        wait_for("no current object", lambda: not self.tiered())
+        wait_for("the deletions", lambda: self.tiered().keys() == current)
         self.assertEqual([one is None for one in versions(gone)], [False, False, True])
 
         self.s3.denied = set()
