@@ -60,6 +60,10 @@ def create_stream_and_release_producer(client, name):
     client.rpc("Records/ReleaseProducer", stream_name=name, producer_id="job", epoch=1)
 
 
+def create_encrypted_stream(client, name):
+    client.rpc("Streams/CreateEncryptedStream", stream_name=name, shard_count=1)
+
+
 def list_streams(client):
     return client.text("stream list")
 
@@ -97,6 +101,12 @@ GATED_FEATURES = (
         create_stream_and_release_producer,
         list_streams,
         "release producers.*upgrade that|UNIMPLEMENTED",
+    ),
+    (
+        5,
+        create_encrypted_stream,
+        list_streams,
+        "an encrypted stream.*upgrade that|UNIMPLEMENTED",
     ),
 )
 
