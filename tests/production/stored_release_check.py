@@ -56,6 +56,11 @@ class StoredReleaseTest(ProductionTest):
         key = Key(*cls.cluster.access_keys.read_text().split())
         cls.cluster.root = Client(cls.cluster, key).reusing_connections()
         cls.expected = json.loads((cls.cluster.directory / "expected.json").read_text())
+        # The archive's roles have the default, which was 12 hours up to release 0.4.
+        for name, _, result in cls.expected["queries"]:
+            if name == "role list":
+                for role in result["Roles"]:
+                    role["MaxSessionDuration"] = 3600
         for _, buckets in cls.expected["lakes"]:
             for bucket in buckets:
                 (cls.cluster.buckets / bucket).mkdir()
