@@ -28,6 +28,7 @@ void CellFormer::Look() {
   waiting_ = std::move(waiting);
   if (looks_ < kLooks) return;
   looks_ = 0;
+  if (!is_enabled_()) return;
   growth_->AddCell(
       GroupGrowth::kGroupsOfCell, kAnswerTimeout,
       [](const absl::StatusOr<uint32_t>& groups) {

@@ -6,6 +6,8 @@
 #ifndef TRIREME_SERVER_CLUSTER_CELL_FORMER_H_
 #define TRIREME_SERVER_CLUSTER_CELL_FORMER_H_
 
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "replication/replicas.h"
@@ -19,9 +21,13 @@ class CellFormer {
   static constexpr absl::Duration kPeriod = absl::Seconds(10);
   static constexpr int kLooks = 3;  // In a row that find the nodes waiting.
 
-  // All pointers must outlive it.
-  CellFormer(GroupGrowth* growth, const Replicas* replicas, Timers* timers)
-      : growth_(growth), replicas_(replicas), timers_(timers) {}
+  // All pointers must outlive it. It adds no cell while `is_enabled` is false.
+  CellFormer(GroupGrowth* growth, const Replicas* replicas, Timers* timers,
+             std::function<bool()> is_enabled)
+      : growth_(growth),
+        replicas_(replicas),
+        timers_(timers),
+        is_enabled_(std::move(is_enabled)) {}
 
   // Looks after a period, and again and again.
   void Start();
@@ -33,6 +39,7 @@ class CellFormer {
   GroupGrowth* const growth_;
   const Replicas* const replicas_;
   Timers* const timers_;
+  const std::function<bool()> is_enabled_;
 
   // The timers' thread alone.
   std::vector<NodeId> waiting_;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <climits>
+#include <functional>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -154,6 +155,13 @@ std::string AccessKeyFileOf(const NodeConfig& config) {
   return config.kinesis->access_keys;
 }
 
+bool AddsCellsAutomatically(const NodeConfig& config) {
+  if (config.auto_cells.has_value()) return *config.auto_cells;
+  if (!config.peer_tls.has_value()) return true;
+  const absl::StatusOr<TlsContents> contents = ReadTlsFiles(*config.peer_tls);
+  return contents.ok() && HasOnlyOwnAuthorities(contents->ca);
+}
+
 void MakeKeyFilesPrivate(const NodeConfig& config) {
   MakeKeyFilePrivate(AccessKeyFileOf(config));
   MakeKeyFilePrivate(config.master_keys.file);
@@ -183,7 +191,7 @@ absl::StatusOr<FrontEndOptions> FrontEndFor(const NodeConfig& config,
     }
   }
   options.auto_balance = config.auto_balance;
-  options.auto_cells = config.auto_cells;
+  options.auto_cells = std::bind_front(AddsCellsAutomatically, config);
   options.broker.cluster = config.cluster;
   options.broker.iterator_secret = config.iterator_secret;
   options.broker.account = config.account;

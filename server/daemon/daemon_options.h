@@ -18,6 +18,11 @@ namespace trireme {
 // Of the whole daemon, or of the endpoint for AWS clients alone; may be empty.
 std::string AccessKeyFileOf(const NodeConfig& config);
 
+// The value of `auto_cells`. A new cell receives the cluster's data, so by
+// default a certificate is enough only if its CA signs for no other servers. It
+// reads the CA's file, which may have been replaced.
+bool AddsCellsAutomatically(const NodeConfig& config);
+
 // See MakeKeyFilePrivate.
 void MakeKeyFilesPrivate(const NodeConfig& config);
 

@@ -333,8 +333,9 @@ void FrontEnd::Serve(Node* node) {
     balancer_.emplace(&broker_->balance(), &node->loop(), &timers_);
     balancer_->Start();
   }
-  if (options_.auto_cells) {
-    cell_former_.emplace(&broker_->group_growth(), &node->loop(), &timers_);
+  if (options_.auto_cells != nullptr) {
+    cell_former_.emplace(&broker_->group_growth(), &node->loop(), &timers_,
+                         options_.auto_cells);
     cell_former_->Start();
   }
   written_.CountFrom(absl::ToUnixMillis(clock->WallNow()));

@@ -58,7 +58,7 @@ struct FrontEndOptions {
   std::optional<OperationsServerOptions> operations;  // None: no such port.
   bool operations_must_listen = true;  // Else the node serves without it.
   bool auto_balance = true;            // See Balancer.
-  bool auto_cells = true;              // See CellFormer.
+  std::function<bool()> auto_cells;    // See CellFormer. Null: never.
   AccessOptions access;
   MasterKeys master_keys;
   uint64_t tail_bytes_max = 64u << 20;

@@ -70,7 +70,7 @@ int MakeOwnAuthority(Session& session, const CertOptions& options) {
         "that it has signed; choose another directory with --dir")));
   }
   return Write(session, options, kAuthorityFile,
-               MakeAuthority("Trireme authority", Days(options.authority_days)),
+               MakeAuthority(kOwnAuthorityName, Days(options.authority_days)),
                "; keep the key safe, and do not copy it to the nodes");
 }
 

@@ -16,6 +16,9 @@ struct CertifiedKey {
   std::string key;
 };
 
+// The name of each CA that `trireme cert ca` creates.
+inline constexpr char kOwnAuthorityName[] = "Trireme authority";
+
 absl::StatusOr<CertifiedKey> MakeAuthority(const std::string& name,
                                            absl::Duration life);
 

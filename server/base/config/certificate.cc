@@ -8,12 +8,14 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <array>
 #include <ctime>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/crypto/certificates.h"
 #include "storage/base/status_macros.h"
 
 namespace trireme {
@@ -186,6 +188,19 @@ absl::Status CheckSignedByAuthority(const TlsContents& contents) {
   if (is_signed) return absl::OkStatus();
   return absl::InvalidArgumentError(
       X509_verify_cert_error_string(X509_STORE_CTX_get_error(context.get())));
+}
+
+bool HasOnlyOwnAuthorities(const std::string& pem) {
+  const auto authorities = ReadCertificates(pem);
+  const int count = sk_X509_num(authorities.get());
+  for (int i = 0; i < count; ++i) {
+    std::array<char, 2 * sizeof(kOwnAuthorityName)> name = {};
+    X509_NAME_get_text_by_NID(
+        X509_get_subject_name(sk_X509_value(authorities.get(), i)),
+        NID_commonName, name.data(), name.size());
+    if (absl::string_view(name.data()) != kOwnAuthorityName) return false;
+  }
+  return count > 0;
 }
 
 }  // namespace trireme

@@ -50,6 +50,10 @@ std::vector<std::string> HostsOfCertificate(const std::string& pem);
 // that follow it. It ignores validity dates.
 absl::Status CheckSignedByAuthority(const TlsContents& contents);
 
+// Whether `trireme cert ca` has created all CAs in `pem`, and there is one.
+// Another CA may also sign for servers that do not belong to the cluster.
+bool HasOnlyOwnAuthorities(const std::string& pem);
+
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_BASE_CONFIG_CERTIFICATE_H_

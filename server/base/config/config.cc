@@ -336,7 +336,8 @@ NodeConfig ReadNodeConfig(ConfigSection* section, bool insecure) {
       section->NameInUse("shards_together", "initial_shards_per_group"), 1,
       kShardsTogetherMax, config.shards_together);
   config.auto_balance = section->FlagOr("auto_balance", config.auto_balance);
-  config.auto_cells = section->FlagOr("auto_cells", config.auto_cells);
+  if (section->Has("auto_cells"))
+    config.auto_cells = section->FlagOr("auto_cells", false);
   config.peer_links = section->FlagOr("peer_links", config.peer_links);
   config.compresses =
       section->Choice("compression", {"zstd", "none"}) == "zstd";

@@ -68,7 +68,8 @@ struct NodeConfig {
   uint32_t groups = 8;
   uint32_t shards_together = 8;  // See BrokerOptions.
   bool auto_balance = true;      // Of what the groups take.
-  bool auto_cells = true;        // Of nodes that wait to be taken in.
+  // Of nodes that wait to be taken in. The default depends on `peer_tls`.
+  std::optional<bool> auto_cells;
   bool peer_links = true;        // False: all traffic between nodes uses gRPC.
   bool compresses = true;        // Records, in the log and in the store.
   ReadFrom read = ReadFrom::kLeader;

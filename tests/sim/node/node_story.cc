@@ -44,7 +44,6 @@ WholeClusterOptions ClusterFor(uint64_t seed, bool trace, Random& random) {
   node.node.state.memtable_bytes_max = 16u << 20;
   FrontEndOptions& front_end = node.front_end;
   front_end.read_threads = 2;
-  front_end.auto_cells = false;
   front_end.tail_bytes_max = random.Chance(0.7) ? 1u << 20 : 8u << 10;
   front_end.broker.group_count = static_cast<uint32_t>(random.Between(3, 4));
   front_end.broker.read_from =

@@ -88,7 +88,6 @@ class Years {
     node.node.state.cache_bytes = 256u << 10;
     node.node.state.memtable_bytes_max = 16u << 20;
     node.front_end.read_threads = 2;
-    node.front_end.auto_cells = false;
     node.front_end.auto_balance = false;
     node.front_end.tail_bytes_max = 64u << 10;
     node.front_end.broker.group_count = 3;

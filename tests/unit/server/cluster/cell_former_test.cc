@@ -28,9 +28,20 @@ class CellFormerTest : public ::testing::Test {
   }
 
   TestNode node_;
+  bool is_enabled_ = true;
   CellFormer former_{&node_.broker.group_growth(), &node_.replicas,
-                     &node_.timers};
+                     &node_.timers, [this] { return is_enabled_; }};
 };
+
+TEST_F(CellFormerTest, ItAddsNoCellWhileItIsDisabled) {
+  is_enabled_ = false;
+  Wait({"a", "b", "c"});
+  Look(2 * CellFormer::kLooks);
+  EXPECT_EQ(CellCount(), 1U);
+  is_enabled_ = true;
+  Look(CellFormer::kLooks);
+  EXPECT_EQ(CellCount(), 2U);
+}
 
 TEST_F(CellFormerTest, ThreeThatHaveWaitedAreTakenIn) {
   Wait({"a", "b"});

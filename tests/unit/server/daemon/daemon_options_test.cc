@@ -1,10 +1,14 @@
 #include "server/daemon/daemon_options.h"
 
 #include <cstdint>
+#include <fstream>
+#include <string>
 
 #include "gtest/gtest.h"
+#include "proto/common/crypto/certificates.h"
 #include "server/base/limits/memory_shares.h"
 #include "server/daemon/dev_cluster.h"
+#include "tests/unit/storage/state/state_fixture.h"
 
 namespace trireme {
 namespace {
@@ -30,6 +34,31 @@ TEST(DaemonOptionsTest, TheNodesOfADevClusterShareItsMemory) {
         front.grpc.transport_bytes_max + front.tail_bytes_max;
     EXPECT_LE(of_front_end + (DevCluster::kNodes * of_node), memory / 5 * 4);
   }
+}
+
+TEST(DaemonOptionsTest, OnlyTheClustersOwnCaAddsCellsByDefault) {
+  const TemporaryDirectory directory;
+  const std::string file = directory.path() + "/ca.crt";
+  NodeConfig config;
+  config.peer_tls = TlsFiles{file, file, file};
+  const auto adds_with = [&](const std::string& authorities) {
+    std::ofstream(file) << authorities;
+    return AddsCellsAutomatically(config);
+  };
+  const auto authority = [](const std::string& name) {
+    return MakeAuthority(name, absl::Hours(1)).value().certificate;
+  };
+  const std::string own = authority(kOwnAuthorityName);
+  const std::string company = authority("Trireme authority of a company");
+  EXPECT_TRUE(adds_with(own));
+  EXPECT_TRUE(adds_with(own + authority(kOwnAuthorityName)));
+  EXPECT_FALSE(adds_with(company));
+  EXPECT_FALSE(adds_with(own + company));
+  EXPECT_FALSE(adds_with("no certificate"));
+  config.auto_cells = true;
+  EXPECT_TRUE(adds_with(company));
+  config.auto_cells = false;
+  EXPECT_FALSE(adds_with(own));
 }
 
 }  // namespace
