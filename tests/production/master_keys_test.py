@@ -120,15 +120,21 @@ class WithoutMasterKeyTest(ProductionTest):
             "the report of the missing secrets",
             lambda: "without its secrets" in self.root.text("channel describe", "hook"),
         )
-        self.root.aws(
-            "firehose:UpdateDestination",
-            CurrentDeliveryStreamVersionId="1",
-            DestinationId="destinationId-000000000001",
-            HttpEndpointDestinationUpdate={
-                "EndpointConfiguration": {**self.address, "AccessKey": ENDPOINT_KEY}
-            },
-            **HOOK,
-        )
+        bare = {**self.address, "Url": self.address["Url"].partition("?")[0]}
+        # After the first update, the stream still waits for the query.
+        for version, address in ("1", bare), ("2", self.address):
+            self.root.aws(
+                "firehose:UpdateDestination",
+                CurrentDeliveryStreamVersionId=version,
+                DestinationId="destinationId-000000000001",
+                HttpEndpointDestinationUpdate={
+                    "EndpointConfiguration": {**address, "AccessKey": ENDPOINT_KEY}
+                },
+                **HOOK,
+            )
+            if address is bare:
+                left_out = self.root.cli("backup create", self.cluster.directory / "b")
+                self.assertIn("delivery streams hook", str(left_out["LeftOutSecrets"]))
         self.assert_delivered_with_secrets(b"waits")
         made = self.root.cli("key rotate", user.name)["AccessKey"]
         user.key = type(user.key)(made["AccessKeyId"], made["SecretAccessKey"])

@@ -67,16 +67,31 @@ bool DictionaryRemoval::StartNextStep(Found found) const {
   if (found.stream->TrimHorizonMs(tables_->clock()->ExpiryNow()) <
       expired_until_ms)
     return false;
-  // A restore with a longer retention period brings back expired records, but
-  // not trimmed ones.
-  const std::string id = StreamIdToString(found.stream->id);
-  retention_->Trim(
-      {{.id = id}, absl::FromUnixMillis(expired_until_ms)},
-      kDictionaryStepTimeout,
-      [stream = found.stream](const absl::StatusOr<absl::Time>& before) {
-        WarnOfKeptDictionary(*stream, before.status());
-      });
+  TrimExpired(found.stream, expired_until_ms);
   return true;
+}
+
+// A restore with a longer retention period brings back expired records, but not
+// trimmed ones.
+void DictionaryRemoval::TrimExpired(const StreamPtr& stream,
+                                    int64_t until_ms) const {
+  // The catalog here may have missed a longer retention period.
+  const ExpiryTime before_barrier = tables_->clock()->ExpiryNow();
+  tables_->router().FindFresh(
+      stream->id, kDictionaryStepTimeout,
+      [this, stream, until_ms,
+       before_barrier](const absl::StatusOr<StreamPtr>& fresh) {
+        if (!fresh.ok()) return WarnOfKeptDictionary(*stream, fresh.status());
+        const ExpiryTime now =
+            ExpiryTime::Earlier(before_barrier, tables_->clock()->ExpiryNow());
+        if ((*fresh)->TrimHorizonMs(now) < until_ms) return;
+        const std::string id = StreamIdToString(stream->id);
+        retention_->Trim({{.id = id}, absl::FromUnixMillis(until_ms)},
+                         kDictionaryStepTimeout,
+                         [stream](const absl::StatusOr<absl::Time>& trimmed) {
+                           WarnOfKeptDictionary(*stream, trimmed.status());
+                         });
+      });
 }
 
 void DictionaryRemoval::NoteLastRecord(Found found) const {
@@ -87,6 +102,13 @@ void DictionaryRemoval::NoteLastRecord(Found found) const {
         if (!fresh.ok()) return WarnOfKeptDictionary(*found.stream, fresh);
         const std::optional<int64_t> last_ms = LastArrivalMs(*found.stream);
         if (!last_ms.has_value()) return;
+        LogInfo(absl::StrCat(
+            "stream '", found.stream->name,
+            "' has a dictionary of release 0.4, with text from its records; "
+            "it stays until the records up to ",
+            absl::FormatTime(absl::FromUnixMillis(*last_ms),
+                             absl::UTCTimeZone()),
+            " have expired or been trimmed"));
         found.row.set_dictionary_needed_until_ms(*last_ms);
         Store(found);
       });

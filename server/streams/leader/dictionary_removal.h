@@ -38,6 +38,7 @@ class DictionaryRemoval {
   // False if the dictionary has to wait for its records to go.
   bool StartNextStep(Found found) const;
   void NoteLastRecord(Found found) const;
+  void TrimExpired(const StreamPtr& stream, int64_t until_ms) const;
   // Nothing if this node does not know all of the stream's logs.
   std::optional<int64_t> LastArrivalMs(const Stream& stream) const;
   // Replaces the row, unless it has changed.

@@ -55,6 +55,14 @@ absl::Status KeepAccessKey(const v1::FirehoseEndpoint& old,
   return absl::OkStatus();
 }
 
+// Only another URL replaces the query that a backup has withheld.
+void KeepWithheldQuery(const v1::FirehoseEndpoint& old,
+                       v1::FirehoseEndpoint* endpoint) {
+  if (endpoint->url() != old.url()) return;
+  endpoint->set_withheld_query(old.withheld_query());
+  endpoint->set_withheld_query_master_key(old.withheld_query_master_key());
+}
+
 }  // namespace
 
 absl::StatusOr<Channel> DeliveryStreamOperations::Find(
@@ -90,6 +98,7 @@ absl::Status DeliveryStreamOperations::SetDestination(
     } else {
       RETURN_IF_ERROR(KeepAccessKey(stored.delivery().endpoint(), endpoint));
     }
+    KeepWithheldQuery(stored.delivery().endpoint(), endpoint);
   }
   if (given.delivery().has_conversion()) {
     const absl::Status usable =
