@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "server/base/encryption/record_encryption.h"
 #include "storage/base/batch_compression.h"
@@ -123,6 +124,28 @@ TEST_F(DictionaryRemovalTest, ExpiredRecordsAreTrimmedSoThatNoRestoreNeedsIt) {
   EXPECT_GT(node_.replica.state().catalog().Find("s")->trimmed_until_ms,
             absl::ToUnixMillis(put));
   EXPECT_THAT(ReadAll(), testing::ElementsAre("stays"));
+}
+
+TEST_F(DictionaryRemovalTest, ALeaderThatMissedALongerRetentionTrimsNothing) {
+  const int64_t put_ms = absl::ToUnixMillis(Now());
+  ASSERT_OK(node_.Put("s", "k", "stays"));
+  FinishUpgrade();
+  EXPECT_TRUE(HasDictionaryAfter(absl::Seconds(1)));
+  Age(2 * kOneDay);
+  node_.replicas.at_barrier = [&, has_caught_up = false](GroupId) mutable {
+    if (std::exchange(has_caught_up, true)) return;
+    v1::Command command;
+    command.mutable_update_retention()->set_stream_id(stream_->id.value());
+    command.mutable_update_retention()->set_retention_hours(7 * 24);
+    ASSERT_OK(node_.replica.Command(0, command, put_ms).status);
+    command.mutable_complete_retention()->set_stream_id(stream_->id.value());
+    command.mutable_complete_retention()->set_change(1);
+    command.mutable_complete_retention()->set_horizon_ms(1);
+    ASSERT_OK(node_.replica.Command(0, command, put_ms).status);
+  };
+  EXPECT_TRUE(HasDictionaryAfter(absl::ZeroDuration()));
+  EXPECT_LT(node_.replica.state().catalog().Find("s")->trimmed_until_ms,
+            put_ms);
 }
 
 TEST_F(DictionaryRemovalTest, NewRecordsAndKeysDoNotUseIt) {
