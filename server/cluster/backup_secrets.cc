@@ -87,6 +87,8 @@ class SecretFilter {
     if (!row.master_key().empty()) return;
     if (current_.empty()) {
       Change(kAccessTable, {key, std::nullopt});
+      // The restore must not advise replacing a key that was revoked.
+      if (row.disabled()) return;
       Put(kAccessTable,
           absl::StrCat(kLeftOutKeyPrefix,
                        absl::StripPrefix(key, kAccessKeyPrefix)),

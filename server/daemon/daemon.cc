@@ -159,7 +159,11 @@ void FlushIfKeyIsRemoved(const MasterKeys& before, const MasterKeys& after,
 
 void ReloadMasterKeys(const MasterKeySource& source, Node* node,
                       FrontEnd* front_end) {
-  if (source.file.empty() && source.command.empty()) return;
+  if (source.file.empty() && source.command.empty()) {
+    return LogInfo(
+        "SIGHUP: this node started without `master_keys`; to add that setting, "
+        "restart it");
+  }
   const absl::StatusOr<MasterKeys> keys = LoadMasterKeys(source, StopIsPending);
   if (!keys.ok()) {
     return LogError(absl::StrCat("SIGHUP: ", keys.status().message(),

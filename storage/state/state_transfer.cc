@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "storage/base/errors.h"
 #include "storage/base/sequence_number.h"
@@ -43,6 +44,7 @@ class ShardSource : public StateSource {
         from = std::max(from, local_from);
       } else {
         shard.record.tiered_until = shard.record.local_from = 0;
+        trimmed_until_ms_[shard.shard] = shard.record.trimmed_until_ms;
       }
       // Nobody will read a dropped shard's blocks again.
       if (shard.record.dropped || from >= shard.record.next) continue;
@@ -65,6 +67,7 @@ class ShardSource : public StateSource {
   absl::StatusOr<std::string> Next() override {
     if (ended_) return holes_.has_value() ? holes_->NextChunk() : std::string();
     TransferChunk chunk(group_);
+    skipped_bytes_ = 0;
     if (!begun_) {
       chunk.Begin(position_);
       chunk.AddClaims(parts_.claims);
@@ -77,21 +80,21 @@ class ShardSource : public StateSource {
     }
     if (objects_after_.has_value() && !chunk.full())
       RETURN_IF_ERROR(parts_.store->NoteRead(AddTierObjects(&chunk)));
-    while (partition_ < parts_.partitions.size() && !chunk.full())
+    while (partition_ < parts_.partitions.size() && !IsDue(chunk))
       RETURN_IF_ERROR(parts_.store->NoteRead(AddBlocks(&chunk)));
-    if (!chunk.full()) {
+    if (!IsDue(chunk)) {
       // The tier may take days to read, and the rest needs neither of these.
       parts_.snapshot.reset();
       parts_.partitions.clear();
     }
-    while (!merged_.empty() && !chunk.full()) {
+    while (!merged_.empty() && !IsDue(chunk)) {
       const absl::Status added = AddMerged(&chunk);
       if (added.ok()) continue;
       RETURN_IF_ERROR(SkipLostFrame(added));
       // The receiver would time out if many lost frames made no chunk.
       return chunk.Take();
     }
-    if (!chunk.full()) {
+    if (!IsDue(chunk)) {
       chunk.End();
       ended_ = true;
     }
@@ -153,7 +156,7 @@ class ShardSource : public StateSource {
                                  : absl::string_view(resume_));
     std::string expanded;
     while (blocks->Valid()) {
-      if (chunk->full()) {
+      if (IsDue(*chunk)) {
         resume_ = std::string(blocks->key());
         return absl::OkStatus();
       }
@@ -215,7 +218,18 @@ class ShardSource : public StateSource {
     return absl::OkStatus();
   }
 
-  void AddBlock(const BlockView& block, TransferChunk* chunk) const {
+  // The receiver would time out if many trimmed blocks made no chunk.
+  bool IsDue(const TransferChunk& chunk) const {
+    return chunk.full() || skipped_bytes_ >= chunk.room();
+  }
+
+  void AddBlock(const BlockView& block, TransferChunk* chunk) {
+    const auto trimmed = trimmed_until_ms_.find(block.id.shard);
+    if (trimmed != trimmed_until_ms_.end() &&
+        block.arrival_ms < trimmed->second) {
+      skipped_bytes_ += block.value.size();
+      return;
+    }
     std::string value;
     chunk->AddBlock(sends_exact_links_ ? block
                                        : WithoutExactLink(block, &value));
@@ -259,6 +273,9 @@ class ShardSource : public StateSource {
   std::vector<MergedLog> merged_;    // The same, of others.
   std::optional<HoleFinder> holes_;  // If the receiver accepts them.
   HeldShards imported_;              // Where the imported ones among them end.
+  // Only for a backup, which must not copy records that the user has deleted.
+  absl::flat_hash_map<ShardKey, int64_t> trimmed_until_ms_;
+  size_t skipped_bytes_ = 0;  // Of trimmed blocks, since the last chunk.
   bool begun_ = false;
   bool ended_ = false;
   size_t shard_ = 0;

@@ -76,6 +76,22 @@ class TrimsTest(BackupTestCase):
         restored = [decoded(one["Data"]) for one in self.root.lines("get", "copy")]
         self.assertCountEqual(restored, kept)
 
+    def test_a_backup_does_not_copy_trimmed_records(self):
+        stream, place = "cards", self.cluster.directory / "after-the-trim"
+        self.root.text("stream create", stream, "--shards", 2, "--wait")
+        # They are more than a chunk of the backup, in each shard.
+        self.put(stream, [f"forget {number:0>60000}" for number in range(200)])
+        self.trim(stream)
+        kept = self.put(stream, ["keep this"])
+        self.root.text("backup create", place)
+        stored = b"".join(path.read_bytes() for path in place.glob("*/group-*"))
+        self.assertIn(b"keep this", stored)
+        self.assertNotIn(b"forget", stored)
+        self.root.text("backup verify", place)
+        self.root.text("backup restore", place, stream, "--as", "cards-copy")
+        restored = self.root.lines("get", "cards-copy")
+        self.assertEqual([decoded(one["Data"]) for one in restored], kept)
+
 
 if __name__ == "__main__":
     unittest.main()

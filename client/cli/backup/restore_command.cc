@@ -162,7 +162,8 @@ int RestoreStream(Session& session, client::Client& client,
               ? ""
               : absl::StrCat(
                     "; skipped ", Counted(expired, "expired record"),
-                    ", which a larger --retention-period-hours would restore"),
+                    " (a larger --retention-period-hours restores them, unless "
+                    "they were trimmed; then choose an earlier run)"),
           ReadersText("queue", restored->queues()),
           ReadersText("channel", restored->channels())));
   const absl::Status complete =
