@@ -31,7 +31,7 @@ class PackagesTest(DriverTest):
         """It puts three records and prints them."""
         if not self.root.cli("stream list")["StreamSummaries"]:
             self.new_stream("orders")
-        user = self.user(roles=("produce:orders", "consume:orders"))
+        user = self.user(roles=("produce:orders", "consume:orders/billing"))
         with subprocess.Popen(
             words,
             env={**environment_of(user), "PYTHONUNBUFFERED": "1", **variables},
