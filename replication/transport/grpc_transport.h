@@ -35,8 +35,8 @@ namespace trireme {
 struct GrpcTransportOptions {
   std::string cluster;  // Nodes of others are refused.
   NodeId self;
-  std::string listen;             // HOST:PORT for peers.
-  int descriptors_max = INT_MAX;  // See GrpcListener.
+  std::string listen;               // HOST:PORT for peers.
+  int descriptors_max = INT_MAX;    // See GrpcListener.
   bool local_network_only = false;  // See IsFromLocalNetwork.
   // Those that there are at the start, without self.
   std::shared_ptr<PeerAddresses> peers = std::make_shared<PeerAddresses>();

@@ -52,9 +52,9 @@ struct AddedRun {
   // Groups that another node has yet to salvage. Unless it is empty, the run is
   // not in the index.
   std::vector<GroupId> missing_groups;
-  std::vector<std::string> holes;  // See DescribeHoles.
+  std::vector<std::string> holes;             // See DescribeHoles.
   std::vector<std::string> left_out_secrets;  // See DescribeLeftOutSecrets.
-  absl::Status cleanup;            // Its failure does not harm the run.
+  absl::Status cleanup;  // Its failure does not harm the run.
 };
 
 // Errors: InvalidArgument for the place of another cluster, FailedPrecondition

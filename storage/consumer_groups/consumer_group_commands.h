@@ -37,8 +37,8 @@ struct ConsumerGroupsState {
 };
 
 struct ConsumerGroupsDecision {
-  absl::Status status;               // Not OK: nothing changes.
-  std::string reply;                 // As the command's comment says.
+  absl::Status status;                       // Not OK: nothing changes.
+  std::string reply;                         // As the command's comment says.
   std::vector<ConsumerGroupChange> changes;  // Each group at most once.
 };
 

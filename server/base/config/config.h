@@ -70,8 +70,8 @@ struct NodeConfig {
   bool auto_balance = true;      // Of what the groups take.
   // Of nodes that wait to be taken in. The default depends on `peer_tls`.
   std::optional<bool> auto_cells;
-  bool peer_links = true;        // False: all traffic between nodes uses gRPC.
-  bool compresses = true;        // Records, in the log and in the store.
+  bool peer_links = true;  // False: all traffic between nodes uses gRPC.
+  bool compresses = true;  // Records, in the log and in the store.
   ReadFrom read = ReadFrom::kLeader;
   LimitsOptions limits;
   ChannelPlaces channels;

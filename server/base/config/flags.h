@@ -35,11 +35,11 @@ struct DaemonFlags {
   std::string limits = "none";  // With --dev; or kinesis.
   uint64_t memory = 0;          // With --dev, for all three nodes together.
   bool memory_is_default = true;
-  bool insecure = false;    // Plaintext beyond this machine.
+  bool insecure = false;                   // Plaintext beyond this machine.
   std::vector<std::string> allowed_hosts;  // With --dev; see AllowedHosts.
   bool local_network_only = false;  // With --dev; see IsFromLocalNetwork.
-  std::string restore;      // Where a backup is; empty: none.
-  std::string restore_run;  // Empty: chosen by time.
+  std::string restore;              // Where a backup is; empty: none.
+  std::string restore_run;          // Empty: chosen by time.
   std::optional<absl::Time> restore_at;
   std::string drill;  // The scratch directory of a restore drill; empty: none.
   std::string salvage;    // Where to write this node's data; empty: it serves.

@@ -181,6 +181,7 @@ TEST_F(ReclaimerTest, TheOldVersionOfARowIsGoneAfterADay) {
   Settle();
   command.mutable_delete_stream()->set_name("to-be-forgotten");
   ASSERT_OK(replica_.Command(0, command, now_).status);
+  now_ += 2000;
   command.mutable_remove_stream()->set_stream_id(1);
   ASSERT_OK(replica_.Command(0, command, now_).status);
   Settle();
