@@ -240,7 +240,8 @@ class UpgradeTest(ProductionTest):
             self.assert_the_dictionary_goes_with_its_records(similar)
 
     def logged(self, text):
-        return any(text.encode() in node.log.read_bytes() for node in self.cluster.nodes)
+        logs = (node.log.read_bytes() for node in self.cluster.nodes)
+        return any(text.encode() in log for log in logs)
 
     def store_with_a_dictionary(self):
         """Only release 0.4 trains one. Returns the records."""
