@@ -293,7 +293,7 @@ absl::Status DataKeyOperations::CheckCanEncrypt() const {
 // working while they get their master key.
 absl::StatusOr<MasterKeys> DataKeyOperations::MasterKeysFor(
     StreamId stream, const std::vector<FoundItem>& newest) const {
-  const MasterKeys own = keys_->master_keys();
+  MasterKeys own = keys_->master_keys();
   const bool has_own = !own.current_id().empty();
   if (!newest.empty() && KeyRowOf(newest[0]).master_key().empty())
     return gate_->AllUseMasterKey(own.current_id()) ? own : MasterKeys();

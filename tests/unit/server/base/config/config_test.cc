@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -84,8 +85,9 @@ TEST(ConfigTest, TextThatWouldBeIgnoredIsAnError) {
     EXPECT_THAT(ErrorOf(good + after), HasSubstr("not valid YAML"));
   EXPECT_THAT(ErrorOf(","), HasSubstr("a.yaml"));
   for (const char* quote : {"'", "\""}) {
-    EXPECT_THAT(ErrorOf(good + "iterator_secret: " + quote + "a\n" + keys),
-                HasSubstr("a quote is never closed"));
+    EXPECT_THAT(
+        ErrorOf(absl::StrCat(good, "iterator_secret: ", quote, "a\n", keys)),
+        HasSubstr("a quote is never closed"));
   }
   EXPECT_THAT(ErrorOf(good + "%" + keys), HasSubstr("a.yaml:10: unknown YAML"));
   EXPECT_EQ(ErrorOf("# A comment\n---\n" + good + "---\n# Another\n"),
