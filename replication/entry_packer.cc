@@ -62,12 +62,10 @@ EntryPacker::EntryPacker(PackingOptions options,
 
 std::shared_ptr<PackedEntry> EntryPacker::Pack(Bodies bodies,
                                                int64_t stamp_ms) {
-  if (!compresses_)
-    compresses_ = options_.may_compress && options_.may_compress();
   auto packed = std::make_shared<PackedEntry>();
   if (!NeedsWorker(bodies)) {
-    PackNow(bodies, stamp_ms, compresses_ ? &compressors_.back() : nullptr,
-            packed.get());
+    PackNow(bodies, stamp_ms,
+            options_.compresses ? &compressors_.back() : nullptr, packed.get());
     return packed;
   }
   options_.workers->Submit(
@@ -79,7 +77,7 @@ std::shared_ptr<PackedEntry> EntryPacker::Pack(Bodies bodies,
 }
 
 bool EntryPacker::NeedsWorker(const Bodies& bodies) const {
-  if (!compresses_ || options_.workers == nullptr) return false;
+  if (!options_.compresses || options_.workers == nullptr) return false;
   size_t bytes = 0;
   for (const auto& body : bodies) {
     for (const PutBatch& put : body->puts) {

@@ -30,9 +30,7 @@ struct PackedEntry {
 };
 
 struct PackingOptions {
-  // Whether all nodes can read compressed entries. It is asked until it says
-  // yes. Empty: entries are never compressed.
-  std::function<bool()> may_compress;
+  bool compresses = false;
   size_t compressed_batch_bytes_min = kCompressedBatchBytesMin;
   // They get the entries with this many bytes to compress, and must stop before
   // the packer is destroyed. Null: the caller packs all entries.
@@ -58,7 +56,6 @@ class EntryPacker {
 
   const PackingOptions options_;
   const std::function<void()> on_packed_;
-  bool compresses_ = false;
   // One for each worker, and the last one for the caller.
   std::vector<BatchCompressor> compressors_;
 };

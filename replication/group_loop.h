@@ -121,6 +121,8 @@ struct GroupLoopOptions {
   Workers* responders = nullptr;
   // Rejects a command that would stop every replica once it was committed.
   absl::Status (*check_command)(absl::string_view) = nullptr;
+  // The level that this replica has applied. Null: it is not checked.
+  std::function<uint32_t()> format_level = nullptr;
 };
 
 class GroupLoop final : public Replicas, public EnvelopeReceiver {
@@ -250,6 +252,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
 
   // group_loop_routing.cc: proposals and reads, here or at a leader elsewhere.
   ProposalDone TakeCallback(Proposal& proposal) const;
+  absl::Status CheckFormatLevel();
   absl::Status AdmitTo(PendingProposal* pending);
   void Route(PendingProposal proposal);
   ForwardTarget TargetOf(const RaftGroup& group) const;
@@ -320,6 +323,7 @@ class GroupLoop final : public Replicas, public EnvelopeReceiver {
   std::vector<std::atomic<uint32_t>> leaders_;  // By group.
   std::atomic<uint64_t> placement_version_ = 0;
   std::atomic<bool> is_busy_ = false;  // Many proposals are in flight.
+  std::atomic<bool> has_reached_floor_ = false;
   const std::shared_ptr<std::atomic<uint32_t>[]> followings_;  // By group.
 
   // Owned by RunOnce.

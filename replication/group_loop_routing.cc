@@ -34,11 +34,32 @@ void GroupLoop::Propose(Proposal proposal) {
   } else if (options_.check_command && !pending.body->command.empty()) {
     refusal = options_.check_command(pending.body->command);
   }
+  // Charges are not written to the log.
+  if (refusal.ok() && !proposal.raises_format_level &&
+      pending.body->charges.empty())
+    refusal = CheckFormatLevel();
   if (refusal.ok()) refusal = AdmitTo(&pending);
   if (refusal.ok()) return inbox_.PushProposal(std::move(pending));
   ProposalOutcome outcome;
   outcome.status = std::move(refusal);
   pending.done(std::move(outcome));
+}
+
+// Whatever this node proposes may use the formats of the floor. Proposals that
+// other nodes forward have passed their own checks.
+absl::Status GroupLoop::CheckFormatLevel() {
+  if (has_reached_floor_ || !options_.format_level) return absl::OkStatus();
+  if (options_.format_level() < kFormatLevelFloor) {
+    return MakeError(
+        ErrorReason::kNoLeader,
+        absl::StrCat("node ", options_.self.value(),
+                     " accepts no writes until the cluster has raised its "
+                     "format level to ",
+                     kFormatLevelFloor,
+                     "; try again, and read the node's log if this lasts"));
+  }
+  has_reached_floor_ = true;
+  return absl::OkStatus();
 }
 
 absl::Status GroupLoop::AdmitTo(PendingProposal* pending) {

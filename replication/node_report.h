@@ -35,8 +35,8 @@ struct GroupReport {
   std::vector<Peer> peers;  // Of a leader: all replicas, itself included.
   // Of a leader whose cell leaves: nodes of the first cell alone have it now.
   bool is_handed_over = false;
-  // See Freshness. It is absent up to release 0.3, and for a replica that its
-  // node does not read from because it is being handed over.
+  // See Freshness. It is absent for a replica that its node does not read from
+  // because it is being handed over.
   std::optional<absl::Duration> staleness = std::nullopt;
 
   bool is_stale() const { return staleness > kStalenessMax; }
@@ -131,7 +131,6 @@ struct NodeReport {
   std::string zone;
   std::string client_address;  // HOST:PORT where clients reach it.
   std::string version;
-  bool reads_encrypted = false;  // Records; nodes of version 0.1 do not.
   uint64_t incarnation = 0;      // Of its disk.
   absl::Duration uptime;
   uint64_t disk_free_bytes = 0;

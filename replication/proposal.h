@@ -92,6 +92,8 @@ struct Proposal {
   ProposalDone done;
   // `done` may be called after that of a later proposal, or at the same time.
   bool is_independent = false;
+  // No other proposal is accepted below kFormatLevelFloor.
+  bool raises_format_level = false;
 };
 
 // `command` is a serialized trireme.v1.Command.

@@ -16,11 +16,6 @@ bool CanFormQuorum(const KnownNode& peer) {
          });
 }
 
-// Releases up to 0.3 do not, and waiting for them would block their upgrade.
-bool TakesTurns(const NodeReport& peer) {
-  return peer.groups.front().staleness.has_value();
-}
-
 }  // namespace
 
 void RepairTurn::StepIntact(const std::vector<KnownNode>& known) {
@@ -46,8 +41,7 @@ bool RepairTurn::StepCorrupt(const std::vector<KnownNode>& known,
     next_request_ += 2;
   }
   return absl::c_all_of(Peers(known), [this](const KnownNode* peer) {
-    return peer->report.repair.consent == report_.request ||
-           !TakesTurns(peer->report);
+    return peer->report.repair.consent == report_.request;
   });
 }
 

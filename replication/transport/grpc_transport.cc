@@ -200,6 +200,16 @@ class ExchangeReceiver : public v1::Replication::CallbackService {
   absl::Status Deliver(v1::Envelope& message) {
     ASSIGN_OR_RETURN(Envelope envelope, DecodeEnvelope(message));
     RETURN_IF_ERROR(gate_.CheckSender(envelope.from, envelope.incarnation));
+    if (envelope.report != nullptr)
+      gate_.NoteReport(envelope.from, envelope.incarnation, *envelope.report);
+    if (absl::Status known = gate_.CheckLevelOf(envelope.from); !known.ok()) {
+      // The stream stays open for the sender's next report, because it may have
+      // been upgraded. Raft repeats what is dropped until then, but a proposal
+      // would wait for its timeout.
+      const bool is_droppable =
+          envelope.report == nullptr && envelope.proposals.empty();
+      return is_droppable ? absl::OkStatus() : known;
+    }
     if (envelope.report != nullptr) LearnAddresses(*envelope.report);
     absl::ReaderMutexLock lock(&mu_);
     if (receiver_ == nullptr) {
@@ -305,7 +315,7 @@ class ServedExchange
   ServedExchange(ExchangeReceiver* service,
                  grpc::CallbackServerContext* context)
       : service_(service) {
-    if (const absl::Status status = service_->gate().Check(*context);
+    if (const absl::Status status = service_->gate().CheckExchange(*context);
         !status.ok()) {
       End(status);
       return;
@@ -454,13 +464,28 @@ absl::StatusOr<Identity> GrpcTransport::Introduce(NodeId peer) {
 
 bool GrpcTransport::Send(NodeId to, Envelope envelope) {
   PeerConnection* const connection = ConnectionWith(to);
-  return connection != nullptr && connection->Send(std::move(envelope));
+  if (connection == nullptr) return false;
+  if (service_->gate().CheckLevelOf(to).ok())
+    return connection->Send(std::move(envelope));
+  // Every release can read a report, and it may tell the peer how to reach this
+  // node.
+  if (envelope.report != nullptr) {
+    Envelope report;
+    report.from = envelope.from;
+    report.incarnation = envelope.incarnation;
+    report.sent_at = envelope.sent_at;
+    report.report = std::move(envelope.report);
+    connection->Send(std::move(report));
+  }
+  return false;
 }
 
 absl::Status GrpcTransport::ConnectionTo(NodeId node) const {
   PeerConnection* const connection = ConnectionWith(node);
   if (connection == nullptr) return UnknownPeer(node);
-  return connection->state();
+  RETURN_IF_ERROR(connection->state());
+  absl::Status level = service_->gate().CheckLevelOf(node);
+  return absl::IsPermissionDenied(level) ? level : absl::OkStatus();
 }
 
 std::string GrpcTransport::AddressOf(NodeId node) const {
@@ -510,6 +535,9 @@ void GrpcTransport::Ask(NodeId node, std::string question,
                         absl::Duration timeout, QuestionReceiver::Done done) {
   PeerConnection* const connection = ConnectionWith(node);
   if (connection == nullptr) return done(UnknownPeer(node));
+  if (const absl::Status level = service_->gate().CheckLevelOf(node);
+      absl::IsPermissionDenied(level))
+    return done(absl::UnavailableError(level.message()));
   asks_->Ask(connection->stub(), self(), std::move(question), timeout,
              std::move(done));
 }

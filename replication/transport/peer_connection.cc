@@ -290,6 +290,7 @@ std::shared_ptr<v1::Replication::Stub> PeerConnection::stub() {
 absl::StatusOr<Identity> PeerConnection::Introduce(const Identity& self) {
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(absl::Now() + kIntroduceTimeout));
+  self_.AddTo(&context);
   v1::NodeIdentity answer;
   const grpc::Status status =
       stub()->Introduce(&context, EncodeIdentity(self), &answer);

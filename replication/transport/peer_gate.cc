@@ -12,6 +12,7 @@
 #include "proto/common/text/printable_ascii.h"
 #include "storage/base/logging.h"
 #include "storage/base/status_macros.h"
+#include "storage/catalog/account_settings.h"
 
 namespace trireme {
 namespace {
@@ -20,6 +21,7 @@ constexpr char kClusterKey[] = "trireme-cluster";
 constexpr char kNodeKey[] = "trireme-node";
 constexpr char kClusterIdKey[] = "trireme-cluster-id";
 constexpr char kIncarnationKey[] = "trireme-incarnation";
+constexpr char kFormatLevelKey[] = "trireme-format-level";  // Since level 5.
 // Sent between nodes, at the start of a rejection's message.
 constexpr absl::string_view kRetired = "retired: ";
 // Whoever knocks under ever new names is not told of for ever.
@@ -32,11 +34,20 @@ std::optional<std::string> Named(const grpc::ServerContextBase& context,
   return ToPrintableAscii({found->second.data(), found->second.size()});
 }
 
+absl::Status BelowFloor(absl::string_view node) {
+  return absl::PermissionDeniedError(absl::StrCat(
+      node,
+      " runs a release before 0.4, which cannot be in one cluster with this "
+      "release; stop it, upgrade it, and start it with the same data "
+      "directory"));
+}
+
 }  // namespace
 
 void PeerCaller::AddTo(grpc::ClientContext* context) const {
   context->AddMetadata(kClusterKey, ToPrintableAscii(cluster));
   context->AddMetadata(kNodeKey, absl::StrCat(node.value()));
+  context->AddMetadata(kFormatLevelKey, absl::StrCat(kFormatLevel));
   if (formation == nullptr) return;
   const Identity self = formation->Describe();
   context->AddMetadata(kClusterIdKey, ClusterIdOf(self));
@@ -52,6 +63,16 @@ std::optional<std::string> RetirementIn(const absl::Status& rejection) {
 }
 
 absl::Status PeerGate::Check(const grpc::ServerContextBase& context) {
+  ASSIGN_OR_RETURN(const NodeId caller, Identify(context));
+  return CheckLevelOf(caller);
+}
+
+absl::Status PeerGate::CheckExchange(const grpc::ServerContextBase& context) {
+  return Identify(context).status();
+}
+
+absl::StatusOr<NodeId> PeerGate::Identify(
+    const grpc::ServerContextBase& context) {
   const Identity self = formation_->Describe();
   const std::string cluster = Named(context, kClusterKey).value_or("");
   if (cluster != ToPrintableAscii(self.cluster)) {
@@ -61,7 +82,8 @@ absl::Status PeerGate::Check(const grpc::ServerContextBase& context) {
   RETURN_IF_ERROR(
       CheckClusterId(self, Named(context, kClusterIdKey).value_or("")));
   const std::optional<std::string> node = Named(context, kNodeKey);
-  if (!node.has_value()) return CheckCertificate(context, "a node");
+  // Release 0.1 does not name the caller.
+  if (!node.has_value()) return LogOnce("a node", BelowFloor("the caller"));
   uint32_t id = 0;
   uint64_t incarnation = 0;
   if (!absl::SimpleAtoi(*node, &id) ||
@@ -73,10 +95,44 @@ absl::Status PeerGate::Check(const grpc::ServerContextBase& context) {
   // Before the certificate, which names no peer once its node has been
   // replaced.
   RETURN_IF_ERROR(CheckNode(NodeId(id), incarnation));
-  return CheckCertificate(context, absl::StrCat("node ", id));
+  RETURN_IF_ERROR(CheckCertificate(context, absl::StrCat("node ", id)));
+  uint32_t level = 0;
+  if (absl::SimpleAtoi(Named(context, kFormatLevelKey).value_or(""), &level))
+    NoteLevel(NodeId(id), {incarnation, level});
+  return NodeId(id);
 }
 
-// Nodes of release 0.2 send no ID. A salvaged cluster never has such nodes.
+void PeerGate::NoteReport(NodeId sender, uint64_t incarnation,
+                          const NodeReport& report) {
+  NoteLevel(sender, {incarnation, report.format_level});
+  if (report.format_level >= kFormatLevelFloor) return;
+  LogOnce(absl::StrCat("a node of version ", ToPrintableAscii(report.version)),
+          CheckLevelOf(sender))
+      .IgnoreError();
+}
+
+void PeerGate::NoteLevel(NodeId node, StatedLevel stated) {
+  absl::MutexLock lock(&mu_);
+  StatedLevel& known = levels_[node];
+  // A caller without a disk has no incarnation.
+  if (stated.incarnation >= known.incarnation) known = stated;
+}
+
+absl::Status PeerGate::CheckLevelOf(NodeId node) const {
+  const absl::ReaderMutexLock lock(&mu_);
+  const auto stated = levels_.find(node);
+  const auto newest = incarnations_.find(node);
+  if (stated == levels_.end() ||
+      (newest != incarnations_.end() &&
+       newest->second > stated->second.incarnation)) {
+    return absl::UnavailableError(absl::StrCat(
+        "node ", node.value(), " has not reported its version yet"));
+  }
+  if (stated->second.level >= kFormatLevelFloor) return absl::OkStatus();
+  return BelowFloor(absl::StrCat("node ", node.value()));
+}
+
+// A caller that sends no ID is no node of a salvaged cluster.
 absl::Status PeerGate::CheckClusterId(const Identity& self,
                                       const std::string& id) {
   const std::string caller = "a node of an earlier cluster of this name";
@@ -134,10 +190,17 @@ absl::Status PeerGate::CheckCertificate(const grpc::ServerContextBase& context,
 
 absl::Status PeerGate::CheckApplicant(const grpc::ServerContextBase& context,
                                       NodeId node, const std::string& address) {
+  const std::string name = absl::StrCat("the new node ", node.value());
+  // Such a node cannot be told from one below the floor until it has joined.
+  if (!Named(context, kFormatLevelKey).has_value()) {
+    return Refuse(name,
+                  "adds only nodes of release 0.5 or later; upgrade the new "
+                  "node");
+  }
   if (is_certified_ == nullptr || is_certified_(context, address))
     return absl::OkStatus();
   return Refuse(
-      absl::StrCat("the new node ", node.value()),
+      name,
       absl::StrCat("requires the new node's certificate to name the host of ",
                    address));
 }

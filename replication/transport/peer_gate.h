@@ -1,6 +1,7 @@
 // PeerGate lets only a cluster's own nodes talk to each other: two clusters, or
 // a node too many, that were given the addresses of others must not exchange a
-// word. Each call between nodes says in its metadata who calls.
+// word. Each call between nodes says in its metadata who calls. It also rejects
+// nodes below kFormatLevelFloor (docs/internals/replication.md#format-levels).
 //
 // Owned by the GrpcTransport. Thread-safe. Tells the log of each kind of
 // stranger once.
@@ -17,11 +18,13 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "grpcpp/client_context.h"
 #include "grpcpp/server_context.h"
 #include "replication/formation.h"
+#include "replication/node_report.h"
 #include "replication/transport/peer_addresses.h"
 #include "storage/base/ids.h"
 
@@ -55,9 +58,19 @@ class PeerGate {
 
   // PermissionDenied to a node of another cluster, to one that is no peer, and
   // to one whose certificate names no peer.
+  // It then has the errors of CheckLevelOf.
   absl::Status Check(const grpc::ServerContextBase& context);
+  // The same without the level, which an Exchange stream may only show later.
+  absl::Status CheckExchange(const grpc::ServerContextBase& context);
   // The same for the sender of an envelope, whose connection has passed.
   absl::Status CheckSender(NodeId sender, uint64_t incarnation);
+
+  // Releases up to 0.4 state their level only in their reports.
+  void NoteReport(NodeId sender, uint64_t incarnation,
+                  const NodeReport& report);
+  // PermissionDenied below the floor, and Unavailable while the level of the
+  // node's newest incarnation is unknown.
+  absl::Status CheckLevelOf(NodeId node) const;
 
   // Whether a new node may be reached at `address`. It logs why not.
   absl::Status CheckApplicant(const grpc::ServerContextBase& context,
@@ -66,6 +79,14 @@ class PeerGate {
   uint64_t NewestIncarnationOf(NodeId node) const;
 
  private:
+  struct StatedLevel {
+    uint64_t incarnation = 0;
+    uint32_t level = 0;
+  };
+
+  // Returns the caller's node ID.
+  absl::StatusOr<NodeId> Identify(const grpc::ServerContextBase& context);
+  void NoteLevel(NodeId node, StatedLevel stated);
   absl::Status CheckClusterId(const Identity& self, const std::string& id);
   // 0: the caller did not say its incarnation.
   absl::Status CheckNode(NodeId caller, uint64_t incarnation);
@@ -83,6 +104,7 @@ class PeerGate {
   mutable absl::Mutex mu_;
   std::set<std::string> told_ ABSL_GUARDED_BY(mu_);
   std::map<NodeId, uint64_t> incarnations_ ABSL_GUARDED_BY(mu_);
+  std::map<NodeId, StatedLevel> levels_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace trireme

@@ -97,7 +97,7 @@ void EncodeReport(const NodeReport& report, v1::NodeReport* wire) {
   wire->set_zone(report.zone);
   wire->set_client_address(report.client_address);
   wire->set_version(report.version);
-  wire->set_reads_encrypted(report.reads_encrypted);
+  wire->set_reads_encrypted(true);
   wire->set_incarnation(report.incarnation);
   wire->set_uptime_ms(absl::ToInt64Milliseconds(report.uptime));
   wire->set_disk_free_bytes(report.disk_free_bytes);
@@ -166,7 +166,6 @@ NodeReport DecodeReport(const v1::NodeReport& wire) {
   report.zone = wire.zone();
   report.client_address = wire.client_address();
   report.version = wire.version();
-  report.reads_encrypted = wire.reads_encrypted();
   report.incarnation = wire.incarnation();
   report.uptime = absl::Milliseconds(wire.uptime_ms());
   report.disk_free_bytes = wire.disk_free_bytes();

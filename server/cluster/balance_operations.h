@@ -16,7 +16,6 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
-#include "server/base/api/feature_gate.h"
 #include "server/base/api/router.h"
 #include "server/base/api/timers.h"
 #include "server/base/limits/write_meter.h"
@@ -47,20 +46,17 @@ class BalanceOperations {
  public:
   // All pointers must outlive it.
   // `remote`: null where all groups are here.
-  BalanceOperations(Router* router, Replicas* replicas, const FeatureGate* gate,
-                    const WriteMeter* meter, RemoteLogs* remote, Timers* timers,
-                    Clock* clock)
+  BalanceOperations(Router* router, Replicas* replicas, const WriteMeter* meter,
+                    RemoteLogs* remote, Timers* timers, Clock* clock)
       : router_(router),
         replicas_(replicas),
-        gate_(gate),
         meter_(meter),
         remote_(remote),
         timers_(timers),
         clock_(clock) {}
 
   // Answers once all shards have moved, or, of a dry run, with what would be
-  // done. Errors: ResourceInUse while a node is too old for it, and those of
-  // MoveShards for placements.
+  // done. Errors: those of MoveShards for placements.
   void Balance(BalanceRequest request, absl::Duration timeout,
                Done<BalancedGroups> done);
 
@@ -83,7 +79,6 @@ class BalanceOperations {
   // Set at construction.
   Router* const router_;
   Replicas* const replicas_;
-  const FeatureGate* const gate_;
   const WriteMeter* const meter_;
   RemoteLogs* const remote_;
   Timers* const timers_;

@@ -64,8 +64,6 @@ void GroupGrowth::Propose(uint32_t count, FindFounders find,
                      " replication groups: the number must be from 1 to ",
                      kGroupCountMax - 1)));
   }
-  absl::Status may = gate_->Check("add replication groups");
-  if (!may.ok()) return done(std::move(may));
   WithCurrentCatalog(
       router_, timeout, std::move(done),
       [this, count, find](absl::Duration left, Done<uint32_t> reply) {
@@ -97,9 +95,10 @@ void GroupGrowth::SetCellState(uint32_t cell, CellState state,
 void GroupGrowth::ProposeCellState(
     uint32_t cell, CellState state, absl::Duration timeout,
     absl::AnyInvocable<void(absl::Status)> done) {
-  absl::Status may = gate_->Check("drain or remove cells");
-  if (may.ok() && state == CellState::kRemoved) may = CheckHasNoQueue(cell);
-  if (!may.ok()) return done(std::move(may));
+  if (state == CellState::kRemoved) {
+    absl::Status may = CheckHasNoQueue(cell);
+    if (!may.ok()) return done(std::move(may));
+  }
   v1::Command command;
   v1::SetCellStateCommand& set = *command.mutable_set_cell_state();
   set.set_cell(cell);

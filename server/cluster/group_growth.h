@@ -15,7 +15,7 @@
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
-#include "server/base/api/feature_gate.h"
+#include "server/base/api/cluster_members.h"
 #include "server/base/api/router.h"
 #include "server/cluster/cluster_status.h"
 #include "server/streams/tables/outlet_table.h"
@@ -32,16 +32,15 @@ class GroupGrowth {
 
   // All pointers must outlive it.
   GroupGrowth(const ClusterMembers* members, Router* router, Replicas* replicas,
-              const FeatureGate* gate, const QueueTable* queues)
+              const QueueTable* queues)
       : members_(members),
         router_(router),
         replicas_(replicas),
-        gate_(gate),
         queues_(queues) {}
 
   // Answers with how many groups there are for shards then. Errors:
-  // InvalidArgument for none; ResourceInUse while a node is away, or too old
-  // for it; LimitExceeded.
+  // InvalidArgument for none; ResourceInUse while a node is away;
+  // LimitExceeded.
   void Add(uint32_t count, absl::Duration timeout, Done<uint32_t> done);
   // The same with three of the nodes that ask to be taken in, one a zone, which
   // found the groups among themselves. ResourceInUse also while there are none.
@@ -78,7 +77,6 @@ class GroupGrowth {
   const ClusterMembers* const members_;
   Router* const router_;
   Replicas* const replicas_;
-  const FeatureGate* const gate_;
   const QueueTable* const queues_;
 };
 

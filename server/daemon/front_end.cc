@@ -40,6 +40,7 @@ constexpr absl::Duration kHearPause = absl::Milliseconds(100);
 // A node that has not caught up by then lacks a quorum, and is not just
 // starting.
 constexpr absl::Duration kStartGateMax = absl::Seconds(20);
+constexpr absl::Duration kFloorPollPeriod = absl::Milliseconds(10);
 constexpr absl::Duration kAccessPeriod = absl::Milliseconds(250);
 constexpr absl::Duration kFreshnessPeriod = absl::Milliseconds(200);
 constexpr uint64_t kExpirySeconds = 10;
@@ -77,6 +78,9 @@ void LifecycleDriver::Attach(Node* node, const DataKeys* keys,
   assigner_ =
       std::make_unique<LeaseAssigner>(&node->state().leases(), &node->loop(),
                                       &timers_, Machine::Current().clock());
+  raiser_ = std::make_unique<FormatLevelRaiser>(&node->state().catalog(),
+                                                &node->loop(), &timers_,
+                                                Machine::Current().clock());
 }
 
 void LifecycleDriver::Start() {
@@ -84,6 +88,7 @@ void LifecycleDriver::Start() {
   lifecycle_->Start();
   autoscaler_->Start();
   assigner_->Start();
+  raiser_->Start();
 }
 
 void LifecycleDriver::Stop() { timers_.Stop(); }
@@ -375,7 +380,14 @@ void FrontEnd::OnCaughtUp() {
         advice, "; with a key, run `trireme auth enable`"));
   }
   // The held calls must not run on a thread of the replication layer.
-  timers_.After(absl::ZeroDuration(), [this] { gate_.Open(); });
+  timers_.After(absl::ZeroDuration(), [this] { OpenGateAtFloor(); });
+}
+
+// Below the floor, the held calls could not write.
+void FrontEnd::OpenGateAtFloor() {
+  if (gate_.is_open() || broker_->gate().HasReached(kFormatLevelFloor))
+    return gate_.Open();
+  timers_.After(kFloorPollPeriod, [this] { OpenGateAtFloor(); });
 }
 
 void FrontEnd::Retire(const std::string& why) {

@@ -38,6 +38,7 @@
 #include "server/grpc/grpc_server.h"
 #include "server/operations/operations_server.h"
 #include "server/streams/leader/autoscaler.h"
+#include "server/streams/leader/format_level_raiser.h"
 #include "server/streams/leader/lease_assigner.h"
 #include "server/streams/leader/stream_lifecycle.h"
 #include "server/streams/reading/applied_fanout.h"
@@ -70,7 +71,8 @@ struct FrontEndOptions {
 };
 
 // Does what the meta group's leader has to do: drives the streams' states,
-// scales on-demand streams, assigns leases. Every node has one.
+// scales on-demand streams, assigns leases, raises the format level. Every node
+// has one.
 class LifecycleDriver {
  public:
   LifecycleDriver();
@@ -90,6 +92,7 @@ class LifecycleDriver {
   std::unique_ptr<LoadMeter> meter_;
   std::unique_ptr<StreamLoads> loads_;
   std::unique_ptr<Autoscaler> autoscaler_;
+  std::unique_ptr<FormatLevelRaiser> raiser_;
   std::unique_ptr<LeaseAssigner> assigner_;
 };
 
@@ -143,6 +146,7 @@ class FrontEnd {
   // Once this node has applied what the meta group has committed by now.
   void AfterCatchUp(const std::function<void()>& then);
   void OnCaughtUp();
+  void OpenGateAtFloor();
   void CloseCluster();
   void ChangeKeyReport(absl::FunctionRef<void(KeyReport&)> change);
   void ReportLockedSecrets(const AccessDirectory& known);

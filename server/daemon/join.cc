@@ -43,11 +43,8 @@ absl::StatusOr<bool> TakePlace(Identity answer, const NodeConfig& config,
     return refuse(" belongs to cluster '", answer.cluster,
                   "', but the configuration says '", config.cluster, "'");
   }
-  if (answer.peers.empty()) {
-    return refuse(
-        " runs a release that does not support `join`; list the other nodes in "
-        "`peers` instead");
-  }
+  if (answer.peers.empty())
+    return refuse(" runs release 0.1; upgrade the cluster first");
   if (config.node == answer.node)
     return refuse(
         " has the same ID as this node; change `node`, or set `join` to "

@@ -106,12 +106,6 @@ absl::Status BeginNewLife(const std::string& directory, Identity* identity) {
   return SaveIdentity(Machine::Current().files(), directory, *identity);
 }
 
-// Nodes of earlier releases cannot apply compressed entries.
-std::function<bool()> CompressionGate(const Catalog* catalog) {
-  return
-      [catalog] { return catalog->format_level() >= kCompressionFormatLevel; };
-}
-
 }  // namespace
 
 absl::string_view Version() { return TRIREME_VERSION; }
@@ -205,8 +199,10 @@ GroupLoopOptions Node::LoopOptionsFor(const Identity& identity) {
   loop_options.log_own_leaderships_only = options_.log_own_leaderships_only;
   loop_options.put_limits = PutLimitsOf(options_.limits, &state_->catalog());
   loop_options.check_command = StateMachine::CheckCommand;
-  if (options_.state.compresses)
-    loop_options.packing.may_compress = CompressionGate(&state_->catalog());
+  loop_options.format_level = [catalog = &state_->catalog()] {
+    return catalog->format_level();
+  };
+  loop_options.packing.compresses = options_.state.compresses;
   loop_options.packing.workers = &packers_;
   loop_options.responders = &responders_;
   return loop_options;
@@ -355,7 +351,6 @@ absl::Status Node::Expire() {
 }
 
 void Node::ForgetDroppedLogs() {
-  if (state_->catalog().format_level() < kRetentionFormatLevel) return;
   for (uint32_t number = 1; number < state_->catalog().group_count();
        ++number) {
     const GroupId group(number);
@@ -552,7 +547,6 @@ void Node::DescribeDisk() {
   report.zone = options_.zone;
   report.client_address = options_.client_address;
   report.version = std::string(Version());
-  report.reads_encrypted = true;
   report.format_level = kFormatLevel;
   report.repair = repair_turn_.report();
   report.tier = tiering_->Report();

@@ -74,8 +74,6 @@ v1::QueueReply QueueReplyIn(v1::NodeReply response, const v1::QueueCall& call) {
         absl::StrCat("the node that owns queue ", call.queue(), " sent ", what,
                      "; retry, and check that node's log and version")));
   };
-  // Release 0.2 leaves out an empty reply, such as that of a receive without
-  // records.
   v1::QueueReply& reply = *response.mutable_queue_reply();
   const int expected = call.deliveries().deliveries_size();
   if (reply.error().code() == 0 && reply.outcomes_size() != expected) {
@@ -108,7 +106,6 @@ void QueueOperations::Create(const CreateQueueRequest& request,
   }
   if (checked.ok() && request.timestamp.has_value())
     checked = CheckQueueStart(*request.timestamp, parts_.clock->WallNow());
-  if (checked.ok()) checked = parts_.gate->Check("serve queues");
   if (!checked.ok()) return done(std::move(checked));
 
   Queue queue{NewOutletId(), {}};
@@ -271,11 +268,6 @@ void QueueOperations::MeasureBacklog(absl::string_view arn,
   call->done = [done = std::move(done)](v1::QueueReply reply) mutable {
     absl::Status failed = FromMessage(reply.error());
     if (!failed.ok()) return done(std::move(failed));
-    if (!reply.has_backlog()) {
-      return done(absl::UnimplementedError(
-          "the node that owns the queue runs a release that cannot report a "
-          "backlog; upgrade that node"));
-    }
     done(std::move(*reply.mutable_backlog()));
   };
   Send(call);

@@ -15,7 +15,6 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "server/base/api/api.h"
-#include "server/base/api/feature_gate.h"
 #include "server/base/api/queue_api.h"
 #include "server/base/api/router.h"
 #include "server/base/api/signed_token.h"
@@ -35,7 +34,6 @@ struct QueueOperationsParts {
   Router* router = nullptr;
   const ShardLogs* logs = nullptr;
   const NodeCalls* nodes = nullptr;  // Null: there are no other nodes.
-  const FeatureGate* gate = nullptr;
   const TokenSigner* signer = nullptr;
   Timers* timers = nullptr;
   Clock* clock = nullptr;

@@ -203,10 +203,7 @@ absl::Status Tiering::CheckNodesAgree(const std::string& marker) const {
         "; records move only while all nodes share one store"));
   }
   if (!has_peer) return absl::UnavailableError("no other node is reachable");
-  if (state_->catalog().format_level() >= kRetentionFormatLevel)
-    return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "records move only once all nodes have been upgraded");
+  return absl::OkStatus();
 }
 
 std::set<GroupId> Tiering::LedGroups() const {

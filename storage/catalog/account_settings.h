@@ -83,14 +83,10 @@ struct AddedGroups {
 
 // The newest format that this build reads. Release 0.N has level N.
 inline constexpr uint32_t kFormatLevel = 5;
-// From this level on, log entries may contain compressed batches.
-inline constexpr uint32_t kCompressionFormatLevel = 3;
-// This one has trimming, size limits, retention periods of any length, links
-// between blocks, and the removal of dropped logs' rows.
-inline constexpr uint32_t kRetentionFormatLevel = 4;
-// It also has bundles of encrypted records, and their compression.
-inline constexpr uint32_t kBundleFormatLevel = 4;
-// This one has trims in the logs, and commands that carry their expiry horizon.
+// A node rejects peers that read less, and proposes nothing until the cluster
+// has recorded this level (docs/internals/replication.md#format-levels).
+inline constexpr uint32_t kFormatLevelFloor = 4;
+// Level 5 has trims in the logs, and commands that carry their expiry horizon.
 inline constexpr uint32_t kHorizonFormatLevel = 5;
 // It also has blocks with exact links outside the store.
 inline constexpr uint32_t kExactLinkFormatLevel = 5;

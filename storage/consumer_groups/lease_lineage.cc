@@ -122,7 +122,9 @@ LeasePosition StartOfChild(const Found& found, Counter expected) {
   LeasePosition start = found.group.settings.from;
   if (start.kind == LeasePositionKind::kLatest)
     start.kind = LeasePositionKind::kTrimHorizon;
-  if (found.format_level >= kRetentionFormatLevel) start.counter = expected;
+  // A log can still have entries from before the level was raised. They must
+  // have the same effect as on the replicas that applied them at the time.
+  if (found.format_level >= kExpectedStartFormatLevel) start.counter = expected;
   return start;
 }
 

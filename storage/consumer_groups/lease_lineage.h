@@ -16,6 +16,9 @@
 
 namespace trireme {
 
+// From this level on, a child's lease starts with the position that it expects.
+inline constexpr uint32_t kExpectedStartFormatLevel = 4;
+
 namespace v1 {
 class ResetLeaseCommand;
 class ResetLeaseReply;

@@ -70,18 +70,11 @@ if(TRIREME_ALL_TESTS)
   set_tests_properties(object_store_backup PROPERTIES
     LABELS cluster ${cluster_limits} SKIP_RETURN_CODE 77)
   # The first run builds the release.
-  foreach(release ${TRIREME_RELEASES})
-    add_test(NAME upgrade_from_${release}
-      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/upgrade ${release} ${CMAKE_BINARY_DIR})
-    set_tests_properties(upgrade_from_${release} PROPERTIES
-      LABELS upgrade RUN_SERIAL TRUE TIMEOUT 1800)
-  endforeach()
+  add_test(NAME upgrade
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/upgrade ${CMAKE_BINARY_DIR})
+  set_tests_properties(upgrade PROPERTIES
+    LABELS upgrade RUN_SERIAL TRUE TIMEOUT 1800)
 endif()
-
-# Run by tests/cluster/upgrade.
-add_executable(upgrade_test upgrade_test.cc)
-target_link_libraries(upgrade_test PRIVATE trireme_warnings GTest::gmock
-                      GTest::gtest_main trireme_cluster_processes)
 
 # The programs of client/examples.
 add_executable(examples_test examples_test.cc)
@@ -101,4 +94,4 @@ target_link_libraries(cluster_soak PRIVATE trireme_warnings PkgConfig::CLI11
                       trireme_cluster_processes)
 
 # cluster_test is optimized, because its checks must keep up with the load.
-trireme_seldom_called(upgrade_test examples_test group_worker cluster_soak)
+trireme_seldom_called(examples_test group_worker cluster_soak)

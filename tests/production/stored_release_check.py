@@ -13,6 +13,7 @@ from typing import Any
 
 import releases
 from clients import CallError, Client, Key
+from processes import wait_for
 from production import ProductionTest, decoded, events
 from stored_release import (
     ARCHIVES,
@@ -130,8 +131,32 @@ class StoredReleaseTest(ProductionTest):
                 self.assertCountEqual(self.delivered(bucket, len(lines)), lines)
         return records
 
+    def start_one_by_one(self) -> None:
+        """One node reports its status, and two raise the level to the floor."""
+        first, second, third = self.cluster.nodes
+        first.start()
+        client = self.root.through(first)
+        wait_for(
+            "the status of a node without a quorum",
+            lambda: "UNREACHABLE" in client.attempt("cluster status").stdout,
+        )
+        second.start()
+        raised = b"raised the format level to 4"
+        wait_for(
+            "the raise",
+            lambda: raised in first.log.read_bytes() + second.log.read_bytes(),
+        )
+        with self.assertRaisesRegex(CallError, "node 3 has not reported its version"):
+            client.text("cluster finalize-upgrade")
+        third.start()
+        self.cluster.wait_until_healthy()
+
     def test_everything_is_there_and_the_cluster_continues(self) -> None:
-        self.cluster.start()
+        level = releases.format_levels()[self.release]
+        if level < 4:
+            self.start_one_by_one()
+        else:
+            self.cluster.start()
         self.assert_stored_state()
         self.assertTrue(self.root.cli("cluster finalize-upgrade")["Finalized"])
         self.assert_clients_resume()
@@ -141,7 +166,6 @@ class StoredReleaseTest(ProductionTest):
         self.assert_records(records)
         self.assertTrue(self.root.cli("cluster verify")["Same"])
 
-        level = releases.format_levels()[self.release]
         if level == 1:
             return  # Release 0.1 has no backups.
         backup = self.cluster.directory / "backup"

@@ -1,7 +1,7 @@
 """A cluster of a release is upgraded node by node, with all kinds of data.
 
-tests/cluster/upgrade builds the release. It names the release in TRIREME_RELEASE,
-and its directory of programs in TRIREME_RELEASED_BIN.
+tests/cluster/upgrade builds the newest release, and names its directory of programs
+in TRIREME_RELEASED_BIN.
 """
 
 import os
@@ -20,9 +20,8 @@ SIMILAR_STREAM = "similar"
 OLD_STREAM = "written-before-the-upgrade"
 SCHEMA = '{"type":"string"}'
 TRUST = ("--issuer", "https://ci.test", "--audience", "trireme", "--subject", "job")
-RELEASED_LEVEL = releases.format_levels()[os.environ["TRIREME_RELEASE"]]
-# From this level on, nodes compress the entries of their logs.
-COMPRESSION_LEVEL = 3
+RELEASED_BIN = pathlib.Path(os.environ["TRIREME_RELEASED_BIN"])
+RELEASED_LEVEL = max(releases.format_levels().values())
 
 
 def put_role(client, name):
@@ -83,19 +82,12 @@ def list_databases(client):
 # Each row has a format level, a function that creates a resource of that level,
 # one that lists such resources, and the error while an older node runs.
 GATED_FEATURES = (
-    (3, put_role, list_roles, "upgrade that node first"),
-    (3, create_database, list_databases, "^InvalidInput.*upgrade that node"),
-    *(
-        (3, create, list_delivery_streams, "delivery streams.*upgrade that")
-        for create in (create_delivery_stream, create_delivery_stream_with_source)
-    ),
-    (4, create_limited_stream, list_streams, "size limits.*upgrade that|UNIMPLEMENTED"),
-    (
-        4,
-        create_trimmed_stream,
-        list_streams,
-        "trim streams.*upgrade that|UNIMPLEMENTED",
-    ),
+    (3, put_role, list_roles, None),
+    (3, create_database, list_databases, None),
+    (3, create_delivery_stream, list_delivery_streams, None),
+    (3, create_delivery_stream_with_source, list_delivery_streams, None),
+    (4, create_limited_stream, list_streams, None),
+    (4, create_trimmed_stream, list_streams, None),
     (
         5,
         create_stream_and_release_producer,
@@ -117,10 +109,9 @@ class UpgradeTest(ProductionTest):
         level = releases.current_format_level()
         if level not in (row[0] for row in GATED_FEATURES):
             raise AssertionError(f"add the features of level {level} to GATED_FEATURES")
-        cls.released = pathlib.Path(os.environ["TRIREME_RELEASED_BIN"])
         cls.cluster = cls.new_cluster()
         for node in cls.cluster.nodes:
-            node.program = cls.released / "triremed"
+            node.program = RELEASED_BIN / "triremed"
         cls.cluster.start()
 
     def put_through_each_node(self):
@@ -146,12 +137,6 @@ class UpgradeTest(ProductionTest):
         """What this creates through `node` is served by either release."""
         root = self.root.through(node)
         root.text("queue create", f"queue-{step}", "--stream", STREAM)
-        # An owner of release 0.2 skips what is put before the queue is ACTIVE.
-        if RELEASED_LEVEL < 3:
-            wait_for(
-                "the queue to be ACTIVE",
-                lambda: "ACTIVE" in root.text("queue describe", f"queue-{step}"),
-            )
         self.queue_starts[f"queue-{step}"] = len(self.lines)
         root.text("schema create", f"schema-{step}", "--definition", SCHEMA)
         self.put_through_each_node()
@@ -184,7 +169,7 @@ class UpgradeTest(ProductionTest):
         roles = [f"produce:{STREAM}", f"consume:{STREAM}", "receive:*"]
         self.application = self.user(roles=roles)
         # Applications keep their old client.
-        self.application.program = self.released / "trireme"
+        self.application.program = RELEASED_BIN / "trireme"
         bucket = self.new_bucket("lake")
         self.root.text(
             "channel create",
@@ -198,13 +183,11 @@ class UpgradeTest(ProductionTest):
         )
         self.new_bucket("clicks")
         self.use_every_feature(0, self.cluster.nodes[0])
-        # Release 0.2 does not know these operations, so it has other errors.
-        if RELEASED_LEVEL > 2:
-            self.use_gated_features(self.cluster.nodes[0], RELEASED_LEVEL)
+        self.use_gated_features(self.cluster.nodes[0], RELEASED_LEVEL)
         similar = self.store_with_a_dictionary() if RELEASED_LEVEL == 4 else []
         backup = self.cluster.directory / "backup"
         old_root = self.root.through(self.cluster.nodes[0])
-        old_root.program = self.released / "trireme"
+        old_root.program = RELEASED_BIN / "trireme"
         old_root.text("backup create", backup)
         backed_up = list(self.lines)
         sharers = [self.user(roles=[f"consume:{STREAM}"]) for _ in range(2)]
@@ -326,8 +309,7 @@ class UpgradeTest(ProductionTest):
         else:
             self.assertTrue(root.cli("cluster finalize-upgrade")["Finalized"])
         self.use_gated_features(upgraded, RELEASED_LEVEL)
-        uncompressed = 24 if RELEASED_LEVEL < COMPRESSION_LEVEL else 0
-        self.assertEqual(len(self.put_compressible_records()), uncompressed)
+        self.assertEqual(self.put_compressible_records(), set())
 
     def assert_access_suits_both_releases(self, upgraded):
         root = self.root.through(upgraded)
@@ -346,6 +328,28 @@ class UpgradeTest(ProductionTest):
             received = self.drain_queue(self.application, queue, due)
             if start == 0:
                 self.assertEqual(set(received) & set(self.acknowledged), set())
+
+
+class NewMixedClusterTest(ProductionTest):
+    """A new cluster begins at level 1, so a node of either release must raise it."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.new_cluster()
+        for node in cls.cluster.nodes[1:]:
+            node.program = RELEASED_BIN / "triremed"
+        cls.cluster.start()
+
+    def test_it_gets_the_level_of_the_older_release(self):
+        upgraded = self.root.through(self.cluster.nodes[0])
+        create_limited_stream(upgraded, "limited")
+        self.new_stream(STREAM)
+        lines = self.put(STREAM, events(30), upgraded)
+        for node in self.cluster.nodes:
+            self.assertCountEqual(self.stored(STREAM, self.root.through(node)), lines)
+        with self.assertRaisesRegex(CallError, "upgrade that node first"):
+            create_encrypted_stream(upgraded, "encrypted")
+        self.assertTrue(self.root.cli("cluster verify")["Same"])
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@
 #include "spdlog/spdlog.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/entry_payload.h"
+#include "storage/base/errors.h"
 #include "tests/sim/fault_disk.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/sim/sim_state.h"
@@ -122,6 +123,7 @@ class GroupLoopTest : public ::testing::Test {
     options.self = kSelf;
     options.nodes = std::move(nodes);
     options.group_count = 1;
+    options.format_level = [this] { return format_level_; };
     loop_ = std::make_unique<GroupLoop>(options, &clock_, log_.get(), replay,
                                         &ours_, &*applier_, &*writer_,
                                         &*catch_up_, &transport_, fatal);
@@ -184,9 +186,28 @@ class GroupLoopTest : public ::testing::Test {
   std::optional<LogWriter> writer_;
   std::optional<CatchUp> catch_up_;
   std::unique_ptr<GroupLoop> loop_;
+  uint32_t format_level_ = kFormatLevel;
   bool reads_fail_ = false;
   absl::Status failure_;
 };
+
+TEST_F(GroupLoopTest, BelowTheFloorOnlyARaiseOfTheFormatLevelIsAccepted) {
+  format_level_ = kFormatLevelFloor - 1;
+  Open();
+  const auto rejection = [this](bool raises) {
+    const auto status = std::make_shared<absl::Status>();
+    Proposal proposal = ProposalOfCommand(
+        kGroup, "1 plain 0", absl::Seconds(1),
+        [status](const ProposalOutcome& outcome) { *status = outcome.status; });
+    proposal.raises_format_level = raises;
+    loop_->Propose(std::move(proposal));
+    return ReasonOf(*status);
+  };
+  EXPECT_EQ(rejection(/*raises=*/false), ErrorReason::kNoLeader);
+  EXPECT_EQ(rejection(/*raises=*/true), ReasonOf(absl::OkStatus()));
+  format_level_ = kFormatLevelFloor;
+  EXPECT_EQ(rejection(/*raises=*/false), ReasonOf(absl::OkStatus()));
+}
 
 // A leader's append of a first entry that has a payload.
 raft::Message AppendOf(raft::EntryType type, std::string payload) {

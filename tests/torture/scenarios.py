@@ -9,7 +9,6 @@ import contextlib
 import json
 import signal
 import socket
-import subprocess
 import time
 
 import disk_faults
@@ -159,12 +158,8 @@ def rolling_restart(trial, dice):
 def rolling_upgrade(trial, dice):
     """The nodes go from a release to this build, with faults in between."""
     cluster = trial.cluster
-    version = subprocess.check_output([cluster.nodes[0].program, "--version"])
-    # Release 0.2 sometimes crashes or hangs at SIGTERM, and is then killed.
-    tolerated = (RuntimeError, subprocess.TimeoutExpired) if b"0.2.0" in version else ()
     for machine in dice.sample(cluster.nodes, 3):
-        with contextlib.suppress(*tolerated):
-            machine.stop()
+        machine.stop()
         machine.program = cluster.bin / "triremed"
         machine.start()
         trial.wait_until_healthy()

@@ -11,10 +11,6 @@
 namespace trireme {
 namespace {
 
-uint32_t FormatLevelOf(const NodeReport& report) {
-  return report.reads_encrypted ? std::max(report.format_level, 2u) : 1;
-}
-
 template <typename Predicate>
 bool AllHaveReported(const std::vector<ClusterMember>& members,
                      const std::vector<KnownNode>& nodes, Predicate accepts) {
@@ -43,7 +39,7 @@ absl::Status FeatureGate::Check(absl::string_view do_what,
                        " has not reported its version, so it may be unable to ",
                        do_what, "; make sure that it is running, then retry"));
     }
-    if (FormatLevelOf(node->report) >= level) continue;
+    if (node->report.format_level >= level) continue;
     return MakeError(
         ErrorReason::kResourceInUse,
         absl::StrCat("node ", member.node.value(), " runs version ",
@@ -80,10 +76,7 @@ absl::Status FeatureGate::CheckCanEncrypt(const MasterKeys& own) const {
   if (own.current_id().empty()) return has_none(self);
   for (const KnownNode& node : replicas_->KnownNodes()) {
     const NodeReport& report = node.report;
-    // Nodes of format level 2 do not report their keys.
-    if (report.node == self || node.age > kSilenceMax ||
-        FormatLevelOf(report) < 3)
-      continue;
+    if (report.node == self || node.age > kSilenceMax) continue;
     if (report.keys.master_key_id.empty()) return has_none(report.node);
     if (own.Has(report.keys.master_key_id)) continue;
     return MakeError(

@@ -23,14 +23,13 @@ class FeatureGate {
               Replicas* replicas)
       : members_(members), catalog_(catalog), replicas_(replicas) {}
 
-  // ResourceInUse names a node that cannot `do_what`, "read encrypted records",
-  // or has not said yet what it runs. `level` is the format level that brought
-  // it.
-  absl::Status Check(absl::string_view do_what, uint32_t level = 2) const;
+  // ResourceInUse names a node that cannot `do_what`, "release producers", or
+  // has not said yet what it runs. `level` is the format level that brought it.
+  // Levels up to kFormatLevelFloor need no check.
+  absl::Status Check(absl::string_view do_what, uint32_t level) const;
   // Whether this node knows the version of every node.
   bool HaveAllReported() const;
-  // Whether every node has reported this key as its current master key. Nodes
-  // of format level 2 report none.
+  // Whether every node has reported this key as its current master key.
   bool AllUseMasterKey(absl::string_view id) const;
   // ResourceInUse names a running node that has another current master key.
   absl::Status CheckNoOtherMasterKey(absl::string_view id) const;

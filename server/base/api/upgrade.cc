@@ -2,18 +2,24 @@
 
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "storage/base/logging.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kUpgradePeriod = absl::Seconds(1);
-constexpr absl::Duration kUpgradeTimeout = absl::Seconds(10);
 constexpr absl::Duration kReportPause = absl::Milliseconds(20);
 
 }  // namespace
+
+Proposal ProposalToRaise(uint32_t format_level, absl::Duration timeout,
+                         ProposalDone done) {
+  v1::Command command;
+  command.mutable_raise_format_level()->set_level(format_level);
+  Proposal proposal = ProposalOfCommand(kMetaGroup, command.SerializeAsString(),
+                                        timeout, std::move(done));
+  proposal.raises_format_level = true;
+  return proposal;
+}
 
 absl::Status Upgrade::CheckNodes() const {
   return gate_->Check("use the features of this release", kFormatLevel);
@@ -22,10 +28,8 @@ absl::Status Upgrade::CheckNodes() const {
 void Upgrade::Finish(absl::Duration timeout,
                      absl::AnyInvocable<void(absl::Status)> done) {
   if (absl::Status may = CheckNodes(); !may.ok()) return done(std::move(may));
-  v1::Command command;
-  command.mutable_raise_format_level()->set_level(kFormatLevel);
-  replicas_->Propose(ProposalOfCommand(
-      kMetaGroup, command.SerializeAsString(), timeout,
+  replicas_->Propose(ProposalToRaise(
+      kFormatLevel, timeout,
       [done = std::move(done)](const ProposalOutcome& outcome) mutable {
         done(outcome.status);
       }));
@@ -34,7 +38,6 @@ void Upgrade::Finish(absl::Duration timeout,
 void Upgrade::Start(Timers* timers) {
   timers_ = timers;
   timers_->After(kSilenceMax, [this] { expects_reports_ = false; });
-  FinishSoon();
 }
 
 void Upgrade::FinishIfPossible(absl::Duration timeout,
@@ -54,20 +57,6 @@ void Upgrade::FinishIfPossible(absl::Duration timeout,
            // The leader may respond before this node's catalog has the level.
            replicas_->ReadBarrier({kMetaGroup, timeout, std::move(done)});
          });
-}
-
-void Upgrade::FinishSoon() {
-  timers_->After(kUpgradePeriod, [this] {
-    if (gate_->HasReached(kFormatLevel)) return;
-    if (replicas_->LeaderOf(kMetaGroup) == replicas_->self()) {
-      Finish(kUpgradeTimeout, [](const absl::Status& finished) {
-        // It is tried again.
-        LogDebug(absl::StrCat("enabling the features of this release: ",
-                              finished.ToString()));
-      });
-    }
-    FinishSoon();
-  });
 }
 
 }  // namespace trireme

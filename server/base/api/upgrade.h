@@ -1,11 +1,12 @@
-// Upgrade records the format level of this release once all nodes run it
-// (docs/operate/upgrading.md). Nodes that are down later then block no feature.
+// Upgrade records the format level of this release for a request that cannot
+// wait for the FormatLevelRaiser (docs/operate/upgrading.md).
 //
 // Owned by the Broker; thread-safe.
 #ifndef TRIREME_SERVER_BASE_API_UPGRADE_H_
 #define TRIREME_SERVER_BASE_API_UPGRADE_H_
 
 #include <atomic>
+#include <cstdint>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -16,6 +17,9 @@
 
 namespace trireme {
 
+Proposal ProposalToRaise(uint32_t format_level, absl::Duration timeout,
+                         ProposalDone done);
+
 class Upgrade {
  public:
   // All pointers must outlive it.
@@ -25,8 +29,8 @@ class Upgrade {
   // Errors: as FeatureGate::Check.
   void Finish(absl::Duration timeout,
               absl::AnyInvocable<void(absl::Status)> done);
-  // Makes the upgrade finish by itself as soon as it can. Call it once, before
-  // the node serves. The timers must be stopped before this is destroyed.
+  // Call it once, before the node serves. The timers must be stopped before
+  // this is destroyed.
   void Start(Timers* timers);
   // Precedes the creation of a stream, because a new cluster begins at format
   // level 1. After Start, it finishes the upgrade unless a node is older or has
@@ -36,7 +40,6 @@ class Upgrade {
 
  private:
   absl::Status CheckNodes() const;
-  void FinishSoon();
 
   // Set at construction.
   const FeatureGate* const gate_;

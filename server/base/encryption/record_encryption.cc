@@ -25,8 +25,6 @@ static_assert(RecordEncryptor::kBundleBytesMax / kRecordHeaderBytes <=
 }  // namespace
 
 void RecordEncryptor::Add(const RecordView& record, std::string* batch) {
-  if (encryption_.form == Encryption::Form::kSingleRecords)
-    return encryption_.key->AppendSealed(record, NextNonce(), batch);
   if (encryption_.may_be_throttled ||
       records_.size() + EncodedRecordBytes(record) > kBundleBytesMax)
     Finish(batch);

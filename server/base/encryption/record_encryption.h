@@ -19,10 +19,10 @@ namespace trireme {
 
 // How a stream's records are encrypted at the moment.
 struct Encryption {
-  enum class Form { kSingleRecords, kBundles, kCompressedBundles };
+  enum class Form { kBundles, kCompressedBundles };
 
   DataKeyPtr key;  // Null: they are not.
-  Form form = Form::kSingleRecords;
+  Form form = Form::kBundles;
   // Each record gets a bundle of its own. A rate limit could otherwise accept a
   // few records of each bundle, and the rest would fill the disk uncounted.
   bool may_be_throttled = false;

@@ -29,8 +29,6 @@ constexpr uint32_t kFreshnessSecondsMin = 300;
 constexpr absl::Duration kExpiryReported = absl::Hours(24);
 // The clocks of a client and a node may differ by so much.
 constexpr absl::Duration kStartAheadMax = absl::Seconds(1);
-constexpr uint32_t kChannelFeaturesLevel = 3;
-constexpr uint32_t kChannelRepairLevel = 4;
 constexpr uint32_t kBucketOwnerLevel = 5;
 
 absl::Status AddSchema(absl::string_view definition, TypeChange allowed,
@@ -181,7 +179,7 @@ absl::Status ChannelOperations::PlanOwnerChecks(
   return absl::OkStatus();
 }
 
-absl::Status ChannelOperations::CheckNewFeatures(
+absl::Status ChannelOperations::CheckStart(
     const CreateChannelRequest& request) const {
   if (request.start > clock_->WallNow() + kStartAheadMax) {
     return MakeError(
@@ -190,14 +188,7 @@ absl::Status ChannelOperations::CheckNewFeatures(
                      absl::FormatTime(*request.start, absl::UTCTimeZone()),
                      " is in the future"));
   }
-  const v1::ChannelRow& row = request.settings;
-  if (!request.start && !request.schema && row.decompression() == 0 &&
-      !HasNewKeyVariables(row.destination().key_template()))
-    return gate_->Check("run channels");
-  return gate_->Check(
-      "run channels with a start time, a schema, decompression or this key "
-      "template",
-      kChannelFeaturesLevel);
+  return absl::OkStatus();
 }
 
 ChannelProgress ChannelOperations::ProgressOfPositions(
@@ -251,7 +242,7 @@ void ChannelOperations::Create(const CreateChannelRequest& request,
                                absl::Duration timeout,
                                Done<FoundChannel> done) {
   absl::Status checked = Check(request);
-  if (checked.ok()) checked = CheckNewFeatures(request);
+  if (checked.ok()) checked = CheckStart(request);
   Channel channel{NewOutletId(), request.settings};
   if (checked.ok())
     checked = PlanOwnerChecks(channel.row.mutable_destination());
@@ -296,16 +287,6 @@ void ChannelOperations::Update(absl::string_view arn,
                                const UpdateChannelRequest& request,
                                absl::Duration timeout,
                                Done<FoundChannel> done) {
-  if (request.schema) {
-    const absl::Status allowed =
-        gate_->Check("run channels with a schema", kChannelFeaturesLevel);
-    if (!allowed.ok()) return done(allowed);
-  }
-  if (request.key_template) {
-    const absl::Status allowed =
-        gate_->Check("change a key template", kChannelRepairLevel);
-    if (!allowed.ok()) return done(allowed);
-  }
   Change(
       arn,
       [this, request, id = Resolve(arn).value_or("")](v1::ChannelRow* row) {
@@ -350,19 +331,12 @@ void ChannelOperations::Redeliver(absl::string_view arn,
                                   AuthorizeChannel authorize,
                                   absl::Duration timeout,
                                   Done<FoundChannel> done) {
-  const absl::Status allowed =
-      gate_->Check("redeliver rejected records", kChannelFeaturesLevel);
-  if (!allowed.ok()) return done(allowed);
   Change(
       arn,
       [this, authorize = std::move(authorize),
        id = Resolve(arn).value_or("")](v1::ChannelRow* row) -> absl::Status {
         ASSIGN_OR_RETURN(const StreamPtr stream, StreamOf(*row));
         RETURN_IF_ERROR(authorize({id, *row}, stream->name));
-        if (row->has_firehose()) {
-          RETURN_IF_ERROR(gate_->Check("redeliver for a delivery stream",
-                                       kChannelRepairLevel));
-        }
         if (!row->redelivery().running()) row->clear_redelivery();
         row->mutable_redelivery()->set_running(true);
         return absl::OkStatus();

@@ -58,7 +58,7 @@ class ChannelOperations : public OutletOperations<Channel> {
   // that the store cannot check.
   absl::Status PlanOwnerChecks(v1::ChannelDestination* destination) const;
   bool IsLimited(StreamId stream) const;
-  absl::Status CheckNewFeatures(const CreateChannelRequest& request) const;
+  absl::Status CheckStart(const CreateChannelRequest& request) const;
 
   // Set at construction.
   const FeatureGate* const gate_;

@@ -189,10 +189,4 @@ absl::Duration DirectoryPeriodOf(absl::string_view text) {
   return is_directory ? absl::Minutes(1) : absl::Hours(1);
 }
 
-bool HasNewKeyVariables(absl::string_view text) {
-  return absl::StrContains(text, "!{stream-name}") ||
-         absl::StrContains(text, "!{yy}") ||
-         absl::StrContains(text, kOwnExtension);
-}
-
 }  // namespace trireme

@@ -73,9 +73,6 @@ inline constexpr absl::Time kAnyKeyTime = absl::InfiniteFuture();
 
 // How long one directory of the template lasts, but at most an hour.
 absl::Duration DirectoryPeriodOf(absl::string_view text);
-// It has a variable that release 0.2 lacks.
-bool HasNewKeyVariables(absl::string_view text);
-
 }  // namespace trireme
 
 #endif  // TRIREME_SERVER_DELIVERY_CHANNELS_OBJECT_KEY_H_

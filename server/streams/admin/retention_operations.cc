@@ -158,8 +158,6 @@ void RetentionOperations::Change(const RetentionPeriodRequest& request,
 void RetentionOperations::Update(const UpdateRetentionRequest& request,
                                  absl::Duration timeout, StatusDone done) {
   absl::Status checked = CheckUpdate(request);
-  checked.Update(gate_->Check("apply size limits or such retention periods",
-                              kRetentionFormatLevel));
   if (!checked.ok()) return done(std::move(checked));
   v1::Command command;
   v1::UpdateRetentionCommand& update = *command.mutable_update_retention();
@@ -184,7 +182,6 @@ void RetentionOperations::Trim(const TrimStreamRequest& request,
       ResolveStream(request.stream, router_->account());
   absl::Status checked = ref.status();
   checked.Update(CheckTrimTime(request.before, now));
-  checked.Update(gate_->Check("trim streams", kRetentionFormatLevel));
   if (!checked.ok()) return done(std::move(checked));
   const absl::Duration deadline = clock_->MonotonicNow() + timeout;
   router_->FindFresh(

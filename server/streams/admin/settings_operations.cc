@@ -253,8 +253,6 @@ void SettingsOperations::StartStreamEncryption(const EncryptionRequest& request,
                                                absl::Duration timeout,
                                                StatusDone done) {
   absl::Status checked = CheckEncryption(request);
-  if (checked.ok() && request.compresses.has_value())
-    checked = keys_->CheckCompressionWorks();
   if (!checked.ok()) return done(std::move(checked));
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(request.stream, router_->account());
@@ -311,8 +309,7 @@ void SettingsOperations::SetKey(const StreamAddress& stream,
         change.set_key_id(key_id);
         if (compresses.has_value()) {
           change.set_compresses(*compresses);
-        } else if (!found.compresses_encrypted.has_value() &&
-                   keys_->CheckCompressionWorks().ok()) {
+        } else if (!found.compresses_encrypted.has_value()) {
           // A stream that an earlier release has encrypted stays uncompressed.
           change.set_compresses(!key_id.empty() && !IsEncrypted(found) &&
                                 keys_->compresses_by_default());

@@ -102,6 +102,7 @@ void StreamOperations::CreateStreamNow(const CreateStreamRequest& request,
     create.set_warm_mibps(static_cast<uint32_t>(*request.warm_mibps));
   }
   create.set_on_demand_streams_max(kOnDemandStreamsMax);
+  create.set_shards_together(shards_together_);
   // The first put waits for the stream's data key.
   if (request.encrypts || encrypts_new_streams_) {
     create.set_key_id(std::string(kDefaultKmsKeyId));
@@ -134,10 +135,6 @@ void StreamOperations::ProposeCreation(v1::Command command,
           status.Update(keys_->CheckCanEncrypt());
         }
         if (!status.ok()) return done(std::move(status));
-        if (gate_->Check("place shards together").ok()) {
-          command.mutable_create_stream()->set_shards_together(
-              shards_together_);
-        }
         ProposeToMeta(command.SerializeAsString(),
                       deadline - clock_->MonotonicNow(), std::move(done));
       });

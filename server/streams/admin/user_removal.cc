@@ -51,8 +51,7 @@ bool UserRemoval::RevokeInCatalog(const CallPtr& call) const {
     set.set_stream_id(stream.id.value());
     set.set_consumer(consumer);
     set.set_policy(*std::move(revoked));
-    if (gate_->Check("compare policies", /*level=*/4).ok())
-      set.set_replaced_policy(policy);
+    set.set_replaced_policy(policy);
     replicas_->Propose(ProposalOfCommand(
         kMetaGroup, command.SerializeAsString(), TimeLeft(*call),
         [this, call](const ProposalOutcome& outcome) {

@@ -12,7 +12,6 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
-#include "server/base/api/feature_gate.h"
 #include "server/streams/tables/access_operations.h"
 #include "server/streams/tables/table_operations.h"
 
@@ -24,8 +23,8 @@ class UserRemoval {
 
   // All must outlive it.
   UserRemoval(AccessOperations* access, TableOperations* tables,
-              Replicas* replicas, const FeatureGate* gate)
-      : access_(access), tables_(tables), replicas_(replicas), gate_(gate) {}
+              Replicas* replicas)
+      : access_(access), tables_(tables), replicas_(replicas) {}
 
   void Delete(absl::string_view name, absl::Duration timeout,
               StatusDone done) const;
@@ -47,7 +46,6 @@ class UserRemoval {
   AccessOperations* const access_;
   TableOperations* const tables_;
   Replicas* const replicas_;
-  const FeatureGate* const gate_;
 };
 
 }  // namespace trireme

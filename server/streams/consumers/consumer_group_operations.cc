@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/base/api/feature_gate.h"
 #include "server/base/limits/limits.h"
 #include "server/streams/consumers/consumer_group_reset.h"
 #include "server/streams/consumers/consumer_group_starts.h"
@@ -230,8 +229,6 @@ void ConsumerGroupOperations::ProposeStart(const Stream& stream,
     Propose(*std::move(fixed), deadline - clock_->MonotonicNow(),
             std::move(done));
   };
-  if (!gate_->HasReached(kRetentionFormatLevel))
-    return propose(std::move(command));
   FixGroupStart(reads_, clock_, stream, from, std::move(command), deadline,
                 std::move(propose));
 }
@@ -467,9 +464,6 @@ void ConsumerGroupOperations::ResetShard(const ResetShardRequest& request,
                                          Done<ResetShardResponse> done) {
   const auto shard_id = ShardIdToReset(request, clock_->WallNow());
   if (!shard_id.ok()) return done(shard_id.status());
-  const absl::Status allowed =
-      gate_->Check("reset one shard of a consumer group", /*level=*/3);
-  if (!allowed.ok()) return done(allowed);
   const auto reset =
       std::make_shared<ShardReset>(ShardReset{request,
                                               *shard_id,

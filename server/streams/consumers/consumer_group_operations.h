@@ -27,7 +27,6 @@ namespace trireme {
 namespace v1 {
 class GroupCommand;
 }
-class FeatureGate;
 class ReadOperations;
 struct ShardPosition;
 
@@ -42,7 +41,6 @@ struct ConsumerGroupParts {
   Timers* timers = nullptr;
   Clock* clock = nullptr;
   ReadOperations* reads = nullptr;
-  const FeatureGate* gate = nullptr;
 };
 
 class ConsumerGroupOperations {
@@ -57,7 +55,6 @@ class ConsumerGroupOperations {
         replicas_(parts.replicas),
         clock_(parts.clock),
         reads_(parts.reads),
-        gate_(parts.gate),
         heartbeats_(parts.leases, parts.router, parts.replicas, parts.timers,
                     parts.clock),
         description_(parts.leases, parts.router, parts.replicas, parts.reader,
@@ -133,7 +130,6 @@ class ConsumerGroupOperations {
   Replicas* const replicas_;
   Clock* const clock_;
   ReadOperations* const reads_;
-  const FeatureGate* const gate_;
 
   // Thread-safe.
   Heartbeats heartbeats_;

@@ -1,5 +1,5 @@
-// Where a new or reset consumer group starts. Since format level 4, that place
-// is fixed in each shard at once, and not when a worker first reads it
+// Where a new or reset consumer group starts. That place is fixed in each shard
+// at once, and not when a worker first reads it
 // (docs/internals/read-path.md#where-a-consumer-group-starts).
 #ifndef TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_STARTS_H_
 #define TRIREME_SERVER_STREAMS_CONSUMERS_CONSUMER_GROUP_STARTS_H_

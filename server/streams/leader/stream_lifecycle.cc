@@ -153,7 +153,6 @@ struct StreamLifecycle::Round {
   std::map<GroupId, LogIndex> opened;  // Where its shards there were.
   ShardEnds ends;
   ShardSet with_producers;  // Of those that have an end.
-  bool has_level_4 = false;  // Older nodes would ignore its fields of ShardEnd.
 
   absl::Status TakeReply(GroupId group, const v1::Command& command,
                          const ProposalOutcome& outcome);
@@ -165,7 +164,6 @@ absl::Status StreamLifecycle::Round::TakeReply(GroupId group,
                                                const v1::Command& command,
                                                const ProposalOutcome& outcome) {
   if (command.has_open_shards()) {
-    // Empty from an older node, and then it says nothing.
     v1::OpenShardsReply open;
     if (!open.ParseFromString(outcome.reply))
       return absl::DataLossError(
@@ -204,10 +202,10 @@ absl::Status StreamLifecycle::Round::TakeEnds(const v1::SealShardsCommand& seal,
       ended.set_end_counter(extent.InShard(reply.end_counters(place)));
       ended.set_log(shard.moved_log.value());
       ended.set_without_records(empty.contains(extent.log.value()));
-      if (has_level_4) ended.set_sealed_ms(stamp_ms);
+      ended.set_sealed_ms(stamp_ms);
       // A log without records, or after an interrupted catch-up, ends at the
       // start of an entry.
-      if (has_level_4 && place < reply.next_counters_size() &&
+      if (place < reply.next_counters_size() &&
           CounterPosition(reply.next_counters(place)) != 0)
         ended.set_next_counter(extent.InShard(reply.next_counters(place)));
       if (reshard.is_move())
@@ -221,7 +219,6 @@ absl::Status StreamLifecycle::Round::TakeEnds(const v1::SealShardsCommand& seal,
 void StreamLifecycle::Begin(StreamPtr stream) {
   auto round = std::make_shared<Round>();
   round->steps = StepsOf(*stream);
-  round->has_level_4 = catalog_->format_level() >= kRetentionFormatLevel;
   // Release 0.2 could restore a stream into a removed cell. It has no logs
   // there.
   const Cells cells = catalog_->cells();

@@ -47,7 +47,7 @@ uint64_t LeastSizeOf(const v1::CellUsage& part, bool has_tier) {
   return part.size_bytes() / (kSizeStepShare + 1) * kSizeStepShare;
 }
 
-// A reply without entries is from a cell that is down or runs release 0.2.
+// A reply without entries is from a cell that is down.
 void AddUsageOfCell(const v1::NodeReply& reply, bool has_tier,
                     std::vector<StreamUsage>* sums) {
   int next = 0;

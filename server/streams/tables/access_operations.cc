@@ -304,12 +304,8 @@ void AccessOperations::PutRole(absl::string_view name, absl::string_view policy,
   absl::Status checked = CheckUserName(name);
   if (checked.ok()) checked = CheckUserPolicy(policy);
   if (checked.ok()) checked = CheckTrustRules(trust_rules);
-  if (checked.ok())
-    checked = gate_->Check("verify temporary credentials", /*level=*/3);
-  if (checked.ok() && session_seconds_max != 0) {
+  if (checked.ok() && session_seconds_max != 0)
     checked = CheckSessionSeconds(session_seconds_max);
-    checked.Update(gate_->Check("limit the duration of sessions", /*level=*/4));
-  }
   if (!checked.ok()) return done(std::move(checked));
   Change(
       [this, session_seconds_max, name = std::string(name),
@@ -473,8 +469,6 @@ void AccessOperations::RewrapSome(uint64_t count, absl::Duration deadline,
       RewrappedRows(*access_->directory());
   if (!due.ok()) return done(due.status());
   if (due->empty()) return done(count);
-  absl::Status may = gate_->Check("read wrapped access secrets", /*level=*/3);
-  if (!may.ok()) return done(std::move(may));
   const auto changed = std::make_shared<uint64_t>(0);
   Change(
       [changed](const AccessDirectory& known) -> absl::StatusOr<Changes> {

@@ -62,7 +62,7 @@ class AccessOperations {
   void SetClosed(bool closed, absl::Duration timeout, StatusDone done);
 
   // Wraps all stored secrets with this node's current master key, and returns
-  // how many it changed. kResourceInUse while a node runs an older release.
+  // how many it changed.
   void Rewrap(absl::Duration timeout, Done<uint64_t> done);
   // Starts to wrap the secrets that are still plain, if all nodes can read them
   // afterwards. The meta group's leader calls it periodically.

@@ -157,17 +157,9 @@ std::vector<TableWrite> DataKeyOperations::PlanUses(const FoundTable& table,
 }
 
 Encryption::Form DataKeyOperations::FormFor(const Stream& stream) const {
-  if (!gate_->HasReached(kBundleFormatLevel))
-    return Encryption::Form::kSingleRecords;
   return stream.compresses_encrypted.value_or(false)
              ? Encryption::Form::kCompressedBundles
              : Encryption::Form::kBundles;
-}
-
-// The table is created only after the gate has opened.
-absl::Status DataKeyOperations::CheckEncryptionWorks() const {
-  if (tables_->Find(kDataKeyTable).has_value()) return absl::OkStatus();
-  return gate_->Check("read encrypted records");
 }
 
 void DataKeyOperations::Renew(StreamId stream, StatusDone done) {
@@ -195,8 +187,6 @@ void DataKeyOperations::OnRenewed(StreamId stream, const absl::Status& status) {
 
 void DataKeyOperations::Ensure(StreamId stream, absl::Duration timeout,
                                StatusDone done) {
-  absl::Status may = CheckEncryptionWorks();
-  if (!may.ok()) return done(std::move(may));
   const absl::Duration deadline = tables_->clock()->MonotonicNow() + timeout;
   tables_->ChangeOwn(
       kDataKeyTable,
@@ -284,7 +274,6 @@ std::vector<TableWrite> DataKeyOperations::Outlived(
 }
 
 absl::Status DataKeyOperations::CheckCanEncrypt() const {
-  RETURN_IF_ERROR(CheckEncryptionWorks());
   return gate_->CheckCanEncrypt(keys_->master_keys());
 }
 

@@ -60,20 +60,12 @@ class DataKeyOperations {
   // The same with everything else that a put needs.
   absl::StatusOr<Encryption> EncryptionFor(const Stream& stream);
   Encryption::Form FormFor(const Stream& stream) const;
-  // kResourceInUse while a node runs a release that cannot.
-  absl::Status CheckCompressionWorks() const {
-    return gate_->Check("compress encrypted records", kBundleFormatLevel);
-  }
   // For a stream that is encrypted for the first time.
   bool compresses_by_default() const { return compresses_by_default_; }
-  // True while a cluster may still have nodes of release 0.1. They report a
-  // stream as encrypted, but can neither encrypt nor decrypt its records.
-  bool PredatesEncryption() const { return !CheckEncryptionWorks().ok(); }
-  // Precedes whatever starts to encrypt a stream. Errors: those of Ensure, and
-  // kKmsNotFound if a node has no master key.
+  // Precedes whatever starts to encrypt a stream. Errors: kKmsNotFound if a
+  // node has no master key.
   absl::Status CheckCanEncrypt() const;
-  // There is a key of today when it is done. Errors: kResourceInUse while a
-  // node runs a version that cannot read encrypted records.
+  // There is a key of today when it is done.
   void Ensure(StreamId stream, absl::Duration timeout, StatusDone done);
   // The same for many callers, who share one attempt.
   void Renew(StreamId stream, StatusDone done);
@@ -98,7 +90,6 @@ class DataKeyOperations {
     bool is_reporting = false;
   };
 
-  absl::Status CheckEncryptionWorks() const;
   void OnRenewed(StreamId stream, const absl::Status& status);
   absl::StatusOr<std::vector<TableWrite>> PlanKey(const FoundTable& table,
                                                   StreamId stream) const;

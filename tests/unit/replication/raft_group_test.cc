@@ -143,10 +143,10 @@ class RaftGroupTest : public ::testing::Test {
   // They pack the entries with 100 bytes or more, when the test runs them.
   void UseWorkers() {
     workers_.AddTo(&stages_, "pack");
-    packer_.emplace(PackingOptions{.may_compress = [] { return true; },
-                                   .workers = &workers_,
-                                   .worker_bytes_min = 100},
-                    [] {});
+    packer_.emplace(
+        PackingOptions{
+            .compresses = true, .workers = &workers_, .worker_bytes_min = 100},
+        [] {});
   }
   // Returns the bytes that left the queue.
   uint64_t Propose(int64_t now_ms = 0, uint64_t bytes_max = kNoLimit) {

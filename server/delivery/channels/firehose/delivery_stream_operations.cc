@@ -13,8 +13,6 @@
 namespace trireme {
 namespace {
 
-constexpr uint32_t kFirehoseLevel = 3;
-constexpr uint32_t kBucketKeyLevel = 4;
 constexpr absl::Duration kActivationPatience = absl::Seconds(5);
 constexpr absl::Duration kActivationPoll = absl::Milliseconds(50);
 
@@ -110,10 +108,6 @@ absl::Status DeliveryStreamOperations::SetDestination(
                        usable.message()));
     }
   }
-  if (!given.delivery().bucket().kms_key_arn().empty() ||
-      !given.source_backup().bucket().kms_key_arn().empty())
-    RETURN_IF_ERROR(
-        parts_.gate->Check("pass a KMS key to S3", kBucketKeyLevel));
   given.set_version(stored.version() + 1);
   if (stored.version() > 0)
     given.set_updated_ms(absl::ToUnixMillis(clock_->WallNow()));
@@ -128,7 +122,6 @@ absl::Status DeliveryStreamOperations::SetDestination(
 
 absl::StatusOr<Channel> DeliveryStreamOperations::NewChannel(
     CreateDeliveryStreamRequest& request) const {
-  RETURN_IF_ERROR(parts_.gate->Check("run delivery streams", kFirehoseLevel));
   RETURN_IF_ERROR(CheckTagTexts(request.tags));
   Channel channel{NewOutletId(), {}};
   channel.row.set_name(request.name);

@@ -227,7 +227,8 @@ class InstantReplicas : public Replicas {
   std::optional<ShardRates> shard_rates_;
 };
 
-// A node's server side, all but the transport.
+// A node's server side, all but the transport. The cluster has recorded
+// kFormatLevelFloor, and all nodes report this release.
 class TestNode {
  public:
   explicit TestNode(int threads = 0, uint64_t tail_bytes = 64 << 20,
@@ -254,10 +255,12 @@ class TestNode {
                          &read_pool, &timers, &clock, nullptr, &access,
                          audit.get(), &data_keys, nullptr, &written, nullptr,
                          nullptr, nullptr, nullptr, &history, &loads}) {
+    v1::Command raise;
+    raise.mutable_raise_format_level()->set_level(kFormatLevelFloor);
+    replica.Command(kMetaGroup.value(), raise);
     for (const ClusterMember& member : options.members) {
       KnownNode& node = replicas.known.emplace_back();
       node.report.node = member.node;
-      node.report.reads_encrypted = true;
       node.report.format_level = kFormatLevel;
     }
     UseMasterKeys(MasterKeys::Parse(std::string(43, 'A') + "=", "").value());

@@ -39,7 +39,6 @@ class GroupGrowthTest : public ::testing::Test {
     for (const uint32_t id : ids) {
       KnownNode& node = node_.replicas.known.emplace_back();
       node.report.node = NodeId(id);
-      node.report.reads_encrypted = true;
     }
   }
   absl::Status Remove(uint32_t cell) {
@@ -80,9 +79,6 @@ TEST_F(GroupGrowthTest, NewShardsArePlacedInAddedGroups) {
 TEST_F(GroupGrowthTest, AllNodesMustBeThere) {
   node_.replicas.known[2].age = absl::Seconds(10);
   EXPECT_THAT(Add(1).status().message(), HasSubstr("node 3 is unreachable"));
-  node_.replicas.known[2].age = absl::ZeroDuration();
-  node_.replicas.known[1].report.reads_encrypted = false;
-  EXPECT_THAT(Add(1).status().message(), HasSubstr("upgrade that node first"));
   EXPECT_EQ(catalog().group_count(), 3u);
 }
 

@@ -187,7 +187,7 @@ class ExpiredParentTest : public GroupCommandsTest {
     AddShard();
     EXPECT_OK(Join("w", from));
     AccountSettings account = catalog_.account();
-    account.format_level = kRetentionFormatLevel;
+    account.format_level = kExpectedStartFormatLevel;
     catalog_.PutAccount(account);
     stream_.shards[0].records_end = MakeCounter(8, 0);
     AddShard({0});

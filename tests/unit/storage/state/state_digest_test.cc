@@ -116,7 +116,7 @@ class StateDigestTest : public ::testing::Test {
 
 TEST_F(StateDigestTest, BlocksAreLinkedWhileTheFormatLevelIsYetToBeReplayed) {
   v1::Command raise;
-  raise.mutable_raise_format_level()->set_level(kRetentionFormatLevel);
+  raise.mutable_raise_format_level()->set_level(kFormatLevelFloor);
   a_.Command(0, raise);
   PutHours(2);
   const auto newest_link = [](Replica& replica) {

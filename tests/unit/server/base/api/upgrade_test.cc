@@ -25,7 +25,8 @@ class UpgradeTest : public ::testing::Test {
     const Catalog* const catalog = &node_.broker.catalog();
     const ClusterMembers members({{NodeId(1)}, {NodeId(2)}, {NodeId(3)}},
                                  catalog);
-    return FeatureGate(&members, catalog, &node_.replicas).Check(do_what);
+    return FeatureGate(&members, catalog, &node_.replicas)
+        .Check(do_what, kFormatLevel);
   }
   void BeginCreation() {
     node_.broker.streams().CreateStream({"first", 1}, TestNode::kTimeout,
@@ -43,13 +44,13 @@ class UpgradeTest : public ::testing::Test {
 
 TEST_F(UpgradeTest, IsOverOnceAllNodesRunTheRelease) {
   std::vector<KnownNode>& known = node_.replicas.known;
-  known[1].report.reads_encrypted = false;
-  known[1].report.version = "0.1.0";
+  known[1].report.format_level = 4;
+  known[1].report.version = "0.4.0";
   const absl::Status refused = Finish();
   EXPECT_EQ(ReasonOf(refused), ErrorReason::kResourceInUse);
-  EXPECT_THAT(refused.message(), HasSubstr("node 2 runs version 0.1.0"));
-  EXPECT_EQ(level(), 1u);
-  known[1].report.reads_encrypted = true;
+  EXPECT_THAT(refused.message(), HasSubstr("node 2 runs version 0.4.0"));
+  EXPECT_EQ(level(), kFormatLevelFloor);
+  known[1].report.format_level = kFormatLevel;
   ASSERT_OK(Finish());
   EXPECT_EQ(level(), kFormatLevel);
 
@@ -70,16 +71,6 @@ TEST_F(UpgradeTest, ANodeThatIsAwayMayBeOldUntilItIsOver) {
   EXPECT_OK(Check("do this"));
 }
 
-TEST_F(UpgradeTest, TheLeaderEndsItByItself) {
-  upgrade().Start(&node_.timers);
-  node_.replicas.leader = NodeId(2);
-  node_.Advance(absl::Seconds(2));
-  EXPECT_EQ(level(), 1u);
-  node_.replicas.leader = NodeId(1);
-  node_.Advance(absl::Seconds(2));
-  EXPECT_EQ(level(), kFormatLevel);
-}
-
 TEST_F(UpgradeTest, ANewClusterRaisesItsLevelBeforeItCreatesAStream) {
   upgrade().Start(&node_.timers);
   const KnownNode late = node_.replicas.known.back();
@@ -94,9 +85,9 @@ TEST_F(UpgradeTest, ANewClusterRaisesItsLevelBeforeItCreatesAStream) {
 
 TEST_F(UpgradeTest, AnOlderNodeDoesNotDelayTheCreationOfAStream) {
   upgrade().Start(&node_.timers);
-  node_.replicas.known[1].report.format_level = 3;
+  node_.replicas.known[1].report.format_level = 4;
   BeginCreation();
-  EXPECT_EQ(created_at_, 1u);
+  EXPECT_EQ(created_at_, kFormatLevelFloor);
 }
 
 TEST_F(UpgradeTest, ANodeThatIsDownDoesNotPreventTheCreationOfAStream) {
@@ -104,20 +95,16 @@ TEST_F(UpgradeTest, ANodeThatIsDownDoesNotPreventTheCreationOfAStream) {
   node_.replicas.known.pop_back();
   node_.Advance(kSilenceMax);
   BeginCreation();
-  EXPECT_EQ(created_at_, 1u);
+  EXPECT_EQ(created_at_, kFormatLevelFloor);
 }
 
-// An older replica of the meta group would choose other groups for them.
-TEST(UpgradePlacementTest, ShardsBeginTogetherOnceNoOlderNodeRuns) {
+TEST(UpgradePlacementTest, ShardsBeginTogetherAlsoWhileAnOlderNodeRuns) {
   BrokerOptions options = TestNode::Options();
   options.shards_together = 2;
   TestNode node(/*threads=*/0, /*tail_bytes=*/1 << 20, options);
-  node.replicas.known[1].report.reads_encrypted = false;
-  const StreamPtr during = node.CreateActive("during", 2);
-  EXPECT_NE(during->shards[0].group, during->shards[1].group);
-  node.replicas.known[1].report.reads_encrypted = true;
-  const StreamPtr after = node.CreateActive("after", 2);
-  EXPECT_EQ(after->shards[0].group, after->shards[1].group);
+  node.replicas.known[1].report.format_level = 4;
+  const StreamPtr stream = node.CreateActive("s", 2);
+  EXPECT_EQ(stream->shards[0].group, stream->shards[1].group);
 }
 
 }  // namespace

@@ -282,16 +282,5 @@ TEST_F(EncryptedStreamTest, AMissingMasterKeyIsRetriedWhileTheNodeCatchesUp) {
             ErrorReason::kKmsNotFound);
 }
 
-TEST_F(EncryptedStreamTest, WaitsForNodesThatCouldNotReadIt) {
-  NodeReport& old = node_.replicas.known[2].report;
-  old.reads_encrypted = false;
-  old.version = "0.1.0";
-  const absl::Status refused = SetEncryption(true);
-  EXPECT_EQ(ReasonOf(refused), ErrorReason::kResourceInUse);
-  EXPECT_THAT(refused.message(), HasSubstr("node 3 runs version 0.1.0"));
-  old.reads_encrypted = true;
-  EXPECT_OK(SetEncryption(true));
-}
-
 }  // namespace
 }  // namespace trireme

@@ -48,14 +48,16 @@ class UncompressingNodeTest : public CompressedStreamTest {
 
 TEST_F(EncryptedStreamTest,
        AStreamThatWasEncryptedBeforeIsCompressedOnRequest) {
-  node_.replicas.known[2].report.format_level = 3;
-  EXPECT_EQ(ReasonOf(SetEncryption(true, true)), ErrorReason::kResourceInUse);
-  ASSERT_OK(SetEncryption(true));
+  // Up to release 0.3, this command did not mention compression.
+  v1::Command command;
+  command.mutable_change_encryption()->set_stream_id(stream_->id.value());
+  command.mutable_change_encryption()->set_key_id("alias/k");
+  ASSERT_OK(node_.replica.Command(kMetaGroup.value(), command).status);
+  node_.lifecycle.RunOnce();
+  node_.Settle();
   const std::string data(1'000, 'a');
   ASSERT_OK(node_.Put("s", "k", data));
   EXPECT_EQ(LastBatch().size(), kRecordHeaderBytes + kSealBytes + 1'001);
-  node_.replicas.known[2].report.format_level = kFormatLevel;
-  node_.FinishUpgrade();
   ASSERT_OK(SetEncryption(false));
   ASSERT_OK(SetEncryption(true));
   ASSERT_OK(node_.Put("s", "k", data));

@@ -131,14 +131,6 @@ TEST_F(RetentionOperationsTest, WrongPeriodsAreRefused) {
   EXPECT_EQ(ReasonOf(unknown), ErrorReason::kResourceNotFound);
 }
 
-TEST_F(RetentionOperationsTest, TheNewControlsWaitForAllNodes) {
-  node_.replicas.known[2].report.format_level = 3;
-  EXPECT_THAT(node_.UpdateRetention({{"s"}, absl::Hours(1)}).message(),
-              HasSubstr("upgrade that node"));
-  EXPECT_THAT(node_.Trim("s", node_.clock.WallNow()).status().message(),
-              HasSubstr("upgrade that node"));
-}
-
 TEST_F(RetentionOperationsTest, APeriodOfSecondsIsExactAndSurvivesARestart) {
   ASSERT_OK(node_.UpdateRetention({{"s"}, absl::Seconds(90)}));
   ASSERT_OK(node_.Put("s", "a", "brief"));

@@ -85,7 +85,6 @@ Tags ManyTags(int count) {
 KnownNode Reporting(NodeId node, LogIndex applied) {
   KnownNode known;
   known.report.node = node;
-  known.report.reads_encrypted = true;
   known.report.groups.resize(1);  // The meta group's.
   known.report.groups.front().applied_index = applied;
   return known;

@@ -514,15 +514,5 @@ TEST_F(ResetShardTest, IncompleteRequestsAreRejected) {
             ErrorReason::kResourceNotFound);
 }
 
-TEST_F(ResetShardTest, NothingIsProposedWhileANodeRunsAnOlderRelease) {
-  node_.replicas.known[1].report.format_level = 2;
-  const size_t proposed = node_.replicas.proposals.size();
-  EXPECT_EQ(ReasonOf(Reset(kShard0, {kLatest}).status()),
-            ErrorReason::kResourceInUse);
-  EXPECT_THAT(node_.replicas.proposals, SizeIs(proposed));
-  node_.replicas.known[1].report.format_level = 3;
-  EXPECT_OK(Reset(kShard0, {kLatest}));
-}
-
 }  // namespace
 }  // namespace trireme

@@ -308,16 +308,5 @@ TEST_F(MovedShardsTest, BusyShardsOfOneGroupArePartedByTheirLoad) {
   EXPECT_NE(now->shards[0].group, now->shards[2].group);
 }
 
-TEST_F(MovedShardsTest, NothingMovesWhileANodeIsOlder) {
-  NodeReport& old = node_.replicas.known[2].report;
-  old.reads_encrypted = false;
-  old.version = "0.1.0";
-  TestNode::Answer<BalancedGroups> answer;
-  node_.broker.balance().Balance({}, TestNode::kTimeout, answer.Callback());
-  EXPECT_EQ(node_.Take(answer).status().message(),
-            "node 3 runs version 0.1.0, which cannot move shards between "
-            "replication groups; upgrade that node first");
-}
-
 }  // namespace
 }  // namespace trireme
