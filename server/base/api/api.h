@@ -98,7 +98,6 @@ struct PutResult {
 struct PutRecordsResponse {
   std::vector<PutResult> records;  // As many as were sent, in order.
   bool encrypted = false;          // The stream is.
-  bool enforces_order = false;     // `after_number` and `only_shard` count.
 };
 
 // --- Reading ---

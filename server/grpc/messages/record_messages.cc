@@ -197,7 +197,8 @@ v1::PutRecordsResponse ToMessage(const PutRecordsResponse& response,
     rest = rest.subspan(count);
   }
   message.set_failed_record_count(failed);
-  message.set_enforces_order(response.enforces_order);
+  // Producers of release 0.4 send one request at a time until they see this.
+  message.set_enforces_order(true);
   return message;
 }
 

@@ -87,7 +87,6 @@ struct PutOperations::Call : std::enable_shared_from_this<Call> {
   std::optional<PutProducer> producer;
   bool is_batch = false;  // A PutRecords.
   bool dry_run = false;
-  bool enforces_order = false;
   bool archives_idle = false;             // As in ProducerStamp.
   std::shared_ptr<PutSequence> sequence;  // Null: none.
   std::optional<uint64_t> number;         // In the sequence.
@@ -115,7 +114,7 @@ struct PutOperations::Call : std::enable_shared_from_this<Call> {
   }
   void Respond() {
     const bool encrypted = stream != nullptr && IsEncrypted(*stream);
-    Finish(PutRecordsResponse{std::move(results), encrypted, enforces_order});
+    Finish(PutRecordsResponse{std::move(results), encrypted});
   }
   // The same error for every record not placed yet.
   void FailUnplaced(const absl::Status& status) {
@@ -170,10 +169,8 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
       ASSIGN_OR_RETURN(shard, ShardOf(*stream, entry.partition_key,
                                       entry.explicit_hash_key));
     }
-    // A numbered record goes on, because it may be a duplicate. Before the
-    // order is enforced, its producer resends it after a reshard.
-    if (enforces_order ? !producer.has_value() && IsInWrongShard(entry, *shard)
-                       : IsForOtherCluster(entry, *stream)) {
+    // A numbered record is proposed anyway, because it may be a duplicate.
+    if (!producer.has_value() && IsInWrongShard(entry, *shard)) {
       results[record].status = WrongShard(entry, *stream);
       continue;
     }
@@ -184,8 +181,7 @@ absl::Status PutOperations::Call::Route(uint32_t auto_turn) {
       plan.body->puts[i].record_count =
           static_cast<uint32_t>(plan.records[i].size());
       if (!producer.has_value()) continue;
-      const BatchRoute route{plan.shards[i], names_shards, enforces_order,
-                             archives_idle};
+      const BatchRoute route{plan.shards[i], names_shards, archives_idle};
       plan.body->puts[i].stamp =
           StampOf(*producer, records, plan.records[i], route);
     }
@@ -292,9 +288,8 @@ bool PutOperations::PutRecords(const PutRecordsRequest& request,
 // True when the call went all the way to Propose, or ended.
 bool PutOperations::Begin(CallPtr call) {
   call->operations = this;
-  const uint32_t level = router_->catalog().format_level();
-  call->enforces_order = level >= kRetentionFormatLevel;
-  call->archives_idle = level >= kProducerArchiveFormatLevel;
+  call->archives_idle =
+      router_->catalog().format_level() >= kProducerArchiveFormatLevel;
   if (call->sequence != nullptr) call->number = call->sequence->Enter();
   const absl::StatusOr<StreamRef> ref =
       ResolveStream(call->address, router_->account());
@@ -323,7 +318,6 @@ bool PutOperations::Begin(CallPtr call) {
   // does not refuse one.
   if (stream != nullptr && stream->status != StreamStatus::kCreating &&
       !MayNameUnknownShard(call->ordering, *stream) &&
-      (call->enforces_order || !MayBeForOtherCluster(call->records, *stream)) &&
       call->CheckFor(*stream).ok()) {
     return BeginChecked(std::move(call), std::move(stream));
   }
@@ -383,8 +377,7 @@ bool PutOperations::ProposeWithKey(CallPtr call) {
     return true;
   }
   call->encryption = *std::move(encryption);
-  if (call->encryption.key != nullptr || keys_->PredatesEncryption())
-    return ProposeInTurn(std::move(call));
+  if (call->encryption.key != nullptr) return ProposeInTurn(std::move(call));
   keys_->Renew(call->stream->id, [this, call](const absl::Status& made) {
     if (made.ok() && TimeLeft(*call) > absl::ZeroDuration()) {
       ProposeWithKey(call);
@@ -534,7 +527,7 @@ void PutOperations::OnAllOutcomes(CallPtr call) {
   std::vector<uint32_t> unplaced;
   // A numbered record in a shard proves that those before it in its request are
   // there too. After a merge, that includes the records of the other parent.
-  const bool keeps_order = call->enforces_order && call->producer.has_value();
+  const bool keeps_order = call->producer.has_value();
   bool follows_failure = false;
   for (const uint32_t record : call->unplaced) {
     absl::Status& status = call->results[record].status;

@@ -1,6 +1,5 @@
 #include "server/streams/writing/put_stamps.h"
 
-#include <algorithm>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -41,26 +40,12 @@ std::shared_ptr<const ProducerStamp> StampOf(const PutProducer& producer,
   for (uint32_t i = 0; i < batch.size(); ++i) {
     const PutEntry& entry = records[batch[i]];
     stamp->numbers.push_back(entry.number);
-    if (!route.enforces_order) continue;
     const uint64_t number = PredecessorOf(entry, producer.oldest_number, route);
     if (number == 0 || number == previous) continue;
     stamp->predecessors.push_back({i, number});
     previous = number;
   }
   return stamp;
-}
-
-bool IsForOtherCluster(const PutEntry& entry, const Stream& stream) {
-  if (!entry.only_shard.has_value()) return false;
-  const Shard* const named = stream.FindShard(*entry.only_shard);
-  return named == nullptr || !HasExpectedRange(entry, *named);
-}
-
-bool MayBeForOtherCluster(std::span<const PutEntry> records,
-                          const Stream& stream) {
-  return std::ranges::any_of(records, [&](const PutEntry& entry) {
-    return IsForOtherCluster(entry, stream);
-  });
 }
 
 absl::Status WrongShard(const PutEntry& entry, const Stream& stream) {

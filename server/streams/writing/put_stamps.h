@@ -16,8 +16,7 @@ namespace trireme {
 
 struct BatchRoute {
   const Shard* shard = nullptr;
-  bool names_shards = false;  // PutEntry::shard is of this stream.
-  bool enforces_order = false;
+  bool names_shards = false;   // PutEntry::shard is of this stream.
   bool archives_idle = false;  // As in ProducerStamp.
 };
 
@@ -35,12 +34,6 @@ inline bool IsInWrongShard(const PutEntry& entry, const Shard& shard) {
   return entry.only_shard.has_value() &&
          (entry.only_shard != shard.index || !HasExpectedRange(entry, shard));
 }
-// The shard that the record is meant for does not exist in this cluster, or has
-// another range. Only a current `stream` shows that, because a reshard adds
-// shards.
-bool IsForOtherCluster(const PutEntry& entry, const Stream& stream);
-bool MayBeForOtherCluster(std::span<const PutEntry> records,
-                          const Stream& stream);
 // The error of such records.
 absl::Status WrongShard(const PutEntry& entry, const Stream& stream);
 // The error of a record that must not overtake a failed one during a reshard.

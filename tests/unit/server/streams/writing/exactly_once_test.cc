@@ -242,38 +242,19 @@ TEST_F(OrderedPutsTest, ARecordForAClosedShardIsRejectedUnlessItIsThere) {
   EXPECT_THAT(Fates({records[2]}), ElementsAre("WrongShardException"));
 }
 
-TEST_F(ExactlyOnceTest, TheOrderIsNotEnforcedUntilAllNodesAreUpgraded) {
-  const auto put =
-      Put({{"two", "a", "", 2, {}, /*after_number=*/1}}, producer_);
-  EXPECT_OK(put.value().records[0].status);
-  EXPECT_FALSE(put->enforces_order);
-}
-
-// A new cluster reaches its format level only after it has begun to serve.
-TEST_F(ExactlyOnceTest, AnotherClustersAggregateIsRejectedAtEveryFormatLevel) {
-  const auto reason = [&](absl::string_view hash_key, uint32_t shard_count) {
+TEST_F(OrderedPutsTest, AnotherClustersAggregateIsRejected) {
+  const auto put = [&](uint32_t shard, absl::string_view hash_key,
+                       uint32_t shard_count) {
     PutEntry aggregated = {"data", "a", hash_key, 1};
-    aggregated.only_shard = ShardIndex(0);
+    aggregated.only_shard = ShardIndex(shard);
     aggregated.range_digest = RangeDigest(DivideHashKeySpace(shard_count)[0]);
-    const auto put = Put({aggregated}, producer_);
-    EXPECT_FALSE(put.value().enforces_order);
-    return ReasonOf(put->records[0].status);
+    return Fates({aggregated}).front();
   };
-  EXPECT_EQ(reason("0", 1), ErrorReason::kWrongShard);
-  EXPECT_EQ(reason("200000000000000000000000000000000000000", 1),
-            ErrorReason::kWrongShard);
-  EXPECT_EQ(reason("0", 2), ErrorReason::kNone);
-}
-
-// Its shard could be from a reshard that this node has not heard of yet.
-TEST_F(ExactlyOnceTest, AnAggregateForAnUnknownShardIsRejectedAfterABarrier) {
-  PutEntry aggregated = {"data", "a", "0", 1};
-  aggregated.only_shard = ShardIndex(2);
-  EXPECT_EQ(ReasonOf(Put({aggregated}, producer_).value().records[0].status),
-            ErrorReason::kWrongShard);
-  node_.replicas.barrier_status = absl::UnavailableError("no leader");
-  EXPECT_EQ(Put({aggregated}, producer_).status().code(),
-            absl::StatusCode::kUnavailable);
+  EXPECT_EQ(put(0, "0", 1), "WrongShardException");
+  EXPECT_EQ(put(0, "200000000000000000000000000000000000000", 1),
+            "WrongShardException");
+  EXPECT_EQ(put(2, "0", 2), "WrongShardException");
+  EXPECT_EQ(put(0, "0", 2), "written");
 }
 
 TEST_F(ExactlyOnceTest, AReusedNumberIsAnErrorUnlessTheFirstCopyIsKept) {
