@@ -13,10 +13,7 @@ namespace trireme {
 
 RestoredLayout::RestoredLayout(const Stream& backed_up, const Catalog& catalog,
                                int64_t backup_ms, int64_t now_ms)
-    : has_links_(catalog.format_level() >= kRetentionFormatLevel),
-      backup_ms_(backup_ms),
-      now_ms_(now_ms),
-      stream_(backed_up) {
+    : backup_ms_(backup_ms), now_ms_(now_ms), stream_(backed_up) {
   const Cells cells = catalog.cells();
   ShardPlaces places = PlacesOf({catalog, 0, cells.group_count()});
   const auto place = [&](GroupId group, ShardIndex log) {
@@ -58,8 +55,7 @@ absl::Status RestoredLayout::Continue(ShardIndex index,
       RestoredIndex(ended.shift + last + 1, backup_ms_, now_ms_);
   ended.end = std::max(ended.end, MakeCounter(resumed, 0));
   ended.closed_s = UnixSecondOf(imported.last_arrival_ms);
-  if (has_links_ && imported.next != 0)
-    shard.link = ended.InShard(imported.next);
+  if (imported.next != 0) shard.link = ended.InShard(imported.next);
   const LogIndex next = CounterIndex(ended.end + kEntryPositionsMax - 1);
   // If this whole cluster was restored, the shard has had its old shift here.
   shard.shift = std::max(next - std::min(next, opened_index), ended.shift);

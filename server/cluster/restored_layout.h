@@ -37,7 +37,6 @@ class RestoredLayout {
                         LogIndex opened_index);
 
  private:
-  const bool has_links_;  // Older nodes would not store them.
   const int64_t backup_ms_;
   const int64_t now_ms_;
   Stream stream_;

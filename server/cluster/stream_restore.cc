@@ -63,24 +63,6 @@ bool IsTierBehind(const std::vector<KnownNode>& nodes) {
   return lacks_room && uploads;
 }
 
-// Nodes of earlier releases would drop these fields, and differ from the
-// others.
-StreamPtr WithoutLevel4(Stream stream, ConsumerGroups* groups) {
-  for (Shard& shard : stream.shards) {
-    shard.link = shard.records_end = 0;
-    for (Extent& extent : shard.earlier) extent.link = 0;
-  }
-  const auto clear = [](LeasePosition& position) {
-    if (position.kind < LeasePositionKind::kSequenceNumber)
-      position = {position.kind, position.timestamp_ms};
-  };
-  for (auto& [id, group] : *groups) {
-    clear(group.settings.from);
-    for (auto& [shard, lease] : group.leases) clear(lease.checkpoint);
-  }
-  return std::make_shared<const Stream>(std::move(stream));
-}
-
 // The users of this cluster may have been created again, so a restored group
 // knows its owners by name alone, as a restored resource policy does.
 void RebindOwners(const FeatureGate& gate, ConsumerGroups* groups) {
@@ -110,16 +92,14 @@ absl::StatusOr<RestoredStream> StreamRestore::Run(const RestoreRequest& request,
   RETURN_IF_ERROR(Await<absl::Status>([this](auto done) {
     upgrade_->FinishIfPossible(kAttemptTimeout, std::move(done));
   }));
-  RETURN_IF_ERROR(gate_->Check("restore a stream"));
   RETURN_IF_ERROR(ReadCatalog(request, next_chunk));
   RETURN_IF_ERROR(Create(request));
   absl::Status restored = RestoreRecords(next_chunk);
   if (restored.ok()) {
     v1::Command activate;
     activate.mutable_activate_stream()->set_stream_id(id_.value());
-    if (layout_.has_value())
-      activate.mutable_activate_stream()->set_restored_shards(
-          EncodeStream(layout_->stream()));
+    activate.mutable_activate_stream()->set_restored_shards(
+        EncodeStream(layout_->stream()));
     restored = Propose(kMetaGroup, activate).status;
   }
   if (restored.ok()) {
@@ -181,32 +161,20 @@ absl::Status StreamRestore::ReadCatalog(const RestoreRequest& request,
             ConsumerGroupId{id.stream, kept_groups_.size() + 1}, group);
       });
   RebindOwners(*gate_, &kept_groups_);
-  if (!gate_->HasReached(kRetentionFormatLevel))
-    kept_ = WithoutLevel4(*kept_, &kept_groups_);
   kept_tables_.Replace(backup.tables());
   kept_keys_.Attach(&kept_tables_, clock_);
-  if (gate_->Check("import logs", /*level=*/3).ok()) {
-    layout_.emplace(*kept_, *catalog_, backup.position().stamp_ms,
-                    absl::ToUnixMillis(clock_->WallNow()));
-  }
+  layout_.emplace(*kept_, *catalog_, backup.position().stamp_ms,
+                  absl::ToUnixMillis(clock_->WallNow()));
   return absl::OkStatus();
 }
 
 absl::Status StreamRestore::Create(const RestoreRequest& request) {
-  if (kept_->size_limit_bytes != 0 || kept_->rejects_when_full ||
-      StoredRetention::Of(kept_->retention).seconds != 0) {
-    RETURN_IF_ERROR(gate_->Check("restore this stream's retention settings",
-                                 kRetentionFormatLevel));
-  }
-  if (kept_->compresses_encrypted.has_value())
-    RETURN_IF_ERROR(keys_->CheckCompressionWorks());
   if (IsEncrypted(*kept_))
     RETURN_IF_ERROR(ExplainMissingKey(keys_->CheckCanEncrypt()));
   v1::Command command;
   v1::RestoreStreamCommand& restore = *command.mutable_restore_stream();
   restore.set_name(request.name);
-  restore.set_stream(
-      EncodeStream(layout_.has_value() ? layout_->stream() : *kept_));
+  restore.set_stream(EncodeStream(layout_->stream()));
   restore.set_shards_open_max(ShardsMax(*catalog_));
   for (ConsumerGroupRowChange& row : RowsOf(kept_groups_)) {
     v1::RestoredRow& added = *restore.add_consumer_groups();
@@ -239,8 +207,7 @@ absl::Status StreamRestore::RestoreRecords(NextChunk next_chunk) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<StreamRestore::ShardFeeds> StreamRestore::OpenFeeds(
-    GroupId group) {
+StreamRestore::ShardFeeds StreamRestore::FeedsOf(GroupId group) const {
   ShardFeeds feeds;
   for (const Shard& shard : kept_->shards) {
     for (const Extent& extent : shard.Extents()) {
@@ -248,7 +215,7 @@ absl::StatusOr<StreamRestore::ShardFeeds> StreamRestore::OpenFeeds(
       const bool is_newest = extent == shard.NewestExtent();
       const std::optional<Counter> end = is_newest ? shard.end : extent.end;
       ShardFeed& feed = feeds[extent.log];
-      feed.group = layout_.has_value() ? layout_->GroupOf(extent.log) : group;
+      feed.group = layout_->GroupOf(extent.log);
       if (end.has_value()) {
         feed.end = extent.InLog(*end);
       } else {
@@ -259,16 +226,14 @@ absl::StatusOr<StreamRestore::ShardFeeds> StreamRestore::OpenFeeds(
       feed.shard().set_created_s(shard.created_s);
       WriteRetention(retention_, &feed.shard());
       feed.shard().set_retention_change(kept_->retention_change);
-      feed.shard().set_imported(layout_.has_value());
-      // Opens it, even if there is no record.
-      if (!layout_.has_value()) RETURN_IF_ERROR(Send(&feed));
+      feed.shard().set_imported(true);
     }
   }
   return feeds;
 }
 
 absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
-  ASSIGN_OR_RETURN(ShardFeeds feeds, OpenFeeds(group));
+  ShardFeeds feeds = FeedsOf(group);
   GroupInstall backup;
   while (true) {
     ASSIGN_OR_RETURN(const std::string chunk, next_chunk(group));
@@ -298,8 +263,7 @@ absl::Status StreamRestore::RestoreGroup(GroupId group, NextChunk next_chunk) {
   }
   // Only now, or a lagging replica would show its readers the end of a log
   // without its records.
-  return layout_.has_value() ? SealImported(backup.position().index, &feeds)
-                             : SealInPlace(group, &feeds);
+  return SealImported(backup.position().index, &feeds);
 }
 
 // A group may have thousands of logs, each with less than a command's worth.
@@ -311,18 +275,6 @@ absl::Status StreamRestore::BoundFeeds(ShardFeeds* feeds) {
     if (feed.bytes > 0) RETURN_IF_ERROR(Send(&feed));
   }
   return absl::OkStatus();
-}
-
-absl::Status StreamRestore::SealInPlace(GroupId group, ShardFeeds* feeds) {
-  v1::Command command;
-  v1::SealShardsCommand& seal = *command.mutable_seal_shards();
-  seal.set_stream_id(id_.value());
-  for (auto& [log, feed] : *feeds) {
-    if (feed.bytes > 0) RETURN_IF_ERROR(Send(&feed));
-    if (feed.end.has_value()) seal.add_shards(log.value());
-  }
-  return seal.shards().empty() ? absl::OkStatus()
-                               : Propose(group, command).status;
 }
 
 absl::Status StreamRestore::SealImported(LogIndex source_index,
@@ -371,8 +323,6 @@ absl::StatusOr<std::map<GroupId, LogIndex>> StreamRestore::OpenNewLogs(
 }
 
 void StreamRestore::RestoreReaders(const RestoreRequest& request) {
-  const absl::Status upgraded =
-      gate_->Check("restore queues and channels", /*level=*/3);
   const ItemTables& backup = kept_tables_.tables();
   const ReaderRestore::Request readers{
       &backup, kept_->id, id_,
@@ -384,8 +334,7 @@ void StreamRestore::RestoreReaders(const RestoreRequest& request) {
                            "queues and channels are restored only when the "
                            "stream keeps its name");
         }
-        return upgraded.ok() ? request.may_create(kind, name, channel)
-                             : upgraded;
+        return request.may_create(kind, name, channel);
       }};
   restored_.queues = readers_.RestoreQueues(readers);
   restored_.channels = readers_.RestoreChannels(readers);

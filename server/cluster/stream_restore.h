@@ -73,8 +73,8 @@ class StreamRestore {
   // Asks for the meta group first, then for those that the stream has shards
   // in. Nothing stays of a stream that cannot be restored whole. Errors:
   // kResourceNotFound for a stream that the backup does not have,
-  // kResourceInUse when there is one of the new name, or a node runs a version
-  // that cannot do it; those of RestoreStreamCommand; kKmsNotFound.
+  // kResourceInUse when there is one of the new name; those of
+  // RestoreStreamCommand; kKmsNotFound.
   absl::StatusOr<RestoredStream> Run(const RestoreRequest& request,
                                      NextChunk next_chunk);
 
@@ -86,9 +86,8 @@ class StreamRestore {
   absl::Status Create(const RestoreRequest& request);
   absl::Status RestoreRecords(NextChunk next_chunk);
   absl::Status RestoreGroup(GroupId group, NextChunk next_chunk);
-  absl::StatusOr<ShardFeeds> OpenFeeds(GroupId group);
+  ShardFeeds FeedsOf(GroupId group) const;
   absl::Status BoundFeeds(ShardFeeds* feeds);
-  absl::Status SealInPlace(GroupId group, ShardFeeds* feeds);
   absl::Status SealImported(LogIndex source_index, ShardFeeds* feeds);
   // Opens the new logs of open shards, and gives the entry that did it.
   absl::StatusOr<std::map<GroupId, LogIndex>> OpenNewLogs(
@@ -122,9 +121,7 @@ class StreamRestore {
   DataKeys kept_keys_;
   // The new stream.
   StreamId id_;
-  // Nothing while a node runs release 0.2: each log then returns to its group,
-  // which must have counted beyond it.
-  std::optional<RestoredLayout> layout_;
+  std::optional<RestoredLayout> layout_;  // Set by ReadCatalog.
   absl::Duration retention_;
   int64_t horizon_ms_ = 0;  // What arrived before has expired.
   RestoredStream restored_;

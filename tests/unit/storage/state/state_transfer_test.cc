@@ -394,6 +394,7 @@ TEST(StateTransferTest, AChunkThatBeginsAnewInItsMiddleIsRefused) {
 
 constexpr int64_t kLongAgo = kStart - 1'000'000;
 
+// An entry from before format level 3, which replicas must still replay.
 v1::Command RestoreShard(uint32_t stream,
                          const std::vector<LogIndex>& indexes) {
   v1::Command command;
