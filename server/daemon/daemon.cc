@@ -361,8 +361,7 @@ absl::Status ServeNode(NodeConfig config, const DaemonFlags& flags,
   if (!opened.ok()) return OutcomeOfStart(opened.status());
   Node* const node = opened->get();
   formation.SetIncarnation(node->incarnation());
-  front_end.Attach(node);
-  lifecycle.Attach(node, front_end.data_keys(), front_end.remote_logs());
+  front_end.Attach(node, &lifecycle);
   kept_nodes.Attach(node);
   node->Start();
   transport->Connect(&node->loop(), &node->state(), &node->crew());
@@ -458,8 +457,8 @@ absl::Status RunDevCluster(const DaemonFlags& flags) {
       {&first_observers, lifecycles[1].observer(), lifecycles[2].observer()});
   if (!opened.ok()) return OutcomeOfStart(opened.status());
   DevCluster* const cluster = opened->get();
-  front_end.Attach(&cluster->node(0));
-  for (size_t i = 0; i < lifecycles.size(); ++i) {
+  front_end.Attach(&cluster->node(0), &lifecycles.front());
+  for (size_t i = 1; i < lifecycles.size(); ++i) {
     lifecycles[i].Attach(&cluster->node(static_cast<int>(i)),
                          front_end.data_keys(), /*remote=*/nullptr);
   }

@@ -102,8 +102,7 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
       schema_pool_("schemas", kSchemaThreads, kSchemaChangesMax),
       timers_(Machine::Current().clock()),
       tails_(options.tail_bytes_max, &wake_pool_, &data_keys_),
-      claims_(&wake_pool_),
-      meter_(&data_keys_) {
+      claims_(&wake_pool_) {
   // The ports listen before the node has opened its store.
   access_.SetCurrent(false);
   data_keys_.BeginCatchUp();
@@ -111,7 +110,6 @@ FrontEnd::FrontEnd(const FrontEndOptions& options, AuditLog* audit)
   key_report_.master_key_id = options.master_keys.current_id();
   observers_.Add(&tails_);
   observers_.Add(&claims_);
-  observers_.Add(&meter_);
   observers_.Add(&written_);
 }
 
@@ -156,8 +154,9 @@ absl::Status FrontEnd::Listen() {
   return absl::OkStatus();
 }
 
-void FrontEnd::Attach(Node* node) {
+void FrontEnd::Attach(Node* node, LifecycleDriver* lifecycle) {
   node_ = node;
+  lifecycle_ = lifecycle;
   ChangeKeyReport([](KeyReport& /*as_constructed*/) {});
   Clock* const clock = &node->loop().cluster_clock();
   access_.Attach(&node->state().tables(), clock);
@@ -167,8 +166,7 @@ void FrontEnd::Attach(Node* node) {
                                   &node->transport(), &timers_, clock);
   remote_logs_ = std::make_unique<RemoteLogs>(node_calls_.get(), &tails_,
                                               &claims_, &timers_, clock);
-  loads_ = std::make_unique<StreamLoads>(
-      &meter_, remote_logs_.get(), &node->loop(), &node->state().catalog());
+  lifecycle->Attach(node, &data_keys_, remote_logs_.get());
 }
 
 void FrontEnd::ReplaceMasterKeys(const MasterKeys& keys) {
@@ -308,6 +306,7 @@ void FrontEnd::Serve(Node* node) {
                                             &node->state().catalog(),
                                             &data_keys_, &node->transport());
   WorkPool* const tier_pool = options_.tier_threads > 0 ? &tier_pool_ : nullptr;
+  StreamLoads* const loads = lifecycle_->loads();
   BrokerOptions broker = options_.broker;
   broker.cluster_id = node->cluster_id();
   broker_ = std::make_unique<Broker>(
@@ -317,12 +316,12 @@ void FrontEnd::Serve(Node* node) {
                           audit_,        &data_keys_,        backups_.get(),
                           &written_,     &node->transport(), remote_logs_.get(),
                           &far_pool_,    node_calls_.get(),  &history_,
-                          loads_.get(),  &inspect_pool_,     &admin_pool_,
+                          loads,         &inspect_pool_,     &admin_pool_,
                           &schema_pool_, &node->packers(),   tier_pool});
   broker_->upgrade().Start(&timers_);
   log_answers_ = std::make_unique<LogAnswers>(LogAnswersParts{
-      &node->state(), &node->loop(), &tails_, &claims_, &written_, &meter_,
-      &read_pool_, &timers_, clock, tier_pool});
+      &node->state(), &node->loop(), &tails_, &claims_, &written_,
+      lifecycle_->meter(), &read_pool_, &timers_, clock, tier_pool});
   node_call_receiver_ = std::make_unique<NodeCallReceiver>(
       log_answers_.get(), &broker_->kept_queues());
   node->transport().AnswerBy(node_call_receiver_.get());
@@ -353,7 +352,7 @@ void FrontEnd::Serve(Node* node) {
                         &server_->calls()};
   sources.history = &history_;
   sources.crew = &node->crew();
-  sources.loads = loads_.get();
+  sources.loads = loads;
   if (kinesis_ != nullptr) {
     sources.aws = &kinesis_->calls();
     sources.clients = &kinesis_->client_metrics();

@@ -82,6 +82,10 @@ class LifecycleDriver {
   void Attach(Node* node, const DataKeys* keys, RemoteLogs* remote);
   void Start();
   void Stop();
+  // After Attach. The node's front end shares them with the autoscaler, so that
+  // no record is sampled twice.
+  LoadMeter* meter() const { return meter_.get(); }
+  StreamLoads* loads() const { return loads_.get(); }
 
  private:
   AppliedFanout observer_;
@@ -102,8 +106,9 @@ class FrontEnd {
   AppliedObserver* observer() { return &observers_; }
   // Opens the ports. Calls are held until the node can serve them (StartGate).
   absl::Status Listen();
-  // `node` is open and not started yet: what it keeps counts.
-  void Attach(Node* node);
+  // `node` is open and not started yet: what it keeps counts. This also
+  // attaches `lifecycle`, which is that node's and must outlive it.
+  void Attach(Node* node, LifecycleDriver* lifecycle);
   // Who formed the cluster, and with how many groups, the meta group included.
   // Before Serve, unless the options say it.
   void MeetFounders(std::vector<ClusterMember> founders, uint32_t group_count) {
@@ -125,8 +130,6 @@ class FrontEnd {
   void ReplaceMasterKeys(const MasterKeys& keys);
   void ReportCertificates(std::vector<CertificateReport> certificates);
   const DataKeys* data_keys() const { return &data_keys_; }
-  // After Attach.
-  RemoteLogs* remote_logs() const { return remote_logs_.get(); }
   // Of the endpoint for AWS clients; gRPC reads its files by itself.
   absl::Status ReplaceTls(const TlsContents& tls);
   absl::Status ReplaceOperationsTls(const TlsContents& tls);
@@ -161,6 +164,7 @@ class FrontEnd {
   FrontEndOptions options_;  // Complete once the founders are known.
   AuditLog* const audit_;
   Node* node_ = nullptr;  // Set by Attach.
+  const LifecycleDriver* lifecycle_ = nullptr;  // The same.
   absl::Mutex key_report_mu_;
   KeyReport key_report_ ABSL_GUARDED_BY(key_report_mu_);
   absl::Mutex draining_mu_;
@@ -179,7 +183,6 @@ class FrontEnd {
   StartGate gate_{&timers_};
   ShardTails tails_;
   ShardClaims claims_;
-  LoadMeter meter_;  // Of streams that the console shows, or others ask for.
   WriteMeter written_;
   StreamHistory history_{&written_};
   AppliedFanout observers_;
@@ -187,7 +190,6 @@ class FrontEnd {
   std::unique_ptr<RemoteLogs> remote_logs_;
   std::unique_ptr<LogAnswers> log_answers_;
   std::unique_ptr<NodeCallReceiver> node_call_receiver_;
-  std::unique_ptr<StreamLoads> loads_;
   std::unique_ptr<ReplicaVerifier> verifier_;
   std::unique_ptr<GroupBackups> backups_;
   std::unique_ptr<Broker> broker_;

@@ -2,7 +2,10 @@
 // range: from the entries this node applies, of all groups of its cell, so that
 // whoever decides about them needs no reports of others.
 //
-// Costs nothing while nobody looks. Thread-safe; nothing survives a crash.
+// It decompresses and decrypts records, so it measures only the streams that
+// are looked at. WriteMeter counts all streams, from the sizes of batches.
+//
+// Owned by a LifecycleDriver. Thread-safe; nothing survives a crash.
 #ifndef TRIREME_SERVER_BASE_LIMITS_LOAD_METER_H_
 #define TRIREME_SERVER_BASE_LIMITS_LOAD_METER_H_
 

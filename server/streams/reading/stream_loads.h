@@ -2,7 +2,7 @@
 // cells they are: this node measures those of its own, and asks a node of each
 // other cell to measure its.
 //
-// Owned by whoever looks; thread-safe. Nothing survives a crash.
+// Owned by a LifecycleDriver; thread-safe. Nothing survives a crash.
 #ifndef TRIREME_SERVER_STREAMS_READING_STREAM_LOADS_H_
 #define TRIREME_SERVER_STREAMS_READING_STREAM_LOADS_H_
 

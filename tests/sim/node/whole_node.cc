@@ -55,9 +55,7 @@ class WholeNode::Process : public SimProcess, public EnvelopeReceiver {
     options.state.file_system = host_->store_disk_->Mount();
     ASSIGN_OR_RETURN(node_,
                      Node::Open(options, identity, &transport_, &observers_));
-    front_end_->Attach(node_.get());
-    lifecycle_->Attach(node_.get(), front_end_->data_keys(),
-                       front_end_->remote_logs());
+    front_end_->Attach(node_.get(), &*lifecycle_);
     node_->Start();
     host_->world_.network->Attach(host_->id_, this, &node_->state());
     host_->directory_->running[host_->id_] = &transport_;
