@@ -250,6 +250,7 @@ TEST_F(GrpcServerTest, AStreamOfPutsIsAnsweredInOrder) {
     ASSERT_TRUE(call->Read(&response)) << i;
     EXPECT_EQ(response.records_size(), i % 7 + 1);
     EXPECT_EQ(response.failed_record_count(), 0);
+    EXPECT_TRUE(response.enforces_order());  // For producers of release 0.4.
   }
   writer.join();
   v1::PutRecordsResponse response;
