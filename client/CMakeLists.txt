@@ -17,28 +17,6 @@ target_include_directories(trireme_client PUBLIC
 set_target_properties(trireme_client PROPERTIES EXPORT_NAME client)
 add_library(Trireme::client ALIAS trireme_client)
 
-# Release 0.2 installed these headers directly in client/. A generated header
-# forwards from each old path.
-set(moved_headers
-  batch/batch_lane batch/done_positions batch/event_filter batch/event_pattern
-  batch/shard_batches batch/tumbling_window batch/value_test
-  consumer/lease_clock consumer/record_source consumer/shard_consumer
-  consumer/shard_consumer_source
-  format/aggregation format/compression format/utf8 producer/byte_budget
-  producer/container producer/gathering producer/number_window
-  producer/open_containers producer/outcomes producer/pack
-  producer/producer_counters producer/producer_lane producer/producer_shared
-  producer/regroup producer/request_records producer/spare_packs
-  producer/strand rpc/backoff rpc/client_calls rpc/endpoints rpc/shard_map
-  rpc/topology)
-foreach(header ${moved_headers})
-  cmake_path(GET header FILENAME name)
-  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/client/${name}.h
-       CONTENT "#include \"client/internal/${header}.h\"\n")
-endforeach()
-# Release 0.3 installed this one.
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/storage/text/utf8.h
-     CONTENT "#include \"proto/common/text/utf8.h\"\n")
 if(TRIREME_CLIENT_ONLY)
   return()
 endif()

@@ -11,9 +11,8 @@
 // set: then it is repeated, and a record may be there twice.
 //
 // Puts go straight to the node that leads the record's shard, from the second
-// put of a stream on (client/internal/rpc/topology.h), and so do subscribers.
-// Any node takes any call: a leader that is not known, or cannot be reached
-// from here, costs a forward.
+// put of a stream on, and so do subscribers. Any node takes any call: a leader
+// that is not known, or cannot be reached from here, costs a forward.
 //
 // Any thread. Producers, subscribers and readers made from a client must be
 // destroyed before it.
@@ -376,11 +375,11 @@ class Client {
   void Cancel() { cancellation_.Cancel(); }
 
   Cancellation& cancellation() { return cancellation_; }
-  Endpoints& endpoints() { return *endpoints_; }
-  Topology& topology() { return *topology_; }
   const ClientOptions& options() const { return options_; }
 
  private:
+  friend struct ClientRouting;
+
   enum class Repeat {
     kFreely,
     kWhenNotDone,

@@ -4,18 +4,9 @@ include(CMakePackageConfigHelpers)
 install(TARGETS trireme_client trireme_api_proto EXPORT TriremeClient
         ARCHIVE COMPONENT client)
 set(client_headers ${CMAKE_INSTALL_INCLUDEDIR}/trireme)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/client
-                  ${PROJECT_BINARY_DIR}/generated/client
-                  ${PROJECT_BINARY_DIR}/generated/storage
-        DESTINATION ${client_headers}
-        COMPONENT client FILES_MATCHING PATTERN "*.h"
-        PATTERN cli EXCLUDE PATTERN examples EXCLUDE
-        PATTERN go EXCLUDE PATTERN python EXCLUDE)
-foreach(header records/aggregated_record records/compressed_record text/utf8)
-  cmake_path(GET header PARENT_PATH folder)
-  install(FILES ${PROJECT_SOURCE_DIR}/proto/common/${header}.h
-          DESTINATION ${client_headers}/proto/common/${folder} COMPONENT client)
-endforeach()
+file(GLOB public_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/client/*.h)
+install(FILES ${public_headers} DESTINATION ${client_headers}/client
+        COMPONENT client)
 get_target_property(api_sources trireme_api_proto SOURCES)
 foreach(source ${api_sources})
   string(REPLACE .cc .h header ${source})

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "client/internal/rpc/topology.h"
+#include "client/internal/rpc/client_routing.h"
 #include "proto/common/check.h"
 #include "tests/free_ports.h"
 
@@ -256,7 +256,7 @@ void Cluster::Spread(const std::string& stream) {
   }
   if (request.placements().empty()) return;
   Must(client_->BalanceGroups(request).status(), "BalanceGroups");
-  client_->topology().Forget(stream);
+  client::ClientRouting::topology(*client_).Forget(stream);
 }
 
 std::vector<std::string> Cluster::Shards(const std::string& stream) {

@@ -8,7 +8,7 @@
 #include "absl/time/clock.h"
 #include "client/error.h"
 #include "client/internal/rpc/backoff.h"
-#include "client/internal/rpc/endpoints.h"
+#include "client/internal/rpc/client_routing.h"
 #include "client/producer.h"
 #include "client/shard_reader.h"
 #include "proto/common/check.h"
@@ -224,14 +224,15 @@ void Load::Stream(int writer) {
   const std::unique_ptr<client::Client> client = MakeClient(writer);
   client::Backoff backoff;
   for (int number = 0; !stopping_;) {
-    const client::Endpoint& endpoint = client->endpoints().current();
+    const client::Endpoint& endpoint =
+        client::ClientRouting::endpoints(*client).current();
     if (endpoint.Connect("PutRecordsStream", kStreamTime).ok()) {
       StreamOnce(*endpoint.records, writer, &number);
       backoff.Reset();
     } else {
       client->cancellation().WaitFor(backoff.Next());
     }
-    client->endpoints().Leave(endpoint);
+    client::ClientRouting::endpoints(*client).Leave(endpoint);
   }
 }
 

@@ -22,13 +22,24 @@ share/doc/trireme-protos/client/python/src/trireme/py.typed
 share/man/man1/trireme-stream.1.gz share/man/man1/triremed.1.gz
 """.split()
 # The pinned build brings its libraries, and has no C++ client library.
-if pathlib.Path(sys.argv[1], "libraries/pinned.txt").exists():
+IS_PINNED = pathlib.Path(sys.argv[1], "libraries/pinned.txt").exists()
+if IS_PINNED:
     EXPECTED += [
         "lib/trireme/triremed/libcrypto.so.3",
         "share/doc/trireme/sbom.cdx.json",
     ]
 else:
     EXPECTED.append("include/trireme/client/client.h")
+
+
+def check_client_headers(headers):
+    """Only public headers are installed, and a program needs no others."""
+    assert not [path for path in headers.glob("client/*") if path.is_dir()]
+    program = pathlib.Path(__file__).with_name("outside")
+    compiler = ["c++", "-std=c++20", "-fsyntax-only", f"-I{headers}"]
+    first = ["-include", program / "public_headers.cc"]
+    subprocess.run([*compiler, *first, program / "main.cc"], check=True)
+
 
 with tempfile.TemporaryDirectory() as root:
     # DESTDIR catches what would be written outside the prefix.
@@ -54,3 +65,5 @@ with tempfile.TemporaryDirectory() as root:
     subprocess.run(
         ["protoc", f"-I{prefix}/include", "-o", os.devnull, *protos], check=True
     )
+    if not IS_PINNED:
+        check_client_headers(prefix / "include/trireme")

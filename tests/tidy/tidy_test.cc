@@ -206,8 +206,6 @@ TEST(TidyTest, OnlyPublicHeadersAreDirectlyInClient) {
   for (const SourceFile& file : Sources()) {
     if (fs::path(file.path).parent_path() != "client") continue;
     EXPECT_EQ(fs::path(file.path).extension(), ".h") << file.path;
-    // Released programs get the types of two of Client's accessors from it.
-    if (file.path == "client/client.h") continue;
     for (const std::string& line : file.lines) {
       EXPECT_FALSE(StartsWith(line, "#include \"client/internal/"))
           << file.path;

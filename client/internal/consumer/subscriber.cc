@@ -12,8 +12,7 @@
 #include "absl/time/clock.h"
 #include "client/error.h"
 #include "client/internal/rpc/backoff.h"
-#include "client/internal/rpc/endpoints.h"
-#include "client/internal/rpc/topology.h"
+#include "client/internal/rpc/client_routing.h"
 #include "client/status_macros.h"
 
 namespace trireme::client {
@@ -139,7 +138,8 @@ void Subscriber::Run() {
     if (progressed_) backoff.Reset();
     if (options_.on_interruption) options_.on_interruption(status);
     if (status.ok()) continue;
-    if (absl::IsUnavailable(status)) client_.endpoints().Leave(endpoint);
+    if (absl::IsUnavailable(status))
+      ClientRouting::endpoints(client_).Leave(endpoint);
     stop_.WaitFor(
         held ? kHeldRetry
              : backoff.Next(RetryDelay(status).value_or(absl::ZeroDuration())));
@@ -153,11 +153,12 @@ void Subscriber::Run() {
 // The leader of the shard's group has its records first. Any node will do when
 // that is not known.
 const Endpoint& Subscriber::Source() const {
-  if (options_.stream_name.empty()) return client_.endpoints().current();
+  if (options_.stream_name.empty())
+    return ClientRouting::endpoints(client_).current();
   const absl::Time now = absl::Now();
-  const auto shards = client_.topology().ShardsOf(
+  const auto shards = ClientRouting::topology(client_).ShardsOf(
       options_.stream_name, now, now + 2 * Topology::kAskingMax);
-  return client_.endpoints().LeaderOf(
+  return ClientRouting::endpoints(client_).LeaderOf(
       shards == nullptr ? std::nullopt
                         : shards->GroupOfShard(options_.shard_id));
 }

@@ -18,7 +18,7 @@
 #include "client/internal/format/utf8.h"
 #include "client/internal/producer/container.h"
 #include "client/internal/producer/producer_core.h"
-#include "client/internal/rpc/topology.h"
+#include "client/internal/rpc/client_routing.h"
 #include "client/status_macros.h"
 
 namespace trireme::client {
@@ -231,7 +231,8 @@ void Producer::Core::Watch() {
   while (stop_watch_.WaitFor(kWatchInterval)) {
     LeaveSilentNodes();
     if (shared_.budget.count() > 0) {
-      client_.topology().LearnLeaders(absl::Now(), absl::InfiniteFuture());
+      ClientRouting::topology(client_).LearnLeaders(absl::Now(),
+                                                    absl::InfiniteFuture());
     }
   }
 }
@@ -243,7 +244,8 @@ void Producer::Core::LeaveSilentNodes() {
   for (ProducerLane* const lane : AllLanes()) slow.insert(lane->Watch(now));
   slow.erase(nullptr);
   for (const Endpoint* const endpoint : slow) {
-    if (!client_.endpoints().IsSilent(*endpoint, stop_watch_)) continue;
+    if (!ClientRouting::endpoints(client_).IsSilent(*endpoint, stop_watch_))
+      continue;
     for (ProducerLane* const lane : AllLanes()) lane->Leave(*endpoint, now);
   }
 }
@@ -351,7 +353,7 @@ uint64_t Producer::Core::TakeNumber(Wait wait) {
 
 bool Producer::Core::LearningIsDue(absl::Time now) {
   if (shared_.shards_changed) return true;
-  const Topology& topology = client_.topology();
+  const Topology& topology = ClientRouting::topology(client_);
   const uint64_t changes = topology.changes();
   if (changes == due_as_of_ && absl::ToUnixNanos(now) < due_at_ns_) {
     return false;
@@ -414,9 +416,10 @@ bool Producer::Core::LearnShards(absl::Time deadline) {
   const absl::Time now = absl::Now();
   const std::string& stream = shared_.options.stream_name;
   deadline = std::min(deadline, now + shared_.options.delivery_timeout);
-  if (changed) client_.topology().LearnShards(stream, now, deadline);
+  if (changed)
+    ClientRouting::topology(client_).LearnShards(stream, now, deadline);
   std::shared_ptr<const ShardMap> shards =
-      client_.topology().ShardsOf(stream, now, deadline);
+      ClientRouting::topology(client_).ShardsOf(stream, now, deadline);
   absl::MutexLock lock(&mu_);
   learning_ = false;
   if (changed) change_seen_ = false;
@@ -437,7 +440,8 @@ void Producer::Core::ChooseHomes() {
       groups[absl::HashOf(shared_.options.identity->id) % groups.size()];
   absl::flat_hash_map<const Endpoint*, uint32_t> by_leader;
   for (const uint32_t group : groups) {
-    const Endpoint* const leader = &client_.endpoints().LeaderOf(group);
+    const Endpoint* const leader =
+        &ClientRouting::endpoints(client_).LeaderOf(group);
     homes_[group] =
         is_busy ? by_leader.try_emplace(leader, group).first->second : common;
   }

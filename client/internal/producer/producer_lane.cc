@@ -7,7 +7,7 @@
 #include "absl/time/clock.h"
 #include "client/error.h"
 #include "client/internal/producer/process_exit.h"
-#include "client/internal/rpc/topology.h"
+#include "client/internal/rpc/client_routing.h"
 
 namespace trireme::client {
 namespace {
@@ -163,7 +163,7 @@ void ProducerLane::Leave(const Endpoint& endpoint, absl::Time since) {
 }
 
 void ProducerLane::BreakCall() {
-  client_.endpoints().Leave(*endpoint_);
+  ClientRouting::endpoints(client_).Leave(*endpoint_);
   endpoint_->RetireUploads(*connection_);
   context_->TryCancel();
 }
@@ -178,7 +178,7 @@ void ProducerLane::Run() {
     const absl::Status connected =
         connection->Connect(kPutStreamCall, kConnectAttempt);
     if (!connected.ok()) {
-      client_.endpoints().Leave(endpoint);
+      ClientRouting::endpoints(client_).Leave(endpoint);
       SettleExpired(connected);
       WaitBeforeRetry(connected);
       continue;
@@ -256,9 +256,10 @@ void ProducerLane::RunCall(const Endpoint& endpoint,
     if (std::exchange(is_answered_, false)) backoff_.Reset();
   }
   // Whoever puts again as soon as he is told goes by it.
-  if (absl::IsUnavailable(status)) client_.endpoints().Leave(endpoint);
+  if (absl::IsUnavailable(status))
+    ClientRouting::endpoints(client_).Leave(endpoint);
   if (absl::IsNotFound(status)) {
-    client_.topology().Forget(options_.stream_name);
+    ClientRouting::topology(client_).Forget(options_.stream_name);
   }
   OnBroken(status);
   WaitBeforeRetry(status);

@@ -35,7 +35,7 @@
 #include "client/internal/producer/request_records.h"
 #include "client/internal/producer/strand.h"
 #include "client/internal/rpc/backoff.h"
-#include "client/internal/rpc/endpoints.h"
+#include "client/internal/rpc/client_routing.h"
 #include "client/internal/rpc/shard_map.h"
 #include "client/internal/rpc/upload_time.h"
 
@@ -75,7 +75,7 @@ class ProducerLane {
   // `since`. The next call goes to another node.
   void Leave(const Endpoint& endpoint, absl::Time since);
   const Endpoint& Destination() const {
-    return client_.endpoints().LeaderOf(home_);
+    return ClientRouting::endpoints(client_).LeaderOf(home_);
   }
 
  private:

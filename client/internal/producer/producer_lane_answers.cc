@@ -9,7 +9,7 @@
 #include "client/error.h"
 #include "client/internal/producer/process_exit.h"
 #include "client/internal/producer/producer_lane.h"
-#include "client/internal/rpc/topology.h"
+#include "client/internal/rpc/client_routing.h"
 
 namespace trireme::client {
 namespace {
@@ -203,7 +203,7 @@ bool ProducerLane::OnAnswer(const Endpoint& endpoint,
     SealHeldUp();
     Stir();
   }
-  if (has_failed_slowly) client_.endpoints().Leave(endpoint);
+  if (has_failed_slowly) ClientRouting::endpoints(client_).Leave(endpoint);
   if (!sent.packs.empty()) TellPacks(sent, answer, outcomes);
   Tell(outcomes);
   return true;
@@ -324,8 +324,8 @@ void ProducerLane::PlaceAll() {
   if (has_misplaced) {
     shared_.shards_changed = true;
     const absl::Time now = absl::Now();
-    shards = client_.topology().LearnShards(options_.stream_name, now,
-                                            now + options_.delivery_timeout);
+    shards = ClientRouting::topology(client_).LearnShards(
+        options_.stream_name, now, now + options_.delivery_timeout);
   }
   Outcomes outcomes;
   {

@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "client/internal/rpc/topology.h"
+#include "client/internal/rpc/client_routing.h"
 #include "client/producer.h"
 #include "client/subscriber.h"
 #include "tests/unit/client/fake_trireme.h"
@@ -87,7 +87,8 @@ class LeadersTest : public ::testing::Test {
     for (FakeTrireme& node : nodes_) node.HoldPutStreams(false);
     putting.join();
     const absl::Time now = absl::Now();
-    client_->topology().LearnShards("s", now, now + absl::Seconds(10));
+    ClientRouting::topology(*client_).LearnShards("s", now,
+                                                  now + absl::Seconds(10));
   }
 
   // What a node was sent, by key.
@@ -160,7 +161,8 @@ TEST_F(LeadersTest, AProducerFollowsALeaderThatMovesAndKeepsTheOrder) {
   Producer producer(*client_, {.stream_name = "s", .request_records_max = 5});
   Put(producer, 0, 300);
   SetLeaders({2, 2, 2});
-  client_->topology().LearnLeaders(absl::Now(), absl::InfiniteFuture());
+  ClientRouting::topology(*client_).LearnLeaders(absl::Now(),
+                                                 absl::InfiniteFuture());
   Put(producer, 300, 300);
   EXPECT_EQ(At(0), AllKeys(0, 300));
   EXPECT_EQ(At(2), AllKeys(300, 600));

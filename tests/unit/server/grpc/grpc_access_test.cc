@@ -14,6 +14,7 @@
 #include "client/access_key.h"
 #include "client/client.h"
 #include "client/error.h"
+#include "client/internal/rpc/client_routing.h"
 #include "client/subscriber.h"
 #include "gmock/gmock.h"
 #include "server/base/api/resource_names.h"
@@ -240,7 +241,7 @@ TEST_F(GrpcAccessTest, ADisabledKeyEndsWhatRuns) {
   Close();
   const auto ann = ClientOf(key);
   grpc::ClientContext context;
-  ann->endpoints().current().Identify(&context);
+  client::ClientRouting::endpoints(*ann).current().Identify(&context);
   const auto events = Subscribe(&context, v1::TRIM_HORIZON);
   v1::SubscribeToShardEvent event;
   ASSERT_TRUE(events->Read(&event));

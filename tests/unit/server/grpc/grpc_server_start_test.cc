@@ -4,6 +4,7 @@
 #include <string>
 
 #include "client/client.h"
+#include "client/internal/rpc/client_routing.h"
 #include "gmock/gmock.h"
 #include "server/base/api/start_gate.h"
 #include "server/grpc/grpc_server.h"
@@ -95,7 +96,8 @@ TEST(GrpcStartGateTest, OnlyAClientWithoutAnotherNodeIsHeld) {
     options.endpoints.assign(addresses,
                              "127.0.0.1:" + std::to_string((*server)->port()));
     const auto client = client::Client::Create(options);
-    const client::Endpoint& endpoint = (*client)->endpoints().current();
+    const client::Endpoint& endpoint =
+        client::ClientRouting::endpoints(**client).current();
     EXPECT_OK(endpoint.Connect("ListStreams", absl::Minutes(1)));
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
