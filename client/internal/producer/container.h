@@ -124,8 +124,6 @@ class Container {
   // An attempt had an unknown outcome: no later one can say that the record
   // was not written.
   bool may_be_written = false;
-  // Where it was written; it is not known yet which members belong there.
-  std::unique_ptr<PutOutcome> misplaced;
   bool met_wrong_shard = false;  // It was rejected, and waits for a new map.
   absl::Time seal_at = absl::InfiniteFuture();  // While others may join it.
 

@@ -20,6 +20,9 @@ constexpr absl::Duration kSlowAnswer = absl::Milliseconds(500);
 // Records that take so much are worth a request of their own.
 constexpr uint64_t kGatheredBytes = 64 << 10;
 
+// The nodes' limit on a request that has batches (records.proto).
+constexpr size_t kRecordsOfBatchesMax = 5'000;
+
 absl::Status Cancelled() {
   return MakeError(
       absl::StatusCode::kCancelled, kCancelled, kPutStreamCall,
@@ -236,7 +239,6 @@ void ProducerLane::RunCall(const Endpoint& endpoint,
     connection_ = &connection;
     broken_ = false;
     enforces_order_ = false;
-    batched_records_max_ = 0;
     half_closed_at_ = absl::InfiniteFuture();
     gathering_ = Gathering();
   }
@@ -343,7 +345,6 @@ uint64_t ProducerLane::TakeRequest(v1::PutRecordsRequest& request) {
   {
     absl::MutexLock lock(&mu_);
     if (broken_ || aborted_) return 0;
-    sent.is_batched = batched_records_max_ > 0;
     GatherRequest(sent);
   }
   if (sent.count == 0) return 0;
@@ -375,7 +376,6 @@ void ProducerLane::GatherRequest(Sent& sent) {
 void ProducerLane::Gather(Strand& strand, Sent& sent) {
   if (strand.WaitsForAnswer()) return;
   strand.BeginRequest();
-  if (!sent.is_batched) strand.Unpack();
   while (const Container* const next = strand.next_container()) {
     if (!HasRoom(sent, *next)) return;
     ++sent.count;
@@ -422,8 +422,7 @@ Backlog ProducerLane::Sendable() const {
 // Who has not asked for less gets all that goes into a request.
 size_t ProducerLane::RecordsMax() const {
   const auto asked = static_cast<size_t>(options_.request_records_max);
-  return asked == kRequestRecordsMax ? std::max(asked, batched_records_max_)
-                                     : asked;
+  return asked == kRequestRecordsMax ? kRecordsOfBatchesMax : asked;
 }
 
 bool ProducerLane::HasRoom(const Sent& sent, size_t records,
@@ -466,7 +465,7 @@ void ProducerLane::FillRequest(Sent& sent, v1::PutRecordsRequest& request) {
   }
   // Another one of its name may have other ranges: aggregates are not for it.
   request.set_stream_id(sent.containers.front().stream_id());
-  sent.records.Fill(sent.containers, sent.is_batched, compressor, request);
+  sent.records.Fill(sent.containers, compressor, request);
 }
 
 void ProducerLane::NamePredecessors(const Sent& sent,

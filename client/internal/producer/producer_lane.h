@@ -88,7 +88,6 @@ class ProducerLane {
     size_t count = 0;           // Of containers, and of records in packs.
     uint64_t bytes = 0;         // Of their entries, about.
     size_t single_records = 0;  // That can be in no batch.
-    bool is_batched = false;    // As far as it can be.
     RequestRecords records;
     absl::Time sent_at;
 
@@ -144,7 +143,6 @@ class ProducerLane {
 
   // The reading thread.
   void ReadAnswers(const Endpoint& endpoint, Call& call);
-  void LearnBatching();
   bool OnAnswer(const Endpoint& endpoint, const v1::PutRecordsResponse& answer);
   // Of a request of packs, all of which were written.
   void TellPacks(Sent& sent, const v1::PutRecordsResponse& answer,
@@ -153,8 +151,8 @@ class ProducerLane {
   void SettleOne(Strand& strand, Container& container,
                  const v1::PutRecordsResult& result, Outcomes& outcomes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void OnWritten(Strand& strand, Container& container, PutOutcome outcome,
-                 Outcomes& outcomes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void OnWritten(Container& container, PutOutcome outcome, Outcomes& outcomes)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnUnknown(Strand& strand, Container& container,
                  const absl::Status& status, Outcomes& outcomes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -190,7 +188,8 @@ class ProducerLane {
     return std::ssize(sent_) < options_.requests_in_flight_max &&
            !WaitsForAnswer() && (sent_.empty() || MayPipeline());
   }
-  // Without the shards' help, only one request at a time keeps the order.
+  // A node of release 0.4 checks the order only once it has applied format
+  // level 4, so the first request of an ordered call is sent alone.
   bool MayPipeline() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return !shared_.is_ordered() ||
            (enforces_order_ && !shared_.shards_changed);
@@ -236,8 +235,6 @@ class ProducerLane {
   bool broken_ ABSL_GUARDED_BY(mu_) = false;
   bool enforces_order_ ABSL_GUARDED_BY(mu_) = false;  // As its answers say.
   absl::Time answered_at_ ABSL_GUARDED_BY(mu_) = absl::InfinitePast();
-  // What the server takes in batches in one request; 0: none, or not known yet.
-  size_t batched_records_max_ ABSL_GUARDED_BY(mu_) = 0;
   Gathering gathering_ ABSL_GUARDED_BY(mu_);
   absl::Time half_closed_at_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();
   bool closing_ ABSL_GUARDED_BY(mu_) = false;

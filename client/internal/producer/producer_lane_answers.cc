@@ -1,10 +1,9 @@
 // What becomes of the records that a lane has sent.
 #include <algorithm>
+#include <string>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "client/error.h"
 #include "client/internal/producer/process_exit.h"
@@ -25,6 +24,27 @@ constexpr absl::Duration kSlowFailure = absl::Seconds(2);
 bool MayBeTooLarge(const Container& container) {
   return container.is_aggregate() && !container.may_be_written &&
          container.EntryBytes() > kStreamRecordBytesMin;
+}
+
+// A node that enforces the order rejects an aggregate in another shard than its
+// own, unless the stream does not route by hash key.
+absl::Status MisplacedAggregate(const PutOutcome& outcome, bool is_enforced) {
+  const std::string what =
+      absl::StrCat("an aggregated record was written to ", outcome.shard_id);
+  if (is_enforced) {
+    return MakeError(
+        absl::StatusCode::kInvalidArgument, "InvalidArgumentException",
+        kPutStreamCall,
+        absl::StrCat(
+            what,
+            ", which does not own its hash key; disable aggregation "
+            "for a stream whose record distribution strategy is AUTO"));
+  }
+  return AsOutcomeUnknown(MakeError(
+      absl::StatusCode::kFailedPrecondition, "", kPutStreamCall,
+      absl::StrCat(what,
+                   " after a reshard, so readers may skip its records; upgrade "
+                   "all nodes to release 0.4 or later")));
 }
 
 }  // namespace
@@ -140,8 +160,7 @@ void ProducerLane::Repeat(Strand& strand, Container&& container) {
 void ProducerLane::ReadAnswers(const Endpoint& endpoint, Call& call) {
   is_producer_thread = true;
   v1::PutRecordsResponse answer;
-  for (bool is_first = true; call.Read(&answer); is_first = false) {
-    if (is_first) LearnBatching();
+  while (call.Read(&answer)) {
     if (OnAnswer(endpoint, answer)) continue;
     // Answers no longer match requests: nothing on this call can be trusted.
     absl::MutexLock lock(&mu_);
@@ -152,16 +171,6 @@ void ProducerLane::ReadAnswers(const Endpoint& endpoint, Call& call) {
   absl::MutexLock lock(&mu_);
   broken_ = true;
   Stir();
-}
-
-// The server has told it by now.
-void ProducerLane::LearnBatching() {
-  absl::MutexLock lock(&mu_);
-  const auto& told = context_->GetServerInitialMetadata();
-  const auto found = told.find("trireme-batched-records");
-  if (found == told.end()) return;
-  const absl::string_view count(found->second.data(), found->second.size());
-  if (!absl::SimpleAtoi(count, &batched_records_max_)) batched_records_max_ = 0;
 }
 
 // False when it answers no request of ours, or not as the service does.
@@ -240,7 +249,7 @@ void ProducerLane::SettleOne(Strand& strand, Container& container,
   if (result.error_code().empty()) {
     OnProgress();
     strand.OnProgress(answered_at_);
-    OnWritten(strand, container,
+    OnWritten(container,
               {.shard_id = result.shard_id(),
                .sequence_number = result.sequence_number(),
                .duplicate = result.duplicate(),
@@ -286,19 +295,18 @@ void ProducerLane::SettleOne(Strand& strand, Container& container,
   OnUnknown(strand, container, error, outcomes);
 }
 
-void ProducerLane::OnWritten(Strand& strand, Container& container,
-                             PutOutcome outcome, Outcomes& outcomes) {
+void ProducerLane::OnWritten(Container& container, PutOutcome outcome,
+                             Outcomes& outcomes) {
   if (!container.is_aggregate() || container.shard_id() == outcome.shard_id) {
     Container::Succeed(std::move(container), std::move(outcome), outcomes);
     return;
   }
-  container.misplaced = std::make_unique<PutOutcome>(outcome);
-  container.may_be_written = true;
-  container.last_error = AsOutcomeUnknown(MakeError(
-      absl::StatusCode::kUnavailable, "", kPutStreamCall,
-      absl::StrCat("the aggregated record was written to ", outcome.shard_id,
-                   ", whose hash key range is not known")));
-  Repeat(strand, std::move(container));
+  shared_.shards_changed = true;
+  const absl::Status error = MisplacedAggregate(outcome, enforces_order_);
+  container.may_be_written = false;  // So that `error` is reported.
+  outcomes.AddError(error);
+  outcomes.AddContainer();
+  Container::Fail(std::move(container), error, outcomes);
 }
 
 void ProducerLane::Tell(Outcomes& outcomes) {
@@ -308,34 +316,27 @@ void ProducerLane::Tell(Outcomes& outcomes) {
 
 // --- what needs a place or a number, on the lane's thread ---
 
-// When there are aggregates that were written to other shards than they were
-// made for (client/internal/producer/regroup.h), learns the shards: what
-// readers leave out is queued again, and new aggregates of a shard that is
-// closed are made anew. What cannot be placed yet is asked for after a pause.
+// If a shard has rejected an aggregate, learns the shards and rebuilds the
+// aggregates of the closed ones (client/internal/producer/regroup.h). What
+// cannot be placed yet is tried again after a pause.
 void ProducerLane::PlaceAll() {
-  bool has_misplaced = false;
+  bool needs_shards = false;
   {
     absl::MutexLock lock(&mu_);
     for (const auto& [group, strand] : strands_) {
-      has_misplaced |= strand.HasMisplaced();
+      needs_shards |= strand.NeedsShards();
     }
   }
   std::shared_ptr<const ShardMap> shards;
-  if (has_misplaced) {
+  if (needs_shards) {
     shared_.shards_changed = true;
     const absl::Time now = absl::Now();
     shards = ClientRouting::topology(client_).LearnShards(
         options_.stream_name, now, now + options_.delivery_timeout);
   }
-  Outcomes outcomes;
-  {
-    absl::MutexLock lock(&mu_);
-    for (auto& [group, strand] : strands_) {
-      strand.PlaceAll(shards.get(), outcomes);
-    }
-    SealHeldUp();
-  }
-  Tell(outcomes);
+  absl::MutexLock lock(&mu_);
+  for (auto& [group, strand] : strands_) strand.PlaceAll(shards.get());
+  SealHeldUp();
 }
 
 }  // namespace trireme::client

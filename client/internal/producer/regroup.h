@@ -5,10 +5,8 @@
 
 #include <deque>
 
-#include "client/hash_key.h"
 #include "client/internal/producer/container.h"
 #include "client/internal/producer/number_window.h"
-#include "client/internal/producer/outcomes.h"
 #include "client/internal/rpc/shard_map.h"
 #include "client/producer_options.h"
 
@@ -18,17 +16,6 @@ namespace trireme::client {
 // twice. The first part has its number, the others have none.
 std::deque<Container> Regroup(Container container, const ShardMap& shards,
                               const AggregationOptions& limits);
-
-// For one that was written to another shard than it was made for, whose range
-// that is. If all members belong there they get their outcome. Else readers
-// leave all of them out, and all are returned to be sent, without numbers. They
-// get an error when the first one does not belong there: then the stream does
-// not go by hash keys.
-std::deque<Container> SplitMisplaced(Container container,
-                                     const HashKeyRange& range,
-                                     const ShardMap& shards,
-                                     const AggregationOptions& limits,
-                                     Outcomes& outcomes);
 
 // Gives numbers to those that have none and are placed. When there are not
 // enough, those in front get the numbers of ones behind that were never

@@ -23,12 +23,12 @@ bool AreOutcomes(const Results& results, size_t count) {
 
 }  // namespace
 
-void RequestRecords::Fill(std::span<const Container> containers, bool batched,
+void RequestRecords::Fill(std::span<const Container> containers,
                           Compressor* compressor,
                           v1::PutRecordsRequest& request) {
   for (uint32_t i = 0; i < containers.size(); ++i) {
     const Container& container = containers[i];
-    if (!batched || !container.may_be_batched()) {
+    if (!container.may_be_batched()) {
       singles_.push_back(i);
       v1::PutRecordsEntry* const entry = request.add_records();
       container.FillEntry(compressor, entry);

@@ -1,6 +1,5 @@
 // How the containers of one request stand in it, and so in its answer: an entry
-// each or, where the server takes them, in batches of one shard
-// (records.proto, RecordBatch).
+// each, or in batches of one shard (records.proto, RecordBatch).
 #ifndef TRIREME_CLIENT_INTERNAL_PRODUCER_REQUEST_RECORDS_H_
 #define TRIREME_CLIENT_INTERNAL_PRODUCER_REQUEST_RECORDS_H_
 
@@ -21,8 +20,8 @@ namespace trireme::client {
 class RequestRecords {
  public:
   // Adds them to the request. `compressor`: null for none.
-  void Fill(std::span<const Container> containers, bool batched,
-            Compressor* compressor, v1::PutRecordsRequest& request);
+  void Fill(std::span<const Container> containers, Compressor* compressor,
+            v1::PutRecordsRequest& request);
   // The same, in batches; positions are those of the containers they would be.
   void Fill(std::span<const Pack> packs, Compressor* compressor,
             v1::PutRecordsRequest& request);

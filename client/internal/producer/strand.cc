@@ -152,14 +152,11 @@ bool Strand::Resume(absl::Time now) {
   return true;
 }
 
-bool Strand::HasMisplaced() const {
-  return MayPlace() &&
-         std::any_of(queue_.begin(), queue_.end(), [](const Container& one) {
-           return one.misplaced != nullptr || one.met_wrong_shard;
-         });
+bool Strand::NeedsShards() const {
+  return MayPlace() && std::ranges::any_of(queue_, &Container::met_wrong_shard);
 }
 
-void Strand::PlaceAll(const ShardMap* shards, Outcomes& outcomes) {
+void Strand::PlaceAll(const ShardMap* shards) {
   const bool is_any_to_be_placed =
       std::any_of(queue_.begin(), queue_.end(),
                   [this](const Container& one) { return IsToBePlaced(one); });
@@ -169,7 +166,7 @@ void Strand::PlaceAll(const ShardMap* shards, Outcomes& outcomes) {
     bool may_regroup = true;
     for (Container& container : queue_) {
       for (Container& part :
-           Place(std::move(container), *shards, &may_regroup, outcomes)) {
+           Place(std::move(container), *shards, &may_regroup)) {
         placed.push_back(std::move(part));
       }
     }
@@ -180,26 +177,12 @@ void Strand::PlaceAll(const ShardMap* shards, Outcomes& outcomes) {
 
 // What of it is to be sent.
 std::deque<Container> Strand::Place(Container container, const ShardMap& shards,
-                                    bool* may_regroup,
-                                    Outcomes& outcomes) const {
+                                    bool* may_regroup) const {
   const AggregationOptions limits =
       shared_.options.aggregation.value_or(AggregationOptions());
-  const bool is_of_another_stream = container.stream_id() != shards.stream_id();
   std::deque<Container> parts;
   const bool was_rejected = std::exchange(container.met_wrong_shard, false);
-  if (container.misplaced != nullptr) {
-    const auto range = shards.RangeOf(container.misplaced->shard_id);
-    if (is_of_another_stream) {
-      // What became of it is not to be found out any more.
-      const absl::Status why = container.last_error;
-      Container::Fail(std::move(container), why, outcomes);
-    } else if (range.has_value()) {
-      parts = SplitMisplaced(std::move(container), *range, shards, limits,
-                             outcomes);
-    } else {
-      parts.push_back(std::move(container));
-    }
-  } else if (!container.IsForClosedShard(shards)) {
+  if (!container.IsForClosedShard(shards)) {
     parts.push_back(std::move(container));
   } else if (*may_regroup && (was_rejected || !container.may_be_written)) {
     parts = Regroup(std::move(container), shards, limits);

@@ -111,12 +111,12 @@ class Strand {
   bool Resume(absl::Time now);
 
   // PlaceAll needs to know the shards.
-  bool HasMisplaced() const;
+  bool NeedsShards() const;
   // For what Resume has put in the queue: finds what is sent in the place of
   // aggregates that were made for other shards than there are now, if `shards`
   // is not null, and gives numbers to those that have none. What cannot be
   // placed yet stays so.
-  void PlaceAll(const ShardMap* shards, Outcomes& outcomes);
+  void PlaceAll(const ShardMap* shards);
 
   // Gives up what has expired, for `why` unless an attempt has failed. Returns
   // when others will.
@@ -133,11 +133,11 @@ class Strand {
   bool MayPlace() const { return unanswered_ == 0 && failed_.empty(); }
   // By PlaceAll, before it is sent.
   bool IsToBePlaced(const Container& container) const {
-    return container.misplaced != nullptr || container.met_wrong_shard ||
+    return container.met_wrong_shard ||
            (shared_.is_numbered() && container.number == 0);
   }
   std::deque<Container> Place(Container container, const ShardMap& shards,
-                              bool* may_regroup, Outcomes& outcomes) const;
+                              bool* may_regroup) const;
 
   ProducerShared& shared_;
   OpenContainers open_;

@@ -10,7 +10,7 @@ ShardMap::ShardMap(const v1::ListShardsResponse& listed)
   for (const v1::Shard& shard : listed.shards()) {
     const auto range = ParseHashKeyRange(shard.hash_key_range());
     if (!range.has_value()) continue;
-    by_id_[shard.shard_id()] = {*range, shard.replication_group()};
+    group_by_id_[shard.shard_id()] = shard.replication_group();
     if (shard.sequence_number_range().ending_sequence_number().empty()) {
       by_start_[range->first] = {stream_id_, shard.shard_id(), *range,
                                  shard.replication_group(),
@@ -38,18 +38,11 @@ std::optional<uint32_t> ShardMap::GroupOf(
   return shard->group;
 }
 
-std::optional<HashKeyRange> ShardMap::RangeOf(
-    absl::string_view shard_id) const {
-  const auto found = by_id_.find(shard_id);
-  if (found == by_id_.end()) return std::nullopt;
-  return found->second.range;
-}
-
 std::optional<uint32_t> ShardMap::GroupOfShard(
     absl::string_view shard_id) const {
-  const auto found = by_id_.find(shard_id);
-  if (found == by_id_.end()) return std::nullopt;
-  return found->second.group;
+  const auto found = group_by_id_.find(shard_id);
+  if (found == group_by_id_.end()) return std::nullopt;
+  return found->second;
 }
 
 }  // namespace trireme::client

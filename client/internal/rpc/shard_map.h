@@ -39,19 +39,13 @@ class ShardMap {
   std::optional<uint32_t> GroupOf(absl::string_view partition_key,
                                   absl::string_view explicit_hash_key) const;
   // A closed shard's too.
-  std::optional<HashKeyRange> RangeOf(absl::string_view shard_id) const;
   std::optional<uint32_t> GroupOfShard(absl::string_view shard_id) const;
 
  private:
-  struct Known {
-    HashKeyRange range;
-    uint32_t group = 0;
-  };
-
   std::string stream_id_;
   std::map<HashKey, Shard> by_start_;  // Open shards.
   std::vector<uint32_t> groups_;
-  absl::flat_hash_map<std::string, Known> by_id_;  // Closed ones too.
+  absl::flat_hash_map<std::string, uint32_t> group_by_id_;  // Closed ones too.
 };
 
 }  // namespace trireme::client

@@ -280,7 +280,7 @@ TEST_F(AggregatingProducerTest, ShardsAreLearnedAnewAfterASplit) {
   ExpectEachOnceInOrder("one", 400, 7, outcomes);
 }
 
-TEST_F(AggregatingProducerTest, AfterAMergeNothingIsPutAgain) {
+TEST_F(AggregatingProducerTest, AfterAMergeEachRecordIsWrittenOnce) {
   Outcomes outcomes;
   Producer producer(*client_, Options());
   PutRange(producer, 0, 50, 7, outcomes);
@@ -290,10 +290,25 @@ TEST_F(AggregatingProducerTest, AfterAMergeNothingIsPutAgain) {
   PutRange(producer, 50, 90, 7, outcomes);
   producer.Close();
   ExpectEachOnceInOrder("s", 90, 7, outcomes);
-  EXPECT_EQ(producer.metrics().retries, 0u);
 }
 
-TEST_F(AggregatingProducerTest, WhenShardsCannotBeLearnedTheOutcomeIsUnknown) {
+TEST_F(AggregatingProducerTest, AnAggregateThatAnOldNodeMisplacesFails) {
+  fake_.IgnoreShardIds();
+  Outcomes outcomes;
+  Producer producer(*client_, Options("one"));
+  PutRange(producer, 0, 1, 1, outcomes);
+  producer.Flush();
+  fake_.SplitShard("one", "shardId-000000000000");
+  PutRange(producer, 1, 3, 3, outcomes);
+  producer.Close();
+  const auto failures = outcomes.Failures();
+  ASSERT_EQ(failures.size(), 2u);
+  EXPECT_EQ(Reason(failures[0]), kOutcomeUnknown) << failures[0];
+  EXPECT_NE(failures[0].ToString().find("upgrade"), std::string::npos);
+  EXPECT_EQ(fake_.records("one").size(), 2u) << "nothing is put again";
+}
+
+TEST_F(AggregatingProducerTest, WhenShardsCannotBeLearnedNothingIsWritten) {
   Outcomes outcomes;
   ProducerOptions options = Options("one");
   options.delivery_timeout = absl::Milliseconds(500);
@@ -309,7 +324,8 @@ TEST_F(AggregatingProducerTest, WhenShardsCannotBeLearnedTheOutcomeIsUnknown) {
   producer.Close();
   const auto failures = outcomes.Failures();
   ASSERT_EQ(failures.size(), 2u);
-  EXPECT_EQ(Reason(failures[0]), kOutcomeUnknown) << failures[0];
+  EXPECT_EQ(Reason(failures[0]), "WrongShardException") << failures[0];
+  EXPECT_EQ(fake_.records("one").size(), 1u);
 }
 
 TEST_F(AggregatingProducerTest, AStreamThatIgnoresHashKeysIsToldApart) {
@@ -454,8 +470,7 @@ TEST_F(AggregatingProducerTest, ManyThreadsLearnOfASplitTogether) {
   for (const v1::Record& record : fake_.records("one")) {
     ASSERT_TRUE(Unpack(record, /*range=*/nullptr, &all).ok());
   }
-  const size_t left_out = all.size() - size_t{kThreads * kEach};
-  EXPECT_LT(left_out, size_t{kThreads * kEach / 2});
+  EXPECT_EQ(all.size(), size_t{kThreads * kEach}) << "none is stored twice";
 }
 
 TEST_F(AggregatingProducerTest, AnAggregateOverTheStreamsLimitIsPutInParts) {

@@ -75,8 +75,7 @@ TEST_F(ProducerTest, WritesEveryRecordOnceAndInOrderOfItsKey) {
   EXPECT_LE(fake_.calls("PutRecordsStream"), 2);
 }
 
-TEST_F(ProducerTest, RecordsGoInBatchesWhereTheServerTakesThem) {
-  // It says so with its first answer.
+TEST_F(ProducerTest, RecordsGoInBatches) {
   EXPECT_TRUE(PutAll(Options(), 2000, 7).empty());
   EXPECT_GT(fake_.batched_records(), 1000);
   ExpectEachOnceInOrder(2000, 7);
@@ -123,13 +122,6 @@ TEST_F(ProducerTest, SmallRecordsForManyShardsGatherWhileTwoRequestsAreOut) {
   EXPECT_EQ(metrics.user_records_put, uint64_t{kSingles + kRecords})
       << ::testing::PrintToString(metrics.errors_by_code);
   EXPECT_EQ(std::ssize(fake_.records("wide")), kSingles + kRecords);
-}
-
-TEST_F(ProducerTest, AnOlderServerGetsAnEntryForEachRecord) {
-  fake_.RefuseBatches();
-  EXPECT_TRUE(PutAll(Options(), 2000, 7).empty());
-  EXPECT_EQ(fake_.batched_records(), 0);
-  ExpectEachOnceInOrder(2000, 7);
 }
 
 TEST_F(ProducerTest, ABudgetSmallerThanTheRecordsOnlySlowsItDown) {

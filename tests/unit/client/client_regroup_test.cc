@@ -8,16 +8,14 @@
 namespace trireme::client {
 namespace {
 
-// "3": number 3, never written; "3w": may be written; "3m": misplaced; "0": has
-// none. Each is called by its place in the list.
+// "3": number 3, never written; "3w": may be written; "0": has none. Each is
+// called by its place in the list.
 std::deque<Container> Queue(const std::vector<std::string>& all) {
   std::deque<Container> queue;
   for (const std::string& what : all) {
     Container& container = queue.emplace_back(UserPut());
     container.number = static_cast<uint64_t>(what[0] - '0');
     container.may_be_written = what.size() > 1;
-    if (what.ends_with("m"))
-      container.misplaced = std::make_unique<PutOutcome>();
     container.attempts = static_cast<int>(queue.size());
   }
   return queue;
@@ -39,7 +37,7 @@ std::string After(const std::vector<std::string>& all) {
 }
 
 TEST(GiveNumbersTest, NewOnesAreTakenInOrder) {
-  std::deque<Container> queue = Queue({"1", "0", "2m", "0"});
+  std::deque<Container> queue = Queue({"1", "0", "2w", "0"});
   NumberWindow numbers(7);
   GiveNumbers(queue, numbers);
   EXPECT_EQ(queue[1].number, 7u);
@@ -57,11 +55,6 @@ TEST(GiveNumbersTest, ThoseInFrontGetTheNumbersOfThoseBehind) {
 TEST(GiveNumbersTest, WhatMayBeWrittenKeepsItsNumberAndGoesFirst) {
   EXPECT_EQ(After({"0", "1w"}), "2:1 1:0");
   EXPECT_EQ(After({"0", "0", "1w", "2", "3w"}), "1:2 3:1 5:3 2:0 4:0");
-}
-
-TEST(GiveNumbersTest, MisplacedOnesNeitherGiveNorTake) {
-  EXPECT_EQ(After({"1m", "0", "2"}), "1:1 2:2 3:0");
-  EXPECT_EQ(After({"0", "1m"}), "1:0 2:1");
 }
 
 }  // namespace

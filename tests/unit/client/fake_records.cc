@@ -51,15 +51,12 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
   }
 
   Status PutRecordsStream(
-      grpc::ServerContext* context,
+      grpc::ServerContext*,
       grpc::ServerReaderWriter<v1::PutRecordsResponse, v1::PutRecordsRequest>*
           stream) override {
     {
       absl::MutexLock lock(&fake_.mu_);
       if (Status s = fake_.Enter("PutRecordsStream"); !s.ok()) return s;
-      if (fake_.takes_batches_) {
-        context->AddInitialMetadata("trireme-batched-records", "5000");
-      }
     }
     v1::PutRecordsRequest request;
     for (int number = 0; stream->Read(&request); ++number) {
@@ -131,6 +128,8 @@ class FakeTrireme::RecordsService : public v1::Records::Service {
                              : std::min(in->limit(), fake_.records_per_page_);
     const size_t to = std::min(shard->records.size(), from + limit);
     fake_.CopyRecords(*shard, from, to, out->mutable_records());
+    // Tests have their own clocks, and no put is in flight at any of them.
+    if (in->with_log_time()) out->mutable_log_time()->set_seconds(1LL << 36);
     out->set_millis_behind_latest(to < shard->records.size() ? 1 : 0);
     if (to == shard->records.size() && shard->closed) {
       for (const auto& child : shard->children)

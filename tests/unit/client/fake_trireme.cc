@@ -322,6 +322,8 @@ Status FakeTrireme::PutBatched(const v1::PutRecordsRequest& request,
     }
   }
   response->set_failed_record_count(all.failed_record_count());
+  // It does not check `after_number`, so ordered producers must not pipeline.
+  response->set_enforces_order(checks_shard_ids_ && !request.has_producer());
   return Status::OK;
 }
 
@@ -363,6 +365,7 @@ Status FakeTrireme::PutAll(const v1::PutRecordsRequest& request,
     v1::PutRecordsResult& known =
         numbered_[{request.producer().producer_id(), entry.number()}];
     known.set_duplicate(!known.sequence_number().empty());
+    known.clear_error_code();
     if (!known.duplicate()) PutOne(*stream, entry, &known);
     *result = known;
   }
@@ -386,6 +389,10 @@ void FakeTrireme::PutOne(Stream& stream, const v1::PutRecordsEntry& entry,
   // Some tests have shards that overlap.
   const size_t index =
       (ignores_hash_keys_ ? next_counter_ : absl::HashOf(*key)) % open.size();
+  if (checks_shard_ids_ && !ignores_hash_keys_ && !entry.shard_id().empty() &&
+      entry.shard_id() != open[index]->description.shard_id()) {
+    return result->set_error_code("WrongShardException");
+  }
   v1::Record& record = open[index]->records.emplace_back();
   record.set_sequence_number(FakeSequenceNumber(next_counter_++));
   *record.mutable_approximate_arrival_timestamp() = TimestampNow();

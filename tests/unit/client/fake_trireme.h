@@ -63,10 +63,10 @@ class FakeTrireme {
     absl::MutexLock lock(&mu_);
     holding_put_streams_ = holding;
   }
-  // As nodes of version 0.1 do.
-  void RefuseBatches() {
+  // As nodes below format level 4 do.
+  void IgnoreShardIds() {
     absl::MutexLock lock(&mu_);
-    takes_batches_ = false;
+    checks_shard_ids_ = false;
   }
   // Of records that came in batches.
   int batched_records() const {
@@ -237,7 +237,7 @@ class FakeTrireme {
   std::optional<std::pair<int, bool>> break_put_stream_ ABSL_GUARDED_BY(mu_);
   bool ignores_hash_keys_ ABSL_GUARDED_BY(mu_) = false;
   bool holding_put_streams_ ABSL_GUARDED_BY(mu_) = false;
-  bool takes_batches_ ABSL_GUARDED_BY(mu_) = true;
+  bool checks_shard_ids_ ABSL_GUARDED_BY(mu_) = true;
   int batched_records_ ABSL_GUARDED_BY(mu_) = 0;
   bool ending_put_streams_ ABSL_GUARDED_BY(mu_) = false;
   int events_per_subscription_ ABSL_GUARDED_BY(mu_) = 1 << 30;
