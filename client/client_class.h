@@ -218,7 +218,7 @@ class Client {
   absl::Status ResetConsumerGroup(absl::string_view stream,
                                   absl::string_view group,
                                   const v1::StartingPosition& from);
-  // Moves the checkpoint of one shard. Unimplemented on a node of release 0.2.
+  // Moves the checkpoint of one shard.
   absl::StatusOr<v1::ResetConsumerGroupShardResponse> ResetConsumerGroupShard(
       const v1::ResetConsumerGroupShardRequest& request);
   absl::Status DeleteConsumerGroup(absl::string_view stream,

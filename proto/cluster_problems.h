@@ -1,6 +1,6 @@
 // The one definition of the problems of nodes and replication groups
 // (docs/operate/monitoring.md#problems). The server applies it. The command
-// line needs it only for --max-lag, and for the status of an earlier release.
+// line needs it only for --max-lag.
 #ifndef TRIREME_PROTO_CLUSTER_PROBLEMS_H_
 #define TRIREME_PROTO_CLUSTER_PROBLEMS_H_
 

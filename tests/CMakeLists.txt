@@ -47,7 +47,8 @@ add_test(NAME package_install COMMAND /usr/bin/python3 -B
 add_test(NAME release_stages COMMAND /usr/bin/python3 -B
   ${CMAKE_CURRENT_SOURCE_DIR}/release_test.py)
 # tests/package/run builds this program on its own. The linter needs its flags.
-add_library(package_outside OBJECT EXCLUDE_FROM_ALL package/outside/main.cc)
+add_library(package_outside OBJECT EXCLUDE_FROM_ALL package/outside/main.cc
+            package/outside/public_headers.cc)
 target_link_libraries(package_outside PRIVATE trireme_client)
 if(TRIREME_ALL_TESTS)
   add_subdirectory(compat)

@@ -211,7 +211,7 @@ class AccessTest(ProductionTest):
 
 
 class CommandAliasTest(ProductionTest):
-    """Scripts that use the names of release 0.2 keep working."""
+    """The aliases that the reference shows keep working."""
 
     def test_both_names_create_a_certificate_authority(self):
         for name in ("ca", "authority"):
@@ -267,7 +267,7 @@ class AuthenticationModeTest(ProductionTest):
         user.text("auth enable")
         self.assertRegex(status_for_people(), r"^authentication is enabled, \d")
         self.assertFalse(admits_anonymous())
-        # The names of release 0.2 do the same.
+        # The aliases do the same.
         user.text("access open")
         self.assertEqual(user.cli("access status")["AccessMode"], "OPEN")
         self.assertTrue(admits_anonymous())

@@ -32,7 +32,7 @@ trireme_unit_test(replication_test replication/*
   LIBRARIES trireme_grpc_transport trireme_cluster_sim trireme_replication_proto
             trireme_free_ports OpenSSL::SSL)
 trireme_unit_test(server_test server/* LIBRARIES trireme_server trireme_client)
-trireme_unit_test(client_test client/* ../package/outside/released_headers
+trireme_unit_test(client_test client/*
   LIBRARIES trireme_cli OpenSSL::Crypto PkgConfig::ZSTD)
 target_compile_definitions(client_test
   PRIVATE TRIREME_PROGRAM="$<TARGET_FILE:trireme>")

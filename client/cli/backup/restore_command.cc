@@ -108,15 +108,12 @@ absl::Status CheckRestoreIsComplete(const v1::RestoreStreamRequest& request,
 }
 
 void WarnOfRestore(Session& session, const BackupIndex& index,
-                   const ChosenStream& chosen, const RestorePoint& point,
-                   const v1::RestoredStream& restored) {
+                   const ChosenStream& chosen, const RestorePoint& point) {
   for (const std::string& loss : point.losses())
     Warn(session, absl::StrCat("the backup is incomplete: ", loss));
   for (const std::string& hole : point.holes())
     Warn(session, absl::StrCat("the backup is incomplete: ", hole));
   for (const std::string& warning : point.warnings()) Warn(session, warning);
-  if (IgnoredReaders(point, restored))
-    Warn(session, "the stream's queues and channels were not restored");
   if (!chosen.namesake.has_value()) return;
   const StreamInRun& other = *chosen.namesake;
   Warn(session,
@@ -144,7 +141,7 @@ int RestoreStream(Session& session, client::Client& client,
       });
   meter.Finish();
   if (!restored.ok()) return session.Fail(restored.status());
-  WarnOfRestore(session, backup->index, *chosen, *point, *restored);
+  WarnOfRestore(session, backup->index, *chosen, *point);
   const uint64_t expired = restored->expired_record_count();
   const int code = Conclude(
       session, absl::OkStatus(),

@@ -21,8 +21,7 @@ std::vector<v1::Problem> ProblemsOf(const v1::GetClusterStatusResponse& status,
     if (problem.kind() != kReplicaLagProblem) problems.push_back(problem);
   }
   for (const v1::Problem& problem : found.items()) {
-    if (problem.kind() == kReplicaLagProblem || !status.has_problems())
-      problems.push_back(problem);
+    if (problem.kind() == kReplicaLagProblem) problems.push_back(problem);
   }
   // Such a check must not hold up the restarts that end these problems.
   if (scope.only_answering || scope.only_nodes) {
@@ -45,10 +44,10 @@ std::vector<v1::Problem> ProblemsOf(const v1::GetClusterStatusResponse& status,
 std::vector<std::string> ClusterTroubles(
     const v1::GetClusterStatusResponse& status, const HealthScope& scope) {
   std::vector<std::string> troubles;
-  if (scope.only_answering && status.answered_by() == 0) {
+  if (!status.has_problems()) {
     troubles.push_back(
-        "the responding node runs an older release, which does not support "
-        "--self");
+        "the responding node does not report problems; upgrade it to release "
+        "0.4 or later");
   }
   for (const v1::Problem& problem : ProblemsOf(status, scope)) {
     if (!problem.warning()) troubles.push_back(problem.message());

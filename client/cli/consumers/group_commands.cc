@@ -267,25 +267,8 @@ CLI::App* AddOfOne(CLI::App& parent, Session& session, const std::string& name,
   CLI::App* const app =
       Add(parent, session, name, help, examples, options, run);
   app->add_option("STREAM", options->stream, "Name of the stream")->required();
-  CLI::Option* const group =
-      app->add_option("GROUP", options->group, "Name of the consumer group")
-          ->required();
-  // As `consume` has it; its own help would say that both are needed.
-  const auto alias = std::make_shared<std::string>();
-  app->add_option_function<std::string>("--group",
-                                        [alias, group](const std::string& it) {
-                                          *alias = it;
-                                          group->required(false);
-                                        })
-      ->trigger_on_parse()
-      ->group("");
-  app->parse_complete_callback([alias, options] {
-    if (alias->empty()) return;
-    if (!options->group.empty() && options->group != *alias) {
-      throw CLI::ExcludesError("--group", "GROUP");
-    }
-    options->group = *alias;
-  });
+  app->add_option("GROUP", options->group, "Name of the consumer group")
+      ->required();
   return app;
 }
 

@@ -151,8 +151,7 @@ bool HintAppliesTo(const Hint& hint, const std::string& call) {
 }  // namespace
 
 absl::string_view HintFor(const absl::Status& status) {
-  // gRPC says this of any HTTP server, including the other ports of release
-  // 0.2.
+  // gRPC says this of any HTTP server.
   if (absl::StrContains(status.message(), "Received http2 header with status"))
     return "this address serves HTTP, not gRPC; --endpoint needs the gRPC port "
            "(usually 7420), not the AWS port (4567) or the console port (7480)";

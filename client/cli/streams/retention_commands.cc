@@ -11,7 +11,6 @@
 #include "client/cli/session/conclude.h"
 #include "client/cli/streams/retention_option.h"
 #include "client/cli/streams/stream_change.h"
-#include "client/cli/streams/stream_rows.h"
 #include "proto/common/text/byte_size.h"
 #include "proto/common/text/time_text.h"
 
@@ -58,7 +57,8 @@ int UpdateRetention(Session& session, client::Client& client,
     return session.FailUsage("give --retention, --max-size or --when-full");
   const auto summary = client.DescribeStreamSummary(options.stream);
   if (!summary.ok()) return session.Fail(summary.status());
-  const absl::Duration current = RetentionPeriodOf(*summary);
+  const absl::Duration current =
+      absl::Seconds(summary->retention().period_seconds());
   const bool keeps_period = !change.has_period_seconds() ||
                             absl::Seconds(change.period_seconds()) == current;
   // The call is made for an equal period too: it fails during another change.

@@ -21,8 +21,8 @@ void AddRetentionOptions(CLI::App& app,
                          v1::UpdateStreamRetentionRequest& change,
                          bool is_creation);
 
-// Uses the calls of Kinesis if they can make the change, because policies and
-// older nodes know those. `current` is the stream's period.
+// Uses the calls of Kinesis if they can make the change, because policies
+// allow those. `current` is the stream's period.
 absl::Status ChangeRetention(client::Client& client, const std::string& stream,
                              v1::UpdateStreamRetentionRequest change,
                              absl::Duration current);

@@ -10,14 +10,6 @@
 
 namespace trireme::cli {
 
-// `Message`: StreamDescription or StreamDescriptionSummary.
-template <typename Message>
-absl::Duration RetentionPeriodOf(const Message& stream) {
-  return stream.has_retention()
-             ? absl::Seconds(stream.retention().period_seconds())
-             : absl::Hours(stream.retention_period_hours());
-}
-
 // The action stays set while there is no limit.
 inline bool HasSizeSettings(const v1::StreamRetention& retention) {
   return retention.size_limit_bytes() != 0 ||
@@ -25,7 +17,6 @@ inline bool HasSizeSettings(const v1::StreamRetention& retention) {
 }
 
 inline void AddRetentionJson(const v1::StreamRetention& retention, Json& json) {
-  if (retention.period_seconds() == 0) return;  // Release 0.3 sends nothing.
   json["RetentionPeriodSeconds"] = retention.period_seconds();
   if (HasSizeSettings(retention)) {
     json["SizeLimitBytes"] = retention.size_limit_bytes();
@@ -35,6 +26,7 @@ inline void AddRetentionJson(const v1::StreamRetention& retention, Json& json) {
     json["TrimmedBefore"] = FormatTime(retention.trimmed_before());
 }
 
+// `Message`: StreamDescription or StreamDescriptionSummary.
 template <typename Message>
 void AddStreamRows(Table& table, const Message& stream) {
   table.AddRow({"name", stream.stream_name()});
@@ -44,11 +36,12 @@ void AddStreamRows(Table& table, const Message& stream) {
                             stream.stream_mode_details().stream_mode())});
   table.AddRow({"created", FormatTime(stream.stream_creation_timestamp())});
   const int hours = stream.retention_period_hours();
-  const absl::Duration period = RetentionPeriodOf(stream);
-  table.AddRow({"retention", hours > 1 && period == absl::Hours(hours)
-                                 ? absl::StrCat(hours, " hours")
-                                 : absl::FormatDuration(period)});
   const v1::StreamRetention& retention = stream.retention();
+  const uint32_t seconds = retention.period_seconds();
+  table.AddRow(
+      {"retention", hours > 1 && seconds % 3600 == 0
+                        ? absl::StrCat(hours, " hours")
+                        : absl::FormatDuration(absl::Seconds(seconds))});
   if (HasSizeSettings(retention)) {
     const uint64_t limit = retention.size_limit_bytes();
     table.AddRow({"size limit", limit == 0 ? "none" : FormatBytes(limit)});

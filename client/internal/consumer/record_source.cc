@@ -253,24 +253,13 @@ absl::StatusOr<bool> IsCompleteUntil(Client& client, const std::string& stream,
                               AfterSequenceNumber(sequence_number)));
   request.set_limit(1);
   request.set_with_log_time(true);
-  CLIENT_ASSIGN_OR_RETURN(v1::GetRecordsResponse next,
+  CLIENT_ASSIGN_OR_RETURN(const v1::GetRecordsResponse next,
                           client.GetRecords(request));
-  if (!next.has_log_time()) {
-    // A node of release 0.3 knows only its clock, which misses a put that is
-    // slow to commit. It rejects a time in its future, or passes a read
-    // barrier.
-    const absl::Status reached =
-        client.GetShardIterator(stream, shard_id, FromTime(time)).status();
-    if (absl::IsInvalidArgument(reached)) return false;
-    CLIENT_RETURN_IF_ERROR(reached);
-    CLIENT_ASSIGN_OR_RETURN(next, client.GetRecords(request));
-  }
   if (!next.records().empty())
     return AsItIs(next.records(0)).approximate_arrival_timestamp >= time;
   const absl::Time log_time = absl::FromUnixSeconds(next.log_time().seconds()) +
                               absl::Nanoseconds(next.log_time().nanos());
-  return next.millis_behind_latest() == 0 &&
-         (!next.has_log_time() || log_time >= time);
+  return next.millis_behind_latest() == 0 && log_time >= time;
 }
 
 }  // namespace trireme::client

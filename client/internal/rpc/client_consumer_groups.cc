@@ -1,7 +1,6 @@
 // Client: consumer groups.
 #include <utility>
 
-#include "client/error.h"
 #include "client/internal/rpc/client_calls.h"
 #include "client/status_macros.h"
 
@@ -101,15 +100,8 @@ absl::Status Client::ResetConsumerGroup(absl::string_view stream,
 absl::StatusOr<v1::ResetConsumerGroupShardResponse>
 Client::ResetConsumerGroupShard(
     const v1::ResetConsumerGroupShardRequest& request) {
-  auto response =
-      Call(Repeat::kWhenNotDone,
-           &v1::ConsumerGroups::Stub::ResetConsumerGroupShard, request);
-  if (absl::IsUnimplemented(response.status())) {
-    return MakeError(response.status().code(), "", "ResetConsumerGroupShard",
-                     "the node runs an older release, which cannot reset one "
-                     "shard; upgrade all nodes first");
-  }
-  return response;
+  return Call(Repeat::kWhenNotDone,
+              &v1::ConsumerGroups::Stub::ResetConsumerGroupShard, request);
 }
 
 absl::Status Client::DeleteConsumerGroup(absl::string_view stream,

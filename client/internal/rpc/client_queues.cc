@@ -53,13 +53,7 @@ absl::StatusOr<v1::DescribeQueueResponse> Client::DescribeQueueWithBacklog(
   v1::DescribeQueueRequest request;
   request.set_queue(std::string(queue));
   request.set_include_backlog(true);
-  CLIENT_ASSIGN_OR_RETURN(
-      auto response,
-      Call(Repeat::kFreely, &v1::Queues::Stub::DescribeQueue, request));
-  if (!response.has_backlog() && response.backlog_error().empty())
-    response.set_backlog_error(
-        "the node runs an older release, which does not report the backlog");
-  return response;
+  return Call(Repeat::kFreely, &v1::Queues::Stub::DescribeQueue, request);
 }
 
 absl::StatusOr<std::vector<v1::Queue>> Client::ListQueues(

@@ -4,6 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "proto/cluster_problems.h"
 #include "tests/unit/client/fake_answers.h"
 #include "tests/unit/client/fake_trireme.h"
 #include "tests/unit/client/one_line.h"
@@ -37,6 +39,7 @@ class FakeTrireme::StreamsService : public v1::Streams::Service {
         "arn:aws:kinesis:local:000000000000:stream/", in->stream_name()));
     description.set_stream_status(v1::CREATING);
     description.set_retention_period_hours(24);
+    description.mutable_retention()->set_period_seconds(24 * 3600);
     *description.mutable_stream_creation_timestamp() = TimestampNow();
     description.add_enhanced_monitoring();
     description.set_encryption_type(v1::NONE);
@@ -348,6 +351,7 @@ class FakeTrireme::StreamsService : public v1::Streams::Service {
     summary->set_stream_status(stream->description.stream_status());
     summary->set_open_shard_count(static_cast<int>(stream->shards.size()));
     summary->set_stream_id(stream->id);
+    *summary->mutable_retention() = stream->description.retention();
     *summary->mutable_stream_mode_details() =
         stream->description.stream_mode_details();
     summary->set_record_distribution_strategy(stream->distribution);
@@ -466,6 +470,8 @@ class FakeTrireme::StreamsService : public v1::Streams::Service {
     return WithStream(call, request, [&](Stream& stream) {
       stream.description.set_retention_period_hours(
           request.retention_period_hours());
+      stream.description.mutable_retention()->set_period_seconds(
+          request.retention_period_hours() * 3600);
     });
   }
 
@@ -514,6 +520,7 @@ class FakeTrireme::ClusterService : public v1::Cluster::Service {
       }
     }
     out->set_stream_count(static_cast<int>(fake_.streams_.size()));
+    *out->mutable_problems() = FindProblems(*out, absl::Now());
     return Status::OK;
   }
 

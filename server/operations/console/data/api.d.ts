@@ -215,7 +215,7 @@ declare namespace v1 {
     cells: CellStatus[];
     moved_shards: MovedShard[];
     last_backup?: LastBackup;
-    problems?: {items: {warning: boolean, message: string}[]};
+    problems: {items: {warning: boolean, message: string}[]};
   }
 
   interface GetReaderLagResponse {

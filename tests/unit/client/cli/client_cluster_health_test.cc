@@ -36,23 +36,30 @@ void Lose(uint32_t peer, const char* why, v1::NodeStatus* node) {
   lost.set_why(why);
 }
 
+// With the problems that the node adds.
+v1::GetClusterStatusResponse Reported(v1::GetClusterStatusResponse status) {
+  *status.mutable_problems() = FindProblems(status, absl::Now());
+  return status;
+}
+
 TEST(ClusterHealthTest, ALostNodeIsToldWithTheReason) {
   v1::GetClusterStatusResponse status = Well();
-  EXPECT_THAT(ClusterTroubles(status), IsEmpty());
+  EXPECT_THAT(ClusterTroubles(Reported(status)), IsEmpty());
   status.mutable_nodes(2)->set_health(v1::UNREACHABLE);
   Lose(3, "Connection refused", status.mutable_nodes(0));
   Lose(3, "Connection refused", status.mutable_nodes(1));
   EXPECT_THAT(
-      ClusterTroubles(status),
+      ClusterTroubles(Reported(status)),
       ElementsAre(HasSubstr("node 3 in zone-c is UNREACHABLE (last report")));
-  EXPECT_THAT(ClusterTroubles(status)[0], HasSubstr(": Connection refused"));
+  EXPECT_THAT(ClusterTroubles(Reported(status))[0],
+              HasSubstr(": Connection refused"));
 }
 
 TEST(ClusterHealthTest, TheAgeOfARecentReportIsInWholeMilliseconds) {
   v1::GetClusterStatusResponse status = Well();
   status.mutable_nodes(2)->set_health(v1::UNREACHABLE);
   status.mutable_nodes(2)->set_last_report_age_ms(528);
-  EXPECT_THAT(ClusterTroubles(status),
+  EXPECT_THAT(ClusterTroubles(Reported(status)),
               ElementsAre(HasSubstr("(last report 528 ms ago)")));
 }
 
@@ -60,7 +67,7 @@ TEST(ClusterHealthTest, WhatOneNodeAloneCannotReachIsATrouble) {
   v1::GetClusterStatusResponse status = Well();
   Lose(3, "DNS resolution failed", status.mutable_nodes(1));
   EXPECT_THAT(
-      ClusterTroubles(status),
+      ClusterTroubles(Reported(status)),
       ElementsAre(
           "node 2 in zone-b cannot reach node 3: DNS resolution failed"));
 }
@@ -70,11 +77,11 @@ TEST(ClusterHealthTest, AFullDiskAndALaggardAreTroubles) {
   status.mutable_nodes(1)->set_disk_full(true);
   status.mutable_nodes(1)->set_disk_free_bytes(1 << 20);
   status.mutable_groups(0)->mutable_replicas(2)->set_match_index(99'999);
-  EXPECT_THAT(ClusterTroubles(status),
+  EXPECT_THAT(ClusterTroubles(Reported(status)),
               ElementsAre(HasSubstr("node 2 in zone-b is low on disk space"),
                           "the replica of group 0 on node 3 is 100001 entries "
                           "behind the leader; the limit is 100000"));
-  EXPECT_EQ(ClusterTroubles(status, {.lag_max = 100'001}).size(), 1u);
+  EXPECT_EQ(ClusterTroubles(Reported(status), {.lag_max = 100'001}).size(), 1u);
 }
 
 TEST(ClusterHealthTest, AClockOffsetAbove30SecondsIsATrouble) {
@@ -82,7 +89,7 @@ TEST(ClusterHealthTest, AClockOffsetAbove30SecondsIsATrouble) {
   status.mutable_nodes(0)->set_clock_offset_ms(30'000);
   status.mutable_nodes(1)->set_clock_offset_ms(45'000);
   status.mutable_nodes(2)->set_clock_offset_ms(-600'000);
-  EXPECT_THAT(ClusterTroubles(status),
+  EXPECT_THAT(ClusterTroubles(Reported(status)),
               ElementsAre(HasSubstr("45.0 s ahead of the cluster's time"),
                           HasSubstr("10 min behind the cluster's time")));
 }
@@ -97,12 +104,12 @@ TEST(ClusterHealthTest, WarningsLeaveTheClusterHealthy) {
   status.set_lets_strangers_in(true);
   status.mutable_last_backup()->set_finished_ms(1);
   std::vector<std::string> kinds;
-  for (const v1::Problem& problem : ProblemsOf(status, {}))
+  for (const v1::Problem& problem : ProblemsOf(Reported(status), {}))
     kinds.push_back(problem.kind());
   EXPECT_THAT(kinds, ElementsAre("reclaim_blocked", "master_key_missing",
                                  "certificate_expiring",
                                  "authentication_disabled", "backup_old"));
-  EXPECT_THAT(ClusterTroubles(status), IsEmpty());
+  EXPECT_THAT(ClusterTroubles(Reported(status)), IsEmpty());
 }
 
 TEST(ClusterHealthTest, RejectedProducersFailACheckButHoldUpNoUpgrade) {
@@ -110,10 +117,11 @@ TEST(ClusterHealthTest, RejectedProducersFailACheckButHoldUpNoUpgrade) {
   status.set_answered_by(1);
   for (v1::NodeStatus& node : *status.mutable_nodes())
     node.set_rejects_producers_of("orders");
-  EXPECT_THAT(ClusterTroubles(status),
+  EXPECT_THAT(ClusterTroubles(Reported(status)),
               ElementsAre(::testing::HasSubstr("'orders' rejects")));
-  EXPECT_THAT(ClusterTroubles(status, {.only_answering = true}), IsEmpty());
-  EXPECT_EQ(FindUnhealthy(status, absl::InfiniteDuration()), "");
+  EXPECT_THAT(ClusterTroubles(Reported(status), {.only_answering = true}),
+              IsEmpty());
+  EXPECT_EQ(FindUnhealthy(Reported(status), absl::InfiniteDuration()), "");
 }
 
 TEST(ClusterHealthTest, TheServersListCountsExceptForTheLagLimit) {
@@ -131,15 +139,16 @@ TEST(ClusterHealthTest, OneNodeMayBeAskedForItselfAlone) {
   v1::GetClusterStatusResponse status = Well();
   status.mutable_nodes(2)->set_health(v1::UNREACHABLE);
   Lose(3, "Connection refused", status.mutable_nodes(0));
-  EXPECT_THAT(ClusterTroubles(status, {.only_answering = true}), IsEmpty());
+  EXPECT_THAT(ClusterTroubles(Reported(status), {.only_answering = true}),
+              IsEmpty());
   status.mutable_groups(0)->mutable_replicas(0)->set_recovering(true);
-  EXPECT_THAT(ClusterTroubles(status, {.only_answering = true}),
+  EXPECT_THAT(ClusterTroubles(Reported(status), {.only_answering = true}),
               ElementsAre("the replica of group 0 on node 1 is recovering from "
                           "the other nodes"));
-  status.clear_answered_by();
-  EXPECT_THAT(
-      ClusterTroubles(status, {.only_answering = true}),
-      ElementsAre(HasSubstr("the responding node runs an older release")));
+}
+
+TEST(ClusterHealthTest, ANodeThatReportsNoProblemsIsTooOldToBeHealthy) {
+  EXPECT_THAT(ClusterTroubles(Well()), ElementsAre(HasSubstr("upgrade it")));
 }
 
 }  // namespace

@@ -67,8 +67,7 @@ TEST_F(CliTest, AGroupIsShownWithItsWorkersAndLeases) {
           HasSubstr("340 ms"), HasSubstr("2.0 KiB/s"),
           HasSubstr("1 ended shard not shown; use --all to show every shard"),
           Not(HasSubstr("  ended")), Not(HasSubstr("shardId-000000000000"))));
-  ASSERT_EQ(Run({"group", "describe", "s", "--group", "billing", "--all"}),
-            kExitOk);
+  ASSERT_EQ(Run({"group", "describe", "s", "billing", "--all"}), kExitOk);
   EXPECT_THAT(out_, AllOf(HasSubstr("  ended"), Not(HasSubstr("--all"))));
   EXPECT_EQ(Run({"group", "describe", "s"}), kExitUsage);
 }
@@ -157,9 +156,7 @@ TEST_F(CliTest, AGroupIsResetAndDeletedWithoutWorkersOnly) {
   EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "4959"}),
             kExitUsage);
   EXPECT_EQ(Run({"group", "delete", "s"}), kExitUsage);
-  EXPECT_EQ(Run({"group", "delete", "s", "billing", "--group", "other"}),
-            kExitUsage);
-  ASSERT_EQ(Run({"group", "delete", "s", "--group", "billing"}), kExitOk);
+  ASSERT_EQ(Run({"group", "delete", "s", "billing"}), kExitOk);
   EXPECT_EQ(Run({"group", "delete", "s", "billing"}), kExitNotFound);
   EXPECT_THAT(err_, HasSubstr("trireme group list"));
 }
@@ -217,12 +214,6 @@ TEST_F(CliTest, OptionsForOneShardNeverResetTheWholeGroup) {
   EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "latest",
                  "--shard", ""}),
             kExitUsage);
-  fake_.FailNext("ResetConsumerGroupShard",
-                 grpc::Status(grpc::StatusCode::UNIMPLEMENTED, ""));
-  EXPECT_EQ(Run({"group", "reset", "s", "billing", "--from", "latest",
-                 "--shard", "0"}),
-            kExitFailed);
-  EXPECT_THAT(err_, HasSubstr("upgrade all nodes first"));
   EXPECT_THAT(fake_.request(), Not(HasSubstr("LATEST")));
 }
 

@@ -57,7 +57,7 @@ TEST_F(CliTest, ARetentionPeriodThatWasNotSetIsReportedWithItsRemedy) {
             kExitOk);
 }
 
-// Like release 0.2, the fake ignores include_usage.
+// The fake ignores include_usage.
 TEST_F(CliTest, UsageThatTheServerDoesNotReportIsNotShownAsZero) {
   MakeStream();
   ASSERT_EQ(Run({"stream", "list"}), kExitOk);

@@ -14,11 +14,7 @@ const bad = (text) => ({tone: 'bad', text});
  * @param {v1.GetClusterStatusResponse} status
  * @returns {Problem[]}
  */
-export function problemsOf({problems, answered_by}) {
-  if (!problems) {
-    return [{tone: 'warn', text: 'The problems are unknown, because node ' +
-                                 `${answered_by} runs an earlier release.`}];
-  }
+export function problemsOf({problems}) {
   return problems.items.map(({warning, message}) => ({
     tone: warning ? 'warn' : 'bad',
     text: `${message[0].toUpperCase()}${message.slice(1)}.`,
