@@ -11,9 +11,8 @@
 // set: then it is repeated, and a record may be there twice.
 //
 // Puts go straight to the node that leads the record's shard, from the second
-// put of a stream on (client/internal/rpc/topology.h), and so do subscribers.
-// Any node takes any call: a leader that is not known, or cannot be reached
-// from here, costs a forward.
+// put of a stream on, and so do subscribers. Any node takes any call: a leader
+// that is not known, or cannot be reached from here, costs a forward.
 //
 // Any thread. Producers, subscribers and readers made from a client must be
 // destroyed before it.
@@ -219,7 +218,7 @@ class Client {
   absl::Status ResetConsumerGroup(absl::string_view stream,
                                   absl::string_view group,
                                   const v1::StartingPosition& from);
-  // Moves the checkpoint of one shard. Unimplemented on a node of release 0.2.
+  // Moves the checkpoint of one shard.
   absl::StatusOr<v1::ResetConsumerGroupShardResponse> ResetConsumerGroupShard(
       const v1::ResetConsumerGroupShardRequest& request);
   absl::Status DeleteConsumerGroup(absl::string_view stream,
@@ -376,11 +375,11 @@ class Client {
   void Cancel() { cancellation_.Cancel(); }
 
   Cancellation& cancellation() { return cancellation_; }
-  Endpoints& endpoints() { return *endpoints_; }
-  Topology& topology() { return *topology_; }
   const ClientOptions& options() const { return options_; }
 
  private:
+  friend struct ClientRouting;
+
   enum class Repeat {
     kFreely,
     kWhenNotDone,
