@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/backoff.h"
 #include "server/base/api/await.h"
 #include "server/queues/queue_steps.h"
 #include "server/streams/reading/shard_extents.h"
@@ -24,7 +25,7 @@ constexpr absl::Duration kLookPeriod = absl::Milliseconds(100);
 constexpr uint32_t kRetentionMarginHours = 24;
 
 // Every failed takeover leaves a journal behind that the next one must drop.
-constexpr absl::Duration kTakeoverPauseMax = absl::Seconds(3);
+constexpr Backoff kTakeoverBackoff(kLookPeriod, absl::Seconds(3));
 
 absl::Status JournalDiskFull(GroupId group) {
   return MakeError(
@@ -209,9 +210,7 @@ void KeptQueues::NoteTakeover(const Queue& queue, const absl::Status& outcome) {
   }
   Failure& failure = failures_[queue.id];
   failure.status = outcome;
-  failure.retry_at =
-      now + std::min(kLookPeriod * (1 << std::min(failure.attempts, 10u)),
-                     kTakeoverPauseMax);
+  failure.retry_at = now + kTakeoverBackoff.Delay(failure.attempts);
   if (!std::has_single_bit(++failure.attempts)) return;
   LogWarning(absl::StrCat("queue ", queue.row.name(),
                           " is not available yet: ", outcome.message()));

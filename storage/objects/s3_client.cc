@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "proto/common/backoff.h"
 #include "proto/common/crypto/sha256.h"
 #include "storage/objects/s3_signature.h"
 #include "storage/objects/xml_text.h"
@@ -18,8 +19,9 @@ namespace trireme {
 namespace {
 
 constexpr size_t kKeyBytesMax = 1024;
-constexpr absl::Duration kFirstBackoff = absl::Milliseconds(200);
-constexpr absl::Duration kBackoffMax = absl::Seconds(20);
+constexpr Backoff kS3Backoff(absl::Milliseconds(200), absl::Seconds(20),
+                             {50, 100,
+                              []() -> uint64_t { return absl::BitGen()(); }});
 constexpr absl::Duration kRetryAfterMax = absl::Minutes(1);
 // These two count from a request's first failure.
 constexpr absl::Duration kRetryPeriod = absl::Minutes(5);
@@ -149,7 +151,6 @@ absl::StatusOr<S3Answer> S3Client::Retry(const S3Request& request,
     headers->push_back("x-amz-expected-bucket-owner: " + place_.expected_owner);
   Call call{request, retries, *std::move(headers)};
   absl::Duration first_failure;
-  absl::Duration backoff = kFirstBackoff;
   for (int attempt = 1;; ++attempt) {
     last_error_code_.clear();
     absl::StatusOr<S3Answer> answer = Attempt(call);
@@ -167,13 +168,11 @@ absl::StatusOr<S3Answer> S3Client::Retry(const S3Request& request,
                       absl::StrCat("; gave up after attempt ", attempt));
     }
     if (retries.on_retry) retries.on_retry(Describe(failure, request));
-    absl::BitGen random;
     const absl::Duration pause =
-        std::max(backoff * absl::Uniform(random, 0.5, 1.0),
+        std::max(kS3Backoff.Delay(attempt - 1),
                  std::exchange(call.retry_after, absl::ZeroDuration()));
     const absl::Status paused = retries.Pause(std::min(pause, left));
     if (!paused.ok()) return Describe(paused, request);
-    backoff = std::min(2 * backoff, kBackoffMax);
   }
 }
 

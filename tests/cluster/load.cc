@@ -125,7 +125,7 @@ std::string Load::ExplicitHashKey(int shard) const {
 
 void Load::PutOneByOne(int writer, int shard) {
   const std::unique_ptr<client::Client> client = MakeClient(writer);
-  client::Backoff backoff;
+  Backoff backoff = client::JitteredBackoff();
   for (int number = 0; !stopping_; ++number) {
     const uint64_t id =
         history_.Invoke(writer, KeyOf(writer, number), options_.data_bytes);
@@ -163,7 +163,7 @@ v1::PutRecordsRequest Load::NextBatch(int writer, int* number,
 
 void Load::PutBatches(int writer) {
   const std::unique_ptr<client::Client> client = MakeClient(writer);
-  client::Backoff backoff;
+  Backoff backoff = client::JitteredBackoff();
   for (int number = 0; !stopping_;) {
     std::vector<uint64_t> ids;
     const v1::PutRecordsRequest request = NextBatch(writer, &number, &ids);
@@ -222,7 +222,7 @@ void Load::Produce(int writer) {
 
 void Load::Stream(int writer) {
   const std::unique_ptr<client::Client> client = MakeClient(writer);
-  client::Backoff backoff;
+  Backoff backoff = client::JitteredBackoff();
   for (int number = 0; !stopping_;) {
     const client::Endpoint& endpoint = client->endpoints().current();
     if (endpoint.Connect("PutRecordsStream", kStreamTime).ok()) {

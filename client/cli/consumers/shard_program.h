@@ -152,7 +152,7 @@ class ShardProgram : public client::RecordProcessor {
   bool told_unknown_ = false;
 
   absl::Time start_at_;
-  client::Backoff pause_;
+  Backoff pause_ = client::JitteredBackoff();
   int restarts_ = 0;  // In a row.
 };
 

@@ -14,7 +14,9 @@ constexpr absl::Duration kPauseMax = absl::Seconds(10);
 }  // namespace
 
 BatchLane::BatchLane(const BatchOptions& options, const ShardLease& lease)
-    : options_(options), lease_(lease), backoff_(kPauseFirst, kPauseMax) {
+    : options_(options),
+      lease_(lease),
+      backoff_(JitteredBackoff(kPauseFirst, kPauseMax)) {
   if (options.tumbling_window > absl::ZeroDuration()) {
     window_.emplace(options.tumbling_window);
   }

@@ -265,7 +265,7 @@ absl::StatusOr<v1::JoinConsumerGroupResponse> Consumer::Core::Join() {
   *settings.mutable_starting_position() = options_.from;
   // One that was deleted since is not to begin anew unasked.
   request.set_existing_only(has_joined_);
-  Backoff backoff;
+  Backoff backoff = JitteredBackoff();
   for (;;) {
     auto joined = client_.JoinConsumerGroup(request);
     // A stream that is being created will be there soon.

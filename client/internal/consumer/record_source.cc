@@ -191,7 +191,7 @@ class PollSource : public RecordSource {
 
   // Owned by the caller of Next.
   ShardReader reader_;
-  Backoff backoff_;
+  Backoff backoff_ = JitteredBackoff();
   absl::Time next_poll_ = absl::InfinitePast();
 
   absl::Mutex mu_;

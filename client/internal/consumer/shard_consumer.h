@@ -149,7 +149,8 @@ class ShardConsumer : private Checkpointer {
   ShardLease lease_;
 
   // Owned by the thread.
-  Backoff backoff_{absl::Milliseconds(100), absl::Seconds(10)};
+  Backoff backoff_ =
+      JitteredBackoff(absl::Milliseconds(100), absl::Seconds(10));
   std::optional<RecordPosition> skip_to_;  // Itself too.
   std::optional<std::string> tip_;         // Where a LATEST lease begins.
   std::string read_through_;  // The last record that was given or passed over.

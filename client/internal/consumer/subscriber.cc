@@ -114,7 +114,7 @@ absl::Status Subscriber::Wait() {
 }
 
 void Subscriber::Run() {
-  Backoff backoff;
+  Backoff backoff = JitteredBackoff();
   absl::Status result;
   if (options_.silence_max <= absl::ZeroDuration()) {
     result = MakeError(absl::StatusCode::kInvalidArgument,

@@ -212,7 +212,7 @@ class ProducerLane {
   const std::optional<uint32_t> home_;
 
   // Owned by the lane's thread.
-  Backoff backoff_;
+  Backoff backoff_ = JitteredBackoff();
   std::optional<Compressor> compressor_;
 
   absl::Mutex mu_;

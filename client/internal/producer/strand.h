@@ -159,7 +159,7 @@ class Strand {
   absl::Time progressed_at_ = absl::InfinitePast();
   bool is_rejected_ = false;       // Since then.
   bool has_time_to_live_ = false;  // Any of its records ever had one.
-  Backoff backoff_;
+  Backoff backoff_ = JitteredBackoff();
   bool pauses_ = false;
   absl::Time resumes_at_ = absl::InfinitePast();
 };

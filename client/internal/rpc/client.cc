@@ -178,8 +178,9 @@ absl::Status Client::CallUntil(absl::Time deadline, absl::string_view name,
                                std::optional<uint32_t> group,
                                uint64_t upload_bytes) {
   const absl::Time start = absl::Now();
-  Backoff to_next(absl::Milliseconds(10), absl::Milliseconds(100));
-  Backoff backoff;
+  Backoff to_next =
+      JitteredBackoff(absl::Milliseconds(10), absl::Milliseconds(100));
+  Backoff backoff = JitteredBackoff();
   bool all_refuse = true;
   size_t retired_in_a_row = 0;
   for (size_t attempts = 1;; ++attempts) {
@@ -388,7 +389,8 @@ absl::StatusOr<v1::ListShardsResponse> Client::ListShards(
 absl::Status Client::WaitUntilActive(absl::string_view name,
                                      absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
-  Backoff backoff(absl::Milliseconds(20), absl::Milliseconds(500));
+  Backoff backoff =
+      JitteredBackoff(absl::Milliseconds(20), absl::Milliseconds(500));
   for (;;) {
     CLIENT_ASSIGN_OR_RETURN(const auto summary, DescribeStreamSummary(name));
     if (summary.stream_status() == v1::ACTIVE) return absl::OkStatus();
@@ -405,7 +407,8 @@ absl::Status Client::WaitUntilActive(absl::string_view name,
 absl::Status Client::WaitUntilGone(absl::string_view name,
                                    absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
-  Backoff backoff(absl::Milliseconds(20), absl::Milliseconds(500));
+  Backoff backoff =
+      JitteredBackoff(absl::Milliseconds(20), absl::Milliseconds(500));
   for (;;) {
     const auto summary = DescribeStreamSummary(name);
     if (absl::IsNotFound(summary.status())) return absl::OkStatus();

@@ -4,23 +4,18 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/common/backoff.h"
 #include "proto/common/processes/function_process.h"
 #include "proto/common/processes/parent_thread.h"
 
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kStartBackoffFirst = absl::Milliseconds(100);
-constexpr absl::Duration kStartBackoffMax = absl::Seconds(10);
+constexpr Backoff kStartBackoff(absl::Milliseconds(100), absl::Seconds(10));
 // For callers that are not first in the queue, of which there may be hundreds.
 constexpr absl::Duration kQueuedPollPeriod = absl::Milliseconds(250);
 // The time between SIGTERM and SIGKILL when the pool ends.
 constexpr absl::Duration kShutdownGrace = absl::Seconds(2);
-
-absl::Duration StartBackoff(uint64_t failures) {
-  const int64_t factor = int64_t{1} << std::min<uint64_t>(failures - 1, 10);
-  return std::min(kStartBackoffMax, kStartBackoffFirst * factor);
-}
 
 }  // namespace
 
@@ -231,7 +226,8 @@ absl::Status FunctionPool::DropUnstarted(Process process,
   absl::MutexLock lock(&mu_);
   --counts_.processes;
   ++counts_.failed_starts;
-  next_start_ = SteadyNow() + StartBackoff(++counts_.failed_starts_in_a_row);
+  next_start_ =
+      SteadyNow() + kStartBackoff.Delay(counts_.failed_starts_in_a_row++);
   start_error_ = absl::UnavailableError(
       absl::StrCat("cannot start the function '", options_.name, "': ", cause));
   WakeFirstWaiter();

@@ -9,8 +9,6 @@
 namespace trireme {
 namespace {
 
-constexpr absl::Duration kRetryPauseMin = absl::Seconds(1);
-constexpr absl::Duration kRetryPauseMax = absl::Seconds(10);
 constexpr absl::Duration kSuspicionLasts = absl::Minutes(10);
 // So many small batches cover the large one that failed.
 constexpr int kIsolatingBatches = 32;
@@ -22,7 +20,7 @@ void DeliveryHealth::Succeeded(absl::Duration now, std::string witness,
                                bool blamed) {
   const absl::MutexLock lock(&mu_);
   problem_.clear();
-  pause_ = absl::ZeroDuration();
+  backoff_.Reset();
   transformer_fails_since_.reset();
   witness_ = std::move(witness);
   if (isolating_batches_left_ > 0) --isolating_batches_left_;
@@ -33,8 +31,7 @@ void DeliveryHealth::Succeeded(absl::Duration now, std::string witness,
 void DeliveryHealth::Failed(absl::Duration now, const absl::Status& failure) {
   const absl::MutexLock lock(&mu_);
   problem_ = std::string(failure.message());
-  pause_ = std::clamp(2 * pause_, kRetryPauseMin, kRetryPauseMax);
-  not_before_ = now + pause_;
+  not_before_ = now + backoff_.Next();
   if (IsWriterOutOfMemory(failure)) {
     file_row_memory_max_ =
         std::max(file_row_memory_max_ / 4, kFileRowMemoryMin);

@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "proto/common/backoff.h"
 #include "server/delivery/channels/record_stage.h"
 
 namespace trireme {
@@ -38,7 +39,8 @@ class DeliveryHealth {
  private:
   mutable absl::Mutex mu_;
   std::string problem_ ABSL_GUARDED_BY(mu_);
-  absl::Duration pause_ ABSL_GUARDED_BY(mu_);
+  Backoff backoff_ ABSL_GUARDED_BY(mu_) = Backoff(absl::Seconds(1),
+                                                  absl::Seconds(10));
   absl::Duration not_before_ ABSL_GUARDED_BY(mu_);
   std::optional<absl::Duration> transformer_fails_since_ ABSL_GUARDED_BY(mu_);
   // Until then, a failure is likely to be a record's fault again.

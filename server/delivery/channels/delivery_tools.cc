@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/backoff.h"
 #include "server/delivery/channels/batch_memory.h"
 #include "server/delivery/channels/object_key.h"
 #include "server/delivery/channels/object_names.h"
@@ -77,14 +78,13 @@ absl::Status PauseBeforeRetry(const Channel& channel,
 
 absl::Status RetryOutage(const Channel& channel, const DeliveryTools& tools,
                          absl::FunctionRef<absl::Status()> attempt) {
-  constexpr absl::Duration kPauseMax = absl::Seconds(10);
-  for (absl::Duration pause = absl::Milliseconds(500);;
-       pause = std::min(2 * pause, kPauseMax)) {
+  Backoff backoff(absl::Milliseconds(500), absl::Seconds(10));
+  for (;;) {
     absl::Status ended = attempt();
     if (ended.ok() || absl::IsCancelled(ended) || !tools.is_superseded)
       return ended;
     tools.report(ended.message());
-    RETURN_IF_ERROR(PauseBeforeRetry(channel, tools, pause));
+    RETURN_IF_ERROR(PauseBeforeRetry(channel, tools, backoff.Next()));
   }
 }
 

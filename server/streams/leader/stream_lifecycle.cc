@@ -8,6 +8,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/backoff.h"
 #include "server/base/api/barriers.h"
 #include "server/streams/leader/stream_steps.h"
 #include "storage/base/errors.h"
@@ -19,8 +20,7 @@ namespace {
 
 constexpr absl::Duration kPeriod = absl::Milliseconds(200);
 constexpr absl::Duration kForgetPeriod = absl::Minutes(1);
-constexpr absl::Duration kBackoffMin = absl::Milliseconds(100);
-constexpr absl::Duration kBackoffMax = absl::Seconds(5);
+constexpr Backoff kRoundBackoff(absl::Milliseconds(100), absl::Seconds(5));
 constexpr absl::Duration kStepTimeout = absl::Seconds(10);
 constexpr absl::Duration kLookAtNodesPeriod = absl::Milliseconds(20);
 
@@ -152,7 +152,7 @@ struct StreamLifecycle::Round {
   absl::Status failure;                // The first.
   std::map<GroupId, LogIndex> opened;  // Where its shards there were.
   ShardEnds ends;
-  ShardSet with_producers;  // Of those that have an end.
+  ShardSet with_producers;   // Of those that have an end.
   bool has_level_4 = false;  // Older nodes would ignore its fields of ShardEnd.
 
   absl::Status TakeReply(GroupId group, const v1::Command& command,
@@ -388,12 +388,11 @@ void StreamLifecycle::EndRound(StreamId stream, bool ok) {
   if (ok) {
     drive.failures = 0;
     // The catalogue here may not show it yet; that is no reason to repeat it.
-    drive.retry_at = clock_->MonotonicNow() + kBackoffMin;
+    drive.retry_at = clock_->MonotonicNow() + kRoundBackoff.Delay(0);
     return;
   }
-  const int doublings = std::min(drive.failures++, 10);
-  drive.retry_at = clock_->MonotonicNow() +
-                   std::min(kBackoffMin * (1 << doublings), kBackoffMax);
+  drive.retry_at =
+      clock_->MonotonicNow() + kRoundBackoff.Delay(drive.failures++);
 }
 
 void StreamLifecycle::Propose(GroupId group, const v1::Command& command,

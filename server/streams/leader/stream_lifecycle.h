@@ -56,7 +56,7 @@ class StreamLifecycle : public AppliedObserver {
   // The one operation in progress for a stream.
   struct Drive {
     bool in_flight = false;
-    int failures = 0;         // Rounds in a row.
+    uint32_t failures = 0;    // Rounds in a row.
     absl::Duration retry_at;  // Monotonic.
   };
   using StreamPtr = std::shared_ptr<const Stream>;

@@ -13,10 +13,6 @@
 namespace trireme {
 namespace {
 
-// The last record of a closed shard may be applied here before the meta
-// group's replica knows its children, or where it has moved.
-constexpr absl::Duration kChildrenRetryMin = absl::Milliseconds(2);
-constexpr absl::Duration kChildrenRetryMax = absl::Milliseconds(100);
 constexpr absl::Duration kReadRetry = absl::Milliseconds(100);
 // A subscription that is over and still cannot write its last event.
 constexpr absl::Duration kStuckLife = absl::Seconds(30);
@@ -373,12 +369,8 @@ void Subscription::Wait(const ShardRead& read) {
   }
   if (HeartbeatDue()) return Send(read, {});
   // No tail reports that a replica has caught up or that the catalog has news.
-  if (lags || read.is_sealed) {
-    children_retry_ =
-        std::clamp(2 * children_retry_, kChildrenRetryMin, kChildrenRetryMax);
-    return StepAgainAfter(children_retry_);
-  }
-  children_retry_ = absl::ZeroDuration();
+  if (lags || read.is_sealed) return StepAgainAfter(catch_up_backoff_.Next());
+  catch_up_backoff_.Reset();
   WaitForMore();
 }
 

@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "proto/common/backoff.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/rate_limits.h"
@@ -156,8 +157,8 @@ class Subscription : public TailWaiter,
   std::optional<ShardPosition> position_;
   std::optional<Following> following_;  // While there is a position.
   std::shared_ptr<void> followed_;      // See ShardReader::Follow.
-  absl::Duration ends_at_;    // Monotonic.
-  std::optional<Rate> rate_;  // None: no limit.
+  absl::Duration ends_at_;              // Monotonic.
+  std::optional<Rate> rate_;            // None: no limit.
   TokenBucket pushed_;
   absl::Duration last_sent_at_;
   bool sent_any_ = false;
@@ -173,10 +174,12 @@ class Subscription : public TailWaiter,
   std::optional<absl::Duration> lags_since_;
   uint64_t placement_version_ = 0;  // When `followed_` was made.
   bool reads_unconfirmed_ = false;  // Replicas::IsUnconfirmed before the read.
-  bool reading_ = false;   // From the shard log, on the pool.
-  bool waiting_ = false;   // Registered with the tails.
-  ShardKey awaited_;       // For this, then.
-  absl::Duration children_retry_;  // The last one; zero: none.
+  bool reading_ = false;            // From the shard log, on the pool.
+  bool waiting_ = false;            // Registered with the tails.
+  ShardKey awaited_;                // For this, then.
+  // The last record of a closed shard may be applied here before the meta
+  // group's replica knows its children, or where it has moved.
+  Backoff catch_up_backoff_{absl::Milliseconds(2), absl::Milliseconds(100)};
   bool retrying_ = false;  // The timer of StepAgainAfter is set.
   bool closing_ = false;   // The last event is on its way.
   bool abandoned_ = false;

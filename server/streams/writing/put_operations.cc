@@ -11,6 +11,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/backoff.h"
 #include "server/base/api/dry_run.h"
 #include "server/base/api/rate_limits.h"
 #include "server/streams/writing/auto_placement.h"
@@ -26,8 +27,8 @@ namespace {
 
 // A record that meets a reshard is routed again: at once, then with pauses,
 // because a shard is sealed a little before its children are known.
-constexpr absl::Duration kPauseMin = absl::Milliseconds(5);
-constexpr absl::Duration kPauseMax = absl::Milliseconds(100);
+constexpr Backoff kRerouteBackoff(absl::Milliseconds(5),
+                                  absl::Milliseconds(100));
 
 bool MustReroute(const absl::Status& status) {
   const ErrorReason reason = ReasonOf(status);
@@ -553,11 +554,9 @@ void PutOperations::OnAllOutcomes(CallPtr call) {
 }
 
 void PutOperations::Reroute(CallPtr call) {
-  const absl::Duration pause =
-      call->tries == 1
-          ? absl::ZeroDuration()
-          : std::min(kPauseMin * (1 << std::min(call->tries - 2, 10)),
-                     kPauseMax);
+  const absl::Duration pause = call->tries == 1
+                                   ? absl::ZeroDuration()
+                                   : kRerouteBackoff.Delay(call->tries - 2);
   if (TimeLeft(*call) <= pause) {
     return call->FailUnplaced(MakeError(
         ErrorReason::kNoLeader,

@@ -206,7 +206,8 @@ TEST(ProducerCountersTest, ErrorCodesAreBounded) {
 }
 
 TEST(BackoffTest, SpreadsClientsAlsoWhenAServerTellsWhenToComeBack) {
-  Backoff backoff(absl::Milliseconds(50), absl::Milliseconds(50));
+  Backoff backoff =
+      JitteredBackoff(absl::Milliseconds(50), absl::Milliseconds(50));
   bool differ = false;
   const absl::Duration first = backoff.Next(absl::Seconds(1));
   for (int i = 0; i < 100; ++i) {

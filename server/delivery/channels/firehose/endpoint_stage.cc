@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/backoff.h"
 #include "proto/common/crypto/sha256.h"
 #include "server/base/encryption/data_keys.h"
 #include "server/delivery/channels/firehose/endpoint_access.h"
@@ -24,8 +25,10 @@ namespace {
 constexpr size_t kRequestRecordsMax = 10'000;
 constexpr size_t kResponseBytesMax = 1U << 20;
 constexpr absl::Duration kResponseTimeout = absl::Minutes(3);
-constexpr absl::Duration kRequestPauseMin = absl::Seconds(1);
-constexpr absl::Duration kRequestPauseMax = absl::Minutes(2);
+constexpr Backoff kRequestBackoff(absl::Seconds(1), absl::Minutes(2),
+                                  {85, 115, [] {
+                                     return Machine::Current().RandomBits();
+                                   }});
 constexpr int kContentTooLarge = 413;
 
 constexpr absl::string_view kTooLargeCode =
@@ -51,13 +54,6 @@ class StringObject : public ObjectWriter {
 
 size_t BodyBytesOf(absl::string_view data) {
   return (data.size() + 2) / 3 * 4 + sizeof(R"({"data":""})");
-}
-
-// From 0.85 to 1.15 times the pause.
-absl::Duration WithJitter(absl::Duration pause) {
-  const auto percent =
-      static_cast<int64_t>(85 + Machine::Current().RandomBits() % 31);
-  return pause * percent / 100;
 }
 
 }  // namespace
@@ -238,7 +234,6 @@ EndpointStage::Outcome EndpointStage::Retry(const CurlRequest& request,
   Clock& clock = *tools_.tables->clock();
   const absl::Duration start = clock.MonotonicNow();
   absl::Duration deadline;
-  absl::Duration pause = kRequestPauseMin;
   for (uint32_t attempts = 1;; ++attempts) {
     ASSIGN_OR_RETURN(std::optional<RecordFailure> failure,
                      Attempt(request, request_id));
@@ -269,8 +264,8 @@ EndpointStage::Outcome EndpointStage::Retry(const CurlRequest& request,
       tools_.log_output("endpoint", failure->detail);
     tools_.report(failure->summary);
     RETURN_IF_ERROR(PauseBeforeRetry(
-        batch_.channel, tools_, std::min(WithJitter(pause), deadline - now)));
-    pause = std::min(2 * pause, kRequestPauseMax);
+        batch_.channel, tools_,
+        std::min(kRequestBackoff.Delay(attempts - 1), deadline - now)));
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "proto/common/backoff.h"
 #include "proto/common/processes/function_pool.h"
 #include "server/base/api/request_id.h"
 #include "server/base/api/resource_names.h"
@@ -29,8 +30,6 @@ constexpr size_t kEventCopies = 5;
 constexpr size_t kChargedEventBytesMin = 1U << 20;
 // No new call starts while a batch ends, so a backlog gives it several rounds.
 constexpr size_t kRoundsOfCalls = 4;
-constexpr absl::Duration kInvocationPauseMin = absl::Milliseconds(250);
-constexpr absl::Duration kInvocationPauseMax = absl::Seconds(10);
 
 RecordFailure FailureOfInvocation(const Invocation& invocation) {
   absl::string_view code = "Lambda.FunctionError";
@@ -190,8 +189,8 @@ std::string FunctionStage::Event(const Call& call) const {
 
 absl::Status FunctionStage::Transform(Call* call) const {
   const Channel& channel = batch_.channel;
-  for (absl::Duration pause = kInvocationPauseMin;;
-       pause = std::min(2 * pause, kInvocationPauseMax)) {
+  Backoff backoff(absl::Milliseconds(250), absl::Seconds(10));
+  for (;;) {
     // A handler that cannot start uses up no attempt.
     absl::StatusOr<Invocation> invocation;
     RETURN_IF_ERROR(RetryOutage(channel, tools_, [&] {
@@ -219,7 +218,7 @@ absl::Status FunctionStage::Transform(Call* call) const {
     tools_.report(absl::StrCat(source, " failed with ", failure.code,
                                failure.summary.empty() ? "" : ": ",
                                failure.summary));
-    RETURN_IF_ERROR(PauseBeforeRetry(channel, tools_, pause));
+    RETURN_IF_ERROR(PauseBeforeRetry(channel, tools_, backoff.Next()));
   }
 }
 
