@@ -12,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
 #include "server/aws/intake/intake_body.h"
-#include "server/aws/intake/json_array.h"
 #include "server/aws/intake/json_documents.h"
 #include "tests/fuzz/fuzz_targets.h"
 #include "tests/fuzz/input.h"

@@ -29,7 +29,7 @@ std::pair<std::vector<std::string>, bool> Split(const std::string& text,
       value_bytes_max);
   std::vector<std::string> values;
   for (std::string value; splitter.Next(&value);) {
-    CHECK(!value.empty() && value.size() <= value_bytes_max + 1);
+    CHECK(!value.empty() && value.size() <= value_bytes_max);
     values.push_back(value);
   }
   return {std::move(values), splitter.status().ok()};

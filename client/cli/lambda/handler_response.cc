@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/status_macros.h"
+#include "proto/common/text/json_scanner.h"
 #include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
@@ -21,27 +22,14 @@ class JsonPieces {
 
   // Empty after the last.
   absl::string_view Next() {
-    size_t depth = 0;
-    bool in_string = false;
+    rest_ = absl::StripLeadingAsciiWhitespace(rest_);
     size_t end = 0;
-    for (; end < rest_.size(); ++end) {
-      const char c = rest_[end];
-      if (in_string) {
-        if (c == '\\') ++end;
-        in_string = c != '"';
-      } else if (c == '"') {
-        in_string = true;
-      } else if (c == '{' || c == '[') {
-        ++depth;
-      } else if (c == '}' || c == ']') {
-        if (depth-- == 0) break;
-      } else if (depth == 0 && (c == ',' || c == ':')) {
-        break;
-      }
-    }
+    JsonScanner().Scan(rest_, &end);
     const absl::string_view piece = rest_.substr(0, end);
-    rest_.remove_prefix(std::min(end + 1, rest_.size()));
-    return absl::StripAsciiWhitespace(piece);
+    // A comma, a colon or the closing bracket follows.
+    rest_ = absl::ClippedSubstr(
+        absl::StripLeadingAsciiWhitespace(rest_.substr(end)), 1);
+    return piece;
   }
 
  private:

@@ -1,19 +1,12 @@
 #include "proto/common/text/json_splitter.h"
 
+#include <algorithm>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/json_scanner.h"
 
 namespace trireme {
-namespace {
-
-bool IsBlank(char character) { return absl::StrContains(" \t\r\n", character); }
-
-// Of a number, or of a word such as true.
-bool IsWordCharacter(char character) {
-  return !IsBlank(character) && !absl::StrContains("{}[],:\"", character);
-}
-
-}  // namespace
 
 bool JsonSplitter::Next(std::string* value) {
   value->clear();
@@ -28,17 +21,17 @@ std::optional<char> JsonSplitter::Peek() {
   return rest_.front();
 }
 
-char JsonSplitter::Take() {
-  const char character = rest_.front();
-  rest_.remove_prefix(1);
-  if (character == '\n') ++line_;
-  return character;
+absl::string_view JsonSplitter::Take(size_t bytes) {
+  const absl::string_view taken = rest_.substr(0, bytes);
+  rest_.remove_prefix(bytes);
+  line_ += static_cast<uint64_t>(std::ranges::count(taken, '\n'));
+  return taken;
 }
 
 bool JsonSplitter::FindValue() {
-  for (std::optional<char> next; (next = Peek()).has_value(); Take()) {
+  for (std::optional<char> next; (next = Peek()).has_value(); Take(1)) {
     value_line_ = line_;
-    if (IsBlank(*next)) continue;
+    if (IsJsonBlank(*next)) continue;
     if (*next == '[' && place_ == Place::kOutside) {
       place_ = Place::kAtStart;
     } else if (*next == ']' &&
@@ -59,44 +52,29 @@ bool JsonSplitter::FindValue() {
 }
 
 bool JsonSplitter::ReadValue(std::string* value) {
-  size_t depth = 0;
+  using Stop = JsonScanner::Stop;
+  JsonScanner scanner(/*stops_at_blanks=*/true);
   bool follows_blank = false;
-  for (std::optional<char> next; (next = Peek()).has_value();) {
-    const bool is_word = IsWordCharacter(*next);
-    if (value->size() >= value_bytes_max_) {
+  while (Peek().has_value()) {
+    size_t bytes = 0;
+    const Stop stop = scanner.Scan(rest_, &bytes);
+    absl::string_view tokens = Take(bytes);
+    if (stop == Stop::kBlank) tokens.remove_suffix(1);
+    // Joining two words could make invalid JSON valid.
+    if (!tokens.empty() && std::exchange(follows_blank, false) &&
+        IsJsonWordCharacter(tokens.front()) &&
+        IsJsonWordCharacter(value->back()))
+      value->push_back(' ');
+    value->append(tokens.data(), tokens.size());
+    if (value->size() > value_bytes_max_) {
       return Fail(absl::StrCat("has a JSON value of more than ",
                                value_bytes_max_, " bytes"));
     }
-    if (depth == 0 && !value->empty() && !is_word) return true;
-    const char character = Take();
-    if (IsBlank(character)) {
-      follows_blank = true;
-      continue;
-    }
-    // Joining two words could make invalid JSON valid.
-    if (std::exchange(follows_blank, false) && is_word &&
-        IsWordCharacter(value->back()))
-      value->push_back(' ');
-    value->push_back(character);
-    if (character == '"' && !ReadString(value)) continue;
-    if (character == '{' || character == '[') ++depth;
-    if (character == '}' || character == ']') --depth;
-    if (depth == 0 && !is_word) return true;
+    if (stop == Stop::kEndOfValue) return true;
+    if (stop == Stop::kBlank) follows_blank = true;
   }
-  const bool ends_with_word =
-      depth == 0 && value->front() != '"' && place_ == Place::kOutside;
-  return (ends_with_word && status().ok()) || Fail("ends inside a JSON value");
-}
-
-// False if the input or the room ends before the closing quote.
-bool JsonSplitter::ReadString(std::string* value) {
-  bool is_escaped = false;
-  while (value->size() < value_bytes_max_ && Peek().has_value()) {
-    value->push_back(Take());
-    if (value->back() == '"' && !is_escaped) return true;
-    is_escaped = value->back() == '\\' && !is_escaped;
-  }
-  return false;
+  return (scanner.is_word() && place_ == Place::kOutside && status().ok()) ||
+         Fail("ends inside a JSON value");
 }
 
 bool JsonSplitter::Fail(absl::string_view message) {

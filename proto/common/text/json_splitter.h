@@ -1,6 +1,6 @@
 // JsonSplitter cuts a text into JSON values, however they are spread over
-// lines. The elements of a top-level array count as values of their own. It
-// only follows brackets and quotes, so the caller must validate each value.
+// lines. The elements of a top-level array count as values of their own. The
+// caller must validate each value, because JsonScanner does not.
 //
 // One owner, one thread.
 #ifndef TRIREME_PROTO_COMMON_TEXT_JSON_SPLITTER_H_
@@ -37,11 +37,10 @@ class JsonSplitter {
   enum class Place : uint8_t { kOutside, kAtStart, kAfterValue, kAfterComma };
 
   std::optional<char> Peek();
-  char Take();
+  absl::string_view Take(size_t bytes);
   // Passes white space and the punctuation of top-level arrays.
   bool FindValue();
   bool ReadValue(std::string* value);
-  bool ReadString(std::string* value);
   // Returns false.
   bool Fail(absl::string_view message);
 

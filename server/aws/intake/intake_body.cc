@@ -11,7 +11,6 @@
 #include "absl/strings/strip.h"
 #include "proto/common/text/packed_format.h"
 #include "proto/common/text/text_place.h"
-#include "server/aws/intake/json_array.h"
 #include "server/aws/intake/json_documents.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"

@@ -6,17 +6,24 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "proto/common/text/json_scanner.h"
 #include "proto/common/text/line_reader.h"
 #include "proto/common/text/text_place.h"
 #include "proto/common/text/utf8.h"
-#include "server/aws/intake/json_array.h"
+#include "rapidjson/memorystream.h"
+#include "rapidjson/reader.h"
 #include "storage/base/errors.h"
 
 namespace trireme {
 namespace {
 
-constexpr size_t kNone = absl::string_view::npos;
 constexpr unsigned char kEscape = 0x1B;  // Begins a terminal's colours.
+
+// One value, without recursion, from where the stream stands.
+constexpr unsigned kOneValue = rapidjson::kParseStopWhenDoneFlag |
+                               rapidjson::kParseIterativeFlag |
+                               rapidjson::kParseValidateEncodingFlag |
+                               rapidjson::kParseNumbersAsStringsFlag;
 
 // How far documents were read.
 struct Reading {
@@ -31,6 +38,13 @@ absl::Status Malformed(absl::string_view text, const Reading& reading) {
                                 " at ", PlaceIn(text, reading.wrong_at)));
 }
 
+absl::Status MalformedArray(absl::string_view text, size_t at) {
+  return MakeError(ErrorReason::kInvalidArgument,
+                   absl::StrCat("the body starts with [ but is not a valid "
+                                "JSON array: syntax error at ",
+                                PlaceIn(text, at)));
+}
+
 bool IsBracket(char c) { return c == '{' || c == '['; }
 bool IsLineEnd(char c) { return c == '\n' || c == '\r'; }
 
@@ -38,34 +52,17 @@ size_t SkipSpaces(absl::string_view text, size_t at) {
   return std::min(text.find_first_not_of(" \t", at), text.size());
 }
 
-// The closing quote of a string that begins at `at`; a string ends in its line.
-size_t EndOfString(absl::string_view text, size_t at) {
-  for (++at; at < text.size(); ++at) {
-    if (text[at] == '"') return at;
-    if (text[at] == '\n') return kNone;
-    if (text[at] == '\\') ++at;
-  }
-  return kNone;
-}
-
 // The object or array that begins at `begin`.
 Reading ReadDocument(absl::string_view text, size_t begin) {
-  std::string open;  // What closes the brackets that are open.
-  for (size_t at = begin; at < text.size(); ++at) {
-    const char c = text[at];
-    if (c == '"') {
-      const size_t end = EndOfString(text, at);
-      if (end == kNone) return {at, "unterminated string", at};
-      at = end;
-    } else if (IsBracket(c)) {
-      open.push_back(c == '{' ? '}' : ']');
-    } else if (c == '}' || c == ']') {
-      if (open.back() != c) return {at, "mismatched bracket", at};
-      open.pop_back();
-      if (open.empty()) return {at + 1};
-    }
-  }
-  return {text.size(), "unclosed bracket", begin};
+  JsonScanner scanner;
+  size_t at = begin;
+  const JsonScanner::Stop stop = scanner.Scan(text, &at);
+  if (stop == JsonScanner::Stop::kEndOfValue) return {at};
+  if (stop == JsonScanner::Stop::kMismatchedBracket)
+    return {at, "mismatched bracket", at};
+  if (!scanner.is_in_string()) return {at, "unclosed bracket", begin};
+  return {scanner.string_begin(), "unterminated string",
+          scanner.string_begin()};
 }
 
 // Documents from `begin` on, up to a line end behind one of them.
@@ -99,6 +96,37 @@ bool IsText(absl::string_view line) {
 }
 
 }  // namespace
+
+// The elements must be valid, and the parser that checks them also finds their
+// ends, so this needs no JsonScanner.
+absl::StatusOr<std::vector<absl::string_view>> SplitJsonArray(
+    absl::string_view text) {
+  rapidjson::MemoryStream in(text.data(), text.size());
+  rapidjson::BaseReaderHandler<> ignore;
+  rapidjson::Reader reader;
+  std::vector<absl::string_view> elements;
+  const auto take = [&](char expected) {
+    rapidjson::SkipWhitespace(in);
+    if (in.Peek() != expected) return false;
+    in.Take();
+    return true;
+  };
+  if (!take('[')) return MalformedArray(text, in.Tell());
+  if (!take(']')) {
+    do {
+      rapidjson::SkipWhitespace(in);
+      const size_t begin = in.Tell();
+      if (!reader.Parse<kOneValue>(in, ignore)) {
+        return MalformedArray(text, reader.GetErrorOffset());
+      }
+      elements.push_back(text.substr(begin, in.Tell() - begin));
+    } while (take(','));
+    if (!take(']')) return MalformedArray(text, in.Tell());
+  }
+  rapidjson::SkipWhitespace(in);
+  if (in.Tell() != text.size()) return MalformedArray(text, in.Tell());
+  return elements;
+}
 
 absl::StatusOr<std::vector<absl::string_view>> SplitJsonDocuments(
     absl::string_view text) {

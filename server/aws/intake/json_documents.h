@@ -1,7 +1,7 @@
 // Takes a body of JSON apart into its records as they were sent: a record keeps
 // its producer's bytes, whatever its numbers and the order of its members.
-// Where a record ends is all that is looked for; what is inside an object is
-// its producer's, well-formed or not.
+// Only arrays are validated. Elsewhere, the content of an object may be
+// anything.
 #ifndef TRIREME_SERVER_AWS_INTAKE_JSON_DOCUMENTS_H_
 #define TRIREME_SERVER_AWS_INTAKE_JSON_DOCUMENTS_H_
 
@@ -11,6 +11,11 @@
 #include "absl/strings/string_view.h"
 
 namespace trireme {
+
+// The elements of an array, which must be valid JSON. They are views into
+// `text`. Errors: InvalidArgument, with the place of the syntax error.
+absl::StatusOr<std::vector<absl::string_view>> SplitJsonArray(
+    absl::string_view text);
 
 // Objects and arrays that follow each other, with nothing but blanks between.
 // Views into `text`. Errors: InvalidArgument, with the line and the byte in it.
