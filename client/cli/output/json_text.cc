@@ -8,7 +8,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
@@ -17,12 +16,13 @@ namespace {
 // Follows a path through the events of the parser.
 class ScalarFinder : public nlohmann::json::json_sax_t {
  public:
-  explicit ScalarFinder(absl::string_view path) : path_(path) {}
+  // `reading` is one of those of `path`.
+  ScalarFinder(const FieldPath& path, absl::string_view reading)
+      : path_(path), reading_(reading) {}
 
-  absl::StatusOr<std::string> TakeResult() {
-    if (found_.has_value()) return *std::move(found_);
-    return absl::InvalidArgumentError(
-        absl::StrCat("the JSON has no field '", path_, "'"));
+  // Empty if the JSON is valid and has no such field.
+  std::optional<absl::StatusOr<std::string>> TakeResult() {
+    return std::move(found_);
   }
 
   bool null() override { return OnOther("null"); }
@@ -64,22 +64,14 @@ class ScalarFinder : public nlohmann::json::json_sax_t {
     bool is_array = false;
     size_t next_index = 0;
   };
-  struct Match {
-    bool is_whole = false;
-    std::optional<absl::string_view> rest;
-  };
 
   // Matches the value that starts now. Call it once for each value.
-  Match Step() {
-    if (open_.empty()) return {false, path_};
+  FieldPath::Match Step() {
+    if (open_.empty()) return {false, reading_};
     Container& parent = open_.back();
     if (!parent.rest.has_value()) return {};
     if (parent.is_array) name_ = absl::StrCat(parent.next_index++);
-    absl::string_view rest = *parent.rest;
-    if (!absl::ConsumePrefix(&rest, name_)) return {};
-    if (rest.empty()) return {true, std::nullopt};
-    if (!absl::ConsumePrefix(&rest, ".")) return {};
-    return {false, rest};
+    return FieldPath::Follow(*parent.rest, name_);
   }
   bool OnScalar(const std::string& text) {
     if (Step().is_whole) found_.emplace(text);
@@ -90,7 +82,7 @@ class ScalarFinder : public nlohmann::json::json_sax_t {
     return true;
   }
   bool Open(bool is_array) {
-    const Match match = Step();
+    const FieldPath::Match match = Step();
     if (match.is_whole) Reject(is_array ? "an array" : "an object");
     open_.push_back({match.rest, is_array});
     return true;
@@ -101,11 +93,12 @@ class ScalarFinder : public nlohmann::json::json_sax_t {
   }
   void Reject(absl::string_view type) {
     found_.emplace(absl::InvalidArgumentError(
-        absl::StrCat("field '", path_, "' is ", type,
+        absl::StrCat("field '", path_.text(), "' is ", type,
                      "; it must be a string, a number or a boolean")));
   }
 
-  const absl::string_view path_;
+  const FieldPath& path_;
+  const absl::string_view reading_;
   std::vector<Container> open_;
   std::string name_;  // Of the value that comes next.
   std::optional<absl::StatusOr<std::string>> found_;
@@ -120,10 +113,14 @@ bool IsJsonText(absl::string_view text) {
 }
 
 absl::StatusOr<std::string> JsonScalarAt(absl::string_view text,
-                                         absl::string_view path) {
-  ScalarFinder finder(path);
-  nlohmann::json::sax_parse(text.begin(), text.end(), &finder);
-  return finder.TakeResult();
+                                         const FieldPath& path) {
+  for (const std::string& reading : path.readings()) {
+    ScalarFinder finder(path, reading);
+    nlohmann::json::sax_parse(text.begin(), text.end(), &finder);
+    if (auto found = finder.TakeResult()) return *std::move(found);
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("the JSON has no field '", path.text(), "'"));
 }
 
 }  // namespace trireme::cli

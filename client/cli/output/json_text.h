@@ -6,18 +6,18 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/text/field_path.h"
 
 namespace trireme::cli {
 
 // Whether `text` is exactly one JSON value, with optional white space.
 bool IsJsonText(absl::string_view text);
 
-// The string, number or boolean at a dotted path such as "customer.id". A
-// number is returned as written. A step may be an array index, and a field's
-// name may contain dots. If several fields match, the last one counts.
+// The string, number or boolean at `path`. A number is returned as written. If
+// several fields match, the last one counts.
 // Errors: InvalidArgument.
 absl::StatusOr<std::string> JsonScalarAt(absl::string_view text,
-                                         absl::string_view path);
+                                         const FieldPath& path);
 
 }  // namespace trireme::cli
 

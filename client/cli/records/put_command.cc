@@ -433,8 +433,8 @@ void AddPutKeyOptions(CLI::App& put, const PutInputOptions& input,
   put.add_option_function<std::string>(
          "--key-json",
          [&options](const std::string& path) {
-           // Users of jq write the path with a leading dot.
-           options.key_json = std::string(absl::StripPrefix(path, "."));
+           // Without jq's leading dot, the first reading finds the key.
+           options.key_json.emplace(absl::StripPrefix(path, "."));
          },
          "Take the key from this field of each JSON line or value, such as "
          "customer.id")

@@ -91,9 +91,9 @@ absl::StatusOr<std::string> KeyOfField(absl::string_view line, int field) {
 }
 
 absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
-                                      absl::string_view path) {
+                                      const FieldPath& path) {
   CLIENT_ASSIGN_OR_RETURN(const std::string key, JsonScalarAt(line, path));
-  return CheckedKey(key, absl::StrCat("field '", path, "'"));
+  return CheckedKey(key, absl::StrCat("field '", path.text(), "'"));
 }
 
 // Whether the line closes the object that it begins with, and has no second

@@ -7,6 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "proto/common/text/field_path.h"
+
 namespace trireme::cli {
 
 inline constexpr size_t kKeyCharactersMax = 256;
@@ -31,7 +33,7 @@ struct PutOptions {
 
   std::string key;
   int key_field = 0;
-  std::optional<std::string> key_json;
+  std::optional<FieldPath> key_json;
   std::optional<std::string> key_column;
   bool random_key = false;
   bool no_key = false;

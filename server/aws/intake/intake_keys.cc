@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "proto/common/text/field_path.h"
 #include "proto/common/text/utf8.h"
 #include "server/aws/protocol/identity/canonical_request.h"
 #include "server/aws/protocol/message_reader.h"
@@ -63,23 +64,37 @@ absl::StatusOr<KeySource> KeySourceOf(const HttpRequest& request) {
   return source;
 }
 
+// Null if there is none. Names are sorted, so "a" is tried before "a.b".
+const nlohmann::json* KeyFieldIn(const nlohmann::json& parent,
+                                 absl::string_view path) {
+  if (!parent.is_structured()) return nullptr;
+  for (const auto& child : parent.items()) {
+    const FieldPath::Match match = FieldPath::Follow(path, child.key());
+    if (match.is_whole) return &child.value();
+    if (!match.rest.has_value()) continue;
+    if (const auto* found = KeyFieldIn(child.value(), *match.rest))
+      return found;
+  }
+  return nullptr;
+}
+
 // The field of a JSON record, as the key.
 absl::StatusOr<std::string> KeyIn(absl::string_view record,
-                                  const std::string& field, size_t place) {
+                                  const FieldPath& path, size_t place) {
+  const std::string& field = path.text();
   const auto message = ReadMessage(MessageFormat::kJson, std::string(record));
   if (!message.has_value()) {
     return Invalid(absl::StrCat(
         "cannot take the partition key from field '", field, "': record ",
         place, " is not a JSON object, or is nested too deeply"));
   }
-  const nlohmann::json* value = &*message;
-  for (const absl::string_view step : absl::StrSplit(field, '.')) {
-    const auto found = value->find(step);
-    if (found == value->end()) {
-      return Invalid(absl::StrCat("record ", place, " has no field '", field,
-                                  "' to use as its partition key"));
-    }
-    value = &*found;
+  const nlohmann::json* value = nullptr;
+  for (const std::string& reading : path.readings()) {
+    if (value == nullptr) value = KeyFieldIn(*message, reading);
+  }
+  if (value == nullptr) {
+    return Invalid(absl::StrCat("record ", place, " has no field '", field,
+                                "' to use as its partition key"));
   }
   if (value->is_string() && !value->get_ref<const std::string&>().empty()) {
     std::string key = value->get<std::string>();
@@ -130,10 +145,11 @@ absl::StatusOr<IntakeKeys> ReadIntakeKeys(
   IntakeKeys keys;
   keys.of_all = std::move(source.key);
   if (source.field.empty()) return keys;
+  const FieldPath path(source.field);
   keys.of_each.reserve(records.size());
   for (const absl::string_view record : records) {
     ASSIGN_OR_RETURN(std::string key,
-                     KeyIn(record, source.field, keys.of_each.size() + 1));
+                     KeyIn(record, path, keys.of_each.size() + 1));
     keys.of_each.push_back(std::move(key));
   }
   return keys;

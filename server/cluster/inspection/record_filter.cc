@@ -5,8 +5,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "absl/strings/strip.h"
 #include "proto/common/text/utf8.h"
 #include "re2/re2.h"
 #include "server/delivery/parquet/exact_number.h"
@@ -21,16 +19,6 @@ std::string NormalNumber(absl::string_view literal) {
   if (number.integer_digits() > kDigitsMax || number.scale() > kDigitsMax)
     return std::string(literal);
   return number.ToPlainText();
-}
-
-// Also accepts JSONPath's "$.items[0].sku" and "items[*].sku".
-std::string NormalPath(absl::string_view path) {
-  static const LazyRE2 kIndex = {R"(\[(\d+)\])"};
-  std::string normal = absl::StrReplaceAll(path, {{"[*]", ""}});
-  RE2::GlobalReplace(&normal, *kIndex, R"(.\1)");
-  absl::string_view rest = normal;
-  if (!absl::ConsumePrefix(&rest, "$.")) absl::ConsumePrefix(&rest, ".");
-  return std::string(rest);
 }
 
 bool LooksLikeJson(absl::string_view data) {
@@ -57,7 +45,7 @@ bool QuoteHugeNumbers(absl::string_view json, std::string* quoted) {
 
 RecordFilter::RecordFilter(absl::string_view text, absl::string_view json_field,
                            std::optional<std::string> json_value)
-    : field_(NormalPath(json_field)), value_(std::move(json_value)) {
+    : field_(json_field), value_(std::move(json_value)) {
   if (!text.empty()) {
     RE2::Options options;
     options.set_literal(true);
@@ -77,16 +65,18 @@ absl::StatusOr<bool> RecordFilter::Matches(absl::string_view partition_key,
   const bool has_text = Contains(partition_key) || Contains(data);
   // JSON may have the text in escapes, as in "M\u00fcller".
   if (!has_text && !absl::StrContains(data, '\\')) return false;
-  if (has_text && field_.empty()) return true;
+  if (has_text && field_.is_root()) return true;
   ConsumeByteOrderMark(&data);
   if (absl::Status parsed = Parse(data); !parsed.ok()) {
-    if (field_.empty() || !LooksLikeJson(data)) return false;
+    if (field_.is_root() || !LooksLikeJson(data)) return false;
     return parsed;
   }
   if (!has_text && !ContainsUnescaped(tree_.root())) return false;
-  if (field_.empty()) return true;
+  if (field_.is_root()) return true;
   for (const JsonNode& value : tree_.root()) {
-    if (HasField(value, field_)) return true;
+    for (const std::string& reading : field_.readings()) {
+      if (HasField(value, reading)) return true;
+    }
   }
   return false;
 }
@@ -113,19 +103,17 @@ bool RecordFilter::ContainsUnescaped(const JsonNode& node) const {
   return false;
 }
 
-// The name of a field may contain dots itself.
 bool RecordFilter::HasField(const JsonNode& node,
                             absl::string_view path) const {
   const bool is_array = node.kind == JsonNode::Kind::kArray;
   size_t index = 0;
   for (const JsonNode& child : node) {
     if (is_array && HasField(child, path)) return true;
-    absl::string_view rest = path;
-    if (!(is_array ? absl::ConsumePrefix(&rest, std::to_string(index++))
-                   : absl::ConsumePrefix(&rest, child.key)))
-      continue;
-    if (rest.empty() ? HasValue(child)
-                     : absl::ConsumePrefix(&rest, ".") && HasField(child, rest))
+    const FieldPath::Match match =
+        is_array ? FieldPath::Follow(path, std::to_string(index++))
+                 : FieldPath::Follow(path, child.key);
+    if (match.is_whole ? HasValue(child)
+                       : match.rest.has_value() && HasField(child, *match.rest))
       return true;
   }
   return false;

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "proto/common/text/field_path.h"
 #include "server/delivery/parquet/json_tree.h"
 
 namespace re2 {
@@ -34,7 +35,7 @@ class RecordFilter {
   // but cannot be parsed. Other data that is not JSON has no fields.
   absl::StatusOr<bool> Matches(absl::string_view partition_key,
                                absl::string_view data);
-  bool reads_data() const { return text_ != nullptr || !field_.empty(); }
+  bool reads_data() const { return text_ != nullptr || !field_.is_root(); }
 
  private:
   absl::Status Parse(absl::string_view data);
@@ -45,7 +46,7 @@ class RecordFilter {
 
   // Set at construction.
   std::unique_ptr<re2::RE2> text_;  // Null: any text matches.
-  const std::string field_;
+  const FieldPath field_;
   const std::optional<std::string> value_;
   std::optional<std::string> number_;  // `value_`, normalized, if it is one.
 

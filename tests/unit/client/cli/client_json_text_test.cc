@@ -12,7 +12,7 @@ namespace {
 using ::testing::HasSubstr;
 
 std::string ScalarOrError(const std::string& text, const std::string& path) {
-  const auto found = JsonScalarAt(text, path);
+  const auto found = JsonScalarAt(text, FieldPath(path));
   return found.ok() ? *found : absl::StrCat("!", found.status().message());
 }
 
@@ -36,6 +36,13 @@ TEST(JsonTextTest, APathFollowsObjectsArraysAndDottedNames) {
   EXPECT_EQ(ScalarOrError(text, "id.c"), "!the JSON has no field 'id.c'");
   EXPECT_THAT(ScalarOrError(text, "c"), HasSubstr("!field 'c' is an object"));
   EXPECT_THAT(ScalarOrError(R"({"a":null})", "a"), HasSubstr("is null"));
+}
+
+TEST(JsonTextTest, ALiteralNameWinsOverJsonPath) {
+  EXPECT_EQ(ScalarOrError(R"({"a":[5]})", "$.a[0]"), "5");
+  EXPECT_EQ(ScalarOrError(R"({"$":{"id":1},"id":2})", "$.id"), "1");
+  EXPECT_EQ(ScalarOrError(R"({"a[0]":1,"a":[2]})", "a[0]"), "1");
+  EXPECT_EQ(ScalarOrError(R"({"a":{"b":1},"a.b":2})", "a.b"), "2");
 }
 
 TEST(JsonTextTest, InvalidJsonFailsEvenAfterTheField) {

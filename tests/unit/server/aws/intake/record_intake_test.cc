@@ -100,6 +100,17 @@ TEST_F(RecordIntakeTest, AJsonArrayIsABatchOfItsElementsAsSent) {
   EXPECT_THAT(Records().keys, ElementsAre("7", "x"));
 }
 
+TEST_F(RecordIntakeTest, TheKeyFieldIsAFieldPath) {
+  node_.CreateActive("s", 1);
+  for (const std::string path : {"a.b", "k8s.pod", "n.1", "$.n[0]", "$.id"}) {
+    const auto [status, answer] = Take(Post(
+        "/streams/s/records?partition_key_field=" + path,
+        R"({"a":{"b":1},"a.b":0,"k8s.pod":2,"n":[4,3],"$":{"id":5},"id":0})"));
+    EXPECT_EQ(status, 200) << answer;
+  }
+  EXPECT_THAT(Records().keys, ElementsAre("1", "2", "3", "4", "5"));
+}
+
 TEST_F(RecordIntakeTest, LinesOfNdjsonAreABatch) {
   node_.CreateActive("s", 1);
   HttpRequest request = Post("/streams/s/records", "{\"a\":1}\r\n\n{\"a\":2}",

@@ -57,6 +57,7 @@ TEST(RecordFilterTest, APathLeadsThroughObjectsAndArrays) {
   EXPECT_FALSE(HasField("items.0.sku", "b", order));
   EXPECT_TRUE(HasField("a.b.c", "true", order));
   EXPECT_TRUE(HasField("n", "null", order));
+  EXPECT_TRUE(HasField("$.a[0]", "1", R"({"$":{"a[0]":1}})"));
   EXPECT_TRUE(HasField("items", std::nullopt, order));
   EXPECT_FALSE(HasField("item", std::nullopt, order));
   EXPECT_FALSE(HasField("sku", std::nullopt, order));
