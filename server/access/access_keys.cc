@@ -45,7 +45,12 @@ absl::StatusOr<AccessKeys> AccessKeys::Parse(absl::string_view text,
                                              absl::string_view source_name) {
   AccessKeys made;
   TextDecoder decoder;
-  LineReader lines(decoder.Decode(text));
+  const absl::StatusOr<absl::string_view> decoded = decoder.DecodeAll(text);
+  if (!decoded.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(source_name, ": the file ", decoded.status().message()));
+  }
+  LineReader lines(*decoded);
   for (absl::string_view line; lines.Next(&line);) {
     const std::vector<std::string> words =
         absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());

@@ -56,7 +56,7 @@ void Fuzz(const uint8_t* data, size_t size) {
   std::string dense;
   for (const char byte : bytes)
     dense.push_back(kAlphabet[static_cast<uint8_t>(byte) % kAlphabet.size()]);
-  // The first piece must be long enough to tell the encoding.
+  // The first piece must be long enough to recognize compressed data.
   for (const std::string& text : {bytes, dense})
     CHECK(Split(text, 16 + data[0], 50) == Split(text, text.size() + 1, 50));
   for (size_t end = 1; end <= 8; ++end) CheckArray(dense.substr(0, end));

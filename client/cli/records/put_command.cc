@@ -320,8 +320,8 @@ Records with the same key are stored in input order, also through throttling,
 failures and resharding. That does not hold with --unordered, with another
 --delivery than exactly-once, or on an AUTO stream.
 
-Text may be UTF-8 or UTF-16, with or without a byte-order mark, and with any
-line endings. A line or row that cannot become a record is reported with its
+Text is UTF-8, unless a byte-order mark selects UTF-16 or UTF-32. It may have
+any line endings. A line or row that cannot become a record is reported with its
 line number and skipped. The others are written, and the exit code is 5.
 Blank lines at the end are skipped, and so are final CSV rows such as ",,,".
 
@@ -419,8 +419,9 @@ PutInputOptions AddPutInputOptions(CLI::App& put, PutOptions& options) {
       ->needs(csv);
   put.add_flag("--force", options.force,
                "Accept input that looks like a mistake: lines of indented "
-               "JSON, JSON with --key-field, --data file://PATH, or CSV rows "
-               "that end with additional empty fields");
+               "JSON, JSON with --key-field, --data file://PATH, CSV rows "
+               "that end with additional empty fields, or lines and rows that "
+               "are not UTF-8");
   return {data, lines, csv, json, data_file};
 }
 

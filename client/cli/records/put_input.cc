@@ -17,6 +17,7 @@
 #include "client/cli/output/json_text.h"
 #include "client/internal/format/utf8.h"
 #include "client/status_macros.h"
+#include "proto/common/text/text_decoder.h"
 
 namespace trireme::cli {
 namespace {
@@ -61,6 +62,18 @@ std::string KeyOfWhole(absl::string_view line) {
   return key;
 }
 
+// `what` is a noun such as "line". JSON must be UTF-8 even with --force.
+absl::Status CheckEncoding(absl::string_view text, absl::string_view what,
+                           const PutOptions& options) {
+  const bool is_json = options.as_json || options.key_json.has_value();
+  if (options.force && !is_json) return absl::OkStatus();
+  const absl::Status checked = CheckText(text);
+  if (checked.ok()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("the ", what, " ", checked.message(),
+                   is_json ? "" : ", or add --force to write it unchanged"));
+}
+
 // The key of --random-key, --key or --no-key.
 std::string KeyOfOptions(const PutOptions& options) {
   return options.random_key ? RandomKey() : options.key;
@@ -97,8 +110,7 @@ absl::StatusOr<std::string> KeyOfJson(absl::string_view line,
 }
 
 // Whether the line closes the object that it begins with, and has no second
-// one. The object need not be valid: it may have NaN, or text in an old code
-// page.
+// one. The object need not be valid: it may have NaN.
 bool HasOneJsonObject(absl::string_view line) {
   JsonSplitter values(
       [line]() mutable { return std::exchange(line, absl::string_view()); },
@@ -209,6 +221,7 @@ std::optional<InputRecord> LineInput::ReadRecord(absl::string_view* line) {
 }
 
 absl::StatusOr<std::string> LineInput::KeyOf(absl::string_view line) const {
+  CLIENT_RETURN_IF_ERROR(CheckEncoding(line, "line", options_));
   if (!options_.key.empty() || options_.no_key || options_.random_key) {
     return KeyOfOptions(options_);
   }
@@ -239,8 +252,14 @@ std::optional<InputRecord> JsonInput::Next() {
                                         ? KeyOfJson(value, *options_.key_json)
                                         : KeyOfOptions(options_);
   if (!options_.key_json && !IsJsonText(value))
-    key = absl::InvalidArgumentError("the value is not valid JSON in UTF-8");
-  if (!key.ok()) return InputRecord{{values_.line()}, key.status()};
+    key = absl::InvalidArgumentError("the value is not valid JSON");
+  if (!key.ok()) {
+    // The parser has checked the encoding, but does not name it as the cause.
+    if (const absl::Status text = CheckText(value); !text.ok())
+      key = absl::InvalidArgumentError(
+          absl::StrCat("the value ", text.message()));
+    return InputRecord{{values_.line()}, key.status()};
+  }
   return InputRecord{{values_.line()},
                      client::ProducerRecord{*std::move(key), std::move(value),
                                             options_.hash_key}};
@@ -266,6 +285,7 @@ absl::Status CsvInput::ReadHeader() {
         "cannot read the CSV header: the input ",
         rows_.status().ok() ? "is empty" : rows_.status().message()));
   }
+  CLIENT_RETURN_IF_ERROR(CheckEncoding(row_.text, "CSV header", options_));
   if (!row_.status.ok()) {
     return absl::InvalidArgumentError(
         absl::StrCat("cannot read the CSV header: ", row_.status.message()));
@@ -344,11 +364,6 @@ absl::Status CsvInput::FindKeyColumn(const std::string& name) {
 absl::Status CsvInput::CheckJsonColumns() const {
   std::set<absl::string_view> seen;
   for (const std::string& name : std::span(columns_).first(named_columns_)) {
-    if (!client::IsUtf8(name)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "--as-json needs UTF-8, but the CSV header has the column '",
-          absl::CHexEscape(name), "'; ", kConvertToUtf8));
-    }
     if (!seen.insert(name).second) {
       return absl::InvalidArgumentError(absl::StrCat(
           "the CSV header has more than one column '", name,
@@ -419,12 +434,9 @@ InputPosition CsvInput::PositionOfRow() const {
 
 absl::StatusOr<client::ProducerRecord> CsvInput::RecordOf(
     const CsvRow& row) const {
+  CLIENT_RETURN_IF_ERROR(CheckEncoding(row.text, "row", options_));
   CLIENT_RETURN_IF_ERROR(row.status);
   CLIENT_RETURN_IF_ERROR(CheckFieldCount(row));
-  if (options_.as_json && !client::IsUtf8(row.text)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--as-json needs UTF-8, but the row is not; ", kConvertToUtf8));
-  }
   std::string key = KeyOfOptions(options_);
   if (key_column_) {
     CLIENT_ASSIGN_OR_RETURN(

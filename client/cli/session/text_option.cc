@@ -21,11 +21,10 @@ absl::StatusOr<std::string> ReadTextOption(const std::string& value) {
     return absl::InvalidArgumentError(
         absl::StrCat("file ", path, " is empty or cannot be read"));
   TextDecoder decoder;
-  std::string decoded(decoder.Decode(bytes));
-  const absl::Status status = decoder.Finish();
-  if (status.ok()) return decoded;
+  const absl::StatusOr<absl::string_view> text = decoder.DecodeAll(bytes);
+  if (text.ok()) return std::string(*text);
   return absl::InvalidArgumentError(
-      absl::StrCat("file ", path, " ", status.message()));
+      absl::StrCat("file ", path, " ", text.status().message()));
 }
 
 }  // namespace trireme::cli

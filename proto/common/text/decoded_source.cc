@@ -9,14 +9,12 @@ absl::string_view DecodedSource::Next() {
   absl::string_view text;
   while (text.empty() && !ended_) {
     const absl::string_view piece = source_();
-    if (piece.empty()) {
-      status_ = decoder_.Finish();
-    } else if (!std::exchange(begun_, true) && !PackedFormatOf(piece).empty()) {
+    if (!std::exchange(begun_, true) && !PackedFormatOf(piece).empty()) {
       status_ = absl::InvalidArgumentError(
           absl::StrCat("is compressed data (", PackedFormatOf(piece),
                        "), not text; decompress it first"));
     } else {
-      text = decoder_.Decode(piece);
+      text = decoder_.Decode(piece, /*is_last=*/piece.empty());
       status_ = decoder_.status();
     }
     ended_ = piece.empty() || !status_.ok();

@@ -1,101 +1,138 @@
 #include "proto/common/text/text_decoder.h"
 
-#include "absl/strings/str_format.h"
+#include <cerrno>
+#include <cstdint>
+#include <cstring>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "proto/common/text/text_place.h"
 #include "proto/common/text/utf8.h"
 
 namespace trireme {
 namespace {
 
-bool IsHighSurrogate(char16_t unit) { return (unit & 0xFC00) == 0xD800; }
-bool IsLowSurrogate(char16_t unit) { return (unit & 0xFC00) == 0xDC00; }
+struct ByteOrderMark {
+  absl::string_view bytes;
+  const char* encoding;
+};
+// The mark of UTF-32LE begins with that of UTF-16LE, so it comes first.
+constexpr ByteOrderMark kByteOrderMarks[] = {{"\xEF\xBB\xBF", nullptr},
+                                             {{"\xFF\xFE\0\0", 4}, "UTF-32LE"},
+                                             {{"\0\0\xFE\xFF", 4}, "UTF-32BE"},
+                                             {"\xFF\xFE", "UTF-16LE"},
+                                             {"\xFE\xFF", "UTF-16BE"}};
 
-void AppendUtf8(char32_t character, std::string* text) {
-  const auto continued = [&](int shift) {
-    return static_cast<char>(0x80 | ((character >> shift) & 0x3F));
-  };
-  if (character < 0x80) {
-    text->push_back(static_cast<char>(character));
-  } else if (character < 0x800) {
-    text->push_back(static_cast<char>(0xC0 | character >> 6));
-    text->push_back(continued(0));
-  } else if (character < 0x10000) {
-    text->push_back(static_cast<char>(0xE0 | character >> 12));
-    text->push_back(continued(6));
-    text->push_back(continued(0));
-  } else {
-    text->push_back(static_cast<char>(0xF0 | character >> 18));
-    text->push_back(continued(12));
-    text->push_back(continued(6));
-    text->push_back(continued(0));
+// The offset of the first byte that is zero or not UTF-8, or else the size.
+size_t EndOfValidText(absl::string_view text) {
+  constexpr uint64_t kOnes = 0x0101010101010101;
+  size_t at = 0;
+  while (at < text.size()) {
+    // Most text is ASCII, which is skipped eight bytes at a time.
+    if (uint64_t word = 0; at + sizeof(word) <= text.size()) {
+      std::memcpy(&word, text.data() + at, sizeof(word));
+      if (((word | (word - kOnes)) & (kOnes << 7)) == 0) {
+        at += sizeof(word);
+        continue;
+      }
+    }
+    const size_t bytes = text[at] == '\0' ? 0 : Utf8CharacterBytes(text, at);
+    if (bytes == 0) break;
+    at += bytes;
   }
+  return at;
+}
+
+absl::Status InvalidTextError(char byte, absl::string_view place) {
+  return absl::InvalidArgumentError(absl::StrCat(
+      byte == '\0' ? "has a zero byte" : "is not valid UTF-8", " at ", place,
+      "; save it as UTF-8 (\"CSV UTF-8\" in Excel), or convert it from its "
+      "encoding, as in `iconv -f ",
+      byte == '\0' ? "UTF-16LE" : "WINDOWS-1252", " -t UTF-8`"));
 }
 
 }  // namespace
 
-TextDecoder::Encoding TextDecoder::TakeMark(absl::string_view* text) {
-  if (ConsumeByteOrderMark(text)) return Encoding::kUtf8;
-  if (absl::ConsumePrefix(text, "\xFF\xFE")) return Encoding::kUtf16Le;
-  if (absl::ConsumePrefix(text, "\xFE\xFF")) return Encoding::kUtf16Be;
-  // Without a mark: a text in UTF-8 has no zeros, and one in UTF-16 nearly
-  // always begins with two characters of ASCII (RFC 4627 §3).
-  if (text->size() < 4) return Encoding::kUtf8;
-  const auto is_zero = [&](size_t at) { return (*text)[at] == '\0'; };
-  if (is_zero(0) != is_zero(1) && is_zero(0) == is_zero(2) &&
-      is_zero(1) == is_zero(3)) {
-    return is_zero(1) ? Encoding::kUtf16Le : Encoding::kUtf16Be;
-  }
-  return Encoding::kUtf8;
+absl::Status CheckText(absl::string_view text) {
+  const size_t end = EndOfValidText(text);
+  if (end == text.size()) return absl::OkStatus();
+  return InvalidTextError(text[end], absl::StrCat("byte ", end + 1));
 }
 
-absl::string_view TextDecoder::Decode(absl::string_view piece) {
-  if (encoding_ == Encoding::kUnknown) encoding_ = TakeMark(&piece);
-  if (encoding_ == Encoding::kUtf8) return piece;
-  text_.clear();
-  for (const char byte : piece) {
-    if (!half_unit_.has_value()) {
-      half_unit_ = byte;
-      continue;
-    }
-    const bool is_little = encoding_ == Encoding::kUtf16Le;
-    const auto low = static_cast<unsigned char>(is_little ? *half_unit_ : byte);
-    const auto high =
-        static_cast<unsigned char>(is_little ? byte : *half_unit_);
-    half_unit_.reset();
-    if (!status_.ok() || !AddUnit(static_cast<char16_t>(high << 8 | low))) {
-      break;
-    }
+TextDecoder::~TextDecoder() {
+  if (converter_ != nullptr) iconv_close(converter_);
+}
+
+absl::StatusOr<absl::string_view> TextDecoder::DecodeAll(
+    absl::string_view bytes) {
+  const absl::string_view text = Decode(bytes, /*is_last=*/true);
+  if (!status_.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(status_.message(), " (", PlaceIn(text, text.size()), ")"));
   }
+  const size_t end = EndOfValidText(text);
+  if (end == text.size()) return text;
+  return InvalidTextError(text[end], PlaceIn(text, end));
+}
+
+absl::string_view TextDecoder::Decode(absl::string_view piece, bool is_last) {
+  if (!held_.empty()) {
+    joined_ = absl::StrCat(held_, piece);
+    held_.clear();
+    piece = joined_;
+  }
+  if (!has_begun_) has_begun_ = ReadMark(&piece, is_last);
+  if (!has_begun_) {
+    held_ = std::string(piece);
+    return {};
+  }
+  if (!status_.ok()) return {};
+  if (encoding_ == nullptr) return piece;
+  Convert(piece, is_last);
   return text_;
 }
 
-bool TextDecoder::AddUnit(char16_t unit) {
-  if (IsLowSurrogate(unit) != (high_surrogate_ != 0)) {
-    status_ = absl::InvalidArgumentError(
-        absl::StrFormat("is not valid UTF-16: unpaired surrogate 0x%04X",
-                        high_surrogate_ != 0 ? high_surrogate_ : unit));
-    return false;
+bool TextDecoder::ReadMark(absl::string_view* bytes, bool is_last) {
+  for (const ByteOrderMark& mark : kByteOrderMarks) {
+    if (absl::ConsumePrefix(bytes, mark.bytes)) {
+      encoding_ = mark.encoding;
+      break;
+    }
+    if (!is_last && absl::StartsWith(mark.bytes, *bytes)) return false;
   }
-  if (IsHighSurrogate(unit)) {
-    high_surrogate_ = unit;
-    return true;
+  if (encoding_ == nullptr) return true;
+  converter_ = iconv_open("UTF-8", encoding_);
+  if (reinterpret_cast<intptr_t>(converter_) == -1) {
+    converter_ = nullptr;
+    status_ = absl::InvalidArgumentError(absl::StrCat(
+        "is ", encoding_, ", which iconv cannot convert on this system (",
+        std::strerror(errno), "); save it as UTF-8"));
   }
-  if (high_surrogate_ == 0) {
-    AppendUtf8(unit, &text_);
-    return true;
-  }
-  AppendUtf8(0x10000 + ((high_surrogate_ & 0x3FFu) << 10 | (unit & 0x3FFu)),
-             &text_);
-  high_surrogate_ = 0;
   return true;
 }
 
-absl::Status TextDecoder::Finish() const {
-  if (!status_.ok() || (!half_unit_.has_value() && high_surrogate_ == 0)) {
-    return status_;
+void TextDecoder::Convert(absl::string_view bytes, bool is_last) {
+  // Two bytes become at most three, and four at most four.
+  text_.resize(bytes.size() * 2);
+  if (bytes.empty()) return;
+  char* in = const_cast<char*>(bytes.data());  // iconv only reads it.
+  size_t in_left = bytes.size();
+  char* out = text_.data();
+  size_t out_left = text_.size();
+  const bool is_invalid =
+      iconv(converter_, &in, &in_left, &out, &out_left) == SIZE_MAX &&
+      errno != EINVAL;
+  text_.resize(text_.size() - out_left);
+  if (is_invalid || (is_last && in_left > 0)) {
+    status_ = absl::InvalidArgumentError(
+        absl::StrCat("is not valid ", encoding_, ": it ",
+                     is_invalid ? "has an invalid character"
+                                : "ends in the middle of a character",
+                     "; export it again"));
+    return;
   }
-  return absl::InvalidArgumentError(
-      "is not valid UTF-16: it ends in the middle of a character");
+  held_.assign(in, in_left);
 }
 
 }  // namespace trireme

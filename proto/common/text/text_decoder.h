@@ -1,49 +1,53 @@
-// TextDecoder makes UTF-8 of a text from outside: of UTF-16, as Windows and
-// spreadsheets save it, and of UTF-8 with a byte-order mark, which is no part
-// of the text. What is neither stays as it is: the bytes of an old code page do
-// not say which one it is.
+// TextDecoder turns external text into UTF-8. A byte-order mark selects UTF-8,
+// UTF-16 or UTF-32, and is removed. Without one, the text is UTF-8.
 //
-// The text may come in pieces. One owner, one thread.
+// One owner, one thread, one text. Errors are InvalidArgument, with a message
+// that continues words such as "the file".
 #ifndef TRIREME_PROTO_COMMON_TEXT_TEXT_DECODER_H_
 #define TRIREME_PROTO_COMMON_TEXT_TEXT_DECODER_H_
 
-#include <optional>
+#include <iconv.h>
+
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
 namespace trireme {
+
+// Checks that a line or a row is UTF-8 and has no zero byte. UTF-16 without a
+// mark would otherwise pass as UTF-8.
+absl::Status CheckText(absl::string_view text);
 
 class TextDecoder {
  public:
   TextDecoder() = default;
   TextDecoder(const TextDecoder&) = delete;
   TextDecoder& operator=(const TextDecoder&) = delete;
+  ~TextDecoder();
 
-  // The next piece, up to what is no UTF-16, if there is any. A part of `piece`
-  // itself where nothing is to be changed, else valid until the next call. The
-  // first one tells the encoding by its mark or its first two characters: it
-  // has these, if the text does.
-  absl::string_view Decode(absl::string_view piece);
+  // Decodes a whole text, and checks it like CheckText. The result points into
+  // `bytes` or into the decoder. An error names the line.
+  absl::StatusOr<absl::string_view> DecodeAll(absl::string_view bytes);
 
-  // About what was decoded, or, once no more pieces come, the whole text.
-  // Errors: InvalidArgument.
+  // Decodes the next piece, which may end inside a character or the mark, up to
+  // the first error. The result is valid until the next call. UTF-8 is passed
+  // on unchecked, so that the caller can reject single lines with CheckText.
+  absl::string_view Decode(absl::string_view piece, bool is_last);
   const absl::Status& status() const { return status_; }
-  absl::Status Finish() const;
 
  private:
-  enum class Encoding { kUnknown, kUtf8, kUtf16Le, kUtf16Be };
+  // Removes the mark, if any. False if more bytes are needed to decide.
+  bool ReadMark(absl::string_view* bytes, bool is_last);
+  void Convert(absl::string_view bytes, bool is_last);
 
-  // The encoding of a text that begins so; takes its byte-order mark away.
-  static Encoding TakeMark(absl::string_view* text);
-  // Appends to text_. False: `unit` is not where it may stand.
-  bool AddUnit(char16_t unit);
-
-  Encoding encoding_ = Encoding::kUnknown;  // Until the first piece.
-  std::string text_;                        // Of the last piece of UTF-16.
-  std::optional<char> half_unit_;           // The first byte of two.
-  char16_t high_surrogate_ = 0;             // The first unit of two; 0: none.
+  bool has_begun_ = false;
+  const char* encoding_ = nullptr;  // Null for UTF-8.
+  iconv_t converter_ = nullptr;
+  std::string held_;    // The start of a mark or a character.
+  std::string joined_;  // That, and the piece which followed it.
+  std::string text_;    // What the last piece was converted to.
   absl::Status status_;
 };
 

@@ -10,7 +10,6 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "proto/common/text/packed_format.h"
-#include "proto/common/text/text_place.h"
 #include "server/aws/intake/json_documents.h"
 #include "storage/base/errors.h"
 #include "storage/base/status_macros.h"
@@ -97,12 +96,13 @@ std::optional<AwsError> IntakeBody::Split() {
 }
 
 absl::Status IntakeBody::SplitText(bool is_lines) {
-  const absl::string_view text = decoder_.Decode(content_.text());
-  if (const absl::Status decoded = decoder_.Finish(); !decoded.ok()) {
+  const absl::StatusOr<absl::string_view> decoded =
+      decoder_.DecodeAll(content_.text());
+  if (!decoded.ok()) {
     return MakeError(ErrorReason::kInvalidArgument,
-                     absl::StrCat("the body ", decoded.message(), " (",
-                                  PlaceIn(text, text.size()), ")"));
+                     absl::StrCat("the body ", decoded.status().message()));
   }
+  const absl::string_view text = *decoded;
   const absl::string_view start = absl::StripLeadingAsciiWhitespace(text);
   is_batch_ = true;
   if (is_lines) {

@@ -38,7 +38,7 @@ class IntakeBody {
 
   HttpExchange& exchange_;
   const RequestContent content_;
-  TextDecoder decoder_;  // Holds the text if it was UTF-16.
+  TextDecoder decoder_;  // Holds the text if it was converted.
   std::vector<absl::string_view> records_;
   bool is_batch_ = false;
 };

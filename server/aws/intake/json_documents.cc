@@ -3,13 +3,11 @@
 #include <algorithm>
 #include <string>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "proto/common/text/json_scanner.h"
 #include "proto/common/text/line_reader.h"
 #include "proto/common/text/text_place.h"
-#include "proto/common/text/utf8.h"
 #include "rapidjson/memorystream.h"
 #include "rapidjson/reader.h"
 #include "storage/base/errors.h"
@@ -17,12 +15,9 @@
 namespace trireme {
 namespace {
 
-constexpr unsigned char kEscape = 0x1B;  // Begins a terminal's colours.
-
 // One value, without recursion, from where the stream stands.
 constexpr unsigned kOneValue = rapidjson::kParseStopWhenDoneFlag |
                                rapidjson::kParseIterativeFlag |
-                               rapidjson::kParseValidateEncodingFlag |
                                rapidjson::kParseNumbersAsStringsFlag;
 
 // How far documents were read.
@@ -86,15 +81,6 @@ bool IsOpenArray(absl::string_view text, size_t begin, size_t line_end) {
   return text[begin] == '[' && ReadDocument(text, begin).end > line_end;
 }
 
-// Not what was packed or encrypted: that has bytes of all kinds. A text in an
-// old code page is no UTF-8, but has no control characters.
-bool IsText(absl::string_view line) {
-  return IsUtf8(line) || absl::c_none_of(line, [](unsigned char c) {
-           return absl::ascii_iscntrl(c) && !absl::ascii_isspace(c) &&
-                  c != kEscape;
-         });
-}
-
 }  // namespace
 
 // The elements must be valid, and the parser that checks them also finds their
@@ -155,9 +141,6 @@ absl::StatusOr<std::vector<absl::string_view>> SplitJsonLines(
     if (begin < taken) continue;
     const size_t line_end = begin + content.size();
     if (content[0] != '{' && !IsOpenArray(text, begin, line_end)) {
-      if (!IsText(line)) {
-        return Malformed(text, {begin, "binary data", begin});
-      }
       records.push_back(line);
       continue;
     }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "proto/common/text/byte_size.h"
+#include "proto/common/text/text_decoder.h"
 #include "proto/common/text/utf8.h"
 #include "proto/common/text/whole_file.h"
 #include "server/base/config/address.h"
@@ -408,9 +409,17 @@ absl::StatusOr<NodeConfig> ParseNodeConfig(const std::string& text,
                                            absl::string_view source,
                                            bool insecure) {
   ConfigErrors errors(source);
+  TextDecoder decoder;
+  const absl::StatusOr<absl::string_view> decoded = decoder.DecodeAll(text);
+  if (!decoded.ok()) {
+    errors.Add(YAML::Mark::null_mark(),
+               absl::StrCat("the file ", decoded.status().message()));
+    return errors.ToStatus();
+  }
   // yaml-cpp throws; nothing of it gets past here.
   try {
-    ConfigSection section(LoadYamlDocument(text, &errors), "", &errors);
+    ConfigSection section(LoadYamlDocument(std::string(*decoded), &errors), "",
+                          &errors);
     NodeConfig config = ReadNodeConfig(&section, insecure);
     RETURN_IF_ERROR(errors.ToStatus());
     config.warnings = errors.warnings();

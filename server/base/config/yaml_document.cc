@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "proto/common/text/text_decoder.h"
 
 namespace trireme {
 namespace {
@@ -75,14 +74,8 @@ void RejectUnknownDirectives(const std::string& text, ConfigErrors* errors) {
 }  // namespace
 
 YAML::Node LoadYamlDocument(const std::string& text, ConfigErrors* errors) {
-  TextDecoder decoder;
   // yaml-cpp does not end a comment at a lone CR.
-  std::string lines =
-      absl::StrReplaceAll(decoder.Decode(text), {{"\r\n", "\n"}, {"\r", "\n"}});
-  if (const absl::Status decoded = decoder.Finish(); !decoded.ok()) {
-    errors->Add(YAML::Mark::null_mark(),
-                absl::StrCat("the file ", decoded.message()));
-  }
+  std::string lines = absl::StrReplaceAll(text, {{"\r\n", "\n"}, {"\r", "\n"}});
   RejectUnknownDirectives(lines, errors);
   // Without a marker at the end, a quote that is never closed would take the
   // rest of the file as its value.

@@ -28,7 +28,10 @@ absl::StatusOr<MasterKeys> MasterKeys::Parse(absl::string_view text,
   };
   MasterKeys made;
   TextDecoder decoder;
-  LineReader lines(decoder.Decode(text));
+  const absl::StatusOr<absl::string_view> decoded = decoder.DecodeAll(text);
+  if (!decoded.ok())
+    return error(absl::StrCat(": the text ", decoded.status().message()));
+  LineReader lines(*decoded);
   for (absl::string_view line; lines.Next(&line);) {
     line = absl::StripAsciiWhitespace(line);
     if (line.empty() || line[0] == '#') continue;

@@ -106,9 +106,10 @@ TEST_F(PutInputTest, ACsvRowBecomesAJsonObjectOfStrings) {
                     "--delimiter", "tab"},
                    "a,b\tid\n\"x\n\"\"\"\t007\nJos\xE9\t8\n"),
             kExitPartial);
-  EXPECT_THAT(err_,
-              HasSubstr("line 4 (spreadsheet row 3): --as-json needs UTF-8"));
-  EXPECT_THAT(err_, HasSubstr("save it from Excel as \"CSV UTF-8\""));
+  EXPECT_THAT(
+      err_,
+      HasSubstr("line 4 (spreadsheet row 3): the row is not valid UTF-8"));
+  EXPECT_THAT(err_, HasSubstr("\"CSV UTF-8\" in Excel"));
   EXPECT_THAT(Stored(), ElementsAre(R"(007={"a,b":"x\n\"","id":"007"})"));
 }
 

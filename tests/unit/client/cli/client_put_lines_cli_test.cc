@@ -68,14 +68,15 @@ TEST_F(CliTest, LinesBecomeRecordsWithTheirFieldAsKey) {
 
 TEST_F(CliTest, AKeyThatIsNotUtf8IsNotSentAndItsLineIsNamed) {
   ASSERT_EQ(Run({"stream", "create", "s", "--wait"}), kExitOk);
-  EXPECT_EQ(Run({"put", "s", "--lines", "-", "--key-field", "1"},
+  EXPECT_EQ(Run({"put", "s", "--lines", "-", "--key-field", "1", "--force"},
                 "k 1\nk\xff 2\nk 3\n"),
             kExitPartial);
   EXPECT_THAT(err_, HasSubstr("line 2: the partition key is not UTF-8: field 1 "
                               "is 'k\\xff'; convert the file"));
   EXPECT_EQ(fake_.records("s").size(), 2u);
-  // Data may be any bytes.
-  EXPECT_EQ(Run({"put", "s", "--lines", "-", "--key", "k"}, "\xff\n"), kExitOk);
+  EXPECT_EQ(
+      Run({"put", "s", "--lines", "-", "--key", "k", "--force"}, "\xff\n"),
+      kExitOk);
 }
 
 TEST_F(CliTest, LinesComeFromStandardInputToo) {
@@ -111,7 +112,6 @@ TEST_F(CliTest, LinesAreReadAsWindowsAndSpreadsheetsSaveThem) {
       {"Excel, Macintosh", "id\tname\r1\tJos\u00e9\r2\t\r"},
       {"Excel, Unicode text", "\xFF\xFE" + utf16},
       {"UTF-16, big-endian", "\xFE\xFF" + big_endian},
-      {"UTF-16 without a mark", utf16},
       {"an editor", "id\tname\n1\tJos\u00e9\n2\t\n\n\n"}};
   size_t seen = 0;
   for (const auto& [who, content] : files) {
@@ -129,9 +129,19 @@ TEST_F(CliTest, LinesAreReadAsWindowsAndSpreadsheetsSaveThem) {
   EXPECT_THAT(err_, HasSubstr("skipped 2 blank lines at the end\n"));
 }
 
-TEST_F(CliTest, LinesOfAnOldCodePageAreWrittenAsTheyAre) {
+TEST_F(CliTest, LinesThatAreNotUtf8AreWrittenOnlyWithForce) {
   MakeStream(1);
-  ASSERT_EQ(Run({"put", "s", "--lines", "-"}, "Jos\xE9;12\n"), kExitOk) << err_;
+  EXPECT_EQ(Run({"put", "s", "--lines", "-"}, "Jos\xE9;12\n"), kExitFailed);
+  EXPECT_THAT(err_, HasSubstr("line 1: the line is not valid UTF-8 at byte 4"));
+  EXPECT_THAT(err_, HasSubstr("or add --force"));
+  for (const char* option : {"--lines", "--csv", "--json"}) {
+    EXPECT_NE(Run({"put", "s", option, "-", "--key", "k"}, "1\0\n\0002\0\n\0"s),
+              kExitOk);
+    EXPECT_THAT(err_, HasSubstr("has a zero byte at byte 2")) << option;
+  }
+  ASSERT_EQ(Run({"put", "s", "--lines", "-", "--force"}, "Jos\xE9;12\n"),
+            kExitOk)
+      << err_;
   ASSERT_EQ(fake_.records("s").size(), 1u);
   EXPECT_EQ(fake_.records("s")[0].data(), "Jos\xE9;12");
   EXPECT_EQ(fake_.records("s")[0].partition_key(), "Jos\uFFFD;12");
@@ -153,7 +163,7 @@ TEST_F(CliTest, WhatIsNoTextIsNotCutIntoLines) {
   EXPECT_THAT(
       err_,
       HasSubstr(
-          "line 2: the input is not valid UTF-16: it ends in the middle of a"));
+          "line 2: the input is not valid UTF-16LE: it ends in the middle of"));
   EXPECT_EQ(fake_.records("s").size(), 1u);
 }
 

@@ -119,6 +119,11 @@ TEST(AccessKeysTest, TakeTenThousandAndNoMore) {
             "keys.txt:10001: too many access keys; the limit is 10000");
 }
 
+TEST(AccessKeysTest, AFileThatIsCutInsideACharacterIsRejected) {
+  EXPECT_THAT(Refusal("\xFF\xFE#"),
+              HasSubstr("keys.txt: the file is not valid UTF-16LE"));
+}
+
 TEST(AccessKeysTest, NeverShowASecret) {
   const std::string secret = "TOP/SECRET+SECRET";
   for (const std::string& text :

@@ -73,7 +73,7 @@ TEST(LineReaderTest, DecodesWhatComesInPieces) {
   const std::string utf16 =
       "\xFF\xFE"
       "a\0\r\0\n\0\x0A\x01\n\0"s;
-  for (size_t piece_bytes = 2; piece_bytes <= utf16.size(); ++piece_bytes) {
+  for (size_t piece_bytes = 1; piece_bytes <= utf16.size(); ++piece_bytes) {
     LineReader reader(PiecesOf(utf16, piece_bytes));
     EXPECT_THAT(LinesOf(reader), ElementsAre("a", "\u010A")) << piece_bytes;
   }
@@ -86,8 +86,9 @@ TEST(LineReaderTest, EndsAtTheLineThatIsNoText) {
   LineReader reader(PiecesOf(utf16, 4));
   EXPECT_THAT(LinesOf(reader), ElementsAre("a"));
   EXPECT_EQ(reader.number(), 3u);
-  EXPECT_EQ(reader.status().message(),
-            "is not valid UTF-16: unpaired surrogate 0xDC00");
+  EXPECT_EQ(
+      reader.status().message(),
+      "is not valid UTF-16LE: it has an invalid character; export it again");
 }
 
 TEST(LineReaderTest, CutsNothingThatIsPacked) {

@@ -79,21 +79,12 @@ TEST(SplitJsonLinesTest, PiecesOfADocumentAreNoRecords) {
               HasSubstr("invalid array at line 2, byte 1"));
 }
 
-TEST(SplitJsonLinesTest, BytesThatAreNoTextAreNotCut) {
-  EXPECT_THAT(
-      std::string(SplitJsonLines("a\nb\x01\x02\xFF\n").status().message()),
-      HasSubstr("binary data at line 2, byte 1"));
-  // An old code page, and a terminal's colours.
-  EXPECT_THAT(*SplitJsonLines("Jos\xE9\n\x1B[31mred\x1B[0m\xE9"),
-              ElementsAre("Jos\xE9", "\x1B[31mred\x1B[0m\xE9"));
-}
-
 TEST(SplitJsonArrayTest, GivesElementsAsTheyStand) {
   EXPECT_THAT(*SplitJsonArray(" [1 , {\"a\":[2]},\"]\" ] "),
               ElementsAre("1", "{\"a\":[2]}", "\"]\""));
   EXPECT_THAT(*SplitJsonArray("[]"), ElementsAre());
   for (const absl::string_view text :
-       {"", "{}", "[", "[1", "[1,]", "[1 2]", "[1]x", "[,1]", "[\"\xff\"]"}) {
+       {"", "{}", "[", "[1", "[1,]", "[1 2]", "[1]x", "[,1]"}) {
     EXPECT_FALSE(SplitJsonArray(text).ok()) << text;
   }
   const std::string deep = absl::StrCat("[", std::string(1'000'000, '['));

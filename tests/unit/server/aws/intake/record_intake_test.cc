@@ -188,8 +188,25 @@ TEST_F(RecordIntakeTest, Utf16BecomesUtf8) {
                                           "application/x-ndjson"));
   EXPECT_EQ(status, 400);
   EXPECT_EQ(answer["message"],
-            "the body is not valid UTF-16: it ends in the middle of a "
-            "character (line 2, byte 1)");
+            "the body is not valid UTF-16LE: it ends in the middle of a "
+            "character; export it again (line 2, byte 1)");
+}
+
+TEST_F(RecordIntakeTest, JsonAndLinesMustBeText) {
+  node_.CreateActive("s", 1);
+  for (const std::string type : {"application/json", "application/x-ndjson"}) {
+    for (const std::string& body : {"[\n\"\xFF\"]"s, "{}\nb\0\x02"s}) {
+      const auto [status, answer] =
+          Take(Post("/streams/s/records", body, type));
+      EXPECT_EQ(status, 400);
+      EXPECT_TRUE(absl::StrContains(answer["message"].get<std::string>(),
+                                    "at line 2, byte 2; save it as UTF-8"))
+          << answer;
+    }
+  }
+  const std::string colored = "\x1B[31mred\x1B[0m";
+  Take(Post("/streams/s/records", colored, "application/x-ndjson"));
+  EXPECT_THAT(Records().data, ElementsAre(colored));
 }
 
 TEST_F(RecordIntakeTest, WhatIsPackedIsUnpacked) {
