@@ -67,7 +67,7 @@ absl::Status CheckEncoding(absl::string_view text, absl::string_view what,
                            const PutOptions& options) {
   const bool is_json = options.as_json || options.key_json.has_value();
   if (options.force && !is_json) return absl::OkStatus();
-  const absl::Status checked = CheckText(text);
+  const absl::Status checked = ValidateText(text);
   if (checked.ok()) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("the ", what, " ", checked.message(),
@@ -255,7 +255,7 @@ std::optional<InputRecord> JsonInput::Next() {
     key = absl::InvalidArgumentError("the value is not valid JSON");
   if (!key.ok()) {
     // The parser has checked the encoding, but does not name it as the cause.
-    if (const absl::Status text = CheckText(value); !text.ok())
+    if (const absl::Status text = ValidateText(value); !text.ok())
       key = absl::InvalidArgumentError(
           absl::StrCat("the value ", text.message()));
     return InputRecord{{values_.line()}, key.status()};

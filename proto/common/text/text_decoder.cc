@@ -54,7 +54,7 @@ absl::Status InvalidTextError(char byte, absl::string_view place) {
 
 }  // namespace
 
-absl::Status CheckText(absl::string_view text) {
+absl::Status ValidateText(absl::string_view text) {
   const size_t end = EndOfValidText(text);
   if (end == text.size()) return absl::OkStatus();
   return InvalidTextError(text[end], absl::StrCat("byte ", end + 1));

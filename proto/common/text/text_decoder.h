@@ -18,7 +18,7 @@ namespace trireme {
 
 // Checks that a line or a row is UTF-8 and has no zero byte. UTF-16 without a
 // mark would otherwise pass as UTF-8.
-absl::Status CheckText(absl::string_view text);
+absl::Status ValidateText(absl::string_view text);
 
 class TextDecoder {
  public:
@@ -27,13 +27,13 @@ class TextDecoder {
   TextDecoder& operator=(const TextDecoder&) = delete;
   ~TextDecoder();
 
-  // Decodes a whole text, and checks it like CheckText. The result points into
-  // `bytes` or into the decoder. An error names the line.
+  // Decodes a whole text, and checks it like ValidateText. The result points
+  // into `bytes` or into the decoder. An error names the line.
   absl::StatusOr<absl::string_view> DecodeAll(absl::string_view bytes);
 
   // Decodes the next piece, which may end inside a character or the mark, up to
   // the first error. The result is valid until the next call. UTF-8 is passed
-  // on unchecked, so that the caller can reject single lines with CheckText.
+  // on unchecked, so that the caller can reject single lines with ValidateText.
   absl::string_view Decode(absl::string_view piece, bool is_last);
   const absl::Status& status() const { return status_; }
 

@@ -152,7 +152,7 @@ struct StreamLifecycle::Round {
   absl::Status failure;                // The first.
   std::map<GroupId, LogIndex> opened;  // Where its shards there were.
   ShardEnds ends;
-  ShardSet with_producers;   // Of those that have an end.
+  ShardSet with_producers;  // Of those that have an end.
   bool has_level_4 = false;  // Older nodes would ignore its fields of ShardEnd.
 
   absl::Status TakeReply(GroupId group, const v1::Command& command,

@@ -157,8 +157,8 @@ class Subscription : public TailWaiter,
   std::optional<ShardPosition> position_;
   std::optional<Following> following_;  // While there is a position.
   std::shared_ptr<void> followed_;      // See ShardReader::Follow.
-  absl::Duration ends_at_;              // Monotonic.
-  std::optional<Rate> rate_;            // None: no limit.
+  absl::Duration ends_at_;    // Monotonic.
+  std::optional<Rate> rate_;  // None: no limit.
   TokenBucket pushed_;
   absl::Duration last_sent_at_;
   bool sent_any_ = false;
@@ -174,9 +174,9 @@ class Subscription : public TailWaiter,
   std::optional<absl::Duration> lags_since_;
   uint64_t placement_version_ = 0;  // When `followed_` was made.
   bool reads_unconfirmed_ = false;  // Replicas::IsUnconfirmed before the read.
-  bool reading_ = false;            // From the shard log, on the pool.
-  bool waiting_ = false;            // Registered with the tails.
-  ShardKey awaited_;                // For this, then.
+  bool reading_ = false;   // From the shard log, on the pool.
+  bool waiting_ = false;   // Registered with the tails.
+  ShardKey awaited_;       // For this, then.
   // The last record of a closed shard may be applied here before the meta
   // group's replica knows its children, or where it has moved.
   Backoff catch_up_backoff_{absl::Milliseconds(2), absl::Milliseconds(100)};

@@ -60,7 +60,7 @@ TEST(TextDecoderTest, WithoutAMarkNothingIsGuessed) {
       testing::StartsWith("is not valid UTF-8 at line 2, byte 4; save"));
   EXPECT_THAT(Decoded("{\0\"\0a\0\"\0:\0"s),
               testing::StartsWith("has a zero byte at line 1, byte 2; save"));
-  EXPECT_THAT(std::string(CheckText("\u00E9 and more\xC3").message()),
+  EXPECT_THAT(std::string(ValidateText("\u00E9 and more\xC3").message()),
               testing::StartsWith("is not valid UTF-8 at byte 12;"));
 }
 
