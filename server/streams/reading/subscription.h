@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "proto/common/backoff.h"
 #include "replication/replicas.h"
 #include "server/base/api/api.h"
 #include "server/base/api/rate_limits.h"
@@ -176,7 +177,9 @@ class Subscription : public TailWaiter,
   bool reading_ = false;   // From the shard log, on the pool.
   bool waiting_ = false;   // Registered with the tails.
   ShardKey awaited_;       // For this, then.
-  absl::Duration children_retry_;  // The last one; zero: none.
+  // The last record of a closed shard may be applied here before the meta
+  // group's replica knows its children, or where it has moved.
+  Backoff catch_up_backoff_{absl::Milliseconds(2), absl::Milliseconds(100)};
   bool retrying_ = false;  // The timer of StepAgainAfter is set.
   bool closing_ = false;   // The last event is on its way.
   bool abandoned_ = false;
