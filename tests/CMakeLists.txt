@@ -58,6 +58,6 @@ if(TRIREME_ALL_TESTS)
     PATH=path_list_prepend:${CMAKE_BINARY_DIR}/compat/prometheus/usr/bin)
 endif()
 
-# Only tests/compat runs it, but every build compiles it, so that it is linted.
+# The C++ library, for tests/compat and the checked load of tests/production.
 add_executable(library_driver compat/libraries/driver.cc)
 target_link_libraries(library_driver PRIVATE trireme_client trireme_warnings)

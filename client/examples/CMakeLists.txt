@@ -1,5 +1,5 @@
-# Worked examples (README.md): programs that users copy from. tests/cluster
-# runs them.
+# Worked examples (README.md): programs that users copy from.
+# tests/production/examples_test.py runs them.
 add_library(trireme_example_setup STATIC setup.cc)
 target_link_libraries(trireme_example_setup
   PUBLIC trireme_client nlohmann_json::nlohmann_json PkgConfig::CLI11

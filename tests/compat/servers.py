@@ -365,126 +365,28 @@ class Production:
         self.cluster.close()
 
 
-class TwoCells:
-    """Six processes: three form the cluster, three more come to it.
+class TwoCells(Production):
+    """Six nodes without a delay between them, which accept the key in KEYS.
 
-    The endpoint and the console are a node's of the first cell; TLS is spoken
-    by one of the second.
+    The endpoint and the console are on a node of the first cell, without TLS. The
+    endpoint with TLS is on a node of the second.
     """
 
-    NODES = 6
-    GROUPS = 8  # A cell.
-
-    def __init__(self, triremed, folder):
-        ports = free_ports(4 * self.NODES)
-        self.grpc, self.peers, self.kinesis, self.operations = (
-            ports[i * self.NODES : (i + 1) * self.NODES] for i in range(4)
-        )
-        self.endpoint = "http://127.0.0.1:%d" % self.kinesis[0]
-        self.tls = "https://127.0.0.1:%d" % self.kinesis[-1]
-        self.console = "http://127.0.0.1:%d" % self.operations[0]
-        self.folder, self.keys = folder, write_keys(folder)
-        self.master_keys = os.path.join(folder, "master-keys")
-        with open(self.master_keys, "wb") as file:
-            file.write(base64.b64encode(b"k" * 32))
-        os.chmod(self.master_keys, 0o600)
-        self.certificate = self.make_certificate()
-        self.processes = [
-            Process(
-                triremed,
-                folder,
-                "node-%d" % (node + 1),
-                ["--config", self.configure(node)],
-            )
-            for node in range(self.NODES)
-        ]
-
-    def make_certificate(self):
-        certificate = {
-            name: os.path.join(self.folder, "tls." + name)
-            for name in ("key", "certificate")
+    def __init__(self, triremed):
+        cluster = self.cluster = Cluster(os.path.dirname(triremed), round_trip_ms=0)
+        with cluster.access_keys.open("a") as keys:
+            print(KEYS["AWS_ACCESS_KEY_ID"], KEYS["AWS_SECRET_ACCESS_KEY"], file=keys)
+        first = cluster.nodes[0]
+        first.settings = {
+            "kinesis": {"listen": first.kinesis_address},
+            "operations": {"listen": first.operations_address},
         }
-        subprocess.run(
-            [
-                "openssl",
-                "req",
-                "-x509",
-                "-newkey",
-                "rsa:2048",
-                "-nodes",
-                "-days",
-                "2",
-                "-subj",
-                "/CN=localhost",
-                "-addext",
-                "subjectAltName=IP:127.0.0.1",
-                "-keyout",
-                certificate["key"],
-                "-out",
-                certificate["certificate"],
-            ],
-            check=True,
-            stderr=subprocess.DEVNULL,
-        )
-        return certificate
-
-    def configure(self, node):
-        def at(ports, of=node):
-            return "127.0.0.1:%d" % ports[of]
-
-        config = {
-            "cluster": "compat",
-            "node": node + 1,
-            "zone": "zone-%s" % "abc"[node % 3],
-            "data_dir": os.path.join(self.folder, "node-%d" % (node + 1)),
-            "listen": at(self.grpc),
-            "peer_listen": at(self.peers),
-            "access_keys": self.keys,
-            "master_keys": self.master_keys,
-            "iterator_secret": "of-the-test",
-            "kinesis": {"listen": at(self.kinesis)},
-            "operations": {"listen": at(self.operations)},
-        }
-        if node == self.NODES - 1:
-            config["kinesis"]["tls"] = self.certificate
-        if node < 3:
-            config["peers"] = [
-                {
-                    "id": peer + 1,
-                    "zone": "zone-%s" % "abc"[peer],
-                    "address": at(self.peers, peer),
-                }
-                for peer in range(3)
-                if peer != node
-            ]
-        else:
-            config["join"] = at(self.peers, 0)
-        path = os.path.join(self.folder, "node-%d.yaml" % (node + 1))
-        with open(path, "w") as file:
-            json.dump(config, file)  # YAML as well.
-        return path
-
-    def takes_nodes_in(self):
-        try:
-            call(self.console, "Cluster/AddCell", {})
-            return True
-        except urllib.error.URLError:
-            return False  # They are not up yet, or have not asked.
-
-    def is_whole(self):
-        status = call(self.console, "Cluster/GetClusterStatus", {})
-        led = [group for group in status["groups"] if group["leader"]]
-        return (
-            len(status["nodes"]) == self.NODES
-            and all(node["health"] == "HEALTHY" for node in status["nodes"])
-            and len(led) == 1 + 2 * self.GROUPS
-        )
+        self.endpoint = "http://" + first.kinesis_address
+        self.console = "http://" + first.operations_address
 
     def wait_until_ready(self):
-        wait_until("taking three nodes in", self.takes_nodes_in, self.processes)
-        wait_until("the second cell's start", self.is_whole, self.processes)
-        wait_until(
-            "the Kinesis endpoint's first answer",
-            lambda: kinesis_answers(self.kinesis[0]),
-            self.processes,
-        )
+        self.cluster.start()
+        self.tls = "https://" + self.cluster.add_cell(groups=8)[-1].kinesis_address
+
+    def client_environment(self):
+        return {}

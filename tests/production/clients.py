@@ -91,6 +91,9 @@ class Key:
 class CallError(AssertionError):
     """The message begins with the exit code, or the name of the status or error."""
 
+    reason = ""  # That of gRPC's ErrorInfo.
+    has_retry_delay = False
+
 
 class HttpsConnection(http.client.HTTPSConnection):
     is_between_calls = True
@@ -120,10 +123,10 @@ class HttpsConnection(http.client.HTTPSConnection):
 class RpcConnection:
     """A process of rpc_call, which makes one gRPC call after another."""
 
-    def __init__(self, cluster, address):
+    def __init__(self, cluster, address, *seconds):
         program = cluster.bin / "rpc_call"
         self.process = subprocess.Popen(
-            [program, surface.PROTO_DIRECTORY, address, cluster.authority],
+            [program, surface.PROTO_DIRECTORY, address, cluster.authority, *seconds],
             text=True,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -176,13 +179,18 @@ class Stream:
             return json.loads(line)
         self.is_receiving = False
         self.end_requests()
-        code, _, message = self.connection.read().partition(" ")
+        code, *texts = self.connection.read().split(" ")
+        message, details = map(base64.b64decode, [*texts, "", ""][:2])
         name = STATUS_NAMES.split()[int(code)]
         # A channel that could not connect would fail the next call, too.
-        self.connection.is_between_calls = name != "UNAVAILABLE"
-        if name != "OK":
-            raise CallError(f"{name}: {base64.b64decode(message).decode()}")
-        raise StopIteration
+        self.connection.is_between_calls = name != "UNAVAILABLE" or bool(details)
+        if name == "OK":
+            raise StopIteration
+        error = CallError(f"{name}: {message.decode()}")
+        if found := re.search(rb"(?s)ErrorInfo\x12..?\n.([A-Za-z]+)", details):
+            error.reason = found[1].decode()
+        error.has_retry_delay = b"RetryInfo" in details
+        raise error
 
 
 class Client:
@@ -194,6 +202,9 @@ class Client:
         self.name = name
         self.program = cluster.bin / "trireme"
         self.node = None
+        self.fallbacks = ()  # Further nodes for the command line.
+        self.output = "json"
+        self.rpc_seconds = ()  # It may have a timeout for rpc_call.
         self.token = None  # For gRPC, in place of the key.
         self.calls = 0
         self.http_seconds = 30
@@ -201,9 +212,9 @@ class Client:
         # The commands and RPCs that have succeeded. Its copies share the set.
         self.used = set()
 
-    def through(self, node):
+    def through(self, node, *fallbacks):
         client = copy.copy(self)
-        client.node = node
+        client.node, client.fallbacks = node, fallbacks
         return client
 
     def reusing_connections(self):
@@ -229,14 +240,17 @@ class Client:
             environment["AWS_ACCESS_KEY_ID"] = self.key.id
             environment["AWS_SECRET_ACCESS_KEY"] = self.key.secret
             environment["AWS_SESSION_TOKEN"] = self.key.session_token
-        return environment
+        return environment | self.cluster.variables
 
     def connection_flags(self, timeout):
+        has_tls = self.cluster.settings.get("tls", True)
+        scheme = "https://" if has_tls else ""
+        nodes = self.next_node(), *self.fallbacks
         return [
-            *("--endpoint", f"https://{self.next_node().address}"),
-            *("--tls-ca", self.cluster.authority),
+            *("--endpoint", ",".join(scheme + node.address for node in nodes)),
+            *(("--tls-ca", self.cluster.authority) if has_tls else ()),
             *("--timeout", timeout),
-            *("--output", "json"),
+            *("--output", self.output),
         ]
 
     @contextlib.contextmanager
@@ -290,9 +304,9 @@ class Client:
         output = self.text(command, *arguments, **options)
         return [json.loads(line) for line in output.splitlines()]
 
-    def background(self, command, *arguments, **options):
+    def background(self, command, *arguments, timeout="30s", **options):
         """A context manager for a command that runs until it is stopped."""
-        flags = self.connection_flags("30s")
+        flags = self.connection_flags(timeout)
         self.used.add(command)
         words = [self.program, *flags, *command.split(), *arguments]
         # Other commands end by themselves, and start faster without this hook.
@@ -302,7 +316,9 @@ class Client:
     def stream(self, method, **first_request):
         address = self.next_node().address
         token = self.token or (self.key.token() if self.key else "")
-        connect = functools.partial(RpcConnection, self.cluster, address)
+        connect = functools.partial(
+            RpcConnection, self.cluster, address, *self.rpc_seconds
+        )
         with self.connections.use(address, connect) as connection:
             stream = Stream(connection, method, token, lambda: self.used.add(method))
             stream.send(**first_request)

@@ -247,6 +247,12 @@ class CheckConfigTest(ProductionTest):
         (self.scratch / "keys").write_text("ROOT ${ROOT_SECRET}\n")
         good = self.node.configuration() | {"data_dir": "new"}
         texts = {
+            "listne": json.dumps(good | {"listne": "127.0.0.1:1"}),
+            "node must be": json.dumps(good | {"node": "first"}),
+            "without TLS": json.dumps(
+                {k: v for k, v in good.items() if k != "tls"} | {"listen": "0.0.0.0:1"}
+            ),
+            "peers": json.dumps(good | {"peers": good["peers"][:1]}),
             "a second YAML document": f"{json.dumps(good)}\n---\ninsecure: false\n",
             "access_keys must not be empty": json.dumps(good | {"access_keys": ""}),
             "master_keys must not be empty": json.dumps(good | {"master_keys": ""}),
@@ -258,6 +264,13 @@ class CheckConfigTest(ProductionTest):
                 done = check(text, cwd=self.scratch, flags=flags)
                 self.assertEqual(done.returncode, 1, done.stderr)
                 self.assertIn(error, done.stderr)
+                if "keys:1" not in error:
+                    self.assertIn(done.args[2], done.stderr)
+                    self.assertFalse((self.scratch / "new").exists())
+        missing = [TRIREMED, "--config", self.scratch / "none.yaml"]
+        done = subprocess.run(missing, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("none.yaml", done.stderr)
 
     def test_key_files_must_load(self):
         (self.scratch / "garbage").write_text("garbage\n")

@@ -17,11 +17,11 @@ import tempfile
 
 from clients import Client, Key
 from connections import Connections
-from processes import die_with_parent, free_port, wait_for
+from processes import SLOWDOWN, die_with_parent, free_port, wait_for
 
 ROUND_TRIP_MS = 4
 FOUNDERS = 3
-STOP_SECONDS = 30
+STOP_SECONDS = 30 * SLOWDOWN
 IDLE_SECONDS = 60
 LOG_TAIL_BYTES = 6000
 
@@ -52,6 +52,7 @@ def new_master_key():
 
 class Node:
     host = "127.0.0.1"  # For clients.
+    launcher = ()  # A command that runs the program.
 
     def __init__(self, cluster, number):
         self.cluster = cluster
@@ -65,15 +66,20 @@ class Node:
         self.kinesis_address = f"127.0.0.1:{free_port()}"
         self.operations_address = f"127.0.0.1:{free_port()}"
         self.joins = number > FOUNDERS
+        self.settings = {}  # They replace the cluster's.
         self.process = None
         self.move()
 
     def move(self):
         """Takes a new address for peers, from the next start on."""
-        self.peer_port = free_port()
+        port = self.peer_port = free_port()
         # Each certificate names another host, as on real machines.
         host = f"127.0.1.{self.number}"
-        self.peer_address, self.proxy = self.cluster.start_proxy(self.peer_port, host)
+        if self.cluster.round_trip_ms:
+            self.peer_listen = f"127.0.0.1:{port}"
+            self.peer_address, self.proxy = self.cluster.start_proxy(port, host)
+        else:
+            self.peer_listen = self.peer_address = f"{host}:{port}"
 
     def configuration(self):
         cluster = self.cluster
@@ -90,7 +96,7 @@ class Node:
             "zone": self.zone,
             "data_dir": str(self.data),
             "listen": self.address,
-            "peer_listen": f"127.0.0.1:{self.peer_port}",
+            "peer_listen": self.peer_listen,
             "peer_advertise": self.peer_address,
             "tls": tls,
             "peer_tls": {**tls, "ca": str(cluster.authority)},
@@ -112,6 +118,7 @@ class Node:
                 {"id": peer.number, "zone": peer.zone, "address": peer.peer_address}
                 for peer in peers
             ]
+        configuration |= self.settings
         return {key: value for key, value in configuration.items() if value is not None}
 
     def start(self, *flags):
@@ -119,8 +126,10 @@ class Node:
         path = self.data.with_suffix(".yaml")
         path.write_text(json.dumps(self.configuration()))  # JSON is YAML, too.
         with self.log.open("ab") as log:
+            self.log_start = log.tell()
             self.process = subprocess.Popen(
-                [self.program, "--config", path, *flags],
+                [*self.launcher, self.program, "--config", path, *flags],
+                env=os.environ | self.cluster.variables,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
@@ -153,15 +162,28 @@ class Node:
     def wipe(self):
         shutil.rmtree(self.data)
 
+    def output(self):
+        """What its newest process has logged."""
+        return self.log.read_bytes()[self.log_start :].decode(errors="replace")
+
+    def wait_for_log(self, text):
+        wait_for(f"{self.name} to log '{text}'", lambda: text in self.output())
+
+    def peak_memory_bytes(self):
+        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(status.split("VmHWM:")[1].split()[0]) << 10
+
 
 class Cluster:
     idle_seconds = IDLE_SECONDS
+    node_type = Node
 
     def __init__(self, binaries, round_trip_ms=ROUND_TRIP_MS):
         self.bin = pathlib.Path(binaries).resolve()
         self.round_trip_ms = round_trip_ms
         # They replace keys of the configuration; None removes one.
         self.settings = {}
+        self.variables = {}  # For the environment of nodes and commands.
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="trireme-production-"))
         self.certificates = self.directory / "certificates"
         self.authority = self.certificates / "ca.crt"
@@ -185,7 +207,7 @@ class Cluster:
             self.add_node()
 
     def add_node(self):
-        node = Node(self, len(self.nodes) + 1)
+        node = self.node_type(self, len(self.nodes) + 1)
         self.certify(node)
         self.nodes.append(node)
         return node
@@ -226,6 +248,17 @@ class Cluster:
         for node in self.nodes:
             node.start(*flags)
         self.wait_until_healthy()
+
+    def add_cell(self, groups):
+        """Returns its three nodes."""
+        nodes = [self.add_node() for _ in range(3)]
+        for node in nodes:
+            node.start()
+        add = "cluster add-cell", "--groups", groups
+        client = self.root.through(self.running()[0])
+        wait_for("a second cell", lambda: not client.attempt(*add).returncode)
+        self.wait_until_healthy()
+        return nodes
 
     def wait_until_healthy(self):
         for node in self.running():

@@ -150,8 +150,12 @@ class LoneNodeTest(ProductionTest):
             self.assertEqual(
                 root.https(node.operations_address, "GET", path)[0], status
             )
-        with self.assertRaisesRegex(CallError, "UNAVAILABLE: this node is starting"):
+        with self.assertRaisesRegex(
+            CallError, "UNAVAILABLE: this node is starting"
+        ) as caught:
             root.rpc("Cluster/GetClusterStatus")
+        self.assertEqual(caught.exception.reason, "NodeStarting")
+        self.assertTrue(caught.exception.has_retry_delay)
         self.assertFalse(held.done())
         with self.assertRaisesRegex(CallError, "ServiceUnavailable.*is starting"):
             held.result()

@@ -1,8 +1,10 @@
-"""A MinIO server with one bucket, for the torture test and the benchmarks."""
+"""A MinIO server with one bucket, for tests and benchmarks."""
 
+import contextlib
+import http.client
 import os
+import pathlib
 import shutil
-import socket
 import subprocess
 
 from processes import die_with_parent, wait_for
@@ -11,10 +13,14 @@ KEY_ID, SECRET = "trireme", "only-for-this-test"
 BUCKET = "records"
 
 
+def find_minio(binaries):
+    installed = pathlib.Path(binaries).resolve().parent / "compat/minio/bin"
+    return shutil.which("minio", path=f"{os.environ['PATH']}:{installed}")
+
+
 class Minio:
     def __init__(self, cluster, address):
-        installed = cluster.bin.parent / "compat/minio/bin"
-        self.program = shutil.which("minio", path=f"{os.environ['PATH']}:{installed}")
+        self.program = find_minio(cluster.bin)
         if not self.program:
             raise RuntimeError("there is no minio; tests/compat/install brings one")
         self.address = address
@@ -39,12 +45,23 @@ class Minio:
                 stderr=log,
                 preexec_fn=die_with_parent,
             )
-        wait_for("MinIO to listen", self.is_listening)
+        wait_for("MinIO to serve", self.is_serving)
 
-    def is_listening(self):
-        host, port = self.address.split(":")
-        with socket.socket() as connection:
-            return connection.connect_ex((host, int(port))) == 0
+    def is_serving(self):
+        """It listens before it has loaded its buckets, and responds with 503 then."""
+        with contextlib.closing(http.client.HTTPConnection(self.address)) as connection:
+
+            def status(path):
+                connection.request("HEAD", path)
+                with connection.getresponse() as response:
+                    return response.status
+
+            with contextlib.suppress(ConnectionError):
+                return (
+                    status("/minio/health/cluster") == 200
+                    and status(f"/{BUCKET}") < 500
+                )
+        return False
 
     def kill(self):
         self.process.kill()

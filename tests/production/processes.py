@@ -1,18 +1,34 @@
 """Ports and child processes for tests that run concurrently."""
 
 import ctypes
+import os
 import random
 import signal
 import socket
+import subprocess
+import sys
 import time
 
 PR_SET_PDEATHSIG = 1
+CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
+# Sanitizer builds wait longer.
+SLOWDOWN = int(os.environ.get("TRIREME_SLOWDOWN", "1"))
 _libc = ctypes.CDLL(None)
 _reservations = []
 
 
 def die_with_parent():
     _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+
+
+def enter_own_namespaces():
+    """The process gets mounts of its own, and a network with only loopback."""
+    if _libc.unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
+        print("This test is skipped: it needs root, for namespaces and mounts")
+        sys.exit(77)
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
 def free_port():
@@ -39,7 +55,7 @@ def wait_for(what, condition, seconds=60):
     start = time.monotonic()
     while not (value := condition()):
         waited = time.monotonic() - start
-        if waited > seconds:
+        if waited > seconds * SLOWDOWN:
             raise TimeoutError(f"waited {seconds} s for {what}")
         # Most conditions start a process, so a long wait polls less often.
         time.sleep(min(0.05 + waited / 8, 0.5))

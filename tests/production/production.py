@@ -174,15 +174,7 @@ class ProductionTest(unittest.TestCase):
 
     def add_cell(self):
         """Adds three nodes with the groups 9 and 10, and returns the nodes."""
-        nodes = [self.cluster.add_node() for _ in range(3)]
-        for node in nodes:
-            node.start()
-        wait_for(
-            "a second cell",
-            lambda: not self.root.attempt("cluster add-cell", "--groups", 2).returncode,
-        )
-        self.cluster.wait_until_healthy()
-        return nodes
+        return self.cluster.add_cell(groups=2)
 
     def move_shard(self, stream, index, group=None):
         """By default it moves to the next of the first eight groups."""

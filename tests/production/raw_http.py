@@ -111,16 +111,20 @@ def hpack_literal(text):
 
 
 class Http2(Connection):
-    """It makes one call at a time, whose body must fit the first window of a stream."""
+    """It waits for one call at a time, and never extends a call's window."""
 
     PROTOCOL = "h2"
+
+    def __init__(self, *arguments, window_bytes=WINDOW_BYTES):
+        super().__init__(*arguments)
+        self.window_bytes = window_bytes
 
     def connect(self):
         super().connect()
         self.stream = -1
-        self.window = FIRST_WINDOW_BYTES
+        self.window = self.first_window = FIRST_WINDOW_BYTES
         # Without a table, gRPC's status can be found without decoding the headers.
-        settings = (HEADER_TABLE_SIZE, 0, INITIAL_WINDOW_SIZE, WINDOW_BYTES)
+        settings = (HEADER_TABLE_SIZE, 0, INITIAL_WINDOW_SIZE, self.window_bytes)
         self.socket.sendall(
             b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
             + frame(SETTINGS, 0, 0, struct.pack(">HIHI", *settings))
@@ -137,31 +141,53 @@ class Http2(Connection):
             self.socket.sendall(frame(kind, ACK, 0, payload if kind == PING else b""))
         if kind == WINDOW_UPDATE and stream == 0:
             self.window += int.from_bytes(payload, "big")
+        if kind == WINDOW_UPDATE and stream == self.stream:
+            self.credit += int.from_bytes(payload, "big")
+        if kind == SETTINGS:
+            settings = dict(struct.iter_unpack(">HI", payload))
+            self.first_window = settings.get(INITIAL_WINDOW_SIZE, self.first_window)
         return kind, flags, stream, payload
 
-    def exchange(self, headers, body):
-        if self.window < len(body):
-            self.close()
-            self.connect()
+    def request(self, headers, body):
+        """It stops sending, and returns the frame, if the server responds early."""
         self.stream += 2
-        self.window -= len(body)
+        self.credit = 0  # What the call may send beyond its first window.
         fields = {":scheme": "https", ":authority": headers["host"], **headers}
         del fields["host"]
         block = b"".join(
             b"\0" + hpack_literal(name) + hpack_literal(fields[name])
             for name in sorted(fields, key=lambda name: not name.startswith(":"))
         )
-        request = [
-            *frames(HEADERS, CONTINUATION, END_HEADERS, self.stream, block),
-            *frames(DATA, DATA, END_STREAM, self.stream, body),
-        ]
-        self.socket.sendall(b"".join(request))
-        return self.response(is_endless=ENDLESS.search(headers[":path"]))
+        self.socket.sendall(
+            b"".join(frames(HEADERS, CONTINUATION, END_HEADERS, self.stream, block))
+        )
+        rest = memoryview(body)
+        while True:
+            size = min(
+                len(rest), FRAME_BYTES, self.window, self.first_window + self.credit
+            )
+            if size > 0 or not rest:
+                size = max(size, 0)
+                piece, rest = rest[:size], rest[size:]
+                self.window -= size
+                self.credit -= size
+                self.socket.sendall(
+                    frame(DATA, 0 if rest else END_STREAM, self.stream, piece)
+                )
+                if not rest:
+                    return None
+            elif (early := self.receive())[0] != WINDOW_UPDATE and early[
+                2
+            ] == self.stream:
+                return early
 
-    def response(self, is_endless):
+    def exchange(self, headers, body):
+        early = self.request(headers, body)
+        is_endless = ENDLESS.search(headers[":path"])
         response = Response()
         while True:
-            kind, flags, stream, payload = self.receive()
+            kind, flags, stream, payload = early or self.receive()
+            early = None
             if stream != self.stream:
                 continue
             if kind == HEADERS:

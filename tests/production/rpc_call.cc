@@ -1,11 +1,11 @@
 // rpc_call makes gRPC calls over TLS, knowing only the .proto files:
 //
-//   rpc_call PROTO_DIRECTORY ADDRESS CA_FILE
+//   rpc_call PROTO_DIRECTORY ADDRESS CA_FILE [TIMEOUT_SECONDS]
 //
 // The input of each call is a line "PROTO_FILE METHOD [BEARER_TOKEN]", one line
 // for each request in protobuf's JSON, and an empty line. Its output is one
 // line of JSON for each response, an empty line, and a line with the status
-// code and the error message in Base64.
+// code, and with the error's message and its details in Base64.
 #include <google/protobuf/compiler/importer.h>
 #include <google/protobuf/descriptor_database.h>
 #include <google/protobuf/dynamic_message.h>
@@ -35,7 +35,7 @@ namespace {
 namespace protobuf = google::protobuf;
 using Serialization = grpc::SerializationTraits<protobuf::Message>;
 
-constexpr std::chrono::seconds kTimeout(60);
+constexpr int kTimeoutSeconds = 60;
 
 class Call
     : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer> {
@@ -43,8 +43,8 @@ class Call
   explicit Call(const protobuf::MethodDescriptor* method) : method_(method) {}
 
   grpc::Status Run(const std::shared_ptr<grpc::Channel>& channel,
-                   const std::string& token) {
-    context_.set_deadline(std::chrono::system_clock::now() + kTimeout);
+                   const std::string& token, std::chrono::seconds timeout) {
+    context_.set_deadline(std::chrono::system_clock::now() + timeout);
     if (!token.empty())
       context_.AddMetadata("authorization", "Bearer " + token);
     grpc::GenericStub stub(channel);
@@ -132,7 +132,9 @@ std::shared_ptr<grpc::Channel> Connect(const char* address,
 }  // namespace
 
 int main(int argc, char** argv) {
-  CHECK(argc == 4, "usage: PROTO_DIRECTORY ADDRESS CA_FILE");
+  CHECK(argc >= 4, "usage: PROTO_DIRECTORY ADDRESS CA_FILE [TIMEOUT_SECONDS]");
+  const std::chrono::seconds timeout(argc > 4 ? std::stoi(argv[4])
+                                              : kTimeoutSeconds);
   protobuf::compiler::DiskSourceTree sources;
   sources.MapPath("", argv[1]);
   protobuf::DescriptorPoolDatabase well_known(
@@ -148,9 +150,10 @@ int main(int argc, char** argv) {
     const protobuf::MethodDescriptor* const method =
         pool.FindMethodByName(words[1]);
     CHECK(method != nullptr, line);
-    const grpc::Status status = Call(method).Run(channel, words[2]);
+    const grpc::Status status = Call(method).Run(channel, words[2], timeout);
     std::cout << status.error_code() << ' '
-              << absl::Base64Escape(status.error_message()) << '\n'
+              << absl::Base64Escape(status.error_message()) << ' '
+              << absl::Base64Escape(status.error_details()) << '\n'
               << std::flush;
   }
   std::_Exit(0);  // gRPC's shutdown is slow.

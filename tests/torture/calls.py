@@ -47,6 +47,7 @@ class Calls:
             bin=pathlib.Path(self.plan["bin"]),
             authority=self.plan["authority"],
             directory=self.directory,
+            variables={},
         )
         return Client(cluster, Key(*self.plan["keys"][user]))
 

@@ -93,8 +93,8 @@ class Checker:
                 for place in [number] if number else self.places.get(record_id, []):
                     self.acked_at[place] = event["at"]
 
-    def violations(self):
-        for check in (
+    def violations(self, *checks):
+        for check in checks or (
             self.check_acknowledged,
             self.check_stored,
             self.check_replicas,
@@ -165,16 +165,18 @@ class Checker:
                 yield "lineage", f"{name} must be closed exactly if it has children"
 
     def check_key_order(self):
-        """A record that was sent after another's acknowledgement follows it."""
+        """Within a key or a shard, a put follows those acknowledged before it began."""
         by_key = collections.defaultdict(list)
         for record_id, places in self.places.items():
             if sent := self.sent.get(record_id):
-                by_key[sent.key] += [(place, record_id, sent.at) for place in places]
-        for records in by_key.values():
+                for place in places:
+                    for scope in ("key", sent.key), ("shard", self.shard_of[place]):
+                        by_key[scope].append((place, record_id, sent.at))
+        for (scope, _), records in by_key.items():
             latest_send = -math.inf
             for number, record_id, sent_at in sorted(records):
                 if self.acked_at.get(number, math.inf) < latest_send:
-                    yield "order", f"{record_id} follows a later put of its key"
+                    yield "order", f"{record_id} follows a later put of its {scope}"
                 latest_send = max(latest_send, sent_at)
 
     def check_submission_order(self):

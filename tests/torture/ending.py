@@ -4,21 +4,10 @@ import json
 import time
 
 from health import record_remaining_problems
-from history import BUCKET, QUEUE, STREAM, seen, seen_in_json
+from history import BUCKET, QUEUE, STREAM, processed, seen
 from operations import expect_puts_on_every_shard
 from production import decoded
 from trial import PATIENCE_SECONDS, Broken
-
-
-def processed(trial):
-    """What the consumer group's programs have noted, in their order."""
-    path = trial.directory / "processed"
-    for line in path.read_text().split("\n")[:-1] if path.exists() else ():
-        if not line.endswith("}"):
-            continue  # See WORKER_PROGRAM. A torn note was never acknowledged.
-        program, text = line.split(" ", 1)
-        record = json.loads(text)
-        yield int(program), record["ShardId"], seen_in_json(record)
 
 
 def delivered(trial):
@@ -31,11 +20,12 @@ def delivered(trial):
 
 def wait_for_readers(trial, total):
     """Returns once each has `total` records or is stuck. The checker says which."""
+    notes = trial.directory / "processed"
     counters = {
         "poller": lambda: trial.progress()["poller"],
         "subscriber": lambda: trial.progress()["subscriber"],
         "queue": lambda: trial.progress()["queue"],
-        "group": lambda: len({record[0] for _, _, record in processed(trial)}),
+        "group": lambda: len({record[0] for _, _, record in processed(notes)}),
         "channel": lambda: len({record[0] for record in delivered(trial)}),
     }
     for name, count in counters.items():
@@ -68,7 +58,7 @@ def finish_history(trial):
     finally:
         # Without these events, the checker would report every record as lost.
         trial.stop_workload()
-        for program, shard, record in processed(trial):
+        for program, shard, record in processed(trial.directory / "processed"):
             trial.history.add("processed", program=program, shard=shard, record=record)
         trial.history.add("delivered", records=list(delivered(trial)))
     trial.do("cluster verify", timeout="90s")

@@ -18,6 +18,22 @@ BUCKET = "lake"
 # All records share this text. With 3 KB of it, a node of release 0.4 trains a
 # dictionary between two of its restarts.
 FEATURES = {f"feature_{number}": number % 3 == 0 for number in range(150)}
+# These errors promise that nothing was written.
+REJECTIONS = {
+    "DiskFull",
+    "NoLeader",
+    "NodeRetired",
+    "NodeStarting",
+    "Overloaded",
+    "ProvisionedThroughputExceededException",
+    "ServiceUnavailableException",
+}
+# It notes a record before it acknowledges it. A killed worker may leave half a line,
+# and a killed program half a note, which the next note's first newline ends.
+WORKER_PROGRAM = r"""
+    open NOTES, ">>", shift; $| = 1;
+    while (<STDIN>) { if (/}\n/) { syswrite NOTES, "\n$$ $_"; print } }
+"""
 
 
 def data_of(record_id):
@@ -52,6 +68,16 @@ def seen_in_json(record):
     """The same for a record from the command line or from the AWS endpoint."""
     data = base64.b64decode(record["Data"])
     return seen(record["SequenceNumber"], record["PartitionKey"], data)
+
+
+def processed(path):
+    """What the consumer group's programs have noted, in their order."""
+    for line in path.read_text().split("\n")[:-1] if path.exists() else ():
+        if not line.endswith("}"):
+            continue  # See WORKER_PROGRAM. A torn note was never acknowledged.
+        program, text = line.split(" ", 1)
+        record = json.loads(text)
+        yield int(program), record["ShardId"], seen_in_json(record)
 
 
 class History:

@@ -5,7 +5,6 @@ import fcntl
 import json
 import mmap
 import os
-import pathlib
 import shutil
 import signal
 import struct
@@ -14,31 +13,13 @@ import threading
 import time
 
 from checker import crashes
-from deployment import Node
+from networks import PEER_PORT, NetworkNode, system
 
-BRIDGE = "zones"
-SUBNET = "10.77.0"
-PEER_PORT = 7425
 DISK_BYTES = 2 << 30
 EXT4_IOC_SHUTDOWN = 0x8004587D
 EXT4_GOING_FLAGS_NOLOGFLUSH = 2
 CORRUPTION_ERRORS = ("DATA_LOSS", "Corruption")
 DISK_ERRORS = ("Input/output error", "Read-only file system")
-
-
-def system(*words):
-    subprocess.run([str(word) for word in words], check=True)
-
-
-def ip(command):
-    system("ip", *command.split())
-
-
-def create_network():
-    ip("link set lo up")
-    ip(f"link add {BRIDGE} type bridge")
-    ip(f"address add {SUBNET}.254/24 dev {BRIDGE}")
-    ip(f"link set {BRIDGE} up")
 
 
 class Controls(ctypes.Structure):
@@ -106,22 +87,15 @@ class Disk:
         self.image.unlink()
 
 
-class Machine(Node):
+class Machine(NetworkNode):
     """Methods that start or end the process do nothing once it is discarded."""
 
     def __init__(self, cluster, number, serial):
-        self.namespace = f"machine-{serial}"
-        self.host = f"{SUBNET}.{serial}"
-        self.launcher = ["nsenter", f"--net=/run/netns/{self.namespace}"]
-        self.connect()
-        super().__init__(cluster, number)
+        super().__init__(cluster, number, serial)
         self.name = f"node-{number}-{self.namespace}"
         self.disk = Disk(cluster.directory / self.namespace)
         self.data = self.disk.path / "data"
         self.log = cluster.directory / f"{self.name}.log"
-        self.address = f"{self.host}:7420"
-        self.kinesis_address = f"{self.host}:7421"
-        self.operations_address = f"{self.host}:7422"
         self.controls_file = cluster.directory / f"{self.namespace}.controls"
         self.controls = Controls.open(self.controls_file)
         self.controls.suspended_ns = cluster.clients_controls.suspended_ns
@@ -134,20 +108,11 @@ class Machine(Node):
         self.cores.mkdir()
         self.is_discarded = False
 
-    def connect(self):
-        name = self.namespace
-        ip(f"netns add {name}")
-        ip(f"link add {name} type veth peer name eth0 netns {name}")
-        ip(f"link set {name} master {BRIDGE} up")
-        ip(f"-n {name} address add {self.host}/24 dev eth0")
-        ip(f"-n {name} link set eth0 up")
-        ip(f"-n {name} link set lo up")
-
     def move(self):
         # The proxy is on this machine, so that its firewall sees the real source.
-        self.peer_port = PEER_PORT + 1
+        self.peer_listen = f"127.0.0.1:{PEER_PORT + 1}"
         self.peer_address, self.proxy = self.cluster.start_proxy(
-            self.peer_port, self.host, PEER_PORT, self.launcher
+            PEER_PORT + 1, self.host, PEER_PORT, self.launcher
         )
 
     def start(self):
@@ -178,10 +143,6 @@ class Machine(Node):
         with self.lock:
             if self.process:
                 super().signal(number)
-
-    def output(self):
-        """What its newest process has logged."""
-        return self.log.read_bytes()[self.log_start :].decode(errors="replace")
 
     def note_exit(self, code=None, excuses=()):
         self.process = None
@@ -253,7 +214,3 @@ class Machine(Node):
 
     def unblock(self):
         system(*self.launcher, "iptables", "-F", "INPUT")
-
-    def peak_memory_bytes(self):
-        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
-        return int(status.split("VmHWM:")[1].split()[0]) << 10

@@ -6,7 +6,8 @@ import threading
 import time
 
 from deployment import FOUNDERS, Cluster
-from machine import Controls, Machine, create_network
+from machine import Controls, Machine
+from networks import create_network
 
 # The manual says to give an empty disk to a node that cannot start.
 EXITS_BEFORE_WIPE = 3

@@ -20,7 +20,7 @@ from checker import Checker, describe
 from double_faults import DOUBLE_FAULTS
 from ending import finish_history, use_restored_cluster
 from health import watch_health
-from machine import system
+from networks import system
 from operations import OPERATIONS, create_backup
 from scenarios import EXCLUSIVE, SCENARIOS, rolling_upgrade
 from tier_faults import expect_tiered_records, start_tier, tier_outage

@@ -9,21 +9,11 @@ import subprocess
 import time
 
 from calls import Failed
-from history import STREAM, checksum, data_of
+from history import REJECTIONS, STREAM, checksum, data_of
 from trireme.v1 import records_pb2
 
 KEYS = 2000
 PAUSE_SECONDS = 0.35
-# These errors promise that nothing was written.
-REJECTIONS = {
-    "DiskFull",
-    "NoLeader",
-    "NodeRetired",
-    "NodeStarting",
-    "Overloaded",
-    "ProvisionedThroughputExceededException",
-    "ServiceUnavailableException",
-}
 
 
 class Producer:

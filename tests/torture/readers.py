@@ -6,19 +6,13 @@ import random
 import time
 
 from calls import Failed
-from history import GROUP, QUEUE, STREAM, is_poison, seen, seen_in_json
+from history import GROUP, QUEUE, STREAM, WORKER_PROGRAM, is_poison, seen, seen_in_json
 from trireme.v1 import queues_pb2, records_pb2
 
 POLL_SECONDS = 5
 # A subscription has an event at least every 5 seconds.
 SILENCE_SECONDS = 12
 ABANDONED_SHARE = 0.02
-# It notes a record before it acknowledges it. A killed worker may leave half a line,
-# and a killed program half a note, which the next note's first newline ends.
-WORKER_PROGRAM = r"""
-    open NOTES, ">>", shift; $| = 1;
-    while (<STDIN>) { if (/}\n/) { syswrite NOTES, "\n$$ $_"; print } }
-"""
 
 
 def seen_in(records):

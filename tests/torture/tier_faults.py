@@ -5,8 +5,8 @@ import signal
 import time
 
 from history import STREAM
-from machine import SUBNET
 from minio import BUCKET, Minio
+from networks import SUBNET
 from trial import Broken
 
 

@@ -121,6 +121,27 @@ absl::Status Produce(Client& client, const Arguments& arguments) {
   });
 }
 
+// Prints each record's line number when it is sent and when it is stored.
+absl::Status Trace(Client& client, const Arguments& arguments) {
+  std::ios::sync_with_stdio(false);
+  ProducerOptions options;
+  options.stream_name = arguments.at(0);
+  options.request_bytes_max = std::stoul(arguments.at(1));
+  options.on_send = [](uint64_t tag) { Say("sent", absl::StrCat(tag)); };
+  Producer producer(client, std::move(options));
+  for (ProducerRecord record; std::cin >> record.partition_key >> record.data;
+       ++record.tag) {
+    const auto report =
+        [tag = record.tag](const absl::StatusOr<PutOutcome>& outcome) {
+          if (outcome.ok())
+            Say("stored", absl::StrCat(tag, " ", outcome->shard_id, " ",
+                                       outcome->sequence_number));
+        };
+    CLIENT_RETURN_IF_ERROR(producer.Put(record, report));
+  }
+  return producer.Close();
+}
+
 absl::Status Bench(Client& client, const Arguments& arguments) {
   constexpr size_t kRecordBytes = 1024;
   std::ifstream file(arguments.at(1), std::ios::binary);
@@ -209,6 +230,7 @@ absl::Status Run(absl::string_view command, const Arguments& arguments) {
   if (command == "upload") return Upload(*client, arguments);
   if (command == "share") return Share(*client, arguments);
   if (command == "forget") return Forget(*client, arguments);
+  if (command == "trace") return Trace(*client, arguments);
   if (command == "bench") return Bench(*client, arguments);
   return Consume(*client, arguments, blocked);
 }
