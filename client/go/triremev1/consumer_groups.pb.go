@@ -33,8 +33,8 @@ const (
 	// Nothing is processed yet. Start at the oldest record.
 	ShardPosition_TRIM_HORIZON ShardPosition_Kind = 1
 	// Nothing is processed yet. Start after the newest record, and checkpoint
-	// that position. Only a group that was created or reset before release 0.4
-	// has this kind.
+	// that position. A new or reset group gets a `SEQUENCE_NUMBER` instead, so
+	// only older stored groups have this kind.
 	ShardPosition_LATEST ShardPosition_Kind = 2
 	// Nothing is processed yet. Start at `timestamp`.
 	ShardPosition_AT_TIMESTAMP ShardPosition_Kind = 3

@@ -187,8 +187,7 @@ type Producer struct {
 	// The lowest record number that the producer may still send. It must never
 	// decrease. Lower numbers get `StaleProducerNumberException`.
 	OldestNumber uint64 `protobuf:"varint,3,opt,name=oldest_number,json=oldestNumber,proto3" json:"oldest_number,omitempty"`
-	// It overrides `keep_first_copy`. Nodes of release 0.4 reject a reused number
-	// only if it is set.
+	// It overrides `keep_first_copy`.
 	RejectReusedNumbers bool `protobuf:"varint,4,opt,name=reject_reused_numbers,json=rejectReusedNumbers,proto3" json:"reject_reused_numbers,omitempty"`
 	// A duplicate whose key or data differ from the stored record succeeds with
 	// `content_differs` and is not written, instead of failing with
@@ -953,8 +952,7 @@ type PutRecordsResponse struct {
 	FailedRecordCount int32 `protobuf:"varint,2,opt,name=failed_record_count,json=failedRecordCount,proto3" json:"failed_record_count,omitempty"`
 	// One result for each of the request's `batches`, in the same order.
 	Batches []*RecordBatchResult `protobuf:"bytes,3,rep,name=batches,proto3" json:"batches,omitempty"`
-	// The cluster enforces `after_number` and an entry's `shard_id`. It is always
-	// true once all nodes run release 0.4 or later.
+	// Always true: the cluster enforces `after_number` and an entry's `shard_id`.
 	EnforcesOrder bool `protobuf:"varint,4,opt,name=enforces_order,json=enforcesOrder,proto3" json:"enforces_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -58,8 +58,7 @@ type RecordsClient interface {
 	// Frees what the shards remember of a [Producer] whose ID you will never use
 	// again. Call it only if each of the producer's requests has had a response,
 	// because the shards then reject a delayed request for only 10 minutes. It is
-	// optional and safe to repeat. It fails with `ResourceInUseException` until
-	// all nodes run release 0.5.
+	// optional and safe to repeat.
 	ReleaseProducer(ctx context.Context, in *ReleaseProducerRequest, opts ...grpc.CallOption) (*ReleaseProducerResponse, error)
 	// Returns an iterator, which is a position in a shard for GetRecords. A
 	// position before the trim horizon means the trim horizon.
@@ -193,8 +192,7 @@ type RecordsServer interface {
 	// Frees what the shards remember of a [Producer] whose ID you will never use
 	// again. Call it only if each of the producer's requests has had a response,
 	// because the shards then reject a delayed request for only 10 minutes. It is
-	// optional and safe to repeat. It fails with `ResourceInUseException` until
-	// all nodes run release 0.5.
+	// optional and safe to repeat.
 	ReleaseProducer(context.Context, *ReleaseProducerRequest) (*ReleaseProducerResponse, error)
 	// Returns an iterator, which is a position in a shard for GetRecords. A
 	// position before the trim horizon means the trim horizon.

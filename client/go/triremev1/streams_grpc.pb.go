@@ -80,8 +80,7 @@ type StreamsClient interface {
 	CreateStream(ctx context.Context, in *CreateStreamRequest, opts ...grpc.CallOption) (*CreateStreamResponse, error)
 	// Like CreateStream, but [encrypts](docs/operate/encryption.md) all records.
 	// It also needs the permission `kinesis:StartStreamEncryption`. It fails with
-	// `KMSNotFoundException` if a node has no master key, and with
-	// `ResourceInUseException` until all nodes run release 0.5.
+	// `KMSNotFoundException` if a node has no master key.
 	CreateEncryptedStream(ctx context.Context, in *CreateEncryptedStreamRequest, opts ...grpc.CallOption) (*CreateEncryptedStreamResponse, error)
 	// Deletes a stream and all its records. The stream is `DELETING` until it is
 	// gone, and keeps its name at least for the second in which it was created.
@@ -607,8 +606,7 @@ type StreamsServer interface {
 	CreateStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error)
 	// Like CreateStream, but [encrypts](docs/operate/encryption.md) all records.
 	// It also needs the permission `kinesis:StartStreamEncryption`. It fails with
-	// `KMSNotFoundException` if a node has no master key, and with
-	// `ResourceInUseException` until all nodes run release 0.5.
+	// `KMSNotFoundException` if a node has no master key.
 	CreateEncryptedStream(context.Context, *CreateEncryptedStreamRequest) (*CreateEncryptedStreamResponse, error)
 	// Deletes a stream and all its records. The stream is `DELETING` until it is
 	// gone, and keeps its name at least for the second in which it was created.

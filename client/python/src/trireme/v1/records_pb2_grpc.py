@@ -91,8 +91,7 @@ class RecordsServicer(object):
         """Frees what the shards remember of a [Producer] whose ID you will never use
         again. Call it only if each of the producer's requests has had a response,
         because the shards then reject a delayed request for only 10 minutes. It is
-        optional and safe to repeat. It fails with `ResourceInUseException` until
-        all nodes run release 0.5.
+        optional and safe to repeat.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -240,8 +240,7 @@ class StreamsServicer(object):
     def CreateEncryptedStream(self, request, context):
         """Like CreateStream, but [encrypts](docs/operate/encryption.md) all records.
         It also needs the permission `kinesis:StartStreamEncryption`. It fails with
-        `KMSNotFoundException` if a node has no master key, and with
-        `ResourceInUseException` until all nodes run release 0.5.
+        `KMSNotFoundException` if a node has no master key.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
