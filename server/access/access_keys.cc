@@ -68,10 +68,6 @@ absl::StatusOr<AccessKeys> AccessKeys::Parse(absl::string_view text,
       return WithContext(absl::StrCat(source_name, ":", lines.number()), added);
     }
   }
-  if (const absl::Status decoded = decoder.Finish(); !decoded.ok()) {
-    return absl::Status(decoded.code(), absl::StrCat(source_name, ": the file ",
-                                                     decoded.message()));
-  }
   if (made.empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat(source_name,

@@ -49,9 +49,6 @@ absl::StatusOr<MasterKeys> MasterKeys::Parse(absl::string_view text,
     }
     made.keys_.push_back({MasterKeyId(key), std::make_shared<AesGcm>(key)});
   }
-  if (const absl::Status decoded = decoder.Finish(); !decoded.ok()) {
-    return error(absl::StrCat(": ", decoded.message()));
-  }
   if (made.keys_.empty())
     return error(
         ": contains no master key; generate one with `openssl rand -base64 "
