@@ -27,9 +27,7 @@ class RequestRecordsTest : public ::testing::Test {
     containers_.emplace_back(UserPut{.record = {key, key + "-data", hash_key}},
                              shard);
   }
-  void Fill(bool batched) {
-    records_.Fill(containers_, batched, /*compressor=*/nullptr, request_);
-  }
+  void Fill() { records_.Fill(containers_, /*compressor=*/nullptr, request_); }
   static v1::RecordBatchResult Written(const char* first) {
     v1::RecordBatchResult result;
     result.set_shard_id("shard");
@@ -59,7 +57,7 @@ TEST_F(RequestRecordsTest, RecordsOfAShardShareABatch) {
   Add("c", &one_);
   Add("d", &one_, "7");  // Only an entry can say where it is to go.
   Add("e", nullptr);
-  Fill(/*batched=*/true);
+  Fill();
   ASSERT_EQ(request_.batches_size(), 2);
   EXPECT_EQ(request_.batches(0).shard_id(), "one");
   EXPECT_EQ(request_.batches(0).partition_keys(), "ac");
@@ -82,20 +80,12 @@ TEST_F(RequestRecordsTest, RecordsOfAShardShareABatch) {
 
 TEST_F(RequestRecordsTest, NumbersOfABatchFollowTheFirst) {
   for (int i = 0; i < 3; ++i) Add("k", &one_);
-  Fill(/*batched=*/true);
+  Fill();
   v1::PutRecordsResponse answer;
   *answer.add_batches() = Written(kFirst);
   EXPECT_EQ(Told(answer), (std::vector<std::string>{kFirst, kSecond, kThird}));
   *answer.mutable_batches(0) = Written(kBeforeCarry);
   EXPECT_EQ(Told(answer)[1], kAfterCarry);
-}
-
-TEST_F(RequestRecordsTest, ServersThatTakeNoBatchesGetEntries) {
-  Add("a", &one_);
-  Fill(/*batched=*/false);
-  EXPECT_EQ(request_.batches_size(), 0);
-  ASSERT_EQ(request_.records_size(), 1);
-  EXPECT_EQ(request_.records(0).data(), "a-data");
 }
 
 }  // namespace
