@@ -339,19 +339,13 @@ class OutsideTextTest(ProductionTest):
         path = self.cluster.directory / "latin-1.yaml"
         keys = ("cluster", "zone", "advertise", "peer_advertise", "region")
         configuration = self.node.configuration() | dict.fromkeys(keys, "é:1")
-        text = json.dumps(configuration, ensure_ascii=False)
-
-        def errors_of(content):
-            path.write_bytes(content)
-            command = [self.node.program, "--config", path, "--check-config"]
-            return subprocess.run(command, capture_output=True, check=False).stderr
-
-        self.assertIn(
-            b"the file is not valid UTF-8 at line 1", errors_of(text.encode("latin-1"))
+        path.write_text(json.dumps(configuration, ensure_ascii=False), "latin-1")
+        done = subprocess.run(
+            [self.node.program, "--config", path, "--check-config"],
+            capture_output=True,
+            check=False,
         )
-        # yaml-cpp turns this escape into a single byte of Latin-1.
-        errors = errors_of(text.replace("é", r"\_").encode())
-        rejected = re.findall(rb"(\w+) is not valid UTF-8", errors)
+        rejected = re.findall(rb"(\w+) is not valid UTF-8", done.stderr)
         self.assertCountEqual(rejected, map(str.encode, keys))
 
 

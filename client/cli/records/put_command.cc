@@ -421,7 +421,7 @@ PutInputOptions AddPutInputOptions(CLI::App& put, PutOptions& options) {
                "Accept input that looks like a mistake: lines of indented "
                "JSON, JSON with --key-field, --data file://PATH, CSV rows "
                "that end with additional empty fields, or lines and rows that "
-               "are not UTF-8");
+               "have zero bytes");
   return {data, lines, csv, json, data_file};
 }
 

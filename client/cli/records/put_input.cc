@@ -62,12 +62,14 @@ std::string KeyOfWhole(absl::string_view line) {
   return key;
 }
 
-// `what` is a noun such as "line". JSON must be UTF-8 even with --force.
+// `what` is a noun such as "line". Only JSON must be UTF-8.
 absl::Status CheckEncoding(absl::string_view text, absl::string_view what,
                            const PutOptions& options) {
   const bool is_json = options.as_json || options.key_json.has_value();
   if (options.force && !is_json) return absl::OkStatus();
-  const absl::Status checked = ValidateText(text);
+  // The parser of --key-json checks the encoding too, but does not name it.
+  const absl::Status checked =
+      is_json ? ValidateText(text) : CheckNoZeroByte(text);
   if (checked.ok()) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("the ", what, " ", checked.message(),

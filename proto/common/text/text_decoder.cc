@@ -24,26 +24,6 @@ constexpr ByteOrderMark kByteOrderMarks[] = {{"\xEF\xBB\xBF", nullptr},
                                              {"\xFF\xFE", "UTF-16LE"},
                                              {"\xFE\xFF", "UTF-16BE"}};
 
-// The offset of the first byte that is zero or not UTF-8, or else the size.
-size_t EndOfValidText(absl::string_view text) {
-  constexpr uint64_t kOnes = 0x0101010101010101;
-  size_t at = 0;
-  while (at < text.size()) {
-    // Most text is ASCII, which is skipped eight bytes at a time.
-    if (uint64_t word = 0; at + sizeof(word) <= text.size()) {
-      std::memcpy(&word, text.data() + at, sizeof(word));
-      if (((word | (word - kOnes)) & (kOnes << 7)) == 0) {
-        at += sizeof(word);
-        continue;
-      }
-    }
-    const size_t bytes = text[at] == '\0' ? 0 : Utf8CharacterBytes(text, at);
-    if (bytes == 0) break;
-    at += bytes;
-  }
-  return at;
-}
-
 absl::Status InvalidTextError(char byte, absl::string_view place) {
   return absl::InvalidArgumentError(absl::StrCat(
       byte == '\0' ? "has a zero byte" : "is not valid UTF-8", " at ", place,
@@ -54,10 +34,17 @@ absl::Status InvalidTextError(char byte, absl::string_view place) {
 
 }  // namespace
 
+absl::Status CheckNoZeroByte(absl::string_view text) {
+  const size_t zero = text.find('\0');
+  if (zero == absl::string_view::npos) return absl::OkStatus();
+  return InvalidTextError('\0', absl::StrCat("byte ", zero + 1));
+}
+
 absl::Status ValidateText(absl::string_view text) {
-  const size_t end = EndOfValidText(text);
-  if (end == text.size()) return absl::OkStatus();
-  return InvalidTextError(text[end], absl::StrCat("byte ", end + 1));
+  if (IsUtf8(text)) return CheckNoZeroByte(text);
+  size_t at = 0;
+  while (const size_t bytes = Utf8CharacterBytes(text, at)) at += bytes;
+  return InvalidTextError(text[at], absl::StrCat("byte ", at + 1));
 }
 
 TextDecoder::~TextDecoder() {
@@ -71,9 +58,9 @@ absl::StatusOr<absl::string_view> TextDecoder::DecodeAll(
     return absl::InvalidArgumentError(
         absl::StrCat(status_.message(), " (", PlaceIn(text, text.size()), ")"));
   }
-  const size_t end = EndOfValidText(text);
-  if (end == text.size()) return text;
-  return InvalidTextError(text[end], PlaceIn(text, end));
+  const size_t zero = text.find('\0');
+  if (zero == absl::string_view::npos) return text;
+  return InvalidTextError('\0', PlaceIn(text, zero));
 }
 
 absl::string_view TextDecoder::Decode(absl::string_view piece, bool is_last) {

@@ -1,5 +1,5 @@
 // TextDecoder turns external text into UTF-8. A byte-order mark selects UTF-8,
-// UTF-16 or UTF-32, and is removed. Without one, the text is UTF-8.
+// UTF-16 or UTF-32, and is removed. Without one, nothing is converted.
 //
 // One owner, one thread, one text. Errors are InvalidArgument, with a message
 // that continues words such as "the file".
@@ -16,8 +16,9 @@
 
 namespace trireme {
 
-// Checks that a line or a row is UTF-8 and has no zero byte. UTF-16 without a
-// mark would otherwise pass as UTF-8.
+// UTF-16 without a mark would pass as UTF-8, but has zero bytes.
+absl::Status CheckNoZeroByte(absl::string_view text);
+// The same, and it must be UTF-8.
 absl::Status ValidateText(absl::string_view text);
 
 class TextDecoder {
@@ -27,13 +28,13 @@ class TextDecoder {
   TextDecoder& operator=(const TextDecoder&) = delete;
   ~TextDecoder();
 
-  // Decodes a whole text, and checks it like ValidateText. The result points
-  // into `bytes` or into the decoder. An error names the line.
+  // Decodes a whole text, and checks it like CheckNoZeroByte. The result
+  // points into `bytes` or into the decoder. An error names the line.
   absl::StatusOr<absl::string_view> DecodeAll(absl::string_view bytes);
 
   // Decodes the next piece, which may end inside a character or the mark, up to
-  // the first error. The result is valid until the next call. UTF-8 is passed
-  // on unchecked, so that the caller can reject single lines with ValidateText.
+  // the first error. The result is valid until the next call. Without a mark,
+  // the bytes are passed on unchanged.
   absl::string_view Decode(absl::string_view piece, bool is_last);
   const absl::Status& status() const { return status_; }
 

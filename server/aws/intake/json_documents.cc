@@ -18,6 +18,7 @@ namespace {
 // One value, without recursion, from where the stream stands.
 constexpr unsigned kOneValue = rapidjson::kParseStopWhenDoneFlag |
                                rapidjson::kParseIterativeFlag |
+                               rapidjson::kParseValidateEncodingFlag |
                                rapidjson::kParseNumbersAsStringsFlag;
 
 // How far documents were read.

@@ -1,7 +1,7 @@
 // Takes a body of JSON apart into its records as they were sent: a record keeps
 // its producer's bytes, whatever its numbers and the order of its members.
 // Only arrays are validated. Elsewhere, the content of an object may be
-// anything. The caller checks the encoding.
+// anything.
 #ifndef TRIREME_SERVER_AWS_INTAKE_JSON_DOCUMENTS_H_
 #define TRIREME_SERVER_AWS_INTAKE_JSON_DOCUMENTS_H_
 

@@ -85,7 +85,7 @@ TEST_F(PutFilesTest, LinesOfAJsonDocumentAreWrittenOnlyWithForce) {
 TEST_F(PutFilesTest, JsonLinesAndLogLinesAreNoJsonDocument) {
   for (const char* text :
        {"{\"a\": 1}\n{", "[10:00] started", "{x} y", "[1]", "[10:00] a,",
-        "{\"a\": NaN}", "{\"a\": 1} started"}) {
+        "{\"a\": NaN}", "{\"a\": \"Jos\xE9\"}", "{\"a\": 1} started"}) {
     EXPECT_FALSE(Written({"--key", "k"}, text).empty());
     EXPECT_EQ(err_, "") << text;
   }

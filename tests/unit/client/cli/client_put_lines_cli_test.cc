@@ -68,15 +68,14 @@ TEST_F(CliTest, LinesBecomeRecordsWithTheirFieldAsKey) {
 
 TEST_F(CliTest, AKeyThatIsNotUtf8IsNotSentAndItsLineIsNamed) {
   ASSERT_EQ(Run({"stream", "create", "s", "--wait"}), kExitOk);
-  EXPECT_EQ(Run({"put", "s", "--lines", "-", "--key-field", "1", "--force"},
+  EXPECT_EQ(Run({"put", "s", "--lines", "-", "--key-field", "1"},
                 "k 1\nk\xff 2\nk 3\n"),
             kExitPartial);
   EXPECT_THAT(err_, HasSubstr("line 2: the partition key is not UTF-8: field 1 "
                               "is 'k\\xff'; convert the file"));
   EXPECT_EQ(fake_.records("s").size(), 2u);
-  EXPECT_EQ(
-      Run({"put", "s", "--lines", "-", "--key", "k", "--force"}, "\xff\n"),
-      kExitOk);
+  // Data may be any bytes.
+  EXPECT_EQ(Run({"put", "s", "--lines", "-", "--key", "k"}, "\xff\n"), kExitOk);
 }
 
 TEST_F(CliTest, LinesComeFromStandardInputToo) {
@@ -129,19 +128,14 @@ TEST_F(CliTest, LinesAreReadAsWindowsAndSpreadsheetsSaveThem) {
   EXPECT_THAT(err_, HasSubstr("skipped 2 blank lines at the end\n"));
 }
 
-TEST_F(CliTest, LinesThatAreNotUtf8AreWrittenOnlyWithForce) {
+TEST_F(CliTest, ZeroBytesFailAndAnOldCodePageIsWrittenAsItIs) {
   MakeStream(1);
-  EXPECT_EQ(Run({"put", "s", "--lines", "-"}, "Jos\xE9;12\n"), kExitFailed);
-  EXPECT_THAT(err_, HasSubstr("line 1: the line is not valid UTF-8 at byte 4"));
-  EXPECT_THAT(err_, HasSubstr("or add --force"));
   for (const char* option : {"--lines", "--csv", "--json"}) {
     EXPECT_NE(Run({"put", "s", option, "-", "--key", "k"}, "1\0\n\0002\0\n\0"s),
               kExitOk);
     EXPECT_THAT(err_, HasSubstr("has a zero byte at byte 2")) << option;
   }
-  ASSERT_EQ(Run({"put", "s", "--lines", "-", "--force"}, "Jos\xE9;12\n"),
-            kExitOk)
-      << err_;
+  ASSERT_EQ(Run({"put", "s", "--lines", "-"}, "Jos\xE9;12\n"), kExitOk) << err_;
   ASSERT_EQ(fake_.records("s").size(), 1u);
   EXPECT_EQ(fake_.records("s")[0].data(), "Jos\xE9;12");
   EXPECT_EQ(fake_.records("s")[0].partition_key(), "Jos\uFFFD;12");

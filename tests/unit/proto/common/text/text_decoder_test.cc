@@ -55,9 +55,7 @@ TEST(TextDecoderTest, OnlyThePossibleStartOfAMarkIsHeldBack) {
 }
 
 TEST(TextDecoderTest, WithoutAMarkNothingIsGuessed) {
-  EXPECT_THAT(
-      Decoded("a long first line\nJos\xE9"),
-      testing::StartsWith("is not valid UTF-8 at line 2, byte 4; save"));
+  EXPECT_EQ(Decoded("Jos\xE9"), "Jos\xE9");
   EXPECT_THAT(Decoded("{\0\"\0a\0\"\0:\0"s),
               testing::StartsWith("has a zero byte at line 1, byte 2; save"));
   EXPECT_THAT(std::string(ValidateText("\u00E9 and more\xC3").message()),

@@ -84,7 +84,7 @@ TEST(SplitJsonArrayTest, GivesElementsAsTheyStand) {
               ElementsAre("1", "{\"a\":[2]}", "\"]\""));
   EXPECT_THAT(*SplitJsonArray("[]"), ElementsAre());
   for (const absl::string_view text :
-       {"", "{}", "[", "[1", "[1,]", "[1 2]", "[1]x", "[,1]"}) {
+       {"", "{}", "[", "[1", "[1,]", "[1 2]", "[1]x", "[,1]", "[\"\xff\"]"}) {
     EXPECT_FALSE(SplitJsonArray(text).ok()) << text;
   }
   const std::string deep = absl::StrCat("[", std::string(1'000'000, '['));

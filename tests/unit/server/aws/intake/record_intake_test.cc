@@ -192,21 +192,20 @@ TEST_F(RecordIntakeTest, Utf16BecomesUtf8) {
             "character; export it again (line 2, byte 1)");
 }
 
-TEST_F(RecordIntakeTest, JsonAndLinesMustBeText) {
+TEST_F(RecordIntakeTest, ZeroBytesAreRejectedAndOtherLinesStayAsTheyAre) {
   node_.CreateActive("s", 1);
   for (const std::string type : {"application/json", "application/x-ndjson"}) {
-    for (const std::string& body : {"[\n\"\xFF\"]"s, "{}\nb\0\x02"s}) {
-      const auto [status, answer] =
-          Take(Post("/streams/s/records", body, type));
-      EXPECT_EQ(status, 400);
-      EXPECT_TRUE(absl::StrContains(answer["message"].get<std::string>(),
-                                    "at line 2, byte 2; save it as UTF-8"))
-          << answer;
-    }
+    const auto [status, answer] =
+        Take(Post("/streams/s/records", "{}\nb\0\x02"s, type));
+    EXPECT_EQ(status, 400);
+    EXPECT_TRUE(absl::StrContains(answer["message"].get<std::string>(),
+                                  "at line 2, byte 2; save it as UTF-8"))
+        << answer;
   }
-  const std::string colored = "\x1B[31mred\x1B[0m";
-  Take(Post("/streams/s/records", colored, "application/x-ndjson"));
-  EXPECT_THAT(Records().data, ElementsAre(colored));
+  // A terminal's colors, and an old code page.
+  const std::string line = "\x1B[31mred\x1B[0m Jos\xE9";
+  Take(Post("/streams/s/records", line, "application/x-ndjson"));
+  EXPECT_THAT(Records().data, ElementsAre(line));
 }
 
 TEST_F(RecordIntakeTest, WhatIsPackedIsUnpacked) {
