@@ -52,8 +52,9 @@ TEST_F(EncryptedStreamTest,
   v1::Command command;
   command.mutable_change_encryption()->set_stream_id(stream_->id.value());
   command.mutable_change_encryption()->set_key_id("alias/k");
-  ASSERT_OK(node_.replica.Command(kMetaGroup.value(), command).status);
-  node_.lifecycle.RunOnce();
+  node_.replicas.Propose(ProposalOfCommand(
+      kMetaGroup, command.SerializeAsString(), TestNode::kTimeout,
+      [](const ProposalOutcome& outcome) { EXPECT_OK(outcome.status); }));
   node_.Settle();
   const std::string data(1'000, 'a');
   ASSERT_OK(node_.Put("s", "k", data));

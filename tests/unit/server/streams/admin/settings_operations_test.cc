@@ -98,6 +98,7 @@ TEST_F(SettingsOperationsTest, AnEncryptedStreamIsActiveOnceAllNodesKnowOfIt) {
   KnownNode gone = Reporting(NodeId(2), 0);
   gone.age = absl::Seconds(10);
   node_.replicas.known = {current, gone, Reporting(NodeId(3), 1)};
+  node_.UseMasterKeys(node_.data_keys.master_keys());
   ASSERT_OK(Encrypt("k"));
   EXPECT_EQ(status(), StreamStatus::kUpdating);
   node_.Advance(absl::Seconds(1));
@@ -111,6 +112,7 @@ TEST_F(SettingsOperationsTest, ANodeThatNeverHearsDoesNotHoldEncryptionUp) {
   node_.replicas.known = {Reporting(NodeId(1), 1'000'000),
                           Reporting(NodeId(2), 1'000'000),
                           Reporting(NodeId(3), 1)};
+  node_.UseMasterKeys(node_.data_keys.master_keys());
   ASSERT_OK(Encrypt("k"));
   node_.Advance(absl::Seconds(11));
   EXPECT_EQ(node_.replica.state().catalog().Find("s")->status,

@@ -6,6 +6,7 @@
 #include "server/cluster/inspection/inspection.h"
 #include "server/streams/leader/lease_assigner.h"
 #include "storage/consumer_groups/consumer_group_commands.h"
+#include "storage/consumer_groups/consumer_group_rows.h"
 #include "tests/unit/server/broker/broker_fixture.h"
 
 namespace trireme {
@@ -305,7 +306,7 @@ TEST_F(ConsumerGroupOperationsTest, AGroupIsAsFarBehindAsItsLastShard) {
     }
     return told;
   };
-  EXPECT_THAT(behind(), ElementsAre("g 0"));
+  EXPECT_THAT(behind(), ElementsAre("g 0", "latest 0"));
   Put("k");
   node_.Advance(absl::Seconds(5));
   EXPECT_THAT(behind(), ElementsAre("g 5000", "latest 5000"));
@@ -335,6 +336,16 @@ TEST_F(ConsumerGroupOperationsTest, GroupsAreListedResetAndDeleted) {
   ASSERT_OK(Leave(worker->worker));
   ASSERT_OK(reset());
   EXPECT_EQ(Describe()->group.settings.from.kind, LeasePositionKind::kLatest);
+  EXPECT_EQ(Describe()->rows[0].millis_behind, 0);
+  // Below format level 4, a reset did not fix the position.
+  v1::Command old;
+  ASSERT_TRUE(old.ParseFromString(node_.replicas.proposals.back()->command));
+  auto& unfixed = *old.mutable_consumer_groups()->mutable_reset_group();
+  unfixed.clear_starts();
+  unfixed.clear_from();
+  EncodePosition(LeasePosition{LeasePositionKind::kLatest},
+                 unfixed.mutable_from());
+  ASSERT_OK(node_.replica.Command(kMetaGroup.value(), old).status);
   EXPECT_EQ(Describe()->rows[0].millis_behind, std::nullopt);
   ASSERT_OK(Delete("g"));
   EXPECT_EQ(ReasonOf(Delete("g")), ErrorReason::kResourceNotFound);
@@ -475,7 +486,8 @@ TEST_F(ResetShardTest, AClosedShardIsSkippedOrRewoundByTheEndsOfItsRange) {
   const auto skipped = Reset(kShard0, {kLatest});
   ASSERT_OK(skipped);
   EXPECT_TRUE(skipped->checkpoint.at_end());
-  EXPECT_EQ(skipped->previous, LeasePosition());
+  EXPECT_EQ(skipped->previous.kind, LeasePositionKind::kTrimHorizon);
+  EXPECT_EQ(skipped->previous.counter, kFirstPosition);
   EXPECT_TRUE(Describe()->rows[1].found.lease.has_value());
   const auto ended = Reset("", {kAfter, EndingSequenceNumber(skipped->shard)});
   ASSERT_OK(ended);
