@@ -24,6 +24,11 @@ class DevClusterTest : public ::testing::Test {
                  absl::StrCat("trireme-dev-cluster-test-", getpid());
     std::filesystem::remove_all(directory_);
     Open();
+    if (HasFatalFailure()) return;
+    // In a daemon, the FormatLevelRaiser does this.
+    v1::Command raise;
+    raise.mutable_raise_format_level()->set_level(kFormatLevel);
+    ASSERT_TRUE(ProposeCommand(0, kMetaGroup, raise).status.ok());
   }
   void TearDown() override {
     cluster_.reset();
@@ -40,13 +45,15 @@ class DevClusterTest : public ::testing::Test {
   }
 
   // Again, as clients do, when the leader changed before anything was written.
-  ProposalOutcome Propose(int node, GroupId group, ProposalBody body) {
+  ProposalOutcome Propose(int node, GroupId group, ProposalBody body,
+                          bool raises_format_level = false) {
     const auto shared = std::make_shared<const ProposalBody>(std::move(body));
     for (;;) {
       std::promise<ProposalOutcome> promise;
       cluster_->node(node).loop().Propose(
           {group, shared, absl::Seconds(20),
-           [&](ProposalOutcome done) { promise.set_value(std::move(done)); }});
+           [&](ProposalOutcome done) { promise.set_value(std::move(done)); },
+           /*is_independent=*/false, raises_format_level});
       ProposalOutcome outcome = promise.get_future().get();
       if (ReasonOf(outcome.status) != ErrorReason::kNoLeader) return outcome;
     }
@@ -56,7 +63,8 @@ class DevClusterTest : public ::testing::Test {
                                  const v1::Command& command) {
     ProposalBody body;
     body.command = command.SerializeAsString();
-    return Propose(node, group, std::move(body));
+    return Propose(node, group, std::move(body),
+                   command.has_raise_format_level());
   }
 
   // A shard open in group 1.
