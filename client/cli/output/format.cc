@@ -11,9 +11,9 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "client/client_class.h"
-#include "client/internal/format/utf8.h"
 #include "proto/common/text/control_characters.h"
 #include "proto/common/text/time_text.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 namespace {
@@ -25,7 +25,7 @@ bool AllDigits(absl::string_view text) {
 
 bool IsPrintable(absl::string_view text) {
   for (size_t i = 0; i < text.size();) {
-    const size_t bytes = client::Utf8CharacterBytes(text, i);
+    const size_t bytes = Utf8CharacterBytes(text, i);
     if (bytes == 0 || ControlCharacterBytes(text.substr(i)) > 0) return false;
     i += bytes;
   }

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "client/cli/output/json_text.h"
-#include "client/internal/format/utf8.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 namespace {
@@ -62,7 +62,7 @@ std::string DataFieldsOf(const std::string& data) {
     return absl::StrCat(R"("DataFormat":"json","Data":)",
                         absl::StrReplaceAll(data, {{"\n", ""}, {"\r", ""}}));
   }
-  if (client::IsUtf8(data)) {
+  if (IsUtf8(data)) {
     return absl::StrCat(R"("DataFormat":"text","Data":)",
                         Dump(Json(data), false));
   }

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/internal/format/utf8.h"
 #include "proto/common/text/control_characters.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 namespace {
 
 std::string Pad(const std::string& text, size_t width, Align align) {
-  const size_t missing = width - std::min(width, client::Utf8Characters(text));
+  const size_t missing = width - std::min(width, Utf8Characters(text));
   const std::string spaces(missing, ' ');
   return align == Align::kRight ? spaces + text : text + spaces;
 }
@@ -36,9 +36,9 @@ void Table::AddRow(std::vector<std::string> cells) {
 std::vector<size_t> Table::Widths() const {
   std::vector<size_t> widths;
   for (size_t i = 0; i < columns_.size(); ++i) {
-    size_t width = client::Utf8Characters(columns_[i].title);
+    size_t width = Utf8Characters(columns_[i].title);
     for (const auto& row : rows_)
-      width = std::max(width, client::Utf8Characters(row[i]));
+      width = std::max(width, Utf8Characters(row[i]));
     widths.push_back(width);
   }
   return widths;

@@ -25,8 +25,8 @@
 #include "client/cli/session/line_source.h"
 #include "client/cli/session/open_file.h"
 #include "client/error.h"
-#include "client/internal/format/utf8.h"
 #include "client/producer.h"
+#include "proto/common/text/utf8.h"
 #include "proto/common/text/whole_file.h"
 
 namespace trireme::cli {
@@ -85,8 +85,8 @@ int PutOne(Session& session, const PutOptions& options) {
 
 // What is wrong with --key; empty when it is right.
 std::string CheckKey(const std::string& key) {
-  if (!client::IsUtf8(key)) return "is not UTF-8";
-  const size_t characters = client::Utf8Characters(key);
+  if (!IsUtf8(key)) return "is not UTF-8";
+  const size_t characters = Utf8Characters(key);
   if (1 <= characters && characters <= kKeyCharactersMax) return "";
   return absl::StrCat("must have 1 to ", kKeyCharactersMax, " characters, not ",
                       characters);
@@ -360,7 +360,7 @@ struct PutInputOptions {
 char ParseDelimiter(const std::string& text) {
   if (text == "tab" || text == "\\t") return '\t';
   if (text.size() == 1 && text.find_first_of("\"\r\n") == std::string::npos &&
-      client::IsUtf8(text)) {
+      IsUtf8(text)) {
     return text[0];
   }
   throw CLI::ValidationError(

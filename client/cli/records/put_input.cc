@@ -15,9 +15,9 @@
 #include "absl/strings/strip.h"
 #include "client/cli/output/format.h"
 #include "client/cli/output/json_text.h"
-#include "client/internal/format/utf8.h"
 #include "client/status_macros.h"
 #include "proto/common/text/text_decoder.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 namespace {
@@ -51,7 +51,7 @@ std::string KeyOfWhole(absl::string_view line) {
   size_t copied = 0;
   size_t at = 0;
   for (size_t i = 0; i < kKeyCharactersMax && at < line.size(); ++i) {
-    const size_t bytes = client::Utf8CharacterBytes(line, at);
+    const size_t bytes = Utf8CharacterBytes(line, at);
     if (bytes == 0) {
       absl::StrAppend(&key, line.substr(copied, at - copied), kReplacement);
       copied = at + 1;
@@ -88,7 +88,7 @@ absl::StatusOr<std::string> CheckedKey(absl::string_view key,
     return absl::InvalidArgumentError(absl::StrCat(
         origin, " is empty, and a partition key needs at least 1 character"));
   }
-  if (client::IsUtf8(key)) return std::string(key);
+  if (IsUtf8(key)) return std::string(key);
   return absl::InvalidArgumentError(
       absl::StrCat("the partition key is not UTF-8: ", origin, " is '",
                    absl::CHexEscape(key), "'; ", kConvertToUtf8));

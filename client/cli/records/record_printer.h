@@ -14,8 +14,8 @@
 #include "client/cli/output/standard_output.h"
 #include "client/cli/session/session.h"
 #include "client/internal/format/aggregation.h"
-#include "client/internal/format/utf8.h"
 #include "client/user_record.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::cli {
 
@@ -58,8 +58,8 @@ class RecordPrinter {
                  const std::string& data) {
     if (!heading_printed_) PrintHeading();
     // The width of keys is not known beforehand; it only grows.
-    key_width_ = std::max(key_width_, client::Utf8Characters(key));
-    const size_t padding = key_width_ - client::Utf8Characters(key);
+    key_width_ = std::max(key_width_, Utf8Characters(key));
+    const size_t padding = key_width_ - Utf8Characters(key);
     out_ << time << "  " << shard_id << "  " << number << "  " << DataText(key)
          << std::string(padding, ' ') << "  " << DataText(data) << "\n";
   }

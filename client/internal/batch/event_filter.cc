@@ -9,8 +9,8 @@
 #include "absl/time/time.h"
 #include "client/error.h"
 #include "client/internal/batch/event_pattern.h"
-#include "client/internal/format/utf8.h"
 #include "client/status_macros.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::client {
 namespace {

@@ -15,11 +15,11 @@
 #include "client/hash_key.h"
 #include "client/internal/format/aggregation.h"
 #include "client/internal/format/compression.h"
-#include "client/internal/format/utf8.h"
 #include "client/internal/producer/container.h"
 #include "client/internal/producer/producer_core.h"
 #include "client/internal/rpc/client_routing.h"
 #include "client/status_macros.h"
+#include "proto/common/text/utf8.h"
 
 namespace trireme::client {
 namespace {
