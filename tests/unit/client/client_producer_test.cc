@@ -106,7 +106,7 @@ TEST_F(ProducerTest, SmallRecordsForManyShardsGatherWhileTwoRequestsAreOut) {
   Producer producer(*client_, {.stream_name = "wide",
                                .delivery_timeout = absl::Hours(1),
                                .on_send = [&](uint64_t) { ++sent; }});
-  // It learns that the server takes batches, and how soon that can answer.
+  // It learns how soon the server can answer.
   for (int i = 0; i < kSingles; ++i) {
     ASSERT_TRUE(producer.Put({"single", "x"}).get().ok());
   }
