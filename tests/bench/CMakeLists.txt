@@ -73,9 +73,8 @@ target_link_libraries(cluster_bench PRIVATE trireme_warnings trireme_server
                       absl::synchronization)
 
 # The programs that it starts.
-target_compile_definitions(cluster_bench PRIVATE
-  TRIREME_DELAY_PROXY="${PROJECT_SOURCE_DIR}/tests/production/delay_proxy.py")
-add_dependencies(cluster_bench triremed trireme echo_server durable_echo)
+add_dependencies(cluster_bench triremed trireme echo_server durable_echo
+                 delay_proxy)
 
 # Not a benchmark by itself: what load generators of HTTP are pointed at.
 add_executable(http_echo http_echo.cc)

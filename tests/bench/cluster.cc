@@ -121,8 +121,7 @@ void Cluster::WriteConfigurations() {
 
 void Cluster::StartDelayProxy() {
   std::vector<std::string> command = {
-      "/usr/bin/python3", TRIREME_DELAY_PROXY,
-      absl::StrCat(settings_.zone_round_trip_ms)};
+      places_.bin + "/delay_proxy", absl::StrCat(settings_.zone_round_trip_ms)};
   for (const std::string& target : peer_addresses_) {
     delayed_addresses_.push_back(Loopback(FreePort()));
     command.push_back(delayed_addresses_.back() +

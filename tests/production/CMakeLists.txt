@@ -3,7 +3,10 @@
 add_executable(rpc_call rpc_call.cc)
 target_link_libraries(rpc_call PRIVATE trireme_warnings absl::strings
                       gRPC::grpc++ protobuf::libprotobuf)
-add_dependencies(rpc_call trireme triremed)
+add_dependencies(rpc_call delay_proxy trireme triremed)
+add_executable(delay_proxy delay_proxy.cc)
+target_link_libraries(delay_proxy PRIVATE trireme_warnings Threads::Threads)
+set_target_properties(delay_proxy PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 add_executable(change_store change_store.cc)
 target_link_libraries(change_store PRIVATE trireme_warnings trireme_storage)
 trireme_seldom_called(rpc_call change_store)

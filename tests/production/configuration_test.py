@@ -171,7 +171,7 @@ class CheckConfigTest(ProductionTest):
     def test_the_summary_shows_the_advertised_addresses(self):
         self.assert_no_mistake(
             "clients on 0.0.0.0:7420 (advertised as localhost:443), peers on "
-            f"127.0.0.1:{self.node.peer_port} (advertised as {self.node.peer_address})",
+            f"{self.node.peer_listen} (advertised as {self.node.peer_address})",
             listen="0.0.0.0:7420",
             advertise="localhost:443",
         )

@@ -12,7 +12,6 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 
 from clients import Client, Key
@@ -72,7 +71,7 @@ class Node:
 
     def move(self):
         """Takes a new address for peers, from the next start on."""
-        port = self.peer_port = free_port()
+        port = free_port()
         # Each certificate names another host, as on real machines.
         host = f"127.0.1.{self.number}"
         if self.cluster.round_trip_ms:
@@ -226,8 +225,7 @@ class Cluster:
         proxy = subprocess.Popen(
             [
                 *launcher,
-                sys.executable,
-                pathlib.Path(__file__).with_name("delay_proxy.py"),
+                self.bin / "delay_proxy",
                 str(self.round_trip_ms),
                 f"{front}:{port}",
             ],

@@ -70,10 +70,8 @@ def example_commands():
 class OutsideTextTest(ProductionTest):
     @classmethod
     def setUpClass(cls):
-        cluster = cls.cluster = cls.new_cluster()
-        for node in cluster.nodes:
-            # Thousands of calls would each wait for the delay between zones.
-            node.peer_address = f"127.0.0.1:{node.peer_port}"
+        # Thousands of calls would each wait for the delay between zones.
+        cluster = cls.cluster = cls.new_cluster(round_trip_ms=0)
         issuer = Issuer(valid_requests.ISSUER, cluster.directory)
         cluster.settings |= {
             "cluster": CLUSTER_NAME,

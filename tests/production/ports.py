@@ -84,7 +84,7 @@ class Ports:
         peer = [node.cluster.certificates / f"node-2.{end}" for end in ("crt", "key")]
         self.connections = {
             "grpc": Http2(node.address, authority),
-            "peer": Http2(f"127.0.0.1:{node.peer_port}", authority, peer),
+            "peer": Http2(node.peer_listen, authority, peer),
             "aws": Http1(node.kinesis_address, authority),
             "aws/2": Http2(node.kinesis_address, authority),
             "operations": Http1(node.operations_address, authority),

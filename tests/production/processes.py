@@ -58,5 +58,5 @@ def wait_for(what, condition, seconds=60):
         if waited > seconds * SLOWDOWN:
             raise TimeoutError(f"waited {seconds} s for {what}")
         # Most conditions start a process, so a long wait polls less often.
-        time.sleep(min(0.05 + waited / 8, 0.5))
+        time.sleep(min(0.05 + waited / 8, 1))
     return value

@@ -70,7 +70,8 @@ class ProtosTest(unittest.TestCase):
         for name in ("go.mod", "go.sum"):
             shutil.copy(TOP / "client/go" / name, module)
         run("go", "mod", "edit", "-module", "trireme.dev/api", cwd=module)
-        run("go", "build", "./...", cwd=module)
+        # The flags apply only to the stubs, whose new path is not in Go's cache.
+        run("go", "build", "-gcflags=-N -l", "./...", cwd=module)
 
     def test_java_classes_compile(self):
         run("protoc", "-I", PROTOS, f"--java_out={self.new_directory()}", *ALL_PROTOS)
