@@ -3,8 +3,7 @@ include(GoogleTest)
 option(TRIREME_ALL_TESTS
        "Also the tests that need more than the build packages (./test --all)" OFF)
 
-# trireme_test(<suite> SOURCES a_test.cc... LIBRARIES lib...): one program, each
-# of its test cases a ctest of its own.
+# trireme_test(<suite> SOURCES a_test.cc... LIBRARIES lib...): one program.
 function(trireme_test name)
   cmake_parse_arguments(TEST "" "" "SOURCES;LIBRARIES" ${ARGN})
   add_executable(${name} ${TEST_SOURCES})
@@ -12,7 +11,6 @@ function(trireme_test name)
                         GTest::gtest_main ${TEST_LIBRARIES})
   target_compile_definitions(${name} PRIVATE
     TRIREME_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  gtest_discover_tests(${name} DISCOVERY_TIMEOUT 60)
 endfunction()
 
 # For tests that are compiled without optimization, which is quickest.

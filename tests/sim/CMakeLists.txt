@@ -58,6 +58,7 @@ target_link_libraries(trireme_stream_sim
 trireme_sources(tests *_test stream_scenario)
 trireme_test(sim_test SOURCES ${tests}
   LIBRARIES trireme_raft_sim trireme_stream_sim)
+gtest_discover_tests(sim_test DISCOVERY_TIMEOUT 60)
 target_compile_definitions(sim_test PRIVATE
   TRIREME_RAFT_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/raft"
   TRIREME_STREAM_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/scenarios/stream")

@@ -9,6 +9,12 @@ function(trireme_unit_test name)
   trireme_test(${name} SOURCES ${sources}
                LIBRARIES trireme_unnamed_memory ${TEST_LIBRARIES})
   trireme_unoptimized(${name})
+  file(CONFIGURE OUTPUT ${name}_suites.cmake CONTENT [[
+set(program "@CMAKE_RUNTIME_OUTPUT_DIRECTORY@/@name@")
+include("@CMAKE_CURRENT_SOURCE_DIR@/suites.cmake")
+]] @ONLY)
+  set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES
+               ${CMAKE_CURRENT_BINARY_DIR}/${name}_suites.cmake)
 endfunction()
 
 # The clients that tests of several directories use.
