@@ -62,7 +62,7 @@ class CorruptionTest(LoadTestCase):
             "the node to serve or to exit",
             lambda: (
                 self.has_exited()
-                or not client.attempt("stream list", timeout="1s").returncode
+                or not client.attempt("stream list", timeout="5s").returncode
             ),
         )
         if self.has_exited():

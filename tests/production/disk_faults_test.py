@@ -69,8 +69,7 @@ class FullDiskTest(LoadTestCase):
         self.restart(node)
 
     def read_after_start(self, *nodes):
-        for node in nodes:
-            node.start()
+        self.start_serving(*nodes)
         self.load.check()
 
     def test_full_disks_reject_puts_serve_reads_and_recover(self):

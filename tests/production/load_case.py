@@ -93,6 +93,14 @@ class LoadTestCase(ProductionTest):
             node.start()
         self.cluster.wait_until_healthy()
 
+    def start_serving(self, *nodes):
+        """Waits until they serve, although the cluster may have problems."""
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            attempt = self.root.through(node).attempt
+            wait_for(node.name, lambda call=attempt: not call("stream list").returncode)
+
     @contextlib.contextmanager
     def killed(self, *nodes):
         for node in nodes:
@@ -113,6 +121,11 @@ class LoadTestCase(ProductionTest):
         actual, output = self.run_command(*words, **options)
         self.assertIn(text, output)
         self.assertEqual(actual, code, output)
+
+    def expect_error(self, text, *words, **options):
+        code, output = self.run_command(*words, **options)
+        self.assertIn(text, output)
+        self.assertNotEqual(code, 0, output)
 
     def retry(self, *words):
         wait_for(words, lambda: self.run_command(*words)[0] == 0)

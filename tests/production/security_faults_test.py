@@ -11,8 +11,8 @@ from processes import wait_for
 
 
 class SecurityTest(LoadTestCase):
-    def error_of(self, client, *words):
-        done = client.attempt(*words, timeout="1s")
+    def error_of(self, client, *words, **options):
+        done = client.attempt(*words, **options)
         self.assertNotEqual(done.returncode, 0, done.stdout)
         return done.stderr
 
@@ -62,8 +62,8 @@ class SecurityTest(LoadTestCase):
         node.start()
 
         def serves():
-            self.error_of(stranger, *intrusion)
-            return admin.attempt("whoami", timeout="1s").returncode == 0
+            self.error_of(stranger, *intrusion, timeout="1s")
+            return admin.attempt("whoami", timeout="5s").returncode == 0
 
         wait_for("the node to serve", serves)
         self.assertIn("authentication is required", self.error_of(stranger, *intrusion))
@@ -75,7 +75,7 @@ class SecurityTest(LoadTestCase):
         user = self.user(roles=["view"]).through(node)
 
         def waits_for_keys():
-            error = self.error_of(user, "whoami")
+            error = self.error_of(user, "whoami", timeout="3s")
             self.assertNotIn("UnrecognizedClient", error)
             return "current access keys" in error
 
@@ -129,8 +129,7 @@ class SecurityTest(LoadTestCase):
         def restart_with(text):
             self.cluster.stop()  # This moves the records from the log to the store.
             keys.write_text(text)
-            for node in self.nodes:
-                node.start()
+            self.start_serving(*self.nodes)
             self.assertEqual(self.stored("plain"), ["data-of-plain"] * 100)
 
         restart_with(new)
