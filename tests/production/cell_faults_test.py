@@ -59,8 +59,9 @@ class CellsTest(LoadTestCase):
         self.assertEqual(len(self.status()["nodes"]), 6)
 
     def test_nodes_of_both_cells_die_while_shards_move(self):
+        self.new_load()
         new = self.add_cell()
-        load = self.start_load()
+        load = self.start_writers()
         for first in range(3):
             groups = {shard: 9 + shard % 2 for shard in range(first, 8, 3)}
             moving = self.begin(*self.moves(groups))
@@ -115,8 +116,9 @@ class CellsTest(LoadTestCase):
         self.root.text("backup create", self.cluster.directory / "backup")
 
     def test_the_first_cell_takes_over_from_a_cell_with_a_broken_machine(self):
+        self.new_load()
         *intact, broken = self.add_cell()
-        load = self.start_load()
+        load = self.start_writers()
         load.subscribe(*self.nodes)
         self.move({0: 9, 2: 10, 4: 9, 6: 10})
         load.expect_progress(records=300)

@@ -50,7 +50,11 @@ class LoadTestCase(ProductionTest):
         return self.load
 
     def start_load(self, shards=8, **options):
-        load = self.new_load(shards, **options)
+        self.new_load(shards, **options)
+        return self.start_writers(shards)
+
+    def start_writers(self, shards=8):
+        load = self.load
         load.start()
         nodes = set(self.cluster.running())
         load.wait_for("puts through each node", lambda: load.acked_through == nodes)
