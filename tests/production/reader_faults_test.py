@@ -248,7 +248,8 @@ class ReadersTest(LoadTestCase):
         records = next(event["records"] for event in call if event["records"])
         self.assertEqual([decoded(one["data"]) for one in records], ["new"])
 
-    def test_a_consumer_has_one_subscription_through_failures_and_across_cells(self):
+    # It adds a cell, so its name sorts last.
+    def test_one_subscription_of_a_consumer_is_active_across_failures_and_cells(self):
         self.register()
         leader = self.leader(self.shards(self.stream)[0]["replication_group"])
         one, other = self.others(leader)
