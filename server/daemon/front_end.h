@@ -167,7 +167,7 @@ class FrontEnd {
 
   FrontEndOptions options_;  // Complete once the founders are known.
   AuditLog* const audit_;
-  Node* node_ = nullptr;  // Set by Attach.
+  Node* node_ = nullptr;                        // Set by Attach.
   const LifecycleDriver* lifecycle_ = nullptr;  // The same.
   absl::Mutex key_report_mu_;
   KeyReport key_report_ ABSL_GUARDED_BY(key_report_mu_);
