@@ -112,7 +112,8 @@ TEST_F(CliTest, ARecordThatWouldFillTheMemoryIsShownAsItIs) {
   const std::string bomb = "\x28\xB5\x2F\xFD\xA0\x01" + std::string(2, '\0') +
                            "\x04" + std::string(8, 'x');
   // A file that begins so would be refused.
-  ASSERT_EQ(Run({"put", "s", "--lines", "-", "--key", "k"}, "text\n" + bomb),
+  ASSERT_EQ(Run({"put", "s", "--lines", "-", "--key", "k", "--force"},
+                "text\n" + bomb),
             kExitOk);
   ASSERT_EQ(
       Run({"--output", "json", "get", "s", "--deaggregate", "--decompress"}),
