@@ -250,6 +250,9 @@ class Load(contextlib.ExitStack):
         tail = self.enter_context(self.client.through(*nodes).background(*words))
         self.subscribers.append({})
         self.threads.submit(collect, tail.stdout, self.subscribers[-1])
+        # It gives up if its node dies before the first call.
+        if self.acked:
+            wait_for("the subscriber's first record", lambda: self.subscribers[-1])
 
     def read(self, client, *flags, **options):
         """Returns the records, and whether the command has succeeded."""
