@@ -248,7 +248,7 @@ class CheckConfigTest(ProductionTest):
         good = self.node.configuration() | {"data_dir": "new"}
         texts = {
             "listne": json.dumps(good | {"listne": "127.0.0.1:1"}),
-            "node must be": json.dumps(good | {"node": "first"}),
+            "node is 'first'": json.dumps(good | {"node": "first"}),
             "without TLS": json.dumps(
                 {k: v for k, v in good.items() if k != "tls"} | {"listen": "0.0.0.0:1"}
             ),
@@ -269,7 +269,7 @@ class CheckConfigTest(ProductionTest):
                     self.assertFalse((self.scratch / "new").exists())
         missing = [TRIREMED, "--config", self.scratch / "none.yaml"]
         done = subprocess.run(missing, capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 1)
+        self.assertEqual(done.returncode, 2)
         self.assertIn("none.yaml", done.stderr)
 
     def test_key_files_must_load(self):

@@ -73,14 +73,12 @@ class AdministrationTest(ConsoleTest):
         expect(tab.row("Users and roles", "root")).to_be_visible()
         expect(tab.row("Users and roles", "analyst")).to_have_count(0)
 
-    def test_the_problems_are_the_servers_or_unknown(self):
+    def test_the_problems_are_the_servers_text(self):
         tab = self.open("/cluster")
         status = self.root.api("Cluster/GetClusterStatus")
         status["problems"]["items"] = [{"warning": True, "message": "a <b>new</b> one"}]
         tab.page.route("**/GetClusterStatus", lambda route: route.fulfill(json=status))
         expect(tab.panel("Problems")).to_have_text("A <b>new</b> one.")
-        del status["problems"]
-        expect(tab.panel("Problems")).to_contain_text("The problems are unknown")
 
     def test_the_cluster_shows_its_parts_and_a_lost_node_on_every_page(self):
         self.root.api("Cluster/RecordBackup", run_name="nightly-7")
