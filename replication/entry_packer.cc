@@ -53,7 +53,7 @@ void PackNow(const EntryPacker::Bodies& bodies, int64_t stamp_ms,
 
 EntryPacker::EntryPacker(PackingOptions options,
                          std::function<void()> on_packed)
-    : options_(std::move(options)), on_packed_(std::move(on_packed)) {
+    : options_(options), on_packed_(std::move(on_packed)) {
   const size_t workers =
       options_.workers == nullptr ? 0 : options_.workers->count();
   for (size_t i = 0; i <= workers; ++i)

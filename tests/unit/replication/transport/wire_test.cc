@@ -244,8 +244,9 @@ TEST(WireTest, EveryFieldOfAValueHasOneOnTheWire) {
             WireFieldCount<v1::ProducerStamp>());
   EXPECT_EQ(FieldCount<ForwardedRead>(), WireFieldCount<v1::ForwardedRead>());
   EXPECT_EQ(FieldCount<QueueReport>(), WireFieldCount<v1::QueueReport>());
+  // Only the wire has reads_encrypted, which is always true.
   EXPECT_EQ(FieldCount<NodeReport>() - 2 + FieldCount<KeyReport>() +
-                FieldCount<RepairReport>(),
+                FieldCount<RepairReport>() + 1,
             WireFieldCount<v1::NodeReport>());
   EXPECT_EQ(FieldCount<GroupReport>(), WireFieldCount<v1::GroupReport>());
   EXPECT_EQ(FieldCount<GroupReport::Peer>(),
