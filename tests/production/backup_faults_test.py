@@ -15,8 +15,9 @@ class LoadedBackupTest(LoadTestCase):
         whole = path.read_bytes()
         middle = len(whole) // 2
         path.write_bytes(whole[:middle] + b"!" * 16 + whole[middle + 16 :])
-        self.expect_error(f"the backup is corrupt: {path}", "backup verify", place)
-        self.expect_error(
+        self.expect(1, f"the backup is corrupt: {path}", "backup verify", place)
+        self.expect(
+            1,
             "the backup is corrupt",
             "backup restore",
             place,
@@ -25,7 +26,7 @@ class LoadedBackupTest(LoadTestCase):
             "again",
         )
         path.unlink()
-        self.expect_error(f"{path} is missing", "backup create", place)
+        self.expect(1, f"{path} is missing", "backup create", place)
         path.write_bytes(whole)
 
     def test_a_stream_and_a_cluster_are_restored_and_continue(self):
@@ -49,8 +50,8 @@ class LoadedBackupTest(LoadTestCase):
         )
         self.expect(0, "", "backup restore", place, self.stream)
         self.check()
-        self.expect_error("already exists", "backup restore", place, self.stream)
-        self.expect_error(self.stream, "backup restore", place, "nobody")
+        self.expect(1, "already exists", "backup restore", place, self.stream)
+        self.expect(3, self.stream, "backup restore", place, "nobody")
         self.expect_corruption_to_be_named(place)
         self.verify()
 

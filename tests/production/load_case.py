@@ -126,11 +126,6 @@ class LoadTestCase(ProductionTest):
         self.assertIn(text, output)
         self.assertEqual(actual, code, output)
 
-    def expect_error(self, text, *words, **options):
-        code, output = self.run_command(*words, **options)
-        self.assertIn(text, output)
-        self.assertNotEqual(code, 0, output)
-
     def retry(self, *words):
         wait_for(words, lambda: self.run_command(*words)[0] == 0)
 

@@ -17,19 +17,23 @@ class NodesTest(LoadTestCase):
             node.wipe()
         node.move()
         node.start()
-        self.expect_error("nowhere", "cluster replace", 2, "--address", "nowhere")
+        self.expect(2, "nowhere", "cluster replace", 2, "--address", "nowhere")
         self.retry("cluster replace", 2, "--address", node.peer_address)
         self.cluster.wait_until_healthy()
 
     def test_the_others_find_a_replacement_without_a_restart(self):
         load = self.start_load()
-        free, taken = "127.0.0.1:1", self.nodes[2].peer_address
-        for error, number, address in (
-            ("cannot replace node 2: it is still running", 2, free),
-            ("node 7 does not exist; the cluster has the nodes 1, 2, 3", 7, free),
-            ("is already the peer address of node 3", 2, taken),
+        for code, error, number, address in (
+            (1, "cannot replace node 2: it is still running", 2, "127.0.0.1:1"),
+            (
+                3,
+                "node 7 does not exist; the cluster has the nodes 1, 2, 3",
+                7,
+                "127.0.0.1:1",
+            ),
+            (1, "is already the peer address of node 3", 2, self.nodes[2].peer_address),
         ):
-            self.expect_error(error, "cluster replace", number, "--address", address)
+            self.expect(code, error, "cluster replace", number, "--address", address)
         self.move_second_node(wipes=True)
         load.expect_progress()
         for node in self.others(self.nodes[1]):
@@ -85,9 +89,7 @@ class NodesTest(LoadTestCase):
         self.expect(0, "safe to stop", "cluster drain", 1)
         load.expect_progress()
         with self.killed(self.nodes[2]):
-            self.expect_error(
-                "is not safe to stop yet", "cluster drain", 2, timeout="3s"
-            )
+            self.expect(1, "is not safe to stop yet", "cluster drain", 2, timeout="3s")
         for number in 1, 2:
             self.root.text("cluster drain", number, "--undo")
         wait_for("node 1 to lead again", leads)
