@@ -1,4 +1,5 @@
 // Client: creating, changing and describing streams.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>

@@ -1,7 +1,6 @@
 #include "proto/common/text/text_decoder.h"
 
 #include <cerrno>
-#include <cstdint>
 #include <cstring>
 
 #include "absl/strings/match.h"
