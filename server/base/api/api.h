@@ -1,7 +1,7 @@
 // The API in C++ terms: what every front end translates to and from. Requests
-// hold views that belong to the caller and must stay valid until its callback
-// was called. Callbacks are called exactly once, on any thread, and must not
-// block. Errors are typed (storage/base/errors.h).
+// hold views that belong to the caller and must stay valid until the
+// operation's task has ended. It may end on any thread, which must not block.
+// Errors are typed (storage/base/errors.h).
 #ifndef TRIREME_SERVER_BASE_API_API_H_
 #define TRIREME_SERVER_BASE_API_API_H_
 
@@ -11,17 +11,18 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "server/base/api/put_sequence.h"
 #include "server/base/api/record_encoding.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/resource_names.h"
 #include "server/base/api/router.h"
 #include "server/base/api/shard_filter.h"
 #include "server/base/api/shard_lineage.h"
+#include "server/base/api/task.h"
 #include "server/base/limits/admission.h"
 #include "server/base/limits/limits.h"
 #include "storage/base/sequence_number.h"
@@ -33,9 +34,6 @@ namespace trireme {
 inline bool IsEncrypted(const Stream& stream) {
   return !stream.kms_key_id.empty();
 }
-
-template <typename T>
-using Done = absl::AnyInvocable<void(absl::StatusOr<T>)>;
 
 // --- Writing ---
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/common/check.h"
+#include "server/base/api/replica_tasks.h"
 #include "server/base/limits/limits.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
@@ -87,6 +88,13 @@ std::string ShardRateExceeded(const Shard& shard, absl::string_view stream_name,
                       ". ", limit);
 }
 
+Proposal ProposalToCharge(GroupId group, std::vector<RateCharge> charges,
+                          absl::Duration timeout) {
+  auto body = std::make_shared<ProposalBody>();
+  body->charges = std::move(charges);
+  return {group, std::move(body), std::min(timeout, kAskTimeoutMax)};
+}
+
 }  // namespace
 
 absl::Status ShardPutsExceeded(const Shard& shard,
@@ -104,14 +112,15 @@ absl::Status ShardPutsExceeded(const Shard& shard,
   return WithRetryAfter(std::move(status), *retry_after);
 }
 
-void RateLimits::Enter(Operation operation, absl::string_view stream_name,
-                       absl::Duration timeout, Answered answered) const {
+Task<absl::Status> RateLimits::Enter(Operation operation,
+                                     absl::string_view stream_name,
+                                     RequestContext context) const {
   const OperationRate& rate = RateOf(operation);
   const bool limited =
       rate.is_of_stream
           ? !stream_name.empty() && options_.LimitsStream(stream_name)
           : options_.LimitsAccount();
-  if (!limited) return answered(absl::OkStatus());
+  if (!limited) co_return absl::OkStatus();
   std::string bucket(rate.name);
   std::string message = "Rate exceeded for ";
   if (rate.is_of_stream) {
@@ -122,71 +131,64 @@ void RateLimits::Enter(Operation operation, absl::string_view stream_name,
   }
   absl::StrAppend(&message, " under account ", account_.id, ". ", rate.name,
                   " takes ", rate.per_second, " calls a second.");
-  Ask(kMetaGroup, {CallOf(std::move(bucket), rate.per_second)},
-      MakeError(ErrorReason::kLimitExceeded, message), timeout,
-      std::move(answered));
+  const std::vector charges = {CallOf(std::move(bucket), rate.per_second)};
+  co_return co_await Ask(kMetaGroup, charges, ErrorReason::kLimitExceeded,
+                         std::move(message), context);
 }
 
-void RateLimits::EnterGetRecords(const Stream& stream, const Shard& shard,
-                                 absl::Duration timeout,
-                                 Answered answered) const {
-  if (!limit_any_ || !options_.LimitsStream(stream.name)) {
-    return answered(absl::OkStatus());
-  }
-  Ask(shard.group,
-      {CallOf(BucketOf("GetRecords", stream, shard), kShardReadsPerSecond),
-       ReadOf(stream, shard, 0)},
-      MakeError(ErrorReason::kProvisionedThroughputExceeded,
-                ShardRateExceeded(
-                    shard, stream.name, account_,
-                    absl::StrCat("GetRecords takes ", kShardReadsPerSecond,
-                                 " calls and gives ", kShardReadBytesPerSecond,
-                                 " bytes a second."))),
-      timeout, std::move(answered));
+Task<absl::Status> RateLimits::EnterGetRecords(const Stream& stream,
+                                               const Shard& shard,
+                                               RequestContext context) const {
+  if (!limit_any_ || !options_.LimitsStream(stream.name))
+    co_return absl::OkStatus();
+  const std::vector charges = {
+      CallOf(BucketOf("GetRecords", stream, shard), kShardReadsPerSecond),
+      ReadOf(stream, shard, 0)};
+  const std::string limit = absl::StrCat(
+      "GetRecords takes ", kShardReadsPerSecond, " calls and gives ",
+      kShardReadBytesPerSecond, " bytes a second.");
+  co_return co_await Ask(
+      shard.group, charges, ErrorReason::kProvisionedThroughputExceeded,
+      ShardRateExceeded(shard, stream.name, account_, limit), context);
 }
 
 void RateLimits::CountRead(const Stream& stream, const Shard& shard,
                            uint64_t bytes) const {
   if (!limit_any_ || bytes == 0 || !options_.LimitsStream(stream.name)) return;
-  Ask(shard.group, {ReadOf(stream, shard, bytes)}, absl::OkStatus(),
-      kAskTimeoutMax, [](absl::Status) {});
+  Start(Propose(replicas_,
+                ProposalToCharge(shard.group, {ReadOf(stream, shard, bytes)},
+                                 kAskTimeoutMax)),
+        [](const ProposalOutcome&) {});
 }
 
-void RateLimits::EnterGetShardIterator(const Stream& stream, const Shard& shard,
-                                       absl::Duration timeout,
-                                       Answered answered) const {
-  if (!limit_any_ || !options_.LimitsStream(stream.name)) {
-    return answered(absl::OkStatus());
-  }
-  Ask(shard.group,
-      {CallOf(BucketOf("GetShardIterator", stream, shard),
-              kShardIteratorsPerSecond)},
-      MakeError(ErrorReason::kProvisionedThroughputExceeded,
-                ShardRateExceeded(shard, stream.name, account_,
-                                  absl::StrCat("GetShardIterator takes ",
-                                               kShardIteratorsPerSecond,
-                                               " calls a second."))),
-      timeout, std::move(answered));
+Task<absl::Status> RateLimits::EnterGetShardIterator(
+    const Stream& stream, const Shard& shard, RequestContext context) const {
+  if (!limit_any_ || !options_.LimitsStream(stream.name))
+    co_return absl::OkStatus();
+  const std::vector charges = {CallOf(
+      BucketOf("GetShardIterator", stream, shard), kShardIteratorsPerSecond)};
+  const std::string limit = absl::StrCat(
+      "GetShardIterator takes ", kShardIteratorsPerSecond, " calls a second.");
+  co_return co_await Ask(
+      shard.group, charges, ErrorReason::kProvisionedThroughputExceeded,
+      ShardRateExceeded(shard, stream.name, account_, limit), context);
 }
 
-void RateLimits::EnterSubscribe(const Stream& stream, const Shard& shard,
-                                absl::string_view consumer,
-                                absl::Duration timeout,
-                                Answered answered) const {
-  if (!limit_any_ || !options_.LimitsStream(stream.name)) {
-    return answered(absl::OkStatus());
-  }
-  Ask(shard.group,
-      {CallOf(absl::StrCat(BucketOf("SubscribeToShard", stream, shard), "/",
-                           consumer),
-              kConsumerSubscribesPerSecond)},
-      MakeError(ErrorReason::kLimitExceeded,
-                ShardRateExceeded(shard, stream.name, account_,
-                                  absl::StrCat("SubscribeToShard takes ",
-                                               kConsumerSubscribesPerSecond,
-                                               " call a second of consumer ",
-                                               consumer, "."))),
-      timeout, std::move(answered));
+Task<absl::Status> RateLimits::EnterSubscribe(const Stream& stream,
+                                              const Shard& shard,
+                                              absl::string_view consumer,
+                                              RequestContext context) const {
+  if (!limit_any_ || !options_.LimitsStream(stream.name))
+    co_return absl::OkStatus();
+  const std::vector charges = {CallOf(
+      absl::StrCat(BucketOf("SubscribeToShard", stream, shard), "/", consumer),
+      kConsumerSubscribesPerSecond)};
+  const std::string limit =
+      absl::StrCat("SubscribeToShard takes ", kConsumerSubscribesPerSecond,
+                   " call a second of consumer ", consumer, ".");
+  co_return co_await Ask(shard.group, charges, ErrorReason::kLimitExceeded,
+                         ShardRateExceeded(shard, stream.name, account_, limit),
+                         context);
 }
 
 uint32_t RateLimits::DailyMax(const Stream& stream, DailyChange change) const {
@@ -208,23 +210,18 @@ std::optional<Rate> RateLimits::PushRate(const Stream& stream) const {
   return Rate{kConsumerBytesPerSecond, kConsumerBytesPerSecond};
 }
 
-void RateLimits::Ask(GroupId group, std::vector<RateCharge> charges,
-                     absl::Status refusal, absl::Duration timeout,
-                     Answered answered) const {
-  auto body = std::make_shared<ProposalBody>();
-  body->charges = std::move(charges);
-  replicas_->Propose(
-      {group, std::move(body), std::min(timeout, kAskTimeoutMax),
-       [refusal = std::move(refusal),
-        answered = std::move(answered)](ProposalOutcome outcome) mutable {
-         if (ReasonOf(outcome.status) !=
-             ErrorReason::kProvisionedThroughputExceeded) {
-           return answered(absl::OkStatus());
-         }
-         answered(WithRetryAfter(
-             std::move(refusal),
-             RetryAfterOf(outcome.status).value_or(absl::Seconds(1))));
-       }});
+Task<absl::Status> RateLimits::Ask(GroupId group,
+                                   std::vector<RateCharge> charges,
+                                   ErrorReason reason, std::string refusal,
+                                   RequestContext context) const {
+  const ProposalOutcome outcome = co_await Propose(
+      replicas_,
+      ProposalToCharge(group, std::move(charges), context.TimeLeft()));
+  if (ReasonOf(outcome.status) != ErrorReason::kProvisionedThroughputExceeded)
+    co_return absl::OkStatus();
+  co_return WithRetryAfter(
+      MakeError(reason, refusal),
+      RetryAfterOf(outcome.status).value_or(absl::Seconds(1)));
 }
 
 }  // namespace trireme

@@ -17,13 +17,15 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/resource_names.h"
+#include "server/base/api/task.h"
 #include "server/base/limits/limits_profile.h"
+#include "storage/base/errors.h"
 #include "storage/base/token_bucket.h"
 #include "storage/catalog/catalog.h"
 
@@ -65,9 +67,6 @@ absl::Status ShardPutsExceeded(const Shard& shard,
 
 class RateLimits {
  public:
-  // OK: the call may go on. Called on this thread, or a thread of the node.
-  using Answered = absl::AnyInvocable<void(absl::Status)>;
-
   // All pointers must outlive this.
   RateLimits(const LimitsOptions& options, const Account& account,
              Replicas* replicas)
@@ -83,22 +82,23 @@ class RateLimits {
 
   // LimitExceeded beyond the operation's rate. `stream_name` may be empty; what
   // is counted a stream concerns one that has a name.
-  void Enter(Operation operation, absl::string_view stream_name,
-             absl::Duration timeout, Answered answered) const;
+  Task<absl::Status> Enter(Operation operation, absl::string_view stream_name,
+                           RequestContext context) const;
 
   // ProvisionedThroughputExceeded beyond a shard's calls, or while more was
   // read of it than it gives.
-  void EnterGetRecords(const Stream& stream, const Shard& shard,
-                       absl::Duration timeout, Answered answered) const;
+  Task<absl::Status> EnterGetRecords(const Stream& stream, const Shard& shard,
+                                     RequestContext context) const;
   // What GetRecords answered with.
   void CountRead(const Stream& stream, const Shard& shard,
                  uint64_t bytes) const;
-  void EnterGetShardIterator(const Stream& stream, const Shard& shard,
-                             absl::Duration timeout, Answered answered) const;
+  Task<absl::Status> EnterGetShardIterator(const Stream& stream,
+                                           const Shard& shard,
+                                           RequestContext context) const;
   // LimitExceeded beyond the calls of a registered consumer to a shard.
-  void EnterSubscribe(const Stream& stream, const Shard& shard,
-                      absl::string_view consumer, absl::Duration timeout,
-                      Answered answered) const;
+  Task<absl::Status> EnterSubscribe(const Stream& stream, const Shard& shard,
+                                    absl::string_view consumer,
+                                    RequestContext context) const;
 
   // How often a stream may be changed so in 24 hours; 0: as often as one likes.
   uint32_t DailyMax(const Stream& stream, DailyChange change) const;
@@ -108,8 +108,9 @@ class RateLimits {
   std::optional<Rate> PushRate(const Stream& stream) const;
 
  private:
-  void Ask(GroupId group, std::vector<RateCharge> charges, absl::Status refusal,
-           absl::Duration timeout, Answered answered) const;
+  Task<absl::Status> Ask(GroupId group, std::vector<RateCharge> charges,
+                         ErrorReason reason, std::string refusal,
+                         RequestContext context) const;
 
   // Set at construction.
   const LimitsOptions options_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "server/base/api/replica_tasks.h"
 #include "storage/base/errors.h"
 #include "storage/base/shard_id.h"
 #include "storage/base/status_macros.h"
@@ -52,72 +53,64 @@ absl::StatusOr<StreamPtr> Router::Lookup(StreamId id) const {
   return stream;
 }
 
-void Router::Find(const StreamRef& ref, absl::string_view shard_id,
-                  absl::Duration timeout, FoundStream found) {
-  StreamPtr stream = FindHere(ref);
-  const absl::StatusOr<ShardIndex> shard = ParseShardId(shard_id);
-  // What is no id of a shard is none after a barrier either.
-  // A stream that is not usable here may be by now, or may have been replaced.
-  const bool known = stream != nullptr &&
-                     stream->status != StreamStatus::kCreating &&
-                     stream->status != StreamStatus::kDeleting &&
-                     (!shard.ok() || stream->FindShard(*shard) != nullptr);
-  if (known) return found(std::move(stream));
-  FindFresh(ref, timeout, std::move(found));
+Task<absl::StatusOr<StreamPtr>> Router::Find(StreamRef ref,
+                                             absl::string_view shard_id,
+                                             RequestContext context) {
+  const auto local = [&]() -> std::optional<StreamPtr> {
+    StreamPtr stream = FindHere(ref);
+    const absl::StatusOr<ShardIndex> shard = ParseShardId(shard_id);
+    // What is no id of a shard is none after a barrier either. A stream that is
+    // not usable here may be by now, or may have been replaced.
+    if (stream == nullptr || stream->status == StreamStatus::kCreating ||
+        stream->status == StreamStatus::kDeleting ||
+        (shard.ok() && stream->FindShard(*shard) == nullptr))
+      return std::nullopt;
+    return stream;
+  };
+  const auto fresh = [&] { return Lookup(ref); };
+  co_return co_await LocalOrFresh(local, fresh, context);
 }
 
-void Router::Find(ShardKey shard, absl::Duration timeout, FoundStream found) {
-  StreamPtr stream = catalog_->Find(shard.stream);
-  if (stream != nullptr && stream->FindShard(shard.shard) != nullptr) {
-    return found(std::move(stream));
-  }
-  FindFresh(shard.stream, timeout, std::move(found));
+Task<absl::StatusOr<StreamPtr>> Router::Find(ShardKey shard,
+                                             RequestContext context) {
+  const auto local = [&]() -> std::optional<StreamPtr> {
+    StreamPtr stream = catalog_->Find(shard.stream);
+    if (stream == nullptr || stream->FindShard(shard.shard) == nullptr)
+      return std::nullopt;
+    return stream;
+  };
+  const auto fresh = [&] { return Lookup(shard.stream); };
+  co_return co_await LocalOrFresh(local, fresh, context);
 }
 
-void Router::FindFresh(const StreamRef& ref, absl::Duration timeout,
-                       FoundStream found) {
-  Refresh(timeout, [this, name = std::string(ref.name), id = ref.id,
-                    found = std::move(found)](absl::Status status) mutable {
-    if (!status.ok()) return found(std::move(status));
-    found(Lookup(StreamRef{name, id}));
-  });
+Task<absl::StatusOr<StreamPtr>> Router::FindFresh(StreamRef ref,
+                                                  RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await Refresh(context));
+  co_return Lookup(ref);
 }
 
-void Router::FindFresh(absl::string_view name, absl::Duration timeout,
-                       FoundStream found) {
-  Refresh(timeout, [this, name = std::string(name),
-                    found = std::move(found)](absl::Status status) mutable {
-    if (!status.ok()) return found(std::move(status));
-    found(Lookup(name));
-  });
+Task<absl::StatusOr<StreamPtr>> Router::FindFresh(absl::string_view name,
+                                                  RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await Refresh(context));
+  co_return Lookup(name);
 }
 
-void Router::FindFresh(StreamId id, absl::Duration timeout, FoundStream found) {
-  Refresh(timeout,
-          [this, id, found = std::move(found)](absl::Status status) mutable {
-            if (!status.ok()) return found(std::move(status));
-            found(Lookup(id));
-          });
+Task<absl::StatusOr<StreamPtr>> Router::FindFresh(StreamId id,
+                                                  RequestContext context) {
+  CO_RETURN_IF_ERROR(co_await Refresh(context));
+  co_return Lookup(id);
 }
 
-void Router::Refresh(absl::Duration timeout,
-                     absl::AnyInvocable<void(absl::Status)> done) {
+Task<absl::Status> Router::Refresh(RequestContext context) {
+  absl::Status status = co_await PassBarrier(replicas_, kMetaGroup, context);
   // Off the node's own threads: what follows may format a page of shards.
-  replicas_->ReadBarrier(
-      {kMetaGroup, timeout,
-       [this, done = std::move(done)](absl::Status status) mutable {
-         pool_->Schedule(
-             [done = std::move(done), status = std::move(status)]() mutable {
-               done(std::move(status));
-             });
-       }});
+  co_await pool_->Enter();
+  co_return status;
 }
 
-void Router::AwaitCommitted(absl::Duration timeout,
-                            absl::AnyInvocable<void(absl::Status)> done) {
-  Refresh(timeout, [done = std::move(done)](const absl::Status&) mutable {
-    done(absl::OkStatus());
-  });
+Task<> Router::AwaitCommitted(RequestContext context) {
+  const absl::Status caught_up = co_await Refresh(context);
+  caught_up.IgnoreError();
 }
 
 absl::StatusOr<const Shard*> ShardOf(const Stream& stream,

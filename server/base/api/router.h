@@ -7,14 +7,18 @@
 #define TRIREME_SERVER_BASE_API_ROUTER_H_
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <type_traits>
+#include <utility>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/resource_names.h"
+#include "server/base/api/task.h"
 #include "server/base/api/work_pool.h"
 #include "storage/base/hash_key.h"
 #include "storage/catalog/catalog.h"
@@ -22,7 +26,6 @@
 namespace trireme {
 
 using StreamPtr = std::shared_ptr<const Stream>;
-using FoundStream = absl::AnyInvocable<void(absl::StatusOr<StreamPtr>)>;
 
 class Router {
  public:
@@ -42,32 +45,42 @@ class Router {
   // The same when it is not what the reference says.
   StreamPtr FindHere(const StreamRef& ref) const;
 
-  // Finds a stream by one of its shards. Calls `found` once: on this thread
-  // when the stream is known here with the shard, else on the pool, after a
-  // barrier.
+  // Finds a stream by one of its shards, with LocalOrFresh.
   // ResourceNotFoundException when the stream does not exist; the shard may
   // still be none of it.
-  void Find(const StreamRef& ref, absl::string_view shard_id,
-            absl::Duration timeout, FoundStream found);
-  void Find(ShardKey shard, absl::Duration timeout, FoundStream found);
+  Task<absl::StatusOr<StreamPtr>> Find(StreamRef ref,
+                                       absl::string_view shard_id,
+                                       RequestContext context);
+  Task<absl::StatusOr<StreamPtr>> Find(ShardKey shard, RequestContext context);
   // By its name or number alone, always after a barrier: nothing acknowledged
   // anywhere is missed. InvalidArgumentException for a reference whose name is
   // not that of its id.
-  void FindFresh(const StreamRef& ref, absl::Duration timeout,
-                 FoundStream found);
-  void FindFresh(absl::string_view name, absl::Duration timeout,
-                 FoundStream found);
-  void FindFresh(StreamId id, absl::Duration timeout, FoundStream found);
+  Task<absl::StatusOr<StreamPtr>> FindFresh(StreamRef ref,
+                                            RequestContext context);
+  Task<absl::StatusOr<StreamPtr>> FindFresh(absl::string_view name,
+                                            RequestContext context);
+  Task<absl::StatusOr<StreamPtr>> FindFresh(StreamId id,
+                                            RequestContext context);
 
-  // Calls `done` on the pool once the catalogue here is fresh.
-  void Refresh(absl::Duration timeout,
-               absl::AnyInvocable<void(absl::Status)> done);
-  // Calls `done` on the pool once this node has applied a change that was just
+  // Decides from this node's replica of the meta group, which may lag. `local`
+  // returns an optional result, and nothing if the lag could matter. The result
+  // is then that of `fresh` after Refresh, or Refresh's error.
+  template <typename Local, typename Fresh>
+  Task<std::invoke_result_t<Fresh>> LocalOrFresh(Local local, Fresh fresh,
+                                                 RequestContext context) {
+    std::optional<std::invoke_result_t<Fresh>> result = local();
+    if (result.has_value()) co_return *std::move(result);
+    CO_RETURN_IF_ERROR(co_await Refresh(context));
+    co_return fresh();
+  }
+
+  // Continues on the pool once the catalog here is fresh.
+  Task<absl::Status> Refresh(RequestContext context);
+  // Continues on the pool once this node has applied a change that was just
   // committed. Authorization reads this node's replica, so the caller's next
-  // call is then subject to the change. It reports success even if the node
-  // cannot catch up in time, because the change stands.
-  void AwaitCommitted(absl::Duration timeout,
-                      absl::AnyInvocable<void(absl::Status)> done);
+  // call is then subject to the change. It does not fail if the node cannot
+  // catch up in time, because the change stands.
+  Task<> AwaitCommitted(RequestContext context);
 
  private:
   absl::StatusOr<StreamPtr> Lookup(absl::string_view name) const;

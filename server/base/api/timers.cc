@@ -34,6 +34,11 @@ void Timers::After(absl::Duration delay, absl::AnyInvocable<void()> callback) {
   if (is_first) changed_.Set();
 }
 
+Task<> Timers::Sleep(absl::Duration delay) {
+  const auto begin = [&](Resume<> resume) { After(delay, std::move(resume)); };
+  co_await Suspend(begin);
+}
+
 bool Timers::RunDue() {
   bool ran = false;
   for (;;) {

@@ -15,6 +15,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "server/base/api/task.h"
 #include "storage/base/clock.h"
 #include "storage/base/machine.h"
 #include "storage/base/monotonic_event.h"
@@ -35,6 +36,8 @@ class Timers {
   // Runs `callback` once, `delay` from now or a little later; lets go of it
   // after Stop.
   void After(absl::Duration delay, absl::AnyInvocable<void()> callback);
+  // Continues on the timers' thread after `delay`.
+  Task<> Sleep(absl::Duration delay);
   // Runs what is due; false when nothing was.
   bool RunDue();
 

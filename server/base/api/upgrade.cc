@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/base/api/replica_tasks.h"
 #include "trireme/internal/command.pb.h"
 
 namespace trireme {
@@ -11,28 +12,25 @@ constexpr absl::Duration kReportPause = absl::Milliseconds(20);
 
 }  // namespace
 
-Proposal ProposalToRaise(uint32_t format_level, absl::Duration timeout,
-                         ProposalDone done) {
+Task<absl::Status> RaiseFormatLevel(Replicas* replicas, uint32_t format_level,
+                                    RequestContext context) {
   v1::Command command;
   command.mutable_raise_format_level()->set_level(format_level);
   Proposal proposal = ProposalOfCommand(kMetaGroup, command.SerializeAsString(),
-                                        timeout, std::move(done));
+                                        context.TimeLeft(), nullptr);
   proposal.raises_format_level = true;
-  return proposal;
+  const ProposalOutcome outcome =
+      co_await Propose(replicas, std::move(proposal));
+  co_return outcome.status;
 }
 
 absl::Status Upgrade::CheckNodes() const {
   return gate_->Check("use the features of this release", kFormatLevel);
 }
 
-void Upgrade::Finish(absl::Duration timeout,
-                     absl::AnyInvocable<void(absl::Status)> done) {
-  if (absl::Status may = CheckNodes(); !may.ok()) return done(std::move(may));
-  replicas_->Propose(ProposalToRaise(
-      kFormatLevel, timeout,
-      [done = std::move(done)](const ProposalOutcome& outcome) mutable {
-        done(outcome.status);
-      }));
+Task<absl::Status> Upgrade::Finish(RequestContext context) {
+  CO_RETURN_IF_ERROR(CheckNodes());
+  co_return co_await RaiseFormatLevel(replicas_, kFormatLevel, context);
 }
 
 void Upgrade::Start(Timers* timers) {
@@ -40,23 +38,16 @@ void Upgrade::Start(Timers* timers) {
   timers_->After(kSilenceMax, [this] { expects_reports_ = false; });
 }
 
-void Upgrade::FinishIfPossible(absl::Duration timeout,
-                               absl::AnyInvocable<void(absl::Status)> done) {
-  if (timers_ == nullptr || gate_->HasReached(kFormatLevel))
-    return done(absl::OkStatus());
-  if (expects_reports_ && timeout > kReportPause && !gate_->HaveAllReported()) {
-    return timers_->After(
-        kReportPause, [this, timeout, done = std::move(done)]() mutable {
-          FinishIfPossible(timeout - kReportPause, std::move(done));
-        });
-  }
-  if (!CheckNodes().ok()) return done(absl::OkStatus());
-  Finish(timeout,
-         [this, timeout, done = std::move(done)](absl::Status raised) mutable {
-           if (!raised.ok()) return done(std::move(raised));
-           // The leader may respond before this node's catalog has the level.
-           replicas_->ReadBarrier({kMetaGroup, timeout, std::move(done)});
-         });
+Task<absl::Status> Upgrade::FinishIfPossible(RequestContext context) {
+  if (timers_ == nullptr) co_return absl::OkStatus();
+  while (!gate_->HasReached(kFormatLevel) && expects_reports_ &&
+         context.TimeLeft() > kReportPause && !gate_->HaveAllReported())
+    co_await timers_->Sleep(kReportPause);
+  if (gate_->HasReached(kFormatLevel) || !CheckNodes().ok())
+    co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(co_await Finish(context));
+  // The leader may respond before this node's catalog has the level.
+  co_return co_await PassBarrier(replicas_, kMetaGroup, context);
 }
 
 }  // namespace trireme

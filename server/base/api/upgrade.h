@@ -8,17 +8,18 @@
 #include <atomic>
 #include <cstdint>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "replication/replicas.h"
 #include "server/base/api/feature_gate.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 
 namespace trireme {
 
-Proposal ProposalToRaise(uint32_t format_level, absl::Duration timeout,
-                         ProposalDone done);
+Task<absl::Status> RaiseFormatLevel(Replicas* replicas, uint32_t format_level,
+                                    RequestContext context);
 
 class Upgrade {
  public:
@@ -27,16 +28,14 @@ class Upgrade {
       : gate_(gate), replicas_(replicas) {}
 
   // Errors: as FeatureGate::Check.
-  void Finish(absl::Duration timeout,
-              absl::AnyInvocable<void(absl::Status)> done);
+  Task<absl::Status> Finish(RequestContext context);
   // Call it once, before the node serves. The timers must be stopped before
   // this is destroyed.
   void Start(Timers* timers);
   // Precedes the creation of a stream, because a new cluster begins at format
   // level 1. After Start, it finishes the upgrade unless a node is older or has
   // not reported in time. Errors: those of the proposal.
-  void FinishIfPossible(absl::Duration timeout,
-                        absl::AnyInvocable<void(absl::Status)> done);
+  Task<absl::Status> FinishIfPossible(RequestContext context);
 
  private:
   absl::Status CheckNodes() const;

@@ -34,6 +34,31 @@ bool WorkPool::TryScheduleBulk(Job& job) {
   return true;
 }
 
+Task<> WorkPool::Enter() {
+  const auto begin = [this](Resume<> resume) { Schedule(std::move(resume)); };
+  co_await Suspend(begin);
+}
+
+Task<bool> WorkPool::TryEnter() {
+  co_return co_await TryEnterBy(&WorkPool::TrySchedule);
+}
+
+Task<bool> WorkPool::TryEnterBulk() {
+  co_return co_await TryEnterBy(&WorkPool::TryScheduleBulk);
+}
+
+Task<bool> WorkPool::TryEnterBy(bool (WorkPool::*schedule)(Job&)) {
+  bool has_entered = true;
+  const auto begin = [&](Resume<> resume) {
+    Job job = std::move(resume);
+    if ((this->*schedule)(job)) return;
+    has_entered = false;
+    job();
+  };
+  co_await Suspend(begin);
+  co_return has_entered;
+}
+
 bool WorkPool::RunOne() {
   Job job;
   {

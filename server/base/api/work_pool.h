@@ -16,6 +16,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/synchronization/mutex.h"
+#include "server/base/api/task.h"
 #include "storage/base/machine.h"
 
 namespace trireme {
@@ -41,12 +42,19 @@ class WorkPool {
   // queue of their own, and the two queues take turns.
   [[nodiscard]] bool TryScheduleBulk(Job& job);
 
+  // The same three for a coroutine, which continues on a thread of the pool.
+  // After false, it continues on its previous thread.
+  Task<> Enter();
+  Task<bool> TryEnter();
+  Task<bool> TryEnterBulk();
+
   // Runs one job on the calling thread; false when there is none.
   bool RunOne();
   // No job runs after this returns.
   void Stop();
 
  private:
+  Task<bool> TryEnterBy(bool (WorkPool::*schedule)(Job&));
   void Work();
   Job TakeFirst() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 

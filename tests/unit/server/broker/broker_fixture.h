@@ -251,10 +251,19 @@ class TestNode {
               &replica.state().catalog()),
         access(AccessOptions()),
         audit(*AuditLog::Open(replica.path() + ".audit")),
-        broker(options, {&replicas, &replica.state(), &tails, &claims,
-                         &read_pool, &timers, &clock, nullptr, &access,
-                         audit.get(), &data_keys, nullptr, &written, nullptr,
-                         nullptr, nullptr, nullptr, &history, &loads}) {
+        broker(options, {.replicas = &replicas,
+                         .state = &replica.state(),
+                         .tails = &tails,
+                         .claims = &claims,
+                         .read_pool = &read_pool,
+                         .timers = &timers,
+                         .clock = &clock,
+                         .access = &access,
+                         .audit = audit.get(),
+                         .data_keys = &data_keys,
+                         .written = &written,
+                         .history = &history,
+                         .loads = &loads}) {
     v1::Command raise;
     raise.mutable_raise_format_level()->set_level(kFormatLevelFloor);
     replica.Command(kMetaGroup.value(), raise);
@@ -304,37 +313,50 @@ class TestNode {
     Settle();
   }
 
-  // A callback that keeps what it is called with.
-  template <typename T>
-  struct Answer {
-    std::shared_ptr<std::optional<absl::StatusOr<T>>> value =
-        std::make_shared<std::optional<absl::StatusOr<T>>>();
-    Done<T> Callback() {
-      return [value = value](absl::StatusOr<T> got) {
-        EXPECT_FALSE(value->has_value()) << "answered twice";
-        value->emplace(std::move(got));
-      };
-    }
+  RequestContext Context(absl::Duration timeout = kTimeout) const {
+    return {&clock, timeout};
+  }
+  // The result of a task that has begun, once it has one.
+  template <typename Result>
+  struct Pending {
+    std::shared_ptr<std::optional<Result>> value =
+        std::make_shared<std::optional<Result>>();
     bool answered() const { return value->has_value(); }
   };
-  template <typename T>
-  absl::StatusOr<T> Take(Answer<T> answer) {
+  // What the task's request views must live until the task has ended.
+  template <typename Result>
+  static Pending<Result> Begin(Task<Result> task) {
+    Pending<Result> pending;
+    Start(std::move(task), [value = pending.value](Result result) {
+      value->emplace(std::move(result));
+    });
+    return pending;
+  }
+  template <typename Result>
+  Result Take(Pending<Result> pending) {
     Settle();
-    if (!answer.answered()) return absl::InternalError("not answered");
-    return std::move(**answer.value);
+    if (pending.answered()) return std::move(**pending.value);
+    if constexpr (std::is_constructible_v<Result, absl::Status>) {
+      return absl::InternalError("not answered");
+    } else {
+      ADD_FAILURE() << "not answered";
+      return {};
+    }
+  }
+  // For a task that ends without time passing.
+  template <typename Result>
+  Result Run(Task<Result> task) {
+    return Take(Begin(std::move(task)));
   }
 
   // Enables the newest format level.
   void FinishUpgrade() {
-    broker.upgrade().Finish(
-        kTimeout, [](const absl::Status& status) { EXPECT_OK(status); });
+    Start(broker.upgrade().Finish(Context()),
+          [](const absl::Status& status) { EXPECT_OK(status); });
   }
   absl::Status Create(const std::string& name, int shards, int record_kib = 0) {
-    absl::Status status = absl::InternalError("not answered");
-    broker.streams().CreateStream({name, shards, record_kib}, kTimeout,
-                                  [&](absl::Status got) { status = got; });
-    Settle();
-    return status;
+    return Run(
+        broker.streams().CreateStream({name, shards, record_kib}, Context()));
   }
   // Creates the stream and waits until it is ACTIVE.
   StreamPtr CreateActive(const std::string& name, int shards) {
@@ -347,64 +369,45 @@ class TestNode {
   }
   absl::Status Split(const std::string& stream, const std::string& shard,
                      const std::string& new_start) {
-    absl::Status status = absl::InternalError("not answered");
-    broker.reshards().SplitShard({{stream, ""}, shard, new_start}, kTimeout,
-                                 [&](absl::Status got) { status = got; });
-    Settle();
-    return status;
+    return Run(broker.reshards().SplitShard({{stream, ""}, shard, new_start},
+                                            Context()));
   }
   absl::Status UpdateRetention(const UpdateRetentionRequest& request) {
-    absl::Status status = absl::InternalError("not answered");
-    broker.retention().Update(request, kTimeout,
-                              [&](absl::Status got) { status = got; });
-    Settle();
-    return status;
+    return Run(broker.retention().Update(request, Context()));
   }
   absl::StatusOr<absl::Time> Trim(const std::string& stream,
                                   absl::Time before) {
-    Answer<absl::Time> answer;
-    broker.retention().Trim({{stream}, before}, kTimeout, answer.Callback());
-    return Take(answer);
+    return Run(broker.retention().Trim({{stream}, before}, Context()));
   }
   absl::StatusOr<PutResult> Put(const std::string& stream,
                                 const std::string& key, const std::string& data,
                                 const std::string& ordering = "") {
-    Answer<PutResult> answer;
     PutRecordRequest request;
     request.stream.name = stream;
     request.record = {data, key, ""};
     request.sequence_number_for_ordering = ordering;
-    broker.puts().PutRecord(request, kTimeout, answer.Callback());
-    return Take(answer);
+    return Run(broker.puts().PutRecord(request, Context()));
   }
   absl::StatusOr<PutRecordsResponse> PutAll(
       const std::string& stream, const std::vector<PutEntry>& records) {
-    Answer<PutRecordsResponse> answer;
     PutRecordsRequest request;
     request.stream.name = stream;
     request.records = records;
-    broker.puts().PutRecords(request, kTimeout, answer.Callback());
-    return Take(answer);
+    return Run(broker.puts().PutRecords(request, Context()));
   }
   absl::StatusOr<std::string> Iterator(
       const std::string& stream, const std::string& shard,
       ShardIteratorType type, const std::string& number = "",
       std::optional<absl::Time> time = std::nullopt,
       bool is_checkpoint = false) {
-    Answer<GetShardIteratorResponse> answer;
-    GetShardIteratorRequest request{
-        {stream, ""}, shard, {type, number, time, is_checkpoint}};
-    broker.reads().GetShardIterator(request, kTimeout, answer.Callback());
-    auto response = Take(answer);
+    auto response = Run(broker.reads().GetShardIterator(
+        {{stream, ""}, shard, {type, number, time, is_checkpoint}}, Context()));
     if (!response.ok()) return response.status();
     return response->shard_iterator;
   }
   absl::StatusOr<GetRecordsResponse> Get(const std::string& iterator,
                                          int limit = 0) {
-    Answer<GetRecordsResponse> answer;
-    broker.reads().GetRecords({iterator, limit, ""}, kTimeout,
-                              answer.Callback());
-    return Take(answer);
+    return Run(broker.reads().GetRecords({iterator, limit, ""}, Context()));
   }
 
   static constexpr absl::Duration kTimeout = absl::Seconds(10);
