@@ -4,12 +4,12 @@
 
 #include <string>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "server/access/authorizer.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/broker/broker.h"
 #include "server/schemas/schema_table.h"
 
@@ -30,12 +30,12 @@ absl::StatusOr<SchemaId> ParseSchemaArn(const Account& account,
 
 AccessedResource SchemaResource(Broker& broker, const SchemaId& id);
 
-// Calls `done` on this thread, unless this node has to catch up to find the
-// schema of a version ID. Errors: those of Authorizer::Check.
-void CheckSchemaAccess(Broker& broker, const Caller& caller,
-                       const ApiOperation& operation,
-                       const SchemaTarget& target, absl::Duration timeout,
-                       absl::AnyInvocable<void(absl::Status)> done);
+// Continues on this thread, unless this node has to catch up to find the
+// schema. Errors: those of Authorizer::Check.
+Task<absl::Status> CheckSchemaAccess(Broker& broker,
+                                     const ApiOperation& operation,
+                                     SchemaTarget target,
+                                     RequestContext context);
 
 }  // namespace trireme
 

@@ -1,16 +1,16 @@
 // SchemaRegistry reads and changes what the cluster keeps of schemas, for front
 // ends, which say what is changed by schema_changes.h.
 //
-// Holds nothing: it may go before the answer comes; the tables must not. Any
-// thread; nothing blocks.
+// Holds nothing; it and the tables must outlive its tasks. Any thread; nothing
+// blocks.
 #ifndef TRIREME_SERVER_SCHEMAS_SCHEMA_REGISTRY_H_
 #define TRIREME_SERVER_SCHEMAS_SCHEMA_REGISTRY_H_
 
 #include <functional>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
-#include "server/base/api/api.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/schemas/schema_changes.h"
 #include "server/schemas/schema_table.h"
 #include "server/streams/tables/table_operations.h"
@@ -27,10 +27,10 @@ class SchemaRegistry {
   // As this node knows it.
   SchemaTable Known() const;
   // With all that was acknowledged before.
-  void Read(absl::Duration timeout, Done<SchemaTable> done) const;
+  Task<absl::StatusOr<SchemaTable>> Read(RequestContext context) const;
   // Answers with the table after the change. Errors: also the planner's.
-  void Change(Planner planner, absl::Duration timeout,
-              Done<SchemaTable> done) const;
+  Task<absl::StatusOr<SchemaTable>> Change(Planner planner,
+                                           RequestContext context) const;
 
  private:
   TableOperations* const tables_;

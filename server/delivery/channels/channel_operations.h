@@ -21,24 +21,32 @@ inline constexpr size_t kChannelsMax = 1'000;
 
 class ChannelOperations : public OutletOperations<Channel> {
  public:
-  // All pointers must outlive it.
-  ChannelOperations(const ChannelTable* channels, TableOperations* tables,
-                    Router* router, const ShardLogs* logs,
-                    const FeatureGate* gate, Clock* clock, LimitsOptions limits,
-                    ChannelPlaces places)
-      : OutletOperations(channels, router, logs, clock),
-        gate_(gate),
-        limits_(std::move(limits)),
-        places_(std::move(places)),
-        positions_(tables) {}
+  // All pointers must outlive the operations.
+  struct Parts {
+    const ChannelTable* channels = nullptr;
+    TableOperations* tables = nullptr;
+    Router* router = nullptr;
+    const ShardLogs* logs = nullptr;
+    const FeatureGate* gate = nullptr;
+    Clock* clock = nullptr;
+    LimitsOptions limits;
+    ChannelPlaces places;
+  };
 
-  void Create(const CreateChannelRequest& request, absl::Duration timeout,
-              Done<FoundChannel> done);
-  void Update(absl::string_view arn, const UpdateChannelRequest& request,
-              absl::Duration timeout, Done<FoundChannel> done);
+  explicit ChannelOperations(Parts parts)
+      : OutletOperations(parts.channels, parts.router, parts.logs, parts.clock),
+        parts_(std::move(parts)),
+        positions_(parts_.tables) {}
+
+  Task<absl::StatusOr<FoundChannel>> Create(CreateChannelRequest request,
+                                            RequestContext context);
+  Task<absl::StatusOr<FoundChannel>> Update(absl::string_view arn,
+                                            UpdateChannelRequest request,
+                                            RequestContext context);
   // The meta group's leader then does the work.
-  void Redeliver(absl::string_view arn, AuthorizeChannel authorize,
-                 absl::Duration timeout, Done<FoundChannel> done);
+  Task<absl::StatusOr<FoundChannel>> Redeliver(absl::string_view arn,
+                                               AuthorizeChannel authorize,
+                                               RequestContext context);
   size_t Count() const { return outlets_->List().size(); }
   // As this node knows it.
   ChannelProgress ProgressOf(const Channel& channel) const;
@@ -59,11 +67,10 @@ class ChannelOperations : public OutletOperations<Channel> {
   absl::Status PlanOwnerChecks(v1::ChannelDestination* destination) const;
   bool IsLimited(StreamId stream) const;
   absl::Status CheckStart(const CreateChannelRequest& request) const;
+  absl::StatusOr<Channel> NewChannel(const CreateChannelRequest& request) const;
 
   // Set at construction.
-  const FeatureGate* const gate_;
-  const LimitsOptions limits_;
-  const ChannelPlaces places_;
+  const Parts parts_;
   const ChannelPositions positions_;
 };
 

@@ -13,21 +13,20 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "server/access/access.h"
 #include "server/base/api/api.h"
 #include "server/base/api/feature_gate.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/streams/tables/table_operations.h"
 
 namespace trireme {
 
 class AccessOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
   using DirectoryPtr = std::shared_ptr<const AccessDirectory>;
 
   static constexpr size_t kUsersMax = 10'000;
@@ -39,31 +38,32 @@ class AccessOperations {
       : access_(access), tables_(tables), gate_(gate) {}
 
   // With all that was acknowledged anywhere before.
-  void Read(absl::Duration timeout, Done<DirectoryPtr> done);
+  Task<absl::StatusOr<DirectoryPtr>> Read(RequestContext context);
 
   // Whether there was no such user. Errors of this and the others as
   // access.proto says.
-  void PutUser(absl::string_view name, absl::string_view policy,
-               absl::Duration timeout, Done<bool> done);
-  void PutRole(absl::string_view name, absl::string_view policy,
-               std::vector<TrustRule> trust_rules, uint32_t session_seconds_max,
-               absl::Duration timeout, StatusDone done);
+  Task<absl::StatusOr<bool>> PutUser(absl::string_view name,
+                                     absl::string_view policy,
+                                     RequestContext context);
+  Task<absl::Status> PutRole(absl::string_view name, absl::string_view policy,
+                             std::vector<TrustRule> trust_rules,
+                             uint32_t session_seconds_max,
+                             RequestContext context);
   // Why DeleteUser would fail, as far as this node knows.
   absl::Status CheckDeleteUser(absl::string_view name) const;
   // Front ends call UserRemoval instead.
-  void DeleteUser(absl::string_view name, absl::Duration timeout,
-                  StatusDone done);
-  void CreateKey(absl::string_view user, absl::Duration timeout,
-                 Done<AccessKey> done);
-  void SetDisabled(absl::string_view key_id, bool disabled,
-                   absl::Duration timeout, StatusDone done);
-  void DeleteKey(absl::string_view key_id, absl::Duration timeout,
-                 StatusDone done);
-  void SetClosed(bool closed, absl::Duration timeout, StatusDone done);
+  Task<absl::Status> DeleteUser(absl::string_view name, RequestContext context);
+  Task<absl::StatusOr<AccessKey>> CreateKey(absl::string_view user,
+                                            RequestContext context);
+  Task<absl::Status> SetDisabled(absl::string_view key_id, bool disabled,
+                                 RequestContext context);
+  Task<absl::Status> DeleteKey(absl::string_view key_id,
+                               RequestContext context);
+  Task<absl::Status> SetClosed(bool closed, RequestContext context);
 
   // Wraps all stored secrets with this node's current master key, and returns
   // how many it changed.
-  void Rewrap(absl::Duration timeout, Done<uint64_t> done);
+  Task<absl::StatusOr<uint64_t>> Rewrap(RequestContext context);
   // Starts to wrap the secrets that are still plain, if all nodes can read them
   // afterwards. The meta group's leader calls it periodically.
   void MaybeWrapPlainSecrets();
@@ -84,8 +84,9 @@ class AccessOperations {
   static Planner RemovalOf(absl::string_view name);
   // The ID of the master key for a new secret. Empty: it is stored plain.
   std::string MasterKeyForSecrets(const AccessDirectory& known) const;
-  void RewrapSome(uint64_t count, absl::Duration deadline, Done<uint64_t> done);
-  void Change(Planner planner, absl::Duration timeout, StatusDone done);
+  Task<> WrapPlainSecrets();
+  Task<> RenewRoleSecrets();
+  Task<absl::Status> Change(Planner planner, RequestContext context);
   absl::StatusOr<std::vector<TableWrite>> Plan(const Planner& planner,
                                                const FoundTable& table) const;
 

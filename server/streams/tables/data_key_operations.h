@@ -7,19 +7,19 @@
 #ifndef TRIREME_SERVER_STREAMS_TABLES_DATA_KEY_OPERATIONS_H_
 #define TRIREME_SERVER_STREAMS_TABLES_DATA_KEY_OPERATIONS_H_
 
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "server/base/api/feature_gate.h"
 #include "server/base/api/rate_limits.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/base/api/timers.h"
 #include "server/base/encryption/data_keys.h"
 #include "server/base/encryption/record_encryption.h"
@@ -30,26 +30,24 @@ namespace trireme {
 
 class DataKeyOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
-
   // A node adds its uses of a key to the key's row in steps of this size, which
   // is also the most that a crash leaves uncounted.
   static constexpr uint64_t kReportedUsesMin = uint64_t{1} << 24;
   // While the meta group is unavailable, puts fail beyond this.
   static constexpr uint64_t kUnreportedUsesMax = uint64_t{1} << 29;
 
-  // All pointers must outlive it.
-  DataKeyOperations(const DataKeys* keys, const Catalog* catalog,
-                    TableOperations* tables, const FeatureGate* gate,
-                    Timers* timers, const RateLimits* rates,
-                    bool compresses_by_default)
-      : compresses_by_default_(compresses_by_default),
-        keys_(keys),
-        catalog_(catalog),
-        tables_(tables),
-        gate_(gate),
-        timers_(timers),
-        rates_(rates) {}
+  // All pointers must outlive the operations.
+  struct Parts {
+    const DataKeys* keys = nullptr;
+    const Catalog* catalog = nullptr;
+    TableOperations* tables = nullptr;
+    const FeatureGate* gate = nullptr;
+    Timers* timers = nullptr;
+    const RateLimits* rates = nullptr;
+    bool compresses_by_default = false;
+  };
+
+  explicit DataKeyOperations(const Parts& parts) : parts_(parts) {}
 
   // The key for a put now. A key that is due is replaced in the background.
   // Null: the put must wait for Renew. Errors: those of DataKeys::CurrentOf,
@@ -61,28 +59,27 @@ class DataKeyOperations {
   absl::StatusOr<Encryption> EncryptionFor(const Stream& stream);
   Encryption::Form FormFor(const Stream& stream) const;
   // For a stream that is encrypted for the first time.
-  bool compresses_by_default() const { return compresses_by_default_; }
+  bool compresses_by_default() const { return parts_.compresses_by_default; }
   // Precedes whatever starts to encrypt a stream. Errors: kKmsNotFound if a
   // node has no master key.
   absl::Status CheckCanEncrypt() const;
   // There is a key of today when it is done.
-  void Ensure(StreamId stream, absl::Duration timeout, StatusDone done);
+  Task<absl::Status> Ensure(StreamId stream, RequestContext context);
   // The same for many callers, who share one attempt.
-  void Renew(StreamId stream, StatusDone done);
+  Task<absl::Status> Renew(StreamId stream);
   // Removes, in the background, the keys that no record can need
   // (docs/internals/storage-format.md#data-keys).
   void RemoveOutlived();
-  MasterKeys master_keys() const { return keys_->master_keys(); }
+  MasterKeys master_keys() const { return parts_.keys->master_keys(); }
   // Its id; empty: there is none.
   std::string current_master_key() const {
-    return keys_->master_keys().current_id();
+    return parts_.keys->master_keys().current_id();
   }
   // Wraps all with the current master key; answers how many were not. Errors:
   // kResourceInUse while another node would keep wrapping with another key.
-  void Rewrap(absl::Duration timeout, Done<uint64_t> done);
+  Task<absl::StatusOr<uint64_t>> Rewrap(RequestContext context);
 
  private:
-  struct Rewrapping;
   struct UnreportedUses {
     DataKeyNumber key = 0;
     absl::Duration first_use;  // Monotonic.
@@ -90,7 +87,9 @@ class DataKeyOperations {
     bool is_reporting = false;
   };
 
-  void OnRenewed(StreamId stream, const absl::Status& status);
+  Task<> Rotate(StreamId stream);
+  // One attempt of Renew, which resumes all of its callers.
+  Task<> RenewForCallers(StreamId stream);
   absl::StatusOr<std::vector<TableWrite>> PlanKey(const FoundTable& table,
                                                   StreamId stream) const;
   std::vector<TableWrite> PlanUses(const FoundTable& table,
@@ -98,30 +97,26 @@ class DataKeyOperations {
                                    uint64_t uses) const;
   // Starts a report if one is due. Errors: see KeyFor.
   absl::Status MaybeReportUses(StreamId stream, const DataKey& key);
+  Task<> ReportUses(StreamId stream, DataKeyNumber key, uint64_t count);
   // What wraps the stream's next key. `newest` has its newest row, if any.
   absl::StatusOr<MasterKeys> MasterKeysFor(
       StreamId stream, const std::vector<FoundItem>& newest) const;
   v1::DataKeyRow NewRow(const std::string& name, const std::string& secret,
                         const MasterKeys& master_keys) const;
   std::vector<TableWrite> Outlived(const FoundTable& table) const;
+  Task<> RemoveOutlivedRows();
   // The reports of the nodes may predate their reload of the keys, so it waits
   // for newer ones up to `patience`.
-  void BeginRewrap(const std::shared_ptr<Rewrapping>& work,
-                   absl::Duration patience);
-  void RewrapSome(const std::shared_ptr<Rewrapping>& work);
+  Task<absl::Status> AwaitSameMasterKey(absl::Duration patience) const;
+  // As many rows as fit one command, under the current master key.
+  absl::StatusOr<std::vector<TableWrite>> RewrappedKeys(
+      TableNumber table) const;
 
-  // Set at construction.
-  const bool compresses_by_default_;
-  const DataKeys* const keys_;
-  const Catalog* const catalog_;
-  TableOperations* const tables_;
-  const FeatureGate* const gate_;
-  Timers* const timers_;
-  const RateLimits* const rates_;
+  const Parts parts_;  // Set at construction.
 
   absl::Mutex mu_;
   // The callers of each attempt of Renew that is in flight.
-  absl::flat_hash_map<StreamId, std::vector<StatusDone>> renewing_
+  absl::flat_hash_map<StreamId, std::vector<Resume<absl::Status>>> renewing_
       ABSL_GUARDED_BY(mu_);
   // After a failure, no background rotation starts before this. Monotonic.
   absl::Duration paused_until_ ABSL_GUARDED_BY(mu_) = -absl::InfiniteDuration();

@@ -14,6 +14,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "server/base/api/feature_gate.h"
+#include "server/base/api/task.h"
 #include "server/base/encryption/data_keys.h"
 #include "server/streams/tables/table_operations.h"
 #include "storage/catalog/catalog.h"
@@ -23,15 +24,16 @@ namespace trireme {
 
 class DataKeyWrapping {
  public:
-  // All pointers must outlive it.
-  DataKeyWrapping(const DataKeys* keys, const Catalog* catalog,
-                  const ItemTableSet* stored, TableOperations* tables,
-                  const FeatureGate* gate)
-      : keys_(keys),
-        catalog_(catalog),
-        stored_(stored),
-        tables_(tables),
-        gate_(gate) {}
+  // All pointers must outlive the wrapping.
+  struct Parts {
+    const DataKeys* keys = nullptr;
+    const Catalog* catalog = nullptr;
+    const ItemTableSet* stored = nullptr;
+    TableOperations* tables = nullptr;
+    const FeatureGate* gate = nullptr;
+  };
+
+  explicit DataKeyWrapping(const Parts& parts) : parts_(parts) {}
 
   // The names of the streams that have a plaintext data key.
   std::vector<std::string> UnprotectedStreams();
@@ -40,14 +42,10 @@ class DataKeyWrapping {
 
  private:
   std::set<StreamId> StreamsWithPlainKeys();
+  Task<> WrapPlainKeys(MasterKeys master_keys);
   std::vector<TableWrite> WrappedRows(const MasterKeys& master_keys) const;
 
-  // Set at construction.
-  const DataKeys* const keys_;
-  const Catalog* const catalog_;
-  const ItemTableSet* const stored_;
-  TableOperations* const tables_;
-  const FeatureGate* const gate_;
+  const Parts parts_;  // Set at construction.
 
   absl::Mutex mu_;
   // Health probes ask often, so the rows are parsed only after the table's size

@@ -11,11 +11,12 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "server/access/resource_finder.h"
 #include "server/base/api/api.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
 #include "server/base/api/settings_api.h"
+#include "server/base/api/task.h"
 #include "server/streams/tables/outlet_table.h"
 
 namespace trireme {
@@ -23,27 +24,25 @@ namespace trireme {
 // Those of queues, or those of channels.
 class LabelOperations {
  public:
-  using StatusDone = TableOperations::StatusDone;
-
   virtual ~LabelOperations() = default;
 
   // As this node knows them, of one by its ARN or its name.
   virtual std::optional<OutletLabels> Find(absl::string_view name) const = 0;
 
   // By ARN, all below.
-  virtual void AddTags(const AddTagsRequest& request, absl::Duration timeout,
-                       StatusDone done) = 0;
-  virtual void RemoveTags(const RemoveTagsRequest& request,
-                          absl::Duration timeout, StatusDone done) = 0;
-  virtual void ListTags(const ListTagsRequest& request, absl::Duration timeout,
-                        Done<ListTagsResponse> done) = 0;
-  virtual void PutPolicy(const PutPolicyRequest& request,
-                         absl::Duration timeout, StatusDone done) = 0;
+  virtual Task<absl::Status> AddTags(AddTagsRequest request,
+                                     RequestContext context) = 0;
+  virtual Task<absl::Status> RemoveTags(RemoveTagsRequest request,
+                                        RequestContext context) = 0;
+  virtual Task<absl::StatusOr<ListTagsResponse>> ListTags(
+      ListTagsRequest request, RequestContext context) = 0;
+  virtual Task<absl::Status> PutPolicy(PutPolicyRequest request,
+                                       RequestContext context) = 0;
   // "{}" for one that has none.
-  virtual void GetPolicy(const StreamAddress& resource, absl::Duration timeout,
-                         Done<std::string> done) = 0;
-  virtual void DeletePolicy(const StreamAddress& resource,
-                            absl::Duration timeout, StatusDone done) = 0;
+  virtual Task<absl::StatusOr<std::string>> GetPolicy(
+      StreamAddress resource, RequestContext context) = 0;
+  virtual Task<absl::Status> DeletePolicy(StreamAddress resource,
+                                          RequestContext context) = 0;
 };
 
 // `Outlet`: Queue or Channel.
@@ -55,24 +54,25 @@ class OutletLabelOperations : public LabelOperations {
       : outlets_(outlets), router_(router) {}
 
   std::optional<OutletLabels> Find(absl::string_view name) const override;
-  void AddTags(const AddTagsRequest& request, absl::Duration timeout,
-               StatusDone done) override;
-  void RemoveTags(const RemoveTagsRequest& request, absl::Duration timeout,
-                  StatusDone done) override;
-  void ListTags(const ListTagsRequest& request, absl::Duration timeout,
-                Done<ListTagsResponse> done) override;
-  void PutPolicy(const PutPolicyRequest& request, absl::Duration timeout,
-                 StatusDone done) override;
-  void GetPolicy(const StreamAddress& resource, absl::Duration timeout,
-                 Done<std::string> done) override;
-  void DeletePolicy(const StreamAddress& resource, absl::Duration timeout,
-                    StatusDone done) override;
+  Task<absl::Status> AddTags(AddTagsRequest request,
+                             RequestContext context) override;
+  Task<absl::Status> RemoveTags(RemoveTagsRequest request,
+                                RequestContext context) override;
+  Task<absl::StatusOr<ListTagsResponse>> ListTags(
+      ListTagsRequest request, RequestContext context) override;
+  Task<absl::Status> PutPolicy(PutPolicyRequest request,
+                               RequestContext context) override;
+  Task<absl::StatusOr<std::string>> GetPolicy(StreamAddress resource,
+                                              RequestContext context) override;
+  Task<absl::Status> DeletePolicy(StreamAddress resource,
+                                  RequestContext context) override;
 
  private:
-  void Change(const StreamAddress& outlet, absl::Duration timeout,
-              typename OutletTable<Outlet>::Change change, StatusDone done);
-  void FindFresh(const StreamAddress& outlet, absl::Duration timeout,
-                 Done<Outlet> done);
+  Task<absl::Status> Change(absl::string_view arn,
+                            typename OutletTable<Outlet>::Change change,
+                            RequestContext context);
+  Task<absl::StatusOr<Outlet>> FindFresh(absl::string_view arn,
+                                         RequestContext context);
 
   // Set at construction.
   const OutletTable<Outlet>* const outlets_;

@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "server/base/api/api.h"
 #include "server/base/api/outlets.h"
+#include "server/base/api/request_context.h"
 #include "server/base/api/router.h"
+#include "server/base/api/task.h"
 #include "server/streams/reading/shard_logs.h"
 #include "server/streams/tables/outlet_table.h"
 #include "storage/base/clock.h"
@@ -26,7 +26,6 @@ namespace trireme {
 template <typename Outlet>
 class OutletOperations {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
   using Found = FoundOutlet<Outlet>;
 
   // All must outlive it.
@@ -34,20 +33,20 @@ class OutletOperations {
                    const ShardLogs* logs, Clock* clock)
       : outlets_(outlets), router_(router), clock_(clock), logs_(logs) {}
 
-  void Describe(absl::string_view arn, absl::Duration timeout,
-                Done<Found> done) const;
-  void List(const ListOutletsRequest& request, absl::Duration timeout,
-            Done<ListOutletsResponse<Outlet>> done) const;
+  Task<absl::StatusOr<Found>> Describe(absl::string_view arn,
+                                       RequestContext context) const;
+  Task<absl::StatusOr<ListOutletsResponse<Outlet>>> List(
+      ListOutletsRequest request, RequestContext context) const;
   // It is DELETING then, and gone soon.
-  void Delete(absl::string_view arn, absl::Duration timeout,
-              StatusDone done) const;
+  Task<absl::Status> Delete(absl::string_view arn,
+                            RequestContext context) const;
   // Of one that is named by that, or by its name.
-  void FindArn(const std::string& name, absl::Duration timeout,
-               Done<std::string> done) const;
+  Task<absl::StatusOr<std::string>> FindArn(std::string name,
+                                            RequestContext context) const;
   // The same for frequent calls: it has no read barrier while this node knows
   // the name, which may belong to a newer one by now.
-  void FindKnownArn(const std::string& name, absl::Duration timeout,
-                    Done<std::string> done) const;
+  Task<absl::StatusOr<std::string>> FindKnownArn(std::string name,
+                                                 RequestContext context) const;
 
   // As this node knows them:
   std::string NameOf(absl::string_view id) const;  // Empty: it is gone.
@@ -59,12 +58,13 @@ class OutletOperations {
   // were acknowledged before the call, and before all that are put after it.
   using Check =
       std::function<absl::Status(const Stream&, const std::vector<Outlet>&)>;
-  void Add(Outlet outlet, const StreamAddress& stream, bool only_new_records,
-           Check check, absl::Duration timeout, Done<Found> done) const;
+  Task<absl::StatusOr<Found>> Add(Outlet outlet, StreamAddress stream,
+                                  bool only_new_records, Check check,
+                                  RequestContext context) const;
   // UPDATING then, if it was ACTIVE.
-  void Change(absl::string_view arn,
-              typename OutletTable<Outlet>::Change change,
-              absl::Duration timeout, Done<Found> done) const;
+  Task<absl::StatusOr<Found>> Change(
+      absl::string_view arn, typename OutletTable<Outlet>::Change change,
+      RequestContext context) const;
 
   absl::StatusOr<std::string> Resolve(absl::string_view arn) const;
 
@@ -74,8 +74,6 @@ class OutletOperations {
   Clock* const clock_;
 
  private:
-  void AddTo(const StreamPtr& stream, Outlet outlet, Check check,
-             absl::Duration timeout, Done<Found> done) const;
   Found WithStream(Outlet outlet) const;
 
   const ShardLogs* const logs_;  // Set at construction.

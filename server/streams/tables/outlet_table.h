@@ -13,9 +13,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "server/base/api/channel_api.h"
 #include "server/base/api/queue_api.h"
+#include "server/base/api/request_context.h"
+#include "server/base/api/task.h"
 #include "server/streams/tables/table_operations.h"
 
 namespace trireme {
@@ -24,7 +25,6 @@ namespace trireme {
 template <typename Outlet>
 class OutletTable {
  public:
-  using StatusDone = TableOperations::StatusDone;
   using Row = decltype(Outlet::row);
   // Changes the row; an error instead keeps it as it is.
   using Change = std::function<absl::Status(Row*)>;
@@ -40,16 +40,16 @@ class OutletTable {
   // Errors: kResourceInUse when the name is taken, those of `check`, which is
   // asked with all there are.
   using Check = std::function<absl::Status(const std::vector<Outlet>&)>;
-  void Add(Outlet outlet, Check check, absl::Duration timeout,
-           StatusDone done) const;
+  Task<absl::Status> Add(Outlet outlet, Check check,
+                         RequestContext context) const;
   // Errors: kResourceNotFound, those of `change`.
-  void Update(const std::string& id, Change change, absl::Duration timeout,
-              StatusDone done) const;
+  Task<absl::Status> Update(std::string id, Change change,
+                            RequestContext context) const;
   // With what it has besides, at these keys. OK when there is none.
-  void Remove(const Outlet& outlet, std::vector<std::string> keys,
-              absl::Duration timeout, StatusDone done) const;
-  void RemoveItems(std::vector<std::string> keys, absl::Duration timeout,
-                   StatusDone done) const;
+  Task<absl::Status> Remove(Outlet outlet, std::vector<std::string> keys,
+                            RequestContext context) const;
+  Task<absl::Status> RemoveItems(std::vector<std::string> keys,
+                                 RequestContext context) const;
 
  private:
   TableOperations* const tables_;

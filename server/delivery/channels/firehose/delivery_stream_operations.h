@@ -40,14 +40,14 @@ class DeliveryStreamOperations : private OutletOperations<Channel> {
  public:
   // All pointers must outlive the operations.
   struct Parts {
-    const ChannelTable* channels;
-    TableOperations* tables;
-    Router* router;
-    const ShardLogs* logs;
-    const FeatureGate* gate;
-    const DataKeys* keys;
-    Timers* timers;
-    Clock* clock;
+    const ChannelTable* channels = nullptr;
+    TableOperations* tables = nullptr;
+    Router* router = nullptr;
+    const ShardLogs* logs = nullptr;
+    const FeatureGate* gate = nullptr;
+    const DataKeys* keys = nullptr;
+    Timers* timers = nullptr;
+    Clock* clock = nullptr;
     ChannelPlaces places;
   };
 
@@ -61,17 +61,18 @@ class DeliveryStreamOperations : private OutletOperations<Channel> {
 
   // Create and Update must follow a read barrier. Create waits a few seconds
   // for the status ACTIVE.
-  void Create(CreateDeliveryStreamRequest request, absl::Duration timeout,
-              StatusDone done) const;
+  Task<absl::Status> Create(CreateDeliveryStreamRequest request,
+                            RequestContext context) const;
   // Errors: Aborted if `channel` is no longer the newest version.
-  void Update(const Channel& channel, DeliveryStreamDestination destination,
-              absl::Duration timeout, StatusDone done) const;
-  void Delete(const Channel& channel, absl::Duration timeout,
-              StatusDone done) const;
+  Task<absl::Status> Update(const Channel& channel,
+                            DeliveryStreamDestination destination,
+                            RequestContext context) const;
+  Task<absl::Status> Delete(const Channel& channel,
+                            RequestContext context) const;
   // Wraps the access keys of HTTP endpoints with the current master key. It
   // adds their number to `count`, and must follow a read barrier.
-  void Rewrap(uint64_t count, absl::Duration timeout,
-              Done<uint64_t> done) const;
+  Task<absl::StatusOr<uint64_t>> Rewrap(uint64_t count,
+                                        RequestContext context) const;
   // Starts to wrap the access keys that are still plain, and to put back the
   // queries that a backup has withheld.
   void MaybeTendSecrets() const;
@@ -81,8 +82,6 @@ class DeliveryStreamOperations : private OutletOperations<Channel> {
                               v1::ChannelRow* row) const;
   absl::StatusOr<Channel> NewChannel(
       CreateDeliveryStreamRequest& request) const;
-  void AwaitActive(const std::string& id, absl::Duration deadline,
-                   StatusDone done) const;
   std::string ArnOf(const Channel& channel) const;
 
   const Parts parts_;  // Set at construction.
